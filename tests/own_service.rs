@@ -109,3 +109,15 @@ fn a_relay_that_answers_before_it_has_passed_a_number_on_loses_some() {
     assert!(text.contains("relay: case base under answers-first is broken"), "{text}");
     assert!(text.contains("never arrived"), "{text}");
 }
+
+#[test]
+fn heartbeat_loss_hits_its_port_and_no_other() {
+    let relay = ServiceEntry { variants: &["answers-last"], ..relays() };
+    let relay = Scenario::of(relay).claims(Guarantee::AtLeastOnce).inputs(20, 25).seeds(0..1);
+    for (port, status) in [("port = 7000", Status::Held), ("port = 7001", Status::Inconclusive)] {
+        let link = "client <-> relay";
+        let results =
+            relay.clone().fault_with("heartbeat-loss", link, "600ms", "200ms", port).run();
+        assert_eq!(results.records()[0].status, status, "{port}");
+    }
+}

@@ -95,7 +95,24 @@ impl ServiceScenario {
     /// When a fault of links names a host, or a fault of hosts a link.
     #[must_use]
     #[track_caller]
-    pub fn fault(mut self, kind: &str, place: &str, at: &str, lasts: &str) -> ServiceScenario {
+    pub fn fault(self, kind: &str, place: &str, at: &str, lasts: &str) -> ServiceScenario {
+        self.fault_with(kind, place, at, lasts, "")
+    }
+
+    /// Adds a fault with settings, written as in a file: `"port = 7001, probability = '80%'"`.
+    ///
+    /// # Panics
+    /// As [`fault`](Self::fault).
+    #[must_use]
+    #[track_caller]
+    pub fn fault_with(
+        mut self,
+        kind: &str,
+        place: &str,
+        at: &str,
+        lasts: &str,
+        settings: &str,
+    ) -> ServiceScenario {
         let entry = faults::ALL.iter().find(|entry| entry.name == kind);
         let is_link = place.contains("->");
         match entry.map(|entry| entry.place) {
@@ -116,9 +133,10 @@ impl ServiceScenario {
             None if at.starts_with(|c: char| c.is_ascii_digit()) => format!("{at:?}"),
             None => format!("{{ mark = {at:?} }}"),
         };
+        let table = if settings.is_empty() { place } else { format!("{place}, {settings}") };
         let _ = write!(
             self.faults,
-            "\n[[fault]]\n{kind} = {{ {place} }}\nat = {at}\nfor = {lasts:?}\n"
+            "\n[[fault]]\n{kind} = {{ {table} }}\nat = {at}\nfor = {lasts:?}\n"
         );
         self
     }

@@ -1,13 +1,20 @@
 //! The processor time of a run with 3 hosts and 2,000 messages, a connection for each, beside that
 //! of the same service on plain turmoil. The first number includes the process of each run:
-//! `cargo test --release -p aftermath-service --bench speed`. Only Linux tells these times.
+//! `cargo bench -p aftermath-service`. It fails beyond the limits. Only Linux tells these times.
 
 use aftermath_harness::hosts::{Hosts, HostsPlan, Input};
 use aftermath_service::{Service, Sink, System};
 use std::time::Duration;
 
 const MESSAGES: u64 = 2_000;
-const RUNS: u32 = 20;
+
+/// The two worlds take turns, so that a busy moment of the computer slows both down.
+const ROUNDS: u32 = 60;
+/// Runs of one world in a round. Linux counts processor time in steps of 10 ms.
+const RUNS: u32 = 5;
+
+const RUNS_PER_S_MIN: f64 = 15.0;
+const RATIO_MAX: f64 = 1.25;
 
 /// The service on the sockets of either crate.
 macro_rules! service {
@@ -57,12 +64,18 @@ fn processor_time() -> Duration {
     Duration::from_millis(10 * ticks)
 }
 
-fn measure(world: &str, mut run: impl FnMut()) -> f64 {
+fn measure(run: impl Fn()) -> Duration {
     let before = processor_time();
     (0..RUNS).for_each(|_| run());
-    let each = (processor_time() - before) / RUNS;
-    println!("{world}: {each:?} a run, {:.1} runs a second and core", 1.0 / each.as_secs_f64());
-    each.as_secs_f64()
+    processor_time() - before
+}
+
+/// Prints the time of one run, and returns the runs a second.
+fn report(world: &str, total: Duration) -> f64 {
+    let each = total / (ROUNDS * RUNS);
+    let per_s = 1.0 / each.as_secs_f64();
+    println!("{world}: {each:.1?} a run, {per_s:.1} runs a second and core");
+    per_s
 }
 
 fn on_turmoil() {
@@ -110,7 +123,14 @@ fn main() {
         let seen = service.run(&plan).expect("nothing fails");
         assert_eq!(seen.outputs.len() as u64, MESSAGES);
     };
-    let ours = measure("aftermath", run);
-    let plain = measure("turmoil::Sim", on_turmoil);
-    println!("{:.2} times as much", ours / plain);
+    let (mut ours, mut plain) = (Duration::ZERO, Duration::ZERO);
+    for _ in 0..ROUNDS {
+        ours += measure(run);
+        plain += measure(on_turmoil);
+    }
+    let (ours, plain) = (report("aftermath", ours), report("turmoil::Sim", plain));
+    let ratio = plain / ours;
+    println!("{ratio:.2} times the processor time");
+    assert!(ours >= RUNS_PER_S_MIN, "fewer than {RUNS_PER_S_MIN} runs a second");
+    assert!(ratio <= RATIO_MAX, "more than {RATIO_MAX} times the processor time of turmoil");
 }

@@ -47,6 +47,7 @@ mod apart;
 mod difference;
 mod disk;
 pub mod fs;
+mod kernel;
 mod log;
 pub mod net;
 mod panics;

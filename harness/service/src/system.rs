@@ -63,6 +63,8 @@ impl System {
             let mut calls = JoinSet::new();
             let send = Rc::new(send);
             while let Some(input) = inputs.next().await {
+                // A call that has ended keeps its memory until it is joined.
+                while calls.try_join_next().is_some() {}
                 let (send, answers, id) = (Rc::clone(&send), inputs.answers.clone(), input.id);
                 calls.spawn_local(async move {
                     match timeout(answers.patience(), send(input)).await {

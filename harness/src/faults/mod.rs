@@ -175,7 +175,11 @@ pub enum LinkEffect {
     /// A frame that is sent during the fault is lost with this probability.
     Lose { millionths: u32 },
     /// As [`LinkEffect::Lose`], but heartbeats only.
-    LoseHeartbeats { millionths: u32 },
+    LoseHeartbeats {
+        millionths: u32,
+        /// In a service, heartbeats are the packets from and to this port.
+        port: Option<u16>,
+    },
     /// A frame that is sent during the fault and arrives comes twice with this probability.
     Copy {
         millionths: u32,
@@ -200,7 +204,7 @@ impl LinkEffect {
     pub fn millionths(self) -> Option<u32> {
         match self {
             LinkEffect::Lose { millionths }
-            | LinkEffect::LoseHeartbeats { millionths }
+            | LinkEffect::LoseHeartbeats { millionths, .. }
             | LinkEffect::Copy { millionths, .. }
             | LinkEffect::Delay { millionths, .. }
             | LinkEffect::Again { millionths, .. } => Some(millionths),

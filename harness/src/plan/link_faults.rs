@@ -193,7 +193,9 @@ impl RunPlan {
                 LinkEffect::Lose { millionths } if fault.lasts_at(left) => {
                     self.draws(fault, sent, millionths, &mut note)
                 }
-                LinkEffect::LoseHeartbeats { millionths } if heartbeat && fault.lasts_at(left) => {
+                LinkEffect::LoseHeartbeats { millionths, .. }
+                    if heartbeat && fault.lasts_at(left) =>
+                {
                     self.draws(fault, sent, millionths, &mut note)
                 }
                 _ => false,

@@ -34,10 +34,9 @@ impl Fault {
     pub fn new(fault: &HostFault, hosts: &[String]) -> Result<Fault, String> {
         let (effect, entry) = (fault.settings.effect(), faults::of(fault.settings.kind()));
         let name = entry.name;
-        if let Effect::Link(LinkEffect::LoseHeartbeats { .. }) = effect {
+        if let Effect::Link(LinkEffect::LoseHeartbeats { port: None, .. }) = effect {
             return Err(format!(
-                "`{name}` cannot hit a service: a packet does not tell whether it is a heartbeat. \
-                 Take `message-loss` or `partition`, which hit all packets of a link"
+                "`{name}` needs a `port`: a packet does not tell whether it is a heartbeat"
             ));
         }
         let is_link = matches!(fault.place, HostPlace::Link { .. });

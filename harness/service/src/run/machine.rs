@@ -1,15 +1,14 @@
 //! A simulated machine, and the process that it runs.
 
 use crate::disk::Disk;
+use crate::kernel::Kernel;
 use crate::log::Log;
 use crate::system::{Host, Kept, Main, Task};
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::{JoinError, JoinHandle, LocalSet};
 use tokio::time::{advance, sleep};
-use turmoil_net::{EnterGuard, HostId};
 
 const MILLISECOND: Duration = Duration::from_millis(1);
 
@@ -18,26 +17,24 @@ pub(crate) type End = Result<Result<(), String>, JoinError>;
 
 pub(crate) struct Machine {
     pub name: Arc<str>,
-    pub id: HostId,
-    pub address: IpAddr,
+    pub kernel: Kernel,
     pub disk: Disk,
     main: Main,
     process: Option<Process>,
     kept: Kept,
     /// Milliseconds that its process has missed.
     missed: u64,
-    /// Whether it is lost: no packet leaves or reaches it.
+    /// Whether it is lost: no packet reaches it.
     pub silent: bool,
     /// The last fault that has hit it.
     pub hit_by: Option<usize>,
 }
 
 impl Machine {
-    pub fn new(name: &str, id: HostId, address: IpAddr, main: Main, seed: u64) -> Machine {
+    pub fn new(name: &str, kernel: Kernel, main: Main, seed: u64) -> Machine {
         Machine {
             name: name.into(),
-            id,
-            address,
+            kernel,
             disk: Disk::new(seed, name),
             main,
             process: None,
@@ -53,19 +50,19 @@ impl Machine {
     }
 
     /// Starts its process.
-    pub fn start(&mut self, net: &EnterGuard, log: &Log, now: Duration) {
-        net.set_current(self.id);
-        let _here = self.disk.enter(now);
+    pub fn start(&mut self, log: &Log, now: Duration) {
+        let _here = (self.kernel.enter(), self.disk.enter(now));
         let (name, kept) = (Arc::clone(&self.name), Arc::clone(&self.kept));
         let host = Host { name, kept, log: log.clone() };
-        self.missed = 0;
+        (self.missed, self.silent) = (0, false);
         self.process = Some(Process::start(|| (self.main)(host)));
     }
 
     /// Ends its process. The operating system closes the connections.
-    pub fn stop(&mut self, net: &EnterGuard, now: Duration) {
-        net.set_current(self.id);
-        let _here = self.disk.enter(now);
+    pub fn stop(&mut self, now: Duration) {
+        let _here = (self.kernel.enter(), self.disk.enter(now));
+        // A killed process says no goodbye, so its destructors find the sockets closed.
+        self.kernel.end_process();
         self.process = None;
     }
 
@@ -81,10 +78,9 @@ impl Machine {
     }
 
     /// Its process runs for a millisecond. Returns the result of its `main` if that has ended.
-    pub fn turn(&mut self, net: &EnterGuard, now: Duration) -> Option<End> {
+    pub fn turn(&mut self, now: Duration) -> Option<End> {
         let process = self.process.as_mut()?;
-        net.set_current(self.id);
-        let _here = self.disk.enter(now);
+        let _here = (self.kernel.enter(), self.disk.enter(now));
         process.turn(std::mem::take(&mut self.missed))
     }
 }

@@ -1,32 +1,30 @@
 //! The world in which a system runs, a millisecond of virtual time after the other.
 //!
-//! Each host has a tokio runtime whose clock stands still, and a kernel of `turmoil-net` with its
-//! sockets. In each millisecond faults begin and end, packets arrive, every process runs until all
-//! its tasks wait, and the packets that it has sent go on their way. So a process can be dropped or
-//! left out, and a packet can be late, while the sockets behave as those of any TCP.
+//! Each host has a tokio runtime whose clock stands still, and a kernel with its sockets. In each
+//! millisecond faults begin and end, packets arrive, every process runs until all its tasks wait,
+//! and the packets that it has sent go on their way. So a process can be dropped or left out, and a
+//! packet can be late, while the sockets behave as those of any TCP.
 
 mod fault;
 mod machine;
 mod strike;
 mod wire;
 
+use crate::kernel::{Kernel, Names};
 use crate::log::{Inputs, Log};
 use crate::system::{Client, Main, Watch};
 use crate::watch::Progress;
 use crate::{Sink, System, panics};
 use aftermath_harness::hosts::{HostEnd, HostsPlan, NoRun, Packet, Seen, Sent};
 use aftermath_harness::seed::Seed;
-use aftermath_systems::operator::mix;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use fault::Fault;
 use machine::Machine;
 use std::cell::Cell;
 use std::mem::ManuallyDrop;
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use turmoil_net::{EnterGuard, KernelConfig, Net, Transport};
-use wire::{Parcel, Wire};
+use wire::Wire;
 
 /// Whole milliseconds, rounded up: the world knows no shorter time.
 fn ms(time: Nanos) -> u64 {
@@ -50,17 +48,14 @@ pub(crate) fn run(system: System, plan: HostsPlan, progress: &Progress) -> Resul
 struct World<'p> {
     plan: Arc<HostsPlan>,
     progress: &'p Progress,
-    net: EnterGuard,
     log: Log,
     /// Hosts of the service, then its client, then its sink.
     machines: Vec<Machine>,
     names: Vec<String>,
-    addresses: Vec<IpAddr>,
+    addresses: Arc<Names>,
     wire: Wire,
     faults: Vec<Fault>,
     packets: Vec<Packet>,
-    /// Packets that leave at once; kept for its memory.
-    leaving: Vec<turmoil_net::Packet>,
     ended: Vec<HostEnd>,
     now: u64,
     /// Since when no output has come and nothing else was awaited.
@@ -83,36 +78,27 @@ impl<'p> World<'p> {
         hosts.push((source, once(|log| client(Inputs::new(log.clone())))));
         hosts.push((sink, once(|log| watch(Sink(log.clone())))));
         let names: Vec<String> = hosts.iter().map(|(name, _)| name.clone()).collect();
-        if let Some(twice) = (1..names.len()).find(|nth| names[..*nth].contains(&names[*nth])) {
-            return Err(format!("two hosts are called `{}`: rename one", names[twice]));
-        }
+        let addresses = Arc::new(Names::new(&names)?);
         progress.begin(names.clone());
         let faults = plan.faults.iter().map(|fault| Fault::new(fault, &names));
         let faults = faults.collect::<Result<Vec<_>, _>>()?;
 
-        // A receive buffer that is full once stays closed for ever in turmoil-net 0.1.0. The times
-        // are those of Linux: a repetition after 1 s, and the end after 2 minutes.
-        let config = KernelConfig::default().recv_buf_cap(1 << 30).send_buf_cap(1 << 20);
-        let mut net = Net::with_config(config.retx_threshold(1_000).retx_max(120));
-        let mut machines = Vec::new();
-        for (name, main) in hosts {
-            let (id, address) = (net.add_host(&*name), net.lookup(&name));
-            machines.push(Machine::new(&name, id, address, main, plan.seed));
-        }
+        let machines = hosts.into_iter().enumerate().map(|(host, (name, main))| {
+            Machine::new(&name, Kernel::new(host, Arc::clone(&addresses)), main, plan.seed)
+        });
+        let machines = machines.collect();
         let (seed, inputs) = (Seed(plan.seed), plan.inputs.len());
         let plan = Arc::new(plan);
         let mut world = World {
             progress,
-            net: net.enter(),
             log: Log::new(Arc::clone(&plan), seed.stream("redelivery")),
             names,
-            addresses: machines.iter().map(|machine| machine.address).collect(),
+            addresses,
             machines,
             wire: Wire::new(ms(plan.latency_ns).max(1), seed.stream("loss")),
             faults,
             // About as many as a connection for each input makes.
-            packets: Vec::with_capacity(16 * inputs),
-            leaving: Vec::new(),
+            packets: Vec::with_capacity(10 * inputs),
             ended: Vec::new(),
             now: 0,
             quiet_since: 0,
@@ -129,17 +115,17 @@ impl<'p> World<'p> {
 
     fn start(&mut self, host: usize) {
         let now = self.time();
-        self.machines[host].start(&self.net, &self.log, now);
+        self.machines[host].start(&self.log, now);
     }
 
     fn step(&mut self) -> Result<(), String> {
         self.log.lock().now = self.now * MILLISECOND;
         aftermath_still::set_now(self.now * MILLISECOND);
         self.begin_and_end_faults();
-        let (net, machines) = (&self.net, &self.machines);
-        self.wire.arrive(self.now, |parcel| {
-            if !machines[usize::from(parcel.to.0)].silent {
-                net.deliver(parcel.packet);
+        self.wire.arrive(self.now, |host, packet| {
+            let machine = &self.machines[host];
+            if !machine.silent {
+                machine.kernel.stack().receive(packet);
             }
         });
         for host in 0..self.machines.len() {
@@ -161,7 +147,7 @@ impl<'p> World<'p> {
             machine.skip();
             return Ok(());
         }
-        let ended = machine.turn(&self.net, now);
+        let ended = machine.turn(now);
         let mut panics = panics::take();
         self.check_calls(host, &panics)?;
         let end = match ended {
@@ -202,7 +188,7 @@ impl<'p> World<'p> {
         } else if host < client || why != "returned" {
             self.tell_end(host, why);
         }
-        self.machines[host].stop(&self.net, now);
+        self.machines[host].stop(now);
     }
 
     fn tell_end(&mut self, host: usize, why: String) {
@@ -217,27 +203,19 @@ impl<'p> World<'p> {
 
     /// Packets that have left a host go on their way.
     fn send(&mut self) {
-        let mut leaving = std::mem::take(&mut self.leaving);
-        self.net.egress_all(&mut leaving);
-        for packet in leaving.drain(..) {
-            let host = |address| self.addresses.iter().position(|known| *known == address);
-            let (Some(from), Some(to)) = (host(packet.src), host(packet.dst)) else { continue };
-            if self.machines[from].silent {
-                continue;
-            }
-            let (content, start, ports) = match &packet.payload {
-                Transport::Tcp(tcp) => {
-                    let start = mix(tcp.seq.into(), tcp.ack.into());
-                    (&tcp.payload, start, (tcp.src_port, tcp.dst_port))
-                }
-                Transport::Udp(udp) => (&udp.payload, 0, (udp.src_port, udp.dst_port)),
-            };
-            let (from, to) = ((from as u16, ports.0), (to as u16, ports.1));
-            let (at, bytes, hash) = (self.now * MILLISECOND, packet.size(), hash(start, content));
-            self.packets.push(Packet { at, from, to, bytes, hash });
-            self.wire.send(self.now, Parcel { from, to, packet }, &mut self.faults);
+        for (from, machine) in self.machines.iter().enumerate() {
+            machine.kernel.stack().send(self.now, |packet| {
+                let Some(to) = self.addresses.host(*packet.to.ip()) else { return };
+                self.packets.push(Packet {
+                    at: self.now * MILLISECOND,
+                    from: (from as u16, packet.from.port()),
+                    to: (to as u16, packet.to.port()),
+                    bytes: packet.size(),
+                    hash: packet.hash(),
+                });
+                self.wire.send(self.now, (from, to), packet, &mut self.faults);
+            });
         }
-        self.leaving = leaving;
     }
 
     fn is_over(&mut self) -> bool {
@@ -271,10 +249,4 @@ impl<'p> World<'p> {
             hosts: std::mem::take(&mut self.names),
         }
     }
-}
-
-fn hash(start: u64, content: &[u8]) -> u64 {
-    let (words, rest) = content.as_chunks();
-    let hash = words.iter().fold(start, |hash, word| mix(hash, u64::from_le_bytes(*word)));
-    rest.iter().fold(hash, |hash, byte| mix(hash, (*byte).into()))
 }

@@ -3,9 +3,10 @@
 use super::World;
 use super::fault::Fault;
 use super::ms;
-use super::wire::{connections, reset};
+use crate::kernel::Packet;
 use crate::log::Again;
 use aftermath_harness::faults::{Effect, Left, LinkEffect};
+use std::collections::BTreeSet;
 
 /// Whether a fault is sure to begin or to end, so that the run has to wait for it.
 pub(super) fn awaited(faults: &[Fault]) -> bool {
@@ -46,8 +47,12 @@ impl World<'_> {
                 if machine.runs() {
                     fault.did("stopped a running process");
                 }
-                machine.silent |= !closes_connections;
-                machine.stop(&self.net, now);
+                machine.stop(now);
+                if !closes_connections {
+                    machine.silent = true;
+                    machine.kernel.lose_power();
+                    self.wire.lose_from(self.now, host, wire_dies);
+                }
                 match leaves {
                     Left::Written => machine.disk.kill(),
                     Left::Synced => {
@@ -56,9 +61,6 @@ impl World<'_> {
                     }
                     Left::Nothing => machine.lose(),
                 }
-                if wire_dies {
-                    self.wire.lose_from(host);
-                }
             }
             (Effect::Storage(effect), Some(host)) => self.machines[host].disk.begin(number, effect),
             (Effect::Link(LinkEffect::Cut | LinkEffect::Hold), _) => {
@@ -66,7 +68,7 @@ impl World<'_> {
             }
             (Effect::Link(LinkEffect::Reset { told }), _) => {
                 self.wire.cut(self.now, number, &mut self.faults);
-                self.wire.reset(self.now, &mut self.faults[number], &self.addresses, told);
+                self.break_connections(number, told);
             }
             (Effect::Link(LinkEffect::Again { millionths, within_ns }), _) => {
                 // Below TCP nothing comes twice, so the client sends its inputs again.
@@ -88,7 +90,7 @@ impl World<'_> {
                     crash && fault.is_on() && fault.host() == Some(host)
                 };
                 if !self.faults.iter().any(down) {
-                    self.restart(host);
+                    self.start(host);
                 }
             }
             (Effect::Storage(_), Some(host)) => self.machines[host].disk.end(number),
@@ -98,14 +100,24 @@ impl World<'_> {
         }
     }
 
-    fn restart(&mut self, host: usize) {
-        // Its kernel forgets the connections of the old process, or their ports would not be free.
-        for (own, peer) in connections(self.addresses[host]) {
-            self.net.deliver(reset(peer, own));
+    /// Breaks the connections that a fault is about. `told`: both ends learn it.
+    fn break_connections(&mut self, number: usize, told: bool) {
+        let fault = &mut self.faults[number];
+        let (mut ends, mut resets) = (BTreeSet::new(), Vec::new());
+        for (host, machine) in self.machines.iter().enumerate() {
+            for end in machine.kernel.stack().tcp.open_connections() {
+                let Some(peer) = self.addresses.host(*end.peer.ip()) else { continue };
+                if fault.on_link(host, peer).or(fault.on_link(peer, host)).is_some() {
+                    ends.extend([end.id, end.id.peer()]);
+                    resets.push(((peer, host), Packet::reset(end.peer, end.local, end.id)));
+                }
+            }
         }
-        self.send();
-        self.machines[host].silent = false;
-        self.start(host);
+        fault.had("connections broken", ends.len() as u64 / 2);
+        self.wire.lose_to(ends);
+        if told {
+            resets.into_iter().for_each(|(link, reset)| self.wire.inject(self.now, link, reset));
+        }
     }
 
     /// Asks disk and client how often a fault has had an effect there.

@@ -103,7 +103,7 @@ fn every_fault_has_its_effect_and_no_confirmed_input_is_lost() {
         "partition: packets held back",
         "slow-link: packets slowed",
         "message-loss: packets lost and sent again",
-        "heartbeat-loss: `heartbeat-loss` cannot hit a service",
+        "heartbeat-loss: `heartbeat-loss` needs a `port`",
         "connection-reset: packets held back, connections broken",
         // TCP drops a copy before the service can see it.
         "duplicate: ",
@@ -164,6 +164,8 @@ fn datagrams_are_lost_and_doubled() {
     };
     assert_eq!(outputs(r#"{"partition": {}}"#), 0);
     assert_eq!(outputs(r#"{"duplicate": {"probability": "100%"}}"#), 200);
+    assert_eq!(outputs(r#"{"heartbeat-loss": {"probability": "100%", "port": 1}}"#), 0);
+    assert_eq!(outputs(r#"{"heartbeat-loss": {"probability": "100%", "port": 2}}"#), 100);
     assert!((60..90).contains(&outputs(r#"{"message-loss": {"probability": "25%"}}"#)));
 }
 

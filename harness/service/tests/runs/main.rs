@@ -8,6 +8,7 @@ mod faults;
 mod marks;
 mod real;
 mod same;
+mod tcp;
 
 use aftermath_harness::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, Seen, Sent};
 use aftermath_service::{Service, System};

@@ -78,6 +78,12 @@ fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<F
     });
     let at = when::read(settings, number, place.as_ref(), context);
     let said: FaultConfig = settings.read(&path)?;
+    let port = format!("{path}.heartbeat-loss.port");
+    if settings.get(&port).is_some() {
+        let wrong = Mistake::new("the machines of a strategy have no ports");
+        settings.key_error(&port, wrong.help("leave `port` out: it is for services"));
+        return None;
+    }
     Some(FaultConfig { place: place?, at: at?, ..said })
 }
 

@@ -6,8 +6,7 @@ use super::super::diagnostic::Mistake;
 use super::super::faults::{far_away, instant};
 use super::super::settings::Settings;
 use super::Subject;
-use crate::faults::{ALL, Effect};
-use aftermath_systems::claim::FaultKind;
+use crate::faults::{ALL, Effect, LinkEffect};
 use aftermath_systems::protocol::Nanos;
 use serde_json::Value;
 
@@ -31,9 +30,18 @@ fn fault(settings: &Settings, number: usize) -> Option<FaultConfig> {
     let names = tables.find(|table| settings.get(table).is_some());
     let are_hosts = names.as_ref().is_none_or(|table| check_names(settings, table));
     let said: FaultConfig = settings.read(&path)?;
-    if said.kind() == FaultKind::HeartbeatLoss {
-        let wrong = "this cannot hit a service: a packet does not tell whether it is a heartbeat";
-        let help = "take `message-loss` or `partition`, which hit all packets of a link";
+    let subject = Subject::of(settings);
+    if let Effect::Link(LinkEffect::LoseHeartbeats { port, .. }) = said.settings.effect()
+        && (port.is_none() || subject == Subject::Engine)
+    {
+        let wrong = "a packet does not tell whether it is a heartbeat";
+        let help = match subject {
+            Subject::Engine => "take `partition`, which hits all packets of a link",
+            Subject::Service => {
+                "name the port that carries the heartbeats, such as `port = 7001`; or take \
+                 `message-loss`, which hits all packets of a link"
+            }
+        };
         settings.key_error(&names?, Mistake::new(wrong).help(help));
         return None;
     }
@@ -43,7 +51,6 @@ fn fault(settings: &Settings, number: usize) -> Option<FaultConfig> {
         settings.key_error(&format!("{}.reads_late", names?), Mistake::new(wrong).help(help));
         return None;
     }
-    let subject = Subject::of(settings);
     let refused = match &said.at {
         FaultAt::Point { .. } => Some("point"),
         FaultAt::Address { .. } => Some("incarnation"),

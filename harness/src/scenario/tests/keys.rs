@@ -42,6 +42,10 @@ fn the_keys_in_the_schema_are_those_that_are_read() {
             // It is written only if it is not 0.
             settings["pause"]["reads_late"] = Value::Null;
         }
+        if fault.name == "heartbeat-loss" {
+            // It is written only if it is given.
+            settings["heartbeat-loss"]["port"] = Value::Null;
+        }
         same_keys(&schema, &schema::of_fault(fault), &settings[fault.name], fault.name);
     }
 }

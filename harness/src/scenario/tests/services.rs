@@ -122,7 +122,8 @@ fn faults_name_hosts_and_marks() {
     let itself = fault("partition = { between = [\"a\", \"a\"] }, at = \"1s\"");
     wrong(itself, &["`a` is named twice"]);
     let heartbeats = fault("heartbeat-loss = { between = [\"a\", \"b\"] }, at = \"1s\"");
-    wrong(heartbeats, &["a packet does not tell whether it is a heartbeat"]);
+    wrong(heartbeats, &["a packet does not tell whether it is a heartbeat", "`port = 7001`"]);
+    good(fault("heartbeat-loss = { between = [\"a\", \"b\"], port = 7001 }, at = \"1s\""));
     let point = fault("pause = { node = \"a\" }, at = { point = \"took-over\" }");
     wrong(point, &["`point` is for strategies", "{ mark = \"NAME\" }"]);
 }

@@ -5,23 +5,22 @@
 //! clients and servers commonly need.
 //!
 //! Within a run, a host is reached by its name, and has one IPv4 address. TCP delivers every byte
-//! in order or breaks the connection, as always; a fault can make it late. A receiver that does not
-//! read never slows its sender down.
+//! in order or breaks the connection, as always; a fault can make it late.
 
-use crate::disk::Disk;
+mod address;
+mod simulated;
+
+pub use address::ToSocketAddrs;
+
+use crate::kernel::Kernel;
+use std::borrow::Borrow;
 use std::future::poll_fn;
 use std::io::{IoSlice, Result};
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net as real;
-use turmoil_net::shim::tokio::net as simulated;
-
-/// An address such as `"queue:7000"` or `("0.0.0.0", 80)`.
-pub trait ToSocketAddrs: real::ToSocketAddrs + simulated::ToSocketAddrs {}
-
-impl<T: real::ToSocketAddrs + simulated::ToSocketAddrs + ?Sized> ToSocketAddrs for T {}
 
 /// A simulated socket, or one of the operating system.
 #[derive(Debug)]
@@ -45,27 +44,28 @@ pub type UdpSocket = Socket<simulated::UdpSocket, real::UdpSocket>;
 /// Halves of a [`TcpStream`].
 pub mod tcp {
     use super::{Socket, real, simulated};
+    use std::sync::Arc;
 
     /// As [`tokio::net::tcp::ReadHalf`].
-    pub type ReadHalf<'a> = Socket<simulated::tcp::ReadHalf<'a>, real::tcp::ReadHalf<'a>>;
+    pub type ReadHalf<'a> = Socket<&'a simulated::TcpStream, real::tcp::ReadHalf<'a>>;
 
     /// As [`tokio::net::tcp::WriteHalf`].
-    pub type WriteHalf<'a> = Socket<simulated::tcp::WriteHalf<'a>, real::tcp::WriteHalf<'a>>;
+    pub type WriteHalf<'a> = Socket<&'a simulated::TcpStream, real::tcp::WriteHalf<'a>>;
 
     /// As [`tokio::net::tcp::OwnedReadHalf`].
-    pub type OwnedReadHalf = Socket<simulated::tcp::OwnedReadHalf, real::tcp::OwnedReadHalf>;
+    pub type OwnedReadHalf = Socket<Arc<simulated::TcpStream>, real::tcp::OwnedReadHalf>;
 
     /// As [`tokio::net::tcp::OwnedWriteHalf`].
-    pub type OwnedWriteHalf = Socket<simulated::tcp::OwnedWriteHalf, real::tcp::OwnedWriteHalf>;
+    pub type OwnedWriteHalf = Socket<simulated::OwnedWriteHalf, real::tcp::OwnedWriteHalf>;
 }
 
-/// The address within a run. Hosts have IPv4 only, so a server on all addresses of IPv6 listens on
-/// those of IPv4, as it does on Linux.
-fn within_run(address: &impl ToSocketAddrs) -> Result<SocketAddr> {
-    let address = simulated::ToSocketAddrs::to_socket_addr(address)?;
-    let is_any = address.is_ipv6() && address.ip().is_unspecified();
-    let any = SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port()));
-    Ok(if is_any { any } else { address })
+/// The addresses of a name such as `"queue:7000"`, as [`tokio::net::lookup_host`].
+pub async fn lookup_host(host: impl ToSocketAddrs) -> Result<impl Iterator<Item = SocketAddr>> {
+    let addresses = match Kernel::here() {
+        Some(kernel) => vec![address::resolve(&kernel, &host)?.into()],
+        None => real::lookup_host(host).await?.collect(),
+    };
+    Ok(addresses.into_iter())
 }
 
 /// Calls the same function of either socket.
@@ -91,8 +91,8 @@ macro_rules! same {
 impl TcpListener {
     /// Listens on an address; `0.0.0.0` is all of this host.
     pub async fn bind(address: impl ToSocketAddrs) -> Result<TcpListener> {
-        Ok(Socket(if Disk::is_here() {
-            Kind::Simulated(simulated::TcpListener::bind(within_run(&address)?).await?)
+        Ok(Socket(if let Some(kernel) = Kernel::here() {
+            Kind::Simulated(simulated::TcpListener::bind(kernel, address)?)
         } else {
             Kind::Real(real::TcpListener::bind(address).await?)
         }))
@@ -127,8 +127,8 @@ impl TcpListener {
 impl TcpStream {
     /// Connects to a server, such as `"queue:7000"`.
     pub async fn connect(address: impl ToSocketAddrs) -> Result<TcpStream> {
-        Ok(Socket(if Disk::is_here() {
-            Kind::Simulated(simulated::TcpStream::connect(within_run(&address)?).await?)
+        Ok(Socket(if let Some(kernel) = Kernel::here() {
+            Kind::Simulated(simulated::TcpStream::connect(kernel, address).await?)
         } else {
             Kind::Real(real::TcpStream::connect(address).await?)
         }))
@@ -139,12 +139,21 @@ impl TcpStream {
         either!(&self.0, stream => stream.peek(to).await)
     }
 
+    /// Waits until [`try_read`](Self::try_read) has something to tell.
+    pub async fn readable(&self) -> Result<()> {
+        either!(&self.0, stream => stream.readable().await)
+    }
+
+    /// Waits until [`try_write`](Self::try_write) has room.
+    pub async fn writable(&self) -> Result<()> {
+        either!(&self.0, stream => stream.writable().await)
+    }
+
     /// Two halves that borrow the stream.
     pub fn split(&mut self) -> (tcp::ReadHalf<'_>, tcp::WriteHalf<'_>) {
         match &mut self.0 {
             Kind::Simulated(stream) => {
-                let (read, write) = stream.split();
-                (Socket(Kind::Simulated(read)), Socket(Kind::Simulated(write)))
+                (Socket(Kind::Simulated(stream)), Socket(Kind::Simulated(stream)))
             }
             Kind::Real(stream) => {
                 let (read, write) = stream.split();
@@ -182,8 +191,8 @@ impl TcpStream {
 impl UdpSocket {
     /// Receives and sends datagrams on an address.
     pub async fn bind(address: impl ToSocketAddrs) -> Result<UdpSocket> {
-        Ok(Socket(if Disk::is_here() {
-            Kind::Simulated(simulated::UdpSocket::bind(within_run(&address)?).await?)
+        Ok(Socket(if let Some(kernel) = Kernel::here() {
+            Kind::Simulated(simulated::UdpSocket::bind(kernel, address)?)
         } else {
             Kind::Real(real::UdpSocket::bind(address).await?)
         }))
@@ -191,18 +200,12 @@ impl UdpSocket {
 
     /// Sends to this address and receives from no other.
     pub async fn connect(&self, address: impl ToSocketAddrs) -> Result<()> {
-        match &self.0 {
-            Kind::Simulated(socket) => socket.connect(within_run(&address)?).await,
-            Kind::Real(socket) => socket.connect(address).await,
-        }
+        either!(&self.0, socket => socket.connect(address).await)
     }
 
     /// Sends a datagram to an address.
     pub async fn send_to(&self, bytes: &[u8], to: impl ToSocketAddrs) -> Result<usize> {
-        match &self.0 {
-            Kind::Simulated(socket) => socket.send_to(bytes, within_run(&to)?).await,
-            Kind::Real(socket) => socket.send_to(bytes, to).await,
-        }
+        either!(&self.0, socket => socket.send_to(bytes, to).await)
     }
 
     /// Sends a datagram to the address that the socket is connected to.
@@ -229,23 +232,35 @@ impl UdpSocket {
     }
 }
 
-impl<S: AsyncRead + Unpin, R: AsyncRead + Unpin> AsyncRead for Socket<S, R> {
+impl<S: Borrow<simulated::TcpStream> + Unpin, R: AsyncRead + Unpin> AsyncRead for Socket<S, R> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context, to: &mut ReadBuf) -> Poll<Result<()>> {
-        either!(&mut self.0, socket => Pin::new(socket).poll_read(cx, to))
+        match &mut self.0 {
+            Kind::Simulated(stream) => S::borrow(stream).poll_read(cx, to).map_ok(drop),
+            Kind::Real(stream) => Pin::new(stream).poll_read(cx, to),
+        }
     }
 }
 
-impl<S: AsyncWrite + Unpin, R: AsyncWrite + Unpin> AsyncWrite for Socket<S, R> {
+impl<S: Borrow<simulated::TcpStream> + Unpin, R: AsyncWrite + Unpin> AsyncWrite for Socket<S, R> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context, bytes: &[u8]) -> Poll<Result<usize>> {
-        either!(&mut self.0, socket => Pin::new(socket).poll_write(cx, bytes))
+        match &mut self.0 {
+            Kind::Simulated(stream) => S::borrow(stream).poll_write(cx, bytes),
+            Kind::Real(stream) => Pin::new(stream).poll_write(cx, bytes),
+        }
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context) -> Poll<Result<()>> {
-        either!(&mut self.0, socket => Pin::new(socket).poll_flush(cx))
+        match &mut self.0 {
+            Kind::Simulated(_) => Poll::Ready(Ok(())),
+            Kind::Real(stream) => Pin::new(stream).poll_flush(cx),
+        }
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context) -> Poll<Result<()>> {
-        either!(&mut self.0, socket => Pin::new(socket).poll_shutdown(cx))
+        match &mut self.0 {
+            Kind::Simulated(stream) => Poll::Ready(S::borrow(stream).shutdown()),
+            Kind::Real(stream) => Pin::new(stream).poll_shutdown(cx),
+        }
     }
 
     fn poll_write_vectored(
@@ -253,11 +268,17 @@ impl<S: AsyncWrite + Unpin, R: AsyncWrite + Unpin> AsyncWrite for Socket<S, R> {
         cx: &mut Context,
         parts: &[IoSlice],
     ) -> Poll<Result<usize>> {
-        either!(&mut self.0, socket => Pin::new(socket).poll_write_vectored(cx, parts))
+        match &mut self.0 {
+            Kind::Simulated(stream) => {
+                let first = parts.iter().find(|part| !part.is_empty());
+                S::borrow(stream).poll_write(cx, first.map_or(&[], |part| part))
+            }
+            Kind::Real(stream) => Pin::new(stream).poll_write_vectored(cx, parts),
+        }
     }
 
     fn is_write_vectored(&self) -> bool {
-        either!(&self.0, socket => socket.is_write_vectored())
+        matches!(&self.0, Kind::Real(stream) if stream.is_write_vectored())
     }
 }
 

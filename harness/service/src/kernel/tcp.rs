@@ -1,0 +1,112 @@
+//! The listeners and TCP connections of one host. A connection on which nothing happens costs no
+//! time: each millisecond looks only at those that a packet, a call or a timer has touched.
+
+use super::connection::{Connection, State};
+use super::packet::{EndId, Flag, Header, Packet};
+use super::ports::Ports;
+use std::collections::{BTreeMap, VecDeque};
+use std::io::Result;
+use std::net::{Ipv4Addr, SocketAddrV4};
+
+/// A listener with so many connections that its process has not accepted ignores a SYN.
+const BACKLOG: usize = 1024;
+
+#[derive(Default)]
+pub(crate) struct Tcp {
+    pub listeners: Ports<EndId>,
+    connections: BTreeMap<EndId, Box<Connection>>,
+    /// Connections that may have something to send.
+    touched: Vec<EndId>,
+    /// When connections may have to probe their peers, earliest first.
+    timers: VecDeque<(u64, EndId)>,
+}
+
+impl Tcp {
+    pub(super) fn connect(&mut self, id: EndId, from: Ipv4Addr, to: SocketAddrV4) -> Result<()> {
+        let local = SocketAddrV4::new(from, self.listeners.reserve()?);
+        self.add(Connection::new(id, local, to));
+        Ok(())
+    }
+
+    fn add(&mut self, connection: Connection) {
+        self.touched.push(connection.id);
+        self.connections.insert(connection.id, Box::new(connection));
+    }
+
+    /// A connection of the process, or of one of its listeners.
+    pub fn connection(&mut self, id: EndId) -> &mut Connection {
+        if self.touched.last() != Some(&id) {
+            self.touched.push(id);
+        }
+        self.connections.get_mut(&id).expect("it stays until its process closes it")
+    }
+
+    pub fn open_connections(&self) -> impl Iterator<Item = &Connection> {
+        self.connections.values().map(Box::as_ref).filter(|connection| connection.is_open())
+    }
+
+    pub fn close_listener(&mut self, address: SocketAddrV4) {
+        for id in self.listeners.unbind(address) {
+            self.connection(id).abort();
+        }
+    }
+
+    pub(super) fn close_all(&mut self) {
+        self.listeners.unbind_all();
+        self.connections.values_mut().for_each(|connection| connection.close());
+        self.touched.extend(self.connections.keys());
+    }
+
+    /// Returns a reset if no socket takes the segment.
+    pub(super) fn receive(&mut self, header: Header, packet: &Packet) -> Option<Packet> {
+        let id = header.receiver;
+        let reset = || Packet::reset(packet.to, packet.from, id.peer());
+        match self.connections.get_mut(&id) {
+            Some(connection) if connection.state != State::Broken => {
+                let is_new = connection.state == State::SynReceived;
+                connection.receive(header, &packet.payload);
+                if is_new && connection.state == State::Established {
+                    match self.listeners.receiver(packet.to) {
+                        Some(listener) => listener.push(id),
+                        None => connection.abort(),
+                    }
+                }
+                self.touched.push(id);
+            }
+            None if header.flag == Flag::Syn => {
+                let Some(listener) = self.listeners.receiver(packet.to) else {
+                    return Some(reset());
+                };
+                if listener.queue.len() < BACKLOG {
+                    self.add(Connection::new(id, packet.to, packet.from));
+                }
+            }
+            _ if header.flag == Flag::Reset => {}
+            _ => return Some(reset()),
+        }
+        None
+    }
+
+    pub(super) fn send(&mut self, now: u64, out: &mut Vec<Packet>) {
+        while let Some(&(_, id)) = self.timers.front().filter(|(at, _)| *at <= now) {
+            self.timers.pop_front();
+            self.touched.push(id);
+        }
+        // Most connections are touched twice: by a packet, and by the task that it wakes.
+        self.touched.sort_unstable();
+        self.touched.dedup();
+        for id in self.touched.drain(..) {
+            let Some(connection) = self.connections.get_mut(&id) else { continue };
+            let timer = connection.probe_at;
+            connection.send(now, out);
+            if connection.is_over() {
+                if id.is_client() {
+                    self.listeners.release(connection.local.port());
+                }
+                self.connections.remove(&id);
+            } else if let Some(at) = connection.probe_at.filter(|at| Some(*at) != timer) {
+                self.timers.push_back((at, id));
+            }
+        }
+    }
+}
