@@ -2,8 +2,7 @@
 //! judged at its sink.
 
 use aftermath::net::{TcpListener, TcpStream};
-use aftermath::{Guarantee, Results, Scenario, ServiceEntry, Sink, System, service};
-use aftermath_reports::record::Status;
+use aftermath::{Guarantee, Results, Scenario, ServiceEntry, Sink, Status, System, service};
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;

@@ -7,8 +7,8 @@ use aftermath_harness::explore::service::ServiceSubject;
 use aftermath_harness::explore::shrink::{Limits, shrink};
 use aftermath_harness::explore::subject::Subject;
 use aftermath_harness::hosts::{
-    HostAt, HostFault, HostMark, HostPlace, Hosts, HostsPlan, NoRun, Output, Packet, Seen, Sent,
-    Struck,
+    HostAt, HostFault, HostMark, HostPlace, Hosts, HostsPlan, NoRun, Output, Packet, PacketKind,
+    Seen, Sent, Struck,
 };
 use aftermath_harness::judge::record::RunId;
 use aftermath_harness::scenario::config::{self, Worlds};
@@ -44,7 +44,14 @@ impl Hosts for Queue {
             let down = downs.iter().find(|down| down.contains(&input.due));
             let at = down.map_or(input.due, |down| down.end) + MS;
             let bytes = if variant == "differs" { run as u32 } else { 100 };
-            seen.packets.push(Packet { at, from: (1, 9), to: (0, 7000), bytes, hash: id });
+            seen.packets.push(Packet {
+                at,
+                from: (1, 9),
+                to: (0, 7000),
+                kind: PacketKind::Data,
+                bytes,
+                hash: id,
+            });
             if variant == "silent" || variant == "refuses" && down.is_some() {
                 seen.sent.push(Sent::Refused { at, why: "connection refused".into() });
                 continue;

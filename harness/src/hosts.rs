@@ -202,7 +202,22 @@ pub struct Packet {
     /// Numbers of hosts and their ports.
     pub from: (u16, u16),
     pub to: (u16, u16),
+    pub kind: PacketKind,
+    /// With its headers.
     pub bytes: u32,
     /// A hash of its content.
     pub hash: u64,
+}
+
+/// A segment of TCP, or a datagram of UDP.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum PacketKind {
+    Syn,
+    SynAck,
+    Ack,
+    Data,
+    DataAndFin,
+    Fin,
+    Reset,
+    Datagram,
 }

@@ -28,7 +28,7 @@ pub(crate) fn difference(first: &Seen, second: &Seen) -> Option<String> {
 }
 
 fn told(seen: &Seen, packet: Option<&Packet>) -> String {
-    let Some(Packet { at, from, to, bytes, hash }) = packet else {
+    let Some(Packet { at, from, to, bytes, hash, .. }) = packet else {
         return "no packet more".to_string();
     };
     let end = |(host, port): &(u16, u16)| {

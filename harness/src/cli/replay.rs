@@ -93,8 +93,8 @@ fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exi
     if let Some(file) = &args.diagram {
         draw(file, &told.record.run, &told.story)?;
     }
-    let packets = args.trace.as_ref().map(|_| told.packets);
-    Ok(print(args, &told.record, &told.story, packets).exit(exit(&told.record)))
+    let events = args.trace.as_ref().map(|_| told.trace);
+    Ok(print(args, &told.record, &told.story, events).exit(exit(&told.record)))
 }
 
 /// # Errors

@@ -6,6 +6,7 @@ pub mod campaign;
 pub mod records;
 pub mod search;
 pub mod service;
+mod service_trace;
 pub mod shrink;
 pub mod subject;
 pub mod sweep;

@@ -1,7 +1,8 @@
 //! The second kind of subject: a service of one's own, whose hosts run their own code.
 
+use super::service_trace::trace;
 use super::subject::{JudgedRun, Subject};
-use crate::hosts::{HostsPlan, NoRun, OUTSIDE, Packet, Seen, Sent};
+use crate::hosts::{HostsPlan, NoRun, OUTSIDE, Seen, Sent};
 use crate::judge::record::RunId;
 use crate::judge::service::{ServiceRun, ended, hash, record, story};
 use crate::plan::{service_run, service_twin};
@@ -29,8 +30,8 @@ pub struct ServiceSubject<'a> {
 pub struct ToldService {
     pub record: Record,
     pub story: Story,
-    /// Each packet in a line.
-    pub packets: String,
+    /// Each event in a line.
+    pub trace: String,
 }
 
 impl Subject for ServiceSubject<'_> {
@@ -79,17 +80,18 @@ impl ServiceSubject<'_> {
         ServiceRun { scenario: self.scenario, case: self.case, plan, run, twin }
     }
 
-    /// Runs a seed again. Returns the hash of the run, and each of its packets.
+    /// Runs a seed again. Returns the hash of the run, and each of its events.
     ///
     /// # Errors
     /// When nothing was seen of it: why.
     pub fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
-        let run = self.make(&self.plan(id, &self.expected(id.seed)))?;
-        Ok((hash(&run), packets(&run, &WHOLE)))
+        let plan = self.plan(id, &self.expected(id.seed));
+        let run = self.make(&plan)?;
+        Ok((hash(&run), trace(&plan, &run, &WHOLE)))
     }
 
     /// Runs a seed twice and tells everything about it. `stretch`: that of the story; `shown`: that
-    /// of the packets.
+    /// of the trace.
     ///
     /// # Errors
     /// When the two runs differ: how.
@@ -105,8 +107,8 @@ impl ServiceSubject<'_> {
         let judged = self.judged(plan, run, twin);
         let record = record(&judged, id);
         let story = story(&judged, &record, stretch);
-        let packets = run.as_ref().map_or(String::new(), |run| packets(run, shown));
-        Ok(ToldService { record, story, packets })
+        let trace = run.as_ref().map_or(String::new(), |run| trace(plan, run, shown));
+        Ok(ToldService { record, story, trace })
     }
 
     /// Makes a run twice, which must be the same.
@@ -207,18 +209,4 @@ fn silence(twin: &Seen) -> String {
     };
     twin.ended.iter().for_each(|end| why += &format!("; {}", ended(end)));
     why
-}
-
-/// The packets of these instants, one a line.
-fn packets(run: &Seen, instants: &Range<Nanos>) -> String {
-    let end = |(host, port): (u16, u16)| {
-        let name = run.hosts.get(usize::from(host)).map_or("?", |name| name);
-        format!("{name}:{port}")
-    };
-    let line = |packet: &Packet| {
-        let (at, from, to) = (packet.at as f64 / 1e6, end(packet.from), end(packet.to));
-        format!("{at:>14.6} ms  {from} -> {to}  {}\n", plural(packet.bytes.into(), "byte"))
-    };
-    let shown = run.packets.iter().filter(|packet| instants.contains(&packet.at));
-    shown.map(line).collect()
 }

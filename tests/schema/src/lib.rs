@@ -65,7 +65,7 @@ fn every_scenario_of_the_repository_is_valid() {
 }
 
 /// Mistakes that only the program can find: machines, files, and other places of the same file.
-const READER_ONLY: [&str; 11] = [
+const READER_ONLY: [&str; 12] = [
     "cannot-fail",
     "far-after-the-end",
     "first-has-none-before",
@@ -73,6 +73,7 @@ const READER_ONLY: [&str; 11] = [
     "no-recording",
     "only",
     "parallel",
+    "port-of-a-strategy",
     "swarm-too-late",
     "too-few-spares",
     "two-outcomes",

@@ -1,8 +1,8 @@
 //! One end of a TCP connection.
 //!
-//! While both machines live, the wire delivers every segment in order; a lost one comes as late as
-//! its retransmission would. So an end keeps no copy of the bytes that it has sent. Where Linux
-//! would retransmit, it sends a probe, which a restarted machine answers with a reset.
+//! The wire repeats lost segments and puts them in order, so an end keeps no copy of the bytes that
+//! it has sent. While they are not acknowledged it sends probes, which a restarted machine answers
+//! with a reset.
 
 use super::packet::{EndId, Flag, Header, Packet};
 use super::waiting::Waiting;
@@ -18,7 +18,7 @@ const SEND_BUFFER: usize = 1 << 20;
 const RECEIVE_BUFFER: u64 = 128 << 10;
 
 /// An end that waits for its peer asks again after so many ms.
-const PROBE_AFTER: u64 = 1_000;
+pub(crate) const PROBE_AFTER: u64 = 1_000;
 /// It gives up after so many probes without an answer.
 const PROBES_MAX: u32 = 120;
 
@@ -138,6 +138,7 @@ impl Connection {
     pub fn close(&mut self) {
         self.orphan = true;
         match self.state {
+            _ if self.owed == Some(Flag::Reset) => {}
             State::Established if self.incoming.unread.is_empty() => self.shut_down(),
             State::Established | State::SynReceived => self.abort(),
             State::SynSent | State::Broken => self.fail(ErrorKind::ConnectionAborted),
@@ -188,7 +189,7 @@ impl Connection {
             }
             (_, Flag::Reset) => return self.fail(ErrorKind::ConnectionReset),
             _ if self.owed == Some(Flag::Reset) => return,
-            // An earlier segment was lost together with the machine that would have repeated it.
+            // An old acknowledgement, or a segment behind one that its sender has given up.
             _ if header.sequence != self.incoming.received => return,
             (State::SynSent | State::SynReceived, _) => {
                 (self.state, self.orphan, self.owed) = (State::Established, false, None);
@@ -198,8 +199,8 @@ impl Connection {
             (State::Established, _) => {}
         }
         (self.probe_at, self.probes) = (None, 0);
-        self.outgoing.acknowledged = header.acknowledged;
-        self.outgoing.window_end = header.window_end;
+        self.outgoing.acknowledged = self.outgoing.acknowledged.max(header.acknowledged);
+        self.outgoing.window_end = self.outgoing.window_end.max(header.window_end);
         let fin = header.flag == Flag::Fin;
         if fin || !payload.is_empty() {
             self.incoming.unread.extend_from_slice(payload);

@@ -3,7 +3,7 @@
 //!
 //! The crate `turmoil-net` is made for this job, but its version 0.1.0 differs from Linux where
 //! faults lead: a write to a crashed process never fails, and a handshake that a client gave up
-//! keeps the port from the restarted server. `tests/runs/tcp.rs` has these cases and more.
+//! keeps the port from the restarted server. `tests/runs/tcp/` has these cases and more.
 
 mod connection;
 mod names;
@@ -12,7 +12,7 @@ mod ports;
 mod tcp;
 mod waiting;
 
-pub(crate) use connection::Connection;
+pub(crate) use connection::{Connection, PROBE_AFTER};
 pub(crate) use names::Names;
 pub(crate) use packet::{EndId, Packet};
 

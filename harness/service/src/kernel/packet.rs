@@ -1,5 +1,6 @@
 //! The packets that kernels exchange.
 
+use aftermath_harness::hosts::PacketKind;
 use aftermath_systems::operator::mix;
 use bytes::Bytes;
 use std::net::SocketAddrV4;
@@ -63,6 +64,19 @@ impl Packet {
         let header =
             Header { receiver, flag: Flag::Reset, sequence: 0, acknowledged: 0, window_end: 0 };
         Packet { from, to, tcp: Some(header), payload: Bytes::new() }
+    }
+
+    pub fn kind(&self) -> PacketKind {
+        let Some(header) = self.tcp else { return PacketKind::Datagram };
+        match header.flag {
+            Flag::Syn => PacketKind::Syn,
+            Flag::SynAck => PacketKind::SynAck,
+            Flag::Ack | Flag::Probe if self.payload.is_empty() => PacketKind::Ack,
+            Flag::Ack | Flag::Probe => PacketKind::Data,
+            Flag::Fin if self.payload.is_empty() => PacketKind::Fin,
+            Flag::Fin => PacketKind::DataAndFin,
+            Flag::Reset => PacketKind::Reset,
+        }
     }
 
     /// Its bytes, with the headers of IPv4 and of TCP or UDP.

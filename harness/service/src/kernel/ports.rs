@@ -66,8 +66,8 @@ impl<T> Ports<T> {
         self.bound.remove(&address).expect("it is bound once and closed once").queue
     }
 
-    pub(super) fn unbind_all(&mut self) {
-        self.bound.clear();
+    pub(super) fn unbind_all(&mut self) -> Vec<T> {
+        std::mem::take(&mut self.bound).into_values().flat_map(|socket| socket.queue).collect()
     }
 
     pub fn socket(&mut self, address: SocketAddrV4) -> &mut Bound<T> {

@@ -41,6 +41,10 @@ impl Tcp {
         self.connections.get_mut(&id).expect("it stays until its process closes it")
     }
 
+    pub fn is_open(&self, id: EndId) -> bool {
+        self.connections.get(&id).is_some_and(|connection| connection.is_open())
+    }
+
     pub fn open_connections(&self) -> impl Iterator<Item = &Connection> {
         self.connections.values().map(Box::as_ref).filter(|connection| connection.is_open())
     }
@@ -52,7 +56,9 @@ impl Tcp {
     }
 
     pub(super) fn close_all(&mut self) {
-        self.listeners.unbind_all();
+        for id in self.listeners.unbind_all() {
+            self.connection(id).abort();
+        }
         self.connections.values_mut().for_each(|connection| connection.close());
         self.touched.extend(self.connections.keys());
     }

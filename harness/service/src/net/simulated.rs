@@ -141,11 +141,11 @@ impl TcpStream {
     }
 
     pub fn try_read(&self, to: &mut [u8]) -> Result<usize> {
-        at_once(|cx| self.poll_read(cx, &mut ReadBuf::new(to)))
+        without_waiting(|cx| self.poll_read(cx, &mut ReadBuf::new(to)))
     }
 
     pub fn try_write(&self, bytes: &[u8]) -> Result<usize> {
-        at_once(|cx| self.poll_write(cx, bytes))
+        without_waiting(|cx| self.poll_write(cx, bytes))
     }
 
     pub fn peer_addr(&self) -> Result<SocketAddr> {
@@ -174,7 +174,7 @@ impl Drop for TcpStream {
     }
 }
 
-fn at_once(poll: impl FnOnce(&Context) -> Poll<Result<usize>>) -> Result<usize> {
+fn without_waiting(poll: impl FnOnce(&Context) -> Poll<Result<usize>>) -> Result<usize> {
     match poll(&Context::from_waker(Waker::noop())) {
         Poll::Ready(result) => result,
         Poll::Pending => Err(ErrorKind::WouldBlock.into()),

@@ -3,6 +3,7 @@
 use crate::disk::Disk;
 use crate::kernel::Kernel;
 use crate::log::Log;
+use crate::panics;
 use crate::system::{Host, Kept, Main, Task};
 use std::sync::Arc;
 use std::time::Duration;
@@ -61,9 +62,16 @@ impl Machine {
     /// Ends its process. The operating system closes the connections.
     pub fn stop(&mut self, now: Duration) {
         let _here = (self.kernel.enter(), self.disk.enter(now));
-        // A killed process says no goodbye, so its destructors find the sockets closed.
-        self.kernel.end_process();
         self.process = None;
+        self.kernel.end_process();
+        // A panic of a destructor would count against the host that runs next.
+        panics::take();
+    }
+
+    /// Kills its process. Its destructors find the sockets closed, since real ones would not run.
+    pub fn kill(&mut self, now: Duration) {
+        self.kernel.end_process();
+        self.stop(now);
     }
 
     /// Loses the machine with all that it kept.

@@ -7,6 +7,7 @@
 
 mod fault;
 mod machine;
+mod order;
 mod strike;
 mod wire;
 
@@ -60,6 +61,8 @@ struct World<'p> {
     now: u64,
     /// Since when no output has come and nothing else was awaited.
     quiet_since: u64,
+    /// By then TCP has repeated or probed for all packets that the faults so far have taken away.
+    repaired_at: u64,
     outputs: usize,
 }
 
@@ -102,6 +105,7 @@ impl<'p> World<'p> {
             ended: Vec::new(),
             now: 0,
             quiet_since: 0,
+            repaired_at: 0,
             outputs: 0,
             plan,
         };
@@ -122,6 +126,9 @@ impl<'p> World<'p> {
         self.log.lock().now = self.now * MILLISECOND;
         aftermath_still::set_now(self.now * MILLISECOND);
         self.begin_and_end_faults();
+        self.wire.repeat(self.now, &mut self.faults, |host, end| {
+            self.machines[host].kernel.stack().tcp.is_open(end)
+        });
         self.wire.arrive(self.now, |host, packet| {
             let machine = &self.machines[host];
             if !machine.silent {
@@ -210,6 +217,7 @@ impl<'p> World<'p> {
                     at: self.now * MILLISECOND,
                     from: (from as u16, packet.from.port()),
                     to: (to as u16, packet.to.port()),
+                    kind: packet.kind(),
                     bytes: packet.size(),
                     hash: packet.hash(),
                 });
@@ -222,6 +230,7 @@ impl<'p> World<'p> {
         let mut log = self.log.lock();
         let awaited = !log.all_answered()
             || self.faults.iter().any(Fault::is_on)
+            || self.now < self.repaired_at.max(self.wire.late_until)
             || strike::awaited(&self.faults);
         if log.outputs.len() > self.outputs || awaited {
             (self.outputs, self.quiet_since) = (log.outputs.len(), self.now);

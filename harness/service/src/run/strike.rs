@@ -3,7 +3,7 @@
 use super::World;
 use super::fault::Fault;
 use super::ms;
-use crate::kernel::Packet;
+use crate::kernel::{PROBE_AFTER, Packet};
 use crate::log::Again;
 use aftermath_harness::faults::{Effect, Left, LinkEffect};
 use std::collections::BTreeSet;
@@ -47,11 +47,13 @@ impl World<'_> {
                 if machine.runs() {
                     fault.did("stopped a running process");
                 }
-                machine.stop(now);
+                machine.kill(now);
                 if !closes_connections {
                     machine.silent = true;
                     machine.kernel.lose_power();
-                    self.wire.lose_from(self.now, host, wire_dies);
+                }
+                if wire_dies {
+                    self.wire.lose_from(host);
                 }
                 match leaves {
                     Left::Written => machine.disk.kill(),
@@ -83,6 +85,11 @@ impl World<'_> {
 
     fn end(&mut self, number: usize) {
         self.collect_effects(number);
+        if let Effect::Link(_) | Effect::Crash { closes_connections: false, .. } =
+            self.faults[number].effect
+        {
+            self.repaired_at = self.now + PROBE_AFTER;
+        }
         match (self.faults[number].effect, self.faults[number].host()) {
             (Effect::Crash { .. }, Some(host)) => {
                 let down = |fault: &Fault| {
@@ -109,15 +116,12 @@ impl World<'_> {
                 let Some(peer) = self.addresses.host(*end.peer.ip()) else { continue };
                 if fault.on_link(host, peer).or(fault.on_link(peer, host)).is_some() {
                     ends.extend([end.id, end.id.peer()]);
-                    resets.push(((peer, host), Packet::reset(end.peer, end.local, end.id)));
+                    resets.extend(told.then(|| (host, Packet::reset(end.peer, end.local, end.id))));
                 }
             }
         }
         fault.had("connections broken", ends.len() as u64 / 2);
-        self.wire.lose_to(ends);
-        if told {
-            resets.into_iter().for_each(|(link, reset)| self.wire.inject(self.now, link, reset));
-        }
+        self.wire.break_ends(self.now, ends, resets);
     }
 
     /// Asks disk and client how often a fault has had an effect there.

@@ -1,37 +1,35 @@
 //! The packets between hosts, from the instant at which they leave one until they reach the other.
 //!
-//! The wire stands in for the retransmissions of TCP. A segment that a fault takes away comes as
-//! late as its repetition would, and later segments of the connection wait for it, as they do in a
-//! real receiver. It never comes if its machine is lost before. Datagrams of UDP are simply lost.
+//! The wire stands in for the retransmissions of TCP. It sends a segment that a fault has dropped
+//! again, if the sender still has the connection by then. Datagrams of UDP are simply lost.
 
 use super::fault::Fault;
 use super::ms;
+use super::order::{Order, Place};
 use crate::kernel::{EndId, Packet};
-use aftermath_harness::faults::LinkEffect;
+use aftermath_harness::faults::{Effect, LinkEffect};
+use aftermath_harness::hosts::PacketKind;
 use aftermath_harness::seed::Draw;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// After so many ms without an answer, TCP sends a packet again.
 const REPEATED_AFTER: u64 = 200;
 
-/// The numbers of the sending and the receiving host.
-type Link = (usize, usize);
-
 #[derive(Clone)]
 struct Parcel {
-    link: Link,
+    /// The numbers of the hosts.
+    from: usize,
+    to: usize,
     packet: Packet,
-    /// Counts the packets in the order in which they were sent.
-    serial: u64,
-    /// When its sender repeats it, if it was lost.
-    repeated_at: Option<u64>,
+    /// `None` for a datagram.
+    place: Option<Place>,
 }
 
-impl Parcel {
-    /// The end of a TCP connection that it is meant for.
-    fn receiver(&self) -> Option<EndId> {
-        self.packet.tcp.map(|header| header.receiver)
-    }
+/// The effect of all faults of a link on one packet.
+enum Fate {
+    Arrives { late_by: u64, copy_after: Option<u64> },
+    Dropped,
+    HeldBy(usize),
 }
 
 pub(crate) struct Wire {
@@ -41,12 +39,19 @@ pub(crate) struct Wire {
     under_way: BTreeMap<u64, Vec<Parcel>>,
     /// Empty; kept for its memory.
     spare: Vec<Parcel>,
+    /// Segments by the ms at which they are sent again.
+    dropped: BTreeMap<u64, Vec<Parcel>>,
     /// By the fault that holds them back.
     held: BTreeMap<usize, Vec<Parcel>>,
-    /// When the last late packet for an end arrives: none may overtake it.
-    late: BTreeMap<EndId, u64>,
+    order: Order<Parcel>,
+    /// Packets that the kernels get in this ms.
+    ready: Vec<Parcel>,
     /// The ends of connections that a fault has broken.
     dead: BTreeSet<EndId>,
+    /// The resets that tell them so, with their hosts, by the ms at which they arrive.
+    resets: BTreeMap<u64, Vec<(usize, Packet)>>,
+    /// When the last packet arrives that a fault has slowed or doubled.
+    pub late_until: u64,
     draw: Draw,
 }
 
@@ -57,36 +62,59 @@ impl Wire {
             sent: 0,
             under_way: BTreeMap::new(),
             spare: Vec::new(),
+            dropped: BTreeMap::new(),
             held: BTreeMap::new(),
-            late: BTreeMap::new(),
+            order: Order::new(),
+            ready: Vec::new(),
             dead: BTreeSet::new(),
+            resets: BTreeMap::new(),
+            late_until: 0,
             draw,
         }
     }
 
-    pub fn send(&mut self, now: u64, link: Link, packet: Packet, faults: &mut [Fault]) {
-        let parcel = self.parcel(link, packet);
-        if !parcel.receiver().is_some_and(|end| self.dead.contains(&end)) {
-            self.pass(now, parcel, faults);
+    pub fn send(
+        &mut self,
+        now: u64,
+        (from, to): (usize, usize),
+        packet: Packet,
+        faults: &mut [Fault],
+    ) {
+        self.sent += 1;
+        let place = packet.tcp.map(|header| (header.receiver, self.sent));
+        self.pass(now, Parcel { from, to, packet, place }, faults);
+    }
+
+    fn pass(&mut self, now: u64, parcel: Parcel, faults: &mut [Fault]) {
+        let fate = self.fate(&parcel, faults);
+        // Nothing waits for a bare acknowledgement, since any later segment replaces it.
+        if let Some(place) = parcel.place
+            && !matches!(fate, Fate::Arrives { late_by: 0, .. })
+            && parcel.packet.kind() != PacketKind::Ack
+        {
+            self.order.mark_late(place);
+        }
+        match fate {
+            Fate::Arrives { late_by, copy_after } => {
+                let due = now + self.latency + late_by;
+                if late_by > 0 || copy_after.is_some() {
+                    self.late_until = self.late_until.max(due + copy_after.unwrap_or(0));
+                }
+                if let Some(after) = copy_after {
+                    self.add(due + after, parcel.clone());
+                }
+                self.add(due, parcel);
+            }
+            Fate::Dropped if parcel.place.is_none() => {}
+            Fate::Dropped => self.dropped.entry(now + REPEATED_AFTER).or_default().push(parcel),
+            Fate::HeldBy(fault) => self.held.entry(fault).or_default().push(parcel),
         }
     }
 
-    /// Sends a packet of a fault itself, past the faults that are on.
-    pub fn inject(&mut self, now: u64, link: Link, packet: Packet) {
-        let parcel = self.parcel(link, packet);
-        self.add(now + self.latency, parcel);
-    }
-
-    fn parcel(&mut self, link: Link, packet: Packet) -> Parcel {
-        self.sent += 1;
-        Parcel { link, packet, serial: self.sent, repeated_at: None }
-    }
-
-    /// The faults of its link decide when a packet arrives.
-    fn pass(&mut self, now: u64, mut parcel: Parcel, faults: &mut [Fault]) {
-        let (tcp, mut due, mut copy) = (parcel.packet.tcp.is_some(), now + self.latency, None);
+    fn fate(&mut self, parcel: &Parcel, faults: &mut [Fault]) -> Fate {
+        let (tcp, mut late_by, mut copy_after) = (parcel.place.is_some(), 0, None);
         for (number, fault) in faults.iter_mut().enumerate() {
-            let Some(effect) = fault.on_link(parcel.link.0, parcel.link.1) else { continue };
+            let Some(effect) = fault.on_link(parcel.from, parcel.to) else { continue };
             if let LinkEffect::LoseHeartbeats { port: Some(port), .. } = effect
                 && ![parcel.packet.from.port(), parcel.packet.to.port()].contains(&port)
             {
@@ -97,57 +125,39 @@ impl Wire {
                 continue;
             }
             match effect {
+                LinkEffect::Cut | LinkEffect::Reset { .. } if !tcp => {
+                    fault.had("packets lost", 1);
+                    return Fate::Dropped;
+                }
                 LinkEffect::Hold | LinkEffect::Cut | LinkEffect::Reset { .. } => {
-                    if tcp || effect == LinkEffect::Hold {
-                        fault.had("packets held back", 1);
-                        if effect != LinkEffect::Hold {
-                            // At the end of the fault, which may not be known yet.
-                            parcel.repeated_at = Some(u64::MAX);
-                        }
-                        self.held.entry(number).or_default().push(parcel);
-                    } else {
-                        fault.had("packets lost", 1);
-                    }
-                    return;
+                    fault.had("packets held back", 1);
+                    return Fate::HeldBy(number);
                 }
                 LinkEffect::Lose { .. } | LinkEffect::LoseHeartbeats { .. } => {
-                    if !tcp {
-                        return fault.had("packets lost", 1);
-                    }
-                    parcel.repeated_at = Some(now + REPEATED_AFTER);
-                    due += REPEATED_AFTER;
-                    fault.had("packets lost and sent again", 1);
+                    fault.had(if tcp { "packets lost and sent again" } else { "packets lost" }, 1);
+                    return Fate::Dropped;
                 }
                 LinkEffect::Slow { by_ns, jitter_ns } => {
-                    due += ms(by_ns + self.draw.below(jitter_ns + 1));
+                    late_by += ms(by_ns + self.draw.below(jitter_ns + 1));
                     fault.had("packets slowed", 1);
                 }
                 LinkEffect::Delay { by_ns, .. } => {
-                    due += ms(by_ns);
+                    late_by += ms(by_ns);
                     fault.had("packets slowed", 1);
                 }
                 // TCP drops a copy, so no service can notice it.
                 LinkEffect::Copy { .. } | LinkEffect::Again { .. } if tcp => {}
                 LinkEffect::Copy { after_ns, .. } => {
-                    copy = Some(ms(after_ns));
+                    copy_after = Some(ms(after_ns));
                     fault.had("packets doubled", 1);
                 }
                 LinkEffect::Again { within_ns, .. } => {
-                    copy = Some(ms(self.draw.below(within_ns)));
+                    copy_after = Some(ms(self.draw.below(within_ns)));
                     fault.had("packets doubled", 1);
                 }
             }
         }
-        if let Some(end) = parcel.receiver() {
-            due = self.late.get(&end).map_or(due, |last| due.max(*last));
-            if due > now + self.latency {
-                self.late.insert(end, due);
-            }
-        }
-        if let Some(after) = copy {
-            self.add(due + after, parcel.clone());
-        }
-        self.add(due, parcel);
+        Fate::Arrives { late_by, copy_after }
     }
 
     fn add(&mut self, due: u64, parcel: Parcel) {
@@ -155,20 +165,58 @@ impl Wire {
         same.push(parcel);
     }
 
+    fn lose(&mut self, parcel: &Parcel) {
+        if let Some(place) = parcel.place {
+            self.order.give_up(place, &mut self.ready);
+        }
+    }
+
+    /// Sends dropped segments again. `is_open`: whether a host still has this end of a connection.
+    pub fn repeat(
+        &mut self,
+        now: u64,
+        faults: &mut [Fault],
+        is_open: impl Fn(usize, EndId) -> bool,
+    ) {
+        for parcel in self.dropped.remove(&now).unwrap_or_default() {
+            if parcel.place.is_some_and(|(end, _)| is_open(parcel.from, end.peer())) {
+                self.pass(now, parcel, faults);
+            } else {
+                self.lose(&parcel);
+            }
+        }
+    }
+
     /// Hands on each packet that arrives now, with the number of its host.
     pub fn arrive(&mut self, now: u64, mut each: impl FnMut(usize, Packet)) {
-        let next = self.under_way.first_entry().filter(|next| *next.key() <= now);
-        if let Some(next) = next {
-            let mut parcels = next.remove();
-            parcels.drain(..).for_each(|parcel| each(parcel.link.1, parcel.packet));
+        if let Some(mut parcels) = self.under_way.remove(&now) {
+            for parcel in parcels.drain(..) {
+                match parcel.place {
+                    Some(place) => self.order.arrive(place, parcel, &mut self.ready),
+                    None => self.ready.push(parcel),
+                }
+            }
             self.spare = parcels;
+        }
+        for parcel in self.ready.drain(..) {
+            let Parcel { from, to, packet, place } = parcel;
+            match place.filter(|(end, _)| self.dead.contains(end)) {
+                None => each(to, packet),
+                // As a firewall answers that has forgotten the connection.
+                Some((end, _)) => {
+                    let reset = Packet::reset(packet.to, packet.from, end.peer());
+                    self.resets.entry(now + self.latency).or_default().push((from, reset));
+                }
+            }
+        }
+        for (host, reset) in self.resets.remove(&now).unwrap_or_default() {
+            each(host, reset);
         }
     }
 
     /// A fault that cuts a link has begun: packets that are under way meet it as well.
     pub fn cut(&mut self, now: u64, number: usize, faults: &mut [Fault]) {
-        let fault = &faults[number];
-        let met = |parcel: &mut Parcel| fault.on_link(parcel.link.0, parcel.link.1).is_some();
+        let met = |parcel: &mut Parcel| faults[number].on_link(parcel.from, parcel.to).is_some();
         let met: Vec<Parcel> =
             self.under_way.values_mut().flat_map(|parcels| parcels.extract_if(.., met)).collect();
         for parcel in met {
@@ -176,32 +224,28 @@ impl Wire {
         }
     }
 
-    /// A fault that held packets back is over.
+    /// A fault that held packets back is over. Unless the network has kept them, their senders
+    /// have to repeat them.
     pub fn release(&mut self, now: u64, number: usize, faults: &mut [Fault]) {
-        let mut held = self.held.remove(&number).unwrap_or_default();
-        // Older packets may have come late, from another fault that held them.
-        held.sort_by_key(|parcel| parcel.serial);
-        for parcel in held {
-            let repeated_at = parcel.repeated_at.map(|at| at.min(now));
-            self.pass(now, Parcel { repeated_at, ..parcel }, faults);
+        let held = self.held.remove(&number).unwrap_or_default();
+        if faults[number].effect == Effect::Link(LinkEffect::Hold) {
+            held.into_iter().for_each(|parcel| self.pass(now, parcel, faults));
+        } else {
+            self.dropped.entry(now).or_default().extend(held);
         }
     }
 
-    /// A machine is lost, and repeats no packet. `all`: those on their way are lost too.
-    pub fn lose_from(&mut self, now: u64, host: usize, all: bool) {
-        self.lose(|parcel| {
-            parcel.link.0 == host && (all || parcel.repeated_at.is_some_and(|at| at >= now))
-        });
-    }
-
-    /// No packet reaches these ends of connections any more.
-    pub fn lose_to(&mut self, ends: BTreeSet<EndId>) {
-        self.lose(|parcel| parcel.receiver().is_some_and(|end| ends.contains(&end)));
-        self.dead.extend(ends);
-    }
-
-    fn lose(&mut self, is_lost: impl Fn(&Parcel) -> bool) {
+    /// All packets that this host has sent are lost.
+    pub fn lose_from(&mut self, host: usize) {
         let all = self.under_way.values_mut().chain(self.held.values_mut());
-        all.for_each(|parcels| parcels.retain(|parcel| !is_lost(parcel)));
+        let lost: Vec<Parcel> =
+            all.flat_map(|parcels| parcels.extract_if(.., |parcel| parcel.from == host)).collect();
+        lost.iter().for_each(|parcel| self.lose(parcel));
+    }
+
+    /// No packet reaches these ends of connections any more, except these resets for their hosts.
+    pub fn break_ends(&mut self, now: u64, ends: BTreeSet<EndId>, resets: Vec<(usize, Packet)>) {
+        self.dead.extend(ends);
+        self.resets.entry(now + self.latency).or_default().extend(resets);
     }
 }

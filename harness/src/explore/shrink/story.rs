@@ -243,7 +243,7 @@ fn outcome(record: &Record) -> Vec<String> {
                 milliseconds(fault.at_ns.saturating_add(ns))
             ),
             Time::MoreThanNs(_) => format!("The stream ends before recovery from {name}."),
-            Time::None => format!("There is no recovery from {name}."),
+            Time::None => format!("No output shows a recovery from {name}."),
         });
     }
     lines

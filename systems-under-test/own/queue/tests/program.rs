@@ -22,10 +22,13 @@ fn a_run_that_loses_messages_is_told_with_every_packet() {
         "crash",
         "--strategy",
         "answers-early",
-        "--trace=1s..1.01s",
+        "--trace=1s..2s",
     ]);
     assert_eq!(code, Some(1), "{told}");
-    for part in ["client:", " -> a:7000", "process-crash of a", "observed never arrived"] {
+    let packets = ["client:", " -> a:7000  40 bytes  SYN", "bytes  data", "bytes  RST"];
+    let events =
+        ["process-crash of a begins", "is accepted", "comes out", "observed never arrived"];
+    for part in [packets, events].concat() {
         assert!(told.contains(part), "{part}:\n{told}");
     }
 }
