@@ -6,6 +6,7 @@ use crate::faults::FaultSettings;
 pub use aftermath_reports::record::Computer;
 use aftermath_systems::protocol::Nanos;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// Why nothing was seen of a run, or cannot be, and what to do.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, thiserror::Error)]
@@ -77,6 +78,9 @@ pub struct HostsPlan {
     /// The run ends when no output has come for so long, nothing is sent any more and every fault
     /// is over.
     pub quiet_ns: Nanos,
+    /// The scenario sets no `drain_within`, so the backend decides how much longer than `quiet_ns`
+    /// it waits for late outputs.
+    pub default_drain: bool,
     /// The run ends here in any case.
     pub longest_ns: Nanos,
 }
@@ -147,6 +151,26 @@ pub struct Seen {
     pub length_ns: Nanos,
     /// Whether the client got rid of every input before the run ended.
     pub drained: bool,
+    /// Set if the run ended while the system was known to have work left.
+    pub pending: Option<Pending>,
+}
+
+/// Work that the system had not finished when the run ended.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Pending {
+    /// The evidence, as a clause: "10 messages were still in the engine".
+    pub why: String,
+    /// The inputs whose outputs may still come. Missing outputs of other inputs are lost.
+    pub inputs: PendingInputs,
+}
+
+/// What a backend knows about the inputs that are still pending.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum PendingInputs {
+    Ids(BTreeSet<u64>),
+    /// Only their number.
+    AtMost(u64),
+    Unknown,
 }
 
 /// The fate of an input at the client.

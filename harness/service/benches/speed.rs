@@ -117,6 +117,7 @@ fn main() {
         faults: Vec::new(),
         patience_ns: 10_000 * ms,
         quiet_ns: 10 * ms,
+        default_drain: false,
         longest_ns: 60_000 * ms,
     };
     let run = || {

@@ -107,6 +107,7 @@ mod tests {
             faults: Vec::new(),
             patience_ns: 1,
             quiet_ns: 500_000_000,
+            default_drain: false,
             longest_ns: 1_000_000_000,
         };
         let told = run_here(describe, plan, 1).expect_err("the run never ends");

@@ -24,6 +24,7 @@ fn main() {
         faults: Vec::new(),
         patience_ns: 1,
         quiet_ns: 10_000_000,
+        default_drain: false,
         longest_ns: 1_000_000_000,
     };
     let seen = service.run(&plan).expect("the run is made");

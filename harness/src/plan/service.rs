@@ -14,7 +14,8 @@ const OVERTIME: Nanos = 60 * SECOND;
 pub fn service_twin(config: &ServiceConfig, seed: Seed) -> HostsPlan {
     let inputs = inputs(config, seed);
     let end = inputs.last().map_or(config.warm_up_ns, |input| input.due);
-    let waits = config.patience_ns.saturating_add(config.drain_within_ns);
+    let quiet_ns = config.drain_within_ns.unwrap_or(SECOND);
+    let waits = config.patience_ns.saturating_add(quiet_ns);
     HostsPlan {
         variant: config.variant.unwrap_or_default().to_string(),
         seed: seed.0,
@@ -22,7 +23,8 @@ pub fn service_twin(config: &ServiceConfig, seed: Seed) -> HostsPlan {
         latency_ns: config.latency_ns,
         faults: Vec::new(),
         patience_ns: config.patience_ns,
-        quiet_ns: config.drain_within_ns,
+        quiet_ns,
+        default_drain: config.drain_within_ns.is_none(),
         longest_ns: end.saturating_add(waits).saturating_add(OVERTIME),
     }
 }

@@ -14,7 +14,6 @@ use super::values::{BugName, PipelineName, StrategyName, Time, TupleRange};
 use aftermath_systems::options::{OptionDoc, OptionKind, format_duration};
 use aftermath_systems::pipelines::{self, VertexRole};
 use aftermath_systems::planted_bugs;
-use aftermath_systems::protocol::SECOND;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -160,7 +159,7 @@ pub(super) fn service_keys(
     };
     let engine = config.engine.clone();
     let run = Run {
-        drain_within: (config.drain_within_ns != SECOND).then_some(Time(config.drain_within_ns)),
+        drain_within: config.drain_within_ns.map(Time),
         service: engine.is_none().then(service),
         engine: engine.map(|own| Engine { promises: Some(vec![config.claims]), ..own }),
         input: Some(input(&config.input, &config.kept, config.pace, named)),

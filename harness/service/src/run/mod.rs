@@ -255,6 +255,7 @@ impl<'p> World<'p> {
             packets: std::mem::take(&mut self.packets),
             length_ns: self.now * MILLISECOND,
             drained,
+            pending: None,
             hosts: std::mem::take(&mut self.names),
         }
     }

@@ -27,6 +27,7 @@ fn plan(inputs: u64) -> HostsPlan {
         faults: Vec::new(),
         patience_ns: 5_000 * MS,
         quiet_ns: 500 * MS,
+        default_drain: false,
         longest_ns: 30_000 * MS,
     }
 }

@@ -30,7 +30,7 @@ pub struct ServiceConfig {
     /// An input is given up after so long, ns.
     pub patience_ns: Nanos,
     /// A run ends when nothing has come out for so long and everything is over, ns.
-    pub drain_within_ns: Nanos,
+    pub drain_within_ns: Option<Nanos>,
     pub latency_ns: Nanos,
     pub input: InputConfig,
     /// Which inputs of it; they keep their instants.

@@ -15,7 +15,6 @@ use super::settings::Settings;
 use super::values::{Positive, Ticks, Time};
 use crate::registry::{Registry, ServiceEntry};
 use aftermath_systems::pipelines::InputSchema;
-use aftermath_systems::protocol::SECOND;
 use serde_json::Value;
 use std::fmt;
 use std::ops::Range;
@@ -141,7 +140,7 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         claims,
         warm_up_ns: said.warm_up.ns(),
         patience_ns: said.patience.ns(),
-        drain_within_ns: drain_within.map_or(SECOND, Positive::ns),
+        drain_within_ns: drain_within.map(Positive::ns),
         latency_ns: latency.unwrap_or(Network::default().latency).ns(),
         input: input.clone(),
         kept: kept.clone(),
