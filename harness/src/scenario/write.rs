@@ -14,6 +14,7 @@ use super::values::{BugName, PipelineName, StrategyName, Time, TupleRange};
 use aftermath_systems::options::{OptionDoc, OptionKind, format_duration};
 use aftermath_systems::pipelines::{self, VertexRole};
 use aftermath_systems::planted_bugs;
+use aftermath_systems::protocol::SECOND;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
