@@ -64,7 +64,7 @@ impl Results {
     ///
     /// # Panics
     /// When a run broke a promise or an expectation, with the evidence and a line that runs it
-    /// again. When no fault of a case had an effect in any run: then nothing was tested.
+    /// again. When a case is inconclusive, with the evidence that is missing.
     #[track_caller]
     pub fn assert_held(&self) {
         let fails =
@@ -80,7 +80,7 @@ impl Results {
 /// "loss: case base under my-strategy is broken".
 fn one_line(case: &CaseResult) -> String {
     let verdict = match case.status {
-        Status::Inconclusive => "is inconclusive: nothing was tested",
+        Status::Inconclusive => "is inconclusive",
         _ => "is broken",
     };
     format!("{}: case {} under {} {verdict}", case.scenario, case.case, case.strategy)

@@ -9,10 +9,9 @@ pub use service::{ServiceScenario, service};
 use crate::Results;
 use crate::strategy::StrategyEntry;
 use aftermath_harness::explore::campaign::{Campaign, KEPT_MAX, Outcome};
-use aftermath_harness::judge::judgement::Expected;
+use aftermath_harness::judge::judgement::{CaseVerdict, Expected};
 use aftermath_harness::scenario::config::{self, AnyCase};
 use aftermath_harness::{Registry, ServiceEntry, scenario};
-use aftermath_reports::record::Status;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -123,13 +122,11 @@ fn judge_alone(scenario: &config::Scenario, outcome: &mut Outcome) {
     for case in &mut outcome.cases {
         let of_case = |known: &AnyCase| known.name() == case.case && known.label() == case.strategy;
         let expected = scenario.every_case().find(of_case).map(Expected::of).unwrap_or_default();
-        let mut records = outcome.records.iter();
-        let fails = records.any(|record| {
-            let run = &record.run;
-            run.case == case.case && run.strategy == case.strategy && expected.fails(record)
-        });
-        case.status = if fails { Status::Broken } else { Status::Held };
-        case.checks.clear();
+        let expected = Expected { status: expected.status, ..Expected::default() };
+        let mut verdict = CaseVerdict::default();
+        let records = outcome.records.iter().filter(|record| record.run.case_name() == case.name());
+        records.for_each(|record| verdict.add(&expected, record));
+        *case = verdict.result(&expected, case.name());
     }
 }
 

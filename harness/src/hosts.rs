@@ -131,7 +131,8 @@ pub enum HostAt {
 /// All that one run leaves behind.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Seen {
-    /// Why this computer cannot make the run, if it cannot. Then all else is empty.
+    /// Why the run could not be made or observed, through no fault of the system. Then nothing else
+    /// in here is judged.
     pub impossible: Option<String>,
     /// Where it was made, if its processes were real.
     pub computer: Option<Computer>,
@@ -143,7 +144,7 @@ pub struct Seen {
     pub outputs: Vec<Output>,
     /// One for each fault.
     pub faults: Vec<Struck>,
-    /// Hosts that ended, or in which a task panicked, though no fault had hit them.
+    /// Hosts that ended, or in which a task panicked, without a fault or after their restart.
     pub ended: Vec<HostEnd>,
     pub marks: Vec<HostMark>,
     /// All packets between hosts, in the order in which they were sent.
@@ -154,6 +155,29 @@ pub struct Seen {
     /// Set if the run ended while the system was known to have work left.
     pub pending: Option<Pending>,
 }
+
+impl Seen {
+    /// Whether the system accepted this input.
+    pub fn accepted(&self, input: u64) -> bool {
+        matches!(self.sent.get(input as usize), Some(Sent::Accepted { .. }))
+    }
+
+    /// The inputs that have at least one output.
+    pub fn inputs_with_output(&self) -> BTreeSet<u64> {
+        self.outputs.iter().map(|output| output.input).collect()
+    }
+
+    /// The first rejected input from this one on, with the reason.
+    pub fn rejection_from(&self, input: usize) -> Option<(usize, &str)> {
+        self.sent.iter().enumerate().skip(input).find_map(|(input, sent)| match sent {
+            Sent::Refused { why, .. } => Some((input, why.as_str())),
+            _ => None,
+        })
+    }
+}
+
+/// The reason of an input that was never offered, because the client had exited, starts with this.
+pub const CLIENT_EXITED: &str = "the client ";
 
 /// Work that the system had not finished when the run ended.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -55,6 +55,10 @@ pub const NEVER: &str = "never";
 /// star says that some runs ended before the time was known; they are left out.
 pub fn cell(row: &Row, quantity: Quantity) -> String {
     let spread = &row[quantity];
+    if row.is_unproven() && spread.total == 0 && spread.beyond == 0 {
+        // A zero would read as a result.
+        return "-".to_owned();
+    }
     // Quick outputs are no recovery while their values stay wrong.
     if quantity == Quantity::NormalAgain && row.observed.value == ValueClass::Diverges {
         return NEVER.to_owned();
@@ -83,17 +87,21 @@ pub fn range(row: &Row, quantity: Quantity) -> String {
     format!("{} to {}", number(row[quantity].min), number(row[quantity].max))
 }
 
-/// Whether a row kept its promise, in a few words.
+/// Whether a row kept its promise, in a few words, with the share of rejected inputs.
 pub fn promise(verdict: Status, row: &Row) -> String {
+    let rejected = row.rejected_share().map(|share| format!("; {share} of inputs rejected"));
+    kept(verdict, row) + &rejected.unwrap_or_default()
+}
+
+fn kept(verdict: Status, row: &Row) -> String {
     let (broken, held) = (row.count(Status::Broken), row.count(Status::Held));
     let (promised, runs) = (promised(row), plural(row.runs, "run"));
     match verdict {
         Status::Broken if broken > 0 => format!("{promised}: broken in {broken} of {runs}"),
         Status::Broken => "an expectation does not hold".to_owned(),
-        Status::Inconclusive => {
-            let had_effect = row[Quantity::FaultsMet].total > 0;
-            let why = if had_effect { "the run was ended early" } else { "no fault had an effect" };
-            format!("not tested: {why}")
+        Status::Inconclusive if !row.is_unproven() => "not tested: no fault had an effect".into(),
+        _ if row.status == Status::Inconclusive && row.is_unproven() => {
+            format!("inconclusive in {} of {runs}", row.count(Status::Inconclusive))
         }
         _ if broken > 0 => format!("{promised}: broken in {broken} of {runs}, as expected"),
         _ if held > 0 && row.is_real() => {
@@ -145,7 +153,7 @@ pub fn notes(row: &Row) -> Vec<String> {
             row.untimed
         ));
     }
-    for quantity in [Quantity::Unexpected, Quantity::Reordered] {
+    for quantity in [Quantity::Pending, Quantity::Unexpected, Quantity::Reordered] {
         let total = row[quantity].total as u64;
         if total > 0 {
             notes.push(format!("{} {}", plural(total, "output"), quantity.name()));
@@ -166,7 +174,7 @@ pub fn notes(row: &Row) -> Vec<String> {
     }
     if let Some(why) = &row.inconclusive {
         let runs = row.count(Status::Inconclusive);
-        let first = if runs > 1 { ", the first because " } else { ": " };
+        let first = if runs > 1 { ", for example because " } else { ": " };
         notes.push(format!("inconclusive in {runs} of {}{first}{why}", plural(row.runs, "run")));
     }
     if row.unreached > 0 {
@@ -177,6 +185,17 @@ pub fn notes(row: &Row) -> Vec<String> {
         notes.push("its runs were not all run with the same setting".to_owned());
     }
     notes
+}
+
+/// What kind of failure a broken run is.
+pub fn failure_title(record: &Record) -> &'static str {
+    if broke_promise(record) {
+        "Broken promise"
+    } else if record.checks.iter().any(|check| !check.held) {
+        "Unmet expectation"
+    } else {
+        "Failed run"
+    }
 }
 
 /// Whether a broken run broke a promise, and not only an expectation of the scenario.

@@ -120,6 +120,9 @@ fn tell(record: &Record, differences: &[Difference]) -> Told {
         badges,
         verdict: match &record.claimed {
             _ if broken => Some(format!("✕ BROKEN PROMISE: {}", record.reasons.join("; "))),
+            _ if record.status == Status::Inconclusive => {
+                Some(format!("? inconclusive: {}", record.reasons.join("; ")))
+            }
             Claimed::Guarantee(promise) => Some(format!("✓ {}: kept", guarantee(promise))),
             Claimed::NotCovered(_) => None,
         },
@@ -134,7 +137,11 @@ pub fn text(record: &Record, differences: &[Difference], colour: bool) -> String
     let told = tell(record, differences);
     let mut text = format!("{}\n", paint(&clean(&told.said), BOLD, colour));
     if let Some(verdict) = told.verdict {
-        let style = if told.broken { "1;31" } else { "32" };
+        let style = match record.status {
+            Status::Broken => "1;31",
+            Status::Inconclusive => "33",
+            Status::Held | Status::NotCovered => "32",
+        };
         text += &format!("{}\n", paint(&clean(&verdict), style, colour));
     }
     for Table { titles, rows, .. } in told.tables {

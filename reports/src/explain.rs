@@ -35,7 +35,7 @@ pub fn explain(record: &Record) -> Explanation {
             Claimed::Guarantee(guarantee) => words::guarantee(guarantee),
             Claimed::NotCovered(why) => format!("not covered ({why})"),
         },
-        observed: words::guarantee(&record.observed),
+        observed: words::observed(record),
         reasons: record.reasons.clone(),
         evidence: record.witnesses.iter().map(words::witness).collect(),
         replay: record.replay.clone(),

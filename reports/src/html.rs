@@ -76,6 +76,7 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
         .flat_map(|row| cells::notes(row).into_iter().map(move |note| (row, note)))
         .map(|(row, note)| context! { case => row.case.clone(), strategy => row.label(), note })
         .collect();
+    let inconclusive = rows.iter().filter_map(|row| inconclusive(report, row));
     let example = report.example(rows);
     let example = example.map(|told| picture(&told.run, &told.story)).transpose()?.flatten();
     let runs = rows.iter().map(|row| row.runs).sum();
@@ -95,6 +96,7 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
         columns => titles(&columns),
         left_out => overview.left_out,
         alerts => rows.iter().filter_map(|row| alert(report, row)).take(3).collect::<Vec<_>>(),
+        inconclusive => inconclusive.take(3).collect::<Vec<_>>(),
         more_alerts => rows.iter().filter(|row| is_broken(report, row)).count().saturating_sub(3),
         example,
         rows => rows.iter().map(|r| row(report, r, &columns, &causes)).collect::<Vec<_>>(),
@@ -154,6 +156,7 @@ fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>
                     harms => row.harms().into_iter().map(|harm| {
                         context! { number => harm.number, words => harm.words, class => harm.class }
                     }).collect::<Vec<_>>(),
+                    unproven => row.is_unproven(),
                     curve => curve.as_ref().map(left_aligned).transpose()?,
                 })
             })
@@ -164,6 +167,7 @@ fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>
             case => line.case,
             about => about.map(|story| story.strategy.clone()),
             cells,
+            unproven => line.rows.iter().any(|row| row.is_unproven()),
             stopped => felt.map(|row| cells::cell(row, Quantity::Stopped)),
             normal => felt.map(|row| cells::cell(row, Quantity::NormalAgain)),
             stopped_bar => percent(mean(line, Quantity::Stopped), longest),
@@ -199,8 +203,15 @@ fn alert(report: &Report, row: &Row) -> Option<Value> {
         Some(reason) => format!("{reason} ({runs} of {})", plural(row.runs, "run")),
         None => "an expectation about all runs does not hold".to_owned(),
     };
-    let promise = record.is_some_and(cells::broke_promise);
-    Some(context! { row => format!("{}, {}", row.case, row.label()), what, promise })
+    let title = record.map_or("Unmet expectation", cells::failure_title);
+    Some(context! { row => format!("{}, {}", row.case, row.label()), what, title })
+}
+
+/// Why a row has no verdict.
+fn inconclusive(report: &Report, row: &Row) -> Option<String> {
+    let why =
+        row.inconclusive.as_ref().filter(|_| report.verdict_of(row) == Status::Inconclusive)?;
+    Some(format!("{}, {}: {why}", row.case, row.label()))
 }
 
 /// A run with its diagram and its steps in words; `None`: no fault struck.

@@ -8,7 +8,7 @@ use crate::files::RenderError;
 use crate::quantity::Quantity;
 use crate::record::{CaseResult, Record, Status};
 use crate::summary::{Report, Row};
-use crate::words::{self, guarantee, plural, seed_name};
+use crate::words::{self, plural, seed_name};
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite};
 
 /// Broken runs of a test that are told with their evidence.
@@ -144,7 +144,7 @@ fn evidence(report: &Report, row: &Row) -> String {
         "{}\npromised: {}\nhappened: {}\n",
         statuses(row),
         claimed(row),
-        guarantee(&row.observed)
+        row.observed_words()
     );
     let checks = report.case_of(row).into_iter().flat_map(|case| &case.checks);
     for check in checks.filter(|check| !check.held) {
@@ -180,6 +180,9 @@ fn properties(row: &Row) -> Vec<Property> {
     for quantity in [Quantity::Lost, Quantity::Duplicates] {
         list.push(Property::new(quantity.name(), row[quantity].total.to_string()));
     }
+    let pending = row[Quantity::Pending].total;
+    list.extend((pending > 0).then(|| Property::new("pending", pending.to_string())));
+    list.extend(row.rejected_share().map(|share| Property::new("inputs rejected", share)));
     if row[Quantity::Stopped].n > 0 {
         let mean = cells::cell(row, Quantity::Stopped);
         let clock = if row.is_real() { "" } else { "virtual time, " };

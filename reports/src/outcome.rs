@@ -16,6 +16,8 @@ pub enum Delivery {
     AtMostOnce,
     /// Some outputs were lost, others came again.
     Neither,
+    /// A run failed or lacks evidence, so its counts show no guarantee.
+    Unproven,
 }
 
 /// The outcome of a run, or the worst of several.
@@ -54,9 +56,13 @@ impl Delivery {
             Delivery::AtLeastOnce => badge('+', "at least once", "more"),
             Delivery::AtMostOnce => badge('−', "at most once", "fewer"),
             Delivery::Neither => badge('±', "some lost, some twice", "fewer"),
+            Delivery::Unproven => badge('?', NO_GUARANTEE, "none"),
         }
     }
 }
+
+/// Stands in place of the observed guarantee of a run that lacks evidence.
+pub(crate) const NO_GUARANTEE: &str = "no guarantee shown";
 
 const WRONG: Badge = badge('≠', "wrong values", "wrong");
 pub(crate) const UNEXPECTED: Badge = badge('≠', "unexpected outputs", "wrong");
@@ -68,7 +74,12 @@ impl Outcome {
         let inconclusive = record.status == Status::Inconclusive;
         let idle = (planned || inconclusive) && record.faults.iter().all(is_idle);
         let any = |quantity: Quantity| quantity.read(record).is_some_and(|n| n.at_least() > 0);
-        Outcome::new(any, idle)
+        Outcome::new(any, idle).unless(record.is_unproven())
+    }
+
+    /// This outcome, unless evidence for it is missing. Wrong values were seen in any case.
+    pub(crate) fn unless(self, unproven: bool) -> Outcome {
+        if unproven { Outcome { delivery: Delivery::Unproven, ..self } } else { self }
     }
 
     /// `any`: whether there is any output that was lost, repeated or wrong.

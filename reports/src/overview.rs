@@ -161,7 +161,13 @@ pub fn headline(rows: &[Row]) -> (String, Option<String>) {
     let said = format!("{}{subject} {}.", with(overview), said(&overview.columns, outcomes));
     let rows = overview.lines.iter().flat_map(|line| line.rows.iter().map(move |row| (line, row)));
     // Lost outputs first: nothing brings them back.
-    let harmed = [Quantity::Lost, Quantity::Wrong, Quantity::Unexpected, Quantity::Duplicates];
+    let harmed = [
+        Quantity::Lost,
+        Quantity::Wrong,
+        Quantity::Unexpected,
+        Quantity::Duplicates,
+        Quantity::Pending,
+    ];
     let worst = rows.max_by_key(|(_, row)| harmed.map(|quantity| row[quantity].total));
     (words::capital(&said), worst.and_then(|(line, row)| told(line, row)))
 }
@@ -178,6 +184,7 @@ fn in_short(outcomes: &[Outcome]) -> String {
                     "lost outputs, and got values wrong"
                 }
                 Some((Delivery::AtMostOnce | Delivery::Neither, false)) => "lost outputs",
+                Some((Delivery::Unproven, _)) => "showed no guarantee",
                 _ => "delivered every output",
             }
             .to_owned()
@@ -188,8 +195,10 @@ fn in_short(outcomes: &[Outcome]) -> String {
 /// "With a lost machine, ".
 fn with(overview: &Overview) -> String {
     let rows = overview.lines.iter().flat_map(|line| &line.rows);
-    let kinds = distinct(rows.flat_map(|row| row.faults.iter().cloned()));
+    let kinds = distinct(rows.clone().flat_map(|row| row.faults.iter().cloned()));
     match &kinds[..] {
+        // A run that failed has no record of its faults.
+        [] if rows.into_iter().any(|row| row.is_unproven()) => String::new(),
         [] => "Without a fault, ".to_owned(),
         [noun] if !noun.is_empty() => format!("With {noun}, "),
         _ => "With faults, ".to_owned(),
@@ -242,6 +251,7 @@ fn said(columns: &[&str], outcomes: &[Outcome]) -> String {
 pub(crate) fn verb(outcome: Outcome) -> String {
     let delivery = match outcome.delivery {
         Delivery::NoEffect => "felt no fault",
+        Delivery::Unproven => "showed no guarantee",
         Delivery::ExactlyOnce if outcome.wrong => "delivered every output, some with wrong values",
         Delivery::ExactlyOnce => "delivered every output exactly once",
         Delivery::AtLeastOnce => "delivered every output at least once",
@@ -254,7 +264,7 @@ pub(crate) fn verb(outcome: Outcome) -> String {
 
 /// The harm of one line: "amnesia: of 21,989 outputs, 805 lost and 13,010 wrong."
 fn told(line: &Line, row: &Row) -> Option<String> {
-    let harms = row.harms().into_iter().filter(|harm| harm.class != "same");
+    let harms = row.harms().into_iter().filter(|harm| !matches!(harm.class, "same" | "none"));
     let harms: Vec<_> = harms.map(|harm| format!("{} {}", harm.number, harm.words)).collect();
     let of = amount(row[Quantity::Expected].mean().unwrap_or_default());
     (!harms.is_empty()).then(|| format!("{}: of {of} outputs, {}.", line.full_name(), list(harms)))

@@ -241,6 +241,8 @@ quantities! {
     Handlers "handlers", Count, No, Run r => r.simulated(r.handlers);
     /// Virtual length of the run.
     Length "length", Nanoseconds, No, Run r => r.length_ns;
+    /// Outputs that the system still had when the run ended: late, and not counted as lost.
+    Pending "pending", Count, All("pending"), Run r => r.counts.pending;
 }
 
 impl Quantity {

@@ -5,6 +5,7 @@
 //! Long because it is the one list of all fields of a record.
 
 pub use crate::checker::Checker;
+use crate::evidence::Unproven;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -70,7 +71,7 @@ pub enum Status {
     Held,
     /// The situation was one about which the strategy promises nothing.
     NotCovered,
-    /// No fault had an effect: the run tested nothing.
+    /// Nothing was broken, but evidence is missing: see the reasons of the record.
     Inconclusive,
     /// A promise or an expectation was broken.
     Broken,
@@ -86,6 +87,9 @@ pub struct Counts {
     pub unique: u64,
     /// Expected outputs that never arrived.
     pub lost: u64,
+    /// Expected outputs that the system still had when the run ended. They are not in `lost`.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub pending: u64,
     pub duplicates: u64,
     /// Outputs of which a copy carried another value than in the twin.
     pub wrong: u64,
@@ -320,6 +324,9 @@ pub struct Record {
     pub status: Status,
     /// Why it is broken, inconclusive or not covered; empty when held.
     pub reasons: Vec<String>,
+    /// The evidence that is missing. If set, `observed` is no guarantee.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unproven: Option<Unproven>,
     pub claimed: Claimed,
     pub observed: Guarantee,
     pub counts: Counts,
@@ -328,6 +335,9 @@ pub struct Record {
     /// The faults that never struck.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreached: Vec<Unreached>,
+    /// Inputs that were offered to a service; `None`: the run is of a strategy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inputs: Option<u64>,
     /// Inputs that a service did not accept; `None`: the run is of a strategy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<u64>,
@@ -459,7 +469,7 @@ pub struct CaseResult {
     pub case: String,
     pub strategy: String,
     /// The worst of its runs and of its checks: broken over inconclusive over not covered over
-    /// held, but inconclusive only when no run was conclusive.
+    /// held. Runs that merely tested nothing make it inconclusive only if all are such.
     pub status: Status,
     /// Number of runs by status.
     pub runs: BTreeMap<String, u64>,

@@ -1,25 +1,15 @@
 //! The runs of one case and strategy together: one line of every table.
 
-use crate::outcome::Outcome;
+use crate::outcome::{NO_GUARANTEE, Outcome};
 use crate::quantity::Quantity;
 use crate::record::{
     CaseResult, Claimed, Computer, Guarantee, REAL, Record, RunIdentity, SERVICE, Status, Traffic,
     WORLDS_DIFFER,
 };
 use crate::spread::Spread;
-use crate::words::{amount, options_label, plural};
+use crate::words::{guarantee, options_label};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Index;
-
-/// A number of outputs that were lost, came again, or were wrong.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Harm {
-    /// The mean over the runs that had any: "13,010".
-    pub number: String,
-    /// "lost", and in how many runs if not in all: "lost, in 3 of 20 runs".
-    pub words: String,
-    pub class: &'static str,
-}
 
 /// All runs of one scenario, case, strategy and set of options.
 #[derive(Clone, PartialEq, Debug)]
@@ -36,8 +26,8 @@ pub struct Row {
     pub runs: u64,
     /// Number of runs by status.
     pub by_status: BTreeMap<Status, u64>,
-    /// The runs' common status: broken if any is, inconclusive if all are, not covered if any
-    /// is, else held. Checks of the case are not in it: see [`Row::verdict`].
+    /// The runs' common status: broken if any is, inconclusive if all are or one casts doubt, not
+    /// covered if any is, else held. Checks of the case are not in it: see [`Row::verdict`].
     pub status: Status,
     /// Expectations about the case as a whole that did not hold.
     pub checks_broken: u64,
@@ -47,7 +37,15 @@ pub struct Row {
     pub differ: Option<String>,
     /// Why runs were not covered.
     pub not_covered: BTreeSet<String>,
-    /// Why the first inconclusive run is.
+    /// Inputs of all runs; `None`: a record does not have that number.
+    pub(crate) inputs: Option<u64>,
+    /// Whether any run shows no guarantee.
+    has_unproven: bool,
+    /// Whether any run [casts doubt](Record::casts_doubt) on the others.
+    in_doubt: bool,
+    /// Whether any run is conclusive and shows a guarantee.
+    has_proven: bool,
+    /// Why a run is inconclusive: the first that casts doubt, or else the first of all.
     pub inconclusive: Option<String>,
     /// Runs in which a fault waited for a point that no machine reached.
     pub unreached: u64,
@@ -145,37 +143,17 @@ impl Row {
     /// The worst of all runs.
     pub fn outcome(&self) -> Outcome {
         Outcome::new(|quantity| self[quantity].above_zero > 0, self.without_effect())
+            .unless(self.is_unproven())
     }
 
-    /// The numbers behind the outcome; none if everything arrived as without the fault. Of real
-    /// processes also "0 of 20 runs broken (< 14 %)".
-    pub fn harms(&self) -> Vec<Harm> {
-        let kinds = [
-            (Quantity::Lost, "lost", "fewer"),
-            (Quantity::Duplicates, "duplicates", "more"),
-            (Quantity::Wrong, "wrong", "wrong"),
-            (Quantity::Unexpected, "unexpected", "wrong"),
-        ];
-        let harm = |(quantity, words, class): (Quantity, &str, &'static str)| {
-            let (number, share) = self.mean_of_harmed(quantity)?;
-            Some(Harm { number, words: format!("{words}{share}"), class })
-        };
-        let held = self.count(Status::Held);
-        let is_kept = self.is_real() && held > 0 && self.count(Status::Broken) == 0;
-        let kept = is_kept.then(|| {
-            let most = most_broken(held);
-            let words = format!("of {} broken (< {most})", plural(held, "run"));
-            Harm { number: "0".to_owned(), words, class: "same" }
-        });
-        kinds.into_iter().filter_map(harm).chain(kept).collect()
+    /// Whether the runs together show no guarantee.
+    pub fn is_unproven(&self) -> bool {
+        self.in_doubt || (self.has_unproven && !self.has_proven)
     }
 
-    /// The mean over the runs that had any such outputs, and how many they are if not all: "2.33"
-    /// and ", in 3 of 4 runs". A mean over all runs would tell of none of them.
-    pub fn mean_of_harmed(&self, quantity: Quantity) -> Option<(String, String)> {
-        let spread = &self[quantity];
-        let mean = || amount(spread.total as f64 / spread.above_zero as f64);
-        (spread.above_zero > 0).then(|| (mean(), share(spread, self.runs)))
+    /// The observed guarantee in words, if the runs show one.
+    pub fn observed_words(&self) -> String {
+        if self.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&self.observed) }
     }
 
     /// Whether there should have been faults, and none had an effect.
@@ -231,6 +209,10 @@ impl Row {
             claimed: None,
             differ: None,
             not_covered: BTreeSet::new(),
+            inputs: Some(0),
+            has_unproven: false,
+            in_doubt: false,
+            has_proven: false,
             inconclusive: None,
             unreached: 0,
             untimed: 0,
@@ -259,9 +241,14 @@ impl Row {
         if self.differ.is_none() && r.reasons.iter().any(|reason| reason == WORLDS_DIFFER) {
             self.differ = Some(r.replay.clone());
         }
-        if r.status == Status::Inconclusive && self.inconclusive.is_none() {
+        let is_first = self.inconclusive.is_none() || (r.casts_doubt() && !self.in_doubt);
+        if r.status == Status::Inconclusive && is_first {
             self.inconclusive = r.reasons.first().cloned();
         }
+        self.in_doubt |= r.casts_doubt();
+        self.has_unproven |= r.is_unproven();
+        self.has_proven |= !r.is_unproven() && r.status != Status::Inconclusive;
+        self.inputs = self.inputs.zip(r.inputs).map(|(sum, inputs)| sum.saturating_add(inputs));
         self.unreached += u64::from(!r.unreached.is_empty());
         self.untimed += u64::from(r.computer.as_ref().is_some_and(Computer::is_busy));
         for quantity in Quantity::ALL {
@@ -285,6 +272,9 @@ impl Row {
             sum.bytes += traffic.bytes;
         }
         self.status = common(&self.by_status);
+        if self.in_doubt {
+            self.status = self.status.max(Status::Inconclusive);
+        }
     }
 }
 
@@ -294,13 +284,6 @@ impl Index<Quantity> for Row {
     /// A number over all runs of the row.
     fn index(&self, quantity: Quantity) -> &Spread {
         &self.numbers[quantity as usize]
-    }
-}
-
-fn share(spread: &Spread, runs: u64) -> String {
-    match spread.above_zero {
-        all if all == runs => String::new(),
-        some => format!(", in {some} of {}", plural(runs, "run")),
     }
 }
 
@@ -333,17 +316,6 @@ fn common(by_status: &BTreeMap<Status, u64>) -> Status {
     }
 }
 
-/// The share of runs that may break a promise although none of so many has: if it were larger, one
-/// of them would have broken it with a probability of 95 %. It is rounded up.
-fn most_broken(runs: u64) -> String {
-    let percent = 100.0 * (1.0 - 0.05_f64.powf(1.0 / runs as f64));
-    if percent < 10.0 {
-        format!("{:.1} %", (percent * 10.0).ceil() / 10.0)
-    } else {
-        format!("{} %", percent.ceil())
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -373,11 +345,6 @@ mod tests {
         assert_eq!(words, "some lost, some twice, wrong values");
         assert_eq!(harms.len(), 3);
         assert_eq!(outcome(|record| record.counts.wrong = 1).0, "wrong values");
-    }
-
-    #[test]
-    fn few_runs_say_little_about_a_promise() {
-        assert_eq!([1, 8, 30, 200].map(most_broken), ["95 %", "32 %", "9.6 %", "1.5 %"]);
     }
 
     #[test]

@@ -53,6 +53,8 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
         retained_unpaired: 0,
         handlers: 10_000,
         length_ns: 20_000 * MS,
+        unproven: None,
+        inputs: None,
         refused: None,
         computer: None,
         restarts: None,

@@ -150,7 +150,7 @@ impl Report {
     pub fn example(&self, rows: &[Row]) -> Option<&ToldRun> {
         let lines = Overview::of(rows, LINES_MAX).lines;
         let rows = lines.iter().flat_map(|line| &line.rows);
-        let rows = rows.filter(|row| row.status != Status::Broken);
+        let rows = rows.filter(|row| row.status != Status::Broken && !row.is_unproven());
         let told = rows.filter_map(|row| Some((*row, self.typical(row)?)));
         let told = told.filter(|(_, told)| !told.story.lanes.is_empty());
         let rank = |(row, _): &(&Row, &ToldRun)| {

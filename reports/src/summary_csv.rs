@@ -5,7 +5,7 @@ use crate::files::{csv, csv_text as text};
 use crate::quantity::{Columns, Quantity, Unit};
 use crate::record::Status;
 use crate::summary::{Row, Spread, causes};
-use crate::words::{decimals, guarantee};
+use crate::words::decimals;
 
 /// The rows as CSV. An empty field means that there was no such value.
 pub fn render(rows: &[Row]) -> String {
@@ -38,7 +38,7 @@ fn fields(row: &Row, causes: &[&str]) -> Vec<(String, String)> {
     }
     put("checks_broken", row.checks_broken.to_string());
     put("claimed", claimed(row));
-    put("observed", guarantee(&row.observed));
+    put("observed", row.observed_words());
     put("outcome", row.outcome().words());
     for quantity in Quantity::ALL {
         numbers(&mut put, *quantity, &row[*quantity]);

@@ -191,13 +191,8 @@ fn failures(report: &Report, colour: bool) -> String {
         let runs = row.count(Status::Broken);
         let name = format!("{}, {}, {}", row.scenario, row.case, row.label());
         let share = format!("{runs} of {}", plural(row.runs, "run"));
-        let is_unmet = record.checks.iter().any(|check| !check.held);
-        let title = match (cells::broke_promise(record), is_unmet) {
-            (true, _) => "✕ BROKEN PROMISE",
-            (false, true) => "✕ UNMET EXPECTATION",
-            (false, false) => "✕ FAILED RUN",
-        };
-        let title = paint(title, RED, colour);
+        let title = format!("✕ {}", cells::failure_title(record).to_uppercase());
+        let title = paint(&title, RED, colour);
         text += &format!("{title}  {}: {share}\n", clean(&name));
         text += &paragraph(&clean(&format!("promised  {}", told.claimed)), 4, "", colour);
         let happened = format!("happened  {} (seed {})", words::happened(record), record.run.seed);

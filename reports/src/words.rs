@@ -1,6 +1,6 @@
 //! How things are said: guarantees in the vocabulary of the field, times, percentages, counts.
 
-use crate::outcome::Outcome;
+use crate::outcome::{NO_GUARANTEE, Outcome};
 use crate::quantity::Unit;
 use crate::record::{
     Check, Guarantee, Rate, Record, RunIdentity, Status, Unreached, ValueClass, Witness,
@@ -56,6 +56,7 @@ pub fn happened(record: &Record) -> String {
     let c = &record.counts;
     let parts = [
         (c.lost, if c.lost == 1 { "was lost" } else { "were lost" }),
+        (c.pending, if c.pending == 1 { "was still pending" } else { "were still pending" }),
         (c.duplicates, if c.duplicates == 1 { "was a duplicate" } else { "were duplicates" }),
         (c.wrong, "had a wrong value"),
         (c.unexpected, "should not have come"),
@@ -63,10 +64,29 @@ pub fn happened(record: &Record) -> String {
     let parts = parts.into_iter().filter(|(count, _)| *count > 0);
     let parts: Vec<_> = parts.map(|(n, words)| format!("{} {words}", amount(n as f64))).collect();
     let of = amount(c.expected as f64);
-    match parts.is_empty() {
-        true => format!("all {of} outputs came once, with the right value"),
-        false => format!("of {of} outputs, {}", list(parts)),
+    let outputs = if !parts.is_empty() {
+        format!("of {of} outputs, {}", list(parts))
+    } else if c.delivered == 0 {
+        "no output was observed".to_owned()
+    } else if record.is_unproven() {
+        format!("{} arrived", plural(c.delivered, "output"))
+    } else {
+        format!("all {of} outputs came once, with the right value")
+    };
+    match record.refused.zip(record.inputs).and_then(|(some, all)| rejected_share(some, all)) {
+        Some(share) => format!("{outputs}; {share} of inputs were rejected"),
+        None => outputs,
     }
+}
+
+/// "34 %", if any input was rejected.
+pub(crate) fn rejected_share(rejected: u64, inputs: u64) -> Option<String> {
+    (rejected > 0 && inputs > 0).then(|| share(rejected as f64 * 1e6 / inputs as f64))
+}
+
+/// The observed guarantee of a run, if it shows one.
+pub fn observed(record: &Record) -> String {
+    if record.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&record.observed) }
 }
 
 /// A number in the unit that people read: "289 ms", "13 %", "13,010".

@@ -35,7 +35,9 @@ impl System {
     /// Adds a host. `main` is called when its process starts, and again after each crash. Other
     /// hosts reach it by its name: `TcpStream::connect("a:7000")`.
     ///
-    /// A process that returns or panics though no fault has hit it counts against the service.
+    /// A process that exits because a fault hit it is restarted, as by a supervisor. One that
+    /// returns or panics without a fault, or after a restart once all faults have healed, breaks
+    /// the run.
     pub fn host<F, E>(&mut self, name: &str, main: impl Fn(Host) -> F + 'static) -> &mut System
     where
         F: Future<Output = Result<(), E>> + 'static,

@@ -36,7 +36,11 @@ pub fn compare(args: &CompareArgs) -> Result<Exit, UsageError> {
             format!("{text}\nreport: {}\n", page.display())
         }
     });
-    Ok(output.exit(if record.status == Status::Broken { Exit::Broken } else { Exit::Held }))
+    Ok(output.exit(match record.status {
+        Status::Broken => Exit::Broken,
+        Status::Inconclusive => Exit::Inconclusive,
+        Status::Held | Status::NotCovered => Exit::Held,
+    }))
 }
 
 fn judged(args: &CompareArgs) -> Result<(Record, Vec<Difference>), Diagnostic> {

@@ -3,6 +3,7 @@
 
 pub mod baseline;
 pub mod campaign;
+mod liveness;
 pub mod records;
 pub mod search;
 pub mod service;

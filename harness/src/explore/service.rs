@@ -1,10 +1,12 @@
 //! The second kind of subject: a service of one's own, whose hosts run their own code.
 
+use super::liveness::after_healing;
 use super::service_trace::trace;
 use super::subject::{JudgedRun, Subject};
 use crate::hosts::{HostsPlan, NoRun, OUTSIDE, Seen, Sent};
 use crate::judge::record::RunId;
 use crate::judge::service::{ServiceRun, ended, hash, record, story};
+use crate::judge::status::AfterHealing;
 use crate::plan::{service_run, service_twin};
 use crate::scenario::config::{FaultPlace, Scenario, ServiceCase};
 use crate::scenario::diagnostic::{list, nearest};
@@ -77,7 +79,13 @@ impl ServiceSubject<'_> {
         run: &'a Result<Seen, NoRun>,
         twin: &'a Twin,
     ) -> ServiceRun<'a> {
-        ServiceRun { scenario: self.scenario, case: self.case, plan, run, twin }
+        let after_healing = match (run, twin) {
+            (Ok(run), Ok(twin)) if run.impossible.is_none() => {
+                after_healing(&*self.case.config.service.hosts, plan, run, twin)
+            }
+            _ => AfterHealing::Untested("the run was not observed".to_string()),
+        };
+        ServiceRun { scenario: self.scenario, case: self.case, plan, run, twin, after_healing }
     }
 
     /// Runs a seed again. Returns the hash of the run, and each of its events.
@@ -133,19 +141,26 @@ impl ServiceSubject<'_> {
             let (path, label) = (&self.scenario.path, config.label());
             NoRun::from(format!("{path}: case {name} under {label}, seed {seed}: {why}"))
         };
+        let hosts = &config.service.hosts;
+        if hosts.is_real() {
+            hosts.check(&service_twin(config, Seed(seed))).map_err(wrong)?;
+        }
         let seen = twin.as_ref().map_err(|why| wrong(why.clone()))?;
-        if seen.outputs.is_empty() {
+        if seen.impossible.is_some() {
+            // Each run is inconclusive, and says why.
+            return Ok(());
+        }
+        if seen.outputs.is_empty() && seen.pending.is_none() && !hosts.is_real() {
             return Err(wrong(silence(seen).into()));
         }
         if let Some(why) = self.misplaced(seen) {
             return Err(wrong(why.into()));
         }
         let plan = self.plan(RunId { seed, stratum: None }, twin);
-        let checked = match config.service.hosts.is_real() {
-            true => config.service.hosts.check(&plan),
-            false => self.twice(&plan).map(drop),
-        };
-        checked.map_err(wrong)
+        if hosts.is_real() {
+            return hosts.check(&plan).map_err(wrong);
+        }
+        self.twice(&plan).map(drop).map_err(wrong)
     }
 
     /// The mistake of a fault that no host can have. A name may also be that of a mark, which is
@@ -195,10 +210,7 @@ impl ServiceSubject<'_> {
 /// Why nothing came out although nothing failed.
 fn silence(twin: &Seen) -> String {
     let mut why = "nothing came out although nothing failed".to_string();
-    let refused = twin.sent.iter().enumerate().find_map(|(input, sent)| match sent {
-        Sent::Refused { why, .. } => Some((input, why)),
-        _ => None,
-    });
+    let refused = twin.rejection_from(0);
     let accepted = twin.sent.iter().filter(|sent| matches!(sent, Sent::Accepted { .. })).count();
     why += &match refused {
         Some((input, refusal)) => format!("; input {input} was refused first: {refusal}"),
@@ -207,6 +219,6 @@ fn silence(twin: &Seen) -> String {
             plural(accepted as u64, "input")
         ),
     };
-    twin.ended.iter().for_each(|end| why += &format!("; {}", ended(end)));
+    twin.ended.iter().for_each(|end| why += &format!("; {}", ended(twin, end)));
     why
 }

@@ -5,14 +5,18 @@ use super::service::{ServiceSubject, Twin};
 use crate::hosts::HostsPlan;
 use crate::plan::service_twin;
 use crate::seed::Seed;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 
 /// So many are kept. All cases of a seed are run before the next seed, so old ones are not needed.
 const KEPT_MAX: usize = 32;
 
+/// The name of a service or engine, its options, and its consumer with the folder of that.
+type SystemKey = (&'static str, BTreeMap<String, String>, Option<(Vec<String>, PathBuf)>);
+
 struct Known {
-    service: &'static str,
+    service: SystemKey,
     plan: HostsPlan,
     twin: Arc<OnceLock<Twin>>,
 }
@@ -24,7 +28,10 @@ impl Twins {
     /// Hands on the run of this seed without faults. It is made if no other case has made it.
     pub fn with<T>(&self, subject: &ServiceSubject, seed: u64, then: impl FnOnce(&Twin) -> T) -> T {
         let config = &subject.case.config;
-        let (service, plan) = (config.service.name, service_twin(config, Seed(seed)));
+        let consumer = config.engine.as_ref().and_then(|engine| engine.consumer.clone());
+        let consumer = consumer.map(|command| (command, subject.scenario.folder().to_path_buf()));
+        let service = (config.service.name, config.options.clone(), consumer);
+        let plan = service_twin(config, Seed(seed));
         let mut known = self.0.lock().expect("no run panicked");
         let same = known.iter().find(|own| own.service == service && own.plan == plan);
         let twin = match same {

@@ -3,6 +3,7 @@
 
 use crate::judge::limit::{Limit, resolve};
 use crate::scenario::config::{AnyCase, Bound, DeliveryWord, MemoryWord, Quantity};
+use aftermath_reports::evidence::Unproven;
 use aftermath_reports::record::{
     CaseName, CaseResult, Check, FORMAT_VERSION, Record, Status, ValueClass, WORLDS_DIFFER,
 };
@@ -94,6 +95,10 @@ impl Expected {
 pub struct CaseVerdict {
     by_status: BTreeMap<Status, u64>,
     fails: bool,
+    /// Whether an inconclusive run may hide a violation.
+    in_doubt: bool,
+    /// Whether a run could not be made, so that numbers over all runs mean nothing.
+    incomplete: bool,
     gap: bool,
     duplicates: bool,
     value: Option<ValueClass>,
@@ -106,6 +111,10 @@ impl CaseVerdict {
     pub fn add(&mut self, expected: &Expected, record: &Record) {
         *self.by_status.entry(record.status).or_default() += 1;
         self.fails |= expected.fails(record);
+        if record.status == Status::Inconclusive {
+            self.in_doubt |= record.casts_doubt();
+            self.incomplete |= record.unproven == Some(Unproven::Failed);
+        }
         let seen = &record.observed;
         self.gap |= seen.gap;
         self.duplicates |= seen.duplicates;
@@ -124,15 +133,16 @@ impl CaseVerdict {
     }
 
     /// The judgement: broken if a run is not as expected or a check over all runs fails;
-    /// inconclusive only if no run was conclusive.
+    /// inconclusive if no run was conclusive, or if one may hide a violation.
     pub fn result(&self, expected: &Expected, name: CaseName) -> CaseResult {
-        let checks = self.checks(expected);
+        let checks = if self.incomplete { Vec::new() } else { self.checks(expected) };
+        let is_unexpected = expected.status != Some(Status::Inconclusive) || self.incomplete;
         let failed = checks.iter().any(|check| !check.held);
         let has = |status: Status| self.by_status.contains_key(&status);
         let conclusive = has(Status::Held) || has(Status::NotCovered) || has(Status::Broken);
         let status = if failed || self.fails {
             Status::Broken
-        } else if !conclusive && expected.status != Some(Status::Inconclusive) {
+        } else if (!conclusive || self.in_doubt) && is_unexpected {
             Status::Inconclusive
         } else if has(Status::NotCovered) {
             Status::NotCovered

@@ -88,6 +88,7 @@ impl<'a> Ledger<'a> {
             delivered: self.run.list.len() as u64,
             unique: self.new.len() as u64,
             lost: rows().filter(|row| row.first.is_none()).count() as u64,
+            pending: 0,
             duplicates: rows().map(|row| row.copies.saturating_sub(1)).sum(),
             wrong: rows().filter(|row| row.wrong.is_some()).count() as u64,
             unexpected: self.unexpected.len() as u64,

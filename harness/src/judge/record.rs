@@ -59,11 +59,13 @@ pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Reco
         setting: all_settings,
         status: Status::Held,
         reasons: Vec::new(),
+        unproven: None,
         claimed: findings.claimed.clone(),
         observed: findings.observed,
         counts: Counts { outdated_ns: run.outdated_ns, ..verdict.counts },
         faults: comparison.faults.iter().map(|facts| fault(&comparison, facts)).collect(),
         unreached: verdict.unreached,
+        inputs: None,
         refused: None,
         restarts: run.restarts(),
         rescaling: rescaling(run),
@@ -80,10 +82,10 @@ pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Reco
         replay: replay_line(context, id),
         schedule: drawn_of(case, run),
     };
-    let Decision { status, reasons, checks } =
+    let Decision { status, reasons, unproven, checks } =
         findings.decide(|status| expect::check_run(case.into(), &measured, status));
     let witnesses = [measured.witnesses.clone(), failed(&checks)].concat();
-    Record { status, reasons, checks, witnesses, ..measured }
+    Record { status, reasons, unproven, checks, witnesses, ..measured }
 }
 
 /// The evidence of expectations that do not hold.

@@ -1,6 +1,7 @@
 //! The respects in which a run is broken, without numbers and times. Two runs with the same
 //! signature show the same violation, as far as the judge can tell.
 
+use aftermath_reports::evidence::Unproven;
 use aftermath_reports::record::{
     Checker, Claimed, Counts, Guarantee, Record, Status, WORLDS_DIFFER, Witness,
 };
@@ -24,6 +25,11 @@ impl Signature {
         let mut kinds = Vec::new();
         if record.reasons.iter().any(|reason| reason == WORLDS_DIFFER) {
             kinds.push("worlds".to_string());
+        }
+        match record.unproven {
+            Some(Unproven::Failed) => kinds.push("failed".to_string()),
+            Some(Unproven::NoRecovery) => kinds.push("no-recovery".to_string()),
+            _ => {}
         }
         let found = |checker: &&Checker| {
             let start = format!("{checker}:");

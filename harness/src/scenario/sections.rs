@@ -95,7 +95,8 @@ open_tables! { Set Matrix Draw StrategyOptions PipelineOptions EngineOptions }
 #[serde(default)]
 pub struct Run {
     /// A run is stuck when nothing has moved for so long after everything healed; if left out, 10 s
-    /// and ten times what it takes to suspect, to ask around and to trim.
+    /// and ten times what it takes to suspect, to ask around and to trim. A run of a service or an
+    /// engine ends when no output has come for so long: see SERVICES.md and REAL.md for defaults.
     pub drain_within: Option<Positive>,
     /// A deliberately wrong variant of the honest code, which must be found.
     pub plant: Option<BugName>,
@@ -205,6 +206,11 @@ pub struct Service {
     /// An input without an answer is given up after so long.
     #[default(Positive::ms(10_000))]
     pub patience: Positive,
+    /// Whether the service drops some inputs on purpose. If not, each accepted input must have an
+    /// output in the reference run.
+    pub filters: bool,
+    /// Whether it combines several inputs into one output, which carries the id of one of them.
+    pub aggregates: bool,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -222,6 +228,11 @@ pub struct Engine {
     /// A consumer of your own: its program and arguments, started in the folder of the scenario.
     #[schemars(length(min = 1))]
     pub consumer: Option<Vec<String>>,
+    /// Whether the consumer drops some inputs on purpose. If not, each accepted input must have an
+    /// output in the reference run.
+    pub filters: bool,
+    /// Whether it combines several inputs into one output, which carries the id of one of them.
+    pub aggregates: bool,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]

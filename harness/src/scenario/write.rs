@@ -157,6 +157,8 @@ pub(super) fn service_keys(
         claims: config.claims,
         warm_up: Time(config.warm_up_ns),
         patience: Time(config.patience_ns),
+        filters: config.filters,
+        aggregates: config.aggregates,
     };
     let engine = config.engine.clone();
     let run = Run {

@@ -27,8 +27,12 @@ pub(crate) struct Machine {
     missed: u64,
     /// Whether it is lost: no packet reaches it.
     pub silent: bool,
-    /// The last fault that has hit it.
+    /// The fault that excuses an exit of its current process.
     pub hit_by: Option<usize>,
+    /// Whether its current process is not its first.
+    pub is_restarted: bool,
+    /// The ms at which the supervisor starts its process again.
+    pub restart_at: Option<u64>,
 }
 
 impl Machine {
@@ -43,6 +47,8 @@ impl Machine {
             missed: 0,
             silent: false,
             hit_by: None,
+            is_restarted: false,
+            restart_at: None,
         }
     }
 
@@ -70,6 +76,7 @@ impl Machine {
 
     /// Kills its process. Its destructors find the sockets closed, since real ones would not run.
     pub fn kill(&mut self, now: Duration) {
+        self.restart_at = None;
         self.kernel.end_process();
         self.stop(now);
     }
@@ -80,9 +87,9 @@ impl Machine {
         self.disk.replace();
     }
 
-    /// Its process stands still for a millisecond.
-    pub fn skip(&mut self) {
-        self.missed += 1;
+    /// Its process stands still for so many milliseconds.
+    pub fn skip(&mut self, ms: u64) {
+        self.missed += ms;
     }
 
     /// Its process runs for a millisecond. Returns the result of its `main` if that has ended.

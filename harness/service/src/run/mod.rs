@@ -5,10 +5,12 @@
 //! and the packets that it has sent go on their way. So a process can be dropped or left out, and a
 //! packet can be late, while the sockets behave as those of any TCP.
 
+mod drain;
 mod fault;
 mod machine;
 mod order;
 mod strike;
+mod supervisor;
 mod wire;
 
 use crate::kernel::{Kernel, Names};
@@ -19,6 +21,7 @@ use crate::{Sink, System, panics};
 use aftermath_harness::hosts::{HostEnd, HostsPlan, NoRun, Packet, Seen, Sent};
 use aftermath_harness::seed::Seed;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use drain::Drain;
 use fault::Fault;
 use machine::Machine;
 use std::cell::Cell;
@@ -41,6 +44,7 @@ pub(crate) fn run(system: System, plan: HostsPlan, progress: &Progress) -> Resul
     // The process ends with the run, so nothing has to be taken down.
     let mut world = ManuallyDrop::new(World::new(system, plan, progress)?);
     while !world.is_over() {
+        world.skip_idle_time();
         world.step()?;
     }
     Ok(world.finish())
@@ -59,11 +63,11 @@ struct World<'p> {
     packets: Vec<Packet>,
     ended: Vec<HostEnd>,
     now: u64,
-    /// Since when no output has come and nothing else was awaited.
-    quiet_since: u64,
+    drain: Drain,
     /// By then TCP has repeated or probed for all packets that the faults so far have taken away.
     repaired_at: u64,
-    outputs: usize,
+    /// Why the sink stopped observing, if it did.
+    unobserved: Option<String>,
 }
 
 /// `main` of a host that never starts again.
@@ -104,9 +108,9 @@ impl<'p> World<'p> {
             packets: Vec::with_capacity(10 * inputs),
             ended: Vec::new(),
             now: 0,
-            quiet_since: 0,
+            drain: Drain::new(inputs),
             repaired_at: 0,
-            outputs: 0,
+            unobserved: None,
             plan,
         };
         (0..world.machines.len()).for_each(|host| world.start(host));
@@ -125,7 +129,10 @@ impl<'p> World<'p> {
     fn step(&mut self) -> Result<(), String> {
         self.log.lock().now = self.now * MILLISECOND;
         aftermath_still::set_now(self.now * MILLISECOND);
-        self.begin_and_end_faults();
+        if !self.looks_ahead() {
+            self.begin_and_end_faults();
+        }
+        self.restart_exited_hosts();
         self.wire.repeat(self.now, &mut self.faults, |host, end| {
             self.machines[host].kernel.stack().tcp.is_open(end)
         });
@@ -151,7 +158,7 @@ impl<'p> World<'p> {
         self.progress.turn(host, self.now);
         if let Some(fault) = self.faults.iter_mut().find(|fault| fault.stops(host, self.now)) {
             fault.did("kept a running process waiting");
-            machine.skip();
+            machine.skip(1);
             return Ok(());
         }
         let ended = machine.turn(now);
@@ -163,7 +170,7 @@ impl<'p> World<'p> {
             Some(Ok(Err(why))) => Some(format!("returned Err({why})")),
             Some(Err(_)) => panics.pop(),
         };
-        panics.into_iter().for_each(|panic| self.tell_end(host, format!("a task {panic}")));
+        panics.into_iter().for_each(|panic| self.record_end(host, format!("a task {panic}")));
         if let Some(why) = end {
             self.end_process(host, why);
         }
@@ -187,27 +194,6 @@ impl<'p> World<'p> {
         Err(format!("host `{host}` used {call} at {now} ms of virtual time. {remedy}"))
     }
 
-    /// `main` of a host has ended, and with it the process.
-    fn end_process(&mut self, host: usize, why: String) {
-        let (now, client) = (self.time(), self.machines.len() - 2);
-        if host == client {
-            self.log.lock().refuse_rest(&format!("the client {why}"));
-        } else if host < client || why != "returned" {
-            self.tell_end(host, why);
-        }
-        self.machines[host].stop(now);
-    }
-
-    fn tell_end(&mut self, host: usize, why: String) {
-        let name = &self.names[host];
-        match self.machines[host].hit_by {
-            Some(fault) => self.faults[fault].did(format!("later, `{name}` {why}")),
-            None => {
-                self.ended.push(HostEnd { at: self.now * MILLISECOND, host: name.clone(), why });
-            }
-        }
-    }
-
     /// Packets that have left a host go on their way.
     fn send(&mut self) {
         for (from, machine) in self.machines.iter().enumerate() {
@@ -226,26 +212,13 @@ impl<'p> World<'p> {
         }
     }
 
-    fn is_over(&mut self) -> bool {
-        let mut log = self.log.lock();
-        let awaited = !log.all_answered()
-            || self.faults.iter().any(Fault::is_on)
-            || self.now < self.repaired_at.max(self.wire.late_until)
-            || strike::awaited(&self.faults);
-        if log.outputs.len() > self.outputs || awaited {
-            (self.outputs, self.quiet_since) = (log.outputs.len(), self.now);
-        }
-        self.now - self.quiet_since >= ms(self.plan.quiet_ns)
-            || self.now >= ms(self.plan.longest_ns)
-    }
-
     fn finish(&mut self) -> Seen {
         (0..self.faults.len()).for_each(|fault| self.collect_effects(fault));
         let mut log = self.log.lock();
         let drained = log.all_answered();
         let sent = std::mem::take(&mut log.sent).into_iter();
-        Seen {
-            impossible: None,
+        let mut seen = Seen {
+            impossible: self.unobserved.take().filter(|_| self.ended.is_empty()),
             computer: None,
             sent: sent.map(|sent| sent.unwrap_or(Sent::Unanswered)).collect(),
             outputs: std::mem::take(&mut log.outputs),
@@ -257,6 +230,8 @@ impl<'p> World<'p> {
             drained,
             pending: None,
             hosts: std::mem::take(&mut self.names),
-        }
+        };
+        self.drain.cut(&mut seen);
+        seen
     }
 }

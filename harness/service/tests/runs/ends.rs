@@ -43,7 +43,7 @@ fn panics_are_told_also_those_of_tasks() {
 }
 
 #[test]
-fn an_end_after_a_fault_is_an_effect_of_the_fault() {
+fn a_fault_excuses_one_exit_but_not_that_of_the_restarted_process() {
     let describe = |system: &mut System| {
         let main = |_| async {
             sleep(Duration::from_millis(200)).await;
@@ -55,7 +55,8 @@ fn an_end_after_a_fault_is_an_effect_of_the_fault() {
     let mut plan = plan(10);
     plan.faults = vec![fault(r#"{"pause": {}}"#, on("a"), 50, 20)];
     let seen = Service::new("short", describe).run(&plan).unwrap();
-    assert_eq!(seen.ended, []);
+    let ends: Vec<_> = seen.ended.iter().map(|end| (end.at / 100_000_000, &*end.why)).collect();
+    assert_eq!(ends, [(5, "returned")], "200 ms, a restart after 100 ms, and 200 ms again");
     let effects = ["kept a running process waiting", "later, `a` returned"];
     assert_eq!(seen.faults[0].effects, effects);
 }

@@ -20,7 +20,7 @@ use crate::judge::metrics::load::is_overloaded;
 use crate::judge::metrics::normal::NormalLag;
 use crate::judge::metrics::normal::worst_lag;
 use crate::judge::signature::broken_respects;
-use crate::judge::status::Findings;
+use crate::judge::status::{Evidence, Findings};
 use crate::world::Ended;
 use crate::world::run::RunLog;
 use aftermath_reports::record::{
@@ -126,6 +126,7 @@ pub fn judge(case: &Comparison) -> RunVerdict {
         beyond_claims: drawn.is_some_and(|drawn| drawn.beyond_claims),
         idle,
         unfinished,
+        evidence: Evidence::of_stream(&counts),
         claimed,
         observed,
     };

@@ -12,7 +12,7 @@ use crate::judge::checkers::WITNESSES_MAX;
 use crate::judge::ledger::Ledger;
 use crate::judge::outputs::{Names, Outputs};
 use crate::judge::signature::broken_respects;
-use crate::judge::status::{Decision, Findings};
+use crate::judge::status::{Decision, Evidence, Findings};
 use crate::world::machine::Delivery;
 use aftermath_reports::comparison::Difference;
 use aftermath_reports::record::{
@@ -65,10 +65,11 @@ pub fn judge(
         beyond_claims: false,
         idle: Vec::new(),
         unfinished: None,
+        evidence: Evidence::of_stream(&counts),
         claimed: claimed.clone(),
         observed: seen,
     };
-    let Decision { status, reasons, checks } = findings.decide(|_| Vec::new());
+    let Decision { status, reasons, unproven, checks } = findings.decide(|_| Vec::new());
     let record = Record {
         format_version: FORMAT_VERSION,
         run: RunIdentity {
@@ -85,11 +86,13 @@ pub fn judge(
         setting: BTreeMap::new(),
         status,
         reasons,
+        unproven,
         claimed,
         observed: seen,
         counts,
         faults: Vec::new(),
         unreached: Vec::new(),
+        inputs: None,
         refused: None,
         restarts: None,
         rescaling: None,

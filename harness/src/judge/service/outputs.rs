@@ -1,10 +1,11 @@
 //! The outputs of a service as the ledger knows them: one that came is a delivery, and the run
 //! without faults says which ones are due.
 
-use crate::hosts::{Output, Seen, Sent};
+use super::ServiceRun;
+use crate::hosts::{Output, PendingInputs, Seen};
 use crate::judge::outputs::Names;
 use crate::world::machine::Delivery;
-use aftermath_systems::protocol::{Nanos, Payload, SemanticId};
+use aftermath_systems::protocol::{MILLISECOND, Nanos, Payload, SemanticId};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub struct ServiceOutputs {
@@ -16,8 +17,18 @@ pub struct ServiceOutputs {
     pub twin: Vec<Delivery>,
     /// Outputs that came again although nothing failed.
     pub repeated_in_twin: u64,
+    /// Missing outputs that may still come. They are not in `expected`.
+    pub pending: u64,
+    /// Outputs of the reference run for inputs that had not been sent.
+    pub invented_in_twin: u64,
     texts: Texts,
 }
+
+/// The `kind` in the id of an output whose input had not been sent. No such output is expected.
+const INVENTED: u16 = 1;
+
+/// Simulated times are rounded, so an output may seem to precede its input by this much.
+const EARLY_NS: Nanos = 2 * MILLISECOND;
 
 /// Numbers for texts, the same in both runs.
 #[derive(Default)]
@@ -36,56 +47,96 @@ impl Texts {
         self.numbers.insert(text.to_string(), number);
         number
     }
-}
 
-impl ServiceOutputs {
-    /// `due`: when each input was due, ns.
-    pub fn new(run: &Seen, twin: &Seen, due: &[Nanos]) -> ServiceOutputs {
-        let mut texts = Texts::default();
-        let mut deliveries = |seen: &Seen| -> Vec<Delivery> {
-            let delivery = |output: &Output| {
-                let scheduled = due.get(output.input as usize).copied().unwrap_or(0);
-                let key = texts.number(&output.what);
-                let value = i64::from(texts.number(&output.value));
-                Delivery {
-                    at: output.at,
-                    semantic: SemanticId { kind: 0, key, index: output.input },
-                    scheduled,
-                    // A host that serves after a fault has recovered from it.
-                    lineage: scheduled,
-                    payload: Payload::Pair { key, value },
-                }
-            };
-            seen.outputs.iter().map(delivery).collect()
-        };
-        let (came, mut twin_outputs) = (deliveries(run), deliveries(twin));
-        let all = twin_outputs.len();
-        let mut known = BTreeSet::new();
-        twin_outputs.retain(|output| known.insert(output.semantic));
-        let repeated_in_twin = (all - twin_outputs.len()) as u64;
-
-        // Nothing is promised about a refused input: its outputs are due only if they came.
-        let arrived: BTreeSet<SemanticId> = came.iter().map(|output| output.semantic).collect();
-        let is_due = |output: &&Delivery| {
-            accepted(run, output.semantic.index) || arrived.contains(&output.semantic)
-        };
-        let mut expected: Vec<Delivery> = twin_outputs.iter().filter(is_due).cloned().collect();
-        // If the run without faults refused an input, it does not know the outputs.
-        let is_unknown = |output: &&Delivery| {
-            !accepted(twin, output.semantic.index) && known.insert(output.semantic)
-        };
-        expected.extend(came.iter().filter(is_unknown).cloned().collect::<Vec<_>>());
-        ServiceOutputs { came, expected, twin: twin_outputs, repeated_in_twin, texts }
+    fn delivery(&mut self, judged: &ServiceRun, output: &Output) -> Delivery {
+        let due = judged.plan.inputs.get(output.input as usize).map(|input| input.due);
+        // Only a simulated clock is exact enough to show that an output came before its input.
+        let is_real = judged.case.config.service.hosts.is_real();
+        let was_sent = due.is_some_and(|due| is_real || due <= output.at + EARLY_NS);
+        let kind = if was_sent { 0 } else { INVENTED };
+        let scheduled = due.filter(|_| was_sent).unwrap_or(output.at);
+        let key = self.number(&output.what);
+        Delivery {
+            at: output.at,
+            semantic: SemanticId { kind, key, index: output.input },
+            scheduled,
+            // A host that serves after a fault has recovered from it.
+            lineage: scheduled,
+            payload: Payload::Pair { key, value: i64::from(self.number(&output.value)) },
+        }
     }
 }
 
-fn accepted(seen: &Seen, input: u64) -> bool {
-    matches!(seen.sent.get(input as usize), Some(Sent::Accepted { .. }))
+impl ServiceOutputs {
+    pub fn new(judged: &ServiceRun, run: &Seen, twin: &Seen) -> ServiceOutputs {
+        let mut texts = Texts::default();
+        let [came, mut reference] = [run, twin].map(|seen| -> Vec<Delivery> {
+            seen.outputs.iter().map(|output| texts.delivery(judged, output)).collect()
+        });
+        reference.retain(|output| output.semantic.kind != INVENTED);
+        let genuine = reference.len();
+        let mut known = BTreeSet::new();
+        reference.retain(|output| known.insert(output.semantic));
+
+        // Nothing is promised about a rejected input: its outputs are due only if they came.
+        let arrived: BTreeSet<SemanticId> = came.iter().map(|output| output.semantic).collect();
+        let mut expected = reference.clone();
+        expected.retain(|due| run.accepted(due.semantic.index) || arrived.contains(&due.semantic));
+
+        // The reference run does not know the outputs of an input that it rejected or dropped.
+        let may_drop = judged.case.config.filters || judged.case.config.aggregates;
+        let in_reference = twin.inputs_with_output();
+        for output in came.iter().filter(|output| output.semantic.kind != INVENTED) {
+            let input = output.semantic.index;
+            let is_known = twin.accepted(input)
+                && twin.pending.is_none()
+                && (may_drop || in_reference.contains(&input));
+            if !is_known && known.insert(output.semantic) {
+                expected.push(output.clone());
+            }
+        }
+        // An input that only this run accepted still needs some output.
+        let in_run = run.inputs_with_output();
+        for (input, planned) in (0..).zip(&judged.plan.inputs) {
+            let has_output = in_run.contains(&input) || in_reference.contains(&input);
+            if !may_drop && !has_output && run.accepted(input) && !twin.accepted(input) {
+                let (what, value) = (String::new(), String::new());
+                let any = Output { at: planned.due, input, what, value };
+                expected.push(texts.delivery(judged, &any));
+            }
+        }
+        ServiceOutputs {
+            pending: remove_pending(&mut expected, &arrived, run),
+            repeated_in_twin: (genuine - reference.len()) as u64,
+            invented_in_twin: (twin.outputs.len() - genuine) as u64,
+            came,
+            expected,
+            twin: reference,
+            texts,
+        }
+    }
+}
+
+/// Removes the missing outputs that pending work explains, and returns their number.
+fn remove_pending(expected: &mut Vec<Delivery>, arrived: &BTreeSet<SemanticId>, run: &Seen) -> u64 {
+    let Some(pending) = &run.pending else { return 0 };
+    let missing = expected.iter().filter(|output| !arrived.contains(&output.semantic));
+    let missing: BTreeSet<u64> = missing.map(|output| output.semantic.index).collect();
+    let inputs = match &pending.inputs {
+        PendingInputs::Ids(ids) => ids.clone(),
+        // In a queue, the newest inputs are the likeliest to be waiting.
+        PendingInputs::AtMost(count) => missing.into_iter().rev().take(*count as usize).collect(),
+        PendingInputs::Unknown => missing,
+    };
+    let before = expected.len();
+    expected.retain(|due| arrived.contains(&due.semantic) || !inputs.contains(&due.semantic.index));
+    (before - expected.len()) as u64
 }
 
 impl Names for ServiceOutputs {
     fn output(&self, id: &SemanticId) -> String {
         match &*self.texts.list[id.key as usize] {
+            _ if id.kind == INVENTED => format!("id {}, which had not been sent", id.index),
             "" => format!("input {}", id.index),
             what => format!("input {} ({what})", id.index),
         }

@@ -24,9 +24,8 @@ const LEAST: Nanos = 20 * MILLISECOND;
 /// `stretch`: the instants between which packets are told. If it is left out, they begin before the
 /// first fault that had an effect, and end after the recovery from the last one.
 pub fn story(judged: &ServiceRun, record: &Record, stretch: Option<&Range<Nanos>>) -> Story {
-    let (Ok(run), Ok(twin)) = (judged.run, judged.twin) else { return Story::default() };
-    let due: Vec<Nanos> = judged.plan.inputs.iter().map(|input| input.due).collect();
-    let outputs = ServiceOutputs::new(run, twin, &due);
+    let Some((run, twin)) = judged.observed() else { return Story::default() };
+    let outputs = ServiceOutputs::new(judged, run, twin);
     let struck = judged.plan.faults.iter().zip(&run.faults);
     let struck: Vec<_> = struck.filter_map(|(plan, hit)| Some((hit.at?, plan, hit))).collect();
     let last = struck.iter().max_by_key(|(at, _, hit)| (!hit.effects.is_empty(), *at));

@@ -25,6 +25,10 @@ pub struct ServiceConfig {
     /// One of its variants; `None` if it has none.
     pub variant: Option<&'static str>,
     pub claims: Claims,
+    /// Whether it drops some inputs on purpose.
+    pub filters: bool,
+    /// Whether it combines several inputs into one output.
+    pub aggregates: bool,
     /// The first input is due then, ns.
     pub warm_up_ns: Nanos,
     /// An input is given up after so long, ns.

@@ -138,6 +138,8 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         options: engine.as_ref().map(|own| given(&own.options.0)).unwrap_or_default(),
         variant,
         claims,
+        filters: engine.as_ref().map_or(said.filters, |engine| engine.filters),
+        aggregates: engine.as_ref().map_or(said.aggregates, |engine| engine.aggregates),
         warm_up_ns: said.warm_up.ns(),
         patience_ns: said.patience.ns(),
         drain_within_ns: drain_within.map(Positive::ns),

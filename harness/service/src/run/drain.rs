@@ -1,0 +1,120 @@
+//! Decides when a run ends.
+//!
+//! A run is quiet when no output has come for `drain_within` and nothing else is awaited. A retry
+//! may still be asleep then, so the world keeps running for a while, the late phase:
+//!
+//! - By default a late output is an ordinary one, and the run goes on.
+//! - If the scenario sets `drain_within`, the run ends when it is quiet. The late phase only looks
+//!   ahead, to report missing outputs that would still have come as pending instead of lost.
+//!
+//! The last late phase is cut from the result, so idle heartbeats do not count as overhead.
+
+use super::fault::Fault;
+use super::{World, ms, strike};
+use aftermath_harness::hosts::{Pending, PendingInputs, Seen, Sent};
+use aftermath_systems::protocol::MILLISECOND;
+use std::collections::BTreeSet;
+
+/// How long the world waits for a duplicate: a back-off of one minute, and a margin.
+const DUPLICATE_WAIT_MS: u64 = 65_000;
+/// How long it waits for a missing output: the two minutes of a TCP timeout, and a margin.
+const MISSING_WAIT_MS: u64 = 130_000;
+/// While the network is silent in the late phase, timers fire up to this late, to save CPU time.
+const TIMER_SLACK_MS: u64 = 10;
+
+#[derive(Default)]
+pub(super) struct Drain {
+    /// The last ms in which an output came or something else was awaited.
+    active_at: u64,
+    /// The last ms in which an input had its first output.
+    progress_at: u64,
+    /// The number of outputs that have been looked at.
+    outputs: usize,
+    /// By input.
+    has_output: Vec<bool>,
+    late: Option<LatePhase>,
+}
+
+#[derive(Clone, Copy)]
+struct LatePhase {
+    from_ms: u64,
+    wait_ms: u64,
+}
+
+impl Drain {
+    pub fn new(inputs: usize) -> Drain {
+        Drain { has_output: vec![false; inputs], ..Drain::default() }
+    }
+
+    pub fn is_late(&self) -> bool {
+        self.late.is_some()
+    }
+
+    /// Cuts the late phase from a result. Its outputs were pending.
+    pub fn cut(&self, seen: &mut Seen) {
+        let Some(late) = self.late else { return };
+        let end = late.from_ms * MILLISECOND;
+        seen.length_ns = end;
+        seen.packets.retain(|packet| packet.at < end);
+        seen.marks.retain(|mark| mark.at < end);
+        let late = seen.outputs.split_off(seen.outputs.partition_point(|output| output.at < end));
+        seen.pending = late.last().map(|last| {
+            let ids: BTreeSet<u64> = late.iter().map(|output| output.input).collect();
+            let why = format!("outputs kept arriving for {} ms more", ms(last.at - end));
+            Pending { why, inputs: PendingInputs::Ids(ids) }
+        });
+    }
+}
+
+impl World<'_> {
+    /// Whether the run has ended, and the world only looks for pending outputs.
+    pub(super) fn looks_ahead(&self) -> bool {
+        self.drain.is_late() && !self.plan.default_drain
+    }
+
+    pub(super) fn is_over(&mut self) -> bool {
+        let looks_ahead = self.looks_ahead();
+        let (mut log, drain) = (self.log.lock(), &mut self.drain);
+        let awaited = !log.all_answered()
+            || self.faults.iter().any(Fault::is_on)
+            || self.machines.iter().any(|machine| machine.restart_at.is_some())
+            || self.now < self.repaired_at.max(self.wire.late_until)
+            || strike::awaited(&self.faults);
+        for output in &log.outputs[drain.outputs..] {
+            if let Some(has_output @ false) = drain.has_output.get_mut(output.input as usize) {
+                (*has_output, drain.progress_at) = (true, self.now);
+            }
+        }
+        if log.outputs.len() > drain.outputs || awaited {
+            (drain.outputs, drain.active_at) = (log.outputs.len(), self.now);
+            drain.late.take_if(|_| !looks_ahead);
+        }
+        let (silence, quiet) = (self.now - drain.active_at, ms(self.plan.quiet_ns));
+        if drain.late.is_none() && silence >= quiet {
+            let mut inputs = log.sent.iter().zip(&drain.has_output);
+            let is_missing =
+                inputs.any(|input| matches!(input, (Some(Sent::Accepted { .. }), false)));
+            let wait_ms = match (is_missing, self.plan.default_drain) {
+                (true, _) => MISSING_WAIT_MS,
+                (false, true) => DUPLICATE_WAIT_MS,
+                (false, false) => 0,
+            };
+            drain.late = Some(LatePhase { from_ms: self.now, wait_ms });
+        }
+        // Only a system that repeats outputs for ever gets this far.
+        let limit = ms(self.plan.longest_ns).max(drain.progress_at + quiet) + MISSING_WAIT_MS;
+        drain.late.is_some_and(|late| silence >= late.wait_ms) || self.now >= limit
+    }
+
+    /// Skips a few ms of the late phase: at most a quarter of the time since the last packet.
+    pub(super) fn skip_idle_time(&mut self) {
+        if !self.drain.is_late() {
+            return;
+        }
+        let sent = self.packets.last().map_or(0, |packet| ms(packet.at));
+        let idle = self.now.saturating_sub(sent + ms(self.plan.latency_ns) + 1);
+        let skipped = (idle / 4).min(TIMER_SLACK_MS);
+        self.now += skipped;
+        self.machines.iter_mut().for_each(|machine| machine.skip(skipped));
+    }
+}
