@@ -21,7 +21,7 @@ Exit codes:
     0  held: every promise and expectation was kept
     1  broken: at least one was not; of check also: something has changed
     2  wrong usage, a mistake in a scenario, or a file or stdout that cannot be written
-     3  inconclusive: for some case and strategy no fault had an effect, or a run ended early
+     3  inconclusive: a case lacks evidence, such as a fault with an effect or a drained queue
     4  nothing ran
   101  a bug of aftermath itself: a panic, or two worlds that differ
   130  interrupted by Ctrl-C or SIGTERM; what was done by then is written (check: nothing)

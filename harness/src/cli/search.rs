@@ -69,6 +69,17 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         );
         return Ok(Exit::Interrupted);
     }
+    for curve in &curves {
+        let mut values = curve.seen.iter();
+        if let Some((units, _)) = values.find(|(_, seen)| seen.doubtful > 0 && !seen.any()) {
+            let ((case, strategy), value) = (&curve.name, args.from.with(*units));
+            complain(&format!(
+                "inconclusive: runs of {case} / {strategy} at {value} failed or lack evidence, so \
+                 the border may be elsewhere; `run` with that value prints the reason\n"
+            ));
+            return Ok(output.exit(Exit::Inconclusive));
+        }
+    }
     Ok(output.exit(Exit::Held))
 }
 

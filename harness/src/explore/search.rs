@@ -120,6 +120,8 @@ pub struct Seen {
     pub runs: u64,
     /// Runs that have the property.
     pub found: u64,
+    /// Runs that do not show the property, but failed or lack evidence.
+    pub doubtful: u64,
     /// The number that it is about, over the runs that have it.
     pub number: Spread,
 }
@@ -261,7 +263,9 @@ impl Search<'_> {
             let own = |record: &&Record| record.run.case == name && record.run.strategy == label;
             for record in outcome.records.iter().filter(own) {
                 seen.runs += 1;
-                seen.found += u64::from(self.until.found(&expected, record));
+                let found = self.until.found(&expected, record);
+                seen.found += u64::from(found);
+                seen.doubtful += u64::from(!found && record.casts_doubt());
                 let number = self.until.quantity().and_then(|quantity| quantity.read(record));
                 // A bound counts as if it were the number.
                 let number = number.map(|number| Number::Exactly(number.at_least()));
