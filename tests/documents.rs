@@ -13,6 +13,7 @@ const TUTORIAL: &str = "scenarios/TUTORIAL.md";
 const DOCUMENTS: &[&str] = &[
     "ARCHITECTURE.md",
     "README.md",
+    "docs/guarantees.md",
     "harness/README.md",
     "reports/GLOSSARY.md",
     "reports/README.md",

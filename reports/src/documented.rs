@@ -20,6 +20,9 @@ fn full() -> Vec<Record> {
     record.faults[0].recovery.iter_mut().for_each(|recovery| recovery.late = Some(true));
     record.rows_left_out = 1;
     record.refused = Some(1);
+    record.inputs = Some(1);
+    record.counts.pending = 1;
+    record.unproven = Some(crate::evidence::Unproven::Pending);
     record.restarts = Some(1);
     let time = Time::Ns(1);
     record.rescaling = Some(Rescaling { stopped: time, catch_up: time, moved_bytes: 1 });

@@ -1,6 +1,5 @@
 //! Why a run shows no guarantee. The judge decides that; reports only read it.
 
-use crate::record::{Record, Status};
 use serde::{Deserialize, Serialize};
 
 /// The evidence that a run lacks. A fault without effect is recorded with the fault instead.
@@ -29,20 +28,5 @@ impl Unproven {
     /// Otherwise its schedule merely tested nothing.
     pub fn may_hide_a_violation(self) -> bool {
         !matches!(self, Unproven::RecoveryUntested | Unproven::NoInput | Unproven::NoOutput)
-    }
-}
-
-impl Record {
-    /// Whether reports must name no guarantee for this run. The counts are checked too, because
-    /// older records have no `unproven`.
-    pub fn is_unproven(&self) -> bool {
-        let is_incomplete = self.counts.delivered == 0 || !self.observed.settles;
-        self.unproven.is_some() || (is_incomplete && self.counts.lost == 0)
-    }
-
-    /// Whether this run keeps its case from showing a guarantee, whatever the other runs show.
-    pub fn casts_doubt(&self) -> bool {
-        self.unproven.is_some_and(Unproven::may_hide_a_violation)
-            || (self.status == Status::Broken && self.is_unproven())
     }
 }

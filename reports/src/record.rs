@@ -414,6 +414,19 @@ impl Computer {
 pub const LAG_MARGIN: u64 = 50_000;
 
 impl Record {
+    /// Whether reports must name no guarantee for this run. The counts are checked too, because
+    /// older records have no `unproven`.
+    pub fn is_unproven(&self) -> bool {
+        let is_incomplete = self.counts.delivered == 0 || !self.observed.settles;
+        self.unproven.is_some() || (is_incomplete && self.counts.lost == 0)
+    }
+
+    /// Whether this run keeps its case from showing a guarantee, whatever the other runs show.
+    pub fn casts_doubt(&self) -> bool {
+        self.unproven.is_some_and(Unproven::may_hide_a_violation)
+            || (self.status == Status::Broken && self.is_unproven())
+    }
+
     pub(crate) fn cpu_per_output_ns(&self) -> Option<u64> {
         let computer = self.computer.as_ref().filter(|computer| computer.cpu_ns > 0)?;
         computer.cpu_ns.checked_div(self.counts.delivered)

@@ -186,6 +186,7 @@ const TOP: &[&str] = &[
     "README.md",
     "clippy.toml",
     "deny.toml",
+    "docs",
     "harness",
     "reports",
     "rustfmt.toml",
