@@ -52,6 +52,16 @@ pub use scenario::Scenario;
 #[cfg(unix)]
 pub use scenario::{ServiceScenario, service};
 
+/// The typed arguments of [`ServiceScenario`]: faults and expectations.
+#[cfg(unix)]
+pub mod builder {
+    pub use crate::scenario::expect::{Amount, Expect};
+    pub use crate::scenario::fault::{At, Fault, Link, Target};
+    pub use aftermath_harness::scenario::config::DeliveryWord as Delivery;
+    pub use aftermath_reports::quantity::Quantity;
+    pub use aftermath_reports::record::ValueClass;
+}
+
 /// All that a recovery strategy is written with: `use aftermath::strategy::*;`.
 pub mod strategy {
     pub use aftermath_systems::prelude::*;

@@ -69,7 +69,8 @@ impl Results {
     pub fn assert_held(&self) {
         let fails =
             |case: &&CaseResult| matches!(case.status, Status::Broken | Status::Inconclusive);
-        let failed: Vec<String> = self.cases.iter().filter(fails).map(one_line).collect();
+        let failed: Vec<String> =
+            self.cases.iter().filter(fails).map(|case| one_line(case, &self.records)).collect();
         if !failed.is_empty() {
             let report = Report::of(&self.records, &self.cases);
             panic!("{}\n\n{}", failed.join("\n"), table::render(&report, false));
@@ -78,9 +79,12 @@ impl Results {
 }
 
 /// "loss: case base under my-strategy is broken".
-fn one_line(case: &CaseResult) -> String {
+fn one_line(case: &CaseResult, records: &[Record]) -> String {
+    let in_doubt =
+        records.iter().any(|own| own.run.case_name() == case.name() && own.casts_doubt());
     let verdict = match case.status {
-        Status::Inconclusive => "is inconclusive",
+        Status::Inconclusive if in_doubt => "is inconclusive",
+        Status::Inconclusive => "is inconclusive: nothing was tested",
         _ => "is broken",
     };
     format!("{}: case {} under {} {verdict}", case.scenario, case.case, case.strategy)

@@ -1,7 +1,13 @@
 //! A scenario, the strategies or services that it is about, and its seeds.
 
 #[cfg(unix)]
+pub mod expect;
+#[cfg(unix)]
+pub mod fault;
+#[cfg(unix)]
 mod service;
+#[cfg(unix)]
+mod values;
 
 #[cfg(unix)]
 pub use service::{ServiceScenario, service};

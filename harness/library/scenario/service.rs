@@ -1,13 +1,19 @@
 //! A service of one's own under faults, without a scenario file.
 
+mod cases;
+mod input;
+
 use super::Scenario;
+use super::expect::Expect;
+use super::fault::{At, Fault};
+use super::values::{Keys, duration, list, string};
 use crate::{Guarantee, Results, System};
 use aftermath_harness::ServiceEntry;
 use aftermath_harness::faults::{self, Place};
 use aftermath_service::Service;
-use std::fmt::Write;
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// A service that scenario files can name, without variants and without a summary:
 ///
@@ -51,36 +57,125 @@ impl Scenario {
 #[derive(Clone, Debug)]
 pub struct ServiceScenario {
     service: ServiceEntry,
-    claims: Guarantee,
-    /// How many, and how many a second.
-    inputs: (u64, u64),
-    faults: String,
+    /// The top-level keys about the whole scenario.
+    header: Keys,
+    /// The top-level keys that a case can set.
+    run: Keys,
+    /// The keys of `[service]`.
+    settings: Keys,
+    input: Keys,
+    /// The numbers of generated inputs and of their keys.
+    generated: (u64, u32),
+    /// The keys of each `[[fault]]`.
+    faults: Vec<String>,
+    expect: Option<Expect>,
+    cases: Vec<cases::Case>,
     seeds: Range<u64>,
 }
 
 impl ServiceScenario {
     fn new(service: ServiceEntry) -> ServiceScenario {
-        ServiceScenario {
-            service,
-            claims: Guarantee::default(),
-            inputs: (1000, 500),
-            faults: String::new(),
+        let empty = ServiceScenario {
+            header: Keys::default(),
+            run: Keys::default(),
+            settings: Keys::default().with("name", string(service.name)),
+            input: Keys::default(),
+            generated: (0, 1),
+            faults: Vec::new(),
+            expect: None,
+            cases: Vec::new(),
             seeds: 0..10,
-        }
+            service,
+        };
+        empty.claims(Guarantee::default()).inputs(1000, 500)
     }
 
     /// What the service promises about each input that it has accepted; exactly once, if this is
     /// left out.
     #[must_use]
-    pub fn claims(self, claims: Guarantee) -> ServiceScenario {
-        ServiceScenario { claims, ..self }
+    pub fn claims(mut self, claims: Guarantee) -> ServiceScenario {
+        self.settings.set("claims", string(claims.name()));
+        self
     }
 
-    /// Hands over so many inputs, so many a second; 1000 and 500, if this is left out. The first
-    /// one comes half a second after the hosts have been started.
+    /// The name in tables and records; by default that of the service.
     #[must_use]
-    pub fn inputs(self, number: u64, per_s: u64) -> ServiceScenario {
-        ServiceScenario { inputs: (number, per_s), ..self }
+    pub fn name(mut self, name: &str) -> ServiceScenario {
+        self.header.set("name", string(name));
+        self
+    }
+
+    /// A description of the scenario.
+    #[must_use]
+    pub fn about(mut self, about: &str) -> ServiceScenario {
+        self.header.set("about", string(about));
+        self
+    }
+
+    /// Runs only these variants of the service.
+    #[must_use]
+    pub fn variants(mut self, variants: &[&str]) -> ServiceScenario {
+        self.settings.set("variants", list(variants.iter().copied().map(string)));
+        self
+    }
+
+    /// Declares that the service drops some inputs on purpose. Otherwise each accepted input must
+    /// have an output in the reference run.
+    #[must_use]
+    pub fn filters(mut self) -> ServiceScenario {
+        self.settings.set("filters", true);
+        self
+    }
+
+    /// Declares that the service combines several inputs into one output, which carries the id of
+    /// one of them.
+    #[must_use]
+    pub fn aggregates(mut self) -> ServiceScenario {
+        self.settings.set("aggregates", true);
+        self
+    }
+
+    /// The time from the start of the hosts to the first input; 500 ms by default.
+    #[must_use]
+    pub fn warm_up(mut self, time: Duration) -> ServiceScenario {
+        self.settings.set("warm_up", duration(time));
+        self
+    }
+
+    /// The timeout after which an unanswered input counts as rejected; 10 s by default.
+    #[must_use]
+    pub fn patience(mut self, timeout: Duration) -> ServiceScenario {
+        self.settings.set("patience", duration(timeout));
+        self
+    }
+
+    /// Ends a run when no output has come for so long. By default that is 65 s of virtual time, or
+    /// 130 s while an accepted input has no output.
+    #[must_use]
+    pub fn drain_within(mut self, time: Duration) -> ServiceScenario {
+        self.run.set("drain_within", duration(time));
+        self
+    }
+
+    /// The one-way latency between hosts; 1 ms by default.
+    #[must_use]
+    pub fn latency(mut self, latency: Duration) -> ServiceScenario {
+        self.run.set("network", Keys::default().with("latency", duration(latency)).inline());
+        self
+    }
+
+    /// Sets the expectations that runs must meet beside the claimed guarantee.
+    #[must_use]
+    pub fn expect(mut self, expect: Expect) -> ServiceScenario {
+        self.expect = Some(expect);
+        self
+    }
+
+    /// Injects a fault at an instant, in a time range, or as [`At`] says.
+    #[must_use]
+    pub fn inject(mut self, fault: Fault, at: impl Into<At>) -> ServiceScenario {
+        self.faults.push(fault.text(&at.into()));
+        self
     }
 
     /// Adds a fault: one of `aftermath list faults`, where it strikes, when it begins and how long
@@ -134,10 +229,7 @@ impl ServiceScenario {
             None => format!("{{ mark = {at:?} }}"),
         };
         let table = if settings.is_empty() { place } else { format!("{place}, {settings}") };
-        let _ = write!(
-            self.faults,
-            "\n[[fault]]\n{kind} = {{ {table} }}\nat = {at}\nfor = {lasts:?}\n"
-        );
+        self.faults.push(format!("{kind} = {{ {table} }}\nat = {at}\nfor = {lasts:?}\n"));
         self
     }
 
@@ -154,10 +246,18 @@ impl ServiceScenario {
 
     /// The scenario as a file would have it.
     pub fn text(&self) -> String {
-        let (name, claims, (tuples, rate)) = (self.service.name, self.claims.name(), self.inputs);
-        let input = format!("generated = {{ tuples = {tuples}, keys = 1 }}\nrate_per_s = {rate}");
-        let service = format!("name = {name:?}\nclaims = \"{claims}\"");
-        format!("[service]\n{service}\n\n[input]\n{input}\n{}", self.faults)
+        let top = self.header.lines() + &self.run.lines() + &self.expect_line();
+        let (service, input) = (self.settings.lines(), self.input.lines());
+        let (faults, cases) = (self.fault_tables("fault"), self.case_tables(""));
+        format!("{top}[service]\n{service}\n[input]\n{input}{faults}{cases}")
+    }
+
+    fn expect_line(&self) -> String {
+        self.expect.iter().map(|expect| format!("expect = {}\n", expect.0.inline())).collect()
+    }
+
+    fn fault_tables(&self, name: &str) -> String {
+        self.faults.iter().map(|fault| format!("\n[[{name}]]\n{fault}")).collect()
     }
 
     /// Makes all runs, on all cores, and compares each with the same run without faults. The

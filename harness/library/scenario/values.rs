@@ -1,0 +1,49 @@
+//! Writes the values of the builder as a scenario file has them.
+
+use aftermath_systems::options::format_duration;
+use std::time::Duration;
+
+pub fn string(text: &str) -> String {
+    toml::Value::from(text).to_string()
+}
+
+pub fn duration(duration: Duration) -> String {
+    string(&format_duration(u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)))
+}
+
+pub fn list(values: impl IntoIterator<Item = String>) -> String {
+    format!("[{}]", values.into_iter().collect::<Vec<_>>().join(", "))
+}
+
+/// The keys of a table with their values as TOML, in the order in which they were first set.
+#[derive(Clone, Debug, Default)]
+pub struct Keys(Vec<(String, String)>);
+
+impl Keys {
+    pub fn set(&mut self, key: &str, value: impl ToString) {
+        match self.0.iter_mut().find(|(known, _)| known == key) {
+            Some((_, old)) => *old = value.to_string(),
+            None => self.0.push((key.to_string(), value.to_string())),
+        }
+    }
+
+    pub fn with(mut self, key: &str, value: impl ToString) -> Keys {
+        self.set(key, value);
+        self
+    }
+
+    pub fn remove(&mut self, keys: &[&str]) {
+        self.0.retain(|(key, _)| !keys.contains(&key.as_str()));
+    }
+
+    /// One line for each key.
+    pub fn lines(&self) -> String {
+        self.0.iter().map(|(key, value)| format!("{key} = {value}\n")).collect()
+    }
+
+    /// As an inline table.
+    pub fn inline(&self) -> String {
+        let pairs: Vec<_> = self.0.iter().map(|(key, value)| format!("{key} = {value}")).collect();
+        format!("{{ {} }}", pairs.join(", "))
+    }
+}
