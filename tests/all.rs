@@ -2,6 +2,8 @@
 //! runs those of one file.
 
 mod agreement;
+#[cfg(unix)]
+mod builder;
 mod campaign;
 mod check;
 mod cli;
@@ -50,4 +52,5 @@ mod swarm;
 mod sweep;
 mod symbols;
 mod tidy;
+mod verdicts;
 mod worlds;

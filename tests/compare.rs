@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 const EXPECTED: &str = "id,value\n1,17.50\n2,8\n3,42\n4,5\n";
 
 /// Compares two texts with further arguments.
-fn compare(expected: &str, observed: &str, more: &[&str]) -> Ran {
+pub fn compare(expected: &str, observed: &str, more: &[&str]) -> Ran {
     // Tests run at the same time, and each needs files of its own.
     static COUNT: AtomicU32 = AtomicU32::new(0);
     let scratch = Scratch::new(&format!("compare-{}", COUNT.fetch_add(1, Ordering::Relaxed)));

@@ -1,0 +1,243 @@
+//! Services with one bug each, beside their corrected versions.
+
+use super::{call, check, impatient, ms, pair, relay, retry, retrying, serve};
+use aftermath::Guarantee::{AtLeastOnce, AtMostOnce};
+use aftermath::Status::{Broken, Inconclusive};
+use aftermath::builder::{Fault, Link};
+use aftermath::fs;
+use std::collections::BTreeSet;
+use std::io;
+use tokio::task::spawn_local;
+use tokio::time::sleep;
+
+/// Whether an earlier process of this host has run.
+async fn is_restart() -> io::Result<bool> {
+    let exists = fs::try_exists("pid").await?;
+    fs::write("pid", "1").await?;
+    Ok(exists)
+}
+
+fn crash() -> Fault {
+    Fault::process_crash("a")
+}
+
+#[test]
+fn restart_waits_for_a_stale_lock() {
+    let pair = pair(crash(), |system, buggy| {
+        retrying(system.host("a", move |_| async move {
+            while is_restart().await? && buggy {
+                sleep(ms(100)).await;
+            }
+            relay().await
+        }));
+    });
+    let buggy = check(pair, Broken, "the service never recovered");
+    assert_eq!((buggy.refused, buggy.inputs), (Some(37), Some(50)));
+}
+
+/// <https://github.com/rethinkdb/rethinkdb/issues/36>
+#[test]
+fn restart_exits_because_of_its_pid_file() {
+    let pair = pair(crash(), |system, buggy| {
+        impatient(system.host("a", move |_| async move {
+            if is_restart().await? && buggy {
+                return Err(io::Error::other("already running"));
+            }
+            relay().await
+        }));
+    });
+    check(pair, Broken, "host a failed to recover");
+}
+
+/// <https://github.com/prometheus/prometheus/issues/4058>, on a host that clients do not need.
+#[test]
+fn standby_panics_on_metadata_that_was_not_synced() {
+    let pair = pair(Fault::power_loss("b"), |system, buggy| {
+        retrying(system.host("a", |_| relay()).host("b", move |_| async move {
+            if !fs::try_exists("meta").await? {
+                fs::write("meta", "7").await?;
+                if !buggy {
+                    fs::File::open("meta").await?.sync_all().await?;
+                }
+                fs::File::open("/").await?.sync_all().await?;
+            }
+            fs::read_to_string("meta").await?.parse::<u8>().expect("corrupt metadata");
+            relay().await
+        }));
+    });
+    check(pair, Broken, "corrupt metadata");
+}
+
+#[test]
+fn restart_hangs_or_outlasts_the_inputs() {
+    let pair = pair(crash(), |system, buggy| {
+        impatient(system.host("a", move |_| async move {
+            if is_restart().await? {
+                sleep(ms(if buggy { 86_400_000 } else { 45_000 })).await;
+            }
+            relay().await
+        }));
+    });
+    check(pair, Broken, "were rejected");
+}
+
+#[test]
+fn restart_serves_a_few_requests_and_stops() {
+    let pair = pair(crash(), |system, buggy| {
+        impatient(system.host("a", move |_| async move {
+            let mut permits = 0..if is_restart().await? && buggy { 5 } else { u32::MAX };
+            serve(async |request| {
+                permits.next().ok_or(io::Error::other("pool exhausted"))?;
+                call("out", request).await
+            })
+            .await
+        }));
+    });
+    check(pair, Broken, "never recovered");
+}
+
+/// At most once allows losses, but not the loss of everything that follows a fault.
+#[test]
+fn circuit_breaker_never_closes() {
+    let pair = pair(Fault::partition(Link::between("a", "out")), |system, buggy| {
+        impatient(system.host("a", move |_| {
+            let mut is_open = false;
+            serve(async move |request| {
+                is_open = is_open || (call("out", request).await.is_err() && buggy);
+                Ok(String::new())
+            })
+        }));
+    });
+    check(pair.claims(AtMostOnce), Broken, "accepted and had no output");
+}
+
+#[test]
+fn drops_inputs_without_a_fault() {
+    let pair = pair(crash(), |system, buggy| {
+        retrying(system.host("a", move |_| {
+            serve(
+                async move |id| {
+                    if buggy && id.ends_with('7') { Ok(id) } else { call("out", id).await }
+                },
+            )
+        }));
+    });
+    let reason = "5 accepted inputs had no output even without a fault (7, 17, 27, …); if that is \
+                  intended, set `filters = true`";
+    check(pair, Inconclusive, reason);
+}
+
+#[test]
+fn filter_is_forgotten_after_a_restart() {
+    let pair = pair(crash(), |system, buggy| {
+        retrying(system.host("a", move |_| async move {
+            let filters = !(is_restart().await? && buggy);
+            serve(
+                async |id| {
+                    if filters && id.ends_with('9') { Ok(id) } else { call("out", id).await }
+                },
+            )
+            .await
+        }));
+    });
+    check(pair.filters(), Broken, "4 outputs are unexpected");
+}
+
+#[test]
+fn invents_ids_with_and_without_a_fault() {
+    let pair = pair(crash(), |system, buggy| {
+        retrying(system.host("a", move |_| {
+            serve(async move |id| {
+                if buggy && id.ends_with('0') {
+                    call("out", format!("1000{id}")).await?;
+                }
+                call("out", id).await
+            })
+        }));
+    });
+    let counts = check(pair, Broken, "ids that had not been sent").counts;
+    assert_eq!((counts.expected, counts.unexpected), (50, 5));
+}
+
+#[test]
+fn outbox_gives_up_or_retries_after_a_long_backoff() {
+    let pair = pair(Fault::partition(Link::between("a", "out")), |system, buggy| {
+        retrying(system.host("a", move |_| {
+            serve(async move |id| {
+                spawn_local(async move {
+                    while call("out", &id).await.is_err() && !buggy {
+                        sleep(ms(120_000)).await;
+                    }
+                });
+                Ok(String::new())
+            })
+        }));
+    });
+    check(pair.claims(AtLeastOnce), Broken, "outputs are missing");
+}
+
+/// Every output has arrived long before the retry repeats one.
+#[test]
+fn retry_after_a_minute_is_not_deduplicated() {
+    let pair =
+        pair(Fault::pause("b"), |system, buggy| {
+            system.host("a", |_| {
+                serve(async |id| {
+                    spawn_local(async move {
+                        while call("b", &id).await.is_err() {
+                            sleep(ms(60_000)).await;
+                        }
+                    });
+                    Ok(String::new())
+                })
+            });
+            retrying(system.host("b", move |_| {
+                let mut done = BTreeSet::new();
+                serve(async move |id| {
+                    if done.insert(id.clone()) || buggy { retry("out", id).await } else { Ok(id) }
+                })
+            }));
+        });
+    check(pair, Broken, "came again");
+}
+
+/// Both exit on a disk error, which is correct. Only one can start afterwards.
+#[test]
+fn fail_stop_leaves_a_lock_behind() {
+    let pair = pair(Fault::storage_refuse("a", 1.0), |system, buggy| {
+        retrying(system.host("a", move |_| async move {
+            assert!(!(is_restart().await? && buggy), "locked");
+            serve(async |id| {
+                fs::write("log", &id).await.expect("the log is written");
+                fs::File::open("log").await?.sync_all().await.expect("the log is synced");
+                call("out", id).await
+            })
+            .await
+        }));
+    });
+    check(pair, Broken, "locked");
+}
+
+#[test]
+fn batch_sums_are_kept_in_memory() {
+    let pair = pair(crash(), |system, buggy| {
+        retrying(system.host("a", move |_| async move {
+            if buggy || !is_restart().await? {
+                fs::write("ids", "").await?;
+            }
+            serve(async |id| {
+                let all = format!("{} {id}", fs::read_to_string("ids").await?);
+                fs::write("ids", &all).await?;
+                let first = id.parse::<u64>().expect("an id") / 10 * 10;
+                let ids = all.split_whitespace().flat_map(str::parse::<u64>);
+                let batch: Vec<u64> = ids.filter(|id| (first..first + 10).contains(id)).collect();
+                if batch.len() == 10 {
+                    call("out", format!("{first} {}", batch.iter().sum::<u64>())).await?;
+                }
+                Ok(id)
+            })
+            .await
+        }));
+    });
+    check(pair.aggregates(), Broken, "1 output is missing");
+}

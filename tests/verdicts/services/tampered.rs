@@ -1,0 +1,42 @@
+//! Property: an exactly-once run of a service is no longer held once one output is tampered with.
+
+use super::super::tamper::{Tamper, for_any_tampering};
+use super::{relay, retrying, under};
+use aftermath::builder::Fault;
+use aftermath::{Registry, Scenario, Status, service};
+use aftermath_harness::explore::service::ServiceSubject;
+use aftermath_harness::explore::subject::Subject;
+use aftermath_harness::hosts::{Output, Seen};
+use aftermath_harness::judge::record::RunId;
+use aftermath_harness::judge::service::{ServiceRun, record};
+use aftermath_harness::judge::status::AfterHealing;
+use aftermath_harness::scenario::parse;
+use std::path::Path;
+
+#[test]
+fn one_tampered_output_breaks_the_run() {
+    let entry = service("relay", |system| retrying(system.host("a", |_| relay())));
+    let text = under(Fault::process_crash("a"), Scenario::of(entry.clone())).text();
+    let registry = Registry::built_in().with_service(entry.clone());
+    let scenario = &parse(&text, "relay", Path::new("."), &registry).expect("a scenario");
+    let (case, id) = (&scenario.services[0], RunId { seed: 0, stratum: None });
+    let subject = ServiceSubject { scenario, case };
+    let twin = &subject.expected(id.seed);
+    let plan = &subject.plan(id, twin);
+    let status = |run: Seen| {
+        let after_healing = AfterHealing::Served;
+        record(&ServiceRun { scenario, case, plan, run: &Ok(run), twin, after_healing }, id).status
+    };
+    let run = entry.hosts.run(plan).expect("a run");
+    assert_eq!(status(run.clone()), Status::Held);
+    for_any_tampering(256, run.outputs.len(), |tamper, at| {
+        let (mut run, output) = (run.clone(), run.outputs[at].clone());
+        match tamper {
+            Tamper::Drop => drop(run.outputs.remove(at)),
+            Tamper::Repeat => run.outputs.insert(at, output),
+            Tamper::Alter => run.outputs[at].value.push('x'),
+            Tamper::Invent => run.outputs.insert(at, Output { input: 50 + at as u64, ..output }),
+        }
+        assert_eq!(status(run), Status::Broken);
+    });
+}
