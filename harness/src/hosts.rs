@@ -142,6 +142,8 @@ pub struct Seen {
     pub sent: Vec<Sent>,
     /// In the order of arrival.
     pub outputs: Vec<Output>,
+    /// Inputs whose output values differ between two reference runs, and so are not compared.
+    pub unstable_values: BTreeSet<u64>,
     /// One for each fault.
     pub faults: Vec<Struck>,
     /// Hosts that ended, or in which a task panicked, without a fault or after their restart.

@@ -7,11 +7,12 @@
 use crate::sink::Row;
 use aftermath_harness::{OptionDoc, Options};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 /// A consumer has so long to acknowledge a message. Engines that notice the end of its connection
 /// give its messages to others at once.
@@ -21,13 +22,20 @@ pub const LEASE: Duration = Duration::from_millis(500);
 pub const PATIENCE: Duration = Duration::from_millis(100);
 
 /// A client that has waited so long for an answer connects again.
-const ANSWER: Duration = Duration::from_secs(1);
+pub const ANSWER: Duration = Duration::from_secs(1);
+/// The timeout of requests that no fault disturbs.
+pub const SLOW_ANSWER: Duration = Duration::from_secs(30);
 /// A connection may take so long. Some servers are slow after their start.
 const CONNECTION: Duration = Duration::from_secs(5);
 
 /// The answer of an engine, or the error that it has not come in time.
 pub async fn in_time<T>(answer: impl Future<Output = io::Result<T>>) -> io::Result<T> {
     timeout(ANSWER, answer).await?
+}
+
+/// As [`in_time`], for requests that no fault disturbs: only a busy machine delays them.
+pub async fn slowly<T>(answer: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    timeout(SLOW_ANSWER, answer).await?
 }
 
 /// A connection, or the error that it has not come about in time.
@@ -62,6 +70,15 @@ pub struct Count {
     pub acknowledged: u64,
 }
 
+/// What a custom consumer stores in the engine beside the queue, as job libraries do.
+#[derive(Default)]
+pub struct ConsumerData {
+    /// Whether there are, or may be, other keys, tables or queues.
+    pub exists: bool,
+    /// The names of those that look like job queues and are not empty.
+    pub queues: BTreeSet<String>,
+}
+
 /// Where the process of an engine lives.
 pub struct Site<'a> {
     /// The folder of its data. It outlives the process.
@@ -92,6 +109,16 @@ pub trait Engine: 'static {
     /// Its name with its version, as its program says it.
     fn version() -> String {
         concat!("aftermath ", env!("CARGO_PKG_VERSION")).to_string()
+    }
+
+    /// Rejects options that the installed version does not support.
+    fn check(_options: &Options) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Where the folder of a run is created.
+    fn temp_dir() -> PathBuf {
+        std::env::temp_dir()
     }
 
     /// The command that starts it on its data, the first time and after a crash.
@@ -128,6 +155,27 @@ pub trait Client: Sized {
 
     /// If the engine does not tell its messages, this only asks whether it is there.
     async fn count(&mut self) -> io::Result<Count>;
+
+    /// The id of each message that is not acknowledged. The run is over and its consumers are
+    /// dead, so this may consume the messages.
+    async fn unacknowledged(&mut self) -> io::Result<Vec<u64>> {
+        let (mut ids, mut last_batch) = (Vec::new(), Instant::now());
+        loop {
+            let leases_have_expired = last_batch.elapsed() > 2 * LEASE;
+            let batch = slowly(self.take(256)).await?;
+            if !batch.is_empty() {
+                slowly(self.acknowledge(&batch)).await?;
+                ids.extend(batch.iter().map(|delivery| delivery.message.id));
+                last_batch = Instant::now();
+            } else if leases_have_expired {
+                return Ok(ids);
+            }
+        }
+    }
+
+    async fn consumer_data(&mut self) -> io::Result<ConsumerData> {
+        Ok(ConsumerData::default())
+    }
 
     /// Whether the consumer writes its outputs into the engine, and not into the sink. What it
     /// writes before it acknowledges a message is committed with the acknowledgement.

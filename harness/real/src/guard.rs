@@ -23,15 +23,19 @@ pub struct Guard {
 }
 
 impl Guard {
-    pub fn start() -> io::Result<Guard> {
-        let mut process = again(PART).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
+    pub fn start(temp_dir: &Path) -> io::Result<Guard> {
+        let mut command = again(PART);
+        command.env("TMPDIR", std::path::absolute(temp_dir)?);
+        let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
         let pipe = process.stdin.take();
         let mut folder = String::new();
         let told = process.stdout.take().map(|out| BufReader::new(out).read_line(&mut folder));
         let guard = Guard { process, pipe, folder: folder.trim_end().into() };
         match told {
             Some(Ok(length)) if length > 0 => Ok(guard),
-            _ => Err(io::Error::other("the guard of the run has no folder for temporary files")),
+            _ => {
+                Err(io::Error::other("aftermath cannot create a temporary folder: check `TMPDIR`"))
+            }
         }
     }
 

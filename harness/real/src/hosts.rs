@@ -3,13 +3,14 @@
 use crate::engine::Engine;
 use crate::installed;
 use crate::run::fault::action;
-use crate::run::{HOSTS, run};
+use crate::run::{Baseline, HOSTS, run};
 use crate::source::leaves;
+use crate::values;
 use aftermath_harness::hosts::{Hosts, HostsPlan, Input, NoRun, Output, Seen, Sent};
 use aftermath_harness::{Options, Program};
 use std::marker::PhantomData;
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 /// A report tells some of the first runs again, and a second run of the same seed would tell
 /// something else. So this many are remembered.
@@ -17,17 +18,64 @@ const REMEMBERED: usize = 500;
 
 type Made = Vec<(HostsPlan, Result<Seen, NoRun>)>;
 
+type Reference = Result<(Seen, Baseline), NoRun>;
+type References = Vec<(HostsPlan, Arc<OnceLock<Reference>>)>;
+
 pub struct Runs<E> {
     options: Options,
     /// The consumer, if it is not our own.
     consumer: Option<Program>,
     made: Mutex<Made>,
+    references: Mutex<References>,
     engine: PhantomData<fn() -> E>,
 }
 
 impl<E: Engine> Runs<E> {
     pub fn new(options: Options, consumer: Option<Program>) -> Runs<E> {
-        Runs { options, consumer, made: Mutex::default(), engine: PhantomData }
+        Runs {
+            options,
+            consumer,
+            made: Mutex::default(),
+            references: Mutex::default(),
+            engine: PhantomData,
+        }
+    }
+
+    fn execute(&self, plan: &HostsPlan, baseline: Option<Baseline>) -> Reference {
+        let made = run::<E>(plan, &self.options, self.consumer.as_ref(), baseline);
+        made.map_err(|error| error.to_string().into())
+    }
+
+    /// The reference run of a custom consumer, made once for each plan.
+    fn reference(&self, plan: &HostsPlan) -> Reference {
+        let plan = fault_free(plan);
+        let mut references = self.references.lock().expect("no run panics with it");
+        let known = references.iter().find(|(known, _)| *known == plan);
+        let reference = known.map(|(_, reference)| Arc::clone(reference)).unwrap_or_else(|| {
+            // The first ones stay for the report, and the latest ones for runs in progress.
+            if references.len() >= 2 * REMEMBERED {
+                references.remove(REMEMBERED);
+            }
+            let reference = Arc::default();
+            references.push((plan.clone(), Arc::clone(&reference)));
+            reference
+        });
+        drop(references);
+        reference.get_or_init(|| self.execute(&plan, None)).clone()
+    }
+
+    fn run_anew(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+        if self.consumer.is_none() {
+            return Ok(self.execute(plan, Some(Baseline::default()))?.0);
+        }
+        let (reference, baseline) = self.reference(plan)?;
+        let (mut seen, _) = self.execute(plan, Some(baseline))?;
+        if !values::differing(&reference.outputs, &seen.outputs).is_empty() {
+            let (second, _) = self.execute(&fault_free(plan), None)?;
+            seen.unstable_values =
+                values::unstable(&reference.outputs, &seen.outputs, &second.outputs)?;
+        }
+        Ok(seen)
     }
 
     fn made(&self) -> MutexGuard<'_, Made> {
@@ -40,8 +88,7 @@ impl<E: Engine> Hosts for Runs<E> {
         if let Some((_, seen)) = self.made().iter().find(|(known, _)| known == plan) {
             return seen.clone();
         }
-        let seen = run::<E>(plan, &self.options, self.consumer.as_ref());
-        let seen = seen.map_err(|error| error.to_string().into());
+        let seen = self.run_anew(plan);
         let mut made = self.made();
         if made.len() < REMEMBERED {
             made.push((plan.clone(), seen.clone()));
@@ -53,8 +100,16 @@ impl<E: Engine> Hosts for Runs<E> {
         true
     }
 
-    /// Each input comes out once, with its value.
+    /// The built-in consumer needs no run: each input comes out once, with its value.
     fn without_faults(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+        let hosts = HOSTS.map(str::to_string).to_vec();
+        if self.consumer.is_some() {
+            // A failed set-up makes the runs of this case inconclusive, and lets other cases run.
+            return Ok(match self.reference(plan) {
+                Ok((seen, _)) => seen,
+                Err(why) => Seen { impossible: Some(why.to_string()), hosts, ..Seen::default() },
+            });
+        }
         let output = |(input, id): (&Input, u64)| Output {
             at: leaves(input.due),
             input: id,
@@ -63,7 +118,7 @@ impl<E: Engine> Hosts for Runs<E> {
         };
         let outputs: Vec<Output> = plan.inputs.iter().zip(0..).map(output).collect();
         Ok(Seen {
-            hosts: HOSTS.map(str::to_string).to_vec(),
+            hosts,
             sent: outputs.iter().map(|output| Sent::Accepted { at: output.at }).collect(),
             length_ns: outputs.last().map_or(0, |output| output.at),
             outputs,
@@ -74,6 +129,7 @@ impl<E: Engine> Hosts for Runs<E> {
 
     fn check(&self, plan: &HostsPlan) -> Result<(), NoRun> {
         plan.faults.iter().try_for_each(|fault| action(fault).map(drop))?;
+        E::check(&self.options)?;
         match &self.consumer {
             Some(Program { command, folder }) if !is_there(&command[0], folder) => {
                 let why =
@@ -83,6 +139,11 @@ impl<E: Engine> Hosts for Runs<E> {
             _ => Ok(()),
         }
     }
+}
+
+/// The plan of the reference run. Real runs ignore `longest_ns`, which depends on the faults.
+fn fault_free(plan: &HostsPlan) -> HostsPlan {
+    HostsPlan { faults: Vec::new(), longest_ns: 0, ..plan.clone() }
 }
 
 /// Whether a program can be started: from this folder if its name is a path.

@@ -16,6 +16,7 @@
 //! | `consumer.rs` | the consumer, with one way to work for each promise |
 //! | `source.rs`, `sink.rs`, `proxy.rs` | the other parts |
 //! | `run/` | a run: its processes, its faults and its end |
+//! | `values.rs` | output values that differ from run to run |
 //! | `power.rs` | a disk that can lose its power |
 //! | `process.rs`, `identity.rs`, `guard.rs` | nothing is left behind, and nothing else is touched |
 
@@ -38,6 +39,7 @@ mod proxy;
 mod run;
 mod sink;
 mod source;
+mod values;
 
 use aftermath_harness::Registry;
 

@@ -26,6 +26,7 @@ pub struct Disk {
     image: PathBuf,
     folder: PathBuf,
     has_power: bool,
+    restores: u32,
 }
 
 impl Disk {
@@ -35,7 +36,7 @@ impl Disk {
     /// [`ErrorKind::Unsupported`] when this computer cannot do that: why, and what to do.
     pub async fn make(image: PathBuf, folder: PathBuf, guard: &mut Guard) -> io::Result<Disk> {
         File::create(&image)?.set_len(BYTES)?;
-        let disk = Disk { image: image.canonicalize()?, folder, has_power: true };
+        let disk = Disk { image: image.canonicalize()?, folder, has_power: true, restores: 0 };
         let made = async {
             call(guard, "mkfs.ext4", &["-q", "-F"], &[&disk.image]).await?;
             disk.mount(guard).await?;
@@ -98,6 +99,12 @@ impl Disk {
                 let why = "another process of this computer uses the disk of the run";
                 return Err(io::Error::new(ErrorKind::Unsupported, why));
             }
+            // Another mount namespace may keep the dead file system and its loop device alive, and
+            // `mount` would reuse them for the same file. A copy gets a fresh device.
+            self.restores += 1;
+            let copy = self.image.with_extension(self.restores.to_string());
+            call(guard, "cp", &["--sparse=always"], &[&self.image, &copy]).await?;
+            std::fs::remove_file(std::mem::replace(&mut self.image, copy))?;
             self.mount(guard).await?;
             self.has_power = true;
         }
@@ -116,7 +123,7 @@ async fn call(
     command.args(options).args(paths);
     let log = guard.folder().join(format!("{program}.log"));
     let ended = Process::start(&command, &log, guard)?.finish().await;
-    ended.map_err(|why| io::Error::other(format!("{program} failed: {why}")))
+    ended.map_err(|why| io::Error::other(format!("aftermath's call of {program} failed: {why}")))
 }
 
 fn missing(program: &str) -> io::Error {
@@ -160,7 +167,7 @@ mod tests {
     #[test]
     fn a_folder_on_another_disk_is_refused() {
         let folder = std::env::temp_dir();
-        let disk = Disk { image: folder.join("image"), folder, has_power: true };
+        let disk = Disk { image: folder.join("image"), folder, has_power: true, restores: 0 };
         let error = disk.open().expect_err("it lies on the disk of this computer");
         assert!(error.to_string().starts_with("another disk"), "{error}");
     }

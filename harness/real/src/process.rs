@@ -77,12 +77,20 @@ impl Process {
     pub fn end(&mut self) -> String {
         self.kill();
         let status = self.child.wait().map_or_else(|error| error.to_string(), |s| s.to_string());
+        match self.last_line() {
+            Some(line) => format!("{status}; it wrote last: {line}"),
+            None => status,
+        }
+    }
+
+    /// The last line of its log.
+    pub fn last_line(&self) -> Option<String> {
         let log = std::fs::read(&self.log).unwrap_or_default();
         let log = String::from_utf8_lossy(&log);
-        let Some(last) = log.lines().rfind(|line| !line.trim().is_empty()) else { return status };
+        let last = log.lines().rfind(|line| !line.trim().is_empty())?;
         // Records name no path of a computer: of each, the name of the file is left.
         let names = last.split_whitespace().map(|word| word.rsplit('/').next().unwrap_or(word));
-        format!("{status}; it wrote last: {}", names.collect::<Vec<_>>().join(" "))
+        Some(names.collect::<Vec<_>>().join(" "))
     }
 }
 

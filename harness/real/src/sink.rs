@@ -2,6 +2,7 @@
 //! several processes at once.
 
 use crate::engine::Message;
+use rusqlite::types::ValueRef;
 use rusqlite::{Connection, Result};
 use std::path::Path;
 use std::time::Duration;
@@ -57,9 +58,45 @@ impl Sink {
         let mut select =
             self.0.prepare("select n, id, value from outputs where n > ? order by n")?;
         let row = |row: &rusqlite::Row| {
-            let value = row.get::<_, Option<String>>(2)?.unwrap_or_default();
-            Ok(Row { number: row.get(0)?, id: row.get(1)?, value })
+            let (number, id, value) = (row.get(0)?, text(row.get_ref(1)?), text(row.get_ref(2)?));
+            Ok(match id.parse() {
+                Ok(id @ 0..) => Row { number, id, value },
+                _ => Row { number, id: -1, value: format!("{value} (with the invalid id `{id}`)") },
+            })
         };
         select.query_map([number], row)?.collect()
+    }
+}
+
+/// Any SQLite value as text. Bytes that are not UTF-8 become a hexadecimal literal.
+fn text(value: ValueRef) -> String {
+    match value {
+        ValueRef::Null => String::new(),
+        ValueRef::Integer(number) => number.to_string(),
+        ValueRef::Real(number) => number.to_string(),
+        ValueRef::Text(bytes) | ValueRef::Blob(bytes) => match str::from_utf8(bytes) {
+            Ok(text) => text.to_string(),
+            Err(_) => {
+                let digits: Vec<String> = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+                format!("x'{}'", digits.concat())
+            }
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ids_and_values_may_have_any_type() {
+        let sink = Sink::create(Path::new(":memory:")).expect("it is new");
+        let insert = "insert into outputs (id, value) values
+                      (1, null), ('2', 7), (x'33', x'6f6b'), (4.0, x'ff00'), ('job', 1.5)";
+        sink.0.execute_batch(insert).expect("SQLite takes them");
+        let rows = sink.after(0).expect("they can be read");
+        let rows: Vec<_> = rows.iter().map(|row| (row.id, row.value.as_str())).collect();
+        let invalid = (-1, "1.5 (with the invalid id `job`)");
+        assert_eq!(rows, [(1, ""), (2, "7"), (3, "ok"), (4, "x'ff00'"), invalid]);
     }
 }

@@ -1,7 +1,7 @@
 //! The source: it sends the inputs of a run to the engine, and notes the fate of each. As producers
 //! do, it collects messages for some time and sends them together.
 
-use crate::engine::{Client, Engine, Message, connect, in_time};
+use crate::engine::{ANSWER, Client, Engine, Message, SLOW_ANSWER, connect};
 use aftermath_harness::Options;
 use aftermath_harness::hosts::{HostsPlan, Sent};
 use aftermath_harness::scenario::claims::Claims;
@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::future::pending;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 /// Messages are collected for so long, ns.
 const LINGER: u64 = 40_000_000;
@@ -29,16 +29,24 @@ pub struct Source<'p> {
     /// Whether it sends messages again that were not confirmed: a pipeline that must not repeat
     /// anything cannot do that.
     insists: bool,
+    /// Whether a fault targets the engine or the link to it. If not, a late answer is no failure,
+    /// and a retry would add duplicates of the harness's making.
+    is_exposed: bool,
     sent: RefCell<Vec<Sent>>,
     unconfirmed: Cell<u64>,
     failed: Cell<u64>,
 }
 
 impl<'p> Source<'p> {
-    pub fn new(plan: &'p HostsPlan, options: &'p Options, promise: Claims) -> Source<'p> {
+    pub fn new(
+        plan: &'p HostsPlan,
+        options: &'p Options,
+        promise: Claims,
+        is_exposed: bool,
+    ) -> Source<'p> {
         let insists = promise != Claims::AtMostOnce;
         let (sent, unconfirmed, failed) = Default::default();
-        Source { plan, options, insists, sent, unconfirmed, failed }
+        Source { plan, options, insists, is_exposed, sent, unconfirmed, failed }
     }
 
     /// The fate of each input. The engine has not answered to those that are missing.
@@ -47,13 +55,13 @@ impl<'p> Source<'p> {
     }
 
     /// Messages that were confirmed, or are being sent, and are not among those that came out.
-    pub fn missing(&self, written: &BTreeSet<u64>) -> u64 {
+    pub fn missing(&self, written: &BTreeSet<u64>) -> Vec<u64> {
         let sent = self.sent.borrow();
         let is_accepted =
             |(id, sent): (u64, &Sent)| matches!(sent, Sent::Accepted { .. }).then_some(id);
         let now = sent.len() as u64..sent.len() as u64 + self.unconfirmed();
         let known = (0..).zip(sent.iter()).filter_map(is_accepted).chain(now);
-        known.filter(|id| !written.contains(id)).count() as u64
+        known.filter(|id| !written.contains(id)).collect()
     }
 
     pub fn is_done(&self) -> bool {
@@ -106,16 +114,20 @@ impl<'p> Source<'p> {
         batch: &[Message],
     ) -> Result<(), String> {
         let gives_up = Instant::now() + Duration::from_nanos(self.plan.patience_ns);
+        let mut limit = if self.is_exposed { ANSWER } else { SLOW_ANSWER };
         loop {
             let error = if let Some(open) = engine {
                 self.unconfirmed.set(batch.len() as u64);
-                let published = in_time(open.publish(batch)).await;
+                let published = timeout(limit, open.publish(batch)).await;
+                // Retries at a fixed timeout would swamp an engine that is merely slow.
+                limit *= if published.is_err() { 2 } else { 1 };
+                let published = published.unwrap_or_else(|elapsed| Err(elapsed.into()));
                 self.unconfirmed.set(0);
                 let Err(error) = published else { return Ok(()) };
                 *engine = None;
                 self.failed.set(self.failed.get() + batch.len() as u64);
                 if !self.insists {
-                    return Err(format!("sent once, and not confirmed: {error}"));
+                    return Err(format!("sent once, and not confirmed by {}: {error}", E::NAME));
                 }
                 error
             } else {
@@ -129,7 +141,10 @@ impl<'p> Source<'p> {
                 }
             };
             if Instant::now() >= gives_up {
-                return Err(error.to_string());
+                return Err(format!(
+                    "aftermath's client could not publish to {}: {error}",
+                    E::NAME
+                ));
             }
             sleep(RETRY).await;
         }

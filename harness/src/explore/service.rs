@@ -142,11 +142,8 @@ impl ServiceSubject<'_> {
             NoRun::from(format!("{path}: case {name} under {label}, seed {seed}: {why}"))
         };
         let hosts = &config.service.hosts;
-        if hosts.is_real() {
-            hosts.check(&service_twin(config, Seed(seed))).map_err(wrong)?;
-        }
         let seen = twin.as_ref().map_err(|why| wrong(why.clone()))?;
-        if seen.impossible.is_some() {
+        if seen.impossible.is_some() && !hosts.is_real() {
             // Each run is inconclusive, and says why.
             return Ok(());
         }

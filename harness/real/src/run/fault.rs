@@ -156,6 +156,8 @@ pub struct Fault {
     pub process: Option<Identity>,
     /// Whether another consumer has been started in the place of the one that stands still.
     pub is_replaced: bool,
+    /// How often the consumer exited between this fault and the next.
+    pub consumer_exits: u32,
     at: HostAt,
     length: Option<u64>,
 }
@@ -177,6 +179,7 @@ impl Fault {
             hits: 0,
             process: None,
             is_replaced: false,
+            consumer_exits: 0,
             at: fault.at.clone(),
             length: fault.for_ns,
         })

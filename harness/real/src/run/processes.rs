@@ -1,8 +1,9 @@
 //! The processes of a run and the connections between them.
 
+use super::drain::SECOND;
 use super::fault::{Link, Part};
 use crate::consumer::{self, Wiring};
-use crate::engine::{Client, Count, Engine, Site, connect, in_time};
+use crate::engine::{Client, ConsumerData, Count, Engine, Site, connect, in_time};
 use crate::guard::{DATA, Guard};
 use crate::identity::Identity;
 use crate::power::Disk;
@@ -20,13 +21,19 @@ use tokio::time::{Instant, sleep};
 
 /// Processes are looked at after so long.
 pub const TICK: Duration = Duration::from_millis(2);
-/// They must be ready within so long, also on a busy computer.
-const READY: Duration = Duration::from_secs(60);
+
+struct Consumer {
+    process: Process,
+    /// Connections that the proxy had accepted when the process started.
+    connections_before: u64,
+}
 
 pub struct Processes<'p, E: Engine> {
     pub engine: Option<Process>,
     /// The last one is at work. Those before it were replaced while they stood still.
-    pub consumers: Vec<Process>,
+    consumers: Vec<Consumer>,
+    /// Why the engine last failed to answer the control connection.
+    pub last_error: String,
     /// Whether the engine has answered since it was started.
     pub is_ready: bool,
     /// A connection of our own to the engine.
@@ -54,16 +61,18 @@ impl<'p, E: Engine> Processes<'p, E> {
     pub async fn start(
         promise: Claims,
         loses_power: bool,
+        timeout_ns: u64,
         options: &'p Options,
         program: Option<&'p Program>,
     ) -> io::Result<(Self, Sink)> {
-        let guard = Guard::start()?;
+        let guard = Guard::start(&E::temp_dir())?;
         let port = Port::draw()?;
         let more_ports = [Port::draw()?, Port::draw()?];
         let proxies = [Proxy::new(port.number)?, Proxy::new(port.number)?];
         let mut all = Processes {
             engine: None,
             consumers: Vec::new(),
+            last_error: String::new(),
             is_ready: false,
             control: None,
             port,
@@ -83,25 +92,66 @@ impl<'p, E: Engine> Processes<'p, E> {
             all.disk = Some(Disk::make(image, all.data(), &mut all.guard).await?);
         }
         all.start_engine().await?;
-        let started = Instant::now();
-        while all.proxy(Link::Consumer).connections() == 0 {
+        let mut started = Instant::now();
+        while !all.has_consumer_connected() {
             if let Some((part, end)) = all.attend().await {
-                return Err(io::Error::other(format!("the {} {end}", part.name())));
+                return Err(io::Error::other(format!("during set-up, {} {end}", all.party(part))));
             }
             if all.is_ready && all.consumers.is_empty() {
-                E::Client::make_queue(all.port.number, options).await?;
+                E::Client::make_queue(all.port.number, options).await.map_err(|error| {
+                    io::Error::other(format!("aftermath's client cannot create the queue: {error}"))
+                })?;
+                started = Instant::now();
                 all.set_open([true, true]).await?;
                 all.start_consumer()?;
             }
-            if started.elapsed() > READY {
-                let late = if all.is_ready { "consumer has not connected" } else { "engine" };
-                return Err(io::Error::other(format!("after a minute, the {late} is not ready")));
+            if started.elapsed() > Duration::from_nanos(timeout_ns) {
+                let part = if all.is_ready { Part::Consumer } else { Part::Engine };
+                let (party, why) = (all.party(part), all.not_ready(part, timeout_ns));
+                return Err(io::Error::other(format!("during set-up, {party} {why}")));
             }
             sleep(TICK).await;
         }
         // A loss of power must not take what was there before the first message.
         all.disk.as_ref().map_or(Ok(()), Disk::sync)?;
         Ok((all, sink))
+    }
+
+    /// Who is to blame if this part fails.
+    pub fn party(&self, part: Part) -> &'static str {
+        match part {
+            Part::Engine => "the engine",
+            Part::Consumer if self.has_custom_consumer() => "the consumer",
+            Part::Consumer => "aftermath's built-in consumer",
+        }
+    }
+
+    /// Describes a part that has not become ready in time.
+    pub fn not_ready(&self, part: Part, timeout_ns: u64) -> String {
+        let what = match part {
+            Part::Engine => format!("answer aftermath's client ({})", self.last_error),
+            Part::Consumer => "connect to `AFTERMATH_ENGINE`".to_string(),
+        };
+        let seconds = timeout_ns / SECOND;
+        format!("did not {what} within {seconds} s; if it needs longer, raise `drain_within`")
+    }
+
+    pub fn has_custom_consumer(&self) -> bool {
+        self.program.is_some()
+    }
+
+    pub fn has_consumer(&self) -> bool {
+        !self.consumers.is_empty()
+    }
+
+    /// Whether a running consumer has connected since it started.
+    pub fn has_consumer_connected(&self) -> bool {
+        let connections = self.proxy(Link::Consumer).connections();
+        self.consumers.iter().any(|consumer| connections > consumer.connections_before)
+    }
+
+    pub fn built_in_consumer_error(&self) -> Option<String> {
+        self.consumers.last().filter(|_| !self.has_custom_consumer())?.process.last_line()
     }
 
     fn sink(&self) -> PathBuf {
@@ -143,7 +193,7 @@ impl<'p, E: Engine> Processes<'p, E> {
 
     /// Kills the consumer that is at work.
     pub fn kill_consumer(&mut self) {
-        let consumer = self.consumers.pop();
+        let consumer = self.consumers.pop().map(|consumer| consumer.process);
         self.kill(consumer);
     }
 
@@ -156,7 +206,7 @@ impl<'p, E: Engine> Processes<'p, E> {
 
     /// CPU time of the engine and the consumers so far, ns.
     pub fn cpu_ns(&self) -> u64 {
-        let all = self.engine.iter().chain(&self.consumers);
+        let all = self.engine.iter().chain(self.consumers.iter().map(|own| &own.process));
         self.spent_ns + all.map(|process| process.identity().cpu_ns()).sum::<u64>()
     }
 
@@ -186,7 +236,8 @@ impl<'p, E: Engine> Processes<'p, E> {
         let (port, sink) = (self.proxy(Link::Consumer).port(), self.sink());
         Wiring { port, sink, promise: self.promise }.tell(&mut command);
         let process = self.process(&command, "consumer.log")?;
-        self.consumers.push(process);
+        let connections_before = self.proxy(Link::Consumer).connections();
+        self.consumers.push(Consumer { process, connections_before });
         Ok(())
     }
 
@@ -199,7 +250,7 @@ impl<'p, E: Engine> Processes<'p, E> {
     pub fn struck(&self, part: Part) -> Option<Identity> {
         let process = match part {
             Part::Engine => self.engine.as_ref(),
-            Part::Consumer => self.consumers.last(),
+            Part::Consumer => self.consumers.last().map(|consumer| &consumer.process),
         };
         process.map(Process::identity)
     }
@@ -210,8 +261,8 @@ impl<'p, E: Engine> Processes<'p, E> {
             self.spent_ns += engine.identity().cpu_ns();
             return Some((Part::Engine, format!("ended: {}", engine.end())));
         }
-        if let Some(nth) = self.consumers.iter().position(Process::has_ended) {
-            let mut consumer = self.consumers.remove(nth);
+        if let Some(nth) = self.consumers.iter().position(|own| own.process.has_ended()) {
+            let mut consumer = self.consumers.remove(nth).process;
             self.spent_ns += consumer.identity().cpu_ns();
             return Some((Part::Consumer, format!("ended: {}", consumer.end())));
         }
@@ -221,28 +272,49 @@ impl<'p, E: Engine> Processes<'p, E> {
         None
     }
 
-    /// Our own connection to the engine, or a new one.
-    async fn control(&mut self) -> Option<E::Client> {
-        match self.control.take() {
-            Some(control) => Some(control),
-            None => connect(self.port.number, self.options).await.ok(),
-        }
+    /// Sends a request over the control connection, which is opened again after an error.
+    async fn ask<T>(
+        &mut self,
+        request: impl AsyncFnOnce(&mut E::Client) -> io::Result<T>,
+    ) -> Option<T> {
+        let answer = async {
+            let mut control = match self.control.take() {
+                Some(control) => control,
+                None => connect(self.port.number, self.options).await?,
+            };
+            let answer = in_time(request(&mut control)).await?;
+            self.control = Some(control);
+            io::Result::Ok(answer)
+        };
+        answer.await.inspect_err(|error| self.last_error = error.to_string()).ok()
     }
 
     /// Outputs that the engine keeps. Some may come again.
     pub async fn outputs(&mut self) -> Vec<Row> {
-        let control = if self.is_ready { self.control().await } else { None };
-        let Some(mut control) = control else { return Vec::new() };
-        let Ok(rows) = in_time(control.outputs()).await else { return Vec::new() };
-        self.control = Some(control);
-        rows
+        if !self.is_ready {
+            return Vec::new();
+        }
+        self.ask(E::Client::outputs).await.unwrap_or_default()
     }
 
     /// The messages in the engine; `None` if it does not answer.
     pub async fn count(&mut self) -> Option<Count> {
-        let mut control = self.control().await?;
-        let count = in_time(control.count()).await.ok()?;
-        self.control = Some(control);
-        Some(count)
+        self.ask(E::Client::count).await
+    }
+
+    /// `None` if the engine does not answer.
+    pub async fn consumer_data(&mut self) -> Option<ConsumerData> {
+        if !self.has_custom_consumer() {
+            return Some(ConsumerData::default());
+        }
+        self.ask(E::Client::consumer_data).await
+    }
+
+    /// Kills the consumers, so that the engine takes their messages back, and lists what is left.
+    pub async fn unacknowledged(&mut self) -> io::Result<Vec<u64>> {
+        while self.has_consumer() {
+            self.kill_consumer();
+        }
+        connect::<E::Client>(self.port.number, self.options).await?.unacknowledged().await
     }
 }

@@ -229,6 +229,7 @@ impl<'p> World<'p> {
             length_ns: self.now * MILLISECOND,
             drained,
             pending: None,
+            unstable_values: Default::default(),
             hosts: std::mem::take(&mut self.names),
         };
         self.drain.cut(&mut seen);

@@ -55,6 +55,9 @@ impl Texts {
         let was_sent = due.is_some_and(|due| is_real || due <= output.at + EARLY_NS);
         let kind = if was_sent { 0 } else { INVENTED };
         let scheduled = due.filter(|_| was_sent).unwrap_or(output.at);
+        let is_unstable =
+            judged.run.as_ref().is_ok_and(|run| run.unstable_values.contains(&output.input));
+        let value = if is_unstable { "" } else { &output.value };
         let key = self.number(&output.what);
         Delivery {
             at: output.at,
@@ -62,7 +65,7 @@ impl Texts {
             scheduled,
             // A host that serves after a fault has recovered from it.
             lineage: scheduled,
-            payload: Payload::Pair { key, value: i64::from(self.number(&output.value)) },
+            payload: Payload::Pair { key, value: i64::from(self.number(value)) },
         }
     }
 }

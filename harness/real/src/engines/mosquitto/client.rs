@@ -1,9 +1,9 @@
 //! A client of Mosquitto. The queue is the session of one client, which the broker keeps.
 
+use super::session::Session;
 use crate::engine::{Client, Count, Delivery, Message, PATIENCE};
 use aftermath_harness::Options;
-use rumqttc::{AsyncClient, Event, EventLoop, MqttOptions, Outgoing, Packet, Publish, QoS};
-use std::collections::VecDeque;
+use rumqttc::{Packet, PubAck, PubRec, Publish, QoS, Subscribe};
 use std::io;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -15,10 +15,8 @@ const TOPIC: &str = "messages";
 /// first one out.
 const CONSUMER: &str = "consumer";
 
-/// So many messages may be on their way without an answer.
-const UNANSWERED: u16 = 100;
-/// So many may wait in the client.
-const ROOM: usize = 1000;
+/// Unconfirmed messages of a publisher: the broker's default `max_inflight_messages`.
+const IN_FLIGHT: usize = 20;
 
 /// A run does not wait for longer than so many seconds until the broker has written the session.
 const PATIENT: u64 = 10;
@@ -27,44 +25,12 @@ const WRITES: Duration = Duration::from_millis(1_500);
 /// Clients with a name of their own, which nothing is kept for.
 static OTHERS: AtomicU32 = AtomicU32::new(0);
 
-struct Session {
-    client: AsyncClient,
-    events: EventLoop,
-    /// Messages that have come.
-    inbox: VecDeque<Publish>,
-}
-
-impl Session {
-    async fn open(port: u16, name: &str, is_kept: bool) -> io::Result<Session> {
-        let mut options = MqttOptions::new(name, "127.0.0.1", port);
-        options.set_clean_session(!is_kept).set_manual_acks(true).set_inflight(UNANSWERED);
-        let (client, events) = AsyncClient::new(options, ROOM);
-        let mut session = Session { client, events, inbox: VecDeque::new() };
-        session.until(|event| matches!(event, Event::Incoming(Packet::ConnAck(_)))).await?;
-        Ok(session)
-    }
-
-    /// The session that is the queue.
-    async fn of_consumer(port: u16, quality: QoS) -> io::Result<Session> {
-        let mut session = Session::open(port, CONSUMER, true).await?;
-        session.client.subscribe(TOPIC, quality).await.map_err(io::Error::other)?;
-        session.until(|event| matches!(event, Event::Incoming(Packet::SubAck(_)))).await?;
-        Ok(session)
-    }
-
-    /// Lets the next thing happen. It can be given up at any time.
-    async fn next(&mut self) -> io::Result<Event> {
-        let event = self.events.poll().await.map_err(io::Error::other)?;
-        if let Event::Incoming(Packet::Publish(message)) = &event {
-            self.inbox.push_back(message.clone());
-        }
-        Ok(event)
-    }
-
-    async fn until(&mut self, is_it: impl Fn(&Event) -> bool) -> io::Result<()> {
-        while !is_it(&self.next().await?) {}
-        Ok(())
-    }
+/// Opens the session that is the queue.
+async fn subscribe(port: u16, quality: QoS) -> io::Result<Session> {
+    let mut session = Session::open(port, CONSUMER, true).await?;
+    session.queue(&Packet::Subscribe(Subscribe { pkid: 1, ..Subscribe::new(TOPIC, quality) }))?;
+    session.until(|packet| matches!(packet, Packet::SubAck(_))).await?;
+    Ok(session)
 }
 
 pub struct Connection {
@@ -81,9 +47,9 @@ impl Client for Connection {
     const COUNTS: bool = false;
 
     async fn make_queue(port: u16, options: &Options) -> io::Result<()> {
-        let mut session = Session::of_consumer(port, quality(options)).await?;
-        session.client.disconnect().await.map_err(io::Error::other)?;
-        session.until(|event| matches!(event, Event::Outgoing(Outgoing::Disconnect))).await?;
+        let mut session = subscribe(port, quality(options)).await?;
+        session.queue(&Packet::Disconnect)?;
+        session.flush().await?;
         // A broker that is killed before it has written the session down forgets it, and drops all
         // messages from then on until the consumer is back.
         let every = options.number("autosave_interval");
@@ -101,26 +67,26 @@ impl Client for Connection {
     }
 
     async fn publish(&mut self, messages: &[Message]) -> io::Result<()> {
-        for message in messages {
-            let payload = serde_json::to_vec(message)?;
-            let sent = self.session.client.publish(TOPIC, self.quality, false, payload).await;
-            sent.map_err(io::Error::other)?;
+        for window in messages.chunks(IN_FLIGHT) {
+            for (pkid, message) in (1..).zip(window) {
+                let publish = Publish::new(TOPIC, self.quality, serde_json::to_vec(message)?);
+                // QoS 0 has neither packet ids nor confirmations.
+                let pkid = if self.quality == QoS::AtMostOnce { 0 } else { pkid };
+                self.session.queue(&Packet::Publish(Publish { pkid, ..publish }))?;
+            }
+            if self.quality != QoS::AtMostOnce {
+                for _ in window {
+                    let session = &mut self.session;
+                    session.until(|ack| matches!(ack, Packet::PubAck(_) | Packet::PubComp(_))).await?;
+                }
+            }
         }
-        for _ in messages {
-            let is_over = |event: &Event| match event {
-                Event::Incoming(Packet::PubAck(_) | Packet::PubComp(_)) => true,
-                // Nothing more is promised.
-                Event::Outgoing(Outgoing::Publish(_)) => self.quality == QoS::AtMostOnce,
-                _ => false,
-            };
-            self.session.until(is_over).await?;
-        }
-        Ok(())
+        self.session.flush().await
     }
 
     async fn take(&mut self, most: usize) -> io::Result<Vec<Delivery>> {
         if !self.consumes {
-            self.session = Session::of_consumer(self.port, self.quality).await?;
+            self.session = subscribe(self.port, self.quality).await?;
             self.consumes = true;
         }
         let mut patience = PATIENCE;
@@ -141,26 +107,28 @@ impl Client for Connection {
         self.taken.iter().enumerate().map(delivery).collect()
     }
 
-    /// Waits until the acknowledgements have left. The broker answers to those of quality 2 only.
+    /// Waits until the acknowledgements are sent. One may be lost, so a message with the DUP flag
+    /// may have been processed before.
     async fn acknowledge(&mut self, messages: &[Delivery]) -> io::Result<Vec<bool>> {
         let numbers = messages.iter().filter_map(|own| own.handle.parse::<usize>().ok());
-        let own = numbers.filter_map(|number| self.taken.get(number));
-        for message in own.filter(|message| message.qos != QoS::AtMostOnce) {
-            self.session.client.ack(message).await.map_err(io::Error::other)?;
-            let has_left = |event: &Event| {
-                matches!(event, Event::Outgoing(Outgoing::PubAck(_) | Outgoing::PubRec(_)))
-            };
-            self.session.until(has_left).await?;
+        let mut is_first = Vec::new();
+        for message in numbers.filter_map(|number| self.taken.get(number)) {
+            let pkid = message.pkid;
+            match message.qos {
+                QoS::AtMostOnce => {}
+                QoS::AtLeastOnce => self.session.queue(&Packet::PubAck(PubAck::new(pkid)))?,
+                QoS::ExactlyOnce => self.session.queue(&Packet::PubRec(PubRec::new(pkid)))?,
+            }
+            is_first.push(!message.dup);
         }
-        Ok(vec![true; messages.len()])
+        self.session.flush().await?;
+        Ok(is_first)
     }
 
     async fn count(&mut self) -> io::Result<Count> {
-        // It is enough that the connection stands.
-        match timeout(Duration::ZERO, self.session.next()).await {
-            Ok(Err(error)) => Err(error),
-            _ => Ok(Count::default()),
-        }
+        self.session.queue(&Packet::PingReq)?;
+        self.session.until(|packet| matches!(packet, Packet::PingResp)).await?;
+        Ok(Count::default())
     }
 }
 

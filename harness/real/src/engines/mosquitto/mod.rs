@@ -2,6 +2,8 @@
 
 #[cfg(feature = "engines")]
 mod client;
+#[cfg(feature = "engines")]
+mod session;
 #[cfg(not(feature = "engines"))]
 use crate::left_out as client;
 
@@ -12,6 +14,9 @@ use std::io;
 use std::process::Command;
 
 const PROGRAM: &str = "mosquitto";
+
+/// In effect no limit. With 0, which means that, Mosquitto 2.0.11 rejects messages at QoS 2.
+const MAX_QUEUED: u32 = 100_000_000;
 
 pub struct Mosquitto;
 
@@ -47,7 +52,8 @@ impl Engine for Mosquitto {
         let saves = site.options.choice("autosave_interval");
         let settings = format!(
             "listener {port} 127.0.0.1\nallow_anonymous true\npersistence true\n\
-             persistence_location {data}/\nautosave_interval {saves}\nmax_queued_messages 0\n"
+             persistence_location {data}/\nautosave_interval {saves}\n\
+             max_queued_messages {MAX_QUEUED}\nset_tcp_nodelay true\n"
         );
         // As root it would change the user, who may not write the folder.
         let is_root = rustix::process::geteuid().is_root();

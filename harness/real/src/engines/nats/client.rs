@@ -1,6 +1,6 @@
 //! A client of NATS.
 
-use crate::engine::{Client, Count, Delivery, LEASE, Message, PATIENCE};
+use crate::engine::{Client, ConsumerData, Count, Delivery, LEASE, Message, PATIENCE};
 use aftermath_harness::Options;
 use async_nats::ConnectOptions;
 use async_nats::jetstream::consumer::{PullConsumer, pull};
@@ -73,6 +73,13 @@ impl Client for Connection {
         let confirmed = messages.iter().map(|own| nats.request(own.handle.clone(), "+ACK".into()));
         try_join_all(confirmed).await.map_err(io::Error::other)?;
         Ok(messages.iter().map(|own| !self.again.contains(&own.handle)).collect())
+    }
+
+    async fn consumer_data(&mut self) -> io::Result<ConsumerData> {
+        let streams = self.context.stream_names().take(2).collect::<Vec<_>>().await;
+        let streams: Result<Vec<_>, _> = streams.into_iter().collect();
+        let exists = streams.map_err(io::Error::other)?.len() > 1;
+        Ok(ConsumerData { exists, ..ConsumerData::default() })
     }
 
     async fn count(&mut self) -> io::Result<Count> {

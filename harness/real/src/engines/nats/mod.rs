@@ -7,7 +7,7 @@ use crate::left_out as client;
 
 use crate::engine::{Engine, Site};
 use crate::installed::{find, version};
-use aftermath_harness::{OptionDoc, OptionKind};
+use aftermath_harness::{OptionDoc, OptionKind, Options};
 use std::io;
 use std::process::Command;
 
@@ -34,6 +34,17 @@ impl Engine for Nats {
         version(PROGRAM, "--version")
     }
 
+    fn check(options: &Options) -> Result<(), String> {
+        let version = Self::version();
+        if options.choice("sync_interval") != "2m" && is_before_2_10(&version) {
+            return Err(format!(
+                "`engine.options.sync_interval` needs NATS 2.10 or later, and this is \
+                 `{version}`: remove the option, or put a newer `{PROGRAM}` on the PATH"
+            ));
+        }
+        Ok(())
+    }
+
     fn command(site: &Site) -> io::Result<Command> {
         let sync = match site.options.choice("sync_interval") {
             "2m" => String::new(),
@@ -46,5 +57,20 @@ impl Engine for Nats {
         let mut command = Command::new(find(PROGRAM).unwrap_or_else(|| PROGRAM.into()));
         command.arg("--config").arg(file);
         Ok(command)
+    }
+}
+
+fn is_before_2_10(version: &str) -> bool {
+    let number = version.rsplit(' ').next().unwrap_or_default().trim_start_matches('v');
+    let mut parts = number.split('.').map_while(|part| part.parse::<u32>().ok());
+    parts.next().zip(parts.next()).is_some_and(|version| version < (2, 10))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn versions_are_compared_as_numbers() {
+        let versions = ["nats-server: v2.9.10", "nats-server: v2.10.0-dev", "v3.0.1", "unknown"];
+        assert_eq!(versions.map(super::is_before_2_10), [true, false, false, false]);
     }
 }

@@ -1,8 +1,9 @@
 //! A client of PostgreSQL.
 
-use crate::engine::{Client, Count, Delivery, Message};
+use crate::engine::{Client, ConsumerData, Count, Delivery, Message};
 use crate::sink::Row;
 use aftermath_harness::Options;
+use futures_util::future::try_join;
 use std::io;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -42,16 +43,23 @@ select count(*) filter (where not is_done), count(*) filter (where is_done),
         array(select backend_xid from pg_stat_activity where backend_xid is not null)))
 from messages";
 
+const HAS_OTHER_TABLES: &str = "
+select exists (select from pg_stat_user_tables where relname not in ('messages', 'outputs'))
+    or exists (select from pg_database where not datistemplate and datname <> 'postgres')";
+
 const WRITE: &str =
     "insert into outputs (id, value, is_once) values ($1, $2, $3) on conflict do nothing";
 
 /// After a crash, places may be given again. The random name tells such rows apart.
-const READ: &str = "select name, id, value, place from outputs where not is_read order by place";
+const READ: &str = "
+select name, coalesce(id, -1), coalesce(value, ''), place from outputs
+where not is_read order by place";
 
 const FORGET: &str = "update outputs set is_read = true where place = any($1)";
 
 pub struct Connection {
     client: tokio_postgres::Client,
+    take: Statement,
     /// Writes an output, if they go into this server.
     write: Option<Statement>,
     /// The places of the outputs in the last answer. It has arrived once the next one is asked for.
@@ -72,7 +80,8 @@ impl Client for Connection {
             "same-transaction" => Some(client.prepare(WRITE).await.map_err(io::Error::other)?),
             _ => None,
         };
-        Ok(Connection { client, write, told: Vec::new() })
+        let take = client.prepare(TAKE).await.map_err(io::Error::other)?;
+        Ok(Connection { client, take, write, told: Vec::new() })
     }
 
     async fn publish(&mut self, messages: &[Message]) -> io::Result<()> {
@@ -84,8 +93,10 @@ impl Client for Connection {
     }
 
     async fn take(&mut self, most: usize) -> io::Result<Vec<Delivery>> {
-        self.client.batch_execute("begin").await.map_err(io::Error::other)?;
-        let rows = self.client.query(TAKE, &[&(most as i64)]).await.map_err(io::Error::other)?;
+        // Pipelined, so that a batch takes one round trip as with the other engines.
+        let query = async { self.client.query(&self.take, &[&(most as i64)]).await };
+        let taken = try_join(self.client.batch_execute("begin"), query).await;
+        let ((), rows) = taken.map_err(io::Error::other)?;
         if rows.is_empty() {
             self.client.batch_execute("commit").await.map_err(io::Error::other)?;
             sleep(LOOKS_AGAIN).await;
@@ -111,6 +122,11 @@ impl Client for Connection {
         let number = |column: usize| row.get::<_, i64>(column) as u64;
         let (open, acknowledged, taken) = (number(0), number(1), number(2));
         Ok(Count { waiting: open - taken, taken, acknowledged })
+    }
+
+    async fn consumer_data(&mut self) -> io::Result<ConsumerData> {
+        let row = self.client.query_one(HAS_OTHER_TABLES, &[]).await.map_err(io::Error::other)?;
+        Ok(ConsumerData { exists: row.get(0), ..ConsumerData::default() })
     }
 
     fn keeps_outputs(&self) -> bool {

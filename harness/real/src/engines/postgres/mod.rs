@@ -8,8 +8,9 @@ use crate::left_out as client;
 use crate::engine::{Engine, Site};
 use crate::installed::{find, version};
 use aftermath_harness::{OptionDoc, OptionKind};
+use std::fs::{Permissions, set_permissions};
 use std::io;
-use std::os::unix::fs::chown;
+use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -19,14 +20,21 @@ const VERSIONS: &str = "/usr/lib/postgresql";
 /// The user and the group `nobody`: PostgreSQL refuses to run as root.
 const NOBODY: u32 = 65534;
 
-/// Makes the data if there is none, and becomes the server.
-const START: &str = "
+/// Creates the cluster if there is none, and becomes the server. Any local user can reach the port,
+/// and a superuser could run programs, so only the ordinary role `aftermath` may connect.
+const START: &str = r#"
+set -e
 programs=$1 data=$2
 shift 2
-test -e \"$data\" ||
-    \"$programs/initdb\" --no-sync --auth=trust --username=aftermath --encoding=UTF8 --no-locale \\
-        --pgdata=\"$data\" || exit
-exec \"$programs/postgres\" -D \"$data\" \"$@\"";
+if ! test -e "$data"; then
+    "$programs/initdb" --no-sync --auth=reject --username=owner --encoding=UTF8 --no-locale \
+        --pgdata="$data"
+    echo 'create role aftermath login createdb; alter database postgres owner to aftermath' |
+        "$programs/postgres" --single -F -D "$data" -c exit_on_error=on \
+            -c dynamic_shared_memory_type=mmap postgres
+    echo 'host all aftermath 127.0.0.1/32 trust' >"$data/pg_hba.conf"
+fi
+exec "$programs/postgres" -D "$data" "$@""#;
 
 pub struct Postgres;
 
@@ -58,10 +66,21 @@ impl Engine for Postgres {
         version(programs().unwrap_or_default().join("postgres"), "--version")
     }
 
+    /// As root the server runs as `nobody`, who may not be able to enter `TMPDIR`.
+    fn temp_dir() -> PathBuf {
+        let folder = std::env::temp_dir();
+        let folder = folder.canonicalize().unwrap_or(folder);
+        let mut ancestors = folder.ancestors().filter_map(|path| path.metadata().ok());
+        let is_private = ancestors.any(|entry| entry.permissions().mode() & 0o001 == 0);
+        if is_private && rustix::process::geteuid().is_root() { "/tmp".into() } else { folder }
+    }
+
     fn command(site: &Site) -> io::Result<Command> {
         let mut command = Command::new("sh");
         if rustix::process::geteuid().is_root() {
             chown(site.data, Some(NOBODY), Some(NOBODY))?;
+            // The umask may have closed the folder of the run.
+            set_permissions(site.data.join(".."), Permissions::from_mode(0o711))?;
             command = Command::new("setpriv");
             command.arg(format!("--reuid={NOBODY}")).arg(format!("--regid={NOBODY}"));
             command.args(["--clear-groups", "sh"]);

@@ -1,6 +1,6 @@
 //! A client of RabbitMQ.
 
-use crate::engine::{Client, Count, Delivery, Message, PATIENCE};
+use crate::engine::{Client, ConsumerData, Count, Delivery, Message, PATIENCE};
 use aftermath_harness::Options;
 use futures_util::StreamExt;
 use lapin::options::{
@@ -9,6 +9,7 @@ use lapin::options::{
 };
 use lapin::types::FieldTable;
 use lapin::{BasicProperties, Channel, ConnectionProperties, Consumer};
+use std::collections::BTreeSet;
 use std::io;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -29,6 +30,8 @@ pub struct Connection {
     mode: u8,
     /// The messages that the server sends, once it was asked for them.
     messages: Option<Consumer>,
+    /// The handles of the last batch that have the `redelivered` flag.
+    redelivered: BTreeSet<String>,
 }
 
 impl Client for Connection {
@@ -56,7 +59,8 @@ impl Client for Connection {
         }
         let is_persistent = options.choice("messages") == "persistent";
         let mode = if is_persistent { PERSISTENT } else { TRANSIENT };
-        Ok(Connection { _connection: connection, channel, mode, messages: None })
+        let redelivered = BTreeSet::new();
+        Ok(Connection { _connection: connection, channel, mode, messages: None, redelivered })
     }
 
     async fn publish(&mut self, messages: &[Message]) -> io::Result<()> {
@@ -79,8 +83,9 @@ impl Client for Connection {
 
     async fn take(&mut self, most: usize) -> io::Result<Vec<Delivery>> {
         if self.messages.is_none() {
-            // So many may be on their way without an acknowledgement.
-            let limit = self.channel.basic_qos(most as u16, BasicQosOptions::default()).await;
+            // The consumer may work on one acknowledged batch while the next is prefetched.
+            let prefetch = most.div_ceil(2) as u16;
+            let limit = self.channel.basic_qos(prefetch, BasicQosOptions::default()).await;
             limit.map_err(io::Error::other)?;
             let options = BasicConsumeOptions::default();
             let messages =
@@ -88,6 +93,7 @@ impl Client for Connection {
             self.messages = Some(messages.await.map_err(io::Error::other)?);
         }
         let messages = self.messages.as_mut().expect("it was made above");
+        self.redelivered.clear();
         let mut taken = Vec::new();
         let mut patience = PATIENCE;
         while taken.len() < most {
@@ -95,6 +101,9 @@ impl Client for Connection {
             let next = next.ok_or_else(|| io::Error::other("the server has ended the consumer"))?;
             let next = next.map_err(io::Error::other)?;
             let message = serde_json::from_slice(&next.data)?;
+            if next.redelivered {
+                self.redelivered.insert(next.delivery_tag.to_string());
+            }
             taken.push(Delivery { message, handle: next.delivery_tag.to_string() });
             // Only what is there already.
             patience = Duration::ZERO;
@@ -102,14 +111,19 @@ impl Client for Connection {
         Ok(taken)
     }
 
-    /// The server does not answer.
+    /// The server does not answer, so a redelivered message may have been processed before.
     async fn acknowledge(&mut self, messages: &[Delivery]) -> io::Result<Vec<bool>> {
         let tags = messages.iter().filter_map(|own| own.handle.parse::<u64>().ok());
         if let Some(last) = tags.max() {
             let all_until = BasicAckOptions { multiple: true };
             self.channel.basic_ack(last, all_until).await.map_err(io::Error::other)?;
         }
-        Ok(vec![true; messages.len()])
+        Ok(messages.iter().map(|own| !self.redelivered.contains(&own.handle)).collect())
+    }
+
+    /// AMQP cannot list queues, so the consumer may have some of its own.
+    async fn consumer_data(&mut self) -> io::Result<ConsumerData> {
+        Ok(ConsumerData { exists: true, ..ConsumerData::default() })
     }
 
     async fn count(&mut self) -> io::Result<Count> {

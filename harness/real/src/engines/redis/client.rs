@@ -1,9 +1,9 @@
 //! A client of Redis.
 
-use crate::engine::{Client, Count, Delivery, Message, PATIENCE};
+use crate::engine::{Client, ConsumerData, Count, Delivery, Message, PATIENCE, slowly};
 use aftermath_harness::Options;
 use redis::aio::MultiplexedConnection;
-use redis::streams::{StreamId, StreamInfoGroupsReply, StreamRangeReply, StreamReadReply};
+use redis::streams::{StreamId, StreamReadReply};
 use redis::{AsyncConnectionConfig, FromRedisValue, cmd, pipe};
 use std::io;
 
@@ -11,6 +11,60 @@ const STREAM: &str = "messages";
 const GROUP: &str = "consumers";
 /// A consumer that is started again has the name of the one before: its messages are its own.
 const CONSUMER: &str = "consumer";
+
+/// Lua that sets `group` and defines `each_waiting`. Scripts see one state of the stream and keep
+/// the backlog in the server. Another group counts only if the named one was never read.
+const PRELUDE: &str = "
+local group, other
+for _, fields in ipairs(redis.call('XINFO', 'GROUPS', KEYS[1])) do
+    local info = {}
+    for i = 1, #fields, 2 do info[fields[i]] = fields[i + 1] end
+    if info.name == ARGV[1] then group = info
+    elseif info['last-delivered-id'] ~= '0-0' and info.consumers > 0 then other = info end
+end
+if other and (not group or group['last-delivered-id'] == '0-0') then group = other end
+local function each_waiting(visit)
+    local last = group['last-delivered-id']
+    repeat
+        local page = redis.call('XRANGE', KEYS[1], last, '+', 'COUNT', 1000)
+        for _, entry in ipairs(page) do
+            if entry[1] ~= last then visit(entry) end
+            last = entry[1]
+        end
+    until #page < 1000
+end";
+
+const COUNT: &str = "
+local waiting = 0
+each_waiting(function() waiting = waiting + 1 end)
+return {waiting, group.pending, redis.call('XLEN', KEYS[1])}";
+
+const UNACKNOWLEDGED: &str = "
+local ids = {}
+local function add(entry)
+    for i = 1, #entry[2], 2 do
+        if entry[2][i] == 'id' then ids[#ids + 1] = entry[2][i + 1] end
+    end
+end
+each_waiting(add)
+for _, taken in ipairs(redis.call('XPENDING', KEYS[1], group.name, '-', '+', group.pending)) do
+    for _, entry in ipairs(redis.call('XRANGE', KEYS[1], taken[1], taken[1])) do add(entry) end
+end
+return ids";
+
+/// The number of keys in all databases, and the names of lists and sorted sets, in which job
+/// libraries keep waiting, running and delayed jobs. Redis removes both when they are empty.
+const CONSUMER_DATA: &str = "
+local keys, queues = 0, {}
+for database in string.gmatch(redis.call('INFO', 'keyspace'), 'db(%d+):') do
+    redis.call('SELECT', database)
+    for _, key in ipairs(redis.call('KEYS', '*')) do
+        keys = keys + 1
+        local kind = redis.call('TYPE', key).ok
+        if kind == 'list' or kind == 'zset' then queues[#queues + 1] = key end
+    end
+end
+return {keys, queues}";
 
 pub struct Connection {
     redis: MultiplexedConnection,
@@ -20,6 +74,10 @@ pub struct Connection {
 }
 
 impl Connection {
+    async fn eval<T: FromRedisValue>(&mut self, script: &str) -> io::Result<T> {
+        self.ask(&["EVAL", &format!("{PRELUDE}{script}"), "1", STREAM, GROUP]).await
+    }
+
     async fn ask<T: FromRedisValue>(&mut self, words: &[&str]) -> io::Result<T> {
         let command = cmd(words[0]).arg(&words[1..]).take();
         command.query_async(&mut self.redis).await.map_err(io::Error::other)
@@ -82,13 +140,18 @@ impl Client for Connection {
         all.query_async(&mut self.redis).await.map_err(io::Error::other)
     }
 
+    async fn unacknowledged(&mut self) -> io::Result<Vec<u64>> {
+        slowly(self.eval(UNACKNOWLEDGED)).await
+    }
+
+    async fn consumer_data(&mut self) -> io::Result<ConsumerData> {
+        let (keys, queues): (u64, Vec<Vec<u8>>) = self.ask(&["EVAL", CONSUMER_DATA, "0"]).await?;
+        let queues = queues.iter().map(|name| name.escape_ascii().to_string()).collect();
+        Ok(ConsumerData { exists: keys > 1, queues })
+    }
+
     async fn count(&mut self) -> io::Result<Count> {
-        let groups: StreamInfoGroupsReply = self.ask(&["XINFO", "GROUPS", STREAM]).await?;
-        let group = groups.groups.first().ok_or_else(|| io::Error::other("there is no group"))?;
-        let (last, taken) = (&group.last_delivered_id, group.pending as u64);
-        let rest: StreamRangeReply = self.ask(&["XRANGE", STREAM, last, "+"]).await?;
-        let waiting = rest.ids.iter().filter(|entry| entry.id != *last).count() as u64;
-        let all: u64 = self.ask(&["XLEN", STREAM]).await?;
+        let (waiting, taken, all): (u64, u64, u64) = self.eval(COUNT).await?;
         Ok(Count { waiting, taken, acknowledged: all.saturating_sub(waiting + taken) })
     }
 }
