@@ -1,5 +1,8 @@
 //! The tests, and the command under test.
 
+mod consumers;
+mod verdicts;
+
 use aftermath_harness::{Registry, cli};
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
@@ -16,26 +19,39 @@ const POWER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/real/p
 /// A busy computer needs some time until a killed process is gone.
 const GONE_WITHIN_MS: u64 = 20_000;
 
-macro_rules! run { ($($test:ident)*) => { $(
-    println!("test {}", stringify!($test).replace('_', " "));
-    $test();
+macro_rules! run { ($($test:path,)*) => { $(
+    if is_selected(stringify!($test)) {
+        println!("test {}", stringify!($test).replace('_', " "));
+        $test();
+    }
 )* } }
+
+/// Applies the name filters of `cargo test`. With any flag, all tests run.
+fn is_selected(test: &str) -> bool {
+    let mut filters = std::env::args().skip(1);
+    filters.len() == 0 || filters.any(|filter| filter.starts_with('-') || test.contains(&filter))
+}
 
 pub fn main() -> ExitCode {
     let registry = aftermath_real::with_engines(Registry::built_in());
     if std::env::args().nth(1).is_some_and(|argument| argument == "run") {
         return cli::main(&registry);
     }
+    if std::env::args().nth(1).is_some_and(|argument| argument == consumers::COMMAND) {
+        consumers::main();
+    }
     run! {
-        each_promise_is_kept_when_processes_die
-        a_queue_that_syncs_loses_nothing_with_its_power
-        a_consumer_that_acknowledges_first_breaks_its_promise
-        a_consumer_that_ends_by_itself_is_named
-        impossible_faults_are_refused_before_the_first_run
-        an_engine_that_is_not_installed_is_told_with_its_package
-        a_killed_command_leaves_nothing
-        an_interrupted_command_finishes_its_runs_and_leaves_nothing
-        a_command_that_is_interrupted_twice_leaves_nothing
+        each_promise_is_kept_when_processes_die,
+        a_queue_that_syncs_loses_nothing_with_its_power,
+        a_consumer_that_acknowledges_first_breaks_its_promise,
+        a_consumer_that_ends_by_itself_is_named,
+        impossible_faults_are_refused_before_the_first_run,
+        an_engine_that_is_not_installed_is_told_with_its_package,
+        a_killed_command_leaves_nothing,
+        an_interrupted_command_finishes_its_runs_and_leaves_nothing,
+        a_command_that_is_interrupted_twice_leaves_nothing,
+        verdicts::no_buggy_consumer_holds_and_every_corrected_one_does,
+        verdicts::one_changed_output_breaks_exactly_once,
     }
     ExitCode::SUCCESS
 }
@@ -183,7 +199,8 @@ fn a_consumer_that_ends_by_itself_is_named() {
     let place = Place::new("ends");
     let consumer = "[\"sh\", \"-c\", \"echo no such queue; exit 3\"]";
     let (records, _) = place.records(&place.write("ends.toml", &busy(consumer)), &[]);
-    let reason = records[0]["reasons"][0].as_str().expect("it is broken");
+    let reason = records[0]["reasons"][0].as_str().expect("there is one");
+    assert_eq!(records[0]["status"], "inconclusive");
     assert!(reason.contains("exit status: 3; it wrote last: no such queue"), "{reason}");
     place.is_empty();
 }
