@@ -81,7 +81,7 @@ fn compare(programs: &[Program]) -> Vec<f64> {
 
 fn golden() -> Scenario {
     let path = Path::new("scenarios/golden.toml");
-    scenario::load(path, &Registry::built_in()).expect("the scenario is right")
+    scenario::load_file(path, &Registry::built_in()).expect("the scenario is right")
 }
 
 fn case<'a>(golden: &'a Scenario, name: &str) -> &'a Case {

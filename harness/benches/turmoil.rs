@@ -53,7 +53,7 @@ fn seconds(work: impl FnOnce()) -> f64 {
 
 fn flights() -> Scenario {
     let path = Path::new("scenarios/flights.toml");
-    scenario::load(path, &Registry::built_in()).expect("the scenario is right")
+    scenario::load_file(path, &Registry::built_in()).expect("the scenario is right")
 }
 
 fn adapter() -> bool {

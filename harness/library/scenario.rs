@@ -92,7 +92,7 @@ impl Scenario {
         let name = self.path.display().to_string();
         let read = match &self.text {
             Some(text) => scenario::parse(text, &name, Path::new(""), &self.registry),
-            None => scenario::load(&self.path, &self.registry),
+            None => scenario::load_file(&self.path, &self.registry),
         };
         let scenario = match read {
             Ok(scenario) => scenario,

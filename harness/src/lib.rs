@@ -6,6 +6,7 @@
 //! same plan without faults, and writes a record. [`explore`] does many runs, and [`cli`] is the
 //! command line.
 
+pub mod campaign;
 pub mod cli;
 pub mod explore;
 pub mod faults;
@@ -20,3 +21,6 @@ pub mod units;
 pub mod world;
 
 pub use registry::{EngineEntry, OptionDoc, OptionKind, Options, Program, Registry, ServiceEntry};
+// The path under which programs written for release ab02119 import it.
+#[doc(hidden)]
+pub use scenario::formulas;

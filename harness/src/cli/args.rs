@@ -136,6 +136,9 @@ pub struct CampaignArgs {
     /// Start no run after the first broken one
     #[arg(long)]
     pub fail_fast: bool,
+    /// Continue after a broken run; this is the default
+    #[arg(long, conflicts_with = "fail_fast")]
+    pub keep_going: bool,
     /// Budget for shrinking a failure of each of the first five kinds, in runs; 0: shrink none
     #[arg(long, value_name = "N", default_value_t = 200)]
     pub shrink: u32,

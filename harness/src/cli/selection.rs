@@ -28,7 +28,7 @@ pub fn load(paths: &[PathBuf], registry: &Registry) -> Result<Vec<Scenario>, Usa
     let mut scenarios: Vec<Scenario> = Vec::new();
     let mut mistakes = String::new();
     for path in paths {
-        match scenario::load(path, registry) {
+        match scenario::load_file(path, registry) {
             Ok(scenario) => {
                 if let Some(other) = scenarios.iter().find(|other| other.name == scenario.name) {
                     mistakes += &format!(

@@ -323,7 +323,7 @@ impl Search<'_> {
         let path = self.path;
         scenario::load_with(path, self.registry, Some(&setting)).map_err(|mistakes| {
             // A scenario with its own mistakes fails without the parameter, too.
-            if let Err(own) = scenario::load(path, self.registry) {
+            if let Err(own) = scenario::load_file(path, self.registry) {
                 return own.to_string();
             }
             let paths = scenario::parameters(path, self.case.as_deref()).unwrap_or_default();

@@ -95,14 +95,23 @@ const FILE_MAX: u64 = 4 << 20;
 ///
 /// # Errors
 /// All mistakes in the file and in the recorded streams that it names.
-pub fn load(path: &Path, registry: &Registry) -> Result<Scenario, Diagnostics> {
+pub fn load_file(path: &Path, registry: &Registry) -> Result<Scenario, Diagnostics> {
     load_with(path, registry, None)
+}
+
+/// [`load_file`] with the signature of release ab02119. All formulas are always available.
+///
+/// # Errors
+/// Those of [`load_file`].
+#[deprecated(note = "use `aftermath::Scenario::load`, or `load_file`")]
+pub fn load(path: &Path, registry: &Registry, _formulas: &[&str]) -> Result<Scenario, Diagnostics> {
+    load_file(path, registry)
 }
 
 /// Reads a scenario file, with a setting laid over its cases.
 ///
 /// # Errors
-/// Those of [`load`], and a setting that there is not or that cannot have such a value.
+/// Those of [`load_file`], and a setting that there is not or that cannot have such a value.
 pub fn load_with(
     path: &Path,
     registry: &Registry,
@@ -117,7 +126,7 @@ pub fn load_with(
 /// Reads a scenario about an engine, with another engine in its place.
 ///
 /// # Errors
-/// Those of [`load`], and what the file says and this engine does not know.
+/// Those of [`load_file`], and what the file says and this engine does not know.
 pub fn load_under(path: &Path, registry: &Registry, engine: &str) -> Result<Scenario, Diagnostics> {
     let setting = Setting { path: "engine.name".to_string(), value: engine.into(), case: None };
     let scenario = load_with(path, registry, Some(&setting))?;

@@ -1,5 +1,6 @@
 //! Building blocks of replicas, sources and sinks. None of them knows a strategy.
 
+pub mod alignment;
 mod downstream;
 pub mod inbox;
 pub mod membership;
@@ -8,6 +9,7 @@ pub mod outbox;
 pub mod ports;
 pub mod task;
 
+pub use alignment::{Alignment, Step};
 pub use inbox::{Inbox, InboxState};
 pub use membership::{Change, Membership};
 pub use outbox::Outbox;

@@ -152,11 +152,17 @@ impl Ports {
 
     /// Announces to this node's peers and to every replica of every neighbour that it leads now,
     /// and requests `inputs` on each input channel.
-    pub fn announce(&mut self, cx: &Cx, term: Term, inputs: &Resend, fx: &mut Effects) {
+    pub fn announce(
+        &mut self,
+        cx: &Cx,
+        term: Term,
+        inputs: impl Fn(&Inbox, ChannelId) -> Resend,
+        fx: &mut Effects,
+    ) {
         for peer in cx.peers() {
             fx.link(peer, announcement(cx, term, None));
         }
-        self.announce_to(cx, term, &cx.plan.neighbours(cx.instance()), inputs, fx);
+        self.announce_to_each(cx, term, &cx.plan.neighbours(cx.instance()), inputs, fx);
     }
 
     /// As [`Ports::announce`], to these neighbours only.
@@ -168,11 +174,23 @@ impl Ports {
         inputs: &Resend,
         fx: &mut Effects,
     ) {
+        self.announce_to_each(cx, term, neighbours, |_, _| inputs.clone(), fx);
+    }
+
+    fn announce_to_each(
+        &mut self,
+        cx: &Cx,
+        term: Term,
+        neighbours: &[InstanceId],
+        inputs: impl Fn(&Inbox, ChannelId) -> Resend,
+        fx: &mut Effects,
+    ) {
         for neighbour in neighbours.iter().copied() {
             self.outbox.ask_first(cx, neighbour);
             let mut requests = Vec::new();
             for (channel, _) in self.inbox.missing(cx, neighbour) {
-                requests.push(Some(self.inbox.request(cx, term, channel, inputs)));
+                let which = inputs(&self.inbox, channel);
+                requests.push(Some(self.inbox.request(cx, term, channel, &which)));
             }
             if requests.is_empty() {
                 requests.push(None);

@@ -222,7 +222,7 @@ fn an_unknown_pipeline_hides_no_other_mistake_and_makes_none() {
 fn what_is_no_file_of_text_is_a_mistake() {
     let registry = Registry::built_in();
     let load =
-        |path: &Path| super::super::load(path, &registry).map(|_| ()).unwrap_err().to_string();
+        |path: &Path| super::super::load_file(path, &registry).map(|_| ()).unwrap_err().to_string();
     let directory = directory("files");
     assert!(load(&directory.join("no.toml")).contains("there is no such file"));
     assert!(load(&directory).contains("it is a directory"));

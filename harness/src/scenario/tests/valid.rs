@@ -217,7 +217,7 @@ fn a_file_is_named_after_itself_and_reads_beside_itself() {
     let directory = directory("load");
     let path = directory.join("two words.toml");
     std::fs::write(&path, MINIMAL).unwrap();
-    let scenario = super::super::load(&path, &Registry::built_in()).unwrap();
+    let scenario = super::super::load_file(&path, &Registry::built_in()).unwrap();
     assert_eq!(scenario.name, "two words");
     assert_eq!(scenario.path, path.display().to_string());
 }
