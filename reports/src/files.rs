@@ -1,5 +1,6 @@
 //! Files that are written whole or not at all.
 
+use crate::record::FORMAT_VERSION;
 use serde::Serialize;
 use std::fs;
 use std::io::{self, BufWriter, Write};
@@ -32,6 +33,18 @@ pub fn jsonl<T: Serialize>(values: &[T]) -> String {
         text.push('\n');
     }
     text
+}
+
+/// Structs as JSON, one a line, each with `format_version` as its first field.
+pub fn versioned_jsonl<T: Serialize>(values: &[T]) -> String {
+    #[derive(Serialize)]
+    struct Line<'a, T> {
+        format_version: u32,
+        #[serde(flatten)]
+        value: &'a T,
+    }
+    let lines = values.iter().map(|value| Line { format_version: FORMAT_VERSION, value });
+    jsonl(&lines.collect::<Vec<_>>())
 }
 
 /// A header and the lines below it as CSV; each line is a tuple or list of fields.

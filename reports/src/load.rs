@@ -80,25 +80,42 @@ pub fn read_records(path: &Path) -> Result<Vec<Record>, LoadError> {
 /// When the line is not a whole record, or has a format version that this program does not know.
 pub fn record(line: &str) -> Result<Record, LineError> {
     let what = |what: String| LineError(format!("not a record: {what}"));
-    let version: Version = value(line).map_err(what)?;
-    match version.format_version {
-        Some(v) if (OLDEST_FORMAT.into()..=FORMAT_VERSION.into()).contains(&v) => {
-            value(line).map_err(what)
-        }
-        Some(v) => Err(what(format!(
+    if checked_version(line).map_err(what)?.is_none() {
+        return Err(what("`format_version` is missing: not a record of aftermath".to_owned()));
+    }
+    value(line).map_err(what)
+}
+
+/// The format version of a JSON object, if it has one. It is checked before any other field,
+/// because those may have changed their meaning.
+fn checked_version(line: &str) -> Result<Option<u64>, String> {
+    let Version { format_version } = value(line)?;
+    match format_version {
+        Some(v) if !(OLDEST_FORMAT.into()..=FORMAT_VERSION.into()).contains(&v) => Err(format!(
             "format version {v}, but this program reads versions {OLDEST_FORMAT} to \
              {FORMAT_VERSION}; \
              run the scenario again, or use the version of aftermath that wrote the file"
-        ))),
-        None => Err(what("`format_version` is missing: not a record of aftermath".to_owned())),
+        )),
+        version => Ok(version),
     }
+}
+
+/// Reads a line that [`crate::files::versioned_jsonl`] wrote. A line without a version predates
+/// the field and is accepted.
+///
+/// # Errors
+///
+/// When the line is not such a value, or has a format version that this program does not know.
+pub fn versioned<T: DeserializeOwned>(line: &str) -> Result<T, LineError> {
+    checked_version(line)?;
+    Ok(value(line)?)
 }
 
 /// Reads the case results of `cases.jsonl`. Empty lines are skipped.
 ///
 /// # Errors
 ///
-/// When the file cannot be read or a line is not a whole case result.
+/// When the file cannot be read or a line is not a whole case result of a known version.
 pub fn read_cases(path: &Path) -> Result<Vec<CaseResult>, LoadError> {
     values(path, "a case result")
 }
@@ -107,7 +124,7 @@ pub fn read_cases(path: &Path) -> Result<Vec<CaseResult>, LoadError> {
 ///
 /// # Errors
 ///
-/// When the file cannot be read or a line is not a whole story.
+/// When the file cannot be read or a line is not a whole story of a known version.
 pub fn read_stories(path: &Path) -> Result<Vec<ToldRun>, LoadError> {
     values(path, "a told run")
 }
@@ -116,7 +133,7 @@ pub fn read_stories(path: &Path) -> Result<Vec<ToldRun>, LoadError> {
 fn values<T: DeserializeOwned>(path: &Path, noun: &str) -> Result<Vec<T>, LoadError> {
     let mut values = Vec::new();
     each_line(path, |_, line| {
-        values.push(value(line).map_err(|why| format!("not {noun}: {why}"))?);
+        values.push(versioned(line).map_err(|why| format!("not {noun}: {why}"))?);
         Ok(())
     })?;
     Ok(values)

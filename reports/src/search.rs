@@ -118,7 +118,7 @@ impl Curve {
 /// The curves as JSON, one a line; values are written as people write them.
 pub fn jsonl(search: &Search) -> String {
     let lines: Vec<_> = search.curves.iter().map(|curve| curve.line(search)).collect();
-    files::jsonl(&lines)
+    files::versioned_jsonl(&lines)
 }
 
 /// Every point of every curve as CSV; means are in the unit that their column names.

@@ -2,7 +2,9 @@
 
 use crate::comparison::{self, Difference};
 use crate::figures::{self, Figure};
-use crate::files::{RenderError, WriteError, jsonl, make_folder, write_files, write_with};
+use crate::files::{
+    RenderError, WriteError, jsonl, make_folder, versioned_jsonl, write_files, write_with,
+};
 use crate::html;
 use crate::junit;
 use crate::markdown;
@@ -63,7 +65,7 @@ pub fn write_report(
     made.try_add("report.html", html::render(report))?;
     made.try_add("junit.xml", junit::render(report))?;
     made.add("cases.jsonl", jsonl(&report.cases));
-    made.add(STORIES, jsonl(&report.stories));
+    made.add(STORIES, versioned_jsonl(&report.stories));
     made.add("summary.csv", summary_csv::render(&report.rows));
     made.add("summary.md", markdown::render(report));
     for figure in figures::figures(report) {
@@ -114,7 +116,7 @@ fn remove_other_figures(dir: &Path, files: &[(String, Vec<u8>)]) -> Result<(), W
 /// When a file cannot be written or the picture cannot be painted.
 pub fn write_sweep(dir: &Path, title: &str, cells: &[SweepCell]) -> Result<(), WriteError> {
     let mut made = MadeFiles { folder: dir, files: Vec::new() };
-    made.add("sweep.jsonl", jsonl(cells));
+    made.add("sweep.jsonl", versioned_jsonl(cells));
     made.add("sweep.csv", sweep::csv(cells));
     made.add_figure(&figures::heat_map(title, cells))?;
     write_files(dir, &made.files)

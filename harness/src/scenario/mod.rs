@@ -52,6 +52,7 @@ pub(crate) mod table;
 #[cfg(test)]
 mod tests;
 pub mod values;
+mod version;
 mod worlds;
 mod write;
 
@@ -178,6 +179,9 @@ fn parse_with(
 ) -> Result<Scenario, Diagnostics> {
     let source = Source { file: path, text };
     let document = Document::parse(&source).map_err(Diagnostics::new)?;
+    if let Some(error) = version::unsupported(&source, &document) {
+        return Err(error.into());
+    }
     let errors = Errors::default();
     for path in &document.twice {
         let wrong = diagnostic::Mistake::new(format!("`{path}` is written twice"));

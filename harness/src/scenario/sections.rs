@@ -12,6 +12,7 @@ use super::values::{
     BugName, Milliseconds, PipelineName, Positive, SeedRange, ShownName, Span, StrategyName, Ticks,
     Time, TupleRange,
 };
+use super::version::FORMAT_VERSION;
 use super::worlds::Worlds;
 use aftermath_systems::plan::Dedup;
 use aftermath_systems::protocol::Nanos;
@@ -40,6 +41,9 @@ pub struct Header {
     pub strategies: Option<Vec<StrategyName>>,
     /// The simulated world that runs it; both are run and must agree.
     pub world: Worlds,
+    /// The version of the scenario format that the file is written for; 1, if left out.
+    #[schemars(range(min = 1, max = FORMAT_VERSION))]
+    pub format_version: Option<u64>,
     /// What the runs of cases without an `expect` of their own must show.
     pub expect: Expect,
     /// Settings with a list of values each: every seed draws one of them.

@@ -7,7 +7,7 @@ use super::plan::{CampaignPlan, RunNumbers};
 use crate::explore::campaign::Unit;
 use crate::explore::subject::JudgedRun;
 use crate::hash::TraceHash;
-use aftermath_reports::files::{jsonl, torn_of, write_whole};
+use aftermath_reports::files::{jsonl, torn_of, versioned_jsonl, write_whole};
 use aftermath_reports::load;
 use aftermath_reports::record::Record;
 use aftermath_reports::write::{RECORDS, is_file_of_report};
@@ -189,11 +189,10 @@ fn differences_of_writer(
     let mut text = Vec::new();
     lock.read_to_end(&mut text).map_err(&failed)?;
     if text.is_empty() {
-        let text = serde_json::to_vec(&now).expect("its keys are strings");
-        lock.write_all(&text).map_err(&failed)?;
+        lock.write_all(versioned_jsonl(&[now]).as_bytes()).map_err(&failed)?;
         return Ok(Vec::new());
     }
-    let there: Writer = serde_json::from_slice(&text)
+    let there: Writer = load::versioned(&String::from_utf8_lossy(&text))
         .map_err(|error| RecordsError::unusable(&dir.join(LOCK), error))?;
     let mut differences = Vec::new();
     if there.build.is_some() && now.build.is_some() && there.build != now.build {
