@@ -1,11 +1,11 @@
 //! Lists the changes since a baseline was written, in words.
 
-use super::value::{HASHES, Value, is_held, shown};
+use super::value::{HASHES, Value, is_held, quantity, shown};
 use super::{Row, Rows, Run};
 use aftermath_reports::quantity::Number;
 use aftermath_reports::record::CaseName;
 use aftermath_reports::words::{distinct, plural, seed_name};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Runs of a change that are named, if they differ in how they changed.
 const NAMED: usize = 3;
@@ -17,7 +17,7 @@ const LISTED: usize = 8;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Change {
     pub text: String,
-    /// Whether only hashes are others: no quantity is.
+    /// Whether this is only a note and fails no check: a different hash, or a new quantity.
     pub only_trace: bool,
 }
 
@@ -45,7 +45,30 @@ pub fn compare(compared: &Compared) -> Vec<Change> {
             Some(old) => changes.extend(of_row(name, old, row)),
         }
     }
+    changes.extend(new_quantities(before, now));
     changes
+}
+
+/// Whether a quantity was added to aftermath after this row was written. There is then no value to
+/// compare with.
+fn is_new(name: &str, before: &Row) -> bool {
+    quantity(name).is_some_and(|quantity| !before.values.contains_key(quantity.name()))
+}
+
+/// A note that names the new quantities for which runs have a value.
+fn new_quantities(before: &Rows, now: &Rows) -> Option<Change> {
+    let mut names = BTreeSet::new();
+    for (case, row) in now {
+        let Some(old) = before.get(case) else { continue };
+        for (name, values) in &row.values {
+            if is_held(name) && is_new(name, old) && values.iter().any(|v| *v != Value::Nothing) {
+                names.insert(name.as_str());
+            }
+        }
+    }
+    let names = Vec::from_iter(names).join(", ");
+    let text = format!("not in the baseline, and not compared until --bless: {names}");
+    (!names.is_empty()).then_some(Change { text, only_trace: true })
 }
 
 /// A new row in a few words.
@@ -81,7 +104,7 @@ fn of_row(name: &CaseName, before: &Row, now: &Row) -> Vec<Change> {
     let mut quantities: Vec<&String> = before.values.keys().chain(now.values.keys()).collect();
     quantities.sort_unstable();
     quantities.dedup();
-    quantities.retain(|name| is_held(name));
+    quantities.retain(|name| is_held(name) && !is_new(name, before));
     quantities.sort_by_key(|name| harm(name));
     for quantity in quantities {
         let value = |row: &Row, at: usize| {
@@ -268,6 +291,17 @@ mod tests {
                 "flights / base / amnesia: saves 1 → nothing (all 2 runs)",
             ]
         );
+    }
+
+    #[test]
+    fn a_new_quantity_is_a_note_and_a_new_value_of_a_known_one_is_a_change() {
+        let mut before = row(&[("lost", &[0])]);
+        let now = row(&[("lost", &[0]), ("restarts", &[2])]);
+        let note = "not in the baseline, and not compared until --bless: restarts";
+        assert_eq!(changes(before.clone(), now.clone()), [(note.to_string(), true)]);
+        before.values.insert("restarts".to_string(), vec![Value::Nothing]);
+        let change = "flights / base / amnesia: restarts nothing → 2 (seed 0)";
+        assert_eq!(changes(before, now), [(change.to_string(), false)]);
     }
 
     #[test]

@@ -1,10 +1,10 @@
 //! The file of a baseline: budgets of people above a line, sorted measured values below it.
 
 use super::budget::Budget;
-use super::value::{Value, is_held, rank, shown};
-use super::{BaselineError, Row, Rows};
+use super::lines::{key, line};
+use super::value::{Value, is_held};
+use super::{BaselineError, Row, Rows, upgrade};
 use aftermath_reports::files::write_whole;
-use aftermath_reports::quantity::Number;
 use aftermath_reports::record::CaseName;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
@@ -12,7 +12,7 @@ use std::ops::Range;
 use std::path::Path;
 
 /// Raised whenever the form or meaning of a measured value changes.
-const FORMAT: i64 = 1;
+const FORMAT: i64 = 2;
 
 /// The line between budgets and measured values.
 pub const MARKER: &str =
@@ -108,13 +108,14 @@ fn parse(text: &str) -> Result<Baseline, String> {
         ));
     }
     let mut head = text.to_string();
+    let format = table.get("baseline").and_then(|baseline| baseline.get("format"));
+    let version = format.and_then(toml::Value::as_integer);
     if let Some(at) = marker {
         head.truncate(at);
-        let format = table.get("baseline").and_then(|baseline| baseline.get("format"));
-        if format.and_then(toml::Value::as_integer) != Some(FORMAT) {
+        if !matches!(version, Some(1..=FORMAT)) {
             return Err(format!(
-                "another version of aftermath wrote it: its format is {}, and not {FORMAT}; \
-                     remove what is measured and give --bless",
+                "another version of aftermath wrote it: its format is {}, and this one reads 1 to \
+                 {FORMAT}; upgrade aftermath, or remove what is measured and give --bless",
                 format.map_or("missing".to_string(), ToString::to_string)
             ));
         }
@@ -130,7 +131,10 @@ fn parse(text: &str) -> Result<Baseline, String> {
         head += if head.ends_with('\n') { "\n" } else { "\n\n" };
     }
     let budgets = table.get("budget").map_or(Ok(Vec::new()), budgets)?;
-    let rows = table.get("measured").map_or(Ok(Rows::new()), rows)?;
+    let mut rows = table.get("measured").map_or(Ok(Rows::new()), rows)?;
+    if version == Some(1) {
+        rows.values_mut().for_each(upgrade::from_format_1);
+    }
     Ok(Baseline { head, budgets, rows })
 }
 
@@ -151,62 +155,6 @@ fn marker(text: &str) -> Option<usize> {
             && (after.is_empty() || after.starts_with(['\n', '\r']))
     };
     text.match_indices(MARKER).map(|(at, _)| at).find(is_line)
-}
-
-/// The line of a quantity: one value if it is the same in all runs, else all of them and, for
-/// people, what they come to.
-fn line(name: &str, values: &[Value]) -> String {
-    // Names of quantities are made of words and dots.
-    match values {
-        [first, rest @ ..] if rest.iter().all(|value| value == first) => {
-            format!("{name} = {}\n", written(name, first))
-        }
-        _ => {
-            let list: Vec<String> = values.iter().map(|value| written(name, value)).collect();
-            let about = about(name, values).map_or(String::new(), |about| format!(" # {about}"));
-            format!("{name} = [{}]{about}\n", list.join(", "))
-        }
-    }
-}
-
-fn written(name: &str, value: &Value) -> String {
-    match value.toml(name) {
-        toml::Value::String(text) => quoted(&text),
-        other => other.to_string(),
-    }
-}
-
-fn about(name: &str, values: &[Value]) -> Option<String> {
-    let numbers = values.iter().filter_map(Value::number);
-    let mut sorted: Vec<u64> = numbers.map(Number::at_least).collect();
-    sorted.sort_unstable();
-    let (first, last) = (*sorted.first()?, *sorted.last()?);
-    let sum: u128 = sorted.iter().map(|value| u128::from(*value)).sum();
-    let mean = (sum / sorted.len() as u128) as u64;
-    let at = |percent| sorted[rank(sorted.len(), percent)];
-    let [mean, first, half, most, last] =
-        [mean, first, at(50), at(99), last].map(|number| shown(name, number));
-    Some(format!("sum {}, mean {mean}, min {first}, p50 {half}, p99 {most}, max {last}", {
-        u64::try_from(sum).map_or("more".to_string(), |sum| shown(name, sum))
-    }))
-}
-
-fn key(name: &str) -> String {
-    let bare = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    if !name.is_empty() && name.chars().all(bare) { name.to_string() } else { quoted(name) }
-}
-
-/// A string of TOML in one line.
-fn quoted(text: &str) -> String {
-    let mut quoted = "\"".to_string();
-    for c in text.chars() {
-        match c {
-            '"' | '\\' => quoted.extend(['\\', c]),
-            c if c.is_control() => quoted += &format!("\\u{:04x}", u32::from(c)),
-            c => quoted.push(c),
-        }
-    }
-    quoted + "\""
 }
 
 fn budgets(value: &toml::Value) -> Result<Vec<Budget>, String> {
@@ -312,6 +260,8 @@ fn flatten<'a>(name: &str, value: &'a toml::Value, list: &mut Vec<(String, &'a t
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::explore::baseline::value::rank;
+    use aftermath_reports::quantity::Number;
 
     fn name(parts: [&str; 3]) -> CaseName {
         let [scenario, case, strategy] = parts.map(str::to_string);
@@ -373,8 +323,8 @@ mod tests {
         let text = sample().text();
         let budget = "[budget]\n\"*\" = \"lost <= 0\"  # and why\n";
         for (broken, word) in [
-            (text.replace("format = 1", "format = 7"), "another version"),
-            (text.replace("\n[baseline]\nformat = 1", ""), "another version"),
+            (text.replace("format = 2", "format = 7"), "another version"),
+            (text.replace("\n[baseline]\nformat = 2", ""), "another version"),
             (text.replace(MARKER, ""), "begins with this line"),
             (text.replace("lost = 0", "lost = [0]"), "`lost` has 1 values for 2 runs"),
             (text.replace("lost = 0", "lost = -1"), "-1 is no value of `lost`"),

@@ -8,7 +8,10 @@
 mod budget;
 mod changes;
 mod file;
+mod lines;
+mod upgrade;
 mod value;
+mod verdict;
 
 pub use budget::Budget;
 pub use changes::{Change, Compared, compare};

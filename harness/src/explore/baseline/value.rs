@@ -1,8 +1,8 @@
 //! The values of a run that a baseline holds, by name, and how each is written.
 
+use super::verdict;
 use aftermath_reports::quantity::{Number, Quantity, Unit};
-use aftermath_reports::record::{Claimed, Record};
-use aftermath_reports::words;
+use aftermath_reports::record::Record;
 use aftermath_systems::options::{format_duration, parse_duration};
 use aftermath_systems::protocol::Cause;
 
@@ -36,7 +36,7 @@ const LEFT_OUT: [Quantity; 8] = [
 ];
 
 /// The quantity with this name, also that of an earlier recovery (`fault.0.recovery.r2`).
-fn quantity(name: &str) -> Option<Quantity> {
+pub fn quantity(name: &str) -> Option<Quantity> {
     let earlier = name.strip_prefix("fault.").and_then(|rest| rest.split_once('.'));
     Quantity::named(earlier.map_or(name, |(_, name)| name))
 }
@@ -70,23 +70,21 @@ pub fn of_causes() -> impl Iterator<Item = String> {
 
 /// All values of a run.
 pub fn values(record: &Record) -> Vec<(String, Value)> {
-    let claimed = match &record.claimed {
-        Claimed::Guarantee(guarantee) => words::guarantee(guarantee),
-        Claimed::NotCovered(why) => format!("not covered: {why}"),
-    };
     let texts = [
-        ("status", words::status(record.status).to_string()),
-        ("claimed", claimed),
-        ("observed", words::guarantee(&record.observed)),
+        ("status", verdict::status(record.status).to_string()),
+        ("claimed", verdict::claimed(&record.claimed)),
+        ("observed", verdict::guarantee(&record.observed)),
         ("hash.run", record.trace_hash.clone()),
         ("hash.twin", record.twin_hash.clone()),
     ];
     let mut list: Vec<_> =
         texts.into_iter().map(|(name, text)| (name.to_string(), Value::Text(text))).collect();
-    let mut put = |name: String, number: Number| list.push((name, Value::Number(number)));
+    // "Nothing" is stored too: a baseline then shows which quantities existed when it was written.
     for quantity in Quantity::ALL {
-        quantity.read(record).into_iter().for_each(|n| put(quantity.name().to_string(), n));
+        let value = quantity.read(record).map_or(Value::Nothing, Value::Number);
+        list.push((quantity.name().to_string(), value));
     }
+    let mut put = |name: String, number: Number| list.push((name, Value::Number(number)));
     for (cause, traffic) in &record.overhead.traffic {
         put(format!("overhead.messages.{cause}"), Number::Exactly(traffic.messages));
         put(format!("overhead.bytes.{cause}"), Number::Exactly(traffic.bytes));
