@@ -98,6 +98,7 @@ impl Scenario {
             Ok(scenario) => scenario,
             Err(mistakes) => panic!("{mistakes}"),
         };
+        eprint!("{}", scenario.warning_lines());
         let one_seed = one_seed();
         let campaign = Campaign {
             seeds: one_seed.clone().or(self.seeds.clone()),

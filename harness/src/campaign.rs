@@ -23,6 +23,9 @@ impl Campaign<'_> {
     /// Runs all cases and calls `done` after each run. The registry is ignored: a scenario keeps
     /// the one that it was loaded with.
     pub fn run(&self, _registry: &Registry, done: &(dyn Fn(&Record) + Sync)) -> Outcome {
+        for scenario in self.scenarios {
+            eprint!("{}", scenario.warning_lines());
+        }
         let campaign = campaign::Campaign {
             scenarios: self.scenarios,
             seeds: self.seeds.clone(),

@@ -38,6 +38,7 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
         phases => titles(&PHASES),
         costs => titles(&COSTS),
         missing => cells::missing(report),
+        warnings => report.warnings.clone(),
         real => rows.iter().any(Row::is_real),
     };
     fill("report.html", page)

@@ -25,6 +25,9 @@ pub fn render(report: &Report) -> String {
     if let Some(missing) = cells::missing(report) {
         page.add(&format!("{}\n\n", escaped(&missing)));
     }
+    for warning in &report.warnings {
+        page.add(&format!("**Warning:** {}\n\n", escaped(warning)));
+    }
     if let Some(check) = &report.baseline {
         page.add(&against(check));
     }

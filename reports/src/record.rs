@@ -363,6 +363,9 @@ pub struct Record {
     /// Malformed rows of the recorded stream that were left out.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub rows_left_out: u64,
+    /// Warnings about the scenario's settings. They do not affect the status.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// Hash of every event of every node.
     pub trace_hash: String,
     /// The same of the twin.

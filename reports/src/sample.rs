@@ -60,6 +60,7 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
         restarts: None,
         rescaling: None,
         rows_left_out: 0,
+        warnings: Vec::new(),
         trace_hash: "00ff".to_owned(),
         twin_hash: "11ee".to_owned(),
         replay: format!("aftermath run {scenario}.toml --case {case} -s {strategy} --seed {seed}"),

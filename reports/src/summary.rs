@@ -31,6 +31,7 @@ pub struct Summary {
     runs: u64,
     broken: Option<Failures>,
     broken_of: BTreeMap<String, Failures>,
+    warnings: BTreeSet<String>,
 }
 
 /// The common fields of the runs of a row.
@@ -54,6 +55,8 @@ pub struct Report {
     pub stories: Vec<ToldRun>,
     /// The result of a comparison with a baseline, if there was one.
     pub baseline: Option<BaselineCheck>,
+    /// The distinct warnings of all runs, each after the name of its scenario.
+    pub warnings: Vec<String>,
 }
 
 /// The result of a comparison with a baseline.
@@ -72,6 +75,9 @@ impl Summary {
         let at = self.row_of(record);
         self.rows[at].add(record);
         self.runs += 1;
+        for warning in &record.warnings {
+            self.warnings.insert(format!("{}: {warning}", record.run.scenario));
+        }
         if record.status == Status::Broken {
             self.broken.get_or_insert_with(|| Failures::new(BROKEN_MAX)).add(record, at);
             let own = self.broken_of.entry(record.run.scenario.clone());
@@ -112,6 +118,7 @@ impl Summary {
             broken_of: self.broken_of,
             stories: Vec::new(),
             baseline: None,
+            warnings: self.warnings.into_iter().collect(),
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::args::ReportArgs;
 use super::exit::Exit;
 use super::folder::Folder;
-use super::output::{Output, UsageError, colour, wrong};
+use super::output::{Output, UsageError, colour, complain, harmless, wrong};
 use crate::explore::records::{MergedRecords, without_campaign};
 use aftermath_reports::write::RECORDS;
 use aftermath_reports::{table, write};
@@ -38,6 +38,9 @@ fn write_report(args: &ReportArgs) -> Result<Exit, UsageError> {
         return Err(wrong("there are no records in these files"));
     }
     let summary = merged.summary().map_err(wrong)?;
+    for warning in &summary.report.warnings {
+        complain(&harmless(&format!("warning: {warning}\n")));
+    }
     let mut output = Output::default();
     output.print(&table::render(&summary.report, colour()));
     let page = write::write_report(&args.out, &summary.report, |file| merged.write(file));

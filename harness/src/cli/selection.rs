@@ -1,7 +1,7 @@
 //! The scenarios, cases and seeds that a command runs.
 
 use super::args::Selection;
-use super::output::{UsageError, wrong};
+use super::output::{UsageError, complain, wrong};
 use crate::Registry;
 use crate::explore::campaign::{Block, Campaign};
 use crate::scenario;
@@ -36,6 +36,7 @@ pub fn load(paths: &[PathBuf], registry: &Registry) -> Result<Vec<Scenario>, Usa
                         other.path, scenario.path, scenario.name
                     );
                 }
+                complain(&scenario.warning_lines());
                 scenarios.push(scenario);
             }
             Err(diagnostics) => mistakes += &format!("{diagnostics}\n"),

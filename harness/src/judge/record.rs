@@ -77,6 +77,7 @@ pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Reco
         handlers: run.handlers(),
         length_ns: run.length_ns,
         rows_left_out: config.input.rows_left_out(),
+        warnings: case.warnings.clone(),
         trace_hash: format!("{:016x}", run.hash),
         twin_hash: format!("{:016x}", twin.hash),
         replay: replay_line(context, id),

@@ -7,10 +7,12 @@ use super::document::{Document, at, join};
 use super::draw::{DrawnSettings, Layer, TABLES};
 use super::expect;
 use super::formulas;
+use super::overrides::{ValueList, lists, overrides};
 use super::run::Reader;
 use super::sections::Header;
 use super::service;
 use super::settings::{Override, Settings};
+use super::sink;
 use aftermath_systems::strategies::StrategyEntry;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
@@ -18,8 +20,6 @@ use std::sync::Arc;
 
 /// Most cases of a scenario, matrices multiplied out, for all strategies together.
 const CASES_MAX: usize = 10_000;
-/// Most settings of one case.
-const SETTINGS_MAX: usize = 1_000;
 
 /// A case as it is written.
 struct Draft {
@@ -33,9 +33,6 @@ struct Draft {
     draw: Vec<ValueList>,
     expect: Expect,
 }
-
-/// A setting with so many values.
-type ValueList = (Override, usize);
 
 /// A scenario file as far as it is read.
 #[derive(Default)]
@@ -144,58 +141,6 @@ fn draft(reader: &Reader, header: &Settings, number: usize, said: &Header, base:
     }
 }
 
-/// Lists the settings of a table of which each has a list of values. `set`: those that must not be
-/// among them.
-fn lists(header: &Settings, source: &str, set: &[Override]) -> Vec<ValueList> {
-    let mut found = Vec::new();
-    overrides(header, source, "", &mut found);
-    found.retain(|list| {
-        let values = at(&header.document.value, &list.source).and_then(Value::as_array);
-        let is_set = set.iter().any(|other| other.path == list.path);
-        let wrong = match values.map(Vec::len) {
-            Some(0) => Mistake::new("at least one value is needed"),
-            Some(_) if is_set => Mistake::new(format!("`{}` is set already", list.path)),
-            Some(_) => return true,
-            None => Mistake::new(format!("`{}` needs an array of values here", list.path))
-                .help("a single value belongs in `set`"),
-        };
-        if is_set {
-            header.key_error(&list.source, wrong);
-        } else {
-            header.error(&list.source, wrong);
-        }
-        false
-    });
-    let length =
-        |list: &Override| at(&header.document.value, &list.source)?.as_array().map(Vec::len);
-    found.into_iter().filter_map(|list| Some((list.clone(), length(&list)?))).collect()
-}
-
-/// Lists the settings of a case. `"timing.interval" = …`, `timing.interval = …` and
-/// `[case.set.timing]` are alike; a table in braces is a value and replaces the file's.
-fn overrides(header: &Settings, source: &str, path: &str, list: &mut Vec<Override>) {
-    let document = header.document;
-    for (key, value) in at(&document.value, source).and_then(Value::as_object).into_iter().flatten()
-    {
-        let (source, path) = (join(source, key), join(path, key));
-        if list.len() >= SETTINGS_MAX {
-            let wrong = Mistake::new(format!("more than {SETTINGS_MAX} settings"));
-            return header.key_error(&source, wrong);
-        }
-        if key.contains('.') {
-            // The document splits keys that can be paths.
-            header.key_error(&source, Mistake::new(format!("no such setting: `{path}`")));
-        } else if value.is_object() && !document.is_in_braces(&source) {
-            overrides(header, &source, &path, list);
-        } else if path == "fault" {
-            let help = "a case's own faults replace the file's: write [[case.fault]]";
-            header.key_error(&source, Mistake::new("`fault` cannot be set").help(help));
-        } else {
-            list.push(Override { path, key: source.clone(), source });
-        }
-    }
-}
-
 /// The values that are laid over the file at one path; more than one if seeds draw.
 type Alternatives = Vec<Override>;
 
@@ -300,11 +245,13 @@ impl<'a> Multiplier<'a> {
             entries.push(None);
         }
         let mut cases: Vec<Case> = Vec::new();
+        let mut warnings = BTreeSet::new();
         for entry in &entries {
             let strategy = entry.map_or("", |entry| entry.name);
             let under = if strategy.is_empty() { "" } else { " under " };
             reader.errors.begin(format!("case \"{name}\"{under}{strategy}"));
             let settings = self.settings(draft, layers, |_| 0);
+            warnings.extend(sink::warning(&settings));
             let Some(config) = reader.run(settings, *entry) else { continue };
             let expect = draft.expect.under(strategy);
             if let Some(wrong) = formulas::mistake(&expect, &config) {
@@ -326,6 +273,7 @@ impl<'a> Multiplier<'a> {
                     expect,
                     draws,
                     drawn: None,
+                    warnings: Vec::new(),
                 });
             }
         }
@@ -342,8 +290,13 @@ impl<'a> Multiplier<'a> {
                 let value = self.document.written(source);
                 reader.errors.begin(format!("case \"{name}\" with {path} = {value}"));
                 let one = |number| if number == drawn { nth } else { 0 };
-                let _ = reader.run(self.settings(draft, layers, one), entries[0]);
+                let settings = self.settings(draft, layers, one);
+                warnings.extend(sink::warning(&settings));
+                let _ = reader.run(settings, entries[0]);
             }
+        }
+        for case in &mut cases {
+            case.warnings.extend(warnings.iter().map(ToString::to_string));
         }
         cases
     }

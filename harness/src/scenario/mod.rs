@@ -33,6 +33,7 @@ pub mod formulas;
 pub mod help;
 mod input;
 mod length;
+mod overrides;
 mod pace;
 pub mod parameter;
 mod pipeline;

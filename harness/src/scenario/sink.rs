@@ -1,4 +1,5 @@
-//! Refuses a transactional sink that cannot work, whatever fails or not.
+//! Refuses a transactional sink that cannot work, whatever fails or not, and warns about a sink
+//! that hides duplicates by default.
 
 use super::config::RunConfig;
 use super::diagnostic::Mistake;
@@ -23,6 +24,19 @@ pub fn check(settings: &Settings, flow: &Dataflow, config: &RunConfig) {
     if let Some(wrong) = too_short(config) {
         settings.error("sink.transaction_timeout", wrong);
     }
+}
+
+/// Warns if deduplication is off and the default sink still drops duplicates. Before `sink.reads`
+/// existed, such a scenario showed them.
+pub fn warning(settings: &Settings) -> Option<&'static str> {
+    let hides_duplicates = settings.text("protection.dedup") == Some("off")
+        && settings.get("sink.reads").is_none()
+        && settings.text("sink.kind") != Some("transactional");
+    hides_duplicates.then_some(
+        "`protection.dedup = \"off\"` applies between operators only, and the sink still drops \
+         duplicates. To count them, as earlier versions did, add `reads = \"every-write\"` under \
+         `[sink]`. To keep this result without the warning, add `reads = \"idempotent\"`.",
+    )
 }
 
 /// Why the checkpoints of an operator cannot commit what it writes.

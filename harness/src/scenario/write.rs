@@ -13,6 +13,7 @@ use super::swarm::{Drawn, Swarm};
 use super::values::{BugName, PipelineName, StrategyName, Time, TupleRange};
 use aftermath_systems::options::{OptionDoc, OptionKind, format_duration};
 use aftermath_systems::pipelines::{self, VertexRole};
+use aftermath_systems::plan::Dedup;
 use aftermath_systems::planted_bugs;
 use aftermath_systems::protocol::SECOND;
 use serde::Serialize;
@@ -40,7 +41,10 @@ pub struct Heading<'a> {
 pub fn scenario(heading: &Heading, config: &RunConfig) -> String {
     assert!(config.swarm.is_none(), "a drawn schedule is written out before");
     let strategies = format!("strategies = [\"{}\"]\n", config.strategy.name);
-    let run = keys(config, |file| relative(file, heading.directory), &[]);
+    // Without deduplication, leaving the default of `sink.reads` out would cause a warning.
+    let explicit: &[&str] =
+        if config.cluster.protection.dedup == Dedup::Off { &["sink.reads"] } else { &[] };
+    let run = keys(config, |file| relative(file, heading.directory), explicit);
     file(heading, &strategies, run, &config.faults)
 }
 

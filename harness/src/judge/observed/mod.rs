@@ -104,6 +104,7 @@ pub fn judge(
         handlers: 0,
         length_ns: 0,
         rows_left_out: 0,
+        warnings: Vec::new(),
         trace_hash: hash(observed.1),
         twin_hash: hash(expected.1),
         replay: String::new(),

@@ -138,6 +138,7 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
         handlers: run.packets.len() as u64,
         length_ns: run.length_ns,
         rows_left_out: case.config.input.rows_left_out(),
+        warnings: Vec::new(),
         trace_hash: hash(run),
         twin_hash: hash(twin),
         replay: line_about("replay", (scenario, case.into()), id),

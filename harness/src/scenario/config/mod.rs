@@ -23,7 +23,7 @@ use aftermath_systems::options::Options;
 use aftermath_systems::planted_bugs::Bug;
 use aftermath_systems::protocol::{Field, Nanos};
 use aftermath_systems::strategies::StrategyEntry;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -61,6 +61,12 @@ impl Scenario {
         Path::new(&self.path).parent().unwrap_or(Path::new(""))
     }
 
+    /// The distinct warnings of all cases as lines for a terminal; empty if there are none.
+    pub fn warning_lines(&self) -> String {
+        let warnings: BTreeSet<_> = self.cases.iter().flat_map(|case| &case.warnings).collect();
+        warnings.iter().map(|warning| format!("warning: {}: {warning}\n", self.path)).collect()
+    }
+
     pub fn every_case(&self) -> impl Iterator<Item = AnyCase<'_>> {
         self.cases.iter().map(AnyCase::from).chain(self.services.iter().map(AnyCase::from))
     }
@@ -79,6 +85,8 @@ pub struct Case {
     pub draws: Option<Arc<dyn Draws>>,
     /// The settings that a seed has drawn, as a table `[draw]`: see [`Case::of_seed`].
     pub drawn: Option<String>,
+    /// Warnings about settings that are valid but probably not intended.
+    pub warnings: Vec<String>,
 }
 
 /// Everything that determines a run, but for the seed.
