@@ -98,10 +98,8 @@ fn files_of_all(folder: &str) -> Vec<(String, Vec<u8>)> {
     files
 }
 
-/// Files that `aftermath report` does not write, because it reads records alone; and pictures of
-/// single runs, for which parts of a campaign choose other runs than the whole.
-const OF_CAMPAIGNS: &[&str] =
-    &["campaign.", "failures/", "stories.jsonl", "outcome.", "told-run", "report.html"];
+/// Files that only `aftermath campaign` writes.
+const OF_CAMPAIGNS: &[&str] = &["campaign.lock", "failures/"];
 
 #[test]
 fn the_number_of_threads_changes_nothing() {
@@ -141,6 +139,7 @@ fn joined_parts_give_the_report_of_the_whole_campaign() {
         format!("{out}/records.jsonl")
     });
     joined("of-shards", &shards);
+    std::fs::copy(format!("{whole}/stories.jsonl"), scratch.at("stories.jsonl")).expect("a copy");
     // The lines of one file dealt out to three, with the first line in the last of them.
     let text = std::fs::read_to_string(&records).expect("records");
     let dealt = [2, 1, 0].map(|part| {
@@ -155,6 +154,32 @@ fn joined_parts_give_the_report_of_the_whole_campaign() {
     let halves = ["b", "a"].map(|n| scratch.write(n, halves[usize::from(n == "a")]));
     let [b, a] = halves;
     joined("of-halves", &[b.clone(), a.clone(), b, shards[1].clone(), records, a]);
+}
+
+#[test]
+fn joined_shards_show_the_same_typical_and_broken_runs_of_many_seeds() {
+    let scratch = Scratch::new("campaign-pictures");
+    // Few runs are broken, so some of the first six are beyond the candidates for a typical run.
+    let fault = r#"
+        [[fault]]
+        machine-loss = { node = "count" }
+        at = { between = ["60ms", "200ms"] }
+        [expect]
+        "recovery.detect" = { max = "29ms" }
+    "#;
+    let path = scratch.write("many.toml", format!("strategies = ['amnesia']\n{SMALL}{fault}"));
+    let [whole, odd, even] = ["1/1", "1/2", "2/2"].map(|shard| {
+        let out = scratch.at(&shard.replace('/', "-of-"));
+        let options = ["--seeds", "5..65", "--shrink", "0", "--shard", shard, "--out", &out];
+        aftermath(&[&["campaign", &path], &options[..]].concat()).exits(1);
+        out
+    });
+    let stories = load::read_stories(&Path::new(&whole).join("stories.jsonl")).expect("stories");
+    assert!(stories.iter().any(|story| story.run.seed >= 25));
+    let [odd, even] = [odd, even].map(|shard| format!("{shard}/records.jsonl"));
+    let joined = scratch.at("joined");
+    aftermath(&["report", &even, &odd, "--out", &joined]).exits(0);
+    same(&whole, &joined, OF_CAMPAIGNS);
 }
 
 #[test]

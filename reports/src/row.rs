@@ -168,7 +168,15 @@ impl Row {
 
     /// The run whose numbers are closest to the means.
     pub fn typical(&self) -> RunIdentity {
-        let (seed, stratum) = self.nearest(|_, _| true).unwrap_or_default();
+        self.typical_among(CANDIDATES_MAX)
+    }
+
+    /// The most typical of the `first` runs.
+    pub fn typical_among(&self, first: usize) -> RunIdentity {
+        let runs: Vec<_> =
+            self.candidates.iter().take(first).map(|c| (c.seed, c.stratum)).collect();
+        let nearest = self.nearest(|seed, stratum| runs.contains(&(seed, stratum)));
+        let (seed, stratum) = nearest.unwrap_or_default();
         RunIdentity { seed, stratum, ..self.first.clone() }
     }
 

@@ -127,10 +127,15 @@ impl Report {
     /// The runs that pictures show: the most typical of each line of an overview, and the first
     /// broken ones.
     pub fn wanted(&self) -> Vec<RunIdentity> {
+        self.wanted_by(Row::typical)
+    }
+
+    /// [`Report::wanted`] with another way to choose the typical run of a row.
+    pub fn wanted_by(&self, typical: impl Fn(&Row) -> RunIdentity) -> Vec<RunIdentity> {
         let mut wanted = BTreeSet::new();
         for rows in by_scenario(&self.rows) {
             let lines = Overview::of(rows, LINES_MAX).lines;
-            wanted.extend(lines.iter().flat_map(|line| &line.rows).map(|row| row.typical()));
+            wanted.extend(lines.iter().flat_map(|line| &line.rows).map(|row| typical(row)));
             wanted.extend(self.told_broken(rows));
         }
         wanted.into_iter().collect()

@@ -10,9 +10,11 @@ use super::run::verdict;
 use super::selection::{describe, known, load, repeatable};
 use crate::Registry;
 use crate::explore::campaign::{Block, Disagreement, Unit, run_units, units_by_seed};
-use crate::explore::records::{CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Shard};
+use crate::explore::records::{
+    CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Shard, pictured_runs,
+};
 use crate::explore::subject::JudgedRun;
-use crate::explore::tell::tell;
+use crate::explore::tell::stories;
 use crate::judge::judgement::Expected;
 use aftermath_reports::words::plural;
 use aftermath_reports::{table, write};
@@ -84,7 +86,11 @@ impl Session<'_> {
         }
         let merged = MergedRecords::read(&[self.folder.records().to_path_buf()]).map_err(wrong)?;
         let mut summary = merged.summary().map_err(wrong)?;
-        tell(&mut summary.report, self.blocks, jobs);
+        let mut pictured = pictured_runs(&summary.report);
+        if self.shard != Shard::WHOLE && summary.report.runs == ended.planned {
+            pictured.extend(summary.candidates.iter().cloned());
+        }
+        summary.report.stories = stories(&Vec::from_iter(pictured), self.blocks, jobs);
         let out = &self.args.out;
         let page = write::write_report(out, &summary.report, |file| merged.write(file));
         let page = page.map_err(wrong)?;

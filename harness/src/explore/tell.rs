@@ -3,6 +3,7 @@
 use super::campaign::Block;
 use super::threads::at_once;
 use crate::judge::record::RunId;
+use aftermath_reports::record::RunIdentity;
 use aftermath_reports::story::ToldRun;
 use aftermath_reports::summary::Report;
 use std::sync::Mutex;
@@ -10,7 +11,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Adds the runs to a report that its pictures show, as far as they are of these blocks.
 pub fn tell(report: &mut Report, blocks: &[Block], jobs: usize) {
-    let wanted = report.wanted();
+    report.stories = stories(&report.wanted(), blocks, jobs);
+}
+
+/// Repeats those of the runs that belong to these blocks, and returns their timelines in order.
+pub fn stories(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<ToldRun> {
     let next = AtomicUsize::new(0);
     let told = Mutex::new(Vec::new());
     at_once(jobs, &|| {
@@ -24,5 +29,5 @@ pub fn tell(report: &mut Report, blocks: &[Block], jobs: usize) {
     });
     let mut told = told.into_inner().expect("no run panicked");
     told.sort_by(|a, b| a.run.cmp(&b.run));
-    report.stories = told;
+    told
 }

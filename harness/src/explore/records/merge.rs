@@ -3,6 +3,7 @@
 
 use super::RecordsError;
 use super::failures::{FailureGroup, FailureGroups};
+use super::pictured::{Candidates, pictured_runs};
 use super::plan::{CampaignPlan, RunNumbers};
 use crate::hash::TraceHash;
 use crate::judge::judgement::CaseVerdict;
@@ -44,6 +45,8 @@ pub struct MergedSummary {
     /// How many runs differ between two worlds, and the command that repeats the first of them.
     pub disagreements: u64,
     pub first_disagreement: Option<String>,
+    /// The runs that figures may show once all shards of their campaign are joined.
+    pub candidates: Vec<RunIdentity>,
 }
 
 /// Two records with the same identity are of the same run, in any world.
@@ -153,6 +156,7 @@ impl MergedRecords {
         let cases: Vec<_> = self.plans.iter().flat_map(CampaignPlan::cases).collect();
         let mut verdicts = vec![CaseVerdict::default(); cases.len()];
         let mut summary = Summary::default();
+        let mut candidates = Candidates::default();
         let mut failures = FailureGroups::default();
         let (mut disagreements, mut first_disagreement) = (0, None);
         let mut lines = Lines::of(self);
@@ -167,6 +171,7 @@ impl MergedRecords {
             for number in self.numbers.find(&record) {
                 let expected = &cases[number.case].1.expected;
                 verdicts[number.case].add(expected, &record);
+                candidates.add(&record, number.within_case);
                 fails |= expected.fails(&record);
             }
             if fails {
@@ -186,8 +191,21 @@ impl MergedRecords {
         let planned = (missing > 0).then_some(self.runs.len() as u64 + missing);
         let mut report = summary.finish(results, planned);
         report.stories.clone_from(&self.stories);
-        let failures = failures.groups;
-        Ok(MergedSummary { report, failures, disagreements, first_disagreement })
+        if missing == 0 {
+            self.drop_unused_stories(&mut report);
+        }
+        let (failures, candidates) = (failures.groups, candidates.runs);
+        Ok(MergedSummary { report, failures, disagreements, first_disagreement, candidates })
+    }
+
+    /// Drops the candidates of shards that the whole campaign does not show. Shards of earlier
+    /// versions may lack a chosen run; then all stay, and figures show the nearest.
+    fn drop_unused_stories(&self, report: &mut Report) {
+        let is_planned = |run: &RunIdentity| self.numbers.has(&run.case_name());
+        let pictured = pictured_runs(report);
+        if pictured.iter().all(|run| !is_planned(run) || report.story(run).is_some()) {
+            report.stories.retain(|told| !is_planned(&told.run) || pictured.contains(&told.run));
+        }
     }
 
     /// Writes the plans, then the records in order.

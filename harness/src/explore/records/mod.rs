@@ -1,17 +1,19 @@
 //! The records of campaigns, one file each: `records.jsonl`. Its first line is the plan, each other
 //! line is a run. Runs are appended as they are finished; a report puts them in order.
 //!
-//! A campaign's report is made from this file alone, like every other report. So the number of
+//! A campaign's report is made from this file and the timelines of a few runs. The number of
 //! shards, threads and interruptions of a campaign does not show in its report.
 
 mod failures;
 mod folder;
 mod merge;
+mod pictured;
 mod plan;
 
 pub use failures::{FailureGroup, FailureKind, SHOWN_MAX};
 pub use folder::{CampaignFolder, Shard, is_of_campaign, without_campaign};
 pub use merge::{MergedRecords, MergedSummary};
+pub use pictured::pictured_runs;
 pub use plan::CampaignPlan;
 
 use aftermath_reports::load::LoadError;

@@ -199,6 +199,8 @@ struct PlannedRuns {
 pub struct RunNumber {
     pub run: u64,
     pub case: usize,
+    /// Its number among the runs of the case.
+    pub within_case: u64,
 }
 
 impl RunNumbers {
@@ -227,9 +229,9 @@ impl RunNumbers {
         let (seed, stratum) = (record.run.seed, u64::from(record.run.stratum.unwrap_or(0)));
         self.by_name.get(&record.run.case_name()).into_iter().flatten().filter_map(move |runs| {
             let planned = (runs.seeds.0..runs.seeds.1).contains(&seed);
-            (planned && stratum < runs.runs_of_seed).then(|| RunNumber {
-                run: runs.first + (seed - runs.seeds.0) * runs.runs_of_seed + stratum,
-                case: runs.case,
+            (planned && stratum < runs.runs_of_seed).then(|| {
+                let within_case = (seed - runs.seeds.0) * runs.runs_of_seed + stratum;
+                RunNumber { run: runs.first + within_case, case: runs.case, within_case }
             })
         })
     }
