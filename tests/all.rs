@@ -38,6 +38,7 @@ mod queues;
 mod rates;
 mod recorded;
 mod regressions;
+mod released;
 mod scenarios;
 mod search;
 mod semantics;

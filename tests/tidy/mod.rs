@@ -7,7 +7,7 @@ mod prose;
 
 use crate::support::{command, finish, root, text_of};
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 const FOLDERS: &[&str] = &["harness", "reports", "systems-under-test", "tests"];
 
@@ -15,6 +15,11 @@ const FOLDERS: &[&str] = &["harness", "reports", "systems-under-test", "tests"];
 struct Source {
     path: String,
     text: String,
+}
+
+/// Whether a path is the folder of a release's fixtures, which are never edited.
+fn is_frozen(path: &Path) -> bool {
+    path.is_dir() && path.parent().is_some_and(|parent| parent.ends_with("tests/released"))
 }
 
 /// All Rust files below these folders.
@@ -25,7 +30,7 @@ fn sources(folders: &[&str]) -> Vec<Source> {
         if path.is_dir() {
             let entries = std::fs::read_dir(&path).expect("the folder can be read");
             let kept = entries.map(|entry| entry.expect("an entry").path());
-            open.extend(kept.filter(|path| !path.ends_with("target")));
+            open.extend(kept.filter(|path| !path.ends_with("target") && !is_frozen(path)));
         } else if path.extension().is_some_and(|ending| ending == "rs") {
             let text = std::fs::read_to_string(&path).expect("the file can be read");
             let path = path.strip_prefix(root()).expect("the file is in the repository");

@@ -92,7 +92,7 @@ fn sentences_name_what_they_speak_of() {
         return;
     }
     let mut git = command("git");
-    git.args(["ls-files", "-z", "*.rs", "*.md", "scenarios/*.toml"]);
+    git.args(["ls-files", "-z", "*.rs", "*.md", "scenarios/*.toml", ":!tests/released/*/*"]);
     let files = finish(git).exits(0).stdout;
     let mut rooms: BTreeMap<String, Room> = BTreeMap::new();
     for path in files.split_terminator('\0').filter(|path| root().join(path).exists()) {

@@ -37,6 +37,10 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         jobs: jobs(selection.jobs),
         worlds: selection.world,
     };
+    // The search reports errors itself, with its setting applied.
+    if let Ok(scenario) = crate::scenario::load_file(&args.scenario, registry) {
+        complain(&scenario.warning_lines());
+    }
     let stop = interrupt::listen();
     let _folder = Folder::make(&args.out)?;
     let Found { curves, interrupted, disagreements } = search.run(stop).map_err(wrong)?;

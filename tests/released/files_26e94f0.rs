@@ -1,0 +1,151 @@
+//! One test for each line of `26e94f0/README.md`. The last line is tested in the parent module.
+
+use super::Release;
+use crate::support::files_of;
+use serde_json::{Value, json};
+
+fn release() -> Release {
+    Release::copy("26e94f0")
+}
+
+/// Asserts that every value of `old` is unchanged in `new`. Objects may have gained fields.
+fn assert_kept(old: &Value, new: &Value, path: &str) {
+    match (old, new) {
+        (Value::Object(fields), Value::Object(_)) => {
+            for (key, value) in fields {
+                assert_kept(value, &new[key], &format!("{path}.{key}"));
+            }
+        }
+        (Value::Array(old), Value::Array(new)) => {
+            assert_eq!(old.len(), new.len(), "{path}");
+            for (index, (old, new)) in old.iter().zip(new).enumerate() {
+                assert_kept(old, new, &format!("{path}[{index}]"));
+            }
+        }
+        _ => assert_eq!(old, new, "{path}"),
+    }
+}
+
+/// The rows of a CSV file as objects, by column name.
+fn csv_rows(text: &str) -> Value {
+    let mut rows = text.lines().map(|line| {
+        let mut quoted = false;
+        let cells = line.split(move |c| {
+            quoted ^= c == '"';
+            c == ',' && !quoted
+        });
+        cells.collect::<Vec<_>>()
+    });
+    let header = rows.next().unwrap();
+    rows.map(|row| header.iter().copied().zip(row).collect::<Value>()).collect()
+}
+
+fn assert_report_keeps(release: &Release, folder: &str) {
+    release.run(&format!("report {folder}/records.jsonl --out new")).exits(0);
+    for file in ["records.jsonl", "cases.jsonl", "stories.jsonl"] {
+        let [old, new] =
+            [folder, "new"].map(|at| json!(release.json_lines(&format!("{at}/{file}"))));
+        assert_kept(&old, &new, &format!("{folder}/{file}"));
+    }
+    let [old, new] =
+        [folder, "new"].map(|at| csv_rows(&release.read(&format!("{at}/summary.csv"))));
+    assert_kept(&old, &new, &format!("{folder}/summary.csv"));
+}
+
+fn assert_same_counts(release: &Release, old: &str, new: &str) {
+    let [old, new] = [old, new].map(|file| {
+        let fields = ["case", "strategy", "seed", "status", "counts", "refused"];
+        release.json_lines(file).iter().map(|run| json!(fields.map(|key| &run[key]))).collect()
+    });
+    assert_kept(&old, &new, "runs");
+}
+
+#[test]
+#[cfg(all(feature = "real", target_os = "linux"))]
+fn scenarios_load() {
+    let release = release();
+    let folders = ["scenarios", "scenarios/faults", "scenarios/real"];
+    assert_eq!(folders.map(|folder| release.load_scenarios(folder)), [14, 16, 7]);
+}
+
+#[test]
+#[cfg(unix)]
+fn the_service_scenario_needs_only_its_service() {
+    use aftermath::{Registry, ServiceEntry, Sink, System, service};
+    use std::future::pending;
+    type Never = std::io::Result<()>;
+
+    let system = |system: &mut System| {
+        system
+            .host("a", |_| pending::<Never>())
+            .host("b", |_| pending::<Never>())
+            .source("client", |_| pending::<Never>())
+            .sink("consumer", |_: Sink| pending::<Never>());
+    };
+    let variants = &["safe", "answers-early", "never-steps-down"];
+    let registry =
+        Registry::built_in().with_service(ServiceEntry { variants, ..service("queue", system) });
+    let (release, file) = (release(), "scenarios/service/queue.toml");
+    let scenario = aftermath_harness::scenario::load_file(&release.0.path().join(file), &registry);
+    assert_eq!(scenario.unwrap().services.len(), 6);
+
+    let errors = release.run(&format!("run {file}")).exits(2).stderr;
+    for error in errors.lines().filter(|line| line.starts_with("error")) {
+        assert!(variants.iter().chain(&["queue"]).any(|name| error.contains(name)), "{errors}");
+    }
+}
+
+#[test]
+fn report_keeps_every_run_case_story_and_total() {
+    let release = release();
+    for folder in ["records/simulated", "records/service", "records/real"] {
+        assert_report_keeps(&release, folder);
+    }
+}
+
+#[test]
+fn simulated_runs_give_the_same_counts() {
+    let release = release();
+    release.run("run scenarios/recorded.toml --seeds 0..2 --out new").exits(0);
+    assert_same_counts(&release, "records/simulated/records.jsonl", "new/records.jsonl");
+}
+
+#[test]
+#[cfg(all(feature = "real", target_os = "linux"))]
+fn service_runs_give_the_same_counts() {
+    let release = release();
+    release.run("run scenarios/real/queue.toml --engine simulated --seeds 0..1 --out new").exits(0);
+    assert_same_counts(&release, "records/service/records.jsonl", "new/records.jsonl");
+}
+
+#[test]
+fn compare_finds_the_same_differences() {
+    let release = release();
+    let files = "scenarios/data/orders-expected.csv scenarios/data/orders-observed.csv";
+    release.run(&format!("compare {files} --out new")).exits(0);
+    assert_eq!(release.read("new/compare.csv"), release.read("records/compare/compare.csv"));
+    assert_same_counts(&release, "records/compare/compare.jsonl", "new/compare.jsonl");
+    let old = aftermath_reports::load::record(&release.read("records/compare/compare.jsonl"));
+    assert_eq!(old.unwrap().counts.duplicates, 2);
+}
+
+#[test]
+fn the_baseline_passes_and_still_notices_new_downtime() {
+    let release = release();
+    let check = "check scenarios/recorded.toml --seeds 0..2 --baseline baseline.toml";
+    release.run(check).exits(0);
+    release.replace("baseline.toml", "\noutput.stopped =", "\n# output.stopped =");
+    let output = release.run(&format!("{check} --strategy amnesia")).exits(1).stdout;
+    assert!(output.contains("amnesia: output.stopped"), "{output}");
+}
+
+#[test]
+fn the_campaign_is_reported_and_another_build_leaves_it_unchanged() {
+    let release = release();
+    assert_report_keeps(&release, "campaign");
+    assert!(release.read("new/summary.md").contains("9 of 50"));
+    let before = files_of(&release.0.at("campaign"));
+    let resumed = release.run("campaign scenarios/campaign.toml --seeds 0..10 --out campaign");
+    resumed.exits(2).complains("another build");
+    assert!(files_of(&release.0.at("campaign")) == before);
+}

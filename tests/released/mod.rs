@@ -1,0 +1,90 @@
+//! Files and programs of earlier releases keep working. The folders named after commits are frozen:
+//! if a test here fails, fix aftermath and not the fixture. Their Rust files are compiled into this
+//! test program, and are exempt from rustfmt, lints and `tidy`.
+
+mod files_26e94f0;
+mod files_ab02119;
+mod programs;
+mod versions;
+
+use crate::support::{PROGRAM, Ran, Scratch, command, finish, root};
+use serde_json::Value;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// A scratch copy of the files of a release.
+struct Release(Scratch);
+
+impl Release {
+    fn copy(commit: &str) -> Release {
+        let (frozen, copy) = (root().join("tests/released").join(commit), Scratch::new(commit));
+        for file in files_below(&frozen) {
+            let target = copy.path().join(file.strip_prefix(&frozen).unwrap());
+            fs::create_dir_all(target.parent().unwrap()).unwrap();
+            fs::copy(file, target).unwrap();
+        }
+        Release(copy)
+    }
+
+    /// Runs aftermath in the copy. Arguments are separated by spaces.
+    fn run(&self, arguments: &str) -> Ran {
+        let mut program = command(PROGRAM);
+        program.current_dir(self.0.path()).args(arguments.split(' '));
+        finish(program)
+    }
+
+    fn read(&self, file: &str) -> String {
+        fs::read_to_string(self.0.at(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
+    }
+
+    fn json_lines(&self, file: &str) -> Vec<Value> {
+        self.read(file).lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+    }
+
+    #[track_caller]
+    fn replace(&self, file: &str, old: &str, new: &str) {
+        let text = self.read(file);
+        assert!(text.contains(old), "{file} has no `{old}`");
+        self.0.write(file, text.replace(old, new));
+    }
+
+    /// Asserts that the scenarios directly in a folder load, and returns their number.
+    fn load_scenarios(&self, folder: &str) -> usize {
+        let entries = fs::read_dir(self.0.at(folder)).unwrap();
+        let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+        let files: Vec<_> = names
+            .filter(|name| name.ends_with(".toml"))
+            .map(|name| format!("{folder}/{name}"))
+            .collect();
+        // The option is checked after all files have loaded, and before anything runs.
+        let ran = self.run(&format!("run {} --strategy none", files.join(" ")));
+        ran.exits(2).complains("there is no strategy `none`");
+        files.len()
+    }
+}
+
+fn files_below(path: &Path) -> Vec<PathBuf> {
+    if path.is_file() {
+        return vec![path.to_path_buf()];
+    }
+    fs::read_dir(path).unwrap().flat_map(|entry| files_below(&entry.unwrap().path())).collect()
+}
+
+#[test]
+fn every_released_command_has_its_flags() {
+    for (commit, commands) in [("ab02119", 11), ("26e94f0", 12)] {
+        let release = Release::copy(commit);
+        let list = release.read("commands.txt");
+        assert_eq!(list.lines().count(), commands);
+        for line in list.lines() {
+            let (name, flags) = line.split_once(' ').unwrap_or((line, ""));
+            let help = release.run(&format!("{name} --help")).exits(0).stdout;
+            let options = help.lines().map(|line| line.trim().trim_start_matches("-h, "));
+            let options: Vec<_> =
+                options.filter_map(|line| line.split([' ', '[']).next()).collect();
+            for flag in flags.split_whitespace() {
+                assert!(options.contains(&flag), "{name} {flag} of {commit}:\n{help}");
+            }
+        }
+    }
+}
