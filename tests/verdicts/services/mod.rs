@@ -2,6 +2,7 @@
 
 mod evidence;
 mod pairs;
+mod public_bugs;
 mod tampered;
 
 use aftermath::builder::Fault;
