@@ -10,16 +10,18 @@
 //! The last late phase is cut from the result, so idle heartbeats do not count as overhead.
 
 use super::fault::Fault;
+use super::machine::Machine;
 use super::{World, ms, strike};
-use aftermath_harness::hosts::{Pending, PendingInputs, Seen, Sent};
+use aftermath_harness::hosts::{Packet, Pending, PendingInputs, Seen, Sent};
 use aftermath_systems::protocol::MILLISECOND;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// How long the world waits for a duplicate: a back-off of one minute, and a margin.
 const DUPLICATE_WAIT_MS: u64 = 65_000;
 /// How long it waits for a missing output: the two minutes of a TCP timeout, and a margin.
 const MISSING_WAIT_MS: u64 = 130_000;
-/// While the network is silent in the late phase, timers fire up to this late, to save CPU time.
+/// In the late phase timers fire up to this late, so that an idle host needs fewer turns.
 const TIMER_SLACK_MS: u64 = 10;
 
 #[derive(Default)]
@@ -33,6 +35,8 @@ pub(super) struct Drain {
     /// By input.
     has_output: Vec<bool>,
     late: Option<LatePhase>,
+    /// By host: how late its timers may fire in the late phase.
+    slack_ms: Vec<u64>,
 }
 
 #[derive(Clone, Copy)]
@@ -48,6 +52,15 @@ impl Drain {
 
     pub fn is_late(&self) -> bool {
         self.late.is_some()
+    }
+
+    /// How many more ms a host can go without a turn.
+    pub fn may_skip(&self, host: usize, machine: &Machine) -> u64 {
+        if self.is_late() && !machine.has_packets {
+            self.slack_ms[host].saturating_sub(machine.missed)
+        } else {
+            0
+        }
     }
 
     /// Cuts the late phase from a result. Its outputs were pending.
@@ -100,21 +113,37 @@ impl World<'_> {
                 (false, false) => 0,
             };
             drain.late = Some(LatePhase { from_ms: self.now, wait_ms });
+            let hosts = 0..self.machines.len();
+            let quiet = drain.active_at..self.now;
+            drain.slack_ms = hosts.map(|host| timer_slack(&self.packets, host, &quiet)).collect();
         }
         // Only a system that repeats outputs for ever gets this far.
         let limit = ms(self.plan.longest_ns).max(drain.progress_at + quiet) + MISSING_WAIT_MS;
         drain.late.is_some_and(|late| silence >= late.wait_ms) || self.now >= limit
     }
 
-    /// Skips a few ms of the late phase: at most a quarter of the time since the last packet.
+    /// Skips the ms of the late phase in which no host has a turn and no packet is in flight.
     pub(super) fn skip_idle_time(&mut self) {
-        if !self.drain.is_late() {
+        let sent = self.packets.last().map_or(0, |packet| ms(packet.at));
+        if !self.drain.is_late() || self.now <= sent + ms(self.plan.latency_ns).max(1) {
             return;
         }
-        let sent = self.packets.last().map_or(0, |packet| ms(packet.at));
-        let idle = self.now.saturating_sub(sent + ms(self.plan.latency_ns) + 1);
-        let skipped = (idle / 4).min(TIMER_SLACK_MS);
-        self.now += skipped;
-        self.machines.iter_mut().for_each(|machine| machine.skip(skipped));
+        let running = self.machines.iter().enumerate().filter(|(_, machine)| machine.runs());
+        let idle = running.map(|(host, machine)| self.drain.may_skip(host, machine)).min();
+        let idle = idle.unwrap_or(TIMER_SLACK_MS);
+        self.now += idle;
+        self.machines.iter_mut().for_each(|machine| machine.skip(idle));
     }
+}
+
+/// A quarter of the longest gap between the packets that a host sent while the run was quiet, so
+/// that its heartbeats stay on time.
+fn timer_slack(packets: &[Packet], host: usize, quiet: &Range<u64>) -> u64 {
+    let recent = &packets[packets.partition_point(|packet| ms(packet.at) < quiet.start)..];
+    let own = recent.iter().filter(|packet| usize::from(packet.from.0) == host);
+    let (mut previous, mut longest) = (quiet.start, 0);
+    for at in own.map(|packet| ms(packet.at)).chain([quiet.end]) {
+        (previous, longest) = (at, longest.max(at - previous));
+    }
+    (longest / 4).min(TIMER_SLACK_MS)
 }

@@ -24,7 +24,9 @@ pub(crate) struct Machine {
     process: Option<Process>,
     kept: Kept,
     /// Milliseconds that its process has missed.
-    missed: u64,
+    pub missed: u64,
+    /// Whether a packet has arrived since the last turn of its process.
+    pub has_packets: bool,
     /// Whether it is lost: no packet reaches it.
     pub silent: bool,
     /// The fault that excuses an exit of its current process.
@@ -45,6 +47,7 @@ impl Machine {
             process: None,
             kept: Kept::default(),
             missed: 0,
+            has_packets: false,
             silent: false,
             hit_by: None,
             is_restarted: false,
@@ -96,6 +99,7 @@ impl Machine {
     pub fn turn(&mut self, now: Duration) -> Option<End> {
         let process = self.process.as_mut()?;
         let _here = (self.kernel.enter(), self.disk.enter(now));
+        self.has_packets = false;
         process.turn(std::mem::take(&mut self.missed))
     }
 }

@@ -137,8 +137,9 @@ impl<'p> World<'p> {
             self.machines[host].kernel.stack().tcp.is_open(end)
         });
         self.wire.arrive(self.now, |host, packet| {
-            let machine = &self.machines[host];
+            let machine = &mut self.machines[host];
             if !machine.silent {
+                machine.has_packets = true;
                 machine.kernel.stack().receive(packet);
             }
         });
@@ -153,6 +154,10 @@ impl<'p> World<'p> {
     fn turn(&mut self, host: usize) -> Result<(), String> {
         let (now, machine) = (self.time(), &mut self.machines[host]);
         if !machine.runs() {
+            return Ok(());
+        }
+        if self.drain.may_skip(host, machine) > 0 {
+            machine.skip(1);
             return Ok(());
         }
         self.progress.turn(host, self.now);

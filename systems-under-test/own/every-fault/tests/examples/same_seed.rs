@@ -14,6 +14,8 @@ fn the_same_seed_gives_the_same_run_in_another_process() {
             .scenario()
             .fault("message-loss", example.link, "600ms", "500ms")
             .fault("process-crash", example.host, "700ms..1200ms", "300ms")
+            // The wait for late outputs is in no hash, and would take most of the time.
+            .drain_within(std::time::Duration::from_secs(1))
             .seeds(0..seeds);
         let (first, second) = (scenario.run(), scenario.run());
         assert_eq!(first.records().len() as u64, seeds);
