@@ -159,6 +159,11 @@ pub struct Seen {
 }
 
 impl Seen {
+    /// A run that the harness could not make.
+    pub fn impossible(why: String) -> Seen {
+        Seen { impossible: Some(why), ..Seen::default() }
+    }
+
     /// Whether the system accepted this input.
     pub fn accepted(&self, input: u64) -> bool {
         matches!(self.sent.get(input as usize), Some(Sent::Accepted { .. }))

@@ -178,7 +178,9 @@ fn properties(row: &Row) -> Vec<Property> {
         list.push(Property::new(format!("runs {}", words::status(*status)), runs.to_string()));
     }
     for quantity in [Quantity::Lost, Quantity::Duplicates] {
-        list.push(Property::new(quantity.name(), row[quantity].total.to_string()));
+        if row[quantity].total > 0 || !row.is_unproven() {
+            list.push(Property::new(quantity.name(), row[quantity].total.to_string()));
+        }
     }
     let pending = row[Quantity::Pending].total;
     list.extend((pending > 0).then(|| Property::new("pending", pending.to_string())));

@@ -117,8 +117,17 @@ impl Line<'_> {
     }
 }
 
-/// One sentence about all runs of a scenario, and another about the worst line.
+/// One sentence about all runs of a scenario, and more about the worst line and rejected inputs.
 pub fn headline(rows: &[Row]) -> (String, Option<String>) {
+    let (first, worst) = outcome_sentences(rows);
+    let most = rows.iter().max_by_key(|row| row[Quantity::Refused].total);
+    let rejected = most.and_then(|row| {
+        Some(format!("{}: {} of inputs were rejected.", row.label(), row.rejected_share()?))
+    });
+    (first, worst.into_iter().chain(rejected).reduce(|a, b| format!("{a} {b}")))
+}
+
+fn outcome_sentences(rows: &[Row]) -> (String, Option<String>) {
     let overview = &Overview::of(rows, usize::MAX);
     let mut groups: Vec<(Vec<Outcome>, Vec<&Line>)> = Vec::new();
     for line in &overview.lines {

@@ -420,8 +420,8 @@ impl Record {
     /// Whether reports must name no guarantee for this run. The counts are checked too, because
     /// older records have no `unproven`.
     pub fn is_unproven(&self) -> bool {
-        let is_incomplete = self.counts.delivered == 0 || !self.observed.settles;
-        self.unproven.is_some() || (is_incomplete && self.counts.lost == 0)
+        let is_stuck = !self.observed.settles && self.counts.lost == 0;
+        self.unproven.is_some() || self.counts.delivered == 0 || is_stuck
     }
 
     /// Whether this run keeps its case from showing a guarantee, whatever the other runs show.

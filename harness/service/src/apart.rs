@@ -75,7 +75,10 @@ impl Way {
                 self.service
             ))));
         }
-        let output = self.start(plan).map_err(|error| format!("no process for a run: {error}"))?;
+        let output = match self.start(plan) {
+            Ok(output) => output,
+            Err(error) => return Ok(Seen::impossible(format!("no process for a run: {error}"))),
+        };
         let end = output.stdout.windows(ANSWER.len()).position(|bytes| bytes == ANSWER);
         if std::env::var_os(ONE_SEED).is_some() {
             let faults = if plan.faults.is_empty() { "without" } else { "with" };

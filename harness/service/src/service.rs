@@ -64,7 +64,10 @@ fn run_here(
         let _ = tell.send(seen);
     };
     let builder = thread::Builder::new().name("run".to_string());
-    let run = builder.spawn(run).map_err(|error| format!("no thread for a run: {error}"))?;
+    let run = match builder.spawn(run) {
+        Ok(run) => run,
+        Err(error) => return Ok(Seen::impossible(format!("no thread for a run: {error}"))),
+    };
     let mut turns = 0;
     loop {
         match told.recv_timeout(Duration::from_secs(patience_s)) {

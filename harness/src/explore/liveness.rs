@@ -4,16 +4,21 @@
 //! recovery. A simulated run is then repeated with extra inputs long after healing, the probes.
 //! They answer this one question and appear in no record.
 
-use crate::hosts::{CLIENT_EXITED, Hosts, HostsPlan, Input, Seen};
+use crate::hosts::{CLIENT_EXITED, Hosts, HostsPlan, Input, Seen, Sent};
 use crate::judge::status::AfterHealing;
 use aftermath_reports::words::seconds;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 
 /// The number of probes. The first ones may only find that a pooled connection is dead.
 const PROBES: usize = 20;
+/// So many of the last inputs or probes must be served, so that a dead shard shows.
+const TAIL: usize = 10;
 const PROBE_INTERVAL: Nanos = 50 * MILLISECOND;
 /// The least time that a service gets to recover.
 const RECOVERY_TIMEOUT: Nanos = 130 * SECOND;
+/// The source of a real engine may still be reconnecting for so long after healing.
+const RECONNECT: Nanos = 2 * SECOND;
+const NEVER: &str = "the service never recovered";
 
 pub fn after_healing(
     hosts: &dyn Hosts,
@@ -23,25 +28,37 @@ pub fn after_healing(
 ) -> AfterHealing {
     let injected = run.faults.iter().filter(|fault| fault.at.is_some());
     let Some(healed) = injected.map(|fault| fault.until).max() else { return AfterHealing::Served };
-    // The last input that should have an output, if it came after healing.
-    let last = reference.inputs_with_output().range(..plan.inputs.len() as u64).last().copied();
-    let last = last.filter(|input| plan.inputs[*input as usize].due >= healed);
-    let accepted = last.filter(|input| run.accepted(*input));
-    if run.outputs.iter().any(|output| Some(output.input) == accepted) {
-        AfterHealing::Served
-    } else if !hosts.is_real() && run.ended.is_empty() {
-        probe(hosts, plan, run, healed)
-    } else if accepted.is_some() {
-        AfterHealing::NotSeen(format!(
-            "the last input was accepted after healing at {} and had no output; if recovery is \
-             only slow, send inputs for longer or raise `drain_within`",
-            seconds(healed)
-        ))
-    } else if run.outputs.iter().any(|output| output.at >= healed) {
-        AfterHealing::Served
-    } else {
-        untested(healed)
+    let (expected, delivered) = (reference.inputs_with_output(), run.inputs_with_output());
+    // The last inputs that should have an output, the newest first.
+    let tail = expected.range(..plan.inputs.len() as u64).rev().take(TAIL);
+    let tail: Vec<u64> = tail.copied().collect();
+    let is_after = |input: &u64| plan.inputs[*input as usize].due >= healed;
+    let is_served =
+        |input: &u64| is_after(input) && run.accepted(*input) && delivered.contains(input);
+    if !tail.is_empty() && tail.iter().all(is_served) {
+        return AfterHealing::Served;
     }
+    if !hosts.is_real() && run.ended.iter().all(|end| end.at >= run.length_ns) {
+        return probe(hosts, plan, run, healed);
+    }
+    let last = tail.first().filter(|input| is_after(input) && !is_served(input));
+    let symptom = match last.and_then(|input| run.sent.get(*input as usize)) {
+        Some(Sent::Accepted { .. }) => "had no output".to_string(),
+        Some(Sent::Refused { at, why }) if *at > healed + RECONNECT => {
+            format!("was rejected ({why})")
+        }
+        _ if has_output_since(run, healed) => return AfterHealing::Served,
+        _ => return untested(healed),
+    };
+    AfterHealing::NotSeen(format!(
+        "the last input was sent after healing at {} and {symptom}; if recovery is only slow, send \
+         inputs for longer or raise `drain_within`",
+        seconds(healed)
+    ))
+}
+
+fn has_output_since(run: &Seen, at: Nanos) -> bool {
+    run.outputs.iter().any(|output| output.at >= at)
 }
 
 fn untested(healed: Nanos) -> AfterHealing {
@@ -51,33 +68,30 @@ fn untested(healed: Nanos) -> AfterHealing {
     ))
 }
 
-/// How far the best of the probes got.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Response {
-    Rejected,
-    Accepted,
-    Delivered,
+/// How many of the last probes were accepted, and how many had an output.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+struct Response {
+    accepted: usize,
+    delivered: usize,
 }
 
 impl Response {
-    fn of(seen: &Seen, first_probe: usize) -> Response {
-        let probes = first_probe as u64..seen.sent.len() as u64;
-        if !probes.clone().any(|probe| seen.accepted(probe)) {
-            Response::Rejected
-        } else if seen.outputs.iter().any(|output| probes.contains(&output.input)) {
-            Response::Delivered
-        } else {
-            Response::Accepted
+    const FULL: Response = Response { accepted: TAIL, delivered: TAIL };
+
+    fn of(seen: &Seen) -> Response {
+        let probes = seen.sent.len().saturating_sub(TAIL) as u64..seen.sent.len() as u64;
+        Response {
+            accepted: probes.clone().filter(|probe| seen.accepted(*probe)).count(),
+            delivered: seen.inputs_with_output().range(probes).count(),
         }
     }
 }
 
 fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &Seen, healed: Nanos) -> AfterHealing {
-    let first = plan.inputs.len();
     let end = plan.inputs.last().map_or(healed, |input| input.due.max(healed));
     // Most services are back soon, and a short run shows it.
     let soon = HostsPlan { default_drain: false, ..with_probes(plan, run, end + SECOND) };
-    if hosts.run(&soon).is_ok_and(|seen| Response::of(&seen, first) == Response::Delivered) {
+    if hosts.run(&soon).is_ok_and(|seen| Response::of(&seen) == Response::FULL) {
         return AfterHealing::Served;
     }
     let at = end.saturating_add(RECOVERY_TIMEOUT.max(plan.quiet_ns));
@@ -86,34 +100,44 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &Seen, healed: Nanos) -> Afte
         Ok(seen) => seen,
         Err(why) => return AfterHealing::NotSeen(format!("probing after healing failed: {why}")),
     };
-    let response = Response::of(&seen, first);
-    if response == Response::Delivered {
+    let response = Response::of(&seen);
+    if response == Response::FULL {
         return AfterHealing::Served;
     }
-    // A sink that reads only once misses the probes without a fault too.
+    // A filter, or a sink that reads only once, drops probes without a fault too.
     let control = hosts.run(&HostsPlan { faults: Vec::new(), ..late });
-    let control = control.map_or(Response::Rejected, |seen| Response::of(&seen, first));
-    let rejection = seen.rejection_from(first).map_or("no answer", |(_, why)| why);
-    let symptom = match (response, control) {
-        (_, Response::Rejected) => return untested(healed),
-        _ if response >= control => return AfterHealing::Served,
-        (Response::Rejected, _) if rejection.starts_with(CLIENT_EXITED) => {
-            return AfterHealing::NotSeen(format!(
-                "nothing was sent after healing, because {rejection}; let it reconnect"
-            ));
-        }
-        (Response::Rejected, _) => format!("were rejected ({rejection})"),
-        _ if seen.pending.is_some() => {
-            let why = "outputs after healing come later than `drain_within` allows; raise it";
-            return AfterHealing::NotSeen(why.to_string());
-        }
-        _ => "were accepted and had no output".to_string(),
+    let control = control.map_or(Response::default(), |seen| Response::of(&seen));
+    let rejection = seen.rejection_from(plan.inputs.len()).map_or("no answer", |(_, why)| why);
+    let when =
+        format!("the faults healed at {}, and new inputs at {}", seconds(healed), seconds(at));
+    let Response { accepted, delivered } = response;
+    let has_outputs = if control.delivered == TAIL {
+        delivered == TAIL
+    } else {
+        delivered > 0 || (control.delivered == 0 && has_output_since(run, healed))
     };
-    AfterHealing::Never(format!(
-        "the service never recovered: the faults healed at {}, and new inputs at {} {symptom}",
-        seconds(healed),
-        seconds(at)
-    ))
+    if control.accepted == 0 {
+        untested(healed)
+    } else if accepted >= control.accepted && has_outputs {
+        AfterHealing::Served
+    } else if rejection.starts_with(CLIENT_EXITED) {
+        AfterHealing::NotSeen(format!(
+            "{when} were not sent, because {rejection}; let it reconnect"
+        ))
+    } else if let Some(why) = &seen.impossible {
+        AfterHealing::NotSeen(why.clone())
+    } else if accepted == 0 {
+        AfterHealing::Never(format!("{NEVER}: {when} were rejected ({rejection})"))
+    } else if seen.pending.is_some() {
+        AfterHealing::NotSeen(format!("{when} were still pending; raise `drain_within`"))
+    } else if delivered == 0 && control == Response::FULL {
+        AfterHealing::Never(format!("{NEVER}: {when} were accepted and had no output"))
+    } else {
+        AfterHealing::NotSeen(format!(
+            "no full recovery was seen: {when} were served only in part (of {TAIL}, {accepted} \
+             accepted and {delivered} with an output)"
+        ))
+    }
 }
 
 /// The plan of `run` with copies of its last inputs, under new ids, from `start` on.

@@ -271,6 +271,9 @@ impl Search<'_> {
                 let number = number.map(|number| Number::Exactly(number.at_least()));
                 number.into_iter().for_each(|number| seen.number.add(number));
             }
+            if outcome.records.iter().filter(own).all(Record::is_unproven) {
+                seen.doubtful = seen.runs - seen.found;
+            }
             list.push(((name, label), seen));
         }
         Ok(Some(list))

@@ -2,25 +2,28 @@
 
 use crate::judge::limit::resolve;
 use crate::scenario::config::{AnyCase, Observed};
-use aftermath_reports::quantity::Number;
+use aftermath_reports::quantity::{Number, Quantity};
 use aftermath_reports::record::{Check, Claimed, Record, Status};
 
 /// Checks a single run, which would have this status without expectations.
 pub fn check_run(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
     // Without an effective fault there is no recovery to measure.
     let idle = status == Status::Inconclusive;
+    // While outputs are pending, no other count is final.
+    let is_open = idle && record.counts.pending > 0 && case.expect().status != Some(status);
     let mut checks: Vec<_> = case
         .expect()
         .run
         .iter()
         .filter(|(quantity, _)| !(idle && quantity.is_time()))
+        .filter(|(quantity, _)| !is_open || *quantity == Quantity::Pending)
         .map(|(quantity, bound)| {
             let measured = quantity.read(record).and_then(Number::exact).map(|value| value as f64);
             let (expected, limit) = resolve(case, *quantity, bound);
             limit.check(quantity.name(), *quantity, &expected, measured)
         })
         .collect();
-    if case.expect().observed == Some(Observed::Exactly) {
+    if case.expect().observed == Some(Observed::Exactly) && !is_open {
         let words = |g| aftermath_reports::words::guarantee(g);
         let (expected, held) = match &record.claimed {
             Claimed::Guarantee(claimed) => {

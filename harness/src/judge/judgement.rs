@@ -97,7 +97,7 @@ pub struct CaseVerdict {
     fails: bool,
     /// Whether an inconclusive run may hide a violation.
     in_doubt: bool,
-    /// Whether a run could not be made, so that numbers over all runs mean nothing.
+    /// Whether a run could not be made. No expectation makes that a pass.
     incomplete: bool,
     gap: bool,
     duplicates: bool,
@@ -135,8 +135,10 @@ impl CaseVerdict {
     /// The judgement: broken if a run is not as expected or a check over all runs fails;
     /// inconclusive if no run was conclusive, or if one may hide a violation.
     pub fn result(&self, expected: &Expected, name: CaseName) -> CaseResult {
-        let checks = if self.incomplete { Vec::new() } else { self.checks(expected) };
         let is_unexpected = expected.status != Some(Status::Inconclusive) || self.incomplete;
+        // Numbers over all runs mean nothing while one of them is in doubt.
+        let checks =
+            if self.in_doubt && is_unexpected { Vec::new() } else { self.checks(expected) };
         let failed = checks.iter().any(|check| !check.held);
         let has = |status: Status| self.by_status.contains_key(&status);
         let conclusive = has(Status::Held) || has(Status::NotCovered) || has(Status::Broken);

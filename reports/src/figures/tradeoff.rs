@@ -5,6 +5,7 @@ use crate::axis::Axis;
 use crate::cost::{self, Cost};
 use crate::font;
 use crate::grid::{clean, wrap};
+use crate::outcome::NO_GUARANTEE;
 use crate::quantity::Quantity;
 use crate::record::Status;
 use crate::scene::{Anchor, Rect, Scene};
@@ -58,7 +59,9 @@ pub(crate) fn tradeoff(rows: &[Row]) -> Scene {
     let points: Vec<Point<'_>> =
         (0..group.rows.len()).filter_map(|at| point(group, &key, at)).collect();
     let left = WIDTH - key.width() - 16;
-    chart(&mut scene, &points, cost, left);
+    let is_unproven = rows.iter().any(Row::is_unproven);
+    let if_empty = if is_unproven { NO_GUARANTEE } else { "no output was lost or late in any run" };
+    chart(&mut scene, &points, cost, left, if_empty);
     legend(&mut scene, group, &points, &key, left);
     scene
 }
@@ -87,6 +90,9 @@ impl Key {
 
 fn point<'a>(group: &Group<'a>, key: &Key, at: usize) -> Option<Point<'a>> {
     let row = &group.rows[at];
+    if row.is_unproven() && row.verdict() != Status::Broken {
+        return None;
+    }
     let time = &row[Quantity::Stopped];
     let hollow = time.n == 0 && time.beyond > 0;
     let extent = |quantity: Quantity| -> Option<[f64; 3]> {
@@ -106,7 +112,7 @@ fn point<'a>(group: &Group<'a>, key: &Key, at: usize) -> Option<Point<'a>> {
     })
 }
 
-fn chart(scene: &mut Scene, points: &[Point<'_>], cost: &Cost, right: i32) {
+fn chart(scene: &mut Scene, points: &[Point<'_>], cost: &Cost, right: i32, if_empty: &str) {
     let in_seconds = points.iter().any(|p| p.y[2] >= 10_000.0);
     let scale = if in_seconds { 1e-3 } else { 1.0 };
     let xs: Vec<f64> = points.iter().flat_map(|p| p.x).collect();
@@ -124,7 +130,7 @@ fn chart(scene: &mut Scene, points: &[Point<'_>], cost: &Cost, right: i32) {
     scene.text((middle, area.3 + 44), &title, TEXT, INK, Anchor::Middle);
     if points.is_empty() {
         let at = ((area.0 + area.2) / 2, (area.1 + area.3) / 2);
-        return scene.text(at, "no output was lost or late in any run", 14, SOFT, Anchor::Middle);
+        return scene.text(at, if_empty, 14, SOFT, Anchor::Middle);
     }
     let pixel = |x: f64, y: f64| panel.at(x, y * scale);
     let mut taken = Vec::new();

@@ -4,7 +4,7 @@ use super::{assert_verdict, call, impatient, ms, out, relay, retry, retrying, se
 use crate::support::Scratch;
 use aftermath::Guarantee::AtLeastOnce;
 use aftermath::Status::{Broken, Held, Inconclusive};
-use aftermath::builder::{At, Fault, Link};
+use aftermath::builder::{At, Expect, Fault, Link, Quantity};
 use aftermath::{Inputs, Results, Scenario, ServiceScenario, fs};
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -22,9 +22,14 @@ fn assert_no_guarantee(name: &str, results: &Results, shown: &str) {
     for text in files.into_iter().map(|file| file.expect("it is written")).chain([terminal]) {
         let text = text.replace('\u{a0}', " ");
         assert!(text.contains("no guarantee shown") && text.contains(shown), "{shown}:\n{text}");
-        for claim in
-            ["delivered every output", "= exactly once", "none lost", ": kept", "came once"]
-        {
+        for claim in [
+            "delivered every output",
+            "= exactly once",
+            "none lost",
+            ": kept",
+            "came once",
+            "no output was lost",
+        ] {
             assert!(!text.contains(claim), "{claim}:\n{text}");
         }
     }
@@ -56,7 +61,8 @@ fn late_outputs_are_pending_only_if_drain_within_is_too_short() {
     let outbox = under(partition(), outbox());
     outbox.run().assert_held();
     outbox.clone().drain_within(ms(6_000)).run().assert_held();
-    let results = outbox.drain_within(ms(1_000)).run();
+    let all = Expect::default().each(Quantity::Unique, 50..=50).min(Quantity::Unique, 50..=50);
+    let results = outbox.drain_within(ms(1_000)).expect(all).run();
     let record = &results.records()[0];
     assert_verdict(record, Inconclusive, "raise `drain_within`");
     assert_eq!((record.counts.expected, record.counts.lost, record.counts.pending), (50, 0, 3));

@@ -241,3 +241,34 @@ fn batch_sums_are_kept_in_memory() {
     });
     check(pair.aggregates(), Broken, "1 output is missing");
 }
+
+#[test]
+fn one_of_two_shards_hangs_on_restart() {
+    let pair = pair(crash(), |system, buggy| {
+        system.host("b", |_| relay()).host("a", move |_| async move {
+            if is_restart().await? && buggy {
+                std::future::pending::<()>().await;
+            }
+            relay().await
+        });
+        system.source("client", |input| call(["a", "b"][input.id as usize % 2], input.id));
+        system.sink("out", super::out);
+    });
+    check(pair, Inconclusive, "served only in part (of 10, 5 accepted");
+}
+
+/// Both hosts restart in the same millisecond, and both variants exit when they are idle.
+#[test]
+fn recovery_task_panics_long_after_the_last_output() {
+    let pair = pair(Fault::process_crash(["a", "b"]), |system, buggy| {
+        retrying(system.host("b", |_| relay()).host("a", move |_| async move {
+            let fails = is_restart().await? && buggy;
+            spawn_local(async move {
+                sleep(ms(10_000)).await;
+                assert!(!fails, "index out of date");
+            });
+            tokio::time::timeout(ms(30_000), relay()).await?
+        }));
+    });
+    assert_eq!(check(pair, Broken, "index out of date").reasons.len(), 1);
+}

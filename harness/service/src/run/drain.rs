@@ -110,6 +110,10 @@ impl World<'_> {
             let wait_ms = match (is_missing, self.plan.default_drain) {
                 (true, _) => MISSING_WAIT_MS,
                 (false, true) => DUPLICATE_WAIT_MS,
+                // One of several outputs of an input may be missing.
+                (false, false) if log.outputs.iter().any(|own| !own.what.is_empty()) => {
+                    MISSING_WAIT_MS
+                }
                 (false, false) => 0,
             };
             drain.late = Some(LatePhase { from_ms: self.now, wait_ms });

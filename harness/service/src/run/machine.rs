@@ -31,8 +31,6 @@ pub(crate) struct Machine {
     pub silent: bool,
     /// The fault that excuses an exit of its current process.
     pub hit_by: Option<usize>,
-    /// Whether its current process is not its first.
-    pub is_restarted: bool,
     /// The ms at which the supervisor starts its process again.
     pub restart_at: Option<u64>,
 }
@@ -50,7 +48,6 @@ impl Machine {
             has_packets: false,
             silent: false,
             hit_by: None,
-            is_restarted: false,
             restart_at: None,
         }
     }

@@ -66,8 +66,8 @@ struct World<'p> {
     drain: Drain,
     /// By then TCP has repeated or probed for all packets that the faults so far have taken away.
     repaired_at: u64,
-    /// Why the sink stopped observing, if it did.
-    unobserved: Option<String>,
+    /// When and how the sink returned, if it did after a fault.
+    sink_exit: Option<(Nanos, String)>,
 }
 
 /// `main` of a host that never starts again.
@@ -110,7 +110,7 @@ impl<'p> World<'p> {
             now: 0,
             drain: Drain::new(inputs),
             repaired_at: 0,
-            unobserved: None,
+            sink_exit: None,
             plan,
         };
         (0..world.machines.len()).for_each(|host| world.start(host));
@@ -132,7 +132,7 @@ impl<'p> World<'p> {
         if !self.looks_ahead() {
             self.begin_and_end_faults();
         }
-        self.restart_exited_hosts();
+        self.restart_hosts();
         self.wire.repeat(self.now, &mut self.faults, |host, end| {
             self.machines[host].kernel.stack().tcp.is_open(end)
         });
@@ -223,7 +223,7 @@ impl<'p> World<'p> {
         let drained = log.all_answered();
         let sent = std::mem::take(&mut log.sent).into_iter();
         let mut seen = Seen {
-            impossible: self.unobserved.take().filter(|_| self.ended.is_empty()),
+            impossible: None,
             computer: None,
             sent: sent.map(|sent| sent.unwrap_or(Sent::Unanswered)).collect(),
             outputs: std::mem::take(&mut log.outputs),
@@ -238,6 +238,7 @@ impl<'p> World<'p> {
             hosts: std::mem::take(&mut self.names),
         };
         self.drain.cut(&mut seen);
+        seen.impossible = self.unobserved(&seen);
         seen
     }
 }

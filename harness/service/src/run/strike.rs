@@ -97,7 +97,7 @@ impl World<'_> {
                     crash && fault.is_on() && fault.host() == Some(host)
                 };
                 if !self.faults.iter().any(down) {
-                    self.restart(host);
+                    self.machines[host].restart_at = Some(self.now);
                 }
             }
             (Effect::Storage(_), Some(host)) => self.machines[host].disk.end(number),

@@ -6,7 +6,7 @@
 
 use super::World;
 use super::fault::Fault;
-use aftermath_harness::hosts::{CLIENT_EXITED, HostEnd, OUTSIDE};
+use aftermath_harness::hosts::{CLIENT_EXITED, HostEnd, OUTSIDE, Seen};
 use aftermath_systems::protocol::MILLISECOND;
 
 const RESTART_DELAY_MS: u64 = 100;
@@ -17,17 +17,14 @@ impl World<'_> {
         let (now, client) = (self.time(), self.machines.len() - OUTSIDE);
         let after_fault = self.faults.iter().any(|fault| fault.started().is_some());
         if host < client {
-            if self.machines[host].hit_by.is_some() && !self.is_idle_exit(&why) {
+            if self.machines[host].hit_by.is_some() {
                 self.machines[host].restart_at = Some(self.now + RESTART_DELAY_MS);
             }
             self.record_end(host, why);
         } else if host == client {
             self.log.lock().refuse_rest(&format!("{CLIENT_EXITED}{why}"));
-        } else if after_fault && why.starts_with("returned Err") && !self.drain.is_late() {
-            self.unobserved = Some(format!(
-                "the sink `{}` {why} at {} ms and saw no later output; let it reconnect",
-                self.names[host], self.now
-            ));
+        } else if after_fault && why.starts_with("returned") {
+            self.sink_exit = (!self.looks_ahead()).then_some((self.now * MILLISECOND, why));
         } else if why != "returned" {
             // Nothing restarts a sink, and its panic may be an assertion of the test.
             self.machines[host].hit_by = None;
@@ -39,34 +36,43 @@ impl World<'_> {
     /// Records that a process or one of its tasks has ended.
     pub(super) fn record_end(&mut self, host: usize, why: String) {
         let (name, machine) = (&self.names[host], &self.machines[host]);
-        if self.is_idle_exit(&why) {
+        if self.looks_ahead() {
             return;
         }
         if let Some(fault) = machine.hit_by {
             self.faults[fault].did(format!("later, `{name}` {why}"));
-        } else if machine.is_restarted || !self.drain.is_late() {
+        } else {
             self.ended.push(HostEnd { at: self.now * MILLISECOND, host: name.clone(), why });
         }
     }
 
-    /// Whether a process shuts down cleanly because the test is over.
-    fn is_idle_exit(&self, why: &str) -> bool {
-        self.drain.is_late() && why == "returned"
-    }
-
-    /// Starts a host again. Only a fault that is still on excuses an exit of the new process.
-    pub(super) fn restart(&mut self, host: usize) {
-        let machine = &mut self.machines[host];
-        machine.hit_by = self.faults.iter().rposition(Fault::is_on);
-        (machine.restart_at, machine.is_restarted) = (None, true);
-        self.start(host);
-    }
-
-    pub(super) fn restart_exited_hosts(&mut self) {
+    /// Starts the hosts that are due. Only a fault that is still on excuses a new process.
+    pub(super) fn restart_hosts(&mut self) {
         for host in 0..self.machines.len() {
-            if self.machines[host].restart_at.is_some_and(|at| at <= self.now) {
-                self.restart(host);
+            let machine = &mut self.machines[host];
+            if machine.restart_at.take_if(|at| *at <= self.now).is_some() {
+                machine.hit_by = self.faults.iter().rposition(Fault::is_on);
+                self.start(host);
             }
         }
+    }
+
+    /// Why the run cannot be judged, if its sink gave up after a fault and may have missed outputs.
+    pub(super) fn unobserved(&self, seen: &Seen) -> Option<String> {
+        let (at, why) = self.sink_exit.as_ref()?;
+        let with_output = seen.inputs_with_output();
+        let inputs = (0..).zip(&self.plan.inputs);
+        let mut missing = inputs.filter(|(id, _)| seen.accepted(*id) && !with_output.contains(id));
+        // A sink that returns after the last input has made its final read.
+        let gave_up = if why == "returned" {
+            missing.any(|(_, input)| input.due > *at)
+        } else {
+            *at < seen.length_ns || missing.next().is_some()
+        };
+        let has_failure = seen.ended.iter().any(|end| end.at < seen.length_ns);
+        let (sink, ms) = (seen.hosts.last()?, at / MILLISECOND);
+        (gave_up && !has_failure).then(|| {
+            format!("the sink `{sink}` {why} at {ms} ms and saw no later output; let it reconnect")
+        })
     }
 }

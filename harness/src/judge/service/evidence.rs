@@ -23,7 +23,8 @@ pub fn collect(judged: &ServiceRun, run: &Seen, reference: &Seen, counts: &Count
                 evidence.harness_failure.get_or_insert(format!("{prefix}{why}"));
             }
             Ok(seen) => {
-                let ends = seen.ended.iter().map(|end| format!("{prefix}{}", ended(seen, end)));
+                let ends = seen.ended.iter().filter(|end| !is_idle_exit(judged, seen, end));
+                let ends = ends.map(|end| format!("{prefix}{}", ended(seen, end)));
                 evidence.system_failures.extend(ends);
                 if let Some(pending) = &seen.pending {
                     evidence.pending.get_or_insert(format!("{prefix}{}", pending.why));
@@ -37,6 +38,18 @@ pub fn collect(judged: &ServiceRun, run: &Seen, reference: &Seen, counts: &Count
         }
     }
     evidence
+}
+
+/// Whether a simulated host only shuts down once it has no work, as it does without a fault.
+fn is_idle_exit(judged: &ServiceRun, seen: &Seen, end: &HostEnd) -> bool {
+    let is_idle = |seen: &Seen, own: &HostEnd| {
+        let busy_until = seen.outputs.last().map(|output| output.at + judged.plan.quiet_ns);
+        (&own.host, &own.why) == (&end.host, &end.why) && busy_until.is_some_and(|at| own.at >= at)
+    };
+    let in_reference = |twin: &Seen| twin.ended.iter().any(|own| is_idle(twin, own));
+    !judged.case.config.service.hosts.is_real()
+        && is_idle(seen, end)
+        && judged.twin.as_ref().is_ok_and(in_reference)
 }
 
 /// "host a ended at 0.500 s although no fault had hit it: returned Err(AddrInUse)".
