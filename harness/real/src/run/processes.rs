@@ -199,6 +199,9 @@ impl<'p, E: Engine> Processes<'p, E> {
 
     fn kill(&mut self, process: Option<Process>) {
         if let Some(mut process) = process {
+            // Searching for its children blocks the proxies. An engine that ran on meanwhile would
+            // flush its buffers, and the crash would lose less than a real one.
+            process.identity().signal_family(Signal::STOP);
             self.spent_ns += process.identity().cpu_ns();
             process.kill();
         }
