@@ -242,7 +242,9 @@ impl Plan {
         let named = |fault: &Fault| {
             let node = self.node(fault);
             let certain = fault.replica.is_some() || node == "coordinator";
-            (certain && fault.kind < 3).then_some(node)
+            let name = NODE_FAULTS.get(fault.kind)?.0;
+            let kills = faults::ALL.iter().any(|entry| entry.name == name && entry.kind.kills());
+            (certain && kills).then_some(node)
         };
         let same = match &self.faults[..] {
             [a, b] => named(a).is_some() && named(a) == named(b),
