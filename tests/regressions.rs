@@ -42,6 +42,7 @@ const NAMES: &[&str] = &[
     "pair-restore",
     "pair-storage",
     "panic-union",
+    "paused-while-restarting",
     "queued-before-the-take-over",
     "recovered-from-the-wrong-one",
     "region-moves-as-a-whole",

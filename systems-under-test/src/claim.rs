@@ -256,6 +256,7 @@ pub struct Situation {
     /// Whether all outputs go to sinks that commit them with the checkpoints of the strategy.
     pub committed: bool,
     /// Whether such a sink has given up outputs that were prepared: their commit came too late.
+    /// A gap in the claim then excuses these outputs only.
     pub expired: bool,
     /// A deliberately wrong variant may promise too much.
     pub planted: Option<Bug>,

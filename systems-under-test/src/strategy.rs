@@ -79,6 +79,12 @@ pub trait Strategy {
         0
     }
 
+    /// The number of failures, each marked `suspected`, that a coordinator must recover from before
+    /// it may mark `gave-up`. `None`: the judge does not check that number.
+    fn restart_limit(&self) -> Option<u64> {
+        None
+    }
+
     /// A freshly started process of a region's coordinator.
     fn coordinator(&self, _plan: &Plan, _node: NodeId) -> Option<Box<dyn Node>> {
         None

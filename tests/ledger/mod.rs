@@ -111,7 +111,9 @@ fn a_run_is_its_twin_exactly_if_no_fault_struck() {
         if !planned {
             prop_assert_eq!(judged.run.hash, judged.twin.hash);
             prop_assert_eq!(judged.run.length_ns, judged.twin.length_ns);
-            prop_assert_eq!(judged.record.status, Status::Held);
+            let is_empty = judged.twin.deliveries.is_empty();
+            let status = if is_empty { Status::Inconclusive } else { Status::Held };
+            prop_assert_eq!(judged.record.status, status);
         }
         // Only faults that kill always have an effect.
         let kills = |fault: usize| judged.run.kind(fault).kills();

@@ -38,6 +38,7 @@ struct Total {
     unreached: u64,
     /// Runs whose two verdicts differ.
     disagreements: Vec<String>,
+    inconclusive: bool,
     interrupted: bool,
 }
 
@@ -168,6 +169,9 @@ fn account(sweep: &Sweep, swept: &Swept) -> String {
     if never > 0 {
         let _ = writeln!(text, "  {never} failures never came: no machine reached their points");
     }
+    if let Some(why) = swept.inconclusive() {
+        let _ = writeln!(text, "  inconclusive: {why}");
+    }
     text
 }
 
@@ -186,6 +190,7 @@ impl Total {
     ) -> Result<(), UsageError> {
         self.runs += swept.found.len() as u64;
         self.unreached += swept.found.iter().filter(|found| never_came(found)).count() as u64;
+        self.inconclusive |= swept.inconclusive().is_some();
         self.interrupted |= swept.interrupted;
         let label = sweep.case.strategy.clone();
         let systems = RunPlan::twin(&sweep.case.config, Seed(sweep.seed)).systems;
@@ -249,7 +254,8 @@ impl Total {
             return Ok(Exit::Interrupted);
         }
         let broken = self.cells.iter().any(|cell| cell.tally.broken > 0);
-        Ok(output.exit(if broken { Exit::Broken } else { Exit::Held }))
+        let unbroken = if self.inconclusive { Exit::Inconclusive } else { Exit::Held };
+        Ok(output.exit(if broken { Exit::Broken } else { unbroken }))
     }
 }
 

@@ -26,9 +26,10 @@ pub struct FaultFacts<'a> {
 }
 
 impl FaultFacts<'_> {
-    /// Whether the judge takes it into account: it killed a process or had another effect.
+    /// Whether the judge takes it into account: it killed a process, delayed its work or had
+    /// another effect.
     pub fn counts(&self) -> bool {
-        self.kind.kills() || !self.effects.is_empty()
+        self.kind.kills() || self.hit.delayed_work || !self.effects.is_empty()
     }
 
     /// Its effects as records list them: none if the stream was over.
@@ -62,6 +63,7 @@ fn effects(run: &RunLog, hit: &FaultHit, kind: FaultKind) -> Vec<String> {
         }
         FaultKind::Pause => vec![
             hit.was_primary.then(|| "paused the active replica".to_string()),
+            hit.delayed_start.then(|| "delayed the start of the process".to_string()),
             some(hit.waited, "event", "waited"),
         ],
         FaultKind::SlowNode => vec![some(hit.stretched, "service", "took longer")],

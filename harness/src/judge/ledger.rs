@@ -6,7 +6,7 @@
 use crate::judge::outputs::Outputs;
 use crate::world::machine::Delivery;
 use aftermath_reports::record::{Checker, Counts, Witness};
-use aftermath_systems::protocol::{Payload, SemanticId};
+use aftermath_systems::protocol::{Nanos, Payload, SemanticId};
 use std::collections::BTreeMap;
 
 /// An expected output and its copies.
@@ -26,6 +26,10 @@ pub struct Ledger<'a> {
     wrong: Vec<&'a Delivery>,
     /// First copies of expected outputs, in the order of arrival.
     new: Vec<&'a Delivery>,
+    /// Further copies of expected outputs.
+    duplicates: Vec<&'a Delivery>,
+    /// Missing outputs of inputs due from this instant on are pending, ns.
+    pending_from: Option<Nanos>,
     reordered: u64,
     twin_repeats: u64,
 }
@@ -51,6 +55,8 @@ impl<'a> Ledger<'a> {
             unexpected: Vec::new(),
             wrong: Vec::new(),
             new: Vec::new(),
+            duplicates: Vec::new(),
+            pending_from: None,
             reordered: 0,
             twin_repeats,
         };
@@ -70,6 +76,8 @@ impl<'a> Ledger<'a> {
             if row.first.is_none() {
                 row.first = Some(delivery);
                 ledger.new.push(delivery);
+            } else {
+                ledger.duplicates.push(delivery);
             }
         }
         ledger.reordered = reordered(&ledger.new);
@@ -81,14 +89,59 @@ impl<'a> Ledger<'a> {
         &self.new
     }
 
+    /// Checks the values of writes that do not count as copies.
+    pub fn check_values(&mut self, writes: &'a [Delivery]) {
+        for write in writes {
+            let Some(index) = find(&self.rows, 0, &write.semantic) else {
+                self.wrong.push(write);
+                continue;
+            };
+            let row = &mut self.rows[index].1;
+            if write.payload != row.expected.payload {
+                row.wrong = row.wrong.or(Some(write));
+                self.wrong.push(write);
+            }
+        }
+    }
+
+    /// Counts the missing outputs of inputs due at `from` or later as pending.
+    pub fn set_pending(&mut self, from: Nanos) {
+        self.pending_from = Some(from);
+    }
+
+    fn is_pending(&self, row: &Row) -> bool {
+        row.first.is_none() && self.pending_from.is_some_and(|from| row.expected.scheduled >= from)
+    }
+
+    fn is_lost(&self, row: &Row) -> bool {
+        row.first.is_none() && !self.is_pending(row)
+    }
+
+    /// The outputs of the reference run that neither arrived nor are pending.
+    pub fn lost(&self) -> impl Iterator<Item = &'a Delivery> + '_ {
+        self.rows.iter().filter(|(_, row)| self.is_lost(row)).map(|(_, row)| row.expected)
+    }
+
+    pub fn duplicates(&self) -> &[&'a Delivery] {
+        &self.duplicates
+    }
+
+    pub fn wrong_copies(&self) -> &[&'a Delivery] {
+        &self.wrong
+    }
+
+    pub fn unexpected(&self) -> &[&'a Delivery] {
+        &self.unexpected
+    }
+
     pub fn counts(&self) -> Counts {
         let rows = || self.rows.iter().map(|(_, row)| row);
         Counts {
             expected: self.rows.len() as u64,
             delivered: self.run.list.len() as u64,
             unique: self.new.len() as u64,
-            lost: rows().filter(|row| row.first.is_none()).count() as u64,
-            pending: 0,
+            lost: self.lost().count() as u64,
+            pending: rows().filter(|row| self.is_pending(row)).count() as u64,
             duplicates: rows().map(|row| row.copies.saturating_sub(1)).sum(),
             wrong: rows().filter(|row| row.wrong.is_some()).count() as u64,
             unexpected: self.unexpected.len() as u64,
@@ -102,15 +155,15 @@ impl<'a> Ledger<'a> {
         self.wrong.iter().chain(&self.unexpected).copied()
     }
 
-    /// `unique + lost = expected` and `delivered = unique + duplicates + unexpected`, and the twin
-    /// delivers each output once: counted in different ways, so that a slip shows.
+    /// `unique + lost + pending = expected` and `delivered = unique + duplicates + unexpected`, and
+    /// the twin delivers each output once: counted in different ways, so that a slip shows.
     pub fn broken_identities(&self) -> Vec<String> {
         let c = self.counts();
         let mut broken = Vec::new();
-        if c.unique + c.lost != c.expected {
+        if c.unique + c.lost + c.pending != c.expected {
             broken.push(format!(
-                "ledger: unique {} + lost {} is not expected {}",
-                c.unique, c.lost, c.expected
+                "ledger: unique {} + lost {} + pending {} is not expected {}",
+                c.unique, c.lost, c.pending, c.expected
             ));
         }
         if c.delivered != c.unique + c.duplicates + c.unexpected {
@@ -127,34 +180,33 @@ impl<'a> Ledger<'a> {
 
     /// Up to `max` pieces of evidence of each kind, the earliest of the stream first.
     pub fn witnesses(&self, max: usize) -> Vec<Witness> {
+        let mut rows: Vec<_> = self.rows.iter().map(|(_, row)| row).collect();
+        rows.sort_by_key(|row| row.expected.at);
+        let lost = rows.iter().filter(|row| self.is_lost(row)).map(|row| row.expected);
+        let repeated = rows.iter().filter(|row| row.copies > 1).filter_map(|row| row.first);
+        let wrong = rows.iter().filter_map(|row| row.wrong);
+        let unexpected = self.unexpected.iter();
+        let mut all = Vec::new();
+        all.extend(lost.take(max).map(|output| self.witness(Checker::Lost, output)));
+        all.extend(repeated.take(max).map(|output| self.witness(Checker::Duplicate, output)));
+        all.extend(wrong.take(max).map(|output| self.witness(Checker::WrongValue, output)));
+        all.extend(unexpected.take(max).map(|output| self.witness(Checker::Unexpected, output)));
+        all
+    }
+
+    /// Describes one lost, duplicated, wrong or unexpected output.
+    pub fn witness(&self, checker: Checker, output: &Delivery) -> Witness {
         let names = self.run.names;
-        let witness =
-            |checker: Checker, id: &SemanticId, expected: String, observed: String, at| {
-                let subject = names.output(id);
-                Witness { checker, subject, expected, observed, at_ns: at }
-            };
-        let mut rows: Vec<_> = self.rows.iter().collect();
-        rows.sort_by_key(|(_, row)| row.expected.at);
-        let lost = rows.iter().filter(|(_, row)| row.first.is_none()).take(max).map(|(id, row)| {
-            let expected = names.value(&row.expected.payload);
-            witness(Checker::Lost, id, expected, "never arrived".into(), None)
-        });
-        let repeated = rows.iter().filter(|(_, row)| row.copies > 1).take(max).map(|(id, row)| {
-            let at = row.first.map(|first| first.at);
-            witness(Checker::Duplicate, id, "once".into(), format!("{} times", row.copies), at)
-        });
-        let wrong = rows.iter().filter_map(|(id, row)| row.wrong.map(|wrong| (id, row, wrong)));
-        let wrong = wrong.take(max).map(|(id, row, wrong)| {
-            let expected = names.value(&row.expected.payload);
-            let observed = names.value(&wrong.payload);
-            witness(Checker::WrongValue, id, expected, observed, Some(wrong.at))
-        });
-        let unexpected = self.unexpected.iter().take(max).map(|delivery| {
-            let observed = names.value(&delivery.payload);
-            let at = Some(delivery.at);
-            witness(Checker::Unexpected, &delivery.semantic, "nothing".into(), observed, at)
-        });
-        lost.chain(repeated).chain(wrong).chain(unexpected).collect()
+        let row = find(&self.rows, 0, &output.semantic).map(|index| &self.rows[index].1);
+        let value = names.value(&output.payload);
+        let (expected, observed) = match (checker, row) {
+            (Checker::Lost, _) => (value, "never arrived".into()),
+            (Checker::Duplicate, Some(row)) => ("once".into(), format!("{} times", row.copies)),
+            (_, Some(row)) => (names.value(&row.expected.payload), value),
+            (_, None) => ("nothing".into(), value),
+        };
+        let at_ns = (checker != Checker::Lost).then_some(output.at);
+        Witness { checker, subject: names.output(&output.semantic), expected, observed, at_ns }
     }
 }
 

@@ -6,6 +6,8 @@
 //! | Did a fault have an effect? | [`impact`] |
 //! | Which leaders were lost? | [`failovers`] |
 //! | How long did recovery take? | [`metrics`] |
+//! | How long may it take? | [`timeouts`] |
+//! | When can a fault explain an error? | [`outages`] |
 //! | Was a promise broken? | [`checkers`] |
 //! | Is the run held, broken, not covered or inconclusive? | [`status`] |
 //! | Were the outputs of a service lost, repeated or wrong? | [`service`] |
@@ -21,9 +23,11 @@ pub mod ledger;
 pub mod limit;
 pub mod metrics;
 pub mod observed;
+pub mod outages;
 pub mod outputs;
 pub mod record;
 pub mod service;
 pub mod signature;
 pub mod status;
 pub mod story;
+pub mod timeouts;

@@ -11,6 +11,9 @@ use std::fmt;
 /// Stands for a missing number, which is another violation than a wrong one.
 const NOTHING: &str = "nothing";
 
+/// Begins the reason for outputs that a claim allows and no fault explains. Their respect follows.
+pub const UNEXPLAINED: &str = "unexplained";
+
 /// Respects in which a run is broken, the leading one first: `gap + state`, `settles`, `pair`,
 /// `expectation:lost`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -39,6 +42,11 @@ impl Signature {
         if let Claimed::Guarantee(claimed) = &record.claimed {
             let broken = broken_promises(claimed, &record.observed).into_iter();
             kinds.extend(broken.map(str::to_string));
+        }
+        for reason in &record.reasons {
+            let rest = reason.strip_prefix(UNEXPLAINED).and_then(|rest| rest.split_once(':'));
+            let respect = rest.map(|(respect, _)| respect.trim().to_string());
+            kinds.extend(respect.filter(|respect| !kinds.contains(respect)));
         }
         let failed = record.checks.iter().filter(|check| !check.held);
         kinds.extend(failed.map(|check| match check.measured.as_str() {

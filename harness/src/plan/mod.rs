@@ -21,8 +21,8 @@ mod topology;
 mod workload;
 
 pub use link_faults::{Fate, LinkFault, LinkImpact, Transmission};
-pub(crate) use schedule::at_instant;
 pub use schedule::{Awaited, PlannedFault, PlannedPlace, Trigger, settled, strata};
+pub(crate) use schedule::{at_instant, still_bound};
 pub use service::{awaited, service_run, service_twin, settled_service};
 
 use crate::faults::{Effect, LinkEffect, StorageEffect};
@@ -91,7 +91,12 @@ pub struct RunPlan {
     pub drawn: Option<Drawn>,
     #[doc(hidden)]
     pub mutation: Option<Mutation>,
+    /// Lets a test of the judge put a bug into any node, sources and sinks included.
+    #[doc(hidden)]
+    pub wrap_node: Option<Box<NodeWrapper>>,
 }
+
+type NodeWrapper = dyn Fn(&Cx, Box<dyn Node>) -> Box<dyn Node>;
 
 /// A rule of the simulation that a test breaks on purpose. The comparison of the two worlds must
 /// notice each one.
@@ -166,10 +171,11 @@ impl RunPlan {
             faults: Vec::new(),
             drawn: None,
             mutation: None,
+            wrap_node: None,
             sample_every_ns: config.sample_every_ns(),
             systems,
         };
-        let still = || schedule::still_bound(&plan.systems, plan.longest_latency_ns());
+        let still = || still_bound(&plan.systems, plan.longest_latency_ns());
         plan.drain_within_ns = config.drain_within_ns.unwrap_or_else(still);
         plan.drawn = config.swarm.as_ref().map(|swarm| swarm::draw(swarm, &plan, seed));
         let written = plan.drawn.as_ref().map_or(&config.faults, |drawn| &drawn.faults);
@@ -228,7 +234,8 @@ impl RunPlan {
                 .coordinator(&self.systems, me)
                 .expect("a coordinated strategy has a coordinator"),
         };
-        plant_in_any_node(&self.systems, node)
+        let node = plant_in_any_node(&self.systems, node);
+        if let Some(wrap) = &self.wrap_node { wrap(&cx, node) } else { node }
     }
 
     /// # Panics

@@ -22,11 +22,16 @@ pub enum Ended {
     Livelock,
     /// A machine restarted again and again, as replicas do that depose each other for ever.
     Restarts,
+    /// A node panicked.
+    Panicked,
 }
 
 impl Ended {
-    /// How the run must end because this machine would go on for ever.
+    /// How the run must end because this machine has panicked or would go on for ever.
     pub(super) fn by(machine: &Machine) -> Option<Ended> {
+        if machine.log.panic.is_some() {
+            return Some(Ended::Panicked);
+        }
         let restarts = machine.restarts_for_ever().then_some(Ended::Restarts);
         if machine.livelocked() { Some(Ended::Livelock) } else { restarts }
     }

@@ -14,6 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The outputs that a reader has seen, in order.
 pub struct Seen {
     pub outputs: Vec<Delivery>,
+    /// Other writes to a table. They are no duplicates, but readers saw their values.
+    pub rewrites: Vec<Delivery>,
     /// The longest time for which a row of a table showed an older value than before, ns; `None`:
     /// it is no table.
     pub outdated_ns: Option<Nanos>,
@@ -24,7 +26,7 @@ pub fn read(reads: Reads, writes: Vec<Delivery>, end: Nanos) -> Seen {
     match reads {
         Reads::Upsert => table(writes, end),
         Reads::EveryWrite | Reads::Idempotent | Reads::Uncommitted => {
-            Seen { outputs: writes, outdated_ns: None }
+            Seen { outputs: writes, rewrites: Vec::new(), outdated_ns: None }
         }
     }
 }
@@ -62,7 +64,8 @@ fn table(writes: Vec<Delivery>, end: Nanos) -> Seen {
     let counts = |write: &Delivery| {
         write.semantic.index <= rows[&key(write)].shown && seen.insert(write.semantic)
     };
-    Seen { outputs: writes.into_iter().filter(counts).collect(), outdated_ns }
+    let (outputs, rewrites) = writes.into_iter().partition(counts);
+    Seen { outputs, rewrites, outdated_ns }
 }
 
 /// The row that an output belongs to. Most operators pass on the id of an input, which has no key.

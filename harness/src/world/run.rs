@@ -20,6 +20,8 @@ pub struct NodeLog {
     /// Hash of all events and effects.
     pub hash: u64,
     pub handlers: u64,
+    /// Items that still waited for the processor.
+    pub queued: u64,
 }
 
 /// A finished run, as plain data.
@@ -29,6 +31,8 @@ pub struct RunLog {
     pub length_ns: Nanos,
     /// The outputs of all sinks, in the order in which a reader sees them.
     pub deliveries: Vec<Delivery>,
+    /// See [`Seen::rewrites`].
+    pub rewrites: Vec<Delivery>,
     /// The longest time for which a reader saw an older row of a table than before, ns; `None`: the
     /// reader sees no table.
     pub outdated_ns: Option<Nanos>,
@@ -115,12 +119,14 @@ impl RunLog {
                 is_primary: machine.is_primary(),
                 hash: machine.hash(),
                 handlers: machine.handlers(),
+                queued: machine.queued(),
                 log: machine.log,
             });
         }
         // The sort is stable: within one instant, outputs are in the order of nodes.
         deliveries.sort_by_key(|delivery| delivery.at);
-        let Seen { outputs, outdated_ns } = reader::read(plan.reads, deliveries, length_ns);
+        let Seen { outputs, rewrites, outdated_ns } =
+            reader::read(plan.reads, deliveries, length_ns);
         let samples = nodes.iter().map(|node| node.log.retained.len()).min().unwrap_or(0);
         let total = |index: usize| nodes.iter().map(|node| node.log.retained[index]).sum();
         let retained = (0..samples).map(total).collect();
@@ -132,6 +138,7 @@ impl RunLog {
             ended,
             length_ns,
             deliveries: outputs,
+            rewrites,
             outdated_ns,
             nodes,
             hash: fold.finish(),

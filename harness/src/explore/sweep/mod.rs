@@ -32,6 +32,8 @@ use crate::plan::RunPlan;
 use crate::scenario::config::Case;
 use crate::seed::Seed;
 use crate::world::run::run;
+use aftermath_reports::evidence::Unproven;
+use aftermath_reports::record::Status;
 use run::Share;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -65,6 +67,19 @@ pub struct Swept {
     pub found: Vec<SweptRun>,
     /// Whether it was stopped early.
     pub interrupted: bool,
+}
+
+impl Swept {
+    /// Why the sweep shows no guarantee: a run may hide a violation, or all runs are inconclusive.
+    pub fn inconclusive(&self) -> Option<String> {
+        let verdicts = self.found.iter().filter_map(|run| run.verdict.as_ref());
+        let is_undecided = verdicts.clone().all(|verdict| verdict.status == Status::Inconclusive);
+        let mut inconclusive = verdicts.filter(|verdict| verdict.status == Status::Inconclusive);
+        let cause = inconclusive.find(|verdict| {
+            is_undecided || verdict.unproven.is_some_and(Unproven::may_hide_a_violation)
+        });
+        cause.map(|verdict| verdict.reasons.join("; "))
+    }
 }
 
 impl Sweep<'_> {

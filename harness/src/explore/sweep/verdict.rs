@@ -9,6 +9,7 @@ use crate::plan::RunPlan;
 use crate::world::machine::Stripped;
 use crate::world::run::RunLog;
 use crate::world::{Ended, EventWorld, Finished};
+use aftermath_reports::evidence::Unproven;
 use aftermath_reports::record::{Claimed, Guarantee, Status, ValueClass};
 use aftermath_reports::sweep::Seen;
 use std::collections::BTreeSet;
@@ -17,6 +18,7 @@ use std::rc::Rc;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Verdict {
     pub status: Status,
+    pub unproven: Option<Unproven>,
     pub covered: bool,
     pub observed: Guarantee,
     pub lost: u64,
@@ -78,9 +80,10 @@ pub fn judge(run: &RunLog, twin: &Twin) -> Verdict {
     let RunVerdict { findings, counts, .. } = checkers::judge(&comparison);
     let covered = matches!(findings.claimed, Claimed::Guarantee(_));
     let observed = findings.observed;
-    let Decision { status, reasons, .. } = findings.decide(|_| Vec::new());
+    let Decision { status, reasons, unproven, .. } = findings.decide(|_| Vec::new());
     Verdict {
         status,
+        unproven,
         covered,
         observed,
         lost: counts.lost,

@@ -6,11 +6,13 @@ use crate::judge::failovers::{Failover, failovers};
 use crate::judge::impact::{FaultFacts, fault_facts};
 use crate::judge::ledger::{Ledger, show};
 use crate::judge::metrics::recovery::{FaultRecovery, recoveries};
+use crate::judge::outages::{Outage, gave_up, outages, passed_by};
 use crate::judge::outputs::{Names, Outputs};
+use crate::judge::timeouts::is_out_of_time;
 use crate::world::Ended;
 use crate::world::machine::Delivery;
 use crate::world::run::RunLog;
-use aftermath_systems::protocol::{Payload, SemanticId};
+use aftermath_systems::protocol::{Nanos, Payload, SemanticId};
 
 pub struct Comparison<'a> {
     pub run: &'a RunLog,
@@ -24,15 +26,45 @@ pub struct Comparison<'a> {
     pub failovers: Vec<Failover>,
     /// Recovery from each fault that had an effect, by start.
     pub recoveries: Vec<FaultRecovery>,
+    /// By start.
+    pub outages: Vec<Outage>,
+    /// Whether `drain_within` ended the run while it could still have drained.
+    pub out_of_time: bool,
 }
 
 impl<'a> Comparison<'a> {
     pub fn new(run: &'a RunLog, twin: &'a RunLog, twin_facts: &'a TwinFacts) -> Comparison<'a> {
-        let ledger = Ledger::new(run.into(), expected(run, twin));
+        let mut ledger = Ledger::new(run.into(), expected(run, twin));
+        ledger.check_values(&run.rewrites);
         let faults = fault_facts(run);
         let failovers = failovers(run, &faults);
         let recoveries = recoveries(run, twin, &faults, &twin_facts.normal_lag, &ledger);
-        Comparison { run, twin, twin_facts, ledger, faults, failovers, recoveries }
+        let outages = outages(run, &faults, twin_facts.overloaded);
+        let out_of_time = is_out_of_time(run) && gave_up(run, &outages).is_none();
+        if out_of_time || run.ended == Ended::Panicked {
+            // During a replay a table lacks outputs that it has shown before.
+            ledger.set_pending(if run.rewrites.is_empty() {
+                passed_by(run, Nanos::MAX)
+            } else {
+                0
+            });
+        }
+        Comparison {
+            run,
+            twin,
+            twin_facts,
+            ledger,
+            faults,
+            failovers,
+            recoveries,
+            outages,
+            out_of_time,
+        }
+    }
+
+    /// The outage that includes this instant.
+    pub fn outage(&self, at: Nanos) -> Option<Outage> {
+        self.outages.iter().copied().find(|outage| outage.contains(at))
     }
 
     /// The fault with this number in the schedule.

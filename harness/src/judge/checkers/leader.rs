@@ -1,9 +1,9 @@
 //! Leaders: if a living machine can lead an instance, one must, before everything heals. A strategy
 //! that waits for a dead machine would deliver all outputs in the end and only look slow.
 //!
-//! Reports a killed leader without a successor (the point `took-over`) for longer than [`bound`],
-//! although another replica was well all that while, from the fault or from its own return on. No
-//! claim excuses it: a strategy may forget, and must go on.
+//! Reports a killed leader without a successor (the point `took-over`) for longer than
+//! [`take_over_timeout`], although another replica was well all that while, from the fault or from
+//! its own return on. No claim excuses it: a strategy may forget, and must go on.
 //!
 //! A take-over may need the neighbours of the instance, and in a region all members, their
 //! neighbours and the coordinator. It is excused while one of these machines dies, restarts, stands
@@ -11,8 +11,8 @@
 //! long before is no excuse. Overloaded runs are not judged.
 
 use super::Comparison;
-use super::pair;
 use crate::judge::impact::FaultFacts;
+use crate::judge::timeouts::take_over_timeout;
 use crate::plan::PlannedPlace;
 use crate::world::run::RunLog;
 use aftermath_reports::record::{Checker, Witness};
@@ -44,7 +44,7 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
         let returns = returns.filter(|(back, _)| *back > fault.hit.at);
         let missed =
             std::iter::once((fault.hit.at, fault)).chain(returns).find_map(|(since, turn)| {
-                let deadline = since.saturating_add(bound(run, instance));
+                let deadline = since.saturating_add(take_over_timeout(run, instance));
                 let window = Window { run, faults, since, deadline, turn };
                 let missed = taken_over > deadline && deadline <= run.length_ns;
                 (missed && window.has_candidate(instance)).then_some(deadline)
@@ -77,13 +77,6 @@ fn leader(run: &RunLog, instance: InstanceId, at: Nanos) -> NodeId {
         Some((last.at, *node))
     };
     replicas.iter().filter_map(took_over).max().map_or(replicas[0], |(_, node)| node)
-}
-
-/// The time for a complete pair, and one more wait of each replica: they take turns.
-fn bound(run: &RunLog, instance: InstanceId) -> Nanos {
-    let systems = &run.plan.systems;
-    let replicas = systems.instance(instance).replicas.len() as Nanos;
-    pair::bound(run) + replicas * systems.settings.join_after()
 }
 
 /// A stretch of time in which only one machine may die or return, at its start.

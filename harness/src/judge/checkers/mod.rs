@@ -5,6 +5,7 @@
 mod claims;
 mod comparison;
 mod durability;
+mod evidence;
 mod leader;
 mod memory;
 mod pair;
@@ -19,8 +20,10 @@ use crate::judge::impact::{FaultFacts, idle, unreached};
 use crate::judge::metrics::load::is_overloaded;
 use crate::judge::metrics::normal::NormalLag;
 use crate::judge::metrics::normal::worst_lag;
+use crate::judge::outages::gave_up;
 use crate::judge::signature::broken_respects;
-use crate::judge::status::{Evidence, Findings};
+use crate::judge::status::{AfterHealing, Findings};
+use crate::judge::timeouts::is_out_of_time;
 use crate::world::Ended;
 use crate::world::run::RunLog;
 use aftermath_reports::record::{
@@ -37,6 +40,10 @@ pub struct TwinFacts {
     pub normal_lag: NormalLag,
     /// Whether the input is faster than the system.
     pub overloaded: bool,
+    /// The number of outputs.
+    outputs: u64,
+    /// Whether `drain_within` ended the reference run early.
+    out_of_time: bool,
     /// The first output that differs from the answer computed from the input.
     wrong: Option<Witness>,
     /// Its memory over the whole stream, if that is long enough.
@@ -49,6 +56,8 @@ impl TwinFacts {
             lag_normal_ns: worst_lag(&twin.deliveries) + LAG_MARGIN,
             normal_lag: NormalLag::of(twin),
             overloaded: is_overloaded(twin),
+            outputs: twin.deliveries.len() as u64,
+            out_of_time: is_out_of_time(twin),
             wrong: reference::check(twin),
             memory: memory::stretch(twin, 0, twin.plan.systems.workload.end_at),
         }
@@ -75,8 +84,9 @@ pub fn judge(case: &Comparison) -> RunVerdict {
     let memory = memory::check(case);
     let unfinished = unfinished(case);
     // A run that was ended early has no final state.
-    let state = if unfinished.is_none() { state::check(case) } else { Vec::new() };
-    let drained = run.ended == Ended::Drained || unfinished.is_some();
+    let is_cut_short = unfinished.is_some() || case.out_of_time || run.ended == Ended::Panicked;
+    let state = if is_cut_short { Vec::new() } else { state::check(case) };
+    let drained = run.ended == Ended::Drained || is_cut_short;
     let observed = Guarantee {
         gap: counts.lost > 0,
         duplicates: counts.duplicates > 0,
@@ -85,7 +95,9 @@ pub fn judge(case: &Comparison) -> RunVerdict {
         memory_bounded: memory.bounded,
         settles: drained,
     };
-    let claimed = claims::claimed(case);
+    let excuses = claims::excuses(case);
+    let claimed = claims::claimed(case, &excuses);
+    let mut evidence = evidence::collect(case, &counts, &claimed);
 
     let said = |w: &Witness| format!("{}: {}", w.checker, w.subject);
     // No claim excuses these: they are bugs of aftermath.
@@ -95,7 +107,7 @@ pub fn judge(case: &Comparison) -> RunVerdict {
     // Every strategy promises these.
     let mut unkept = durability::check(case);
     let mut unprotected = [pair::check(case), leader::check(case)].concat();
-    if let Some((gave_up, _)) = claims::gave_up(run) {
+    if let Some((gave_up, _)) = gave_up(run, &case.outages) {
         unprotected.retain(|witness| witness.at_ns.is_some_and(|at| at < gave_up));
     }
     unkept.extend(unprotected);
@@ -110,6 +122,23 @@ pub fn judge(case: &Comparison) -> RunVerdict {
         let (sentences, evidence) = broken_respects(promise, &observed, &counts, evidence);
         witnesses.extend(evidence);
         broken.extend(sentences);
+    }
+    let (unexplained, examples) = excuses.unexplained();
+    if let (Some(first), Some(at)) = (unexplained.first(), claims::late_timeout(case)) {
+        evidence.after_healing = AfterHealing::Untested(format!(
+            "transactions still timed out at {}, from a backlog or a bug; raise \
+             `sink.transaction_timeout` ({first})",
+            words::seconds(at)
+        ));
+    } else {
+        broken.extend(unexplained);
+        witnesses.extend(examples);
+    }
+    // An incomplete reference run does not say which outputs are right.
+    if case.twin_facts.out_of_time || case.twin.ended == Ended::Panicked {
+        violations.clear();
+        broken.clear();
+        witnesses.clear();
     }
     witnesses.truncate(10);
 
@@ -126,7 +155,7 @@ pub fn judge(case: &Comparison) -> RunVerdict {
         beyond_claims: drawn.is_some_and(|drawn| drawn.beyond_claims),
         idle,
         unfinished,
-        evidence: Evidence::of_stream(&counts),
+        evidence,
         claimed,
         observed,
     };
@@ -157,7 +186,9 @@ fn stuck(run: &RunLog) -> Witness {
     let observed = match run.ended {
         Ended::Livelock => "a node handles event after event at one instant",
         Ended::Restarts => "a machine restarts again and again",
-        Ended::Stuck | Ended::Drained => "output is still under way, or a node has not settled",
+        Ended::Stuck | Ended::Drained | Ended::Panicked => {
+            "output is still under way, or a node has not settled"
+        }
     };
     Witness {
         checker: Checker::Stuck,

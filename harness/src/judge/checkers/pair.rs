@@ -2,17 +2,15 @@
 //! fault. Otherwise a strategy that never completes a pair could hide behind "not covered" for
 //! ever.
 //!
-//! Reports a protected instance without the point `pair-complete` for longer than [`bound`], after
-//! the killed machine is back, or the fault of a replaced leader is over, and the stream has
+//! Reports a protected instance without the point `pair-complete` for longer than [`pair_timeout`],
+//! after the killed machine is back, or the fault of a replaced leader is over, and the stream has
 //! recovered. All machines that it talks with must live meanwhile. Overloaded runs are not judged.
 
 use super::Comparison;
+use crate::judge::timeouts::pair_timeout;
 use crate::plan::PlannedPlace;
-use crate::plan::transfer;
-use crate::world::run::RunLog;
 use aftermath_reports::record::{Checker, Witness};
 use aftermath_systems::options::format_duration;
-use aftermath_systems::protocol::Nanos;
 
 /// The pairs that were not completed again in time.
 pub fn check(case: &Comparison) -> Vec<Witness> {
@@ -22,7 +20,7 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
     if case.twin_facts.overloaded {
         return witnesses;
     }
-    let bound = bound(run);
+    let bound = pair_timeout(run);
     for failover in &case.failovers {
         let node = failover.node;
         let replicas = &systems.instance(failover.instance).replicas;
@@ -67,22 +65,4 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
         });
     }
     witnesses
-}
-
-/// A generous time for a complete pair: to start, to ask other machines, to be suspected and to get
-/// two checkpoints through. Where bandwidth is limited, also to move the largest state of the run
-/// twice, behind everything that waited.
-pub(super) fn bound(run: &RunLog) -> Nanos {
-    let (plan, settings) = (&run.plan, &run.plan.systems.settings);
-    let cycle =
-        settings.join_after() + settings.interval + plan.longest_save_ns() + plan.restart_delay_ns;
-    let largest = run.nodes.iter().map(|node| node.log.largest_bytes).max().unwrap_or(0);
-    let bandwidths = [
-        plan.bandwidth_bytes_per_s,
-        plan.storage.bandwidth_bytes_per_s,
-        plan.storage.restore_bytes_per_s,
-    ];
-    let moving: Nanos = bandwidths.into_iter().map(|per_s| 2 * transfer(largest, per_s)).sum();
-    let waiting = run.waiting.iter().copied().max().unwrap_or(0);
-    2 * (settings.redirect + cycle) + 10 * plan.longest_latency_ns() + moving + waiting
 }

@@ -63,15 +63,20 @@ impl Machine {
             Effect::Transact { writer, step: Transaction::Write(tuple) } => {
                 let output = delivery(now, tuple, origin);
                 if systems.settings.reads_uncommitted {
-                    self.log.deliveries.push(output);
-                } else {
-                    self.outside.write(writer, output);
+                    self.log.deliveries.push(output.clone());
                 }
+                self.outside.write(writer, output);
             }
             Effect::Transact { writer, step } => {
+                let timeout = systems.settings.transaction_timeout;
+                if timeout > 0 {
+                    self.log.timeouts.extend(self.outside.time_out(writer, &step, now, timeout));
+                }
                 let outputs = self.outside.change(writer, &step).into_iter();
-                let seen = outputs.map(|output| committed(output, now, origin.lineage));
-                self.log.deliveries.extend(seen);
+                if !systems.settings.reads_uncommitted {
+                    let seen = outputs.map(|output| committed(output, now, origin.lineage));
+                    self.log.deliveries.extend(seen);
+                }
             }
             Effect::Mark(name) => {
                 tell!(DEBUG, now, "{}: {name}", self.name());

@@ -79,6 +79,18 @@ impl Machine {
         }
     }
 
+    /// Records that the pauses in progress delay this work.
+    pub(super) fn note_paused(&mut self, work: &Work) {
+        for fault in &self.faults.pauses {
+            let hit = self.log.hit(*fault);
+            match work {
+                Work::Receive(frame) => hit.waited += u64::from(!frame.body.is_heartbeat()),
+                Work::Load(_) | Work::Start(_) => hit.delayed_start = true,
+                _ => hit.delayed_work = true,
+            }
+        }
+    }
+
     /// A fault that did not kill is over. After the last pause the process goes on with its parked
     /// work, in the old order.
     pub(super) fn end_fault(&mut self, now: Nanos, fault: usize) {

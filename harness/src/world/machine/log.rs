@@ -53,6 +53,12 @@ pub struct MachineLog {
     /// Frames that arrived while the process was down, or were lost with their sender.
     pub frames_lost: u64,
     pub misreads: Vec<Misread>,
+    /// Transactions that outlived `sink.transaction_timeout`.
+    pub timeouts: Vec<Timeout>,
+    /// Inputs that waited for the processor when their source said hello: the instant, and the key.
+    pub queued_at_hello: Vec<(Nanos, u32)>,
+    /// When the node panicked, ns, and the message.
+    pub panic: Option<(Nanos, String)>,
     /// The messages that arrived, for stories.
     pub passages: Option<Passages>,
     /// Every handled event by its kind, for sweeps.
@@ -71,6 +77,14 @@ pub struct Delivery {
     /// See [`Origin::lineage`](super::Origin::lineage).
     pub lineage: Nanos,
     pub payload: Payload,
+}
+
+/// A transaction that timed out.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Timeout {
+    pub at: Nanos,
+    /// The outputs of the transaction, if its commit came afterwards.
+    pub lost: Vec<SemanticId>,
 }
 
 /// A protocol point that the strategy reached.
@@ -132,6 +146,10 @@ pub struct FaultHit {
     pub stretched: u64,
     /// Frames that waited for the end of a pause, heartbeats apart.
     pub waited: u64,
+    /// Whether a pause delayed the start of the process.
+    pub delayed_start: bool,
+    /// Whether a pause delayed other work of the process, such as a timer, a save or a service.
+    pub delayed_work: bool,
     /// Effects of a fault on links.
     pub touched: Touched,
     /// Items that arrived while the process was down.

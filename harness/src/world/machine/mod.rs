@@ -38,7 +38,7 @@ pub use frame::{
     SharedRead, StoreAnswer, WorldRequest,
 };
 pub use log::{
-    Counters, Delivery, FaultHit, MachineLog, Mark, Misread, SavesHit, Stripped, Touched,
+    Counters, Delivery, FaultHit, MachineLog, Mark, Misread, SavesHit, Stripped, Timeout, Touched,
     TraceEvent,
 };
 pub use passages::{Content, Passage, Passages, SentState};
@@ -61,6 +61,7 @@ use process::{Phase, Process};
 use sending::Connections;
 use service::ServiceQueue;
 use std::hash::{Hash, Hasher};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 use storage::Storage;
 use timers::Timers;
@@ -203,11 +204,7 @@ impl Machine {
             return;
         }
         if self.must_wait(work) {
-            if let Work::Receive(frame) = work
-                && !frame.body.is_heartbeat()
-            {
-                self.faults.pauses.iter().for_each(|fault| self.log.hit(*fault).waited += 1);
-            }
+            self.note_paused(work);
             self.process.parked.push(scheduled);
             return;
         }
@@ -252,7 +249,9 @@ impl Machine {
         let description = self.log.keeps_events().then(|| self.log.describe(&event));
         let cx = Cx { now, me: self.id, plan: &self.plan.systems };
         let mut effects = std::mem::take(&mut self.effects);
-        node.on(&cx, event, &mut effects);
+        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| node.on(&cx, event, &mut effects))) {
+            return self.note_panic(now, &*panic);
+        }
         effects.list.hash(&mut self.hash);
         if let Some(description) = description {
             let (led, hash) = (node.is_primary(), self.hash.finish());

@@ -1,7 +1,7 @@
 //! Transactions of the outside world, into which a sink writes. They outlive the process and the
 //! machine of the sink, and each change is atomic and durable at once.
 
-use super::Delivery;
+use super::{Delivery, Timeout};
 use aftermath_systems::protocol::{ChannelId, Nanos, Transaction};
 use std::collections::BTreeMap;
 
@@ -12,12 +12,62 @@ pub(super) struct Outside {
     open: BTreeMap<ChannelId, Vec<Delivery>>,
     /// The others, by writer and checkpoint.
     prepared: BTreeMap<(ChannelId, u64), Vec<Delivery>>,
+    /// Prepared transactions that were deleted after their timeout.
+    expired: BTreeMap<(ChannelId, u64), Vec<Delivery>>,
 }
 
 impl Outside {
     /// Writes an output into the open transaction.
     pub fn write(&mut self, writer: ChannelId, output: Delivery) {
         self.open.entry(writer).or_default().push(output);
+    }
+
+    /// The transactions that `step` is about to end after their timeout. A transaction that the
+    /// sink deletes early has not timed out.
+    pub fn time_out(
+        &mut self,
+        writer: ChannelId,
+        step: &Transaction,
+        now: Nanos,
+        timeout_ns: Nanos,
+    ) -> Vec<Timeout> {
+        let expiry = |outputs: &Vec<Delivery>| {
+            Some(outputs.first()?.at.saturating_add(timeout_ns)).filter(|at| *at <= now)
+        };
+        match step {
+            Transaction::Expire(number) => {
+                let key = (writer, *number);
+                if self.prepared.get(&key).and_then(expiry).is_some() {
+                    self.expired.extend(self.prepared.remove_entry(&key));
+                }
+                Vec::new()
+            }
+            Transaction::Commit(number) => {
+                let too_late = self.take_expired(writer, *number).filter_map(|outputs| {
+                    let lost = outputs.iter().map(|output| output.semantic).collect();
+                    Some(Timeout { at: expiry(&outputs)?, lost })
+                });
+                too_late.collect()
+            }
+            // The writer computes these outputs again, so none is lost.
+            Transaction::Abort => {
+                let open = self.open.get(&writer).and_then(expiry);
+                let expired = self.take_expired(writer, u64::MAX).filter_map(|it| expiry(&it));
+                expired.chain(open).map(|at| Timeout { at, lost: Vec::new() }).collect()
+            }
+            Transaction::Write(_) | Transaction::Prepare(_) => Vec::new(),
+        }
+    }
+
+    fn take_expired(
+        &mut self,
+        writer: ChannelId,
+        last: u64,
+    ) -> impl Iterator<Item = Vec<Delivery>> {
+        let all = std::mem::take(&mut self.expired).into_iter();
+        let (taken, kept) = all.partition(|((of, number), _)| *of == writer && *number <= last);
+        self.expired = kept;
+        BTreeMap::into_values(taken)
     }
 
     /// Carries out any other change. Returns the outputs that are committed, in order.

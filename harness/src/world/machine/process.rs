@@ -13,6 +13,8 @@ use crate::plan::{Mutation, transfer};
 use crate::world::narrator::tell;
 use aftermath_systems::node::Node;
 use aftermath_systems::protocol::{Cause, Event, Nanos, NodeId, RestartFrom, Stored};
+use std::any::Any;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Phase {
@@ -117,7 +119,10 @@ impl Machine {
     }
 
     pub(super) fn start(&mut self, now: Nanos, StartState { stored, from }: StartState) {
-        self.process.node = Some(self.plan.process(self.id));
+        match catch_unwind(AssertUnwindSafe(|| self.plan.process(self.id))) {
+            Ok(node) => self.process.node = Some(node),
+            Err(panic) => return self.note_panic(now, &*panic),
+        }
         self.process.phase = Phase::Up;
         let incarnation = self.process.incarnation;
         if incarnation > 1 {
@@ -128,6 +133,15 @@ impl Machine {
         let origin = Origin { lineage: self.process.lineage, ..Origin::default() };
         self.handle(now, Event::Started { incarnation, stored, from }, origin);
         self.unpark();
+    }
+
+    /// Drops a node that has panicked. The run ends with this tick.
+    #[cold]
+    pub(super) fn note_panic(&mut self, now: Nanos, panic: &(dyn Any + Send)) {
+        let formatted = panic.downcast_ref::<String>().map(String::as_str);
+        let message = formatted.or(panic.downcast_ref::<&str>().copied()).unwrap_or("no message");
+        self.log.panic = Some((now, message.to_string()));
+        self.process.node = None;
     }
 
     pub(super) fn activate(&mut self, now: Nanos) {

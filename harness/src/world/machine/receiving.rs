@@ -5,7 +5,7 @@ use super::process::Phase;
 use super::{Body, BoxedFrame, Frame, Machine, Origin};
 use crate::plan::{Mutation, Transmission};
 use aftermath_systems::planted_bugs::Bug;
-use aftermath_systems::protocol::{Event, Nanos, NodeId};
+use aftermath_systems::protocol::{Event, Link, Nanos, NodeId};
 
 /// Frames that a dead machine sent and that never arrive.
 #[derive(Clone, Copy, Debug)]
@@ -124,6 +124,11 @@ impl Machine {
             return self.enqueue(now, frame);
         }
         self.note_passage(now, &frame, false);
+        if let Body::Link(Link::Hello { instance, .. }) = frame.body
+            && self.plan.systems.is_source(instance)
+        {
+            self.note_queued(now, instance);
+        }
         let (from, origin) = (frame.from, frame.origin);
         let event = match Frame::unbox(frame) {
             Body::Data { .. } => unreachable!("items are queued"),

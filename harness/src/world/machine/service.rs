@@ -7,7 +7,7 @@ use super::agenda::{Work, WorkClass};
 use super::process::Phase;
 use super::{Body, BoxedFrame, Frame, Machine};
 use aftermath_systems::context::Cx;
-use aftermath_systems::protocol::{ChannelId, Event, Item, Nanos, Term, Tuple};
+use aftermath_systems::protocol::{ChannelId, Event, InstanceId, Item, Nanos, Term, Tuple};
 use std::collections::VecDeque;
 
 #[derive(Clone, Debug, Default)]
@@ -50,6 +50,19 @@ impl ServiceQueue {
 }
 
 impl Machine {
+    /// The number of items that wait for the processor or are served.
+    pub fn queued(&self) -> u64 {
+        self.service.items()
+    }
+
+    /// Records the queued inputs of a source that has restarted.
+    pub(super) fn note_queued(&mut self, now: Nanos, source: InstanceId) {
+        let channels = self.plan.systems.instance(source).outputs.iter();
+        let queued = channels.flat_map(|channel| self.service.tuples_of(*channel, 0));
+        let keys = queued.filter_map(|tuple| tuple.payload.key(0));
+        self.log.queued_at_hello.extend(keys.map(|key| (now, key)));
+    }
+
     /// Queues an item, unless the strategy rejects its sender. A replaced primary is rejected here,
     /// on arrival, and not when the item is served: an item that arrived before the replacement is
     /// valid however long it waits.

@@ -1,25 +1,13 @@
-//! A region that has used up its restarts. Nothing is promised about such a run.
+//! A region that has used up its restarts. Nothing is promised from that outage on.
 
 use crate::judge::checkers::Comparison;
-use crate::world::run::RunLog;
-use aftermath_systems::protocol::{Nanos, NodeId};
-
-/// When a region failed for good, and its coordinator.
-pub fn gave_up(run: &RunLog) -> Option<(Nanos, NodeId)> {
-    let systems = &run.plan.systems;
-    let coordinators = systems.regions.iter().map(|region| systems.instance(region.coordinator));
-    let coordinators = coordinators.flat_map(|instance| instance.replicas.iter().copied());
-    let at = |node: NodeId| {
-        let mut marks = run.nodes[node.index()].log.marks.iter();
-        marks.find(|mark| mark.name == "gave-up").map(|mark| (mark.at, node))
-    };
-    coordinators.filter_map(at).min()
-}
+use crate::judge::outages::gave_up;
+use aftermath_systems::protocol::NodeId;
 
 /// Says that a region failed for good, and which spares it might have restarted on.
 pub fn reason(case: &Comparison) -> Option<String> {
     let (run, systems) = (case.run, &case.run.plan.systems);
-    let (at, coordinator) = gave_up(run)?;
+    let (at, coordinator) = gave_up(run, &case.outages)?;
     let marks = run.nodes[coordinator.index()].log.marks.iter();
     let restarts = marks.filter(|mark| mark.name == "restart" && mark.at <= at).count();
     let is_down = |node: &NodeId| {

@@ -2,11 +2,14 @@
 //!
 //! A claim is a value that a strategy states for one situation, and a run may contain several: each
 //! loss of a leader, and each read of a store that has lost a save. The claims join to the weakest,
-//! and "not covered" is the weakest of all.
+//! and "not covered" is the weakest of all. Each claim excuses only the outputs that its cause can
+//! explain: see `excuses`.
 //!
 //! A lost save breaks no promise until a process reads it. A replica that comes back and never
 //! looks at its disk keeps its full claim.
 
+mod endpoints;
+mod excuses;
 mod gave_up;
 mod redelivered;
 mod repairs;
@@ -15,27 +18,38 @@ use super::Comparison;
 use crate::faults::Effect;
 use crate::judge::failovers::Failover;
 use crate::judge::impact::FaultFacts;
+use crate::judge::outages::gave_up;
 use crate::plan::reach::{arbitrary, behind, depends_on_arrival, ends, operators_hit, undisturbed};
 use crate::scenario::sections::Reads;
-use crate::world::machine::{MachineLog, Misread};
+use crate::world::machine::Misread;
 use crate::world::run::RunLog;
 use aftermath_reports::record::{Claimed, Guarantee, ValueClass};
 use aftermath_systems::claim::{
     Answer, Claim, Delivery, Downstream, FaultKind, Situation, UnderRepair, Value,
 };
 use aftermath_systems::plan::{Dedup, EdgePlan, OperatorRole, Plan};
-use aftermath_systems::protocol::{NodeId, OperatorId};
-pub use gave_up::gave_up;
+use aftermath_systems::protocol::{Nanos, NodeId, OperatorId};
+pub use endpoints::late_timeout;
+use excuses::{Excuses, Scope};
 use repairs::Repairs;
 use std::collections::BTreeSet;
 
-/// The join of the promises for every failover and every wrong read of storage.
-pub fn claimed(case: &Comparison) -> Claimed {
-    if let Some(why) = gave_up::reason(case) {
-        return Claimed::NotCovered(why);
+/// The claim of the whole run, as its record states it.
+pub fn claimed(case: &Comparison, excuses: &Excuses) -> Claimed {
+    match (gave_up::reason(case), excuses.joined) {
+        (Some(why), _) => Claimed::NotCovered(why),
+        (None, Answer::NotCovered(why)) => Claimed::NotCovered(why.to_string()),
+        (None, Answer::Claim(claim)) => Claimed::Guarantee(guarantee(&claim)),
     }
+}
+
+/// Collects everything that lowers the claim of a run.
+pub fn excuses<'a>(case: &'a Comparison<'a>) -> Excuses<'a> {
     let (run, systems) = (case.run, &case.run.plan.systems);
-    let mut answer = Answer::Claim(standing(run));
+    let mut excuses = Excuses::new(case, standing(run));
+    if let Some((at, _)) = gave_up(run, &case.outages) {
+        excuses.add(Answer::NotCovered("the job failed for good"), at);
+    }
     for fault in case.faults.iter().filter(|fault| !fault.kind.kills()) {
         let failover = case.failovers.iter().any(|failover| failover.fault == fault.hit.fault);
         let place = &run.plan.faults[fault.hit.fault].place;
@@ -43,26 +57,37 @@ pub fn claimed(case: &Comparison) -> Claimed {
             && ends(systems, place, fault.node).into_iter().any(|end| arbitrary(systems, end))
         {
             let why = "an operator depends on when its inputs arrive";
-            answer = answer.join(Answer::NotCovered(why));
+            excuses.add(Answer::NotCovered(why), fault.hit.at);
         }
     }
-    answer = redelivered::answers(case).into_iter().fold(answer, Answer::join);
+    redelivered::add(case, &mut excuses);
     let mut all = Repairs::default();
     case.failovers.iter().for_each(|failover| all.add(case, failover));
     let mut repairs = Repairs::default();
     for failover in &case.failovers {
-        answer = answers(case, failover, &repairs, &all).into_iter().fold(answer, Answer::join);
+        let resent = endpoints::resent_keys(case, failover);
+        for answer in answers(case, failover, &repairs, &all) {
+            match (answer, &resent) {
+                (Answer::Claim(_), Some(keys)) if keys.is_empty() => {}
+                (Answer::Claim(_), Some(keys)) if endpoints::keys_are_independent(systems) => {
+                    excuses.add_scoped(answer, failover.at, Scope::Keys(keys.clone()));
+                }
+                _ => excuses.add(answer, failover.at),
+            }
+        }
         repairs.add(case, failover);
     }
     if repeats_pass_a_resend(case) {
         let why = "fencing is off, and two neighbours lost their leaders";
-        answer = answer.join(Answer::NotCovered(why));
+        excuses.add(Answer::NotCovered(why), case.failovers[0].at);
     }
     if old_leader_is_heard(case) {
         let why = "fencing and deduplication are off, and a replaced leader went on";
-        answer = answer.join(Answer::NotCovered(why));
+        excuses.add(Answer::NotCovered(why), case.failovers[0].at);
     }
-    if let Some(rescale) = systems.rescale.filter(|_| moves_during_a_replay(case)) {
+    if let Some(rescale) = systems.rescale
+        && let Some(failed) = moves_during_a_replay(case)
+    {
         let situation = undisturbed(systems, rescale.operator);
         let spoilt = situation.downstream;
         let repeats = Claim {
@@ -71,29 +96,44 @@ pub fn claimed(case: &Comparison) -> Claimed {
             state_same: spoilt == Downstream::Stateless,
             ..Claim::PRECISE
         };
-        answer =
-            answer.join(Answer::Claim(if situation.committed { Claim::PRECISE } else { repeats }));
+        let claim = if situation.committed { Claim::PRECISE } else { repeats };
+        excuses.add(Answer::Claim(claim), failed);
     }
     if old_rows_may_stay(case) {
         let gap = Claim { delivery: Delivery::GAP, ..Claim::PRECISE };
-        answer = answer.join(Answer::Claim(gap));
+        for failover in case.failovers.iter().filter(|failover| !failover.killed) {
+            excuses.add(Answer::Claim(gap), failover.at);
+        }
     }
     for (node, misread) in misreads(run) {
         for operator in operators_hit(systems, node) {
             let fault = run.kind(misread.fault);
             let situation = Situation { fault, ..undisturbed(systems, operator) };
-            answer = answer.join(run.plan.strategy(operator).claim(&situation));
+            excuses.add(run.plan.strategy(operator).claim(&situation), misread.at);
         }
     }
-    for node in expired(run) {
-        for operator in operators_hit(systems, node) {
-            let situation = Situation { expired: true, ..undisturbed(systems, operator) };
-            answer = answer.join(run.plan.strategy(operator).claim(&situation));
+    endpoints::add_timeouts(case, &mut excuses);
+    allow_take_overs(case, &mut excuses);
+    excuses
+}
+
+/// Applies the claims to take-overs during an outage that are no failovers: a failback, or the
+/// rollback after a timeout or a refused savepoint.
+fn allow_take_overs(case: &Comparison, excuses: &mut Excuses) {
+    let (run, systems) = (case.run, &case.run.plan.systems);
+    for outage in &case.outages {
+        for instance in systems.operators.iter().flat_map(|operator| &operator.instances) {
+            let operator = systems.instance(*instance).operator;
+            let took_over = run.first_mark(*instance, "took-over", outage.start);
+            let is_task = systems.operator(operator).operator().is_some();
+            if is_task && took_over.is_some_and(|at| outage.contains(at)) {
+                let answer = run.plan.strategy(operator).claim(&undisturbed(systems, operator));
+                excuses.allow(answer, outage.start, Scope::Outage);
+                if misses_inputs(run, operator) {
+                    excuses.allow(gap(systems, operator), outage.start, Scope::Outage);
+                }
+            }
         }
-    }
-    match answer {
-        Answer::Claim(claim) => Claimed::Guarantee(guarantee(&claim)),
-        Answer::NotCovered(why) => Claimed::NotCovered(why.to_string()),
     }
 }
 
@@ -180,19 +220,19 @@ fn old_leader_is_heard(case: &Comparison) -> bool {
     systems.edges.iter().any(is_heard) && lived_on.any(has_state_behind)
 }
 
-/// Whether keys moved to other instances while outputs were computed again. Receivers know an
+/// The take-over during whose replay keys moved to other instances, ns. Receivers know an
 /// output by its place in the stream of one instance, and take it from another one for new.
-fn moves_during_a_replay(case: &Comparison) -> bool {
+fn moves_during_a_replay(case: &Comparison) -> Option<Nanos> {
     let run = case.run;
     let marks = |name| {
         let marks = run.nodes.iter().flat_map(|node| &node.log.marks);
         marks.filter(move |mark| mark.name == name).map(|mark| mark.at)
     };
-    let Some(moved) = marks("rescaled").min() else { return false };
+    let moved = marks("rescaled").min()?;
     // The replay after a failure ends with the inputs that were due by then.
     let failed = marks("took-over").filter(|at| *at < moved).max();
     let later = &run.deliveries[run.deliveries.partition_point(|output| output.at < moved)..];
-    failed.is_some_and(|failed| later.iter().any(|output| output.scheduled < failed))
+    failed.filter(|failed| later.iter().any(|output| output.scheduled < *failed))
 }
 
 /// Whether a replaced leader may have written the last value of a row, which is an old one.
@@ -201,9 +241,7 @@ fn old_rows_may_stay(case: &Comparison) -> bool {
     let is_heard = |edge: &EdgePlan| {
         matches!(systems.operator(edge.to).role, OperatorRole::Sink) && !edge.contract.fences
     };
-    case.run.plan.reads == Reads::Upsert
-        && systems.edges.iter().any(is_heard)
-        && case.failovers.iter().any(|failover| !failover.killed)
+    case.run.plan.reads == Reads::Upsert && systems.edges.iter().any(is_heard)
 }
 
 /// Whether a fault that does not kill makes tuples arrive at other times than without it.
@@ -240,13 +278,6 @@ fn misreads(run: &RunLog) -> impl Iterator<Item = (NodeId, Misread)> + '_ {
     run.nodes.iter().enumerate().flat_map(|(index, node)| {
         node.log.misreads.iter().map(move |misread| (NodeId(index as u16), *misread))
     })
-}
-
-/// The sinks that have given up outputs that were prepared.
-fn expired(run: &RunLog) -> impl Iterator<Item = NodeId> + '_ {
-    let gave_up = |log: &MachineLog| log.marks.iter().any(|mark| mark.name == "output-expired");
-    let nodes = (0..).map(NodeId).zip(&run.nodes);
-    nodes.filter(move |(_, node)| gave_up(&node.log)).map(|(id, _)| id)
 }
 
 /// The promise while nothing fails: everything, except that memory may grow.

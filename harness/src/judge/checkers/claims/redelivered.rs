@@ -1,8 +1,10 @@
 //! Old tuples that come again.
 
+use super::excuses::Excuses;
 use crate::judge::checkers::Comparison;
 use crate::plan::PlannedPlace;
 use crate::plan::reach::behind;
+use crate::scenario::sections::Reads;
 use aftermath_systems::claim::{Answer, Claim, Delivery, Downstream, FaultKind};
 use aftermath_systems::plan::{Dedup, Feed};
 use aftermath_systems::protocol::NodeId;
@@ -10,10 +12,9 @@ use aftermath_systems::protocol::NodeId;
 /// The promises for tuples that came again, above the session: the same as if their sender had
 /// repeated them. An operator that remembers positions drops them. It remembers none if
 /// deduplication is off, or if it restarted without memory and asked for no resend.
-pub fn answers(case: &Comparison) -> Vec<Answer> {
+pub fn add(case: &Comparison, excuses: &mut Excuses) {
     let run = case.run;
     let systems = &run.plan.systems;
-    let mut answers = Vec::new();
     for fault in case.faults.iter().filter(|fault| fault.kind == FaultKind::Redelivery) {
         let hit = fault.hit;
         let PlannedPlace::Links { pairs, .. } = &run.plan.faults[hit.fault].place else {
@@ -39,15 +40,17 @@ pub fn answers(case: &Comparison) -> Vec<Answer> {
                     let own = own.map_or(Downstream::Stateless, |own| Downstream::of(own.span()));
                     // No state is set back, so the operator's own region counts.
                     let spoilt = own.max(behind(systems, id, |_| true));
-                    answers.push(Answer::Claim(Claim {
-                        delivery: Delivery::DUPLICATES,
+                    // An old write to a table may remain the last one of its row.
+                    let gap = run.plan.reads == Reads::Upsert;
+                    let claim = Claim {
+                        delivery: Delivery { gap, duplicates: true },
                         value: spoilt.value(),
                         state_same: spoilt == Downstream::Stateless,
                         ..Claim::PRECISE
-                    }));
+                    };
+                    excuses.add(Answer::Claim(claim), hit.at);
                 }
             }
         }
     }
-    answers
 }

@@ -3,6 +3,7 @@
 //!
 //! Reports the first output of the twin that differs from the answer.
 
+mod invariants;
 mod nexmark;
 
 use crate::world::machine::Delivery;
@@ -24,6 +25,9 @@ pub fn check(twin: &RunLog) -> Option<Witness> {
     let systems = &twin.plan.systems;
     if systems.pipeline == "nexmark-q12" {
         return check_totals(twin);
+    }
+    if let Some(witness) = invariants::check(twin) {
+        return Some(witness);
     }
     let expected = answer(systems)?;
     if is_answer(&twin.deliveries, &expected) {
@@ -101,7 +105,7 @@ fn answer(systems: &Plan) -> Option<Answer> {
             let passing = pairs().filter(|(_, _, value, _)| *value < 80);
             Some(passing.map(|(row, _, value, _)| ((0, 0, row), vec![value * 2 + 1])).collect())
         }
-        "keyed-count" => {
+        "keyed-count" | "split-count" => {
             let mut seen: BTreeMap<u32, i64> = BTreeMap::new();
             let count = |(row, key, _, _)| {
                 let count = seen.entry(key).or_default();
