@@ -61,7 +61,8 @@ impl Client for Connection {
 
     async fn connect(port: u16, options: &Options) -> io::Result<Connection> {
         let number = OTHERS.fetch_add(1, Ordering::Relaxed);
-        let session = Session::open(port, &format!("{}-{number}", std::process::id()), false).await?;
+        let session =
+            Session::open(port, &format!("{}-{number}", std::process::id()), false).await?;
         let quality = quality(options);
         Ok(Connection { port, quality, session, consumes: false, taken: Vec::new() })
     }
@@ -76,8 +77,7 @@ impl Client for Connection {
             }
             if self.quality != QoS::AtMostOnce {
                 for _ in window {
-                    let session = &mut self.session;
-                    session.until(|ack| matches!(ack, Packet::PubAck(_) | Packet::PubComp(_))).await?;
+                    self.session.until(is_confirmation).await?;
                 }
             }
         }
@@ -130,6 +130,10 @@ impl Client for Connection {
         self.session.until(|packet| matches!(packet, Packet::PingResp)).await?;
         Ok(Count::default())
     }
+}
+
+fn is_confirmation(packet: &Packet) -> bool {
+    matches!(packet, Packet::PubAck(_) | Packet::PubComp(_))
 }
 
 fn quality(options: &Options) -> QoS {
