@@ -57,6 +57,7 @@ const NAMES: &[&str] = &[
     "spare-lost-too",
     "startup-suspicion",
     "stranded-half-way",
+    "timer-after-the-input",
     "trigger-dropped",
     "trigger-dropped-chain",
     "two-lead-in-one-term",

@@ -7,6 +7,7 @@
 use crate::judge::impact::FaultFacts;
 use crate::judge::timeouts::{injected_delay, recovery_timeout};
 use crate::world::run::RunLog;
+use aftermath_systems::operator::OperatorClass;
 use aftermath_systems::plan::Plan;
 use aftermath_systems::protocol::{Nanos, NodeId};
 
@@ -80,15 +81,18 @@ pub fn gave_up(run: &RunLog, outages: &[Outage]) -> Option<(Nanos, NodeId)> {
     coordinators.filter_map(at).min()
 }
 
-/// Whether all tuples take one FIFO path, so that outputs arrive in the order of their inputs.
-fn has_one_path(systems: &Plan) -> bool {
-    systems.instances.iter().all(|instance| instance.inputs.len().max(instance.outputs.len()) <= 1)
+/// Whether outputs arrive in the order of their schedules: all tuples take one FIFO path, and no
+/// operator is arbitrary. An output of a timer carries the processing time as its schedule.
+fn keeps_order(systems: &Plan) -> bool {
+    let mut operators = systems.operators.iter().filter_map(|plan| plan.operator());
+    operators.all(|operator| operator.class() != OperatorClass::Arbitrary)
+        && systems.instances.iter().all(|it| it.inputs.len().max(it.outputs.len()) <= 1)
 }
 
 /// Inputs due before the returned instant had left the dataflow by `at`, ns. With several paths a
 /// newer output does not prove that, because one path may have a backlog.
 pub fn passed_by(run: &RunLog, at: Nanos) -> Nanos {
-    if !has_one_path(&run.plan.systems) {
+    if !keeps_order(&run.plan.systems) {
         return 0;
     }
     let earlier = run.deliveries.iter().take_while(|output| output.at < at);
@@ -108,7 +112,7 @@ impl Outage {
     /// first input that got through after all nodes had heard of the last take-over.
     pub fn last_input(self, run: &RunLog) -> Nanos {
         let plan = &run.plan;
-        if !has_one_path(&plan.systems) || plan.bandwidth_bytes_per_s > 0 {
+        if !keeps_order(&plan.systems) || plan.bandwidth_bytes_per_s > 0 {
             return self.deadline;
         }
         let changes = run.nodes.iter().flat_map(|node| {
