@@ -58,7 +58,10 @@ fn settings_and_expectations() {
     let built = Scenario::of(entry()).name("a \"name\"").about("two\nlines").variants(&["fast"]);
     let built = built.claims(Guarantee::AtMostOnce).warm_up(ms(7)).patience(ms(8));
     let built = built.filters().aggregates().keys(3).inputs(9, 1).every(ms(2_000));
-    let built = built.only([0..2, 5..7]).expect(expect.max(Quantity::Pending, 0..=4));
+    let built = built
+        .only([0..2, 5..7])
+        .expect(expect)
+        .expect(Expect::default().max(Quantity::Pending, 0..=4));
     let built = built.inject(Fault::pause(["a", "b"]).draws(4), At::mark_of("a", "up", 1));
     let built = built.inject(Fault::pause("c"), At::after_previous(ms(5)));
     let file = r#"
@@ -135,4 +138,10 @@ fn every_fault_has_a_constructor() {
         let untyped = Scenario::of(entry()).fault_with(kind, place, "7ms", "7ms", settings);
         assert_same(&Scenario::of(entry()).inject(fault.clone().lasting(t), t), &untyped.text());
     }
+}
+
+#[test]
+#[should_panic(expected = "matrix `latency` has no values")]
+fn an_empty_matrix_is_rejected() {
+    let _ = Scenario::of(entry()).matrix("latency", [], ServiceScenario::latency);
 }

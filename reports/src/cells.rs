@@ -100,7 +100,11 @@ fn kept(verdict: Status, row: &Row) -> String {
     match verdict {
         Status::Broken if broken > 0 => format!("{promised}: broken in {broken} of {runs}"),
         Status::Broken => "an expectation does not hold".to_owned(),
-        Status::Inconclusive if !row.is_unproven() => "not tested: no fault had an effect".into(),
+        Status::Inconclusive if !row.is_unproven() => {
+            let had_effect = row[Quantity::FaultsMet].total > 0;
+            let why = if had_effect { "see the notes" } else { "no fault had an effect" };
+            format!("not tested: {why}")
+        }
         _ if row.status == Status::Inconclusive && row.is_unproven() => {
             format!("inconclusive in {} of {runs}", row.count(Status::Inconclusive))
         }
@@ -170,6 +174,9 @@ pub fn notes(row: &Row) -> Vec<String> {
     if refused > 0 {
         let runs = plural(row.runs, "run");
         notes.push(format!("{} in {runs} not accepted", plural(refused, "input")));
+    }
+    if row.is_of_service() && row.status == Status::Broken && row[Quantity::Lost].total > 0 {
+        notes.push("if lost outputs would be retried after the run, raise `drain_within`".into());
     }
     for reason in &row.not_covered {
         notes.push(format!("not covered: {reason}"));

@@ -76,7 +76,9 @@ impl Expect {
 
     /// Further expectations for one variant.
     pub fn under(self, variant: &str, expect: Expect) -> Expect {
-        Expect(self.0.with(&string(variant), expect.0.inline()))
+        let mut keys = self.0;
+        keys.extend(expect.0.below(&string(variant)));
+        Expect(keys)
     }
 
     fn bound<T: Amount>(self, over: &str, quantity: Quantity, range: &RangeInclusive<T>) -> Expect {

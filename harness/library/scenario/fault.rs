@@ -161,6 +161,7 @@ impl Fault {
 }
 
 fn percent(probability: f64) -> String {
+    assert!((0.0..=1.0).contains(&probability), "probability {probability} is not from 0.0 to 1.0");
     string(&format!("{}%", (probability * 1e6).round() / 1e4))
 }
 

@@ -164,10 +164,11 @@ impl ServiceScenario {
         self
     }
 
-    /// Sets the expectations that runs must meet beside the claimed guarantee.
+    /// Adds expectations that runs must meet beside the claimed guarantee. A new bound of the same
+    /// quantity replaces the old one.
     #[must_use]
     pub fn expect(mut self, expect: Expect) -> ServiceScenario {
-        self.expect = Some(expect);
+        self.expect.get_or_insert_default().0.extend(expect.0);
         self
     }
 

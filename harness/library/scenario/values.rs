@@ -32,6 +32,15 @@ impl Keys {
         self
     }
 
+    pub fn extend(&mut self, other: Keys) {
+        other.0.into_iter().for_each(|(key, value)| self.set(&key, value));
+    }
+
+    /// The same as dotted keys of a table.
+    pub fn below(self, table: &str) -> Keys {
+        Keys(self.0.into_iter().map(|(key, value)| (format!("{table}.{key}"), value)).collect())
+    }
+
     pub fn remove(&mut self, keys: &[&str]) {
         self.0.retain(|(key, _)| !keys.contains(&key.as_str()));
     }

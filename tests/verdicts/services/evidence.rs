@@ -147,3 +147,9 @@ fn a_sink_that_exits_is_not_blamed_on_the_service() {
     assert_verdict(&results.records()[0], Inconclusive, "the sink `reader` returned Err");
     assert_eq!(results.records()[0].counts.lost, 0);
 }
+
+#[test]
+fn a_second_fault_that_is_never_injected_is_inconclusive() {
+    let results = under(partition(), outbox()).inject(Fault::pause("a"), At::mark("typo", 1)).run();
+    assert_verdict(&results.records()[0], Inconclusive, "never reached (1st typo)");
+}

@@ -272,3 +272,26 @@ fn recovery_task_panics_long_after_the_last_output() {
     });
     assert_eq!(check(pair, Broken, "index out of date").reasons.len(), 1);
 }
+
+/// Host `b` exits whenever `a` is unreachable, and `a` is slow to start.
+#[test]
+fn dependent_host_is_restarted_by_its_supervisor() {
+    let pair = pair(crash(), |system, buggy| {
+        system.host("a", |_| async {
+            sleep(ms(400)).await;
+            relay().await
+        });
+        retrying(system.host("b", move |_| async move {
+            if !is_restart().await? {
+                sleep(ms(450)).await;
+            } else if buggy {
+                return Err(io::Error::other("already running"));
+            }
+            loop {
+                aftermath::net::TcpStream::connect("a:7000").await?;
+                sleep(ms(200)).await;
+            }
+        }));
+    });
+    check(pair, Broken, "already running");
+}

@@ -32,14 +32,20 @@ impl ServiceScenario {
     }
 
     /// Adds one [case](Self::case) for each value.
+    ///
+    /// # Panics
+    /// When there are no values.
     #[must_use]
+    #[track_caller]
     pub fn matrix<T: Clone + Debug + Send + Sync + 'static>(
         self,
         name: &str,
         values: impl IntoIterator<Item = T>,
         change: impl Fn(ServiceScenario, T) -> ServiceScenario + Clone + Send + Sync + 'static,
     ) -> ServiceScenario {
-        values.into_iter().fold(self, |scenario, value| {
+        let mut values = values.into_iter().peekable();
+        assert!(values.peek().is_some(), "matrix `{name}` has no values; give it at least one");
+        values.fold(self, |scenario, value| {
             let change = change.clone();
             scenario.case(&format!("{name} {value:?}"), move |case| change(case, value.clone()))
         })

@@ -31,6 +31,8 @@ pub(crate) struct Machine {
     pub silent: bool,
     /// The fault that excuses an exit of its current process.
     pub hit_by: Option<usize>,
+    /// How often its process has exited after a fault of another host.
+    pub exits: u32,
     /// The ms at which the supervisor starts its process again.
     pub restart_at: Option<u64>,
 }
@@ -48,6 +50,7 @@ impl Machine {
             has_packets: false,
             silent: false,
             hit_by: None,
+            exits: 0,
             restart_at: None,
         }
     }

@@ -1,8 +1,8 @@
 //! Handles processes that return or panic.
 //!
-//! Exiting is a valid reaction to a fault, so a host that a fault has hit is started again, as a
-//! supervisor would do. An exit without a fault, or of a process that was started after all faults
-//! had healed, is a failure of the service.
+//! Exiting is a valid reaction to a fault, so the host is started again, as a supervisor would do.
+//! An exit without a fault is a failure of the service. So is that of a host that a fault hit and
+//! that was restarted after healing. Other hosts may depend on it, and get time for it to start.
 
 use super::World;
 use super::fault::Fault;
@@ -10,15 +10,28 @@ use aftermath_harness::hosts::{CLIENT_EXITED, HostEnd, OUTSIDE, Seen};
 use aftermath_systems::protocol::MILLISECOND;
 
 const RESTART_DELAY_MS: u64 = 100;
+/// Restarts of a host that no fault hit. The delay doubles each time, so they span 51 s.
+const DEPENDENT_RESTARTS: u32 = 9;
 
 impl World<'_> {
     /// `main` of a host has ended, and with it the process.
     pub(super) fn end_process(&mut self, host: usize, why: String) {
         let (now, client) = (self.time(), self.machines.len() - OUTSIDE);
-        let after_fault = self.faults.iter().any(|fault| fault.started().is_some());
+        let last_fault = self.faults.iter().rposition(|fault| fault.started().is_some());
+        let after_fault = last_fault.is_some();
         if host < client {
-            if self.machines[host].hit_by.is_some() {
-                self.machines[host].restart_at = Some(self.now + RESTART_DELAY_MS);
+            let hits = |fault: &Fault| fault.started().is_some() && fault.hosts().contains(&host);
+            let is_dependent =
+                after_fault && !self.faults.iter().any(hits) && !self.drain.is_late();
+            let machine = &mut self.machines[host];
+            if machine.hit_by.is_some() {
+                machine.restart_at = Some(self.now + RESTART_DELAY_MS);
+            } else if is_dependent
+                && why.starts_with("returned")
+                && machine.exits < DEPENDENT_RESTARTS
+            {
+                machine.restart_at = Some(self.now + (RESTART_DELAY_MS << machine.exits));
+                (machine.hit_by, machine.exits) = (last_fault, machine.exits + 1);
             }
             self.record_end(host, why);
         } else if host == client {

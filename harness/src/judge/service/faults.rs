@@ -35,10 +35,12 @@ fn effects<'r>(run: &'r Seen, fault: &'r Struck) -> &'r [String] {
     if fault.at.is_some_and(|at| at > over_at(run)) { &[] } else { &fault.effects }
 }
 
-/// The reasons why no fault had an effect; none if one had, or if there is none.
+/// Why the schedule was not tested: no fault had an effect, or one was never injected.
 pub fn idle(plan: &HostsPlan, run: &Seen, faults: &[Fault]) -> Vec<String> {
+    let unreached = unreached(plan, run);
+    let unreached = unreached.iter().map(aftermath_reports::words::unreached);
     if plan.faults.is_empty() || faults.iter().any(|fault| !fault.met.is_empty()) {
-        return Vec::new();
+        return unreached.collect();
     }
     let struck = plan.faults.iter().zip(&run.faults);
     let mut late = struck.filter_map(|(fault, hit)| Some((fault, hit.at?)));
@@ -46,8 +48,6 @@ pub fn idle(plan: &HostsPlan, run: &Seen, faults: &[Fault]) -> Vec<String> {
         let (over, name) = (seconds(over_at(run)), of(fault.settings.kind()).name);
         format!(": the stream was over at {over}, and {name} struck at {}", seconds(at))
     });
-    let unreached = unreached(plan, run);
-    let unreached = unreached.iter().map(aftermath_reports::words::unreached);
     let reason = format!("no fault had an effect{}", late.unwrap_or_default());
     std::iter::once(reason).chain(unreached).collect()
 }
