@@ -142,7 +142,7 @@ pub struct Seen {
     pub sent: Vec<Sent>,
     /// In the order of arrival.
     pub outputs: Vec<Output>,
-    /// Inputs whose output values differ between two reference runs, and so are not compared.
+    /// Inputs whose output values are not compared, because two reference runs disagree.
     pub unstable_values: BTreeSet<u64>,
     /// One for each fault.
     pub faults: Vec<Struck>,

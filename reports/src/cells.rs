@@ -1,7 +1,6 @@
 //! Rows in words: the cells of tables, and the notes below them.
 
 use crate::cost;
-use crate::evidence::UNSTABLE_VALUES;
 use crate::outcome::Outcome;
 use crate::quantity::Quantity;
 use crate::record::{Checker, Claimed, Guarantee, Record, Status, ValueClass, WORLDS_DIFFER};
@@ -151,7 +150,6 @@ pub fn notes(row: &Row) -> Vec<String> {
             time(late.beyond_bound as f64)
         ));
     }
-    notes.extend(row.unstable_values.then(|| UNSTABLE_VALUES.to_string()));
     if row.untimed > 0 {
         let runs = plural(row.runs, "run");
         notes.push(format!(

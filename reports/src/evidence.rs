@@ -2,10 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The last reason of a run in which some values were not compared. It does not change the status.
-pub const UNSTABLE_VALUES: &str =
-    "values that differ between runs without faults were not compared";
-
 /// The evidence that a run lacks. A fault without effect is recorded with the fault instead.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

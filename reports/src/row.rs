@@ -1,6 +1,5 @@
 //! The runs of one case and strategy together: one line of every table.
 
-use crate::evidence::UNSTABLE_VALUES;
 use crate::outcome::{NO_GUARANTEE, Outcome};
 use crate::quantity::Quantity;
 use crate::record::{
@@ -52,8 +51,6 @@ pub struct Row {
     pub unreached: u64,
     /// Runs of real processes for whose times the computer was too busy.
     pub untimed: u64,
-    /// Whether any run has values that were not compared.
-    pub(crate) unstable_values: bool,
     /// The worst that was observed, over all runs, component by component.
     pub observed: Guarantee,
     /// The faults of all runs, as nouns in a sentence: "a lost machine".
@@ -227,7 +224,6 @@ impl Row {
             inconclusive: None,
             unreached: 0,
             untimed: 0,
-            unstable_values: false,
             observed: record.observed,
             faults: Vec::new(),
             first: record.run.clone(),
@@ -262,7 +258,6 @@ impl Row {
         self.has_proven |= !r.is_unproven() && r.status != Status::Inconclusive;
         self.inputs = self.inputs.zip(r.inputs).map(|(sum, inputs)| sum.saturating_add(inputs));
         self.unreached += u64::from(!r.unreached.is_empty());
-        self.unstable_values |= r.reasons.iter().any(|reason| reason == UNSTABLE_VALUES);
         self.untimed += u64::from(r.computer.as_ref().is_some_and(Computer::is_busy));
         for quantity in Quantity::ALL {
             if let Some(number) = quantity.read(r) {

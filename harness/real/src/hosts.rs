@@ -73,7 +73,7 @@ impl<E: Engine> Runs<E> {
         if !values::differing(&reference.outputs, &seen.outputs).is_empty() {
             let (second, _) = self.execute(&fault_free(plan), None)?;
             seen.unstable_values =
-                values::unstable(&reference.outputs, &seen.outputs, &second.outputs)?;
+                values::unstable(&reference.outputs, &seen.outputs, &second.outputs);
         }
         Ok(seen)
     }

@@ -1,6 +1,6 @@
 //! Separates values that a fault changed from values that differ in every run, such as timestamps.
 
-use aftermath_harness::hosts::{NoRun, Output};
+use aftermath_harness::hosts::Output;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The inputs for which `run` has a value that `reference` does not have.
@@ -15,24 +15,10 @@ pub fn differing(reference: &[Output], run: &[Output]) -> BTreeSet<u64> {
     changed.map(|output| output.input).collect()
 }
 
-/// The inputs whose values differ between the reference runs made before and after `run`. In that
-/// order, even a coarse timestamp that differs in `run` differs between them.
-///
-/// # Errors
-/// If some values are unstable and others differ only in `run`: that may be chance or the fault.
-pub fn unstable(
-    before: &[Output],
-    run: &[Output],
-    after: &[Output],
-) -> Result<BTreeSet<u64>, NoRun> {
-    let unstable = differing(before, after);
-    match differing(before, run).difference(&unstable).next() {
-        Some(input) if !unstable.is_empty() => Err(NoRun::from(format!(
-            "the value for input {input} differs from the reference run, but the consumer also \
-             writes different values without a fault: write only the reproducible part into `value`"
-        ))),
-        _ => Ok(unstable),
-    }
+/// The inputs whose values differ in `run`, unless the reference runs before and after it agree.
+/// In that order, even a coarse timestamp that differs in `run` differs between them.
+pub fn unstable(before: &[Output], run: &[Output], after: &[Output]) -> BTreeSet<u64> {
+    if differing(before, after).is_empty() { BTreeSet::new() } else { differing(before, run) }
 }
 
 #[cfg(test)]
@@ -45,10 +31,10 @@ mod tests {
     }
 
     #[test]
-    fn only_values_that_differ_without_a_fault_are_excused() {
+    fn values_are_compared_only_if_the_reference_runs_agree() {
         let before = outputs("abc");
-        assert_eq!(unstable(&before, &outputs("axc"), &before), Ok([].into()));
-        assert_eq!(unstable(&before, &outputs("axc"), &outputs("ayc")), Ok([1].into()));
-        assert!(unstable(&before, &outputs("axx"), &outputs("ayc")).is_err());
+        assert_eq!(unstable(&before, &outputs("axc"), &before), [].into());
+        assert_eq!(unstable(&before, &outputs("axc"), &outputs("ayc")), [1].into());
+        assert_eq!(unstable(&before, &outputs("axx"), &outputs("ayc")), [1, 2].into());
     }
 }

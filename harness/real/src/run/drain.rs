@@ -20,7 +20,7 @@ const OVERTIME: u64 = 60 * SECOND;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outstanding {
     Nothing,
-    /// Outputs are missing, and the engine is empty.
+    /// The engine is empty, but outputs are missing or a duplicate would be a violation.
     Outputs,
     /// The engine holds work, or may hold it.
     Work,

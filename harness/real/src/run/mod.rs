@@ -184,7 +184,7 @@ impl<E: Engine> World<'_, E> {
             // The supervisor bounds the wait for a consumer.
             if !source.is_done()
                 || self.faults.iter().any(|fault| fault.state != State::Over)
-                || !self.processes.has_consumer_connected()
+                || !(self.processes.has_consumer_connected() || self.supervisor.is_finished)
             {
                 self.drain.progress(self.now());
             } else if is_engine_due && self.outputs.len() == known {

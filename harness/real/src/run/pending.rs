@@ -38,9 +38,14 @@ impl<E: Engine> World<'_, E> {
         self.consumer_data = data;
         let lacks_outputs = self.missing(source) > 0;
         let may_hide_work = !E::Client::COUNTS || self.consumer_data.exists;
-        if self.job_queue().is_some() || (lacks_outputs && may_hide_work) {
+        // A reference run exempts only the queues that stay full throughout its wait.
+        let is_learning = self.baseline.queues.is_none() && !self.consumer_data.queues.is_empty();
+        let awaits_loss =
+            lacks_outputs && (self.promise != Claims::AtMostOnce || self.faults.is_empty());
+        let awaits_duplicate = self.promise != Claims::AtLeastOnce && !self.faults.is_empty();
+        if is_learning || self.job_queue().is_some() || (lacks_outputs && may_hide_work) {
             Outstanding::Work
-        } else if lacks_outputs && (self.promise != Claims::AtMostOnce || self.faults.is_empty()) {
+        } else if awaits_loss || awaits_duplicate {
             Outstanding::Outputs
         } else {
             Outstanding::Nothing
@@ -55,9 +60,11 @@ impl<E: Engine> World<'_, E> {
                 "the engine did not answer aftermath's client ({error})"
             )));
         };
-        if let Some(data) = self.processes.consumer_data().await {
-            self.consumer_data = data;
-        }
+        let Some(data) = self.processes.consumer_data().await else {
+            let error = &self.processes.last_error;
+            return Some(unknown(format!("the consumer's queues could not be listed ({error})")));
+        };
+        self.consumer_data = data;
         if let Some(queue) = self.job_queue() {
             return Some(unknown(format!("the consumer's queue `{queue}` was not empty")));
         }

@@ -18,6 +18,8 @@ pub struct Supervisor {
     /// Exits of the consumer since the last fault and the last new output.
     exits: u32,
     first_exit: u64,
+    /// Whether the consumer has exited with success after its last output.
+    pub is_finished: bool,
     restart_at: u64,
     /// Since when each process has had the chance to become ready.
     engine_since: u64,
@@ -75,6 +77,13 @@ impl<E: Engine> World<'_, E> {
 
     fn consumer_exited(&mut self, how: &str) -> io::Result<()> {
         let now = self.now();
+        let is_complete = (0..self.plan.inputs.len() as u64)
+            .all(|id| self.written.contains(&id) || self.baseline.filtered.contains(&id));
+        if is_complete && how.contains("exit status: 0") && self.processes.has_custom_consumer() {
+            self.supervisor =
+                Supervisor { is_finished: true, restart_at: u64::MAX, ..Supervisor::default() };
+            return Ok(());
+        }
         let is_after_fault = self.faults.iter().any(|fault| fault.struck.at.is_some());
         if !is_after_fault || !self.processes.has_custom_consumer() {
             return self.fail(Part::Consumer, how.to_string());

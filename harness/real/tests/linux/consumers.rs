@@ -2,7 +2,7 @@
 //! version. The test program runs one when called as `consumer NAME buggy|corrected [ID]`.
 //!
 //! Each consumer stalls once, at its most vulnerable step, and the fault is injected in the middle
-//! of that stall. The verdicts therefore do not depend on the speed of the machine.
+//! of that stall. That leaves a busy machine about two seconds either way.
 
 use rusqlite::{Connection, ToSql};
 use serde::Deserialize;
@@ -69,6 +69,9 @@ impl Sink {
         select.query_map([], |row| row.get(0)).unwrap().map(Result::unwrap).collect()
     }
 }
+
+/// The number of inputs of each run.
+pub const INPUTS: u64 = 30;
 
 /// A file that survives restarts and is removed with the run.
 fn state(name: &str) -> PathBuf {
@@ -165,6 +168,9 @@ impl Consumer {
         let stream = TcpStream::connect(env::var("AFTERMATH_ENGINE").unwrap())?;
         let mut queue = Queue(BufReader::new(stream));
         loop {
+            if self.name == "burst" && self.sink.ids().len() as u64 == INPUTS {
+                process::exit(0);
+            }
             let batch = queue.request(&json!({ "take": 1 }))?;
             for message in serde_json::from_value::<Vec<Message>>(batch)? {
                 if message.id >= self.resume_at {

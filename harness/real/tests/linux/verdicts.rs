@@ -1,5 +1,6 @@
 //! The verdict suite for real consumers. `consumers.rs` has their code.
 
+use super::consumers::INPUTS;
 use super::{Place, consumers};
 use aftermath_harness::Registry;
 use aftermath_harness::explore::campaign::Campaign;
@@ -8,8 +9,6 @@ use serde_json::Value;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::thread;
 use std::time::Duration;
-
-const INPUTS: u64 = 30;
 
 const CRASH: &str = "process-crash = { node = 'consumer' }\nfor = '100ms'";
 const ENGINE_CRASH: &str = "process-crash = { node = 'engine' }\nfor = '3s'";
@@ -73,7 +72,6 @@ fn bugs() -> Vec<Case> {
         case("counter-in-memory", "exactly-once", Broken("wrong")),
         case("probe-row", "exactly-once", Broken("unexpected")),
         case("bytes", "at-least-once", lost),
-        case("pid-in-value", "at-least-once", lost),
     ]
 }
 
@@ -97,8 +95,7 @@ impl Case {
         let campaign = Campaign::of(&scenarios);
         campaign.check().map_err(|why| format!("{consumer}: {why}"))?;
         let record = &serde_json::to_value(&campaign.run(&|_| ()).records[0]).expect("it is JSON");
-        let skips_values = record["reasons"].to_string().contains("were not compared");
-        if verdict.matches(record) && skips_values == consumer.starts_with("pid-in-value") {
+        if verdict.matches(record) {
             return Ok(());
         }
         let [status, reasons, counts] = ["status", "reasons", "counts"].map(|key| &record[key]);
@@ -139,10 +136,14 @@ fn check(cases: &[Case]) {
 pub fn no_buggy_consumer_holds_and_every_corrected_one_does() {
     let declared = "drain_within = '1s'\nengine.filters = true";
     let mut cases = vec![
+        case("burst corrected", "exactly-once", Held),
         case("slow-restart corrected", "exactly-once", Held),
         Case { settings: "", ..case("job-spool corrected", "at-least-once", Held) },
         Case { settings: declared, ..case("filter corrected", "exactly-once", Held) },
         case("filter corrected", "exactly-once", Inconclusive("filters")),
+        case("pid-in-value buggy", "at-least-once", Broken("lost")),
+        case("pid-in-value corrected", "at-least-once", Inconclusive("not compared")),
+        Case { settings: "", ..case("late-retry buggy", "exactly-once", Broken("duplicates")) },
         // The reference run has the invented rows too, which must not excuse them.
         case("shadow-row buggy", "at-least-once", Broken("unexpected")),
     ];

@@ -73,7 +73,7 @@ pub fn values(record: &Record) -> Vec<(String, Value)> {
     let texts = [
         ("status", verdict::status(record.status).to_string()),
         ("claimed", verdict::claimed(&record.claimed)),
-        ("observed", verdict::guarantee(&record.observed)),
+        ("observed", verdict::observed(record)),
         ("hash.run", record.trace_hash.clone()),
         ("hash.twin", record.twin_hash.clone()),
     ];

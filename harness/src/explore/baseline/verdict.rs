@@ -1,7 +1,7 @@
 //! Statuses and guarantees as a baseline stores them. These texts are part of the file format and
 //! separate from those of reports, so that rewording a report does not fail `aftermath check`.
 
-use aftermath_reports::record::{Claimed, Guarantee, Status, ValueClass};
+use aftermath_reports::record::{Claimed, Guarantee, Record, Status, ValueClass};
 
 pub const NOT_COVERED: &str = "not covered";
 
@@ -20,6 +20,11 @@ pub fn claimed(claimed: &Claimed) -> String {
         Claimed::Guarantee(claim) => guarantee(claim),
         Claimed::NotCovered(_) => NOT_COVERED.to_string(),
     }
+}
+
+/// The observed guarantee, unless evidence for it is missing.
+pub fn observed(record: &Record) -> String {
+    if record.unproven.is_some() { "unknown".to_string() } else { guarantee(&record.observed) }
 }
 
 pub fn guarantee(guarantee: &Guarantee) -> String {

@@ -78,6 +78,11 @@ fn reference_problem(judged: &ServiceRun, reference: &Seen, counts: &Counts) -> 
                    let the client retry until each input is accepted";
         return Some(why.to_string());
     }
+    if judged.run.as_ref().is_ok_and(|run| !run.unstable_values.is_empty()) {
+        let why = "values were not compared, because they differ between two runs without faults; \
+                   write only the reproducible part into `value`";
+        return Some(why.to_string());
+    }
     if reference.pending.is_some() {
         return None;
     }

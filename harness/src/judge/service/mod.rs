@@ -24,7 +24,6 @@ use crate::judge::signature::broken_respects;
 use crate::judge::status::{AfterHealing, Decision, Findings};
 use crate::scenario::config::{Scenario, ServiceCase};
 use crate::scenario::service_setting;
-use aftermath_reports::evidence::UNSTABLE_VALUES;
 use aftermath_reports::record::{
     Checker, Claimed, Counts, FORMAT_VERSION, Guarantee, REAL, Record, RunIdentity, SERVICE,
     Status, ValueClass, Witness,
@@ -144,9 +143,8 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
         replay: line_about("replay", (scenario, case.into()), id),
         schedule: None,
     };
-    let Decision { status, mut reasons, unproven, checks } =
+    let Decision { status, reasons, unproven, checks } =
         findings.decide(|status| check_run(case.into(), &measured, status));
-    reasons.extend((!run.unstable_values.is_empty()).then(|| UNSTABLE_VALUES.to_string()));
     let witnesses = [measured.witnesses.clone(), failed(&checks)].concat();
     Record { status, reasons, unproven, checks, witnesses, ..measured }
 }
