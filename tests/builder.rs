@@ -13,7 +13,7 @@ fn entry() -> ServiceEntry {
 
 fn read(text: &str) -> Vec<ServiceCase> {
     let registry = Registry::built_in().with_service(entry());
-    let scenario = parse(text, "queue", &crate::support::root(), &registry);
+    let scenario = parse(text, "queue", crate::support::root(), &registry);
     scenario.unwrap_or_else(|errors| panic!("{errors}\n{text}")).services
 }
 

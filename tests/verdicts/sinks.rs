@@ -243,3 +243,13 @@ for = "100ms""#;
     assert!(record.counts.lost > 0);
     assert_eq!(record.status, Status::Held, "{:?}", record.reasons);
 }
+
+#[test]
+fn a_lasting_fault_excuses_nothing_after_the_spare_took_over() {
+    let unrelated = "[[fault]]\nslow-node.node = 'sink'\nat = '101ms'\nfor = '1ms'";
+    for kind in ["machine-loss", "pause"] {
+        let lasting = format!("[[fault]]\n{kind}.node = 'map'\nat = '100ms'\nfor = '5s'");
+        let scenario = scenario("amnesia", "chain", &[&lasting, unrelated]);
+        assert_pair(&scenario, "map", drop_after_recovery);
+    }
+}

@@ -7,6 +7,7 @@
 use crate::judge::impact::FaultFacts;
 use crate::judge::timeouts::{injected_delay, recovery_timeout};
 use crate::world::run::RunLog;
+use aftermath_systems::claim::FaultKind;
 use aftermath_systems::operator::OperatorClass;
 use aftermath_systems::plan::Plan;
 use aftermath_systems::protocol::{Nanos, NodeId};
@@ -34,11 +35,31 @@ pub fn outages(run: &RunLog, faults: &[FaultFacts], overloaded: bool) -> Vec<Out
     let mut all = Vec::new();
     for fault in faults {
         let instance = systems.node(fault.node).instance;
-        let has_spare = fault.kind.kills() && systems.instance(instance).replicas.len() > 1;
-        let failover = outage(fault.hit.at, fault.hit.at);
-        let mut others = faults.iter().filter(|other| other.hit.fault != fault.hit.fault);
-        if !has_spare || others.any(|other| whole(other).overlaps(failover)) {
+        let stops = fault.kind.kills() || fault.kind == FaultKind::Pause;
+        if !stops || systems.instance(instance).replicas.len() < 2 {
             all.push(whole(fault));
+            continue;
+        }
+        let mut failover = outage(fault.hit.at, fault.hit.at);
+        let others = || faults.iter().filter(|other| other.hit.fault != fault.hit.fault);
+        if !fault.kind.kills() || others().any(|other| whole(other).overlaps(failover)) {
+            // Other faults delay the failover, and a second kill may prevent it.
+            let mut is_prevented = false;
+            let mut others: Vec<_> = others().map(|own| (whole(own), own.kind.kills())).collect();
+            others.sort_unstable();
+            for (other, kills) in others {
+                if other.overlaps(failover) {
+                    failover.extend(other);
+                    is_prevented |= kills;
+                }
+            }
+            let took_over = run.first_mark(instance, "took-over", failover.start);
+            if is_prevented || !took_over.is_some_and(|at| failover.contains(at)) {
+                all.push(whole(fault));
+            } else {
+                all.push(failover);
+                all.extend(fault.hit.healed.map(|back| outage(back, back)));
+            }
             continue;
         }
         // An undisturbed spare must take over however long the machine is down. A strategy may
@@ -53,8 +74,7 @@ pub fn outages(run: &RunLog, faults: &[FaultFacts], overloaded: bool) -> Vec<Out
     all.dedup_by(|later, earlier| {
         let overlaps = later.overlaps(*earlier);
         if overlaps {
-            earlier.healed = earlier.healed.max(later.healed);
-            earlier.deadline = earlier.deadline.max(later.deadline);
+            earlier.extend(*later);
         }
         overlaps
     });
@@ -102,6 +122,11 @@ pub fn passed_by(run: &RunLog, at: Nanos) -> Nanos {
 impl Outage {
     pub fn contains(self, at: Nanos) -> bool {
         (self.start..=self.deadline).contains(&at)
+    }
+
+    fn extend(&mut self, other: Outage) {
+        self.healed = self.healed.max(other.healed);
+        self.deadline = self.deadline.max(other.deadline);
     }
 
     fn overlaps(self, other: Outage) -> bool {

@@ -4,7 +4,7 @@ use super::consumers::INPUTS;
 use super::{Place, consumers};
 use aftermath_harness::Registry;
 use aftermath_harness::explore::campaign::Campaign;
-use aftermath_harness::scenario::load;
+use aftermath_harness::scenario::load_file;
 use serde_json::Value;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::thread;
@@ -91,7 +91,7 @@ impl Case {
         // Through the library: the command would spend most of its time on the report.
         let registry = aftermath_real::with_engines(Registry::built_in());
         let path = place.write("case.toml", &scenario);
-        let scenarios = [load(path.as_ref(), &registry).expect("the scenario is valid")];
+        let scenarios = [load_file(path.as_ref(), &registry).expect("the scenario is valid")];
         let campaign = Campaign::of(&scenarios);
         campaign.check().map_err(|why| format!("{consumer}: {why}"))?;
         let record = &serde_json::to_value(&campaign.run(&|_| ()).records[0]).expect("it is JSON");

@@ -125,7 +125,7 @@ pub fn judge(case: &Comparison) -> RunVerdict {
     }
     let (unexplained, examples) = excuses.unexplained();
     if let (Some(first), Some(at)) = (unexplained.first(), claims::late_timeout(case)) {
-        evidence.after_healing = AfterHealing::Untested(format!(
+        evidence.after_healing = AfterHealing::NotSeen(format!(
             "transactions still timed out at {}, from a backlog or a bug; raise \
              `sink.transaction_timeout` ({first})",
             words::seconds(at)

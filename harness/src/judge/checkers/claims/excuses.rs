@@ -8,6 +8,7 @@ use crate::judge::outages::{Outage, passed_by};
 use crate::judge::signature::UNEXPLAINED;
 use crate::plan::reach::span_ns;
 use crate::scenario::sections::Reads;
+use crate::world::Ended;
 use crate::world::machine::Delivery;
 use aftermath_reports::record::{Checker, Witness};
 use aftermath_reports::words;
@@ -136,8 +137,11 @@ impl Excuse {
     /// When the last input was due for which this kind of error is excused, ns.
     fn last_input(&self, case: &Comparison, kind: Checker) -> Nanos {
         let systems = &case.run.plan.systems;
-        let Answer::Claim(Claim { value, settles: true, .. }) = self.answer else {
-            return Nanos::MAX;
+        let value = match self.answer {
+            Answer::Claim(claim) if claim.settles || case.run.ended == Ended::Drained => {
+                claim.value
+            }
+            _ => return Nanos::MAX,
         };
         let last = self.outage.last_input(case.run);
         let instances: usize = fanning_out(systems).map(|plan| plan.instances.len()).sum();

@@ -77,13 +77,13 @@ pub fn excuses<'a>(case: &'a Comparison<'a>) -> Excuses<'a> {
         }
         repairs.add(case, failover);
     }
-    if repeats_pass_a_resend(case) {
+    if let Some(at) = repeats_pass_a_resend(case) {
         let why = "fencing is off, and two neighbours lost their leaders";
-        excuses.add(Answer::NotCovered(why), case.failovers[0].at);
+        excuses.add(Answer::NotCovered(why), at);
     }
-    if old_leader_is_heard(case) {
+    if let Some(at) = old_leader_is_heard(case) {
         let why = "fencing and deduplication are off, and a replaced leader went on";
-        excuses.add(Answer::NotCovered(why), case.failovers[0].at);
+        excuses.add(Answer::NotCovered(why), at);
     }
     if let Some(rescale) = systems.rescale
         && let Some(failed) = moves_during_a_replay(case)
@@ -187,26 +187,31 @@ fn gap(systems: &Plan, operator: OperatorId) -> Answer {
     })
 }
 
-/// Whether tuples of a replaced leader may arrive before older ones that its receiver has requested
+/// Since when tuples of a replaced leader may arrive before older ones that its receiver requested
 /// again. The receiver would drop the requested ones as duplicates. A receiver requests tuples only
 /// after a failover of its own, and with fencing it refuses those of a replaced leader.
-fn repeats_pass_a_resend(case: &Comparison) -> bool {
+fn repeats_pass_a_resend(case: &Comparison) -> Option<Nanos> {
     let systems = &case.run.plan.systems;
     let hit = case.failovers.iter().flat_map(|failover| operators_hit(systems, failover.node));
     let hit: BTreeSet<OperatorId> = hit.collect();
     let instances = hit.iter().flat_map(|operator| &systems.operator(*operator).instances);
-    let mut inputs = instances.flat_map(|instance| &systems.instance(*instance).inputs);
+    let inputs = instances.flat_map(|instance| &systems.instance(*instance).inputs);
     // The operators of a region return to one checkpoint, and drop what was sent before.
-    inputs.any(|channel| {
+    let pairs = inputs.filter_map(|channel| {
         let edge = systems.edge(systems.channel(*channel).edge);
         let is_heard = !edge.contract.fences && !systems.is_internal(*channel);
-        is_heard && hit.contains(&edge.from)
-    })
+        (is_heard && hit.contains(&edge.from)).then_some([edge.from, edge.to])
+    });
+    let neighbours: BTreeSet<OperatorId> = pairs.flatten().collect();
+    let causes = case.failovers.iter().filter(|failover| {
+        operators_hit(systems, failover.node).iter().any(|own| neighbours.contains(own))
+    });
+    causes.map(|failover| failover.at).min()
 }
 
-/// Whether operators with state take old tuples from a leader that was replaced and lived on. They
+/// Since when stateful operators take old tuples from a leader that was replaced and lived on. They
 /// may answer to them at any time.
-fn old_leader_is_heard(case: &Comparison) -> bool {
+fn old_leader_is_heard(case: &Comparison) -> Option<Nanos> {
     let systems = &case.run.plan.systems;
     let is_heard = |edge: &EdgePlan| {
         let into_task = systems.operator(edge.to).operator().is_some();
@@ -216,8 +221,8 @@ fn old_leader_is_heard(case: &Comparison) -> bool {
         let mut hit = operators_hit(systems, failover.node).into_iter();
         hit.any(|operator| undisturbed(systems, operator).downstream != Downstream::Stateless)
     };
-    let mut lived_on = case.failovers.iter().filter(|failover| !failover.killed);
-    systems.edges.iter().any(is_heard) && lived_on.any(has_state_behind)
+    let causes = case.failovers.iter().filter(|own| !own.killed && has_state_behind(own));
+    causes.map(|failover| failover.at).min().filter(|_| systems.edges.iter().any(is_heard))
 }
 
 /// The take-over during whose replay keys moved to other instances, ns. Receivers know an
