@@ -246,7 +246,7 @@ for = "100ms""#;
 
 #[test]
 fn a_lasting_fault_excuses_nothing_after_the_spare_took_over() {
-    let unrelated = "[[fault]]\nslow-node.node = 'sink'\nat = '101ms'\nfor = '1ms'";
+    let unrelated = "[[fault]]\nslow-node.node = 'source'\nat = '101ms'\nfor = '1ms'";
     for kind in ["machine-loss", "pause"] {
         let lasting = format!("[[fault]]\n{kind}.node = 'map'\nat = '100ms'\nfor = '5s'");
         let scenario = scenario("amnesia", "chain", &[&lasting, unrelated]);
