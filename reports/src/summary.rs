@@ -180,7 +180,9 @@ impl Report {
 
     /// The most typical run of a row among those that have been told.
     pub fn typical(&self, row: &Row) -> Option<&ToldRun> {
-        let own: Vec<&ToldRun> = self.stories.iter().filter(|told| row.has(&told.run)).collect();
+        // A run that failed has an empty story.
+        let drawn = self.stories.iter().filter(|told| told.story != Story::default());
+        let own: Vec<&ToldRun> = drawn.filter(|told| row.has(&told.run)).collect();
         let is_told = |seed, stratum| {
             own.iter().any(|told| (told.run.seed, told.run.stratum) == (seed, stratum))
         };

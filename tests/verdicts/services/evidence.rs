@@ -22,6 +22,7 @@ fn assert_no_guarantee(name: &str, results: &Results, shown: &str) {
     for text in files.into_iter().map(|file| file.expect("it is written")).chain([terminal]) {
         let text = text.replace('\u{a0}', " ");
         assert!(text.contains("no guarantee shown") && text.contains(shown), "{shown}:\n{text}");
+        assert!(!text.contains("\n  \n\n"), "an empty dataflow is drawn:\n{text}");
         for claim in [
             "delivered every output",
             "= exactly once",
