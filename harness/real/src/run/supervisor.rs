@@ -43,7 +43,10 @@ impl<E: Engine> World<'_, E> {
     /// If the built-in consumer fails, which says nothing about the engine.
     pub(super) async fn supervise(&mut self) -> io::Result<()> {
         match self.processes.attend().await {
-            Some((Part::Consumer, how)) => self.consumer_exited(&how)?,
+            Some((Part::Consumer, how)) => {
+                self.read_outputs(true).await?;
+                self.consumer_exited(&how)?;
+            }
             Some((Part::Engine, how)) => self.fail(Part::Engine, how)?,
             None => {}
         }

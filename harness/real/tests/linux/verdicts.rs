@@ -82,10 +82,12 @@ impl Case {
         let program = std::env::current_exe().expect("it runs").display().to_string();
         let mut command = vec![program.as_str(), consumers::COMMAND];
         command.extend(consumer.split(' '));
+        // A paused consumer is replaced, so only later inputs show service after healing.
+        let rate = if *fault == PAUSE { 4 } else { 12 };
         let scenario = format!(
             "seeds = '0..1'\n{settings}\nengine.name = 'embedded'\n\
              engine.promises = ['{guarantee}']\nengine.consumer = {command:?}\n\
-             input = {{ rate_per_s = 12, generated = {{ tuples = {INPUTS}, keys = 3 }} }}\n\
+             input = {{ rate_per_s = {rate}, generated = {{ tuples = {INPUTS}, keys = 3 }} }}\n\
              [[fault]]\nat = '2s'\n{fault}\n"
         );
         // Through the library: the command would spend most of its time on the report.
