@@ -138,7 +138,7 @@ impl Trials<'_> {
         shown.then(|| Size::of(&case.config, &log.plan, run.record.length_ns))
     }
 
-    /// Whether a run is broken without its planted bug, too. `None`: the search is over.
+    /// Whether a run is broken or unproven without its planted bug. `None`: the search is over.
     pub fn fails_without_bug(&mut self, config: &RunConfig) -> Option<bool> {
         if self.is_over() {
             return None;
@@ -149,7 +149,7 @@ impl Trials<'_> {
         (self.limits.progress)(self.used);
         let (record, _) =
             judge(&honest, &honest.cases[0], RunId { seed: self.seed, stratum: None });
-        Some(record.status == Status::Broken)
+        Some(record.status == Status::Broken || record.unproven.is_some())
     }
 
     /// The run without faults: most trials change faults only.
