@@ -31,7 +31,7 @@ pub struct RunLog {
     pub length_ns: Nanos,
     /// The outputs of all sinks, in the order in which a reader sees them.
     pub deliveries: Vec<Delivery>,
-    /// See [`Seen::rewrites`].
+    /// Other writes to a table. They are no duplicates, but readers saw their values.
     pub rewrites: Vec<Delivery>,
     /// The longest time for which a reader saw an older row of a table than before, ns; `None`: the
     /// reader sees no table.
