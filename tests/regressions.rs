@@ -25,6 +25,7 @@ const NAMES: &[&str] = &[
     "handshake-upstream-backup",
     "heartbeats-behind-data",
     "held-and-lost",
+    "join-matches-more",
     "joined-before-it-died",
     "late-input",
     "later-than-one-waits",

@@ -9,7 +9,8 @@
 //! enough if it is at least eight times the interval M plus the span W, and four times that and
 //! what a trim takes (two saves, six hops, waiting for links and stores); a shorter one is not
 //! judged, nor is anything where more comes in than is worked off, nor a stretch in which more
-//! comes in later on, as a whole or in its largest burst.
+//! comes in later on, as a whole or in its largest burst. The outputs of a join vary with its
+//! keys, so growth that the reference run's output rate explains is not judged either.
 
 use super::Comparison;
 use crate::plan::RunPlan;
@@ -40,7 +41,7 @@ pub fn check(case: &Comparison) -> Memory {
                 Time::MoreThanNs(_) => Nanos::MAX,
                 Time::None => from.at,
             });
-            stretch(case.run, repaired.max(recovered.max().unwrap_or(0)), end)
+            stretch(case.run, case.twin, repaired.max(recovered.max().unwrap_or(0)), end)
         }
     };
     let steady = !case.twin_facts.overloaded;
@@ -49,12 +50,7 @@ pub fn check(case: &Comparison) -> Memory {
         .filter(|_| steady)
         .filter_map(|(which, stretch)| Some((which, stretch?)))
         .collect();
-    let broken = judged.iter().find(|(_, quarters)| {
-        let [second, last] = quarters;
-        grows(second.max, last.max)
-            && grows(second.median, last.median)
-            && grows(second.min, last.min)
-    });
+    let broken = judged.iter().find(|(_, [second, last])| last.exceeds(second));
     let witness = broken.map(|(which, [second, last])| Witness {
         checker: Checker::Memory,
         subject: format!("retained tuples, {which}"),
@@ -110,6 +106,24 @@ pub struct Quarter {
     max: u64,
     median: u64,
     min: u64,
+    /// Outputs of the reference run in this quarter.
+    outputs: u64,
+}
+
+impl Quarter {
+    fn exceeds(&self, earlier: &Quarter) -> bool {
+        grows(earlier.max, self.max)
+            && grows(earlier.median, self.median)
+            && grows(earlier.min, self.min)
+    }
+
+    /// Whether more outputs explain the growth since `earlier`. They never do if memory no longer
+    /// falls back to the earlier median.
+    fn follows_outputs(&self, earlier: &Quarter) -> bool {
+        let [max, median, min] = [earlier.max, earlier.median, earlier.min]
+            .map(|retained| retained * self.outputs / earlier.outputs.max(1));
+        self.min <= earlier.median && !self.exceeds(&Quarter { max, median, min, ..*earlier })
+    }
 }
 
 /// The shortest stretch over which memory is judged, ns. `waiting`: the longest that anything has
@@ -124,7 +138,7 @@ pub fn shortest_stretch(plan: &RunPlan, waiting: Nanos) -> Nanos {
 }
 
 /// Judges [from, to), if that is long enough.
-pub fn stretch(run: &RunLog, from: Nanos, to: Nanos) -> Option<Stretch> {
+pub fn stretch(run: &RunLog, reference: &RunLog, from: Nanos, to: Nanos) -> Option<Stretch> {
     let waiting = run.waiting.iter().copied().max().unwrap_or(0);
     if to.saturating_sub(from) < shortest_stretch(&run.plan, waiting) {
         return None;
@@ -148,6 +162,7 @@ pub fn stretch(run: &RunLog, from: Nanos, to: Nanos) -> Option<Stretch> {
             return None;
         }
     }
+    let outputs_before = |at| reference.deliveries.partition_point(|output| output.at < at) as u64;
     let of = |from: Nanos, to: Nanos| {
         let inside = samples(run).filter(|(at, _)| (from..to).contains(at));
         let mut retained: Vec<u64> = inside.map(|(_, retained)| retained).collect();
@@ -156,9 +171,11 @@ pub fn stretch(run: &RunLog, from: Nanos, to: Nanos) -> Option<Stretch> {
             max: retained.last().copied().unwrap_or(0),
             min: retained.first().copied().unwrap_or(0),
             median: retained.get(retained.len() / 2).copied().unwrap_or(0),
+            outputs: outputs_before(to) - outputs_before(from),
         }
     };
-    Some([of(from + quarter, from + 2 * quarter), of(to - quarter, to)])
+    let (second, last) = (of(from + quarter, from + 2 * quarter), of(to - quarter, to));
+    (!last.exceeds(&second) || !last.follows_outputs(&second)).then_some([second, last])
 }
 
 fn samples(run: &RunLog) -> impl Iterator<Item = (Nanos, u64)> + '_ {

@@ -59,7 +59,7 @@ impl TwinFacts {
             outputs: twin.deliveries.len() as u64,
             out_of_time: is_out_of_time(twin),
             wrong: reference::check(twin),
-            memory: memory::stretch(twin, 0, twin.plan.systems.workload.end_at),
+            memory: memory::stretch(twin, twin, 0, twin.plan.systems.workload.end_at),
         }
     }
 }
