@@ -1,8 +1,8 @@
 //! A service on tokio under faults, as a test of one's own has it: in processes, with sockets, and
 //! judged at its sink.
 
-use aftermath::net::{TcpListener, TcpStream};
 use aftermath::{Guarantee, Results, Scenario, ServiceEntry, Sink, Status, System, service};
+use aftermath_net::net::{TcpListener, TcpStream};
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;

@@ -1,26 +1,18 @@
-//! Runs strategies in simulated worlds, injects faults and judges the outputs.
+//! The aftermath command line, and the exploration that only it offers.
 //!
-//! A run is a chain of plain values, one module each: [`scenario`] reads a file into
-//! configurations. [`plan`] adds a seed and decides everything beforehand, with the [`faults`].
-//! [`world`] runs the plan and keeps a log. [`judge`] compares the log with that of the *twin*, the
-//! same plan without faults, and writes a record. [`explore`] does many runs, and [`cli`] is the
-//! command line.
+//! [`cli`] has one file for each command. [`explore`] has sweeps, searches, shrinking, baselines
+//! and the folders of campaigns. The other modules are re-exported from `aftermath-runner` and
+//! `aftermath-core`.
 
 pub mod campaign;
 pub mod cli;
 pub mod explore;
-pub mod faults;
-mod hash;
-pub mod hosts;
-pub mod judge;
-pub mod plan;
-mod registry;
-pub mod scenario;
-pub mod seed;
-pub mod units;
-pub mod world;
 
-pub use registry::{EngineEntry, OptionDoc, OptionKind, Options, Program, Registry, ServiceEntry};
+pub use aftermath_core::{
+    EngineEntry, OptionDoc, OptionKind, Options, Program, Registry, ServiceEntry, faults, hosts,
+    seed, units,
+};
+pub use aftermath_runner::{judge, plan, scenario, world};
 // The path under which programs written for release ab02119 import it.
 #[doc(hidden)]
 pub use scenario::formulas;

@@ -14,18 +14,7 @@ use minijinja::context;
 use minijinja::value::Serde;
 use serde::Serialize;
 
-/// An output that did not come as expected: a line of `compare.csv`.
-pub struct Difference {
-    /// The name of a checker, or `reordered`.
-    pub what: &'static str,
-    pub id: String,
-    pub expected: String,
-    pub observed: String,
-    /// The observed file, or the expected one for a lost output.
-    pub file: String,
-    /// Where it is in that file; of a duplicate the lines of all copies.
-    pub line: String,
-}
+pub use aftermath_record::difference::Difference;
 
 /// All differences as CSV.
 pub fn csv(differences: &[Difference]) -> String {

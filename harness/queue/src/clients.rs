@@ -2,7 +2,7 @@
 
 use crate::protocol::{Client, Message, Placed, Request};
 use crate::sink::Write;
-use aftermath_harness::scenario::claims::Claims;
+use aftermath_core::claims::Claims;
 use aftermath_service::{Input, Inputs};
 use std::convert::Infallible;
 use std::io;

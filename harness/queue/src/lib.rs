@@ -17,9 +17,9 @@ mod settings;
 mod sink;
 mod store;
 
-use aftermath_harness::hosts::{Hosts, HostsPlan, NoRun, Seen};
-use aftermath_harness::scenario::claims::Claims;
-use aftermath_harness::{EngineEntry, Registry};
+use aftermath_core::claims::Claims;
+use aftermath_core::hosts::{Hosts, HostsPlan, NoRun, Seen};
+use aftermath_core::{EngineEntry, Registry};
 use aftermath_service::{Service, System};
 use settings::Settings;
 use std::sync::{Arc, OnceLock};

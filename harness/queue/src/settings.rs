@@ -1,6 +1,6 @@
 //! The settings in which message queues differ when something fails.
 
-use aftermath_harness::{OptionDoc, OptionKind, Options};
+use aftermath_core::{OptionDoc, OptionKind, Options};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

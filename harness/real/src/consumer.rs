@@ -10,8 +10,8 @@
 use crate::engine::{Client, Engine, connect, in_time};
 use crate::engines::consume_from;
 use crate::sink::Sink;
-use aftermath_harness::Options;
-use aftermath_harness::scenario::claims::Claims;
+use aftermath_core::Options;
+use aftermath_core::claims::Claims;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::ffi::OsString;

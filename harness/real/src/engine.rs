@@ -5,7 +5,7 @@
 //! fail or never return: callers use [`in_time`], and connect again.
 
 use crate::sink::Row;
-use aftermath_harness::{OptionDoc, Options};
+use aftermath_core::{OptionDoc, Options};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::io;

@@ -2,7 +2,7 @@
 //! are told how to build the clients in before anything runs.
 
 use crate::engine::{Client, Count, Delivery, Message};
-use aftermath_harness::Options;
+use aftermath_core::Options;
 use std::io;
 
 /// There is none.

@@ -6,7 +6,7 @@
 //!
 //! The engine and the consumer are processes of their own, which faults kill and stop. The sink is
 //! a file of SQLite. The source and the proxies, which break and hold connections, are part of the
-//! command. The run is judged as that of a service: see [`aftermath_harness::hosts`].
+//! command. The run is judged as that of a service: see [`aftermath_core::hosts`].
 //!
 //! | file | |
 //! |---|---|
@@ -41,7 +41,7 @@ mod sink;
 mod source;
 mod values;
 
-use aftermath_harness::Registry;
+use aftermath_core::Registry;
 
 /// Adds all engines to a registry.
 ///

@@ -2,9 +2,9 @@
 //! do, it collects messages for some time and sends them together.
 
 use crate::engine::{ANSWER, Client, Engine, Message, SLOW_ANSWER, connect};
-use aftermath_harness::Options;
-use aftermath_harness::hosts::{HostsPlan, Sent};
-use aftermath_harness::scenario::claims::Claims;
+use aftermath_core::Options;
+use aftermath_core::claims::Claims;
+use aftermath_core::hosts::{HostsPlan, Sent};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::convert::Infallible;

@@ -1,6 +1,6 @@
 //! Separates values that a fault changed from values that differ in every run, such as timestamps.
 
-use aftermath_harness::hosts::Output;
+use aftermath_core::hosts::Output;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The inputs for which `run` has a value that `reference` does not have.

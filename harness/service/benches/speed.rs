@@ -2,7 +2,7 @@
 //! of the same service on plain turmoil. The first number includes the process of each run:
 //! `cargo bench -p aftermath-service`. It fails beyond the limits. Only Linux tells these times.
 
-use aftermath_harness::hosts::{Hosts, HostsPlan, Input};
+use aftermath_core::hosts::{Hosts, HostsPlan, Input};
 use aftermath_service::{Service, Sink, System};
 use std::time::Duration;
 

@@ -12,7 +12,7 @@
 //!
 //! [`Service::new`]: crate::Service::new
 
-use aftermath_harness::hosts::{HostsPlan, NoRun, Seen};
+use aftermath_core::hosts::{HostsPlan, NoRun, Seen};
 use std::cell::Cell;
 use std::ffi::OsString;
 use std::io::{Read, Write};

@@ -1,6 +1,6 @@
 //! Explains why two runs of one seed differ.
 
-use aftermath_harness::hosts::{Packet, Seen};
+use aftermath_core::hosts::{Packet, Seen};
 
 /// The first difference between two runs of the same plan, its usual causes, and the remedies.
 pub(crate) fn difference(first: &Seen, second: &Seen) -> Option<String> {

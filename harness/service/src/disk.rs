@@ -4,8 +4,8 @@
 //! process loses nothing: its operating system has the writes. A loss of power loses all that was
 //! not synced. A kill does the same if the disk tears, or if it has lied about a sync.
 
-use aftermath_harness::faults::StorageEffect;
-use aftermath_harness::seed::{Draw, Seed};
+use aftermath_core::faults::StorageEffect;
+use aftermath_core::seed::{Draw, Seed};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Error, ErrorKind, Result};

@@ -1,8 +1,8 @@
 //! The log of a run, which client, sink and hosts write while it goes on.
 
 use crate::Input;
-use aftermath_harness::hosts::{HostMark, HostsPlan, Output, Sent};
-use aftermath_harness::seed::Draw;
+use aftermath_core::hosts::{HostMark, HostsPlan, Output, Sent};
+use aftermath_core::seed::Draw;
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};

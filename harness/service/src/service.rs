@@ -4,7 +4,7 @@ use crate::apart::{self, Way};
 use crate::difference::difference;
 use crate::watch::Progress;
 use crate::{System, panics, run};
-use aftermath_harness::hosts::{Hosts, HostsPlan, NoRun, Seen};
+use aftermath_core::hosts::{Hosts, HostsPlan, NoRun, Seen};
 use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
@@ -89,7 +89,7 @@ fn run_here(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use aftermath_harness::hosts::Input;
+    use aftermath_core::hosts::Input;
 
     #[test]
     fn a_host_that_waits_in_real_time_is_named() {

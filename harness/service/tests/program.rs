@@ -1,6 +1,6 @@
 //! A program, not a test of libtest: it is started again with its own arguments for each run.
 
-use aftermath_harness::hosts::{Hosts, HostsPlan, Input};
+use aftermath_core::hosts::{Hosts, HostsPlan, Input};
 use aftermath_service::{Host, Service, Sink, System};
 
 fn main() {

@@ -9,7 +9,7 @@ use crate::scenario::config::Worlds;
 use crate::scenario::parameter::Amount;
 use aftermath_systems::options::{parse_duration, parse_percent};
 use aftermath_systems::protocol::Nanos;
-use clap::builder::PossibleValue;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args as ClapArgs, Parser, Subcommand, ValueEnum};
 use std::num::NonZeroUsize;
 use std::ops::Range;
@@ -69,7 +69,7 @@ pub struct Selection {
     #[arg(long, value_name = "N", value_parser = jobs)]
     pub jobs: Option<u16>,
     /// Where to run it; both must agree exactly. Default: the scenario's, or events
-    #[arg(long, value_enum, value_name = "WORLD")]
+    #[arg(long, value_name = "WORLD", value_parser = worlds())]
     pub world: Option<Worlds>,
 }
 
@@ -209,7 +209,7 @@ pub struct ReplayArgs {
     #[arg(long, value_name = "NAME")]
     pub engine: Option<String>,
     /// Where to run it; both must agree exactly. Default: the scenario's, or events
-    #[arg(long, value_enum, value_name = "WORLD")]
+    #[arg(long, value_name = "WORLD", value_parser = worlds())]
     pub world: Option<Worlds>,
     /// Also print every event of every node and its effects: all, or with --trace=1.5s..2s those
     /// from 1.5 s on and before 2 s
@@ -299,7 +299,7 @@ pub struct CompareArgs {
     #[arg(value_name = "OBSERVED")]
     pub observed: PathBuf,
     /// The guarantee that must hold; without it the outcome is told, and nothing fails
-    #[arg(long, value_enum, value_name = "GUARANTEE")]
+    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
     pub claims: Option<Claims>,
     /// The column that names an output; several with commas
     #[arg(long, value_name = "COLUMN", default_value = "id", value_delimiter = ',')]
@@ -374,22 +374,19 @@ pub enum Format {
     Json,
 }
 
-impl ValueEnum for Claims {
-    fn value_variants<'a>() -> &'a [Claims] {
-        &[Claims::AtLeastOnce, Claims::AtMostOnce, Claims::ExactlyOnce]
-    }
-
-    fn to_possible_value(&self) -> Option<PossibleValue> {
-        Some(PossibleValue::new(self.name()))
-    }
+/// Accepts the names of these values, and lists them in `--help`.
+fn one_of<T: Copy + Send + Sync + 'static>(
+    named: Vec<(&'static str, T)>,
+) -> impl TypedValueParser<Value = T> {
+    PossibleValuesParser::new(named.iter().map(|(name, _)| *name)).map(move |given| {
+        named.iter().find(|(name, _)| *name == given).expect("clap checked the name").1
+    })
 }
 
-impl ValueEnum for Worlds {
-    fn value_variants<'a>() -> &'a [Worlds] {
-        &[Worlds::Events, Worlds::Turmoil, Worlds::Both]
-    }
+fn guarantees() -> impl TypedValueParser<Value = Claims> {
+    one_of(Claims::ALL.map(|claims| (claims.name(), claims)).to_vec())
+}
 
-    fn to_possible_value(&self) -> Option<PossibleValue> {
-        Some(PossibleValue::new(self.name()))
-    }
+fn worlds() -> impl TypedValueParser<Value = Worlds> {
+    one_of(Worlds::ALL.to_vec())
 }

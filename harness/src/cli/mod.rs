@@ -6,6 +6,7 @@ mod check;
 mod choose;
 mod compare;
 mod completions;
+mod debug_log;
 mod engines;
 mod exit;
 mod failures;

@@ -2,6 +2,7 @@
 
 use super::args::{Format, ReplayArgs};
 use super::choose::choose;
+use super::debug_log::with_debug_log;
 use super::engines;
 use super::exit::Exit;
 use super::output::{Output, UsageError, complain, disagree, wrong};
@@ -15,7 +16,6 @@ use crate::plan::RunPlan;
 use crate::scenario::config::{AnyCase, Worlds};
 use crate::seed::Seed;
 use crate::world::agreement;
-use crate::world::narrator::narrated;
 use crate::world::trace;
 use aftermath_reports::explain::in_full;
 use aftermath_reports::figures;
@@ -52,7 +52,8 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     let colour = anstream::AutoStream::choice(&std::io::stderr()) != anstream::ColorChoice::Never;
     // A story is told once: the first time in one world only.
     let one = if worlds == Worlds::Both { Worlds::Events } else { worlds };
-    let (first, _) = narrated(colour, || agreement::run(one, &plan(), true)).map_err(wrong)?;
+    let (first, _) =
+        with_debug_log(colour, || agreement::run(one, &plan(), true)).map_err(wrong)?;
     let (second, differs) = agreement::run(worlds, &plan(), true);
     if let Some(difference) = trace::first_difference(&first, &second) {
         let told = differs.map_or(String::new(), |told| format!("the two worlds differ:\n{told}"));

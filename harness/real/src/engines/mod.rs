@@ -3,7 +3,7 @@
 use crate::consumer::{Given, Wiring, consume};
 use crate::engine::{Client, Engine};
 use crate::hosts::Runs;
-use aftermath_harness::{EngineEntry, Options};
+use aftermath_core::{EngineEntry, Options};
 use std::io;
 use std::sync::Arc;
 

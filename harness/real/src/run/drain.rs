@@ -1,6 +1,6 @@
 //! When a run ends. scenarios/REAL.md lists the waits for users.
 
-use aftermath_harness::hosts::HostsPlan;
+use aftermath_core::hosts::HostsPlan;
 
 pub const SECOND: u64 = 1_000_000_000;
 

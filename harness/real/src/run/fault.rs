@@ -2,8 +2,8 @@
 
 use crate::identity::Identity;
 use crate::proxy::{ANSWERS, REQUESTS};
-use aftermath_harness::faults::{self, Effect, Left, LinkEffect};
-use aftermath_harness::hosts::{HostAt, HostFault, HostPlace, Struck};
+use aftermath_core::faults::{self, Effect, Left, LinkEffect};
+use aftermath_core::hosts::{HostAt, HostFault, HostPlace, Struck};
 
 /// A process that faults can hit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -216,7 +216,7 @@ impl Fault {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use aftermath_harness::faults::ALL;
+    use aftermath_core::faults::ALL;
 
     #[test]
     fn each_fault_strikes_or_is_refused_with_the_reason() {

@@ -4,7 +4,7 @@ use super::World;
 use super::fault::{Action, Link, Part, State};
 use crate::engine::{Client, Engine};
 use crate::source::Source;
-use aftermath_harness::scenario::claims::Claims;
+use aftermath_core::claims::Claims;
 use rustix::process::Signal;
 use std::io;
 

@@ -4,8 +4,8 @@ use super::World;
 use super::drain::Outstanding;
 use crate::engine::{Client, Engine};
 use crate::source::Source;
-use aftermath_harness::hosts::{Pending, PendingInputs};
-use aftermath_harness::scenario::claims::Claims;
+use aftermath_core::claims::Claims;
+use aftermath_core::hosts::{Pending, PendingInputs};
 
 /// Work is pending, and it is not known for which inputs.
 pub fn unknown(why: impl Into<String>) -> Pending {

@@ -4,7 +4,7 @@ use super::World;
 use super::drain::SECOND;
 use super::fault::Part;
 use crate::engine::Engine;
-use aftermath_harness::hosts::HostEnd;
+use aftermath_core::hosts::HostEnd;
 use std::io;
 
 /// The delay before a restart, ns. It doubles with each exit in a row, four times at most.

@@ -1,6 +1,6 @@
 //! The packets that kernels exchange.
 
-use aftermath_harness::hosts::PacketKind;
+use aftermath_core::hosts::PacketKind;
 use aftermath_systems::operator::mix;
 use bytes::Bytes;
 use std::net::SocketAddrV4;

@@ -12,7 +12,7 @@
 use super::fault::Fault;
 use super::machine::Machine;
 use super::{World, ms, strike};
-use aftermath_harness::hosts::{Packet, Pending, PendingInputs, Seen, Sent};
+use aftermath_core::hosts::{Packet, Pending, PendingInputs, Seen, Sent};
 use aftermath_systems::protocol::MILLISECOND;
 use std::collections::BTreeSet;
 use std::ops::Range;

@@ -1,8 +1,8 @@
 //! A fault during a run: when it is on, the hosts and links that it hits, and its effects.
 
 use super::ms;
-use aftermath_harness::faults::{self, Effect, LinkEffect, Place};
-use aftermath_harness::hosts::{HostAt, HostFault, HostMark, HostPlace, Struck};
+use aftermath_core::faults::{self, Effect, LinkEffect, Place};
+use aftermath_core::hosts::{HostAt, HostFault, HostMark, HostPlace, Struck};
 use aftermath_systems::protocol::MILLISECOND;
 
 pub(crate) struct Fault {

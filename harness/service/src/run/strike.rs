@@ -5,7 +5,7 @@ use super::fault::Fault;
 use super::ms;
 use crate::kernel::{PROBE_AFTER, Packet};
 use crate::log::Again;
-use aftermath_harness::faults::{Effect, Left, LinkEffect};
+use aftermath_core::faults::{Effect, Left, LinkEffect};
 use std::collections::BTreeSet;
 
 /// Whether a fault is sure to begin or to end, so that the run has to wait for it.

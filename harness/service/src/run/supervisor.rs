@@ -6,7 +6,7 @@
 
 use super::World;
 use super::fault::Fault;
-use aftermath_harness::hosts::{CLIENT_EXITED, HostEnd, OUTSIDE, Seen};
+use aftermath_core::hosts::{CLIENT_EXITED, HostEnd, OUTSIDE, Seen};
 use aftermath_systems::protocol::MILLISECOND;
 
 const RESTART_DELAY_MS: u64 = 100;

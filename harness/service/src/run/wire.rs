@@ -7,9 +7,9 @@ use super::fault::Fault;
 use super::ms;
 use super::order::{Order, Place};
 use crate::kernel::{EndId, Packet};
-use aftermath_harness::faults::{Effect, LinkEffect};
-use aftermath_harness::hosts::PacketKind;
-use aftermath_harness::seed::Draw;
+use aftermath_core::faults::{Effect, LinkEffect};
+use aftermath_core::hosts::PacketKind;
+use aftermath_core::seed::Draw;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// After so many ms without an answer, TCP sends a packet again.

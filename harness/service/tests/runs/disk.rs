@@ -1,7 +1,7 @@
 //! Files that survive a crash, and writes that a loss of power takes.
 
 use super::{HostFault, Service, System, accepted, fault, on, plan};
-use aftermath_harness::hosts::Hosts;
+use aftermath_core::hosts::Hosts;
 use aftermath_service::Sink;
 use aftermath_service::fs::{File, OpenOptions, read};
 use aftermath_service::net::{TcpListener, TcpStream};

@@ -3,7 +3,7 @@
 #![expect(clippy::disallowed_methods, reason = "services make these mistakes")]
 
 use super::{alone, fault, on, plan};
-use aftermath_harness::hosts::{HostEnd, Hosts};
+use aftermath_core::hosts::{HostEnd, Hosts};
 use aftermath_service::{Service, System};
 use std::io;
 use std::time::Duration;

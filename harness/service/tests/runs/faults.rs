@@ -1,8 +1,8 @@
 //! Every fault on a service that writes a journal and passes its inputs on.
 
 use super::{MS, accepted, between, fault, on, plan};
-use aftermath_harness::faults::{self, Place};
-use aftermath_harness::hosts::{HostFault, HostPlace, Hosts, NoRun, Seen};
+use aftermath_core::faults::{self, Place};
+use aftermath_core::hosts::{HostFault, HostPlace, Hosts, NoRun, Seen};
 use aftermath_service::fs::OpenOptions;
 use aftermath_service::net::{TcpListener, TcpStream, UdpSocket};
 use aftermath_service::{Input, Inputs, Service, Sink, System};

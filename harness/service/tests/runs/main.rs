@@ -10,7 +10,7 @@ mod real;
 mod same;
 mod tcp;
 
-use aftermath_harness::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, Seen, Sent};
+use aftermath_core::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, Seen, Sent};
 use aftermath_service::{Service, System};
 use std::io;
 

@@ -1,7 +1,7 @@
 //! Points that a service marks, and faults that aim at them.
 
 use super::{MS, fault, on, plan};
-use aftermath_harness::hosts::{HostAt, HostPlace, Hosts};
+use aftermath_core::hosts::{HostAt, HostPlace, Hosts};
 use aftermath_service::{Host, Service, System};
 use std::io;
 use std::time::Duration;

@@ -7,7 +7,7 @@
 )]
 
 use super::{Service, System, plan};
-use aftermath_harness::hosts::Hosts;
+use aftermath_core::hosts::Hosts;
 use aftermath_service::Sink;
 use aftermath_service::net::{TcpListener, TcpStream};
 use std::io;

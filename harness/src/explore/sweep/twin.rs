@@ -1,12 +1,12 @@
 //! The run without faults. Forks are compared with its states at the same input position, with its
 //! outputs, and with the part of its log that belongs to the fork.
 
-use crate::hash::TraceHash;
 use crate::judge::checkers::{TwinFacts, shortest_stretch};
 use crate::plan::RunPlan;
 use crate::world::machine::{Delivery, Machine, MachineLog, Stripped};
 use crate::world::run::RunLog;
 use crate::world::{EventWorld, Finished};
+use aftermath_runner::hash::TraceHash;
 use aftermath_systems::operator::Digest;
 use aftermath_systems::plan::InstancePlan;
 use aftermath_systems::protocol::{ChannelId, Nanos, SemanticId};

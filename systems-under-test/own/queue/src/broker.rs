@@ -1,7 +1,8 @@
 //! A broker: it leads, or it follows the other one.
 
-use crate::net::{OwnedReadHalf, OwnedWriteHalf, TcpListener, TcpStream};
 use crate::{BEAT, PATIENCE, PORT};
+use aftermath_net::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use aftermath_net::net::{TcpListener, TcpStream};
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Publishers and consumers.
 
-use crate::net::TcpStream;
 use crate::{BEAT, PATIENCE, PORT};
+use aftermath_net::net::TcpStream;
 use std::fmt::Display;
 use std::io::{self, ErrorKind};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};

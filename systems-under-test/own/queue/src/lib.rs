@@ -7,7 +7,6 @@
 
 mod broker;
 mod client;
-mod net;
 
 pub use broker::{Settings, serve};
 pub use client::{consume, publish};

@@ -2,7 +2,6 @@
 //! them back; what was committed survives the loss of one node.
 
 mod client;
-mod net;
 mod network;
 mod node;
 

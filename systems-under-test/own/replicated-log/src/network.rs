@@ -1,7 +1,7 @@
 //! The network by which openraft reaches other nodes.
 
-use crate::net::TcpStream;
 use crate::{Ask, PORT};
+use aftermath_net::net::TcpStream;
 use openraft::error::{
     Infallible, InstallSnapshotError, NetworkError, RPCError, RaftError, Unreachable,
 };

@@ -1,8 +1,8 @@
 //! A node of the log.
 
-use crate::net::{TcpListener, TcpStream};
 use crate::network::Peers;
 use crate::{Ask, Error, NODES, PORT};
+use aftermath_net::net::{TcpListener, TcpStream};
 use openraft::storage::Adaptor;
 use openraft::{Config, Raft};
 use openraft_memstore::{ClientRequest, MemStore, TypeConfig};

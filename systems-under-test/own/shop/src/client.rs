@@ -1,6 +1,6 @@
 //! The client of the shop, and the HTTP request that shop and client make.
 
-use crate::net::TcpStream;
+use aftermath_net::net::TcpStream;
 use http_body_util::{BodyExt, Empty};
 use hyper::body::Bytes;
 use hyper::client::conn::http1::handshake;

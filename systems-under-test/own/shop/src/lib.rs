@@ -2,7 +2,6 @@
 //! asks again, so the shop must recognise an order that it has charged.
 
 mod client;
-mod net;
 
 pub use client::buy;
 
@@ -49,7 +48,7 @@ struct Shop {
 pub async fn serve(settings: Settings) -> io::Result<()> {
     let shop = Shop { settings, charges: Arc::default() };
     let app = Router::new().route("/orders/{order}", post(take)).with_state(shop);
-    axum::serve(net::TcpListener::bind("0.0.0.0:80").await?, app).await
+    axum::serve(aftermath_net::net::TcpListener::bind("0.0.0.0:80").await?, app).await
 }
 
 async fn take(State(shop): State<Shop>, Path(order): Path<u64>) -> StatusCode {

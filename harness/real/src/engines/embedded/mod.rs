@@ -8,7 +8,7 @@ pub use broker::main;
 
 use crate::engine::{Client, Count, Delivery, Engine, Message, Site};
 use crate::part::again;
-use aftermath_harness::Options;
+use aftermath_core::Options;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind};

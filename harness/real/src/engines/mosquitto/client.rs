@@ -2,7 +2,7 @@
 
 use super::session::Session;
 use crate::engine::{Client, Count, Delivery, Message, PATIENCE};
-use aftermath_harness::Options;
+use aftermath_core::Options;
 use rumqttc::{Packet, PubAck, PubRec, Publish, QoS, Subscribe};
 use std::io;
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -1,7 +1,7 @@
 //! A client of NATS.
 
 use crate::engine::{Client, ConsumerData, Count, Delivery, LEASE, Message, PATIENCE};
-use aftermath_harness::Options;
+use aftermath_core::Options;
 use async_nats::ConnectOptions;
 use async_nats::jetstream::consumer::{PullConsumer, pull};
 use async_nats::jetstream::{self, Context, stream};

@@ -2,7 +2,7 @@
 
 use crate::engine::{Client, ConsumerData, Count, Delivery, Message};
 use crate::sink::Row;
-use aftermath_harness::Options;
+use aftermath_core::Options;
 use futures_util::future::try_join;
 use std::io;
 use std::time::Duration;

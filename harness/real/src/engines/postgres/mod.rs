@@ -7,7 +7,7 @@ use crate::left_out as client;
 
 use crate::engine::{Engine, Site};
 use crate::installed::{find, version};
-use aftermath_harness::{OptionDoc, OptionKind};
+use aftermath_core::{OptionDoc, OptionKind};
 use std::fs::{Permissions, set_permissions};
 use std::io;
 use std::os::unix::fs::{PermissionsExt, chown};

@@ -1,7 +1,7 @@
 //! A client of RabbitMQ.
 
 use crate::engine::{Client, ConsumerData, Count, Delivery, Message, PATIENCE};
-use aftermath_harness::Options;
+use aftermath_core::Options;
 use futures_util::StreamExt;
 use lapin::options::{
     BasicAckOptions, BasicConsumeOptions, BasicPublishOptions, BasicQosOptions,

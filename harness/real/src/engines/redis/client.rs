@@ -1,7 +1,7 @@
 //! A client of Redis.
 
 use crate::engine::{Client, ConsumerData, Count, Delivery, Message, PATIENCE, slowly};
-use aftermath_harness::Options;
+use aftermath_core::Options;
 use redis::aio::MultiplexedConnection;
 use redis::streams::{StreamId, StreamReadReply};
 use redis::{AsyncConnectionConfig, FromRedisValue, cmd, pipe};

@@ -4,8 +4,8 @@ mod faults;
 mod linux;
 
 use super::{MS, between, fault, on, plan};
-use aftermath_harness::hosts::{HostFault, Hosts, Seen};
-use aftermath_harness::seed::Seed;
+use aftermath_core::hosts::{HostFault, Hosts, Seen};
+use aftermath_core::seed::Seed;
 use aftermath_service::net::{TcpListener, TcpStream, lookup_host};
 use aftermath_service::{Service, Sink, System};
 use std::future::pending;

@@ -1,0 +1,278 @@
+//! Systems that are not written for aftermath: named hosts, a client that hands over inputs, and a
+//! sink that tells outputs. The plan of a run and everything that was seen of it are plain values:
+//! the program that makes the run may be another process.
+
+use crate::faults::FaultSettings;
+pub use aftermath_record::record::Computer;
+use aftermath_systems::protocol::Nanos;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// Why nothing was seen of a run, or cannot be, and what to do.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, thiserror::Error)]
+#[error("{0}")]
+pub struct NoRun(String);
+
+impl<T: Into<String>> From<T> for NoRun {
+    fn from(why: T) -> NoRun {
+        NoRun(why.into())
+    }
+}
+
+/// A system that can be run, as a scenario names it.
+pub trait Hosts: Send + Sync {
+    /// Runs it once, from nothing.
+    ///
+    /// # Errors
+    /// When the run told nothing: the end of its process, and the remedy.
+    fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun>;
+
+    /// The run without faults, with which the others are compared. It need not be made where its
+    /// outputs follow from its inputs.
+    ///
+    /// # Errors
+    /// As [`Hosts::run`].
+    fn without_faults(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+        self.run(plan)
+    }
+
+    /// Looks whether a plan can be carried out, before the first run. It is asked of engines;
+    /// services show it by a run.
+    ///
+    /// # Errors
+    /// Why it cannot, and what to do.
+    fn check(&self, _plan: &HostsPlan) -> Result<(), NoRun> {
+        Ok(())
+    }
+
+    /// Whether it runs as processes of this computer, in real time. Then two runs of one plan
+    /// differ.
+    fn is_real(&self) -> bool {
+        false
+    }
+
+    /// Compares two runs of one plan, which must be equal: the first difference, its usual causes
+    /// and the remedies.
+    fn difference(&self, first: &Seen, second: &Seen) -> Option<String> {
+        (first != second).then(|| "two runs of one seed differ".to_string())
+    }
+}
+
+/// The last hosts of a run are not of the system: the client and the sink.
+pub const OUTSIDE: usize = 2;
+
+/// All that decides a run.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct HostsPlan {
+    /// One of the variants that the system was registered with; empty if it has none.
+    pub variant: String,
+    pub seed: u64,
+    /// By number; outputs name them by it.
+    pub inputs: Vec<Input>,
+    /// From host to host, one way.
+    pub latency_ns: Nanos,
+    /// By number; empty in the run without faults.
+    pub faults: Vec<HostFault>,
+    /// The client gives an input up when the system has not answered for so long.
+    pub patience_ns: Nanos,
+    /// The run ends when no output has come for so long, nothing is sent any more and every fault
+    /// is over.
+    pub quiet_ns: Nanos,
+    /// The scenario sets no `drain_within`, so the backend decides how much longer than `quiet_ns`
+    /// it waits for late outputs.
+    pub default_drain: bool,
+    /// The run ends here in any case.
+    pub longest_ns: Nanos,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Input {
+    pub due: Nanos,
+    pub key: String,
+    pub value: String,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct HostFault {
+    pub settings: FaultSettings,
+    pub place: HostPlace,
+    pub at: HostAt,
+    /// Until everything else is over if `None`.
+    pub for_ns: Option<Nanos>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum HostPlace {
+    Host(String),
+    /// The host that set this mark last: `node = "leads"`.
+    Marked(String),
+    /// Each list has one host or more.
+    Link {
+        from: Vec<String>,
+        to: Vec<String>,
+        both_ways: bool,
+    },
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum HostAt {
+    Instant(Nanos),
+    /// When a host sets a mark for the nth time, counted from 1 over all hosts that count.
+    Mark {
+        name: String,
+        /// Any host if `None`.
+        host: Option<String>,
+        nth: u64,
+    },
+    /// So long after the start of the fault before.
+    After(Nanos),
+}
+
+/// All that one run leaves behind.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Seen {
+    /// Why the run could not be made or observed, through no fault of the system. Then nothing else
+    /// in here is judged.
+    pub impossible: Option<String>,
+    /// Where it was made, if its processes were real.
+    pub computer: Option<Computer>,
+    /// In the order in which the system names them; the client and the sink are the last two.
+    pub hosts: Vec<String>,
+    /// One for each input.
+    pub sent: Vec<Sent>,
+    /// In the order of arrival.
+    pub outputs: Vec<Output>,
+    /// Inputs whose output values are not compared, because two reference runs disagree.
+    pub unstable_values: BTreeSet<u64>,
+    /// One for each fault.
+    pub faults: Vec<Struck>,
+    /// Hosts that ended, or in which a task panicked, without a fault or after their restart.
+    pub ended: Vec<HostEnd>,
+    pub marks: Vec<HostMark>,
+    /// All packets between hosts, in the order in which they were sent.
+    pub packets: Vec<Packet>,
+    pub length_ns: Nanos,
+    /// Whether the client got rid of every input before the run ended.
+    pub drained: bool,
+    /// Set if the run ended while the system was known to have work left.
+    pub pending: Option<Pending>,
+}
+
+impl Seen {
+    /// A run that the harness could not make.
+    pub fn impossible(why: String) -> Seen {
+        Seen { impossible: Some(why), ..Seen::default() }
+    }
+
+    /// Whether the system accepted this input.
+    pub fn accepted(&self, input: u64) -> bool {
+        matches!(self.sent.get(input as usize), Some(Sent::Accepted { .. }))
+    }
+
+    /// The inputs that have at least one output.
+    pub fn inputs_with_output(&self) -> BTreeSet<u64> {
+        self.outputs.iter().map(|output| output.input).collect()
+    }
+
+    /// The first rejected input from this one on, with the reason.
+    pub fn rejection_from(&self, input: usize) -> Option<(usize, &str)> {
+        self.sent.iter().enumerate().skip(input).find_map(|(input, sent)| match sent {
+            Sent::Refused { why, .. } => Some((input, why.as_str())),
+            _ => None,
+        })
+    }
+}
+
+/// The reason of an input that was never offered, because the client had exited, starts with this.
+pub const CLIENT_EXITED: &str = "the client ";
+
+/// Work that the system had not finished when the run ended.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Pending {
+    /// The evidence, as a clause: "10 messages were still in the engine".
+    pub why: String,
+    /// The inputs whose outputs may still come. Missing outputs of other inputs are lost.
+    pub inputs: PendingInputs,
+}
+
+/// What a backend knows about the inputs that are still pending.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum PendingInputs {
+    Ids(BTreeSet<u64>),
+    /// Only their number.
+    AtMost(u64),
+    Unknown,
+}
+
+/// The fate of an input at the client.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Sent {
+    /// The system promised to have it.
+    Accepted { at: Nanos },
+    /// Nothing is promised about it.
+    Refused { at: Nanos, why: String },
+    /// The run ended first.
+    Unanswered,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Output {
+    pub at: Nanos,
+    /// The number of its input.
+    pub input: u64,
+    /// Tells several outputs of one input apart; empty if there is one.
+    pub what: String,
+    pub value: String,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Struck {
+    /// Its start; `None` if it waited for a mark that never came.
+    pub at: Option<Nanos>,
+    pub until: Nanos,
+    /// The host, or "a <-> b".
+    pub place: String,
+    /// Its effects, for people; none if it changed nothing.
+    pub effects: Vec<String>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct HostEnd {
+    pub at: Nanos,
+    pub host: String,
+    /// "returned Err(AddrInUse)", "panicked: …", "returned".
+    pub why: String,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct HostMark {
+    pub at: Nanos,
+    pub host: String,
+    pub name: String,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Packet {
+    pub at: Nanos,
+    /// Numbers of hosts and their ports.
+    pub from: (u16, u16),
+    pub to: (u16, u16),
+    pub kind: PacketKind,
+    /// With its headers.
+    pub bytes: u32,
+    /// A hash of its content.
+    pub hash: u64,
+}
+
+/// A segment of TCP, or a datagram of UDP.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum PacketKind {
+    Syn,
+    SynAck,
+    Ack,
+    Data,
+    DataAndFin,
+    Fin,
+    Reset,
+    Datagram,
+}

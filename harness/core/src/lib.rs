@@ -1,0 +1,16 @@
+//! What the backends of aftermath share with the runner.
+//!
+//! A backend implements [`hosts::Hosts`]: it takes a plan with inputs and [`faults`], and returns
+//! what it observed. A [`Registry`] lists the strategies, services and engines that scenarios can
+//! name. Nothing here reads scenarios or judges runs.
+
+pub mod claims;
+pub mod faults;
+pub mod hosts;
+mod registry;
+pub mod seed;
+pub mod units;
+
+pub use registry::{
+    EngineEntry, OptionDoc, OptionKind, Options, PROMISES, Program, Registry, ServiceEntry,
+};

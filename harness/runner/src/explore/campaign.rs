@@ -1,0 +1,341 @@
+//! Runs all seeds of all cases, on all cores. Each run is single-threaded and independent of the
+//! others, so the records do not depend on how many run at once.
+//!
+//! A campaign keeps hashes and outputs, but no traces. `replay` runs one run again with its trace.
+
+use crate::explore::service::ServiceSubject;
+use crate::explore::subject::{JudgedRun, StrategySubject, Subject};
+use crate::explore::threads::at_once;
+use crate::explore::twins::Twins;
+use crate::hosts::NoRun;
+use crate::judge::judgement::{CaseVerdict, Expected};
+use crate::judge::record::RunId;
+use crate::plan::{RunPlan, strata};
+use crate::scenario::config::{AnyCase, Case, Scenario, Worlds};
+use crate::seed::Seed;
+use crate::world::{HOSTS_MAX, agreement, trace};
+use aftermath_record::record::{CaseName, CaseResult, Record};
+use aftermath_record::story::Story;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::rc::Rc;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// Most runs of a campaign that keeps its records in memory.
+pub const KEPT_MAX: u64 = 5_000_000;
+
+pub struct Campaign<'a> {
+    pub scenarios: &'a [Scenario],
+    /// Seeds, if not the scenarios' own.
+    pub seeds: Option<Range<u64>>,
+    /// Only these strategies; all if empty.
+    pub strategies: Vec<String>,
+    /// How many runs at once.
+    pub jobs: usize,
+    /// The world to run in, if not the scenarios' own.
+    pub worlds: Option<Worlds>,
+}
+
+#[derive(Default)]
+pub struct Outcome {
+    /// In the order of the scenarios, cases and seeds.
+    pub records: Vec<Record>,
+    /// One verdict for each case and strategy.
+    pub cases: Vec<CaseResult>,
+    /// Runs in which two worlds differ: bugs of aftermath. Their records are broken.
+    pub disagreements: Vec<Disagreement>,
+}
+
+/// A run in which two worlds differ.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Disagreement {
+    /// The command that runs it again.
+    pub replay: String,
+    pub difference: String,
+}
+
+/// One case under one strategy, with all of its seeds.
+pub struct Block<'a> {
+    pub scenario: &'a Scenario,
+    pub case: AnyCase<'a>,
+    pub seeds: Range<u64>,
+    /// The strata of each seed, if the case is stratified.
+    pub strata: Option<u32>,
+    pub worlds: Worlds,
+    /// The number of its first unit in the campaign.
+    first_unit: u64,
+    /// The number of its first run in the campaign.
+    first_run: u64,
+}
+
+/// All runs of one seed of a block. They are compared with the same run without faults.
+pub struct Unit<'a> {
+    /// Its number in the campaign, from 0.
+    pub number: u64,
+    /// The number of its block.
+    pub block: usize,
+    /// The numbers of its runs in the campaign.
+    pub runs: Range<u64>,
+    of: &'a Block<'a>,
+    seed: u64,
+}
+
+/// Why a campaign cannot be run.
+#[derive(Debug, thiserror::Error)]
+pub enum Refused {
+    #[error(transparent)]
+    TooLarge(#[from] TooLarge),
+    #[error(
+        "{0} is about a service or an engine, which runs in a world of its own; leave `--world` out"
+    )]
+    NoWorld(String),
+    /// A service that cannot be judged: the text says why and what to do.
+    #[error("{0}")]
+    Service(NoRun),
+}
+
+/// A case has more machines than turmoil can simulate.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "case `{case}` under {strategy} has {machines} machines, and turmoil carries {HOSTS_MAX}: the \
+     time of a tick grows with their cube; give `--world events`"
+)]
+pub struct TooLarge {
+    case: String,
+    strategy: String,
+    machines: usize,
+}
+
+impl<'a> Campaign<'a> {
+    /// All runs of these scenarios, on all cores.
+    pub fn of(scenarios: &'a [Scenario]) -> Campaign<'a> {
+        let jobs = std::thread::available_parallelism().map_or(1, usize::from);
+        Campaign { scenarios, seeds: None, strategies: Vec::new(), jobs, worlds: None }
+    }
+}
+
+impl Campaign<'_> {
+    /// All cases under all strategies, in the order in which reports show them.
+    pub fn blocks(&self) -> Vec<Block<'_>> {
+        let (mut first_unit, mut first_run) = (0, 0);
+        let mut blocks = Vec::new();
+        for scenario in self.scenarios {
+            let seeds = self.seeds.clone().unwrap_or_else(|| scenario.seeds.clone());
+            let worlds = self.worlds.unwrap_or(scenario.worlds);
+            let wanted = |case: &AnyCase| {
+                let named = |name: &String| case.uses(name);
+                self.strategies.is_empty() || self.strategies.iter().any(named)
+            };
+            for case in scenario.every_case().filter(wanted) {
+                let (strata, seeds) = (strata(case.faults()), seeds.clone());
+                let block = Block { scenario, case, seeds, strata, worlds, first_unit, first_run };
+                first_unit = first_unit.saturating_add(block.seeds.end - block.seeds.start);
+                first_run = first_run.saturating_add(block.runs());
+                blocks.push(block);
+            }
+        }
+        blocks
+    }
+
+    pub fn runs(&self) -> u64 {
+        self.blocks().iter().map(Block::runs).fold(0, u64::saturating_add)
+    }
+
+    /// Whether every case can be run and judged. Services are run once with the first seed.
+    ///
+    /// # Errors
+    /// The first case that cannot, and what to do.
+    pub fn check(&self) -> Result<(), Refused> {
+        let twins = Twins::default();
+        for block in self.blocks().iter().filter(|block| block.runs() > 0) {
+            let (scenario, seeds) = (block.scenario, &block.seeds);
+            match block.case {
+                AnyCase::Service(_) if self.worlds.is_some() => {
+                    return Err(Refused::NoWorld(scenario.path.clone()));
+                }
+                AnyCase::Service(case) => {
+                    let (subject, seed) = (ServiceSubject { scenario, case }, seeds.start);
+                    let rehearsed = twins.with(&subject, seed, |twin| subject.rehearse(seed, twin));
+                    rehearsed.map_err(Refused::Service)?;
+                }
+                AnyCase::Strategy(_) if block.worlds == Worlds::Events => {}
+                AnyCase::Strategy(case) if case.draws.is_some() => {
+                    seeds.clone().try_for_each(|seed| check_size(&case.of_seed(seed)))?;
+                }
+                AnyCase::Strategy(case) => check_size(case)?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs everything. `done` is called after each run, from any thread.
+    pub fn run(&self, done: &(dyn Fn(&Record) + Sync)) -> Outcome {
+        self.run_until(done, &AtomicBool::new(false))
+    }
+
+    /// The same, but starts no run after `stop` is set. Runs that have begun are finished.
+    pub fn run_until(&self, done: &(dyn Fn(&Record) + Sync), stop: &AtomicBool) -> Outcome {
+        let blocks = self.blocks();
+        let finished: Mutex<BTreeMap<u64, Vec<JudgedRun>>> = Mutex::default();
+        let keep = |unit: &Unit, runs: Vec<JudgedRun>| {
+            runs.iter().for_each(|run| done(&run.record));
+            finished.lock().expect("no run panicked").insert(unit.number, runs);
+        };
+        let is_service = |block: &Block| matches!(block.case, AnyCase::Service(_));
+        let units: Box<dyn Iterator<Item = Unit> + Send> = match blocks.iter().any(is_service) {
+            // Cases of a service share the runs of a seed without faults.
+            true => Box::new(units_by_seed(&blocks)),
+            false => Box::new(blocks.iter().enumerate().flat_map(|(at, block)| block.units(at))),
+        };
+        run_units(units, self.jobs, &keep, &|| stop.load(Ordering::Relaxed));
+        let mut finished = finished.into_inner().expect("no run panicked");
+        let mut outcome = Outcome::default();
+        for block in &blocks {
+            let expected = Expected::of(block.case);
+            let mut verdict = CaseVerdict::default();
+            let units = block.first_unit..block.first_unit + block.seeds.end - block.seeds.start;
+            for run in units.filter_map(|unit| finished.remove(&unit)).flatten() {
+                verdict.add(&expected, &run.record);
+                outcome.disagreements.extend(Disagreement::of(&run));
+                outcome.records.push(run.record);
+            }
+            // A case that an interrupted campaign has not finished gets no verdict.
+            if verdict.runs() == block.runs() {
+                outcome.cases.push(verdict.result(&expected, block.name()));
+            }
+        }
+        outcome
+    }
+}
+
+impl Disagreement {
+    pub fn of(run: &JudgedRun) -> Option<Disagreement> {
+        let replay = run.record.replay.clone();
+        Some(Disagreement { replay, difference: run.difference.clone()? })
+    }
+}
+
+impl Block<'_> {
+    pub fn name(&self) -> CaseName {
+        CaseName {
+            scenario: self.scenario.name.clone(),
+            case: self.case.name().to_string(),
+            strategy: self.case.label().to_string(),
+        }
+    }
+
+    /// Runs one run again, in the event world, and tells what went between its machines.
+    pub fn tell(&self, id: RunId) -> Story {
+        let (scenario, worlds) = (self.scenario, Worlds::Events);
+        match self.case {
+            AnyCase::Strategy(case) => {
+                let subject = StrategySubject { scenario, case: &case.of_seed(id.seed), worlds };
+                subject.tell(id, &subject.expected(id.seed), None)
+            }
+            AnyCase::Service(case) => {
+                let subject = ServiceSubject { scenario, case };
+                subject.tell(id, &subject.expected(id.seed), None)
+            }
+        }
+    }
+
+    /// Runs one run again. Returns its hash and all of its events.
+    ///
+    /// # Errors
+    /// When a service told nothing.
+    pub fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
+        match self.case {
+            AnyCase::Strategy(case) => {
+                let (config, seed) = (&case.of_seed(id.seed).config, Seed(id.seed));
+                let plan = Rc::new(RunPlan::build(config, seed, id.stratum.unwrap_or(0)));
+                let (log, _) = agreement::run(self.worlds, &plan, true);
+                Ok((format!("{:016x}", log.hash), trace::render(&log, &trace::WHOLE)))
+            }
+            AnyCase::Service(case) => ServiceSubject { scenario: self.scenario, case }.trace(id),
+        }
+    }
+
+    fn runs_of_seed(&self) -> u64 {
+        u64::from(self.strata.unwrap_or(1))
+    }
+
+    pub fn runs(&self) -> u64 {
+        (self.seeds.end - self.seeds.start).saturating_mul(self.runs_of_seed())
+    }
+
+    fn unit(&self, block: usize, nth: u64) -> Option<Unit<'_>> {
+        let seed = self.seeds.start.checked_add(nth).filter(|seed| *seed < self.seeds.end)?;
+        let first = self.first_run + nth * self.runs_of_seed();
+        let runs = first..first + self.runs_of_seed();
+        Some(Unit { number: self.first_unit + nth, block, runs, of: self, seed })
+    }
+
+    fn units(&self, block: usize) -> impl Iterator<Item = Unit<'_>> {
+        (0..self.seeds.end - self.seeds.start).filter_map(move |nth| self.unit(block, nth))
+    }
+}
+
+/// The first seed of every block, then the second, and so on: half of a campaign then says
+/// something about every case.
+pub fn units_by_seed<'a>(blocks: &'a [Block<'a>]) -> impl Iterator<Item = Unit<'a>> + Send {
+    let mut unfinished: Vec<(usize, &Block)> = blocks.iter().enumerate().collect();
+    let of_seed = move |nth| {
+        unfinished.retain(|(_, block)| nth < block.seeds.end - block.seeds.start);
+        let units = unfinished.iter().filter_map(|(number, block)| block.unit(*number, nth));
+        units.collect::<Vec<Unit>>()
+    };
+    (0..).map(of_seed).take_while(|units| !units.is_empty()).flatten()
+}
+
+/// Runs units on so many threads. `finished` is called after each, from any thread. No unit is
+/// started once `stopped` says so; those that have begun are finished.
+pub fn run_units<'a>(
+    units: impl Iterator<Item = Unit<'a>> + Send,
+    jobs: usize,
+    finished: &(dyn Fn(&Unit, Vec<JudgedRun>) + Sync),
+    stopped: &(dyn Fn() -> bool + Sync),
+) {
+    let (units, twins) = (Mutex::new(units), Twins::default());
+    let next = || units.lock().expect("no run panicked").next();
+    at_once(jobs, &|| {
+        while !stopped()
+            && let Some(unit) = next()
+        {
+            finished(&unit, unit.run(&twins));
+        }
+    });
+}
+
+impl Unit<'_> {
+    fn run(&self, twins: &Twins) -> Vec<JudgedRun> {
+        let &Block { scenario, case, worlds, .. } = self.of;
+        match case {
+            AnyCase::Strategy(case) => {
+                let case = &case.of_seed(self.seed);
+                let subject = StrategySubject { scenario, case, worlds };
+                self.compared(&subject, &subject.expected(self.seed))
+            }
+            AnyCase::Service(case) => {
+                let subject = ServiceSubject { scenario, case };
+                twins.with(&subject, self.seed, |twin| self.compared(&subject, twin))
+            }
+        }
+    }
+
+    fn compared<S: Subject>(&self, subject: &S, expected: &S::Expected) -> Vec<JudgedRun> {
+        let (seed, strata) = (self.seed, self.of.strata);
+        let run = |stratum| RunId { seed, stratum: strata.map(|_| stratum) };
+        (0..strata.unwrap_or(1)).map(|stratum| subject.run(run(stratum), expected)).collect()
+    }
+}
+
+/// Whether turmoil can run a case.
+///
+/// # Errors
+/// When it has too many machines.
+pub fn check_size(case: &Case) -> Result<(), TooLarge> {
+    let machines = RunPlan::twin(&case.config, Seed(0)).systems.nodes.len();
+    let (case, strategy) = (case.name.clone(), case.strategy.clone());
+    if machines > HOSTS_MAX { Err(TooLarge { case, strategy, machines }) } else { Ok(()) }
+}

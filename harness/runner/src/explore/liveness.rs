@@ -1,0 +1,161 @@
+//! Finds out whether a service or an engine serves again after its faults have healed.
+//!
+//! Usually the end of the stream shows it. If not, the inputs may simply have ended before a slow
+//! recovery. A simulated run is then repeated with extra inputs long after healing, the probes.
+//! They answer this one question and appear in no record.
+
+use crate::hosts::{CLIENT_EXITED, Hosts, HostsPlan, Input, Seen, Sent};
+use crate::judge::status::AfterHealing;
+use aftermath_record::words::seconds;
+use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
+
+/// The number of probes. The first ones may only find that a pooled connection is dead.
+const PROBES: usize = 20;
+/// So many of the last inputs or probes must be served, so that a dead shard shows.
+const TAIL: usize = 10;
+const PROBE_INTERVAL: Nanos = 50 * MILLISECOND;
+/// The least time that a service gets to recover.
+const RECOVERY_TIMEOUT: Nanos = 130 * SECOND;
+/// The source of a real engine may still be reconnecting for so long after healing.
+const RECONNECT: Nanos = 2 * SECOND;
+const NEVER: &str = "the service never recovered";
+
+pub fn after_healing(
+    hosts: &dyn Hosts,
+    plan: &HostsPlan,
+    run: &Seen,
+    reference: &Seen,
+) -> AfterHealing {
+    let injected = run.faults.iter().filter(|fault| fault.at.is_some());
+    let Some(healed) = injected.map(|fault| fault.until).max() else { return AfterHealing::Served };
+    let (expected, delivered) = (reference.inputs_with_output(), run.inputs_with_output());
+    // The last inputs that should have an output, the newest first.
+    let tail = expected.range(..plan.inputs.len() as u64).rev().take(TAIL);
+    let tail: Vec<u64> = tail.copied().collect();
+    let is_after = |input: &u64| plan.inputs[*input as usize].due >= healed;
+    let is_served =
+        |input: &u64| is_after(input) && run.accepted(*input) && delivered.contains(input);
+    if !tail.is_empty() && tail.iter().all(is_served) {
+        return AfterHealing::Served;
+    }
+    if !hosts.is_real() && run.ended.iter().all(|end| end.at >= run.length_ns) {
+        return probe(hosts, plan, run, healed);
+    }
+    let last = tail.first().filter(|input| is_after(input) && !is_served(input));
+    let symptom = match last.and_then(|input| run.sent.get(*input as usize)) {
+        Some(Sent::Accepted { .. }) => "had no output".to_string(),
+        Some(Sent::Refused { at, why }) if *at > healed + RECONNECT => {
+            format!("was rejected ({why})")
+        }
+        _ if has_output_since(run, healed) => return AfterHealing::Served,
+        _ => return untested(healed),
+    };
+    AfterHealing::NotSeen(format!(
+        "the last input was sent after healing at {} and {symptom}; if recovery is only slow, send \
+         inputs for longer or raise `drain_within`",
+        seconds(healed)
+    ))
+}
+
+fn has_output_since(run: &Seen, at: Nanos) -> bool {
+    run.outputs.iter().any(|output| output.at >= at)
+}
+
+fn untested(healed: Nanos) -> AfterHealing {
+    AfterHealing::Untested(format!(
+        "nothing was served after healing at {}; send inputs for longer, or end the fault earlier",
+        seconds(healed)
+    ))
+}
+
+/// How many of the last probes were accepted, and how many had an output.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+struct Response {
+    accepted: usize,
+    delivered: usize,
+}
+
+impl Response {
+    const FULL: Response = Response { accepted: TAIL, delivered: TAIL };
+
+    fn of(seen: &Seen) -> Response {
+        let probes = seen.sent.len().saturating_sub(TAIL) as u64..seen.sent.len() as u64;
+        Response {
+            accepted: probes.clone().filter(|probe| seen.accepted(*probe)).count(),
+            delivered: seen.inputs_with_output().range(probes).count(),
+        }
+    }
+}
+
+fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &Seen, healed: Nanos) -> AfterHealing {
+    let end = plan.inputs.last().map_or(healed, |input| input.due.max(healed));
+    // Most services are back soon, and a short run shows it.
+    let soon = HostsPlan { default_drain: false, ..with_probes(plan, run, end + SECOND) };
+    if hosts.run(&soon).is_ok_and(|seen| Response::of(&seen) == Response::FULL) {
+        return AfterHealing::Served;
+    }
+    let at = end.saturating_add(RECOVERY_TIMEOUT.max(plan.quiet_ns));
+    let late = with_probes(plan, run, at);
+    let seen = match hosts.run(&late) {
+        Ok(seen) => seen,
+        Err(why) => return AfterHealing::NotSeen(format!("probing after healing failed: {why}")),
+    };
+    let response = Response::of(&seen);
+    if response == Response::FULL {
+        return AfterHealing::Served;
+    }
+    // A filter, or a sink that reads only once, drops probes without a fault too.
+    let control = hosts.run(&HostsPlan { faults: Vec::new(), ..late });
+    let control = control.map_or(Response::default(), |seen| Response::of(&seen));
+    let rejection = seen.rejection_from(plan.inputs.len()).map_or("no answer", |(_, why)| why);
+    let when =
+        format!("the faults healed at {}, and new inputs at {}", seconds(healed), seconds(at));
+    let Response { accepted, delivered } = response;
+    let has_outputs = if control.delivered == TAIL {
+        delivered == TAIL
+    } else {
+        delivered > 0 || (control.delivered == 0 && has_output_since(run, healed))
+    };
+    if control.accepted == 0 {
+        untested(healed)
+    } else if accepted >= control.accepted && has_outputs {
+        AfterHealing::Served
+    } else if rejection.starts_with(CLIENT_EXITED) {
+        AfterHealing::NotSeen(format!(
+            "{when} were not sent, because {rejection}; let it reconnect"
+        ))
+    } else if let Some(why) = &seen.impossible {
+        AfterHealing::NotSeen(why.clone())
+    } else if accepted == 0 {
+        AfterHealing::Never(format!("{NEVER}: {when} were rejected ({rejection})"))
+    } else if seen.pending.is_some() {
+        AfterHealing::NotSeen(format!("{when} were still pending; raise `drain_within`"))
+    } else if delivered == 0 && control == Response::FULL {
+        AfterHealing::Never(format!("{NEVER}: {when} were accepted and had no output"))
+    } else {
+        AfterHealing::NotSeen(format!(
+            "no full recovery was seen: {when} were served only in part (of {TAIL}, {accepted} \
+             accepted and {delivered} with an output)"
+        ))
+    }
+}
+
+/// The plan of `run` with copies of its last inputs, under new ids, from `start` on.
+fn with_probes(plan: &HostsPlan, run: &Seen, start: Nanos) -> HostsPlan {
+    let mut probed = plan.clone();
+    let copies = plan.inputs.iter().rev().cycle().take(PROBES).zip(0..);
+    let due = |nth: u64| start.saturating_add(nth * PROBE_INTERVAL);
+    probed.inputs.extend(copies.map(|(input, nth)| Input { due: due(nth), ..input.clone() }));
+    probed.longest_ns = plan.longest_ns.saturating_add(start);
+    // A fault without a length would last until the last probe, and probes could trigger a fault
+    // that the run never reached.
+    probed.faults.clear();
+    for (fault, injected) in plan.faults.iter().zip(&run.faults) {
+        if let Some(at) = injected.at {
+            let mut fault = fault.clone();
+            fault.for_ns.get_or_insert(injected.until.saturating_sub(at));
+            probed.faults.push(fault);
+        }
+    }
+    probed
+}

@@ -1,0 +1,221 @@
+//! The second kind of subject: a service of one's own, whose hosts run their own code.
+
+use super::liveness::after_healing;
+use super::service_trace::trace;
+use super::subject::{JudgedRun, Subject};
+use crate::hosts::{HostsPlan, NoRun, OUTSIDE, Seen, Sent};
+use crate::judge::record::RunId;
+use crate::judge::service::{ServiceRun, ended, hash, record, story};
+use crate::judge::status::AfterHealing;
+use crate::plan::{service_run, service_twin};
+use crate::scenario::config::{FaultPlace, Scenario, ServiceCase};
+use crate::scenario::diagnostic::{list, nearest};
+use crate::seed::Seed;
+use crate::world::trace::WHOLE;
+use aftermath_record::record::Record;
+use aftermath_record::story::Story;
+use aftermath_record::words::plural;
+use aftermath_systems::protocol::Nanos;
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+/// What was seen of the run without faults, or why nothing was.
+pub type Twin = Result<Seen, NoRun>;
+
+/// A case under one variant of a service.
+pub struct ServiceSubject<'a> {
+    pub scenario: &'a Scenario,
+    pub case: &'a ServiceCase,
+}
+
+/// A run with all that can be told about it.
+pub struct ToldService {
+    pub record: Record,
+    pub story: Story,
+    /// Each event in a line.
+    pub trace: String,
+}
+
+impl Subject for ServiceSubject<'_> {
+    type Expected = Twin;
+
+    fn expected(&self, seed: u64) -> Twin {
+        self.without_faults(&service_twin(&self.case.config, Seed(seed)))
+    }
+
+    fn run(&self, id: RunId, twin: &Twin) -> JudgedRun {
+        let plan = &self.plan(id, twin);
+        let run = &self.make(plan);
+        let record = record(&self.judged(plan, run, twin), id);
+        JudgedRun { record, difference: None }
+    }
+
+    fn tell(&self, id: RunId, twin: &Twin, stretch: Option<&Range<Nanos>>) -> Story {
+        let plan = &self.plan(id, twin);
+        let run = &self.make(plan);
+        let judged = self.judged(plan, run, twin);
+        story(&judged, &record(&judged, id), stretch)
+    }
+}
+
+impl ServiceSubject<'_> {
+    fn make(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+        self.case.config.service.hosts.run(plan)
+    }
+
+    pub(super) fn without_faults(&self, plan: &HostsPlan) -> Twin {
+        self.case.config.service.hosts.without_faults(plan)
+    }
+
+    /// The hosts of the run without faults tell names of hosts from marks.
+    pub fn plan(&self, id: RunId, twin: &Twin) -> HostsPlan {
+        let hosts = twin.as_ref().map_or(&[][..], |twin| &twin.hosts);
+        service_run(&self.case.config, Seed(id.seed), id.stratum.unwrap_or(0), hosts)
+    }
+
+    fn judged<'a>(
+        &'a self,
+        plan: &'a HostsPlan,
+        run: &'a Result<Seen, NoRun>,
+        twin: &'a Twin,
+    ) -> ServiceRun<'a> {
+        let after_healing = match (run, twin) {
+            (Ok(run), Ok(twin)) if run.impossible.is_none() => {
+                after_healing(&*self.case.config.service.hosts, plan, run, twin)
+            }
+            _ => AfterHealing::Untested("the run was not observed".to_string()),
+        };
+        ServiceRun { scenario: self.scenario, case: self.case, plan, run, twin, after_healing }
+    }
+
+    /// Runs a seed again. Returns the hash of the run, and each of its events.
+    ///
+    /// # Errors
+    /// When nothing was seen of it: why.
+    pub fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
+        let plan = self.plan(id, &self.expected(id.seed));
+        let run = self.make(&plan)?;
+        Ok((hash(&run), trace(&plan, &run, &WHOLE)))
+    }
+
+    /// Runs a seed twice and tells everything about it. `stretch`: that of the story; `shown`: that
+    /// of the trace.
+    ///
+    /// # Errors
+    /// When the two runs differ: how.
+    pub fn replay(
+        &self,
+        id: RunId,
+        stretch: Option<&Range<Nanos>>,
+        shown: &Range<Nanos>,
+    ) -> Result<ToldService, NoRun> {
+        let twin = &self.expected(id.seed);
+        let plan = &self.plan(id, twin);
+        let run = &self.twice(plan)?;
+        let judged = self.judged(plan, run, twin);
+        let record = record(&judged, id);
+        let story = story(&judged, &record, stretch);
+        let trace = run.as_ref().map_or(String::new(), |run| trace(plan, run, shown));
+        Ok(ToldService { record, story, trace })
+    }
+
+    /// Makes a run twice, which must be the same.
+    fn twice(&self, plan: &HostsPlan) -> Result<Result<Seen, NoRun>, NoRun> {
+        let (first, second) = (self.make(plan), self.make(plan));
+        let difference = match (&first, &second) {
+            (Ok(first), Ok(second)) => self.case.config.service.hosts.difference(first, second),
+            // A run that told nothing is judged, and its record says why.
+            _ => None,
+        };
+        difference.map_or(Ok(first), |why| Err(why.into()))
+    }
+
+    /// Looks whether the service can be judged at all: outputs come while nothing fails, faults
+    /// name what there is, and the same seed gives the same run.
+    ///
+    /// # Errors
+    /// Why it cannot, and what to do.
+    pub fn rehearse(&self, seed: u64, twin: &Twin) -> Result<(), NoRun> {
+        let ServiceCase { name, config, .. } = self.case;
+        let wrong = |why: NoRun| {
+            let (path, label) = (&self.scenario.path, config.label());
+            NoRun::from(format!("{path}: case {name} under {label}, seed {seed}: {why}"))
+        };
+        let hosts = &config.service.hosts;
+        let seen = twin.as_ref().map_err(|why| wrong(why.clone()))?;
+        if seen.impossible.is_some() && !hosts.is_real() {
+            // Each run is inconclusive, and says why.
+            return Ok(());
+        }
+        if seen.outputs.is_empty() && seen.pending.is_none() && !hosts.is_real() {
+            return Err(wrong(silence(seen).into()));
+        }
+        if let Some(why) = self.misplaced(seen) {
+            return Err(wrong(why.into()));
+        }
+        let plan = self.plan(RunId { seed, stratum: None }, twin);
+        if hosts.is_real() {
+            return hosts.check(&plan).map_err(wrong);
+        }
+        self.twice(&plan).map(drop).map_err(wrong)
+    }
+
+    /// The mistake of a fault that no host can have. A name may also be that of a mark, which is
+    /// set only if the run comes so far.
+    fn misplaced(&self, twin: &Seen) -> Option<String> {
+        let hosts: Vec<&str> = twin.hosts.iter().map(String::as_str).collect();
+        let marks: BTreeSet<&str> = twin.marks.iter().map(|mark| &*mark.name).collect();
+        let marks: Vec<&str> = marks.into_iter().collect();
+        let unknown = |name: &str, known: &[&str]| {
+            let near = nearest(name, known.iter().copied());
+            let near = near.map_or(String::new(), |near| format!(" did you mean `{near}`?"));
+            let marks = if marks.is_empty() { "no marks".to_string() } else { list(&marks) };
+            let hosts = list(&hosts);
+            format!(
+                "a fault names `{name}`, which is no host and no mark that a host sets without \
+                 faults;{near} there are the hosts {hosts} and {marks}"
+            )
+        };
+        let outside = &hosts[hosts.len().saturating_sub(OUTSIDE)..];
+        let hosts_and_marks = [&hosts[..], &marks].concat();
+        for fault in &self.case.config.faults {
+            let (names, known): (Vec<&str>, &[&str]) = match &fault.place {
+                FaultPlace::Nodes { node } => {
+                    let names = node.as_slice().iter().map(|target| &*target.operator);
+                    (names.collect(), &hosts_and_marks)
+                }
+                FaultPlace::BothWays { between: [from, to] } | FaultPlace::OneWay { from, to } => {
+                    (vec![&from.operator, &to.operator], &hosts)
+                }
+            };
+            if let Some(name) = names.iter().find(|name| !known.contains(name)) {
+                return Some(unknown(name, known));
+            }
+            if let Some(name) = names.iter().find(|name| outside.contains(name))
+                && fault.kind().kills()
+            {
+                return Some(format!(
+                    "a fault kills `{name}`, which hands over the inputs or sees the outputs: \
+                     without it nothing can be judged; name a host of the service"
+                ));
+            }
+        }
+        None
+    }
+}
+
+/// Why nothing came out although nothing failed.
+fn silence(twin: &Seen) -> String {
+    let mut why = "nothing came out although nothing failed".to_string();
+    let refused = twin.rejection_from(0);
+    let accepted = twin.sent.iter().filter(|sent| matches!(sent, Sent::Accepted { .. })).count();
+    why += &match refused {
+        Some((input, refusal)) => format!("; input {input} was refused first: {refusal}"),
+        None => format!(
+            "; the service accepted {}: does the sink call `Sink::output`?",
+            plural(accepted as u64, "input")
+        ),
+    };
+    twin.ended.iter().for_each(|end| why += &format!("; {}", ended(twin, end)));
+    why
+}

@@ -1,0 +1,92 @@
+//! Subjects of campaigns: a strategy in the simulated world, which is here, or a service
+//! (`service.rs`). A `Block` in `campaign.rs` chooses it.
+
+use crate::judge::checkers::{Comparison, TwinFacts};
+use crate::judge::record::{Context, RunId, record};
+use crate::judge::status::mark_different;
+use crate::judge::story::story;
+use crate::plan::RunPlan;
+use crate::scenario::config::{Case, Scenario, Worlds};
+use crate::seed::Seed;
+use crate::world::agreement;
+use crate::world::run::{RunLog, run_with_passages};
+use aftermath_record::record::Record;
+use aftermath_record::story::Story;
+use aftermath_systems::protocol::Nanos;
+use std::ops::Range;
+use std::rc::Rc;
+
+pub trait Subject {
+    /// The outputs without faults, and all else that runs with faults are compared with.
+    type Expected;
+
+    /// Runs a seed without faults, or computes the outputs of such a run.
+    fn expected(&self, seed: u64) -> Self::Expected;
+
+    /// Runs a seed with faults and judges it.
+    fn run(&self, id: RunId, expected: &Self::Expected) -> JudgedRun;
+
+    /// Runs a seed again and tells what went between the machines around its fault, or in this
+    /// stretch of time.
+    fn tell(&self, id: RunId, expected: &Self::Expected, stretch: Option<&Range<Nanos>>) -> Story;
+}
+
+pub struct JudgedRun {
+    pub record: Record,
+    /// How the two worlds differ, if both ran it and do.
+    pub difference: Option<String>,
+}
+
+/// A case under one strategy.
+pub struct StrategySubject<'a> {
+    pub scenario: &'a Scenario,
+    pub case: &'a Case,
+    pub worlds: Worlds,
+}
+
+/// The run without faults.
+pub struct Twin {
+    pub log: RunLog,
+    difference: Option<String>,
+}
+
+impl Subject for StrategySubject<'_> {
+    type Expected = Twin;
+
+    fn expected(&self, seed: u64) -> Twin {
+        let plan = Rc::new(RunPlan::twin(&self.case.config, Seed(seed)));
+        let (log, difference) = agreement::run(self.worlds, &plan, false);
+        let difference = difference.map(|text| format!("in the run without faults:\n{text}"));
+        Twin { log, difference }
+    }
+
+    fn run(&self, id: RunId, twin: &Twin) -> JudgedRun {
+        self.run_and_log(id, twin).0
+    }
+
+    fn tell(&self, id: RunId, twin: &Twin, stretch: Option<&Range<Nanos>>) -> Story {
+        let run = run_with_passages(&self.plan(id));
+        let story = story(&Comparison::new(&run, &twin.log, &TwinFacts::of(&twin.log)), stretch);
+        let summary = self.case.config.strategy.summary;
+        let strategy = summary.split_once(": ").map_or(summary, |(short, _)| short).to_string();
+        Story { strategy, ..story }
+    }
+}
+
+impl StrategySubject<'_> {
+    fn plan(&self, id: RunId) -> Rc<RunPlan> {
+        Rc::new(RunPlan::build(&self.case.config, Seed(id.seed), id.stratum.unwrap_or(0)))
+    }
+
+    pub fn run_and_log(&self, id: RunId, twin: &Twin) -> (JudgedRun, RunLog) {
+        let &StrategySubject { scenario, case, worlds } = self;
+        let (log, difference) = agreement::run(worlds, &self.plan(id), false);
+        let context = Context { scenario, case, worlds };
+        let mut record = record(&context, id, &log, &twin.log);
+        let difference = difference.or_else(|| twin.difference.clone());
+        if difference.is_some() {
+            mark_different(&mut record);
+        }
+        (JudgedRun { record, difference }, log)
+    }
+}

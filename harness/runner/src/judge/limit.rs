@@ -1,0 +1,190 @@
+//! Limits on numbers. The formulas of scenarios are worked out here.
+
+use crate::scenario::config::{AnyCase, Bound, Quantity};
+use crate::scenario::formulas;
+use aftermath_record::quantity::{Number, Unit};
+use aftermath_record::record::Check;
+use aftermath_systems::options::{format_duration, parse_duration, parse_percent};
+use aftermath_systems::protocol::SECOND;
+use serde::{Deserialize, Serialize};
+
+/// A limit in the unit of its quantity (tuples, ns, ppm).
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Limit {
+    /// At least and at most, both optional.
+    Range(Option<u64>, Option<u64>),
+    /// The prediction of a formula, and the tolerance.
+    Near { predicted: Exact, within: Exact },
+}
+
+/// A number of a formula that comes back from a file as it was.
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct Exact(f64);
+
+impl From<f64> for Exact {
+    fn from(value: f64) -> Exact {
+        Exact(value)
+    }
+}
+
+impl From<Exact> for String {
+    fn from(value: Exact) -> String {
+        format!("{:?}", value.0)
+    }
+}
+
+impl TryFrom<String> for Exact {
+    type Error = std::num::ParseFloatError;
+
+    fn try_from(text: String) -> Result<Exact, Self::Error> {
+        text.parse().map(Exact)
+    }
+}
+
+/// A text that is no limit.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum LimitError {
+    #[error("write <, <=, =, >= or > and a number")]
+    NoSign,
+    #[error("\"{text}\" is not {wanted}")]
+    NoNumber { text: String, wanted: &'static str },
+}
+
+impl Limit {
+    /// Reads `<= 1s` for a number in that unit.
+    ///
+    /// # Errors
+    /// The part of the text that is wrong.
+    pub fn parse(unit: Unit, text: &str) -> Result<Limit, LimitError> {
+        let text = text.trim();
+        let end = text.find(|c| !"<>=".contains(c)).unwrap_or(text.len());
+        let (sign, number) = text.split_at(end);
+        let number = || parse_number(unit, number.trim());
+        // Numbers are whole in their unit, so "below 5" is "at most 4".
+        Ok(match sign {
+            "<=" => Limit::Range(None, Some(number()?)),
+            ">=" => Limit::Range(Some(number()?), None),
+            "=" | "==" => number().map(|number| Limit::Range(Some(number), Some(number)))?,
+            ">" => Limit::Range(Some(number()?.saturating_add(1)), None),
+            "<" => match number()?.checked_sub(1) {
+                Some(most) => Limit::Range(None, Some(most)),
+                None => Limit::Range(Some(1), Some(0)),
+            },
+            _ => return Err(LimitError::NoSign),
+        })
+    }
+
+    /// Whether a value is within it.
+    pub fn admits(&self, value: f64) -> bool {
+        match self {
+            Limit::Range(min, max) => {
+                min.is_none_or(|min| value >= min as f64)
+                    && max.is_none_or(|max| value <= max as f64)
+            }
+            Limit::Near { predicted, within } => (value - predicted.0).abs() <= within.0,
+        }
+    }
+
+    /// Whether a number of a run is certainly within it.
+    pub fn admits_number(&self, number: Number) -> bool {
+        match (number, self) {
+            (Number::Exactly(value), _) => self.admits(value as f64),
+            (Number::MoreThan(bound), Limit::Range(Some(min), None)) => {
+                bound >= min.saturating_sub(1)
+            }
+            (Number::MoreThan(_), _) => false,
+        }
+    }
+
+    /// The check of a number, if there is one; `expected`: this limit, for people.
+    pub fn check(
+        &self,
+        what: &str,
+        quantity: Quantity,
+        expected: &str,
+        measured: Option<f64>,
+    ) -> Check {
+        Check {
+            what: what.to_string(),
+            expected: expected.to_string(),
+            measured: measured.map_or("nothing".into(), |value| show(quantity, value)),
+            held: measured.is_some_and(|value| self.admits(value)),
+        }
+    }
+}
+
+/// Reads a number in that unit: a span of time, a share, or a plain number.
+fn parse_number(unit: Unit, text: &str) -> Result<u64, LimitError> {
+    let (number, wanted) = match unit {
+        _ if text == "0" => return Ok(0),
+        Unit::Nanoseconds => (
+            parse_duration(text).ok(),
+            "a span of time; write a number and ns, us, ms or s, such as \"250ms\"",
+        ),
+        Unit::Thousandths => {
+            // Thousandths of a number are to it as microseconds to milliseconds.
+            let ns = parse_duration(&format!("{text}ms")).ok().filter(|ns| ns % 1_000 == 0);
+            (ns.map(|ns| ns / 1_000), "a number with up to three decimals")
+        }
+        Unit::Millionths if text.ends_with('%') => {
+            (parse_percent(text).ok().map(u64::from), "a share, such as \"2.5%\"")
+        }
+        Unit::Millionths | Unit::Count => (text.parse().ok(), "a whole number"),
+    };
+    number.ok_or_else(|| LimitError::NoNumber { text: text.to_string(), wanted })
+}
+
+/// The limit of a bound of a scenario, for people and for programs.
+pub fn resolve(case: AnyCase, quantity: Quantity, bound: &Bound) -> (String, Limit) {
+    let show = |value: f64| show(quantity, value);
+    match bound {
+        Bound::Exact(value) => (show(*value as f64), Limit::Range(Some(*value), Some(*value))),
+        Bound::Range(min, max) => {
+            let text = match (min, max) {
+                (Some(min), Some(max)) => format!("{} to {}", show(*min as f64), show(*max as f64)),
+                (Some(min), None) => format!("at least {}", show(*min as f64)),
+                (None, Some(max)) => format!("at most {}", show(*max as f64)),
+                (None, None) => "anything".into(),
+            };
+            (text, Limit::Range(*min, *max))
+        }
+        Bound::Formula { name, times, within_ppm, within_milli_tuples } => {
+            let AnyCase::Strategy(case) = case else {
+                unreachable!("the scenario reader refuses formulas for services")
+            };
+            let once = formulas::predict(name, &case.config).unwrap_or(f64::NAN);
+            let predicted = once * *times as f64;
+            let tuples = *within_milli_tuples as f64 / 1e3;
+            let tuple = match quantity.is_time() {
+                true => SECOND as f64 / case.config.pace.rate_per_s(),
+                false => match quantity.unit() {
+                    Unit::Millionths => 0.0,
+                    unit => unit.of_whole(1) as f64,
+                },
+            };
+            let tolerated = tuples * tuple * *times as f64;
+            let within = (predicted * *within_ppm as f64 / 1e6).max(tolerated);
+            let factor = if *times == 1 { String::new() } else { format!("{times} x ") };
+            let text = format!("{factor}{name} = {} ± {}", show(predicted), show(within));
+            (text, Limit::Near { predicted: predicted.into(), within: within.into() })
+        }
+    }
+}
+
+/// A number of a quantity, for people.
+fn show(quantity: Quantity, value: f64) -> String {
+    if quantity.is_time() {
+        if value == value.round() && value >= 0.0 && (value as u64).is_multiple_of(1000) {
+            return format_duration(value as u64);
+        }
+        return format!("{:.3}ms", value / 1e6);
+    }
+    match quantity.unit() {
+        Unit::Millionths => format!("{:.4} %", value / 1e4),
+        Unit::Thousandths => format!("{}", value / 1e3),
+        _ if value == value.round() => format!("{value:.0}"),
+        _ => format!("{value:.2}"),
+    }
+}

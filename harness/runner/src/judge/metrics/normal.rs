@@ -1,0 +1,58 @@
+//! Up to which lag an output is on time. At an even rate that is the largest lag without faults.
+//! Events at their own times queue in bursts, so there only outputs due within about an interval
+//! are compared, and likewise if outputs stop for another parallelism.
+
+use crate::world::machine::Delivery;
+use crate::world::run::RunLog;
+use aftermath_record::record::LAG_MARGIN;
+use aftermath_systems::protocol::Nanos;
+
+pub struct NormalLag {
+    /// The length of a stretch, ns.
+    every: Nanos,
+    /// The worst lag of each stretch, by the schedule of the inputs, ns.
+    worst: Vec<Nanos>,
+    margin: Nanos,
+}
+
+impl NormalLag {
+    pub fn of(twin: &RunLog) -> NormalLag {
+        let plan = &twin.plan;
+        let (every, margin) = match plan.is_uneven || plan.systems.rescale.is_some() {
+            // Of few outputs the worst jitter is not seen.
+            true => (plan.systems.settings.interval, LAG_MARGIN + plan.longest_jitter_ns()),
+            false => (Nanos::MAX, LAG_MARGIN),
+        };
+        NormalLag::new(&twin.deliveries, every, margin)
+    }
+
+    /// `every`: outputs are compared with those due within about this time, ns. `margin`: so much
+    /// more lag than without faults is normal, ns.
+    pub fn new(twin: &[Delivery], every: Nanos, margin: Nanos) -> NormalLag {
+        let mut worst = Vec::new();
+        for output in twin {
+            let stretch = (output.scheduled / every) as usize;
+            worst.resize(worst.len().max(stretch + 1), 0);
+            worst[stretch] = lag(output).max(worst[stretch]);
+        }
+        NormalLag { every, worst, margin }
+    }
+
+    /// The largest normal lag of an output whose input is due at this instant, ns.
+    pub fn at(&self, scheduled: Nanos) -> Nanos {
+        let stretch = (scheduled / self.every) as usize;
+        let near = self.worst.iter().skip(stretch.saturating_sub(1));
+        let near = near.take(if stretch == 0 { 2 } else { 3 });
+        near.max().copied().unwrap_or(0) + self.margin
+    }
+}
+
+/// Largest lag of all outputs, ns.
+pub fn worst_lag(deliveries: &[Delivery]) -> Nanos {
+    deliveries.iter().map(lag).max().unwrap_or(0)
+}
+
+/// Arrival minus source schedule, ns.
+pub fn lag(delivery: &Delivery) -> Nanos {
+    delivery.at.saturating_sub(delivery.scheduled)
+}

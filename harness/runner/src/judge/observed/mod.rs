@@ -1,0 +1,189 @@
+//! Judges outputs of a system that ran elsewhere: two files in place of a run and the run without
+//! faults. The record has counts and evidence, and neither faults nor costs.
+
+mod differences;
+mod file;
+mod pairs;
+
+pub use file::{Columns, Output, has, need, outputs, read};
+
+use crate::hash::TraceHash;
+use crate::judge::checkers::WITNESSES_MAX;
+use crate::judge::ledger::Ledger;
+use crate::judge::outputs::{Names, Outputs};
+use crate::judge::signature::broken_respects;
+use crate::judge::status::{Decision, Evidence, Findings};
+use crate::world::machine::Delivery;
+use aftermath_record::difference::Difference;
+use aftermath_record::record::{
+    Claimed, FORMAT_VERSION, Guarantee, OBSERVED, Overhead, Record, RunIdentity, ValueClass,
+};
+use aftermath_systems::protocol::{Payload, SemanticId};
+use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
+use std::path::Path;
+
+/// So many lines of one output are named.
+const LINES_MAX: usize = 3;
+
+/// The outputs of a file, with its name.
+pub type Listed<'a> = (&'a str, &'a [Output]);
+
+/// Compares the outputs of two files. Without a promise the record tells the outcome alone. Beside
+/// it stand all differences, of which the record names the first ones.
+pub fn judge(
+    expected: Listed,
+    observed: Listed,
+    promise: Option<Guarantee>,
+) -> (Record, Vec<Difference>) {
+    let (due, came) = deliveries(expected.1, observed.1);
+    let names = Lines { expected, observed, came: &came };
+    let ledger = Ledger::new(Outputs { list: &came, names: &names }, &due);
+    let counts = ledger.counts();
+    let is_wrong = counts.wrong + counts.unexpected > 0;
+    let seen = Guarantee {
+        gap: counts.lost > 0,
+        duplicates: counts.duplicates > 0,
+        value: if is_wrong { ValueClass::Diverges } else { ValueClass::Same },
+        state_same: true,
+        memory_bounded: None,
+        settles: true,
+    };
+    let mut witnesses = ledger.witnesses(WITNESSES_MAX);
+    // Places in a file are no times.
+    witnesses.iter_mut().for_each(|witness| witness.at_ns = None);
+    let mut broken_promises = Vec::new();
+    let mut claimed = Claimed::NotCovered("no guarantee was named".to_string());
+    if let Some(promise) = promise {
+        (broken_promises, witnesses) = broken_respects(&promise, &seen, &counts, witnesses);
+        claimed = Claimed::Guarantee(promise);
+    }
+    witnesses.truncate(10);
+    let findings = Findings {
+        violations: ledger.broken_identities(),
+        broken_promises,
+        beyond_claims: false,
+        idle: Vec::new(),
+        unfinished: None,
+        evidence: Evidence::of_stream(&counts),
+        claimed: claimed.clone(),
+        observed: seen,
+    };
+    let Decision { status, reasons, unproven, checks } = findings.decide(|_| Vec::new());
+    let record = Record {
+        format_version: FORMAT_VERSION,
+        run: RunIdentity {
+            scenario: "compare".to_string(),
+            case: name(expected.0),
+            strategy: name(observed.0),
+            options: BTreeMap::new(),
+            planted: None,
+            seed: 0,
+            stratum: None,
+            world: OBSERVED.to_string(),
+            repetition: None,
+        },
+        setting: BTreeMap::new(),
+        status,
+        reasons,
+        unproven,
+        claimed,
+        observed: seen,
+        counts,
+        faults: Vec::new(),
+        unreached: Vec::new(),
+        inputs: None,
+        refused: None,
+        restarts: None,
+        rescaling: None,
+        computer: None,
+        overhead: Overhead::default(),
+        checks,
+        witnesses,
+        retained_unpaired: 0,
+        handlers: 0,
+        length_ns: 0,
+        rows_left_out: 0,
+        warnings: Vec::new(),
+        trace_hash: hash(observed.1),
+        twin_hash: hash(expected.1),
+        replay: String::new(),
+        schedule: None,
+    };
+    (record, differences::differences(expected, observed, &came))
+}
+
+/// The outputs of both files as the ledger knows them. An expected output is named by its place; an
+/// output that is not expected has a place behind them.
+fn deliveries(expected: &[Output], observed: &[Output]) -> (Vec<Delivery>, Vec<Delivery>) {
+    let delivery = |at: usize, index: usize, value: i64| Delivery {
+        at: at as u64,
+        semantic: SemanticId { kind: 0, key: 0, index: index as u64 },
+        scheduled: 0,
+        lineage: 0,
+        payload: Payload::Pair { key: 0, value },
+    };
+    let due = (0..expected.len()).map(|at| delivery(at, at, at as i64)).collect();
+    let pairs = pairs::pairs(expected, observed).into_iter().zip(observed).enumerate();
+    let came = pairs.map(|(at, (pair, output))| {
+        let index = pair.map_or(expected.len() + at, |place| place as usize);
+        let same = expected.get(index).is_some_and(|due| due.value == output.value);
+        // Another value is named by the place of its output.
+        delivery(at, index, if same { index as i64 } else { -1 - at as i64 })
+    });
+    (due, came.collect())
+}
+
+/// Names outputs by their ids and lines.
+struct Lines<'a> {
+    expected: Listed<'a>,
+    observed: Listed<'a>,
+    came: &'a [Delivery],
+}
+
+impl Names for Lines<'_> {
+    fn output(&self, id: &SemanticId) -> String {
+        let copies = self.came.iter().zip(self.observed.1);
+        let copies = copies.filter(|(copy, _)| copy.semantic == *id).map(|(_, output)| output);
+        let copies: Vec<&Output> = copies.take(LINES_MAX + 1).collect();
+        let due = self.expected.1.get(id.index as usize);
+        let mut places: Vec<_> =
+            due.iter().map(|due| format!("{}:{}", name(self.expected.0), due.line)).collect();
+        if !copies.is_empty() {
+            let lines: Vec<_> =
+                copies.iter().take(LINES_MAX).map(|copy| copy.line.to_string()).collect();
+            let more = if copies.len() > LINES_MAX { ", …" } else { "" };
+            places.push(format!("{}:{}{more}", name(self.observed.0), lines.join(", ")));
+        }
+        let name = due
+            .or(copies.first().copied())
+            .map_or(String::new(), |output| file::shortened(&output.id));
+        format!("{name} ({})", places.join("; "))
+    }
+
+    fn value(&self, value: &Payload) -> String {
+        let Payload::Pair { value, .. } = value else { return String::new() };
+        let output = match usize::try_from(*value) {
+            Ok(place) => &self.expected.1[place],
+            Err(_) => &self.observed.1[(-1 - value) as usize],
+        };
+        if output.value.is_empty() {
+            "an output".to_string()
+        } else {
+            file::shortened(&output.value)
+        }
+    }
+}
+
+/// A file as records name it: without the folders of this computer.
+fn name(file: &str) -> String {
+    let path = Path::new(file);
+    let last = path.file_name().filter(|_| path.is_absolute());
+    last.map_or(file.to_string(), |name| name.to_string_lossy().into_owned())
+}
+
+fn hash(outputs: &[Output]) -> String {
+    let mut hash = TraceHash::default();
+    outputs.iter().for_each(|output| (&output.id, &output.value).hash(&mut hash));
+    format!("{:016x}", hash.finish())
+}

@@ -1,0 +1,34 @@
+//! The packets of a service while nothing fails. Those between its own hosts are overhead; those
+//! that they exchange with the client and the sink are not.
+
+use crate::hosts::{OUTSIDE, Packet, Seen};
+use crate::judge::metrics::normal::{lag, worst_lag};
+use crate::world::machine::Delivery;
+use aftermath_record::record::{Overhead, Traffic};
+use aftermath_record::summary::TUPLE;
+
+pub fn overhead(twin: &Seen, outputs: &[Delivery]) -> Overhead {
+    let own = twin.hosts.len().saturating_sub(OUTSIDE);
+    let is_own = |packet: &&Packet| {
+        [packet.from, packet.to].iter().all(|(host, _)| usize::from(*host) < own)
+    };
+    let (inner, outer): (Vec<&Packet>, Vec<&Packet>) = twin.packets.iter().partition(is_own);
+    let sum = |packets: &[&Packet]| Traffic {
+        messages: packets.len() as u64,
+        bytes: packets.iter().map(|packet| u64::from(packet.bytes)).sum(),
+    };
+    let (inner, outer) = (sum(&inner), sum(&outer));
+    let share = (u128::from(inner.bytes) * 1_000_000).checked_div(u128::from(outer.bytes));
+    let share = share.unwrap_or(0) as u64;
+    let lags: u128 = outputs.iter().map(|output| u128::from(lag(output))).sum();
+    let traffic = [(TUPLE, outer), ("between-hosts", inner)];
+    let traffic = traffic.into_iter().filter(|(_, traffic)| traffic.messages > 0);
+    Overhead {
+        traffic: traffic.map(|(cause, traffic)| (cause.to_string(), traffic)).collect(),
+        bytes_per_hop_ppm: share,
+        bytes_ppm: share,
+        lag_mean_ns: lags.checked_div(outputs.len() as u128).unwrap_or(0) as u64,
+        lag_max_ns: worst_lag(outputs),
+        ..Overhead::default()
+    }
+}

@@ -1,0 +1,109 @@
+//! Collects the evidence that a run of a service or an engine needs in order to be held.
+
+use super::ServiceRun;
+use crate::hosts::{HostEnd, Seen};
+use crate::judge::checkers::WITNESSES_MAX;
+use crate::judge::status::Evidence;
+use aftermath_record::record::Counts;
+use aftermath_record::words::{plural, seconds};
+
+const IN_REFERENCE: &str = "in the run without faults, ";
+
+pub fn collect(judged: &ServiceRun, run: &Seen, reference: &Seen, counts: &Counts) -> Evidence {
+    let mut evidence = Evidence {
+        accepted: (0..run.sent.len() as u64).filter(|input| run.accepted(*input)).count() as u64,
+        rejection: run.rejection_from(0).map(|(_, why)| why.to_string()),
+        after_healing: judged.after_healing.clone(),
+        reference_problem: reference_problem(judged, reference, counts),
+        ..Evidence::of_stream(counts)
+    };
+    for (result, prefix) in [(judged.run, ""), (judged.twin, IN_REFERENCE)] {
+        match result {
+            Ok(Seen { impossible: Some(why), .. }) => {
+                evidence.harness_failure.get_or_insert(format!("{prefix}{why}"));
+            }
+            Ok(seen) => {
+                let ends = seen.ended.iter().filter(|end| !is_idle_exit(judged, seen, end));
+                let ends = ends.map(|end| format!("{prefix}{}", ended(seen, end)));
+                evidence.system_failures.extend(ends);
+                if let Some(pending) = &seen.pending {
+                    evidence.pending.get_or_insert(format!("{prefix}{}", pending.why));
+                }
+            }
+            // A real backend outlives the system, and reports its failures in `ended`.
+            Err(why) if judged.case.config.service.hosts.is_real() => {
+                evidence.harness_failure.get_or_insert(format!("{prefix}nothing was seen: {why}"));
+            }
+            Err(why) => evidence.system_failures.push(format!("{prefix}nothing was seen: {why}")),
+        }
+    }
+    evidence
+}
+
+/// Whether a simulated host only shuts down once it has no work, as it does without a fault.
+fn is_idle_exit(judged: &ServiceRun, seen: &Seen, end: &HostEnd) -> bool {
+    let is_idle = |seen: &Seen, own: &HostEnd| {
+        let busy_until = seen.outputs.last().map(|output| output.at + judged.plan.quiet_ns);
+        (&own.host, &own.why) == (&end.host, &end.why) && busy_until.is_some_and(|at| own.at >= at)
+    };
+    let in_reference = |twin: &Seen| twin.ended.iter().any(|own| is_idle(twin, own));
+    !judged.case.config.service.hosts.is_real()
+        && is_idle(seen, end)
+        && judged.twin.as_ref().is_ok_and(in_reference)
+}
+
+/// "host a ended at 0.500 s although no fault had hit it: returned Err(AddrInUse)".
+pub fn ended(seen: &Seen, end: &HostEnd) -> String {
+    let HostEnd { at, host, why } = end;
+    let mut earlier = seen.faults.iter().filter(|fault| fault.at.is_some_and(|start| start <= *at));
+    if earlier.any(|fault| fault.place.split([' ', ',']).any(|name| name == host)) {
+        format!("host {host} failed to recover, at {}: {why}", seconds(*at))
+    } else {
+        format!("host {host} ended at {} although no fault had hit it: {why}", seconds(*at))
+    }
+}
+
+/// Whether aggregates differ from those of the reference run, which accepted other inputs.
+pub fn aggregates_differ(judged: &ServiceRun, counts: &Counts) -> bool {
+    let Some((run, reference)) = judged.observed() else { return false };
+    judged.case.config.aggregates
+        && counts.lost + counts.wrong + counts.unexpected > 0
+        && (0..run.sent.len() as u64).any(|input| run.accepted(input) != reference.accepted(input))
+}
+
+fn reference_problem(judged: &ServiceRun, reference: &Seen, counts: &Counts) -> Option<String> {
+    let config = &judged.case.config;
+    if aggregates_differ(judged, counts) {
+        let why = "the reference run accepted other inputs, so the aggregates cannot be compared; \
+                   let the client retry until each input is accepted";
+        return Some(why.to_string());
+    }
+    if judged.run.as_ref().is_ok_and(|run| !run.unstable_values.is_empty()) {
+        let why = "values were not compared, because they differ between two runs without faults; \
+                   write only the reproducible part into `value`";
+        return Some(why.to_string());
+    }
+    if reference.pending.is_some() {
+        return None;
+    }
+    let with_output = reference.inputs_with_output();
+    let dropped: Vec<u64> = (0..reference.sent.len() as u64)
+        .filter(|input| reference.accepted(*input) && !with_output.contains(input))
+        .collect();
+    if config.filters || config.aggregates || dropped.is_empty() {
+        let is_empty = with_output.is_empty() && counts.delivered > 0;
+        return is_empty.then(|| "the reference run has no output to compare with".to_string());
+    }
+    let first: Vec<String> = dropped.iter().take(WITNESSES_MAX).map(u64::to_string).collect();
+    let more = if dropped.len() > first.len() { ", …" } else { "" };
+    let place = match config.engine {
+        Some(_) => "[engine]",
+        None => "[service], or call `.filters()` or `.aggregates()`",
+    };
+    Some(format!(
+        "{} had no output even without a fault ({}{more}); if that is intended, set \
+         `filters = true` or `aggregates = true` in {place}",
+        plural(dropped.len() as u64, "accepted input"),
+        first.join(", ")
+    ))
+}

@@ -1,0 +1,137 @@
+//! What each fault of a run did, and how the service recovered from it.
+
+use super::ServiceRun;
+use super::outputs::ServiceOutputs;
+use crate::faults::of;
+use crate::hosts::{HostFault, HostPlace, HostsPlan, Seen, Sent, Struck};
+use crate::judge::ledger::Ledger;
+use crate::judge::metrics::normal::NormalLag;
+use crate::judge::metrics::recovery::Window;
+use crate::plan::awaited;
+use crate::world::machine::Delivery;
+use aftermath_record::record::{Fault, Recovery, Unreached};
+use aftermath_record::words::seconds;
+use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
+
+/// An output may come so much later than the latest one without faults, and is not late, ns. A
+/// client that asks a dead host first needs some round trips more, as long as that host is away.
+const MARGIN: Nanos = 2 * MILLISECOND;
+
+/// The same of real processes, which wait for their turn on a busy computer, ns.
+const REAL_MARGIN: Nanos = 20 * MILLISECOND;
+
+/// The last output or answer to the client. A later fault tests nothing.
+fn over_at(run: &Seen) -> Nanos {
+    let answered = |sent: &Sent| match sent {
+        Sent::Accepted { at } | Sent::Refused { at, .. } => *at,
+        Sent::Unanswered => Nanos::MAX,
+    };
+    let outputs = run.outputs.iter().map(|output| output.at);
+    outputs.chain(run.sent.iter().map(answered)).max().unwrap_or(0)
+}
+
+/// The effects of a fault on the stream.
+fn effects<'r>(run: &'r Seen, fault: &'r Struck) -> &'r [String] {
+    if fault.at.is_some_and(|at| at > over_at(run)) { &[] } else { &fault.effects }
+}
+
+/// Why the schedule was not tested: no fault had an effect, or one was never injected.
+pub fn idle(plan: &HostsPlan, run: &Seen, faults: &[Fault]) -> Vec<String> {
+    let unreached = unreached(plan, run);
+    let unreached = unreached.iter().map(aftermath_record::words::unreached);
+    if plan.faults.is_empty() || faults.iter().any(|fault| !fault.met.is_empty()) {
+        return unreached.collect();
+    }
+    let struck = plan.faults.iter().zip(&run.faults);
+    let mut late = struck.filter_map(|(fault, hit)| Some((fault, hit.at?)));
+    let late = late.find(|(_, at)| *at > over_at(run)).map(|(fault, at)| {
+        let (over, name) = (seconds(over_at(run)), of(fault.settings.kind()).name);
+        format!(": the stream was over at {over}, and {name} struck at {}", seconds(at))
+    });
+    let reason = format!("no fault had an effect{}", late.unwrap_or_default());
+    std::iter::once(reason).chain(unreached).collect()
+}
+
+/// The faults that waited for a mark that was never set.
+pub fn unreached(plan: &HostsPlan, run: &Seen) -> Vec<Unreached> {
+    let planned = plan.faults.iter().zip(&run.faults);
+    let missing = planned.filter(|(_, struck)| struck.at.is_none());
+    let unreached = missing.map(|(fault, _)| Unreached {
+        kind: of(fault.settings.kind()).name.to_string(),
+        node: place(&fault.place),
+        point: awaited(fault).unwrap_or_else(|| "a host with this mark".to_string()),
+    });
+    unreached.collect()
+}
+
+fn place(place: &HostPlace) -> String {
+    match place {
+        HostPlace::Host(name) | HostPlace::Marked(name) => name.clone(),
+        HostPlace::Link { from, to, both_ways } => {
+            let arrow = if *both_ways { "<->" } else { "->" };
+            format!("{} {arrow} {}", from.join(", "), to.join(", "))
+        }
+    }
+}
+
+/// The faults that struck, by start, with the recovery from each. `calm`: outputs while nothing
+/// failed.
+pub fn faults(
+    judged: &ServiceRun,
+    run: &Seen,
+    (outputs, calm): (&ServiceOutputs, &[Delivery]),
+    ledger: &Ledger,
+) -> Vec<Fault> {
+    let is_uneven = judged.case.config.pace.spacing().is_none();
+    let every = if is_uneven { SECOND } else { Nanos::MAX };
+    let margin = if judged.case.config.service.hosts.is_real() { REAL_MARGIN } else { MARGIN };
+    let normal = NormalLag::new(calm, every, margin);
+    let struck = judged.plan.faults.iter().zip(&run.faults);
+    let mut struck: Vec<_> = struck.filter_map(|(plan, hit)| Some((hit.at?, plan, hit))).collect();
+    struck.sort_by_key(|(at, ..)| *at);
+    // A backend can miss what a fault hit. Outputs that differ show that it hit something.
+    let counts = ledger.counts();
+    let differs = counts.lost + counts.wrong > 0 || counts.duplicates > outputs.repeated_in_twin;
+    let is_inferred = differs && run.faults.iter().all(|hit| effects(run, hit).is_empty());
+    let met = |hit: &Struck| {
+        if is_inferred {
+            vec!["outputs differ from the reference run".to_string()]
+        } else {
+            effects(run, hit).to_vec()
+        }
+    };
+    let with_effect = struck.iter().filter(|(_, _, hit)| !met(hit).is_empty());
+    let starts: Vec<Nanos> = with_effect.map(|(at, ..)| *at).collect();
+    let recovery = |from: Nanos| {
+        let window = Window {
+            all: &outputs.came,
+            new: ledger.new_outputs(),
+            from,
+            until: starts.iter().copied().find(|at| *at > from).unwrap_or(Nanos::MAX),
+            // Inputs that are due from now on meet the hosts that are left.
+            activation: Some(from),
+            normal: &normal,
+            pauses: is_uneven.then_some(&outputs.twin),
+            length_ns: run.length_ns,
+            stopped_leader: false,
+        };
+        let recovery = window.recovery();
+        let late = recovery.late.unwrap_or(recovery.peak_lag_ns > normal.at(0));
+        Recovery { late: Some(late), ..recovery }
+    };
+    let fault = |(at, plan, hit): &(Nanos, &HostFault, &Struck)| {
+        let entry = of(plan.settings.kind());
+        Fault {
+            kind: entry.name.into(),
+            node: hit.place.clone(),
+            at_ns: *at,
+            healed_ns: hit.until,
+            met: met(hit),
+            rate: None,
+            recovery: (!met(hit).is_empty()).then(|| recovery(*at)),
+            noun: entry.noun.into(),
+            point: awaited(plan),
+        }
+    };
+    struck.iter().map(fault).collect()
+}

@@ -1,0 +1,187 @@
+//! Judges a run of a service against the same run without faults.
+//!
+//! The outputs of each accepted input must come. Those of a refused input may come or not; how
+//! often the service refused is a number of the record. `evidence` collects what else a run must
+//! show, and `faults` what each fault did.
+
+mod costs;
+mod evidence;
+mod faults;
+mod outputs;
+mod story;
+
+pub use evidence::ended;
+pub use story::story;
+
+use crate::hash::TraceHash;
+use crate::hosts::{HostsPlan, NoRun, Seen, Sent};
+use crate::judge::checkers::WITNESSES_MAX;
+use crate::judge::expect::check_run;
+use crate::judge::ledger::Ledger;
+use crate::judge::outputs::Outputs;
+use crate::judge::record::{RunId, failed, line_about};
+use crate::judge::signature::broken_respects;
+use crate::judge::status::{AfterHealing, Decision, Findings};
+use crate::scenario::config::{Scenario, ServiceCase};
+use crate::scenario::service_setting;
+use aftermath_record::record::{
+    Checker, Claimed, Counts, FORMAT_VERSION, Guarantee, REAL, Record, RunIdentity, SERVICE,
+    Status, ValueClass, Witness,
+};
+use aftermath_record::words::plural;
+use aftermath_systems::protocol::Nanos;
+use outputs::ServiceOutputs;
+use std::hash::{Hash, Hasher};
+
+/// A run of a service, beside the same run without faults.
+pub struct ServiceRun<'a> {
+    pub scenario: &'a Scenario,
+    pub case: &'a ServiceCase,
+    pub plan: &'a HostsPlan,
+    /// Its packets and outputs, or why nothing was seen of it.
+    pub run: &'a Result<Seen, NoRun>,
+    pub twin: &'a Result<Seen, NoRun>,
+    pub after_healing: AfterHealing,
+}
+
+impl ServiceRun<'_> {
+    /// The run and its reference run, if both were observed.
+    fn observed(&self) -> Option<(&Seen, &Seen)> {
+        let both = self.run.as_ref().ok().zip(self.twin.as_ref().ok());
+        both.filter(|(run, twin)| run.impossible.is_none() && twin.impossible.is_none())
+    }
+}
+
+/// Judges a run and writes its record.
+pub fn record(judged: &ServiceRun, id: RunId) -> Record {
+    let ServiceRun { scenario, case, plan, .. } = *judged;
+    let nothing = Seen { drained: true, ..Seen::default() };
+    let (run, twin) = judged.observed().unwrap_or((&nothing, &nothing));
+    let outputs = ServiceOutputs::new(judged, run, twin);
+    let ledger = Ledger::new(Outputs { list: &outputs.came, names: &outputs }, &outputs.expected);
+    let (counts, pending) = (ledger.counts(), outputs.pending);
+    let counts = Counts { pending, expected: counts.expected + pending, ..counts };
+    // Real processes lag differently in each run, so their normal lag is that before the fault.
+    let first = run.faults.iter().filter_map(|fault| fault.at).min().unwrap_or(Nanos::MAX);
+    let calm = match case.config.service.hosts.is_real() {
+        true => &outputs.came[..outputs.came.partition_point(|output| output.at < first)],
+        false => &outputs.twin,
+    };
+    let observed = Guarantee {
+        gap: counts.lost > 0,
+        duplicates: counts.duplicates > 0,
+        value: match counts.wrong + counts.unexpected {
+            0 => ValueClass::Same,
+            _ => ValueClass::Diverges,
+        },
+        state_same: true,
+        memory_bounded: None,
+        settles: run.drained || run.pending.is_some(),
+    };
+    let promise = case.config.claims.guarantee();
+    let mut evidence = ledger.witnesses(WITNESSES_MAX);
+    evidence.extend((!observed.settles).then(|| stuck(run)));
+    let mut checked = promise;
+    if evidence::aggregates_differ(judged, &counts) {
+        (checked.gap, checked.value) = (true, ValueClass::Diverges);
+    }
+    let (broken_promises, mut witnesses) = broken_respects(&checked, &observed, &counts, evidence);
+    witnesses.truncate(10);
+    let mut violations = ledger.broken_identities();
+    violations.extend(reference_violations(judged, &outputs));
+    let claimed = Claimed::Guarantee(promise);
+    let unreached = faults::unreached(plan, run);
+    let faults = faults::faults(judged, run, (&outputs, calm), &ledger);
+    let findings = Findings {
+        violations,
+        broken_promises,
+        beyond_claims: false,
+        idle: faults::idle(plan, run, &faults),
+        unfinished: None,
+        evidence: evidence::collect(judged, run, twin, &counts),
+        claimed: claimed.clone(),
+        observed,
+    };
+    let inputs = run.sent.len() as u64;
+    let measured = Record {
+        format_version: FORMAT_VERSION,
+        run: RunIdentity {
+            scenario: scenario.name.clone(),
+            case: case.name.clone(),
+            strategy: case.config.label().to_string(),
+            options: case.config.options.clone(),
+            planted: None,
+            seed: id.seed,
+            stratum: id.stratum,
+            world: if case.config.service.hosts.is_real() { REAL } else { SERVICE }.to_string(),
+            repetition: None,
+        },
+        setting: service_setting(&case.config, scenario.folder()),
+        status: Status::Held,
+        reasons: Vec::new(),
+        unproven: None,
+        claimed,
+        observed,
+        counts,
+        faults,
+        unreached,
+        inputs: Some(inputs),
+        refused: Some(inputs - findings.evidence.accepted),
+        restarts: None,
+        rescaling: None,
+        computer: run.computer.clone(),
+        overhead: costs::overhead(twin, calm),
+        checks: Vec::new(),
+        witnesses,
+        retained_unpaired: 0,
+        handlers: run.packets.len() as u64,
+        length_ns: run.length_ns,
+        rows_left_out: case.config.input.rows_left_out(),
+        warnings: Vec::new(),
+        trace_hash: hash(run),
+        twin_hash: hash(twin),
+        replay: line_about("replay", (scenario, case.into()), id),
+        schedule: None,
+    };
+    let Decision { status, reasons, unproven, checks } =
+        findings.decide(|status| check_run(case.into(), &measured, status));
+    let witnesses = [measured.witnesses.clone(), failed(&checks)].concat();
+    Record { status, reasons, unproven, checks, witnesses, ..measured }
+}
+
+/// A hash of all packets and outputs.
+pub fn hash(seen: &Seen) -> String {
+    let mut hash = TraceHash::default();
+    for packet in &seen.packets {
+        (packet.at, packet.from, packet.to, packet.bytes, packet.hash).hash(&mut hash);
+    }
+    for output in &seen.outputs {
+        (output.at, output.input, &output.what, &output.value).hash(&mut hash);
+    }
+    format!("{:016x}", hash.finish())
+}
+
+/// The violations of the reference run.
+fn reference_violations(judged: &ServiceRun, outputs: &ServiceOutputs) -> Vec<String> {
+    let mut violations = Vec::new();
+    if outputs.repeated_in_twin > 0 && !judged.case.config.claims.guarantee().duplicates {
+        let outputs = plural(outputs.repeated_in_twin, "output");
+        violations.push(format!("{outputs} came again although nothing failed"));
+    }
+    if outputs.invented_in_twin > 0 {
+        let outputs = plural(outputs.invented_in_twin, "output");
+        violations.push(format!("the reference run has {outputs} for ids that had not been sent"));
+    }
+    violations
+}
+
+fn stuck(run: &Seen) -> Witness {
+    let unanswered = run.sent.iter().filter(|sent| **sent == Sent::Unanswered).count() as u64;
+    Witness {
+        checker: Checker::Stuck,
+        subject: "the client".into(),
+        expected: "an answer to every input".into(),
+        observed: format!("{} without one", plural(unanswered, "input")),
+        at_ns: Some(run.length_ns),
+    }
+}

@@ -1,0 +1,202 @@
+//! The respects in which a run is broken, without numbers and times. Two runs with the same
+//! signature show the same violation, as far as the judge can tell.
+
+use aftermath_record::evidence::Unproven;
+use aftermath_record::record::{
+    Checker, Claimed, Counts, Guarantee, Record, Status, WORLDS_DIFFER, Witness,
+};
+use aftermath_record::words;
+use std::fmt;
+
+/// Stands for a missing number, which is another violation than a wrong one.
+const NOTHING: &str = "nothing";
+
+/// Begins the reason for outputs that a claim allows and no fault explains. Their respect follows.
+pub const UNEXPLAINED: &str = "unexplained";
+
+/// Respects in which a run is broken, the leading one first: `gap + state`, `settles`, `pair`,
+/// `expectation:lost`.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Signature(Vec<String>);
+
+impl Signature {
+    /// That of a run; none if it is not broken.
+    pub fn of(record: &Record) -> Option<Signature> {
+        if record.status != Status::Broken {
+            return None;
+        }
+        let mut kinds = Vec::new();
+        if record.reasons.iter().any(|reason| reason == WORLDS_DIFFER) {
+            kinds.push("worlds".to_string());
+        }
+        match record.unproven {
+            Some(Unproven::Failed) => kinds.push("failed".to_string()),
+            Some(Unproven::NoRecovery) => kinds.push("no-recovery".to_string()),
+            _ => {}
+        }
+        let found = |checker: &&Checker| {
+            let start = format!("{checker}:");
+            record.reasons.iter().any(|reason| reason.starts_with(&start))
+        };
+        kinds.extend(Checker::UNEXCUSED.iter().filter(found).map(Checker::to_string));
+        if let Claimed::Guarantee(claimed) = &record.claimed {
+            let broken = broken_promises(claimed, &record.observed).into_iter();
+            kinds.extend(broken.map(str::to_string));
+        }
+        for reason in &record.reasons {
+            let rest = reason.strip_prefix(UNEXPLAINED).and_then(|rest| rest.split_once(':'));
+            let respect = rest.map(|(respect, _)| respect.trim().to_string());
+            kinds.extend(respect.filter(|respect| !kinds.contains(respect)));
+        }
+        let failed = record.checks.iter().filter(|check| !check.held);
+        kinds.extend(failed.map(|check| match check.measured.as_str() {
+            NOTHING => format!("expectation:{}:{NOTHING}", check.what),
+            _ => format!("expectation:{}", check.what),
+        }));
+        Some(Signature(kinds))
+    }
+
+    /// Whether another run shows the same violation: led by the same respect, without a new one.
+    pub fn is_shown_by(&self, other: &Signature) -> bool {
+        self.0.first() == other.0.first() && self.includes(other)
+    }
+
+    /// Whether it has all respects of another.
+    pub fn includes(&self, other: &Signature) -> bool {
+        other.0.iter().all(|kind| self.0.contains(kind))
+    }
+
+    /// Whether an expectation of the scenario is part of it.
+    pub fn expects(&self, what: &str) -> bool {
+        let of = |kind: &String| {
+            let check = kind.strip_prefix("expectation:")?.split(':').next()?;
+            Some(check == what)
+        };
+        self.0.iter().filter_map(of).any(|same| same)
+    }
+}
+
+/// The respects in which a run was worse than promised. The most telling one comes first.
+pub fn broken_promises(promise: &Guarantee, observed: &Guarantee) -> Vec<&'static str> {
+    let memory = observed.memory_bounded == Some(false) && promise.memory_bounded == Some(true);
+    let respects = [
+        (!observed.settles && promise.settles, "settles"),
+        (observed.gap && !promise.gap, "gap"),
+        (observed.duplicates && !promise.duplicates, "duplicates"),
+        (observed.value > promise.value, "value"),
+        (!observed.state_same && promise.state_same, "state"),
+        (memory, "memory"),
+    ];
+    respects.into_iter().filter(|(worse, _)| *worse).map(|(_, respect)| respect).collect()
+}
+
+/// The broken respects of a promise as sentences, and the evidence for them; both begin with the
+/// most telling respect.
+pub fn broken_respects(
+    promise: &Guarantee,
+    observed: &Guarantee,
+    counts: &Counts,
+    mut evidence: Vec<Witness>,
+) -> (Vec<String>, Vec<Witness>) {
+    let respects = broken_promises(promise, observed);
+    // Without its promise broken, a repeated output is no evidence.
+    let rank = |witness: &Witness| {
+        let respect = respect_of(witness.checker);
+        respects.iter().position(|broken| Some(*broken) == respect)
+    };
+    evidence.retain(|witness| rank(witness).is_some());
+    evidence.sort_by_key(rank);
+    let sentences = respects.iter().map(|respect| sentence(respect, promise, counts));
+    (sentences.collect(), evidence)
+}
+
+/// The respect for which a checker's evidence speaks.
+fn respect_of(checker: Checker) -> Option<&'static str> {
+    match checker {
+        Checker::Stuck => Some("settles"),
+        Checker::Lost => Some("gap"),
+        Checker::Duplicate => Some("duplicates"),
+        Checker::WrongValue | Checker::Unexpected => Some("value"),
+        Checker::State => Some("state"),
+        Checker::Memory => Some("memory"),
+        _ => None,
+    }
+}
+
+/// A broken respect as a sentence: "49 outputs are missing; exactly once was promised".
+fn sentence(respect: &str, promise: &Guarantee, counts: &Counts) -> String {
+    let promised = words::guarantee(&Guarantee { memory_bounded: None, ..*promise });
+    let outputs = |count: u64| match count {
+        1 => "1 output".to_string(),
+        count => format!("{} outputs", words::amount(count as f64)),
+    };
+    let happened = match respect {
+        "settles" => "the stream stands still".to_string(),
+        "gap" => format!("{} missing", are(outputs(counts.lost))),
+        "duplicates" => format!("{} came again", outputs(counts.duplicates)),
+        "value" => match (counts.wrong, counts.unexpected) {
+            (wrong, 0) => format!("{} wrong", are(outputs(wrong))),
+            (0, unexpected) => format!("{} unexpected", are(outputs(unexpected))),
+            (wrong, unexpected) => {
+                let verb = if unexpected == 1 { "is" } else { "are" };
+                let unexpected = words::amount(unexpected as f64);
+                format!("{} wrong, {unexpected} {verb} unexpected", are(outputs(wrong)))
+            }
+        },
+        "state" => return "the final state is wrong; the right state was promised".to_string(),
+        _ => return "retained memory grows; bounded memory was promised".to_string(),
+    };
+    format!("{happened}; {promised} was promised")
+}
+
+fn are(outputs: String) -> String {
+    let verb = if outputs == "1 output" { "is" } else { "are" };
+    format!("{outputs} {verb}")
+}
+
+impl fmt::Display for Signature {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0.join(" + "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn signature(kinds: &[&str]) -> Signature {
+        Signature(kinds.iter().map(|kind| kind.to_string()).collect())
+    }
+
+    #[test]
+    fn a_broken_promise_is_told_with_its_number() {
+        let promise = Guarantee {
+            gap: false,
+            duplicates: false,
+            value: aftermath_record::record::ValueClass::Same,
+            state_same: true,
+            memory_bounded: Some(true),
+            settles: true,
+        };
+        let observed = Guarantee { gap: true, duplicates: true, ..promise };
+        assert_eq!(broken_promises(&promise, &observed), ["gap", "duplicates"]);
+        let counts =
+            Counts { lost: 49, duplicates: 1, wrong: 2, unexpected: 1, ..Counts::default() };
+        let said = |respect| sentence(respect, &promise, &counts);
+        assert_eq!(said("gap"), "49 outputs are missing; exactly once was promised");
+        assert_eq!(said("duplicates"), "1 output came again; exactly once was promised");
+        let wrong = "2 outputs are wrong, 1 is unexpected; exactly once was promised";
+        assert_eq!(said("value"), wrong);
+    }
+
+    #[test]
+    fn the_same_violation_is_led_by_the_same_respect_and_has_no_new_one() {
+        let found = signature(&["gap", "state"]);
+        assert!(found.is_shown_by(&found));
+        assert!(found.is_shown_by(&signature(&["gap"])));
+        assert!(!found.is_shown_by(&signature(&["state"])));
+        assert!(!found.is_shown_by(&signature(&["settles", "gap"])));
+        assert!(!found.is_shown_by(&signature(&["gap", "value"])));
+        assert_eq!(found.to_string(), "gap + state");
+    }
+}

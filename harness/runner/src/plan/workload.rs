@@ -1,0 +1,72 @@
+//! The inputs of a run, with the instants at which the source is to emit them.
+
+use crate::scenario::config::{Event, InputConfig, Pace, RunConfig};
+use crate::scenario::values::Span;
+use crate::seed::Seed;
+use aftermath_systems::plan::{Input, Workload};
+use aftermath_systems::protocol::{Field, Nanos, Payload};
+
+pub fn build(config: &RunConfig, seed: Seed) -> Workload {
+    let (payloads, symbols) = payloads(&config.input, seed);
+    let phase = || {
+        let pinned = config.cluster.timing.phases.tuple.map(Span::ns);
+        let spacing = config.pace.spacing().unwrap_or(0);
+        pinned.unwrap_or_else(|| seed.stream("phase/tuple").below(spacing))
+    };
+    let instants = instants(&config.input, config.pace, phase, payloads.len());
+    let end_at = instants[payloads.len()];
+    // Inputs are left out after all are drawn, so the others stay the same.
+    let inputs = payloads.into_iter().zip(instants).enumerate();
+    let inputs = inputs.filter(|(index, _)| config.kept.contains(*index as u64));
+    let inputs = inputs.map(|(_, (payload, scheduled))| Input { scheduled, payload }).collect();
+    let replayable = config.cluster.source.replayable;
+    Workload { inputs, symbols, end_at, replayable }
+}
+
+/// The contents of all inputs, and the texts of their keys.
+pub fn payloads(input: &InputConfig, seed: Seed) -> (Vec<Payload>, Vec<String>) {
+    match input {
+        InputConfig::Recorded(recording) => {
+            let row = |row: &Vec<Field>| Payload::Record(row.as_slice().into());
+            (recording.rows.iter().map(row).collect(), recording.symbols.clone())
+        }
+        InputConfig::Events(events) => {
+            let pair = |event: &Event| Payload::Pair { key: event.key, value: event.value };
+            (events.list.iter().map(pair).collect(), events.keys.clone())
+        }
+        #[cfg(feature = "dataflows")]
+        InputConfig::Nexmark { events } => super::nexmark::events(seed, *events),
+        #[cfg(not(feature = "dataflows"))]
+        InputConfig::Nexmark { .. } => panic!("NEXMark input needs the feature `dataflows`"),
+        InputConfig::Generated { tuples, keys } => {
+            let mut draw = seed.stream("workload");
+            let mut pair = || Payload::Pair {
+                key: draw.below(u64::from(*keys)) as u32,
+                value: 1 + draw.below(100) as i64,
+            };
+            ((0..*tuples).map(|_| pair()).collect(), Vec::new())
+        }
+    }
+}
+
+/// When so many tuples are due, and then the end of the stream, ns. `phase`: when the first one is,
+/// at an even rate.
+pub fn instants(
+    input: &InputConfig,
+    pace: Pace,
+    phase: impl FnOnce() -> Nanos,
+    tuples: usize,
+) -> Vec<Nanos> {
+    match (pace, input) {
+        (Pace::Recorded { speed }, InputConfig::Events(events)) => {
+            events.instants(speed).chain([events.length_ns(speed)]).collect()
+        }
+        (Pace::Recorded { .. }, _) => unreachable!("the scenario reader refuses it"),
+        (Pace::Even { tuples: rate, in_ns }, _) => {
+            let phase = phase();
+            // Exact: never a sum of rounded steps.
+            let at = |index| u128::from(index) * u128::from(in_ns) / u128::from(rate);
+            (0..=tuples as u64).map(|index| phase + at(index) as Nanos).collect()
+        }
+    }
+}

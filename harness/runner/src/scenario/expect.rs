@@ -1,0 +1,252 @@
+//! `expect = { … }`: the expected results of the runs of a case.
+
+use super::diagnostic::Mistake;
+use super::settings::Settings;
+use super::values::{FormulaName, OneOrMore, Span, Tolerance, tolerance};
+use crate::Registry;
+pub use aftermath_record::quantity::Quantity;
+use aftermath_record::record::{Status, ValueClass};
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::{Map, Value, json};
+use std::borrow::Cow;
+
+/// What a case expects. Empty: every covered claim holds, the run settles, not inconclusive.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Expect {
+    /// How the observed guarantee of each run compares with the claimed one; if left out, it is at
+    /// least as good.
+    pub observed: Option<Observed>,
+    /// The verdict of each run; held or not covered, if left out.
+    #[schemars(with = "Option<String>", extend("enum" = ["held", "not-covered", "inconclusive", "broken"]))]
+    pub status: Option<Status>,
+    /// What is missing or repeated, all runs of the case together.
+    pub delivery: Option<DeliveryWord>,
+    /// What becomes of values, in the worst of the runs.
+    #[schemars(with = "Option<String>", extend("enum" = ["same", "converges", "diverges"]))]
+    pub value: Option<ValueClass>,
+    /// Whether the tuples that are kept to be sent again stay bounded, in all runs that could judge
+    /// it.
+    pub memory: Option<MemoryWord>,
+    /// Quantities and their bounds, of the mean of the runs.
+    #[serde(deserialize_with = "bounds")]
+    #[schemars(with = "Quantities")]
+    pub mean: Vec<(Quantity, Bound)>,
+    /// The same, of the smallest of the runs.
+    #[serde(deserialize_with = "bounds")]
+    #[schemars(with = "Quantities")]
+    pub min: Vec<(Quantity, Bound)>,
+    /// The same, of the largest of the runs.
+    #[serde(deserialize_with = "bounds")]
+    #[schemars(with = "Quantities")]
+    pub max: Vec<(Quantity, Bound)>,
+    /// Bounds for each run.
+    #[serde(flatten, deserialize_with = "bounds")]
+    #[schemars(with = "Quantities")]
+    pub run: Vec<(Quantity, Bound)>,
+    /// What is expected under one strategy, over and above.
+    #[serde(skip)]
+    pub under: Vec<(&'static str, Expect)>,
+}
+
+impl Expect {
+    /// The expectations under a strategy. Those of the strategy itself are stronger than those of
+    /// all.
+    #[must_use]
+    pub fn under(&self, strategy: &str) -> Expect {
+        let mut all = Expect { under: Vec::new(), ..self.clone() };
+        let own = self.under.iter().filter(|(name, _)| *name == strategy);
+        for own in own.map(|(_, own)| own.clone()) {
+            for (list, own) in [
+                (&mut all.run, own.run),
+                (&mut all.mean, own.mean),
+                (&mut all.min, own.min),
+                (&mut all.max, own.max),
+            ] {
+                list.retain(|(quantity, _)| own.iter().all(|(other, _)| other != quantity));
+                list.extend(own);
+            }
+            all.delivery = own.delivery.or(all.delivery);
+            all.value = own.value.or(all.value);
+            all.memory = own.memory.or(all.memory);
+            all.observed = own.observed.or(all.observed);
+            all.status = own.status.or(all.status);
+        }
+        all
+    }
+}
+
+/// How the observed guarantee of a run compares with the claimed one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Observed {
+    // This is checked anyway.
+    AtLeastAsGood,
+    Exactly,
+}
+
+/// The limits of a quantity. Times in ns.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Bound {
+    Exact(u64),
+    /// At least and at most, both optional.
+    Range(Option<u64>, Option<u64>),
+    Formula {
+        /// Its name, looked up in [`crate::scenario::formulas::ALL`].
+        name: String,
+        /// How often it counts: once for each failure.
+        times: u64,
+        /// Relative tolerance, parts per million.
+        within_ppm: u64,
+        /// Absolute tolerance, thousandths of a tuple: of a count, or of the time between tuples.
+        within_milli_tuples: u64,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum DeliveryWord {
+    None,
+    Gap,
+    Duplicates,
+    Both,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum MemoryWord {
+    Bounded,
+    Grows,
+}
+
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(untagged)]
+#[schemars(rename = "BoundOf{T}")]
+enum BoundKeys<T> {
+    Exact(T),
+    Formula {
+        /// What this formula predicts, see `aftermath list formulas`.
+        of: FormulaName,
+        /// How far off it may be; of several tolerances the widest holds.
+        within: Option<OneOrMore<Tolerance>>,
+        /// For how many failures the formula counts; for one, if left out.
+        #[schemars(range(min = 1, max = 1000))]
+        times: Option<u64>,
+    },
+    Range {
+        /// At least this.
+        min: Option<T>,
+        /// At most this.
+        max: Option<T>,
+    },
+}
+
+impl<T> BoundKeys<T> {
+    fn bound(self, number: impl Fn(T) -> u64) -> Bound {
+        match self {
+            BoundKeys::Exact(exact) => Bound::Exact(number(exact)),
+            BoundKeys::Range { min, max } => Bound::Range(min.map(&number), max.map(&number)),
+            BoundKeys::Formula { of, within, times } => {
+                let within = within.as_ref().map_or(&[][..], OneOrMore::as_slice);
+                let within = within.iter().filter_map(|text| tolerance(&text.0));
+                let widest = |(a, b): (u64, u64), (c, d): (u64, u64)| (a.max(c), b.max(d));
+                let (within_ppm, within_milli_tuples) = within.fold((0, 0), widest);
+                let times = times.unwrap_or(1);
+                Bound::Formula { name: of.0, times, within_ppm, within_milli_tuples }
+            }
+        }
+    }
+}
+
+/// Reads bounds by the name of their quantity: `recovery.r2`.
+fn bounds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<(Quantity, Bound)>, D::Error> {
+    let mut found = Vec::new();
+    for (outer, value) in Map::deserialize(deserializer)? {
+        let inner = match &value {
+            Value::Object(table) if Quantity::named(&outer).is_none() => table.clone(),
+            value => Map::from_iter([(String::new(), value.clone())]),
+        };
+        for (key, value) in inner {
+            let name = format!("{outer}.{key}");
+            let quantity = Quantity::named(name.trim_end_matches('.'));
+            let bound = quantity.and_then(|quantity| bound(quantity, value));
+            found.extend(quantity.zip(bound));
+        }
+    }
+    Ok(found)
+}
+
+fn bound(quantity: Quantity, value: Value) -> Option<Bound> {
+    if quantity.is_time() {
+        let keys: BoundKeys<Span> = serde_json::from_value(value).ok()?;
+        return Some(keys.bound(Span::ns));
+    }
+    let keys: BoundKeys<u64> = serde_json::from_value(value).ok()?;
+    Some(keys.bound(|number| quantity.unit().of_whole(number)))
+}
+
+/// The schema of bounds. A name with a dot is a table and a key, or a key in quotes.
+struct Quantities;
+
+impl JsonSchema for Quantities {
+    fn schema_name() -> Cow<'static, str> {
+        "Quantities".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let mut properties = Map::new();
+        for quantity in Quantity::ALL {
+            let name = quantity.name();
+            let mut schema = match quantity.is_time() {
+                true => generator.subschema_for::<BoundKeys<Span>>(),
+                false => generator.subschema_for::<BoundKeys<u64>>(),
+            };
+            schema.insert("description".into(), quantity.meaning().into());
+            if let Some((outer, inner)) = name.split_once('.') {
+                let table = properties.entry(outer);
+                let table = table.or_insert_with(|| json!({ "type": "object", "properties": {} }));
+                table["properties"][inner] = schema.clone().to_value();
+            }
+            properties.insert(name.to_string(), schema.to_value());
+        }
+        json_schema!({ "type": "object", "properties": properties })
+    }
+}
+
+/// Reads the expectations at a path, and those of single strategies in them.
+pub fn read(settings: &Settings, path: &str, registry: &Registry) -> Expect {
+    let under = registry.labels().map(|name| (name, format!("{path}.{name}")));
+    let under = under.filter(|(_, path)| settings.get(path).is_some());
+    let under = under.map(|(name, path)| (name, one(settings, &path))).collect();
+    Expect { under, ..one(settings, path) }
+}
+
+fn one(settings: &Settings, path: &str) -> Expect {
+    let said: Expect = settings.read(path).unwrap_or_default();
+    for (key, own) in
+        [("", &said.run), (".mean", &said.mean), (".min", &said.min), (".max", &said.max)]
+    {
+        for (quantity, bound) in own {
+            let path = format!("{path}{key}.{}", quantity.name());
+            match bound {
+                Bound::Range(Some(min), Some(max)) if min > max => {
+                    let wrong = "`min` is more than `max`: nothing can hold";
+                    settings.error(&path, Mistake::new(wrong));
+                }
+                Bound::Range(None, None) if settings.get(&path) == Some(&json!({})) => {
+                    let help = match quantity.is_time() {
+                        true => {
+                            "a span of time, { min = \"1ms\", max = \"2s\" } or { of = FORMULA }"
+                        }
+                        false => "a number, { min = 1, max = 2 } or { of = FORMULA }",
+                    };
+                    let wrong = Mistake::new(format!("`{path}` has no bound"));
+                    settings.error(&path, wrong.help(help));
+                }
+                _ => {}
+            }
+        }
+    }
+    said
+}

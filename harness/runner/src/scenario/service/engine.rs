@@ -1,0 +1,61 @@
+//! `[engine]`: a message queue with its consumer. Each promise of its consumer is a variant.
+
+use super::super::claims::Claims;
+use super::super::config::Engine;
+use super::super::diagnostic::{Mistake, suggest};
+use super::super::pipeline::given;
+use super::super::run::Reader;
+use super::super::schema;
+use super::super::settings::Settings;
+use aftermath_core::{EngineEntry, Options, PROMISES, Program, ServiceEntry};
+
+/// The keys of a run that engines have, too.
+pub const KEYS: &[&str] = &["engine", "input", "fault", "drain_within"];
+
+fn find<'r>(name: &str, reader: &Reader<'r>) -> Option<&'r EngineEntry> {
+    reader.registry.engines().iter().find(|entry| entry.name == name)
+}
+
+/// Checks the options: each engine has others.
+pub fn check_options(settings: &mut Settings, reader: &Reader) {
+    if let Some(entry) = settings.text("engine.name").and_then(|name| find(name, reader)) {
+        let table = schema::table(entry.options, "Span");
+        settings.check(&reader.schema, &table, "engine.options");
+    }
+}
+
+/// The engine of this name, with the options and the consumer that the file gives.
+pub fn entry(settings: &Settings, said: &Engine, reader: &Reader) -> Option<ServiceEntry> {
+    let name = said.name.as_ref()?;
+    let Some(entry) = find(name, reader) else {
+        let message = format!("this program has no engine `{name}`");
+        let help = match reader.registry.engines() {
+            _ if !cfg!(target_os = "linux") => Some(
+                "real processes run on Linux only, where a signal is sure to reach the process \
+                 that was started: `simulated` runs here, too"
+                    .to_string(),
+            ),
+            [] => Some("the command `aftermath` has them, if built with its feature `real`".into()),
+            engines => suggest(name, engines.iter().map(|entry| entry.name), "it has"),
+        };
+        settings.error("engine.name", Mistake { message, help });
+        return None;
+    };
+    let program = |command: &Vec<String>| Program {
+        command: command.clone(),
+        folder: reader.recordings.folder().to_path_buf(),
+    };
+    let options = Options::resolve(entry.options, &given(&said.options.0));
+    let hosts = (entry.hosts)(options, said.consumer.as_ref().map(program));
+    if said.consumer.is_some() && !hosts.is_real() {
+        let message = format!("`{name}` is simulated and has a consumer of its own");
+        let help = "leave `consumer` out, or take an engine that runs as real processes";
+        settings.error("engine.consumer", Mistake::new(message).help(help));
+    }
+    Some(ServiceEntry { name: entry.name, summary: entry.summary, variants: PROMISES, hosts })
+}
+
+pub fn variants(said: &Engine) -> Vec<(Option<&'static str>, Claims)> {
+    let promises = said.promises.clone().unwrap_or_else(|| Claims::ALL.to_vec());
+    promises.into_iter().map(|claims| (Some(claims.name()), claims)).collect()
+}

@@ -1,0 +1,244 @@
+//! A service of one's own or an engine in the place of a dataflow: `[service]` or `[engine]`, and
+//! the other keys that mean something for it. All others are refused with the reason.
+
+mod engine;
+mod faults;
+
+use super::claims::Claims;
+use super::config::{Bound, Engine, Expect, ServiceCase, ServiceConfig};
+use super::diagnostic::{Mistake, suggest};
+use super::input::{self, Consumer};
+use super::pipeline::given;
+use super::run::Reader;
+use super::sections::{Network, Service};
+use super::settings::Settings;
+use super::values::{Positive, Ticks, Time};
+use aftermath_core::{Registry, ServiceEntry};
+use aftermath_systems::pipelines::InputSchema;
+use serde_json::Value;
+use std::fmt;
+use std::ops::Range;
+
+/// The keys of a run that services have, too.
+const KEYS: &[&str] = &["service", "input", "network", "fault", "drain_within"];
+
+/// What a file is about in the place of strategies.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Subject {
+    Service,
+    Engine,
+}
+
+impl Subject {
+    fn of(settings: &Settings) -> Subject {
+        match settings.document.value.get("engine") {
+            Some(_) => Subject::Engine,
+            None => Subject::Service,
+        }
+    }
+}
+
+impl fmt::Display for Subject {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if *self == Subject::Engine { "an engine" } else { "a service" })
+    }
+}
+
+/// Refuses the keys about the file and its cases that are for strategies.
+pub fn refuse_header(header: &Settings) {
+    let subject = Subject::of(header);
+    let [strategies, world] = match subject {
+        Subject::Engine => [
+            "an engine has promises: write promises = [\"exactly-once\"] in [engine]",
+            "an engine has a world of its own: leave it out",
+        ],
+        Subject::Service => [
+            "a service has variants: write variants = [\"NAME\"] in [service]",
+            "services run in a world of their own: leave it out",
+        ],
+    };
+    let cases = header.get("case").and_then(Value::as_array).map_or(0, Vec::len);
+    let of_cases = (0..cases).map(|number| format!("case.{number}."));
+    for table in std::iter::once(String::new()).chain(of_cases) {
+        for (key, help) in [
+            ("strategies", strategies),
+            ("draw", "write `matrix`, which runs a case for each value"),
+            ("world", world),
+        ] {
+            let path = format!("{table}{key}");
+            if header.get(&path).is_some() {
+                let wrong = format!("`{key}` is for strategies, and this is {subject}");
+                header.key_error(&path, Mistake::new(wrong).help(help));
+            }
+        }
+    }
+}
+
+/// Reads a case under each variant; `expect`: its expectations, and their place.
+pub fn cases(
+    reader: &Reader,
+    settings: Settings,
+    name: &str,
+    (expect, place): (&Expect, &Range<usize>),
+) -> Vec<ServiceCase> {
+    reader.errors.begin(format!("case \"{name}\""));
+    let subject = Subject::of(&settings);
+    let case = |config: ServiceConfig| {
+        let expect = expect.under(config.label());
+        formula(&expect, subject).into_iter().for_each(|wrong| reader.errors.note(place, wrong));
+        ServiceCase { name: name.to_string(), config, expect }
+    };
+    read(reader, settings).into_iter().map(case).collect()
+}
+
+/// The mistake of an expectation that names a formula.
+fn formula(expect: &Expect, subject: Subject) -> Option<Mistake> {
+    let limits = [&expect.run, &expect.mean, &expect.min, &expect.max].into_iter().flatten();
+    let mut names = limits.filter_map(|(_, bound)| match bound {
+        Bound::Formula { name, .. } => Some(name),
+        _ => None,
+    });
+    let wrong = format!("formula `{}` predicts strategies, and this is {subject}", names.next()?);
+    Some(Mistake::new(wrong).help("write a limit in its place: { max = ... }"))
+}
+
+/// The configurations of a case, one for each variant; none if something is wrong.
+fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
+    refuse_keys(reader, &mut settings);
+    settings.check(&reader.schema, reader.schema.named("Run"), "");
+    engine::check_options(&mut settings, reader);
+    let settings = &settings;
+    let mut said: Service = settings.read("service").unwrap_or_default();
+    let engine: Option<Engine> = settings.get("engine").and_then(|_| settings.read("engine"));
+    let (kind, service) = match &engine {
+        Some(engine) => ("engine", engine::entry(settings, engine, reader)),
+        None => {
+            let name = said.name.as_ref();
+            ("service", name.and_then(|name| entry(settings, name, reader.registry)).cloned())
+        }
+    };
+    if engine.is_some() {
+        // The time of a run begins when all of its processes are ready.
+        said.warm_up = Time(0);
+    }
+    let consumer = service.as_ref().map(|own| Consumer {
+        kind,
+        name: own.name,
+        input: InputSchema::Generated,
+    });
+    let (input, kept, pace) = input::read(settings, consumer, &reader.recordings);
+    let ends = input.as_ref().map(|input| said.warm_up.ns().saturating_add(input.length_ns(pace)));
+    let faults = faults::read(settings, ends);
+    let (Some(service), Some(input)) = (service, input) else { return Vec::new() };
+    let latency = settings.read::<Ticks>("network.latency");
+    let drain_within = settings.read::<Positive>("drain_within");
+    let config = |(variant, claims): (Option<&'static str>, Claims)| ServiceConfig {
+        service: service.clone(),
+        engine: engine.clone(),
+        options: engine.as_ref().map(|own| given(&own.options.0)).unwrap_or_default(),
+        variant,
+        claims,
+        filters: engine.as_ref().map_or(said.filters, |engine| engine.filters),
+        aggregates: engine.as_ref().map_or(said.aggregates, |engine| engine.aggregates),
+        warm_up_ns: said.warm_up.ns(),
+        patience_ns: said.patience.ns(),
+        drain_within_ns: drain_within.map(Positive::ns),
+        latency_ns: latency.unwrap_or(Network::default().latency).ns(),
+        input: input.clone(),
+        kept: kept.clone(),
+        pace,
+        faults: faults.clone(),
+    };
+    let variants = match &engine {
+        Some(engine) => engine::variants(engine),
+        None => {
+            let variants = variants(settings, &said, &service).into_iter();
+            variants.map(|variant| (variant, said.claims)).collect()
+        }
+    };
+    variants.into_iter().map(config).collect()
+}
+
+/// Refuses the keys that are for strategies, and removes them. Keys that are unknown anywhere are
+/// left to the schema.
+fn refuse_keys(reader: &Reader, settings: &mut Settings) {
+    let subject = Subject::of(settings);
+    let known = if subject == Subject::Engine { engine::KEYS } else { KEYS };
+    let of_run = reader.schema.run_keys();
+    let tables = settings.keys("").into_iter();
+    let tables = tables.filter(|key| of_run.contains(&&**key) && !known.contains(&&**key));
+    let of_network = settings.keys("network").into_iter();
+    let of_network = of_network
+        .filter(|key| key != "latency" && reader.schema.is_in_section("network", key))
+        .map(|key| format!("network.{key}"));
+    for path in tables.chain(of_network).collect::<Vec<_>>() {
+        let help = match &*path {
+            "pipeline" | "service" | "engine" => {
+                "a file has [pipeline], [service] or [engine]: leave the others out"
+            }
+            _ if subject == Subject::Engine => {
+                "the processes decide this themselves, or have no such thing: leave it out"
+            }
+            "strategy" | "mixture" | "plant" => {
+                "a service has variants in their place: choose them by `service.variants`"
+            }
+            "faults" => "a swarm needs the claims of strategies: write the faults as [[fault]]",
+            path if path.starts_with("network") => {
+                "links between hosts have a `latency`; faults such as `slow-link` do the rest"
+            }
+            _ => "the code of the service decides this: leave it out",
+        };
+        let wrong = format!("`{path}` is for strategies, and this is {subject}");
+        settings.key_error(&path, Mistake::new(wrong).help(help));
+        settings.remove(&path);
+    }
+}
+
+/// The registered service of this name.
+fn entry<'r>(settings: &Settings, name: &str, registry: &'r Registry) -> Option<&'r ServiceEntry> {
+    let found = registry.service(name);
+    if found.is_none() {
+        let message = format!("this program has no service `{name}`");
+        let help = match registry.services() {
+            [] if !cfg!(unix) => Some(
+                "services run on Linux and macOS only, since their simulated disks need Unix"
+                    .to_string(),
+            ),
+            [] => Some(
+                "it is added by `Registry::with_service`, in a program of your own: see \
+                 scenarios/SERVICES.md"
+                    .to_string(),
+            ),
+            services => suggest(name, services.iter().map(|own| own.name), "it has"),
+        };
+        settings.error("service.name", Mistake { message, help });
+    }
+    found
+}
+
+/// The variants that run; one `None` for a service without variants.
+fn variants(
+    settings: &Settings,
+    said: &Service,
+    service: &ServiceEntry,
+) -> Vec<Option<&'static str>> {
+    let all = service.variants;
+    let Some(wanted) = &said.variants else {
+        let variants = all.iter().copied().map(Some);
+        return if all.is_empty() { vec![None] } else { variants.collect() };
+    };
+    let mut found = Vec::new();
+    for (number, name) in wanted.iter().enumerate() {
+        if let Some(variant) = all.iter().find(|own| *own == name) {
+            found.push(Some(*variant));
+            continue;
+        }
+        let message = format!("service `{}` has no variant `{name}`", service.name);
+        let help = match all.is_empty() {
+            true => Some("it has none at all: leave `variants` out".to_string()),
+            false => suggest(name, all.iter().copied(), "it has"),
+        };
+        settings.error(&format!("service.variants.{number}"), Mistake { message, help });
+    }
+    found
+}

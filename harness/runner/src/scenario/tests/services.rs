@@ -1,0 +1,199 @@
+use super::{Path, count, good, wrong};
+use crate::hosts::{Hosts, HostsPlan, NoRun, Seen};
+use crate::scenario::claims::Claims;
+use crate::scenario::config::{Scenario, ServiceConfig};
+use crate::scenario::{Heading, parse, service_setting, write_service};
+use crate::{EngineEntry, OptionDoc, OptionKind, Registry, ServiceEntry};
+use aftermath_core::PROMISES;
+use std::sync::Arc;
+
+struct Nothing {
+    is_real: bool,
+}
+
+impl Hosts for Nothing {
+    fn run(&self, _: &HostsPlan) -> Result<Seen, NoRun> {
+        Err("a reader runs nothing".into())
+    }
+
+    fn is_real(&self) -> bool {
+        self.is_real
+    }
+}
+
+fn read(text: &str) -> Result<Scenario, String> {
+    let (variants, hosts) = (&["safe", "fast"][..], Arc::new(Nothing { is_real: false }));
+    let queue = ServiceEntry { name: "queue", summary: "a queue", variants, hosts };
+    let broker = EngineEntry {
+        name: "broker",
+        summary: "real processes",
+        options: &[OptionDoc {
+            name: "sync",
+            kind: OptionKind::Choice(&["always", "never"]),
+            default: "always",
+            doc: "When messages are on the disk.",
+        }],
+        has_client: true,
+        missing: || None,
+        hosts: |_, _| Arc::new(Nothing { is_real: true }),
+    };
+    let registry = Registry::built_in().with_service(queue).with_engine(broker);
+    let here = Path::new(".");
+    parse(text, "queue.toml", here, &registry).map_err(|wrong| wrong.to_string())
+}
+
+const MINIMAL: &str = "\
+service = { name = \"queue\" }
+input = { rate_per_s = 500, generated = { tuples = 1000, keys = 1 } }
+";
+
+fn with(more: &str) -> Result<Scenario, String> {
+    read(&format!("{MINIMAL}{more}"))
+}
+
+#[test]
+fn a_service_runs_as_each_of_its_variants() {
+    let scenario = good(with(""));
+    assert!(scenario.cases.is_empty());
+    let labels = |scenario: &Scenario| -> Vec<&str> {
+        scenario.services.iter().map(|case| case.config.label()).collect()
+    };
+    assert_eq!(labels(&scenario), ["safe", "fast"]);
+    let config = &scenario.services[0].config;
+    assert_eq!((config.claims, config.latency_ns), (Claims::ExactlyOnce, 1_000_000));
+    let cases =
+        "[[case]]\nset = { \"service.variants\" = [\"fast\"], \"network.latency\" = \"5ms\" }";
+    let scenario = good(with(cases));
+    assert_eq!(labels(&scenario), ["fast"]);
+    assert_eq!(scenario.services[0].config.latency_ns, 5_000_000);
+}
+
+#[test]
+fn a_service_that_is_written_reads_as_it_was() {
+    let more = "\
+        drain_within = \"3s\"\nnetwork = { latency = \"2ms\" }\n\
+        [[fault]]\npartition = { between = [\"a\", \"b\"] }\nat = { mark = \"leads\", nth = 2 }\n\
+        for = \"1s\"\n[[fault]]\npause = { node = \"leads\" }\nat = { after = \"10ms\" }\n";
+    let config = good(with(more)).services[1].config.clone();
+    let expect = Default::default();
+    let heading = Heading { about: "", seeds: 0..1, expect: &expect, directory: Path::new(".") };
+    let written = write_service(&heading, &config);
+    let again = good(read(&written)).services[0].config.clone();
+    let shown = |config: &ServiceConfig| format!("{config:?}");
+    assert_eq!(shown(&again), shown(&config), "{written}");
+}
+
+#[test]
+fn keys_of_strategies_are_refused_with_the_reason() {
+    let more = "\
+        world = \"both\"\nstrategies = [\"amnesia\"]\npipeline = { name = \"window\" }\n\
+        network = { jitter = \"1ms\" }\ntiming = { misses = 2 }\nfaults = { swarm = {} }\n\
+        draw = { \"network.latency\" = [\"1ms\"] }\nexpect = { lost = { of = \"passive.r2\" } }\n";
+    let told = wrong(
+        with(more),
+        &[
+            "`world` is for strategies, and this is a service",
+            "write variants = [\"NAME\"] in [service]",
+            "a file has [pipeline], [service] or [engine]",
+            "`network.jitter` is for strategies",
+            "`timing` is for strategies",
+            "a swarm needs the claims of strategies",
+            "write `matrix`, which runs a case for each value",
+            "formula `passive.r2` predicts strategies",
+        ],
+    );
+    assert_eq!(count(&told), 8, "{told}");
+}
+
+#[test]
+fn names_that_there_are_not_are_told_with_the_nearest() {
+    let unknown = MINIMAL.replace("queue", "quue");
+    wrong(read(&unknown), &["this program has no service `quue`", "did you mean `queue`?"]);
+    let variant = MINIMAL.replace("\"queue\"", "\"queue\", variants = [\"saef\"]");
+    wrong(read(&variant), &["has no variant `saef`", "did you mean `safe`?"]);
+}
+
+#[test]
+fn faults_name_hosts_and_marks() {
+    let fault = |fault: &str| with(&format!("fault = [{{ {fault} }}]\n"));
+    good(fault("process-crash = { node = [\"a\", \"b\"] }, at = \"1s\""));
+    let replica = fault("process-crash = { node = \"a/0/1\" }, at = \"1s\"");
+    wrong(replica, &["hosts have no replicas", "write \"a\""]);
+    let itself = fault("partition = { between = [\"a\", \"a\"] }, at = \"1s\"");
+    wrong(itself, &["`a` is named twice"]);
+    let heartbeats = fault("heartbeat-loss = { between = [\"a\", \"b\"] }, at = \"1s\"");
+    wrong(heartbeats, &["a packet does not tell whether it is a heartbeat", "`port = 7001`"]);
+    good(fault("heartbeat-loss = { between = [\"a\", \"b\"], port = 7001 }, at = \"1s\""));
+    let point = fault("pause = { node = \"a\" }, at = { point = \"took-over\" }");
+    wrong(point, &["`point` is for strategies", "{ mark = \"NAME\" }"]);
+}
+
+const ENGINE: &str = "\
+engine = { name = \"broker\" }
+input = { rate_per_s = 500, generated = { tuples = 1000, keys = 1 } }
+";
+
+#[test]
+fn an_engine_runs_under_each_promise() {
+    let promises = |text: &str| -> Vec<(&str, Claims)> {
+        let services = good(read(text)).services;
+        services.iter().map(|case| (case.config.label(), case.config.claims)).collect()
+    };
+    let all = [
+        ("at-most-once", Claims::AtMostOnce),
+        ("at-least-once", Claims::AtLeastOnce),
+        ("exactly-once", Claims::ExactlyOnce),
+    ];
+    assert_eq!(promises(ENGINE), all);
+    assert_eq!(PROMISES, all.map(|(name, _)| name));
+    let one = ENGINE.replace("\"broker\"", "\"broker\", promises = [\"at-least-once\"]");
+    assert_eq!(promises(&one), all[1..2]);
+}
+
+#[test]
+fn an_engine_that_is_written_reads_as_it_was_and_its_setting_names_no_path() {
+    let own = "\"broker\", options = { sync = \"never\" }, consumer = [\"/usr/bin/sh\", \"-c\", \"/home/a/own --fast\"]";
+    let config = good(read(&ENGINE.replace("\"broker\"", own))).services[2].config.clone();
+    let expect = Default::default();
+    let heading = Heading { about: "", seeds: 0..1, expect: &expect, directory: Path::new(".") };
+    let written = write_service(&heading, &config);
+    let again = good(read(&written)).services;
+    assert_eq!((again.len(), again[0].config.claims), (1, Claims::ExactlyOnce), "{written}");
+    assert_eq!(again[0].config.engine.as_ref().map(|own| &own.consumer), {
+        config.engine.as_ref().map(|own| &own.consumer)
+    });
+    let setting = service_setting(&config, Path::new("."));
+    let consumer = "consumer = [\"sh\", \"-c\", \"own --fast\"]";
+    let engine = ["name = \"broker\"", "options = { sync = \"never\" }", consumer];
+    assert_eq!(setting["engine"], engine);
+    assert!(!setting.contains_key("network"), "{setting:?}");
+}
+
+#[test]
+fn real_processes_have_no_simulated_settings() {
+    let more = "network = { latency = \"2ms\" }\nservice = { name = \"queue\" }\n\
+                [[fault]]\npause = { node = \"engine\" }\nat = { mark = \"leads\" }\n";
+    let told = wrong(
+        read(&format!("{ENGINE}{more}")),
+        &["`network` is for strategies, and this is an engine", "real processes set no marks"],
+    );
+    assert_eq!(count(&told), 3, "{told}");
+    let unknown = ENGINE.replace("broker", "brker");
+    wrong(read(&unknown), &["this program has no engine `brker`", "did you mean `broker`?"]);
+}
+
+#[test]
+fn cases_compare_options_of_an_engine_and_its_mistakes_are_told() {
+    let sync = "[[case]]\nmatrix = { \"engine.options.sync\" = [\"always\", \"never\"] }\n";
+    let services = good(read(&format!("{ENGINE}{sync}"))).services;
+    let given = services.iter().map(|case| case.config.options["sync"].as_str());
+    assert_eq!(given.collect::<Vec<_>>(), [["always"; 3], ["never"; 3]].concat());
+    let with = |options: &str| {
+        read(&ENGINE.replace("\"broker\"", &format!("\"broker\", options = {{ {options} }}")))
+    };
+    wrong(with("sync = \"nevr\""), &["unknown value `nevr`", "did you mean `never`?"]);
+    wrong(
+        with("synk = \"never\""),
+        &["unknown key `synk` in `engine.options`", "did you mean `sync`?"],
+    );
+}

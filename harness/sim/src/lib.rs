@@ -1,0 +1,55 @@
+//! Tests a tokio service under crashes, partitions and disk faults, in a deterministic simulation.
+//!
+//! The service takes its sockets and files from `aftermath-net`. A test names its hosts, the client
+//! that sends inputs and the sink that observes outputs. Each run is compared with a reference run
+//! without faults.
+//!
+//! ```no_run
+//! # use aftermath_sim as aftermath;
+//! use aftermath::{Guarantee, Scenario, Sink, System};
+//! # use std::io::Result;
+//! # async fn serve(_peer: &str) -> Result<()> { Ok(()) }
+//! # async fn publish(_id: u64) -> Result<()> { Ok(()) }
+//! # async fn consume(_each: impl Fn(u64)) -> Result<()> { Ok(()) }
+//!
+//! let system = |system: &mut System| {
+//!     system
+//!         .host("a", |_| serve("b"))
+//!         .host("b", |_| serve("a"))
+//!         .source("client", |input| publish(input.id))
+//!         .sink("consumer", |sink: Sink| consume(move |id| sink.output(id, "")));
+//! };
+//! Scenario::service("queue", system)
+//!     .claims(Guarantee::AtLeastOnce)
+//!     .fault("process-crash", "a", "700ms..2s", "1s")
+//!     .run()
+//!     .assert_held();
+//! ```
+//!
+//! Services run on Linux and macOS. The package `aftermath-test` has the same API, and adds
+//! recovery strategies, HTML reports and the command line.
+
+#![warn(missing_docs)]
+
+mod results;
+mod scenario;
+
+pub use aftermath_core::claims::Claims as Guarantee;
+pub use aftermath_core::{Registry, ServiceEntry};
+pub use aftermath_record::record::{Record, Status};
+#[cfg(unix)]
+pub use aftermath_service::{Answers, Host, Input, Inputs, Sink, System, fs, net};
+pub use results::Results;
+pub use scenario::Scenario;
+#[cfg(unix)]
+pub use scenario::{ServiceScenario, service};
+
+/// The typed arguments of [`ServiceScenario`]: faults and expectations.
+#[cfg(unix)]
+pub mod builder {
+    pub use crate::scenario::expect::{Amount, Expect};
+    pub use crate::scenario::fault::{At, Fault, Link, Target};
+    pub use aftermath_record::quantity::Quantity;
+    pub use aftermath_record::record::ValueClass;
+    pub use aftermath_runner::scenario::config::DeliveryWord as Delivery;
+}

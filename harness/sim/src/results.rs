@@ -1,0 +1,72 @@
+//! The runs of a scenario, judged.
+
+#[cfg(feature = "full")]
+mod report;
+
+use aftermath_record::record::{CaseResult, Record, Status};
+use aftermath_record::summary::Report;
+use aftermath_record::table;
+use aftermath_runner::explore::campaign::Outcome;
+use aftermath_runner::scenario::config;
+
+/// One record for each run, and a verdict for each case and strategy.
+#[derive(Clone, Debug)]
+pub struct Results {
+    records: Vec<Record>,
+    cases: Vec<CaseResult>,
+    #[cfg_attr(not(feature = "full"), expect(dead_code, reason = "only reports need it"))]
+    scenario: config::Scenario,
+}
+
+impl Results {
+    pub(crate) fn new(scenario: config::Scenario, outcome: Outcome) -> Results {
+        assert!(
+            outcome.disagreements.is_empty(),
+            "the two worlds differ, which is a bug of aftermath: {:?}",
+            outcome.disagreements
+        );
+        let mut records = outcome.records;
+        // The command `aftermath` does not know strategies of this program, the test does.
+        let thread = std::thread::current();
+        let test = thread.name().filter(|name| *name != "main").unwrap_or_default();
+        for record in &mut records {
+            let line = format!("AFTERMATH_SEED={} cargo test {test}", record.run.seed);
+            record.replay = line.trim_end().to_string();
+        }
+        Results { records, cases: outcome.cases, scenario }
+    }
+
+    /// One record for each run, in the order of cases, strategies and seeds.
+    pub fn records(&self) -> &[Record] {
+        &self.records
+    }
+
+    /// Passes if every promise and every expectation held in every run.
+    ///
+    /// # Panics
+    /// When a run broke a promise or an expectation, with the evidence and a line that runs it
+    /// again. When a case is inconclusive, with the evidence that is missing.
+    #[track_caller]
+    pub fn assert_held(&self) {
+        let fails =
+            |case: &&CaseResult| matches!(case.status, Status::Broken | Status::Inconclusive);
+        let failed: Vec<String> =
+            self.cases.iter().filter(fails).map(|case| one_line(case, &self.records)).collect();
+        if !failed.is_empty() {
+            let report = Report::of(&self.records, &self.cases);
+            panic!("{}\n\n{}", failed.join("\n"), table::render(&report, false));
+        }
+    }
+}
+
+/// "loss: case base under my-strategy is broken".
+fn one_line(case: &CaseResult, records: &[Record]) -> String {
+    let in_doubt =
+        records.iter().any(|own| own.run.case_name() == case.name() && own.casts_doubt());
+    let verdict = match case.status {
+        Status::Inconclusive if in_doubt => "is inconclusive",
+        Status::Inconclusive => "is inconclusive: nothing was tested",
+        _ => "is broken",
+    };
+    format!("{}: case {} under {} {verdict}", case.scenario, case.case, case.strategy)
+}

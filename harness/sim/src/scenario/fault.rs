@@ -1,0 +1,240 @@
+//! Typed faults for [`ServiceScenario::inject`](crate::ServiceScenario::inject).
+
+use super::values::{Keys, duration, list, string};
+use std::ops::Range;
+use std::time::Duration;
+
+/// A fault with its target and settings. Probabilities are from 0.0 to 1.0.
+///
+/// ```
+/// # use aftermath_sim as aftermath;
+/// use aftermath::builder::{Fault, Link};
+/// use std::time::Duration;
+///
+/// let crash = Fault::process_crash("a").lasting(Duration::from_millis(300));
+/// let loss = Fault::message_loss(Link::between("a", "b"), 0.2);
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Fault {
+    kind: &'static str,
+    settings: Keys,
+    timing: Keys,
+}
+
+impl Fault {
+    fn new(kind: &'static str, settings: Keys) -> Fault {
+        Fault { kind, settings, timing: Keys::default() }
+    }
+
+    /// Kills the process. Its connections are closed and its files stay.
+    pub fn process_crash(host: impl Into<Target>) -> Fault {
+        Fault::new("process-crash", host.into().0)
+    }
+
+    /// Loses the machine with its disk. Peers get no notice.
+    pub fn machine_loss(host: impl Into<Target>) -> Fault {
+        Fault::new("machine-loss", host.into().0)
+    }
+
+    /// Cuts the power, which loses the writes that were not synced.
+    pub fn power_loss(host: impl Into<Target>) -> Fault {
+        Fault::new("power-loss", host.into().0)
+    }
+
+    /// Pauses the process.
+    pub fn pause(host: impl Into<Target>) -> Fault {
+        Fault::new("pause", host.into().0)
+    }
+
+    /// Makes the process so many times slower.
+    pub fn slow_node(host: impl Into<Target>, times: u64) -> Fault {
+        Fault::new("slow-node", host.into().0.with("times", times))
+    }
+
+    /// Delays writes to the disk.
+    pub fn storage_slow(host: impl Into<Target>, by: Duration) -> Fault {
+        Fault::new("storage-slow", host.into().0.with("by", duration(by)))
+    }
+
+    /// Makes writes to the disk fail.
+    pub fn storage_refuse(host: impl Into<Target>, probability: f64) -> Fault {
+        Fault::new("storage-refuse", host.into().0.with("probability", percent(probability)))
+    }
+
+    /// Loses writes that the disk has confirmed.
+    pub fn storage_lose(host: impl Into<Target>, probability: f64) -> Fault {
+        Fault::new("storage-lose", host.into().0.with("probability", percent(probability)))
+    }
+
+    /// Tears writes to the disk.
+    pub fn storage_tear(host: impl Into<Target>) -> Fault {
+        Fault::new("storage-tear", host.into().0)
+    }
+
+    /// Drops all packets of the link.
+    pub fn partition(link: Link) -> Fault {
+        Fault::new("partition", link.0)
+    }
+
+    /// Breaks the open connections of the link.
+    pub fn connection_reset(link: Link) -> Fault {
+        Fault::new("connection-reset", link.0)
+    }
+
+    /// Delays each packet by `by`, plus up to `jitter`.
+    pub fn slow_link(link: Link, by: Duration, jitter: Duration) -> Fault {
+        Fault::new("slow-link", link.0.with("by", duration(by)).with("jitter", duration(jitter)))
+    }
+
+    /// Drops some packets.
+    pub fn message_loss(link: Link, probability: f64) -> Fault {
+        Fault::new("message-loss", link.0.with("probability", percent(probability)))
+    }
+
+    /// Drops some packets from and to one port.
+    pub fn heartbeat_loss(link: Link, port: u16, probability: f64) -> Fault {
+        Fault::new(
+            "heartbeat-loss",
+            link.0.with("port", port).with("probability", percent(probability)),
+        )
+    }
+
+    /// Delivers some packets a second time.
+    pub fn duplicate(link: Link, probability: f64, after: Duration) -> Fault {
+        Fault::new(
+            "duplicate",
+            link.0.with("probability", percent(probability)).with("after", duration(after)),
+        )
+    }
+
+    /// Delays some packets, so that others overtake them.
+    pub fn reorder(link: Link, probability: f64, by: Duration) -> Fault {
+        Fault::new(
+            "reorder",
+            link.0.with("probability", percent(probability)).with("by", duration(by)),
+        )
+    }
+
+    /// Makes the client send some inputs a second time.
+    pub fn redelivery(link: Link, probability: f64, within: Duration) -> Fault {
+        Fault::new(
+            "redelivery",
+            link.0.with("probability", percent(probability)).with("within", duration(within)),
+        )
+    }
+
+    /// For a partition: packets in flight arrive at its end (`in_flight = "held"`).
+    pub fn holding_packets(self) -> Fault {
+        Fault { settings: self.settings.with("in_flight", string("held")), ..self }
+    }
+
+    /// For a connection reset: neither end is notified (`told = "nobody"`).
+    pub fn silently(self) -> Fault {
+        Fault { settings: self.settings.with("told", string("nobody")), ..self }
+    }
+
+    /// For a machine loss: the packets that it has in flight are lost too (`wire = "die"`).
+    pub fn losing_packets(self) -> Fault {
+        Fault { settings: self.settings.with("wire", string("die")), ..self }
+    }
+
+    /// How long it lasts; by default until the last input is due.
+    pub fn lasting(self, length: Duration) -> Fault {
+        Fault { timing: self.timing.with("for", duration(length)), ..self }
+    }
+
+    /// The number from which its random choices are drawn; by default its place in the schedule.
+    pub fn draws(self, number: u64) -> Fault {
+        Fault { timing: self.timing.with("draws", number), ..self }
+    }
+
+    /// The keys of its `[[fault]]` table.
+    pub(super) fn text(&self, at: &At) -> String {
+        format!(
+            "{} = {}\nat = {}\n{}",
+            self.kind,
+            self.settings.inline(),
+            at.0,
+            self.timing.lines()
+        )
+    }
+}
+
+fn percent(probability: f64) -> String {
+    assert!((0.0..=1.0).contains(&probability), "probability {probability} is not from 0.0 to 1.0");
+    string(&format!("{}%", (probability * 1e6).round() / 1e4))
+}
+
+/// The hosts that a fault hits: `"a"` or `["a", "b"]`. The name of a mark stands for the host that
+/// set it last.
+#[derive(Clone, Debug)]
+pub struct Target(Keys);
+
+impl From<&str> for Target {
+    fn from(host: &str) -> Target {
+        Target(Keys::default().with("node", string(host)))
+    }
+}
+
+impl<const N: usize> From<[&str; N]> for Target {
+    fn from(hosts: [&str; N]) -> Target {
+        Target(Keys::default().with("node", list(hosts.map(string))))
+    }
+}
+
+/// The link that a fault hits.
+#[derive(Clone, Debug)]
+pub struct Link(Keys);
+
+impl Link {
+    /// Both directions between two hosts.
+    pub fn between(a: &str, b: &str) -> Link {
+        Link(Keys::default().with("between", list([a, b].map(string))))
+    }
+
+    /// One direction.
+    pub fn one_way(from: &str, to: &str) -> Link {
+        Link(Keys::default().with("from", string(from)).with("to", string(to)))
+    }
+}
+
+/// When a fault starts. A `Duration` converts to that instant since the start of the hosts, and a
+/// range of them to an instant that each seed draws.
+#[derive(Clone, Debug)]
+pub struct At(String);
+
+impl At {
+    /// So long after the start of the previous fault.
+    pub fn after_previous(delay: Duration) -> At {
+        At(Keys::default().with("after", duration(delay)).inline())
+    }
+
+    /// When hosts have set this mark for the `nth` time, counted from 1.
+    pub fn mark(mark: &str, nth: u64) -> At {
+        At(Keys::default().with("mark", string(mark)).with("nth", nth).inline())
+    }
+
+    /// When this host has set the mark for the `nth` time.
+    pub fn mark_of(host: &str, mark: &str, nth: u64) -> At {
+        At(Target::from(host).0.with("mark", string(mark)).with("nth", nth).inline())
+    }
+
+    /// One run in the middle of each of so many equal parts of a time range.
+    pub fn strata(parts: u32, range: Range<Duration>) -> At {
+        let keys = Keys::default().with("strata", parts).with("start", duration(range.start));
+        At(keys.with("span", duration(range.end.saturating_sub(range.start))).inline())
+    }
+}
+
+impl From<Duration> for At {
+    fn from(instant: Duration) -> At {
+        At(duration(instant))
+    }
+}
+
+impl From<Range<Duration>> for At {
+    fn from(range: Range<Duration>) -> At {
+        At(Keys::default().with("between", list([range.start, range.end].map(duration))).inline())
+    }
+}

@@ -1,0 +1,275 @@
+//! A service of one's own under faults, without a scenario file.
+
+mod cases;
+mod input;
+
+use super::Scenario;
+use super::expect::Expect;
+use super::fault::{At, Fault};
+use super::values::{Keys, duration, list, string};
+use crate::{Guarantee, Results, System};
+use aftermath_core::ServiceEntry;
+use aftermath_core::faults::{self, Place};
+use aftermath_service::Service;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A service that scenario files can name, without variants and without a summary:
+///
+/// ```ignore
+/// const VARIANTS: &[&str] = &["safe", "fast"];
+/// let queue = ServiceEntry { variants: VARIANTS, ..service("queue", system) };
+/// cli::main(&Registry::built_in().with_service(queue))
+/// ```
+///
+/// Call it at the beginning of `main`: each run is made in a new process, which is this program,
+/// started again.
+pub fn service(
+    name: &'static str,
+    system: impl Fn(&mut System) + Send + Sync + 'static,
+) -> ServiceEntry {
+    let hosts = Arc::new(Service::new(name, system));
+    ServiceEntry { name, summary: "", variants: &[], hosts }
+}
+
+impl Scenario {
+    /// A scenario about a service of your own, in the place of a file. `system` names its hosts,
+    /// the client that hands inputs over and the sink that sees the outputs.
+    ///
+    /// Each run is made in a new process, which is this test, started again: it must come to this
+    /// call before it runs another service.
+    pub fn service(
+        name: &'static str,
+        system: impl Fn(&mut System) + Send + Sync + 'static,
+    ) -> ServiceScenario {
+        Scenario::of(service(name, system))
+    }
+
+    /// The same with all variants of a service.
+    pub fn of(service: ServiceEntry) -> ServiceScenario {
+        ServiceScenario::new(service)
+    }
+}
+
+/// A scenario about a service. It becomes the text of a scenario file, so its settings mean the
+/// same as there, and mistakes are told with their line.
+#[derive(Clone, Debug)]
+pub struct ServiceScenario {
+    service: ServiceEntry,
+    /// The top-level keys about the whole scenario.
+    header: Keys,
+    /// The top-level keys that a case can set.
+    run: Keys,
+    /// The keys of `[service]`.
+    settings: Keys,
+    input: Keys,
+    /// The numbers of generated inputs and of their keys.
+    generated: (u64, u32),
+    /// The keys of each `[[fault]]`.
+    faults: Vec<String>,
+    expect: Option<Expect>,
+    cases: Vec<cases::Case>,
+    seeds: Range<u64>,
+}
+
+impl ServiceScenario {
+    fn new(service: ServiceEntry) -> ServiceScenario {
+        let empty = ServiceScenario {
+            header: Keys::default(),
+            run: Keys::default(),
+            settings: Keys::default().with("name", string(service.name)),
+            input: Keys::default(),
+            generated: (0, 1),
+            faults: Vec::new(),
+            expect: None,
+            cases: Vec::new(),
+            seeds: 0..10,
+            service,
+        };
+        empty.claims(Guarantee::default()).inputs(1000, 500)
+    }
+
+    /// What the service promises about each input that it has accepted; exactly once, if this is
+    /// left out.
+    #[must_use]
+    pub fn claims(mut self, claims: Guarantee) -> ServiceScenario {
+        self.settings.set("claims", string(claims.name()));
+        self
+    }
+
+    /// The name in tables and records; by default that of the service.
+    #[must_use]
+    pub fn name(mut self, name: &str) -> ServiceScenario {
+        self.header.set("name", string(name));
+        self
+    }
+
+    /// A description of the scenario.
+    #[must_use]
+    pub fn about(mut self, about: &str) -> ServiceScenario {
+        self.header.set("about", string(about));
+        self
+    }
+
+    /// Runs only these variants of the service.
+    #[must_use]
+    pub fn variants(mut self, variants: &[&str]) -> ServiceScenario {
+        self.settings.set("variants", list(variants.iter().copied().map(string)));
+        self
+    }
+
+    /// Declares that the service drops some inputs on purpose. Otherwise each accepted input must
+    /// have an output in the reference run.
+    #[must_use]
+    pub fn filters(mut self) -> ServiceScenario {
+        self.settings.set("filters", true);
+        self
+    }
+
+    /// Declares that the service combines several inputs into one output, which carries the id of
+    /// one of them.
+    #[must_use]
+    pub fn aggregates(mut self) -> ServiceScenario {
+        self.settings.set("aggregates", true);
+        self
+    }
+
+    /// The time from the start of the hosts to the first input; 500 ms by default.
+    #[must_use]
+    pub fn warm_up(mut self, time: Duration) -> ServiceScenario {
+        self.settings.set("warm_up", duration(time));
+        self
+    }
+
+    /// The timeout after which an unanswered input counts as rejected; 10 s by default.
+    #[must_use]
+    pub fn patience(mut self, timeout: Duration) -> ServiceScenario {
+        self.settings.set("patience", duration(timeout));
+        self
+    }
+
+    /// Ends a run when no output has come for so long. By default that is 65 s of virtual time, or
+    /// 130 s while an accepted input has no output.
+    #[must_use]
+    pub fn drain_within(mut self, time: Duration) -> ServiceScenario {
+        self.run.set("drain_within", duration(time));
+        self
+    }
+
+    /// The one-way latency between hosts; 1 ms by default.
+    #[must_use]
+    pub fn latency(mut self, latency: Duration) -> ServiceScenario {
+        self.run.set("network", Keys::default().with("latency", duration(latency)).inline());
+        self
+    }
+
+    /// Adds expectations that runs must meet beside the claimed guarantee. A new bound of the same
+    /// quantity replaces the old one.
+    #[must_use]
+    pub fn expect(mut self, expect: Expect) -> ServiceScenario {
+        self.expect.get_or_insert_default().0.extend(expect.0);
+        self
+    }
+
+    /// Injects a fault at an instant, in a time range, or as [`At`] says.
+    #[must_use]
+    pub fn inject(mut self, fault: Fault, at: impl Into<At>) -> ServiceScenario {
+        self.faults.push(fault.text(&at.into()));
+        self
+    }
+
+    /// Adds a fault: one of `aftermath list faults`, where it strikes, when it begins and how long
+    /// it lasts.
+    ///
+    /// - `place`: a host, a mark (then the host that has set it last), or the links between two
+    ///   hosts: `"a <-> b"`, or one way `"a -> b"`.
+    /// - `at`: an instant such as `"1s"`; `"500ms..1500ms"`, of which each seed draws one; or a
+    ///   mark, when a host sets it.
+    ///
+    /// # Panics
+    /// When a fault of links names a host, or a fault of hosts a link.
+    #[must_use]
+    #[track_caller]
+    pub fn fault(self, kind: &str, place: &str, at: &str, lasts: &str) -> ServiceScenario {
+        self.fault_with(kind, place, at, lasts, "")
+    }
+
+    /// Adds a fault with settings, written as in a file: `"port = 7001, probability = '80%'"`.
+    ///
+    /// # Panics
+    /// As [`fault`](Self::fault).
+    #[must_use]
+    #[track_caller]
+    pub fn fault_with(
+        mut self,
+        kind: &str,
+        place: &str,
+        at: &str,
+        lasts: &str,
+        settings: &str,
+    ) -> ServiceScenario {
+        let entry = faults::ALL.iter().find(|entry| entry.name == kind);
+        let is_link = place.contains("->");
+        match entry.map(|entry| entry.place) {
+            Some(Place::Link) if !is_link => {
+                panic!("`{kind}` hits the link between two hosts: write \"{place} <-> OTHER\"")
+            }
+            Some(Place::Node) if is_link => panic!("`{kind}` hits a host: name one, not a link"),
+            _ => {}
+        }
+        let ends = |(from, to): (&str, &str)| (from.trim().to_string(), to.trim().to_string());
+        let place = match (place.split_once("<->").map(ends), place.split_once("->").map(ends)) {
+            (Some((a, b)), _) => format!("between = [{a:?}, {b:?}]"),
+            (None, Some((from, to))) => format!("from = {from:?}, to = {to:?}"),
+            (None, None) => format!("node = {place:?}"),
+        };
+        let at = match at.split_once("..") {
+            Some((from, to)) => format!("{{ between = [{from:?}, {to:?}] }}"),
+            None if at.starts_with(|c: char| c.is_ascii_digit()) => format!("{at:?}"),
+            None => format!("{{ mark = {at:?} }}"),
+        };
+        let table = if settings.is_empty() { place } else { format!("{place}, {settings}") };
+        self.faults.push(format!("{kind} = {{ {table} }}\nat = {at}\nfor = {lasts:?}\n"));
+        self
+    }
+
+    /// Runs these seeds; the first ten, if this is left out.
+    ///
+    /// # Panics
+    /// When there is no seed in them.
+    #[must_use]
+    #[track_caller]
+    pub fn seeds(self, seeds: Range<u64>) -> ServiceScenario {
+        assert!(!seeds.is_empty(), "no seed is in {seeds:?}; the first 20 are 0..20");
+        ServiceScenario { seeds, ..self }
+    }
+
+    /// The scenario as a file would have it.
+    pub fn text(&self) -> String {
+        let top = self.header.lines() + &self.run.lines() + &self.expect_line();
+        let (service, input) = (self.settings.lines(), self.input.lines());
+        let (faults, cases) = (self.fault_tables("fault"), self.case_tables(""));
+        format!("{top}[service]\n{service}\n[input]\n{input}{faults}{cases}")
+    }
+
+    fn expect_line(&self) -> String {
+        self.expect.iter().map(|expect| format!("expect = {}\n", expect.0.inline())).collect()
+    }
+
+    fn fault_tables(&self, name: &str) -> String {
+        self.faults.iter().map(|fault| format!("\n[[{name}]]\n{fault}")).collect()
+    }
+
+    /// Makes all runs, on all cores, and compares each with the same run without faults. The
+    /// variable `AFTERMATH_SEED` replaces the seeds by one.
+    ///
+    /// # Panics
+    /// When a setting is wrong; when nothing comes out although nothing fails; when two runs of the
+    /// same seed differ.
+    #[track_caller]
+    pub fn run(&self) -> Results {
+        let scenario = Scenario { text: Some(self.text()), ..Scenario::load(self.service.name) };
+        scenario.with_service(self.service.clone()).seeds(self.seeds.clone()).run()
+    }
+}

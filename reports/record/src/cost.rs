@@ -1,0 +1,34 @@
+//! The cost that tables and figures show beside outcomes. Simulated runs are compared by their
+//! traffic. Real processes have no modelled traffic, and take CPU time.
+
+use crate::quantity::Quantity;
+use crate::row::Row;
+
+pub struct Cost {
+    pub quantity: Quantity,
+    pub title: &'static str,
+    /// What is counted, for an axis.
+    pub counted: &'static str,
+    /// A full bar stands for at least as much.
+    pub full: f64,
+}
+
+const TRAFFIC: Cost = Cost {
+    quantity: Quantity::BytesPerHopPpm,
+    title: "extra traffic",
+    counted: "extra traffic, % of the data that a protected operator is sent",
+    // As much again as the data itself.
+    full: 1e6,
+};
+
+const CPU: Cost = Cost {
+    quantity: Quantity::CpuPerOutput,
+    title: "CPU per output",
+    counted: "CPU time of engine and consumer for each output, ms",
+    full: 1.0,
+};
+
+/// The cost of these rows, which are of one scenario.
+pub fn of(rows: &[Row]) -> &'static Cost {
+    if rows.iter().any(Row::is_real) { &CPU } else { &TRAFFIC }
+}

@@ -1,0 +1,46 @@
+//! The record of a run, summaries of many, and their tables for the terminal.
+//!
+//! | task | module |
+//! |---|---|
+//! | the record of one run; its numbers | [`record`], [`quantity`] |
+//! | reading and writing files | [`load`], [`files`] |
+//! | the timeline of one run; as text | [`story`], [`steps`] |
+//! | adding up the runs of one case and strategy | [`summary`], [`row`] |
+//! | the observed guarantee | [`outcome`] |
+//! | the headline and the rows under it | [`overview`] |
+//! | formatting guarantees, times, percentages and rows | [`words`], [`cells`] |
+//! | the overhead beside an outcome: network or CPU time | [`cost`] |
+//! | the explanation of one run | [`explain`](mod@explain) |
+//! | tables for the terminal | [`table`], laid out by [`grid`] |
+//!
+//! Everything is a function of records: equal records give equal bytes. Nothing here knows how a
+//! run was made, or reads a clock, an environment variable or a host name.
+
+pub mod cells;
+mod checker;
+pub mod cost;
+pub mod difference;
+pub mod evidence;
+pub mod explain;
+pub mod files;
+pub mod grid;
+pub mod harm;
+pub mod load;
+pub mod outcome;
+pub mod overview;
+pub mod quantity;
+pub mod record;
+pub mod row;
+pub mod setting;
+mod spread;
+pub mod steps;
+pub mod story;
+pub mod summary;
+pub mod table;
+pub mod words;
+
+#[cfg(test)]
+mod documented;
+#[cfg(test)]
+#[allow(dead_code, reason = "the tests of aftermath-reports use the rest")]
+mod sample;

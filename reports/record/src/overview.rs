@@ -1,0 +1,363 @@
+//! The rows of a scenario as people compare them: strategies one below the other and, if a few
+//! cases run the same strategies, the cases side by side.
+
+use crate::cost;
+use crate::outcome::{Delivery, Outcome};
+use crate::quantity::Quantity;
+use crate::row::Row;
+use crate::words::{self, amount, distinct, list};
+use std::cmp::Reverse;
+
+/// So many cases stand side by side at most.
+const COLUMNS_MAX: usize = 3;
+/// If all lines ended differently, a headline names so many.
+const TOLD_MAX: usize = 3;
+/// Cases whose costs differ by more cannot share one cell for them.
+const ALIKE: f64 = 0.02;
+
+pub struct Overview<'a> {
+    /// The names of the cases that stand side by side; one empty name if there is only one column.
+    pub columns: Vec<&'a str>,
+    pub lines: Vec<Line<'a>>,
+    /// Whether the lines with the least extra traffic stand first; else as in the scenario.
+    pub cheapest_first: bool,
+    /// Rows that no line shows.
+    pub left_out: usize,
+}
+
+pub struct Line<'a> {
+    pub name: String,
+    /// Its case, if the name does not say it.
+    pub case: Option<&'a str>,
+    /// One for each column.
+    pub rows: Vec<&'a Row>,
+}
+
+impl<'a> Overview<'a> {
+    /// The rows of one scenario in at most so many lines. If there are more, those with the worst
+    /// outcomes are shown.
+    pub fn of(rows: &'a [Row], most: usize) -> Overview<'a> {
+        let cases: Vec<&[Row]> = rows.chunk_by(|a, b| a.case == b.case).collect();
+        let (columns, mut lines) = match side_by_side(&cases) {
+            true => {
+                let lines = (0..cases[0].len()).map(|at| Line {
+                    name: cases[0][at].label(),
+                    case: None,
+                    rows: cases.iter().map(|case| &case[at]).collect(),
+                });
+                (cases.iter().map(|case| &*case[0].case).collect(), lines.collect())
+            }
+            false => {
+                let one_each = cases.len() > 1 && cases.iter().all(|case| case.len() == 1);
+                let line = |row: &'a Row| Line {
+                    name: if one_each { row.case.clone() } else { row.label() },
+                    case: (cases.len() > 1 && !one_each).then_some(&*row.case),
+                    rows: vec![row],
+                };
+                (vec![""], rows.iter().map(line).collect::<Vec<_>>())
+            }
+        };
+        let left_out = lines.len().saturating_sub(most);
+        if left_out > 0 {
+            lines.sort_by_key(|line| Reverse(line.harm()));
+            lines.truncate(most);
+        }
+        // The CPU time of real processes varies too much for an order.
+        let is_measured = rows.iter().any(|row| row[Quantity::BytesPerHopPpm].n > 0)
+            && !rows.iter().any(Row::is_real);
+        let cheapest_first = is_measured && (cases.len() == 1 || columns.len() > 1);
+        if cheapest_first {
+            let traffic = |line: &Line| line.mean(Quantity::BytesPerHopPpm).unwrap_or(0.0);
+            lines.sort_by(|a, b| traffic(a).total_cmp(&traffic(b)));
+        }
+        Overview { columns, lines, cheapest_first, left_out }
+    }
+}
+
+/// Whether a few cases run the same strategies at the same cost.
+fn side_by_side(cases: &[&[Row]]) -> bool {
+    if !(2..=COLUMNS_MAX).contains(&cases.len()) || cases[0].len() < 2 {
+        return false;
+    }
+    cases[1..].iter().all(|case| {
+        case.len() == cases[0].len()
+            && case.iter().zip(cases[0]).all(|(a, b)| a.label() == b.label() && costs_alike(a, b))
+    })
+}
+
+fn costs_alike(a: &Row, b: &Row) -> bool {
+    let price = cost::of(std::slice::from_ref(a)).quantity;
+    [Quantity::Stopped, Quantity::NormalAgain, price].into_iter().all(|cost| {
+        let (a, b) = (&a[cost], &b[cost]);
+        let alike = match (a.mean(), b.mean()) {
+            (Some(a), Some(b)) => (a - b).abs() <= ALIKE * a.max(b),
+            (a, b) => a.is_none() && b.is_none(),
+        };
+        alike && (a.beyond > 0) == (b.beyond > 0)
+    })
+}
+
+impl Line<'_> {
+    /// "interval 1s / amnesia".
+    pub fn full_name(&self) -> String {
+        self.case.map_or_else(|| self.name.clone(), |case| format!("{case} / {}", self.name))
+    }
+
+    pub fn harm(&self) -> (bool, Delivery) {
+        self.outcomes().into_iter().map(Outcome::harm).max().unwrap_or((false, Delivery::NoEffect))
+    }
+
+    fn outcomes(&self) -> Vec<Outcome> {
+        self.rows.iter().map(|row| row.outcome()).collect()
+    }
+
+    /// The mean of a cost that all columns share.
+    pub fn mean(&self, quantity: Quantity) -> Option<f64> {
+        self.rows.iter().find_map(|row| row[quantity].mean())
+    }
+}
+
+/// One sentence about all runs of a scenario, and more about the worst line and rejected inputs.
+pub fn headline(rows: &[Row]) -> (String, Option<String>) {
+    let (first, worst) = outcome_sentences(rows);
+    let most = rows.iter().max_by_key(|row| row[Quantity::Refused].total);
+    let rejected = most.and_then(|row| {
+        Some(format!("{}: {} of inputs were rejected.", row.label(), row.rejected_share()?))
+    });
+    (first, worst.into_iter().chain(rejected).reduce(|a, b| format!("{a} {b}")))
+}
+
+fn outcome_sentences(rows: &[Row]) -> (String, Option<String>) {
+    let overview = &Overview::of(rows, usize::MAX);
+    let mut groups: Vec<(Vec<Outcome>, Vec<&Line>)> = Vec::new();
+    for line in &overview.lines {
+        let outcomes = line.outcomes();
+        match groups.iter_mut().find(|(known, _)| *known == outcomes) {
+            Some((_, lines)) => lines.push(line),
+            None => groups.push((outcomes, vec![line])),
+        }
+    }
+    // The largest group, and of equal ones that with the least harm.
+    let harm = |outcomes: &[Outcome]| outcomes.iter().map(|outcome| outcome.harm()).max();
+    groups.sort_by_key(|(outcomes, lines)| (Reverse(lines.len()), harm(outcomes)));
+    let Some((outcomes, lines)) = groups.first() else {
+        return ("Nothing ran.".to_owned(), None);
+    };
+    let all = overview.lines.len();
+    let subject = match (lines.len(), all) {
+        (1, 1) => lines[0].full_name(),
+        // Each ended in another way.
+        (1, _) => {
+            let each = groups.iter().rev().take(TOLD_MAX);
+            let each = each.map(|(outcomes, lines)| (lines[0].full_name(), in_short(outcomes)));
+            let each: Vec<(String, String)> = each.collect();
+            let said = match each.iter().all(|(_, said)| *said == each[0].1) {
+                true => {
+                    let names = each.iter().map(|(name, _)| name.clone()).collect();
+                    format!("{} {}", list(names), each[0].1)
+                }
+                false => {
+                    let each = each.iter().map(|(name, said)| format!("{name} {said}"));
+                    each.collect::<Vec<_>>().join("; ")
+                }
+            };
+            return (words::capital(&format!("{}{said}.", with(overview))), None);
+        }
+        (2, 2) => format!("both {}", noun(overview)),
+        (some, all) if some == all => format!("all {} {}", number(all), noun(overview)),
+        (some, all) => format!("{} of {} {}", number(some), number(all), noun(overview)),
+    };
+    let said = format!("{}{subject} {}.", with(overview), said(&overview.columns, outcomes));
+    let rows = overview.lines.iter().flat_map(|line| line.rows.iter().map(move |row| (line, row)));
+    // Lost outputs first: nothing brings them back.
+    let harmed = [
+        Quantity::Lost,
+        Quantity::Wrong,
+        Quantity::Unexpected,
+        Quantity::Duplicates,
+        Quantity::Pending,
+    ];
+    let worst = rows.max_by_key(|(_, row)| harmed.map(|quantity| row[quantity].total));
+    (words::capital(&said), worst.and_then(|(line, row)| told(line, row)))
+}
+
+/// The worst of some outcomes, in a few words.
+fn in_short(outcomes: &[Outcome]) -> String {
+    match outcomes {
+        [one] => verb(*one),
+        several => {
+            let worst = several.iter().max_by_key(|outcome| outcome.harm());
+            match worst.map(|worst| (worst.delivery, worst.wrong)) {
+                Some((Delivery::ExactlyOnce | Delivery::AtLeastOnce, true)) => "got values wrong",
+                Some((Delivery::AtMostOnce | Delivery::Neither, true)) => {
+                    "lost outputs, and got values wrong"
+                }
+                Some((Delivery::AtMostOnce | Delivery::Neither, false)) => "lost outputs",
+                Some((Delivery::Unproven, _)) => "showed no guarantee",
+                _ => "delivered every output",
+            }
+            .to_owned()
+        }
+    }
+}
+
+/// "With a lost machine, ".
+fn with(overview: &Overview) -> String {
+    let rows = overview.lines.iter().flat_map(|line| &line.rows);
+    let kinds = distinct(rows.clone().flat_map(|row| row.faults.iter().cloned()));
+    match &kinds[..] {
+        // A run that failed has no record of its faults.
+        [] if rows.into_iter().any(|row| row.is_unproven()) => String::new(),
+        [] => "Without a fault, ".to_owned(),
+        [noun] if !noun.is_empty() => format!("With {noun}, "),
+        _ => "With faults, ".to_owned(),
+    }
+}
+
+fn noun(overview: &Overview) -> &'static str {
+    let first = overview.lines.first().map(|line| line.rows[0]);
+    let is_of_service = first.is_some_and(Row::is_of_service);
+    if overview.lines.iter().any(|line| line.case.is_some()) {
+        return match is_of_service {
+            true => "combinations of case and variant",
+            false => "combinations of case and strategy",
+        };
+    }
+    let mut rows = overview.lines.iter().flat_map(|line| &line.rows);
+    let case = first.map(|row| &row.case);
+    match overview.columns.len() > 1 || rows.all(|row| Some(&row.case) == case) {
+        true if is_of_service => "variants",
+        true => "strategies",
+        false => "cases",
+    }
+}
+
+fn number(n: usize) -> String {
+    const WORDS: [&str; 13] = [
+        "no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten",
+        "eleven", "twelve",
+    ];
+    WORDS.get(n).map_or_else(|| n.to_string(), |word| (*word).to_owned())
+}
+
+/// "delivered every output: at least once (plain sink), exactly once (deduplicating sink)".
+fn said(columns: &[&str], outcomes: &[Outcome]) -> String {
+    let first = outcomes[0];
+    if outcomes.iter().all(|outcome| *outcome == first) {
+        return verb(first);
+    }
+    let complete = |outcome: &Outcome| {
+        !outcome.wrong && matches!(outcome.delivery, Delivery::ExactlyOnce | Delivery::AtLeastOnce)
+    };
+    let each = columns.iter().zip(outcomes);
+    if outcomes.iter().all(complete) {
+        let each = each.map(|(case, own)| format!("{} ({case})", own.delivery.badge().words));
+        return format!("delivered every output: {}", each.collect::<Vec<_>>().join(", "));
+    }
+    list(each.map(|(case, own)| format!("{} ({case})", verb(*own))).collect())
+}
+
+pub fn verb(outcome: Outcome) -> String {
+    let delivery = match outcome.delivery {
+        Delivery::NoEffect => "felt no fault",
+        Delivery::Unproven => "showed no guarantee",
+        Delivery::ExactlyOnce if outcome.wrong => "delivered every output, some with wrong values",
+        Delivery::ExactlyOnce => "delivered every output exactly once",
+        Delivery::AtLeastOnce => "delivered every output at least once",
+        Delivery::AtMostOnce => "lost outputs",
+        Delivery::Neither => "lost outputs and repeated others",
+    };
+    let also = outcome.wrong && !matches!(outcome.delivery, Delivery::ExactlyOnce);
+    format!("{delivery}{}", if also { ", and got values wrong" } else { "" })
+}
+
+/// The harm of one line: "amnesia: of 21,989 outputs, 805 lost and 13,010 wrong."
+fn told(line: &Line, row: &Row) -> Option<String> {
+    let harms = row.harms().into_iter().filter(|harm| !matches!(harm.class, "same" | "none"));
+    let harms: Vec<_> = harms.map(|harm| format!("{} {}", harm.number, harm.words)).collect();
+    let of = amount(row[Quantity::Expected].mean().unwrap_or_default());
+    (!harms.is_empty()).then(|| format!("{}: of {of} outputs, {}.", line.full_name(), list(harms)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::record::Record;
+    use crate::sample;
+    use crate::summary::Report;
+
+    /// Runs of two cases: outputs come again in the first, and never arrive under the first
+    /// strategy.
+    fn records(strategies: usize) -> Vec<Record> {
+        let mut records = Vec::new();
+        for case in ["appends", "drops"] {
+            for nth in 0..strategies {
+                let mut record = sample::record("s", case, &format!("strategy-{nth}"), 1);
+                record.faults.push(sample::crash(300, Some(400)));
+                record.counts.duplicates = if case == "appends" && nth > 0 { 60 } else { 0 };
+                record.counts.lost = if nth == 0 { 7 } else { 0 };
+                records.push(record);
+            }
+        }
+        records
+    }
+
+    fn said(records: &[Record]) -> (usize, String, Option<String>) {
+        let rows = Report::of(records, &[]).rows;
+        let (said, worst) = headline(&rows);
+        (Overview::of(&rows, 12).columns.len(), said, worst)
+    }
+
+    #[test]
+    fn cases_stand_side_by_side_and_the_largest_group_is_told() {
+        let (columns, told, worst) = said(&records(4));
+        assert_eq!(columns, 2);
+        assert_eq!(
+            told,
+            "With a crashed process, three of four strategies delivered every output: at least \
+             once (appends), exactly once (drops)."
+        );
+        assert_eq!(worst.as_deref(), Some("strategy-0: of 800 outputs, 7 lost."));
+    }
+
+    #[test]
+    fn one_strategy_and_strategies_that_all_differ_are_told_by_name() {
+        let one = &records(2)[1..2];
+        assert_eq!(
+            said(one).1,
+            "With a crashed process, strategy-1 delivered every output at least once."
+        );
+        let two = &records(2)[..2];
+        assert_eq!(
+            said(two).1,
+            "With a crashed process, strategy-0 lost outputs; strategy-1 delivered every output at \
+             least once."
+        );
+    }
+
+    #[test]
+    fn the_largest_loss_is_told_even_if_another_case_has_more_wrong_values() {
+        let runs =
+            [("own times", 0, 250), ("own times", 2, 250), ("steady", 30, 1), ("steady", 29, 1)];
+        let runs = runs.into_iter().zip(0..).map(|((case, lost, wrong), seed)| {
+            let mut record = sample::record("s", case, "amnesia", seed);
+            (record.counts.lost, record.counts.wrong) = (lost, wrong);
+            record
+        });
+        let runs: Vec<Record> = runs.collect();
+        let worst = |runs: &[Record]| said(runs).2.unwrap();
+        assert_eq!(worst(&runs), "steady: of 800 outputs, 29.5 lost and 1 wrong.");
+        let share = "amnesia: of 800 outputs, 2 lost, in 1 of 2 runs, and 250 wrong.";
+        assert_eq!(worst(&runs[..2]), share);
+    }
+
+    #[test]
+    fn of_many_rows_the_worst_are_shown() {
+        let mut records = sample::long_names();
+        records[29].counts.wrong = 1;
+        let rows = Report::of(&records, &[]).rows;
+        let overview = Overview::of(&rows, 12);
+        assert_eq!((overview.lines.len(), overview.left_out), (12, 18));
+        assert!(overview.lines[0].name.contains("number-29"), "{}", overview.lines[0].name);
+    }
+}

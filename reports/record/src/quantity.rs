@@ -1,0 +1,336 @@
+//! Every number of a run, one entry each. Expectations, budgets, baselines, searches, tables and
+//! `summary.csv` read this table, so a new number is a new entry here and nothing else.
+
+use crate::record::{Record, Recovery, Time};
+use serde::{Deserialize, Serialize};
+
+/// A measured number, in the unit of its quantity.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Number {
+    Exactly(u64),
+    /// The run ended before the number was known; it is larger than this.
+    MoreThan(u64),
+}
+
+impl Number {
+    /// The number, if it is known exactly.
+    pub fn exact(self) -> Option<u64> {
+        match self {
+            Number::Exactly(value) => Some(value),
+            Number::MoreThan(_) => None,
+        }
+    }
+
+    /// The number, or the bound that it exceeds.
+    pub fn at_least(self) -> u64 {
+        match self {
+            Number::Exactly(value) | Number::MoreThan(value) => value,
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Unit {
+    Count,
+    Nanoseconds,
+    /// Parts per million, shown as percent.
+    Millionths,
+    Thousandths,
+}
+
+impl Unit {
+    /// A number in the unit that is shown: milliseconds, percent.
+    pub fn shown(self, number: f64) -> f64 {
+        match self {
+            Unit::Count => number,
+            Unit::Nanoseconds => number / 1e6,
+            Unit::Millionths => number / 1e4,
+            Unit::Thousandths => number / 1e3,
+        }
+    }
+
+    /// A name with the unit that is shown, for an axis.
+    pub fn beside(self, name: &str) -> String {
+        match self {
+            Unit::Count | Unit::Thousandths => name.to_owned(),
+            Unit::Nanoseconds => format!("{name}, ms"),
+            Unit::Millionths => format!("{name}, %"),
+        }
+    }
+
+    /// The end of a column's name in CSV.
+    pub fn suffix(self) -> &'static str {
+        match self {
+            Unit::Count | Unit::Thousandths => "",
+            Unit::Nanoseconds => "_ms",
+            Unit::Millionths => "_percent",
+        }
+    }
+
+    /// A whole number, as people write it, in this unit.
+    pub fn of_whole(self, number: u64) -> u64 {
+        match self {
+            Unit::Thousandths => number.saturating_mul(1_000),
+            Unit::Count | Unit::Nanoseconds | Unit::Millionths => number,
+        }
+    }
+}
+
+/// The columns of `summary.csv` that a quantity fills, with their name.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Columns {
+    No,
+    Mean(&'static str),
+    Max(&'static str),
+    /// Sum or number of runs, mean, smallest and largest; the name is the beginning of each.
+    All(&'static str),
+}
+
+/// Generates the enum and its table. An entry is: meaning, identifier, name, unit, columns of
+/// `summary.csv`, and how the number is read from a record.
+macro_rules! quantities {
+    ($($(#[doc = $meaning:literal])* $id:ident $name:literal, $unit:ident, $columns:expr,
+       $source:ident $from:ident => $value:expr;)*) => {
+        /// A number of a run.
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+        #[serde(try_from = "String", into = "String")]
+        pub enum Quantity { $($(#[doc = $meaning])* $id,)* }
+
+        impl Quantity {
+            pub const ALL: &[Quantity] = &[$(Quantity::$id),*];
+
+            fn entry(self) -> Entry {
+                match self {
+                    $(Quantity::$id => Entry {
+                        name: $name,
+                        unit: Unit::$unit,
+                        meaning: concat!($($meaning),*),
+                        columns: $columns,
+                        read: Read::$source(|$from| Measured::number($value)),
+                    },)*
+                }
+            }
+        }
+    };
+}
+
+struct Entry {
+    name: &'static str,
+    unit: Unit,
+    meaning: &'static str,
+    columns: Columns,
+    read: Read,
+}
+
+/// How a number is read.
+enum Read {
+    Run(fn(&Record) -> Option<Number>),
+    /// From one recovery; a run has the number of its last one.
+    Recovery(fn(&Recovery) -> Option<Number>),
+}
+
+use Columns::{All, Max, Mean, No};
+
+quantities! {
+    /// Outputs of the fault-free run.
+    Expected "expected", Count, Mean("expected_mean"), Run r => r.counts.expected;
+    /// Outputs that arrived, all copies.
+    Delivered "delivered", Count, No, Run r => r.counts.delivered;
+    /// Different expected outputs that arrived.
+    Unique "unique", Count, No, Run r => r.counts.unique;
+    /// Outputs of the fault-free run that never arrived.
+    Lost "lost", Count, All("lost"), Run r => r.counts.lost;
+    /// Copies of outputs beyond the first.
+    Duplicates "duplicates", Count, All("duplicates"), Run r => r.counts.duplicates;
+    /// Outputs with another value than in the fault-free run.
+    Wrong "wrong", Count, All("wrong"), Run r => r.counts.wrong;
+    /// Outputs that the fault-free run does not have.
+    Unexpected "unexpected", Count, All("unexpected"), Run r => r.counts.unexpected;
+    /// First copies that arrived after a later output of the same key.
+    Reordered "reordered", Count, All("reordered"), Run r => r.counts.reordered;
+    /// The longest time for which a row of a table showed an older value than before.
+    Outdated "outdated", Nanoseconds, No, Run r => r.counts.outdated_ns;
+
+    /// Inputs that a service did not accept.
+    Refused "refused", Count, All("refused"), Run r => r.refused;
+    /// How often coordinators restarted their regions.
+    Restarts "restarts", Count, No, Run r => r.restarts;
+
+    /// How long no output came while an operator got another parallelism.
+    RescaleStopped "rescaling.stopped", Nanoseconds, No,
+        Run r => r.rescaling.map_or(Time::None, |rescaling| rescaling.stopped);
+    /// From then on until outputs were as quick as before.
+    RescaleCatchUp "rescaling.catch_up", Nanoseconds, No,
+        Run r => r.rescaling.map_or(Time::None, |rescaling| rescaling.catch_up);
+    /// Bytes of state that its instances read.
+    RescaleMoved "rescaling.moved_bytes", Count, No,
+        Run r => r.rescaling.map(|rescaling| rescaling.moved_bytes);
+
+    /// How long no new output came around the last fault; none if no output was lost or late.
+    Stopped "output.stopped", Nanoseconds, All("output_stopped"),
+        Run r => r.stopped_ns();
+    /// From that fault until outputs are as quick as before.
+    NormalAgain "output.normal_again", Nanoseconds, All("normal_again"),
+        Run r => r.felt_recovery().map_or(Time::None, |recovery| recovery.r3);
+
+    /// From the fault to the first output that descends from the recovery.
+    R1 "recovery.r1", Nanoseconds, All("r1"), Recovery r => r.r1;
+    /// From the fault to the first new output that does.
+    R2 "recovery.r2", Nanoseconds, All("r2"), Recovery r => r.r2;
+    /// From the fault to the output from which on lag is normal again.
+    R3 "recovery.r3", Nanoseconds, All("r3"), Recovery r => r.r3;
+    /// The longest gap between new outputs around the fault.
+    Silence "recovery.silence", Nanoseconds, All("silence"), Recovery r => r.silence_ns;
+    /// The largest lag of a new output around the fault.
+    PeakLag "recovery.peak_lag", Nanoseconds, All("peak_lag"), Recovery r => r.peak_lag_ns;
+    /// From the fault to the return of the machine, if no spare replaced it.
+    Down "recovery.down", Nanoseconds, All("down"), Recovery r => r.down;
+    /// From the fault until it was suspected.
+    Detect "recovery.detect", Nanoseconds, All("detect"), Recovery r => r.detect;
+    /// From suspicion or return until streams lead to the new leader.
+    Redirect "recovery.redirect", Nanoseconds, All("redirect"), Recovery r => r.redirect;
+    /// From there until state is restored.
+    Restore "recovery.restore", Nanoseconds, All("restore"), Recovery r => r.restore;
+    /// From there to the first new output.
+    Replay "recovery.replay", Nanoseconds, All("replay"), Recovery r => r.replay;
+    /// From there until lag is normal again.
+    CatchUp "recovery.catch_up", Nanoseconds, All("catch_up"), Recovery r => r.catch_up;
+
+    /// Faults that struck.
+    FaultsStruck "faults.struck", Count, No, Run r => r.faults.len() as u64;
+    /// Faults that had an effect.
+    FaultsMet "faults.met", Count, No,
+        Run r => r.faults.iter().filter(|fault| !fault.met.is_empty()).count() as u64;
+    /// Faults that never struck, because no machine reached their point.
+    FaultsUnreached "faults.unreached", Count, No, Run r => r.unreached.len() as u64;
+
+    /// Extra bytes of a hop into a protected operator, without heartbeats, in millionths of its
+    /// tuple bytes, while nothing fails.
+    BytesPerHopPpm "overhead.bytes_per_hop_ppm", Millionths,
+        Mean("overhead_bytes_per_hop_percent"), Run r => r.simulated(r.overhead.bytes_per_hop_ppm);
+    /// All extra bytes, in millionths of all tuple bytes, while nothing fails.
+    BytesPpm "overhead.bytes_ppm", Millionths, Mean("overhead_bytes_percent"),
+        Run r => r.simulated(r.overhead.bytes_ppm);
+    /// Saves to storage while nothing fails.
+    Saves "overhead.saves", Count, Mean("saves_mean"), Run r => r.simulated(r.overhead.saves);
+    /// Parts of checkpoints that tasks cut while nothing fails.
+    Checkpoints "overhead.checkpoints", Count, No, Run r => r.simulated(r.overhead.checkpoints);
+    /// Messages that carry, confirm or coordinate checkpoints, for each part of one.
+    MessagesPerCheckpoint "overhead.messages_per_checkpoint", Thousandths, No,
+        Run r => r.overhead.messages_per_checkpoint_milli();
+    /// CPU time of all machines while nothing fails.
+    Cpu "overhead.cpu", Nanoseconds, Mean("cpu_mean_ms"), Run r => r.simulated(r.overhead.cpu_ns);
+    /// CPU time of engine and consumer for each output, if they are real processes.
+    CpuPerOutput "overhead.cpu_per_output", Nanoseconds, Mean("cpu_per_output_mean_ms"),
+        Run r => r.cpu_per_output_ns();
+    /// Outputs in the second that had the most, if engine and consumer are real processes.
+    Throughput "output.most_per_s", Count, Max("output_most_per_s_max"),
+        Run r => r.computer.as_ref().map(|computer| computer.outputs_per_s);
+    /// Mean lag of outputs while nothing fails.
+    LagMean "overhead.lag_mean", Nanoseconds, Mean("twin_lag_mean_ms"),
+        Run r => r.overhead.lag_mean_ns;
+    /// Largest lag of an output while nothing fails.
+    LagMax "overhead.lag_max", Nanoseconds, Max("twin_lag_max_ms"), Run r => r.overhead.lag_max_ns;
+    /// Most tuples that were kept to be sent again.
+    RetainedMax "overhead.retained_max", Count, Max("retained_max_tuples"),
+        Run r => r.simulated(r.overhead.retained_max);
+    /// Most tuples that were kept to be sent again while a machine had no spare.
+    RetainedUnpaired "retained_unpaired", Count, Max("retained_unpaired_max_tuples"),
+        Run r => r.simulated(r.retained_unpaired);
+    /// Events that machines handled.
+    Handlers "handlers", Count, No, Run r => r.simulated(r.handlers);
+    /// Virtual length of the run.
+    Length "length", Nanoseconds, No, Run r => r.length_ns;
+    /// Outputs that the system still had when the run ended: late, and not counted as lost.
+    Pending "pending", Count, All("pending"), Run r => r.counts.pending;
+}
+
+impl Quantity {
+    /// The quantity with that name in scenarios, budgets and searches.
+    pub fn named(name: &str) -> Option<Quantity> {
+        Quantity::ALL.iter().copied().find(|quantity| quantity.name() == name)
+    }
+
+    pub fn name(self) -> &'static str {
+        self.entry().name
+    }
+
+    /// One sentence about it.
+    pub fn meaning(self) -> &'static str {
+        self.entry().meaning.trim_start()
+    }
+
+    pub fn unit(self) -> Unit {
+        self.entry().unit
+    }
+
+    /// Whether it is a span of time, which people write as `"639ms"`.
+    pub fn is_time(self) -> bool {
+        self.unit() == Unit::Nanoseconds
+    }
+
+    pub fn columns(self) -> Columns {
+        self.entry().columns
+    }
+
+    /// The number of a run; `None` if the run has no such number.
+    pub fn read(self, record: &Record) -> Option<Number> {
+        match self.entry().read {
+            Read::Run(read) => read(record),
+            Read::Recovery(_) => self.of_recovery(&record.last_recovery()?),
+        }
+    }
+
+    /// The number of one recovery; `None` also for quantities of the whole run.
+    pub fn of_recovery(self, recovery: &Recovery) -> Option<Number> {
+        match self.entry().read {
+            Read::Run(_) => None,
+            Read::Recovery(read) => read(recovery),
+        }
+    }
+}
+
+impl From<Quantity> for String {
+    fn from(quantity: Quantity) -> String {
+        quantity.name().to_owned()
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("there is no quantity `{0}`")]
+pub struct UnknownQuantity(String);
+
+impl TryFrom<String> for Quantity {
+    type Error = UnknownQuantity;
+
+    fn try_from(name: String) -> Result<Quantity, UnknownQuantity> {
+        Quantity::named(&name).ok_or(UnknownQuantity(name))
+    }
+}
+
+/// The types that numbers have in records.
+trait Measured {
+    fn number(self) -> Option<Number>;
+}
+
+impl Measured for u64 {
+    fn number(self) -> Option<Number> {
+        Some(Number::Exactly(self))
+    }
+}
+
+impl Measured for Option<u64> {
+    fn number(self) -> Option<Number> {
+        self.map(Number::Exactly)
+    }
+}
+
+impl Measured for Time {
+    fn number(self) -> Option<Number> {
+        match self {
+            Time::Ns(ns) => Some(Number::Exactly(ns)),
+            Time::MoreThanNs(ns) => Some(Number::MoreThan(ns)),
+            Time::None => None,
+        }
+    }
+}
