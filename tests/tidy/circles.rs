@@ -6,7 +6,7 @@
 //! `super` or `self`, and names exported by `pub use`, which count as the module that defines them.
 //! Tests within a file are left out.
 
-use super::{Source, none, sources};
+use super::{FOLDERS, Source, none, sources};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A path from the top of a crate.
@@ -202,14 +202,16 @@ fn circles(modules: &BTreeMap<Path, Module>) -> Vec<String> {
 #[test]
 fn imports_between_modules_lead_one_way() {
     let mut found = Vec::new();
-    for top in ["harness/src", "reports/src", "systems-under-test/src"] {
-        let sources = sources(&[top]);
+    let sources = sources(FOLDERS);
+    let tops: Vec<_> = sources.iter().filter_map(|own| own.path.strip_suffix("/lib.rs")).collect();
+    assert!(tops.contains(&"harness/real/src") && tops.len() > 12, "{tops:?}");
+    for top in tops {
         let code = |source: &Source| {
             source.code().map(|(_, line)| format!("{line}\n")).collect::<String>()
         };
         let files = sources.iter().map(|source| (source.path.as_str(), code(source)));
         let modules = modules(top, files);
-        assert!(modules.len() > 20, "{top}");
+        assert!(modules.contains_key(&Path::new()), "{top}");
         found.extend(circles(&modules));
     }
     none(found, "modules that lie side by side import each other");

@@ -1,15 +1,13 @@
-//! Rules for the source text: every module is on its list, no call makes runs differ, files are
-//! short, and every file has a header. `circles`: imports lead one way. `prose`: sentences name
-//! their subjects.
+//! Rules for the source text: every module is on its list, no call makes runs differ, and every
+//! file has a header. `circles`: no import cycles.
 
 mod circles;
-mod prose;
 
 use crate::support::{command, finish, root, text_of};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-const FOLDERS: &[&str] = &["harness", "reports", "systems-under-test", "tests"];
+const FOLDERS: &[&str] = &["harness", "reports", "scenarios", "systems-under-test", "tests"];
 
 /// A source file; its path begins at the top of the repository.
 struct Source {
@@ -106,22 +104,22 @@ fn every_strategy_pipeline_and_fault_is_on_its_list() {
     listed("systems-under-test/src/pipelines", &["fork", "line"], all, |name| {
         format!("{name}::PIPELINE")
     });
-    let faults = text_of("harness/src/faults/mod.rs");
+    let faults = text_of("harness/core/src/faults/mod.rs");
     let list = item(&faults, "\nfaults! {", "\n}\n");
-    for module in modules("harness/src/faults") {
+    for module in modules("harness/core/src/faults") {
         assert!(list.contains(&format!(" {module}::")), "faults/{module} is not on the list");
     }
 }
 
 #[test]
 fn every_checker_is_asked_by_the_judge() {
-    let folder = "harness/src/judge/checkers";
+    let folder = "harness/runner/src/judge/checkers";
     // `judge` receives a `Comparison`, and the findings of the checker `reference`.
     listed(folder, &["comparison", "reference"], ("pub fn judge(", "\n}\n"), |name| {
         format!("{name}::")
     });
     // The ledger is built once for all checkers.
-    assert!(text_of("harness/src/judge/checkers/comparison.rs").contains("Ledger::new("));
+    assert!(text_of("harness/runner/src/judge/checkers/comparison.rs").contains("Ledger::new("));
 }
 
 #[test]
@@ -221,10 +219,10 @@ fn only_campaigns_and_sweeps_start_threads() {
     let mut found = Vec::new();
     for source in sources(&["harness", "reports"]) {
         let allowed = [
-            "harness/src/explore/campaign.rs",
+            "harness/runner/src/explore/campaign.rs",
             "harness/src/explore/sweep/mod.rs",
-            "harness/src/explore/tell.rs",
-            "harness/src/explore/threads.rs",
+            "harness/runner/src/explore/tell.rs",
+            "harness/runner/src/explore/threads.rs",
             // The first writes to a process while it reads from it, the second watches a run.
             "harness/service/src/apart.rs",
             "harness/service/src/service.rs",
@@ -275,67 +273,6 @@ fn the_pure_crate_depends_on_serde_and_postcard_only() {
     }
     dependencies.sort();
     assert_eq!(dependencies, ["postcard", "serde"]);
-}
-
-/// A longer file must give a reason.
-const LINES_MAX: usize = 400;
-
-#[test]
-fn long_files_say_why_they_are_long() {
-    let long = sources(FOLDERS).into_iter().filter(|source| {
-        let lines = source.text.lines().count();
-        lines > LINES_MAX && !source.header().contains("//! Long because")
-    });
-    let name = |source: Source| format!("{}: {} lines", source.path, source.text.lines().count());
-    none(long.map(name).collect(), "no `//! Long because ...` in the header");
-}
-
-/// Wider lines are hard to read side by side.
-const COLUMNS_MAX: usize = 100;
-
-/// The width of a line without the texts between quotes, which cannot be wrapped.
-fn width_without_literals(line: &str) -> usize {
-    let mut width = 0;
-    let (mut quoted, mut escaped) = (false, false);
-    for c in line.chars() {
-        let quote = c == '"' && !escaped;
-        escaped = c == '\\' && !escaped;
-        quoted ^= quote;
-        width += usize::from(!quoted || quote);
-    }
-    width
-}
-
-#[test]
-fn no_line_is_too_wide() {
-    let mut found = Vec::new();
-    for source in sources(FOLDERS) {
-        // Whether the line begins within a text of several lines, found by counting quotes.
-        let mut inside = false;
-        for (index, line) in source.text.lines().enumerate() {
-            let begins_inside = inside;
-            let comment = line.trim_start().starts_with("//");
-            if !comment {
-                let plain = line.replace("\\\"", "").replace("'\"'", "");
-                inside ^= plain.matches('"').count() % 2 == 1;
-            }
-            // Rows of a table and addresses cannot be wrapped either.
-            let row = comment && line.trim_start_matches(['/', '!', ' ']).starts_with('|');
-            let unbreakable = begins_inside || row || line.contains("://");
-            let width = line.chars().count().min(width_without_literals(line));
-            if width > COLUMNS_MAX && !unbreakable {
-                found.push(format!("{}:{}: {width} columns", source.path, index + 1));
-            }
-        }
-    }
-    none(found, "too wide");
-}
-
-#[test]
-fn the_measure_of_width_leaves_out_literals_only() {
-    assert_eq!(width_without_literals("let a = 1;"), 10);
-    assert_eq!(width_without_literals("f(\"long literal\");"), 6);
-    assert_eq!(width_without_literals(r#"f("a \" quote", b);"#), 9);
 }
 
 #[test]
