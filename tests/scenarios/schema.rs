@@ -1,4 +1,4 @@
-//! The JSON schema, the list of keys and the tables of the README: all from one catalogue.
+//! The JSON schema, the list of keys and the key table of the manual: all from one catalogue.
 
 use super::committed;
 use crate::support::{Scratch, aftermath, parse, scenarios, text_of};
@@ -54,15 +54,12 @@ fn between<'t>(text: &'t str, name: &str) -> (&'t str, &'t str, &'t str) {
 }
 
 #[test]
-fn the_tables_of_the_readme_are_made_from_the_keys_and_the_faults() {
-    let path = "scenarios/README.md";
-    let mut text = text_of(path);
-    let keys = scenario::table_of_keys(&Registry::built_in());
-    for (name, table) in [("keys", keys), ("faults", scenario::table_of_faults())] {
-        let (before, _, after) = between(&text, name);
-        text = format!("{before}{table}{after}");
-    }
-    committed(path, &text);
+fn the_key_table_of_the_manual_is_generated_from_the_keys() {
+    let path = "docs/scenarios.md";
+    let text = text_of(path);
+    let (before, _, after) = between(&text, "keys");
+    let table = scenario::table_of_keys(&Registry::built_in());
+    committed(path, &format!("{before}{table}{after}"));
 }
 
 #[test]
