@@ -1,5 +1,5 @@
 //! Checkpoint modes and sinks, and simulated failures beside those of a real Flink: the table and
-//! the figure of scenarios/FLINK.md. `AFTERMATH_BLESS=1 cargo test flink::` writes both again.
+//! the figure of docs/results.md. `AFTERMATH_BLESS=1 cargo test flink::` writes both again.
 
 use crate::support::{campaign, judge_logs, load, root, run_one, text_of, twin_of};
 use aftermath_harness::explore::campaign::Outcome;
@@ -9,7 +9,7 @@ use aftermath_reports::quantity::{Number, Quantity};
 use aftermath_reports::record::{Record, Status};
 use aftermath_systems::protocol::Nanos;
 
-const PAGE: &str = "scenarios/FLINK.md";
+const PAGE: &str = "docs/results.md";
 const FIGURE: &str = "reports/pictures/flink.svg";
 const MARKS: [&str; 2] = ["<!-- modes -->\n", "<!-- end of modes -->"];
 
@@ -39,7 +39,7 @@ fn the_table_of_checkpoint_modes_and_sinks_is_true() {
 
 fn table(outcome: &Outcome) -> String {
     let mut lines = vec![
-        "| checkpoints | the sink | state | outputs | their latency | extra traffic | output stops for |"
+        "| checkpoints | the sink | state | outputs | latency | network overhead | downtime |"
             .to_string(),
         "|---|---|---|---|---|---|---|".to_string(),
     ];
@@ -59,7 +59,7 @@ fn table(outcome: &Outcome) -> String {
         let repeated = mean(Quantity::Duplicates);
         let outdated = mean(Quantity::Outdated);
         let mut outputs = match repeated > 0.0 {
-            true => format!("{repeated:.0} repeated"),
+            true => format!("{repeated:.0} duplicates"),
             false => "each once".to_string(),
         };
         if outdated > 0.0 {
@@ -106,8 +106,8 @@ fn a_plain_sink_repeats_the_output_since_the_checkpoint_as_with_a_real_engine() 
     }
     let figure = points(
         "flink",
-        "After a kill, output is repeated since the restored checkpoint",
-        ("age of the checkpoint, ms", "repeated output, ms of the stream"),
+        "After a kill, output is duplicated since the restored checkpoint",
+        ("age of the checkpoint, ms", "duplicated output, ms of the stream"),
         &[
             Series { name: "Apache Flink 2.3".into(), points: real },
             Series { name: "checkpoint-rollback, simulated".into(), points: simulated },

@@ -1,4 +1,4 @@
-//! What each fault does to the examples, as the table in `scenarios/SERVICES.md` says it.
+//! What each fault does to the examples, checked against the table in `docs/results.md`.
 
 use super::{Example, examples};
 use aftermath::{Record, Status};
@@ -27,15 +27,15 @@ const OF_LINKS: [&str; 8] = [
     "heartbeat-loss",
 ];
 
-/// The worst that happened in some runs; in bold type if it breaks the promise.
+/// The worst outcome of these runs, in bold if it breaks the guarantee.
 fn outcome(records: &[Record]) -> String {
     let any = |is: fn(&Record) -> bool| records.iter().any(is);
     let outcome = if any(|record| record.counts.lost > 0) {
         "lost"
     } else if any(|record| record.counts.duplicates > 0) {
-        "repeated"
+        "duplicated"
     } else if records.iter().all(|record| record.status == Status::Inconclusive) {
-        "not affected"
+        "no effect"
     } else {
         "held"
     };
@@ -47,7 +47,7 @@ fn row(fault: &str, place: &str, examples: &[Example], at: fn(&Example) -> &str)
     let outcomes = examples.iter().map(|example| {
         let scenario = example.scenario().fault(fault, at(example), "700ms..1200ms", "800ms");
         let results = catch_unwind(AssertUnwindSafe(|| scenario.seeds(0..3).run()));
-        results.map_or("refused".to_string(), |results| outcome(results.records()))
+        results.map_or("rejected".to_string(), |results| outcome(results.records()))
     });
     format!("| `{fault}` | {place} | {} |", outcomes.collect::<Vec<_>>().join(" | "))
 }
@@ -65,9 +65,9 @@ fn each_fault_does_to_the_examples_what_the_documentation_says() {
     });
     let rows = [&hosts[..], links.as_flattened()].concat();
 
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../scenarios/SERVICES.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/results.md");
     let document = std::fs::read_to_string(path).expect("the document is there");
     let table = document.lines().skip_while(|line| !line.starts_with("| fault | where |"));
     let table: Vec<&str> = table.skip(2).take_while(|line| line.starts_with('|')).collect();
-    assert!(table == rows, "scenarios/SERVICES.md must say:\n{}", rows.join("\n"));
+    assert!(table == rows, "docs/results.md must say:\n{}", rows.join("\n"));
 }
