@@ -1,8 +1,5 @@
 //! Campaigns of many runs. A campaign can be split over machines, killed and continued, or run on
 //! any number of threads: its report has the same bytes as that of an undisturbed one.
-//!
-//! Long because every way to split, kill and damage a campaign is compared with the same
-//! undisturbed one.
 
 use crate::support;
 use crate::support::{

@@ -42,6 +42,24 @@ fn records_of_all_worlds_are_the_same_but_for_its_name() {
 }
 
 #[test]
+fn a_sample_cross_checks_every_twentieth_seed_and_says_so() {
+    let text = format!("world = \"sample\"\nstrategies = [\"passive-standby\"]\n{SMALL}{LOSS}");
+    let sampled = records("sample", &text, &["--seeds", "19..22"]);
+    let worlds: Vec<_> = sampled.iter().map(|record| record.run.world.as_str()).collect();
+    assert_eq!(worlds, ["events", "both", "events"]);
+    let all = records("sample-all", &text, &["--seeds", "19..22", "--world", "both"]);
+    assert!(all.iter().all(|record| record.run.world == "both"));
+    assert!(sampled.iter().map(anywhere).eq(all.iter().map(anywhere)));
+
+    let scratch = Scratch::new("sample-said");
+    let (path, out) = (scratch.write("small.toml", text), scratch.at("out"));
+    for (seeds, line) in [("19..22", "1 run cross-checked"), ("1..3", "0 runs cross-checked")] {
+        let ran = aftermath(&["run", &path, "--seeds", seeds, "--out", &out]).exits(0);
+        assert!(ran.stdout.contains(line), "{}", ran.stdout);
+    }
+}
+
+#[test]
 fn the_flag_overrides_the_world_of_the_scenario() {
     let text = format!("world = \"turmoil\"\nstrategies = [\"amnesia\"]\n{SMALL}");
     assert_eq!(parse(&text, "scenarios/small.toml").worlds, Worlds::Turmoil);

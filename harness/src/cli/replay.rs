@@ -44,7 +44,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
         AnyCase::Service(case) => return service(args, &ServiceSubject { scenario, case }, id),
     };
     let case = &*case;
-    let worlds = args.world.unwrap_or(scenario.worlds);
+    let worlds = args.world.unwrap_or(scenario.worlds).of_seed(id.seed);
     if worlds != Worlds::Events {
         check_size(case).map_err(wrong)?;
     }

@@ -5,7 +5,7 @@ use super::output::{UsageError, complain, wrong};
 use crate::Registry;
 use crate::explore::campaign::{Block, Campaign};
 use crate::scenario;
-use crate::scenario::config::{AnyCase, InputConfig, Scenario};
+use crate::scenario::config::{AnyCase, InputConfig, Scenario, Worlds};
 use crate::scenario::diagnostic::nearest;
 use aftermath_reports::words::{distinct, plural};
 use std::collections::BTreeSet;
@@ -97,10 +97,34 @@ pub fn describe(scenario: &Scenario, campaign: &Campaign) -> String {
     let instants = instants
         .map_or(String::new(), |most| format!(", {} of the fault", plural(most.into(), "instant")));
     let runs = plural(blocks.iter().map(Block::runs).sum(), "run");
+    let sample = sample(&blocks);
     let (name, about) = (&scenario.name, &scenario.about);
     let left_out: String =
         left_out(scenario).into_iter().map(|line| format!("  {line}\n")).collect();
-    format!("{name}: {about}\n  {runs}: {cases}, {strategies}, {seeds}{instants}\n{left_out}")
+    format!(
+        "{name}: {about}\n  {runs}: {cases}, {strategies}, {seeds}{instants}\n{sample}{left_out}"
+    )
+}
+
+/// How many runs are cross-checked on turmoil, if only a sample is.
+fn sample(blocks: &[Block]) -> String {
+    let sampled = || {
+        let of_strategies =
+            blocks.iter().filter(|block| matches!(block.case, AnyCase::Strategy(_)));
+        of_strategies.filter(|block| block.worlds == Worlds::Sample)
+    };
+    if sampled().next().is_none() {
+        return String::new();
+    }
+    let every = Worlds::SAMPLE_EVERY;
+    let runs = sampled().map(|Block { seeds, strata, .. }| {
+        let multiples = seeds.end.div_ceil(every).saturating_sub(seeds.start.div_ceil(every));
+        multiples.saturating_mul(strata.unwrap_or(1).into())
+    });
+    let runs = plural(runs.fold(0, u64::saturating_add), "run");
+    format!(
+        "  {runs} cross-checked on turmoil (seeds divisible by {every}); `--world both` checks all\n"
+    )
 }
 
 /// How many rows of each recorded stream are malformed and left out, if any are.

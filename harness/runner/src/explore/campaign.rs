@@ -249,7 +249,7 @@ impl Block<'_> {
             AnyCase::Strategy(case) => {
                 let (config, seed) = (&case.of_seed(id.seed).config, Seed(id.seed));
                 let plan = Rc::new(RunPlan::build(config, seed, id.stratum.unwrap_or(0)));
-                let (log, _) = agreement::run(self.worlds, &plan, true);
+                let (log, _) = agreement::run(self.worlds.of_seed(id.seed), &plan, true);
                 Ok((format!("{:016x}", log.hash), trace::render(&log, &trace::WHOLE)))
             }
             AnyCase::Service(case) => ServiceSubject { scenario: self.scenario, case }.trace(id),

@@ -55,7 +55,7 @@ impl Subject for StrategySubject<'_> {
 
     fn expected(&self, seed: u64) -> Twin {
         let plan = Rc::new(RunPlan::twin(&self.case.config, Seed(seed)));
-        let (log, difference) = agreement::run(self.worlds, &plan, false);
+        let (log, difference) = agreement::run(self.worlds.of_seed(seed), &plan, false);
         let difference = difference.map(|text| format!("in the run without faults:\n{text}"));
         Twin { log, difference }
     }
@@ -80,6 +80,7 @@ impl StrategySubject<'_> {
 
     pub fn run_and_log(&self, id: RunId, twin: &Twin) -> (JudgedRun, RunLog) {
         let &StrategySubject { scenario, case, worlds } = self;
+        let worlds = worlds.of_seed(id.seed);
         let (log, difference) = agreement::run(worlds, &self.plan(id), false);
         let context = Context { scenario, case, worlds };
         let mut record = record(&context, id, &log, &twin.log);

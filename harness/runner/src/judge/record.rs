@@ -130,7 +130,7 @@ fn fault(comparison: &Comparison, facts: &FaultFacts) -> Fault {
 fn replay_line(context: &Context, id: RunId) -> String {
     let mut line = line_about("replay", (context.scenario, context.case.into()), id);
     let scenario = context.scenario;
-    if context.worlds != scenario.worlds || context.worlds != Worlds::default() {
+    if context.worlds != scenario.worlds.of_seed(id.seed) || context.worlds != Worlds::default() {
         line += &format!(" --world {}", context.worlds.name());
     }
     line

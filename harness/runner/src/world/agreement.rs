@@ -15,7 +15,7 @@ pub fn run(worlds: Worlds, plan: &Rc<RunPlan>, traced: bool) -> (RunLog, Option<
     match worlds {
         Worlds::Events => (run_in(World::Events, plan, traced), None),
         Worlds::Turmoil => (run_in(World::Turmoil, plan, traced), None),
-        Worlds::Both => {
+        Worlds::Both | Worlds::Sample => {
             let events = run_in(World::Events, plan, traced);
             let turmoil = run_in(World::Turmoil, plan, traced);
             let differs = differences(&events, &turmoil);
