@@ -1,5 +1,5 @@
 //! The documents are correct: their Rust code is in a source file that is compiled, their links
-//! lead to existing headings, and the commands of the tutorial print the shown output.
+//! lead to existing headings, and the commands of README and tutorial print the shown output.
 
 use crate::support;
 use crate::support::{command, finish, root, text_of};
@@ -7,23 +7,28 @@ use aftermath_harness::faults;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-const TUTORIAL: &str = "scenarios/TUTORIAL.md";
+/// The Markdown files at the top, in `docs/` and beside the bundled data.
+fn documents() -> Vec<String> {
+    let mut found = Vec::new();
+    for folder in ["", "docs/", "scenarios/data/"] {
+        for entry in std::fs::read_dir(root().join(folder)).expect("the folder can be read") {
+            let name = entry.expect("an entry").file_name().into_string().expect("a UTF-8 name");
+            found.extend(name.ends_with(".md").then(|| format!("{folder}{name}")));
+        }
+    }
+    found.sort();
+    found
+}
 
-/// Every document with code or links.
-const DOCUMENTS: &[&str] = &[
-    "ARCHITECTURE.md",
-    "README.md",
-    "docs/guarantees.md",
-    "harness/README.md",
-    "reports/GLOSSARY.md",
-    "reports/README.md",
-    "scenarios/README.md",
-    "scenarios/REAL.md",
-    "scenarios/SERVICES.md",
-    "scenarios/TUTORIAL.md",
-    "scenarios/data/README.md",
-    "systems-under-test/README.md",
-];
+#[test]
+fn the_readme_links_to_every_page_of_the_manual() {
+    let readme = text_of("README.md");
+    let pages: Vec<_> = documents().into_iter().filter(|page| page.starts_with("docs/")).collect();
+    assert!(pages.len() > 10, "{pages:?}");
+    for page in pages {
+        assert!(readme.contains(&format!("]({page})")), "README.md does not link to {page}");
+    }
+}
 
 /// A fenced block: its language, the number of its first line, and its text.
 struct Block {
@@ -67,8 +72,9 @@ fn code_of(text: &str) -> String {
 /// All Rust files of the repository, as [`code_of`] gives them.
 fn sources() -> Vec<String> {
     let mut found = Vec::new();
-    let mut open: Vec<PathBuf> =
-        ["harness", "reports", "systems-under-test", "tests"].map(|f| root().join(f)).into();
+    let mut open: Vec<PathBuf> = ["harness", "reports", "scenarios", "systems-under-test", "tests"]
+        .map(|f| root().join(f))
+        .into();
     while let Some(path) = open.pop() {
         if path.is_dir() {
             let entries = std::fs::read_dir(&path).expect("the folder can be read");
@@ -85,7 +91,7 @@ fn sources() -> Vec<String> {
 fn rust_in_documents_is_part_of_a_source_file() {
     let sources = sources();
     let mut examples = 0;
-    for document in DOCUMENTS {
+    for document in &documents() {
         let blocks = blocks(&text_of(document));
         for block in blocks.iter().filter(|block| block.language == "rust") {
             // A line `// …` stands for code that the document leaves out.
@@ -121,7 +127,7 @@ fn anchors(text: &str) -> BTreeSet<String> {
 #[test]
 fn links_in_documents_lead_to_existing_headings() {
     let mut links = 0;
-    for document in DOCUMENTS {
+    for document in &documents() {
         let text = text_of(document);
         let folder = Path::new(document).parent().expect("the file is in a folder");
         for rest in text.split("](").skip(1) {
@@ -184,7 +190,7 @@ fn a_line_of_dots_stands_for_any_lines() {
 
 #[test]
 fn the_table_of_faults_of_services_has_every_fault() {
-    let text = text_of("scenarios/SERVICES.md");
+    let text = text_of("docs/results.md");
     let table = text.lines().skip_while(|line| !line.starts_with("| fault |"));
     let table: Vec<&str> = table.take_while(|line| line.starts_with('|')).collect();
     for fault in faults::ALL {
@@ -193,58 +199,91 @@ fn the_table_of_faults_of_services_has_every_fault() {
     }
 }
 
-/// Builds the crate of the tutorial, which is in a workspace of its own, and returns its program.
-/// Most of what it depends on has been built already, in the same target folder.
+/// The program of the tutorial's crate: the one that `RESEND_ALL` names, or a fresh build.
 #[cfg(unix)]
-fn own_program() -> PathBuf {
-    let own = root().join("systems-under-test/own");
+fn tutorial_program() -> PathBuf {
+    if let Some(built) = std::env::var_os("RESEND_ALL") {
+        return built.into();
+    }
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("tutorial");
     let mut cargo = command(env!("CARGO"));
-    // With the options of `.ci/run`, which has built it already.
-    cargo.args(["--config", ".ci/own.toml", "build", "--quiet", "--locked", "--release"]);
-    cargo.arg("--manifest-path");
-    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("a folder in the target");
-    cargo.arg(own.join("Cargo.toml")).arg("--target-dir").arg(target);
+    cargo.args(["build", "--quiet", "--locked", "--release", "--package", "resend-all"]);
+    cargo.arg("--target-dir").arg(&target);
     finish(cargo).exits(0);
     target.join("release/resend-all")
 }
 
-/// Shell functions in place of `cargo`, and of the short name that the tutorial gives its program.
+/// Shell functions that run the programs of this build. `cargo test` is what runs this test, and
+/// `.ci/installed` really installs.
 #[cfg(unix)]
 const COMMANDS: &str = r#"
 cargo() {
     case "$*" in
     "run --release -- "*) shift 3; "$PROGRAM" "$@" ;;
-    "run --release --manifest-path systems-under-test/own/Cargo.toml -- "*) shift 5; "$OWN" "$@" ;;
+    "run --release -p resend-all -- "*) shift 5; "$RESEND_ALL" "$@" ;;
+    "install --path .") aftermath() { "$PROGRAM" "$@"; } ;;
+    "test") ;;
     *) echo "not foreseen: cargo $*" >&2; return 99 ;;
     esac
 }
-mine() { "$OWN" "$@"; }
+mine() { "$RESEND_ALL" "$@"; }
 "#;
+
+/// A folder that looks like a checkout to the commands of the documents.
+#[cfg(unix)]
+fn checkout(name: &str) -> support::Scratch {
+    let scratch = support::Scratch::new(name);
+    let linked = std::os::unix::fs::symlink(root().join("scenarios"), scratch.at("scenarios"));
+    linked.expect("a link can be made");
+    scratch
+}
+
+#[cfg(unix)]
+fn shell(checkout: &support::Scratch, script: &str) -> std::process::Command {
+    let mut shell = command("sh");
+    shell.current_dir(checkout.path()).args(["-c", &format!("{COMMANDS}{script}")]);
+    shell.env("PROGRAM", support::PROGRAM).env("TMPDIR", checkout.path());
+    shell
+}
+
+#[cfg(unix)]
+#[test]
+#[cfg_attr(debug_assertions, ignore = "takes long unless built with --release")]
+fn the_commands_of_the_readme_print_its_table() {
+    let checkout = checkout("readme");
+    let blocks = blocks(&text_of("README.md"));
+    let table = blocks.iter().find(|block| block.language == "text").expect("the table");
+    let scripts: Vec<_> = blocks.iter().filter(|block| block.language == "sh").collect();
+    assert_eq!(scripts.len(), 2, "in a checkout, and installed");
+    for script in scripts {
+        let ran = finish(shell(&checkout, &format!("set -e\n{}", script.text))).exits(0);
+        let shown = is_like(&ran.stdout, &format!("…\n{}…\n", table.text));
+        assert!(shown, "README.md:{} prints\n{}", script.line, ran.stdout);
+    }
+}
 
 #[cfg(unix)]
 #[test]
 #[cfg_attr(debug_assertions, ignore = "takes long unless built with --release")]
 fn the_commands_of_the_tutorial_print_the_shown_output() {
-    let scratch = support::Scratch::new("tutorial");
-    let copied = ["scenarios"].map(|name| (root().join(name), scratch.at(name)));
-    for (from, to) in copied {
-        std::os::unix::fs::symlink(from, to).expect("a link can be made");
-    }
-    let text = text_of(TUTORIAL);
-    let blocks = blocks(&text);
-    let own = own_program();
-    let mut compared = 0;
+    const TUTORIAL: &str = "docs/tutorial.md";
+    let checkout = checkout("tutorial");
+    let blocks = blocks(&text_of(TUTORIAL));
+    let program = tutorial_program();
+    let (mut compared, mut different) = (0, String::new());
     for (index, block) in blocks.iter().enumerate().filter(|(_, b)| b.language == "sh") {
-        let mut shell = command("sh");
-        shell.current_dir(scratch.path()).args(["-c", &format!("{COMMANDS}{}", block.text)]);
-        shell.env("PROGRAM", support::PROGRAM).env("OWN", &own);
+        let mut shell = shell(&checkout, &block.text);
+        shell.env("RESEND_ALL", &program);
         let ran = finish(shell);
         let place = format!("{TUTORIAL}:{}", block.line);
         assert_eq!(ran.code, Some(0), "{place}\n{}\n{}", ran.stdout, ran.stderr);
         if let Some(expected) = blocks.get(index + 1).filter(|next| next.language == "text") {
-            assert!(is_like(&ran.stdout, &expected.text), "{place} prints\n{}", ran.stdout);
+            if !is_like(&ran.stdout, &expected.text) {
+                different += &format!("{place} prints\n{}\n", ran.stdout);
+            }
             compared += 1;
         }
     }
+    assert!(different.is_empty(), "{different}");
     assert!(compared > 4, "{compared}");
 }

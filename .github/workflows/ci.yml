@@ -3,15 +3,16 @@ name: ci
 on:
   push:
   pull_request:
+  workflow_dispatch:
   schedule:
-    # New security advisories appear without a change in this repository.
+    # Weekly, for the wide checks, and because new security advisories appear without a commit.
     - cron: "17 4 * * 1"
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 env:
@@ -24,12 +25,35 @@ jobs:
   all:
     name: all checks
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUST" --profile minimal --component clippy,rustfmt --no-self-update
       - run: rustup default "$RUST"
       - run: .ci/run
+
+  wide:
+    name: wide checks
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
+      - run: rustup default "$RUST"
+      # Power loss of real engines needs root, for loop devices.
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/wide
+
+  action:
+    name: the action, on the golden baseline
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/check
+        with:
+          scenarios: scenarios/golden.toml
+          baseline: scenarios/baselines/golden.toml
 
   macos:
     name: services on macOS
@@ -48,7 +72,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$env:RUST" --profile minimal --no-self-update
       - run: cargo "+$env:RUST" build --release --locked
-      - run: cargo "+$env:RUST" test --release --locked -p aftermath-systems -p aftermath-reports
+      - run: cargo "+$env:RUST" test --release --locked -p aftermath-systems -p aftermath-record -p aftermath-reports
       # The same results as on Linux.
       - run: >
           target/release/aftermath check scenarios/golden.toml

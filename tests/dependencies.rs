@@ -1,0 +1,41 @@
+//! What users of the library have to compile.
+
+use crate::support::{command, finish};
+use std::collections::BTreeSet;
+
+/// The crates that a package brings into a build, itself included, as "name version".
+fn crates(package: &str) -> BTreeSet<String> {
+    let mut cargo = command(env!("CARGO"));
+    cargo.args(["tree", "--locked", "--edges", "normal,build", "--prefix", "none"]);
+    cargo.args(["--package", package]);
+    let tree = finish(cargo).exits(0).stdout;
+    tree.lines().map(|line| line.split(' ').take(2).collect::<Vec<_>>().join(" ")).collect()
+}
+
+fn ours(crates: &BTreeSet<String>) -> Vec<&str> {
+    let names = crates.iter().filter_map(|line| line.strip_prefix("aftermath-")?.split(' ').next());
+    names.collect()
+}
+
+#[test]
+fn a_production_build_has_tokio_and_the_facade() {
+    let crates = crates("queue");
+    assert_eq!(ours(&crates), ["net"]);
+    assert!(crates.len() <= 15, "{crates:?}");
+}
+
+#[test]
+fn the_slim_test_package_has_no_command_line_and_no_rendering() {
+    let crates = crates("aftermath-sim");
+    assert!(!ours(&crates).iter().any(|name| ["harness", "reports"].contains(name)), "{crates:?}");
+    // The user's crate and tokio's macros come on top, and 80 is the budget.
+    assert!(crates.len() <= 78, "{crates:?}");
+}
+
+#[test]
+fn backends_do_not_depend_on_the_runner() {
+    for backend in ["aftermath-queue", "aftermath-real", "aftermath-service"] {
+        let crates = crates(backend);
+        assert!(!ours(&crates).contains(&"runner"), "{backend}: {crates:?}");
+    }
+}
