@@ -17,9 +17,9 @@ pub fn choose<'a>(scenario: &'a Scenario, run: &OneRun) -> Result<(AnyCase<'a>, 
     let case = case(scenario, run)?;
     let seed = run.seed.unwrap_or(scenario.seeds.start);
     match (strata(case.faults()), run.stratum) {
-        (None, Some(_)) => Err("the case is not stratified; leave out --stratum".to_string()),
+        (None, Some(_)) => Err("the case is not stratified; omit --stratum".to_string()),
         (Some(count), Some(stratum)) if stratum >= count => {
-            Err(format!("there are strata 0 to {} only", count - 1))
+            Err(format!("--stratum must be from 0 to {}", count - 1))
         }
         (count, stratum) => Ok((case, RunId { seed, stratum: count.and(stratum.or(Some(0))) })),
     }
@@ -45,8 +45,8 @@ fn case<'a>(scenario: &'a Scenario, run: &OneRun) -> Result<AnyCase<'a>, String>
         [first, ..] if of_first == 1 => Ok(first),
         [] => {
             let all: Vec<_> = scenario.every_case().collect();
-            Err(format!("there is no such case and strategy; there are:{}", lines(&all)))
+            Err(format!("no such case and strategy; choose one of:{}", lines(&all)))
         }
-        _ => Err(format!("several runs fit; say which:{}", lines(&found))),
+        _ => Err(format!("several runs match; choose one of:{}", lines(&found))),
     }
 }

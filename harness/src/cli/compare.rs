@@ -23,7 +23,7 @@ pub fn compare(args: &CompareArgs) -> Result<Exit, UsageError> {
             input.canonicalize().ok().and_then(|path| path.parent().map(Path::to_path_buf));
         if is_report && folder.is_some() && folder == args.out.canonicalize().ok() {
             let input = input.display();
-            return Err(wrong(format!("the report would replace {input}: give another --out")));
+            return Err(wrong(format!("the report would overwrite {input}; choose another --out")));
         }
     }
     let (record, differences) = judged(args).map_err(|mistake| UsageError(mistake.to_string()))?;
@@ -72,12 +72,15 @@ fn judged(args: &CompareArgs) -> Result<(Record, Vec<Difference>), Diagnostic> {
     };
     let due = outputs(expected, &columns(|name| sides(name).0))?;
     if due.is_empty() {
-        let help = Some("the first file has the outputs that should come".to_string());
+        let help = Some("the first file must contain the expected outputs".to_string());
         return Err(Diagnostic { help, ..whole(&names[0], "the file has no outputs") });
     }
     let came = outputs(observed, &columns(|name| sides(name).1))?;
     if value.is_empty() {
-        complain("only ids are compared: there is no column `value`; --value names another one\n");
+        complain(
+            "only ids are compared: there is no column `value`; use --value to name another \
+             column\n",
+        );
     }
     let promise = args.claims.map(Claims::guarantee);
     Ok(judge((&names[0], &due), (&names[1], &came), promise))

@@ -146,13 +146,15 @@ fn text(
         Ok((hash, events)) if hash == record.trace_hash => events,
         Ok(_) => {
             let replay = &record.replay;
-            return Err(Unwritten::Bug(format!("the same seed ran differently:\n{replay}")));
+            return Err(Unwritten::Bug(format!(
+                "the same seed produced a different run:\n{replay}"
+            )));
         }
-        Err(why) => format!("nothing was seen of the run: {why}\n"),
+        Err(why) => format!("the run produced no trace: {why}\n"),
     };
     let story = block.tell(id);
     Ok(format!(
-        "{}\n{} of {} of its kind ({}); at most {SHOWN_MAX} are told\n\n{}\n{}",
+        "{}\nfailure {} of {} with this signature ({}); at most {SHOWN_MAX} are written\n\n{}\n{}",
         record.replay,
         nth + 1,
         group.count,

@@ -37,7 +37,7 @@ impl Folder {
     pub fn of_report(dir: &Path) -> Result<Folder, UsageError> {
         if is_of_campaign(dir) {
             return Err(wrong(format!(
-                "{} is the folder of a campaign, whose records this would replace; give another \
+                "{} is a campaign folder, and its records would be overwritten; choose another \
                  --out",
                 dir.display()
             )));

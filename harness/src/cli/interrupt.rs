@@ -15,7 +15,7 @@ pub fn listen() -> &'static AtomicBool {
         if STOPPED.swap(true, Ordering::Relaxed) {
             std::process::exit(Exit::Interrupted.code());
         }
-        complain("\ninterrupted: no run is started any more; again to give up at once\n");
+        complain("\ninterrupted: no new runs will start; press Ctrl-C again to quit immediately\n");
     });
     #[cfg(unix)]
     {

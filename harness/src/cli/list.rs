@@ -18,7 +18,9 @@ use aftermath_systems::{pipelines, planted_bugs};
 pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
     if let Some(wanted) = &args.key {
         if args.what != Some(What::Keys) {
-            return Err(wrong("only keys are listed one by one: `aftermath list keys KEY`"));
+            return Err(wrong(
+                "only scenario keys can be looked up by name: `aftermath list keys KEY`",
+            ));
         }
         let found = help::find(wanted, &Schema::new(registry)).map_err(|mistake| {
             wrong(format!("{}; {}", mistake.message, mistake.help.unwrap_or_default()))
@@ -43,14 +45,14 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
     });
     let mut services: Vec<String> = services.collect();
     if services.is_empty() {
-        services.push("  none: a program of your own adds them, see scenarios/SERVICES.md".into());
+        services.push("  none: register services in your own program; see docs/services.md".into());
     }
     section(What::Services, "Services", services);
     let engines = registry.engines().iter();
     let engines = engines.flat_map(|own| described(own.name, own.summary, own.options));
     let mut engines: Vec<String> = engines.collect();
     if engines.is_empty() {
-        engines.push("  none: this program is built without them, or not for Linux".into());
+        engines.push("  none: this build has no engine support, or is not for Linux".into());
     }
     section(What::Engines, "Engines: message queues, as real processes or simulated", engines);
     let pipelines = pipelines::ALL.iter();
@@ -70,19 +72,19 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let quantities = Quantity::ALL.iter().map(|known| line(known.name(), known.meaning()));
     section(
         What::Quantities,
-        "Quantities that expectations and budgets may name",
+        "Quantities that expectations and budgets can use",
         quantities.collect(),
     );
     let more = baseline::of_causes().map(|name| format!("  {name}")).collect();
-    section(What::Quantities, "More quantities that budgets may name", more);
+    section(What::Quantities, "More quantities that budgets can use", more);
     let formulas = formulas::ALL.iter().map(|formula| line(formula.name, formula.doc));
-    section(What::Formulas, "Formulas that expectations may compare with", formulas.collect());
+    section(What::Formulas, "Formulas that expectations can compare with", formulas.collect());
     let symbols = formulas::SYMBOLS.iter().map(|(symbol, doc)| line(symbol, doc));
-    section(What::Formulas, "What their symbols stand for", symbols.collect());
+    section(What::Formulas, "Symbols in formulas", symbols.collect());
     let bugs = planted_bugs::ALL.iter().map(|bug| line(bug.name, bug.summary));
-    section(What::PlantedBugs, "Deliberately wrong variants", bugs.collect());
+    section(What::PlantedBugs, "Planted bugs: deliberately incorrect variants", bugs.collect());
     let points = registry.iter().flat_map(points);
-    section(What::Points, "Protocol points at which a fault can hit", points.collect());
+    section(What::Points, "Protocol points at which a fault can be injected", points.collect());
     let keys = Schema::new(registry).help();
     let title = "Keys of a scenario: N is a number, NAME a name";
     section(What::Keys, title, keys.iter().map(KeyHelp::to_string).collect());
@@ -109,9 +111,9 @@ fn described(name: &str, summary: &str, options: &[OptionDoc]) -> Vec<String> {
     let option = |doc: &OptionDoc| {
         let values = match doc.kind {
             OptionKind::Choice(words) => words.join(" | "),
-            OptionKind::Duration => "a span of time".into(),
+            OptionKind::Duration => "a duration".into(),
             OptionKind::Number(least, most) => format!("{least} to {most}"),
-            OptionKind::Percent => "a share such as 2.5%".into(),
+            OptionKind::Percent => "a percentage such as 2.5%".into(),
         };
         let default = if doc.default.is_empty() { "not set" } else { doc.default };
         format!("      {} = {values} (default {default}): {}", doc.name, doc.doc)

@@ -82,7 +82,7 @@ pub fn colour() -> bool {
 pub fn disagree(first: &Disagreement, count: u64) -> Exit {
     let Disagreement { replay, difference } = first;
     complain(&format!(
-        "the two worlds differ in {}, which is a bug of aftermath:\n{replay}\n{difference}",
+        "the two worlds differ in {}, which is a bug in aftermath:\n{replay}\n{difference}",
         plural(count, "run")
     ));
     Exit::Bug

@@ -30,7 +30,7 @@ use std::rc::Rc;
 /// Runs one run again and tells what happened.
 pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError> {
     if args.trace.is_some() && args.format == Format::Json {
-        return Err(wrong("a trace is for people: give --trace without --format json"));
+        return Err(wrong("--trace prints text and cannot be combined with --format json"));
     }
     let path = std::slice::from_ref(&args.run.scenario);
     let scenario = &engines::load(path, args.engine.as_slice(), registry)?[0];
@@ -58,7 +58,8 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     if let Some(difference) = trace::first_difference(&first, &second) {
         let told = differs.map_or(String::new(), |told| format!("the two worlds differ:\n{told}"));
         complain(&format!(
-            "the same seed ran differently, which is a bug of aftermath:\n{difference}\n{told}"
+            "the same seed produced a different run, which is a bug in \
+             aftermath:\n{difference}\n{told}"
         ));
         return Ok(Exit::Bug);
     }
@@ -76,7 +77,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     }
     let events = args.trace.as_ref().map(|instants| trace::render(&first, instants));
     let output = print(args, &record, &story, events);
-    let in_twin = twin_differs.map(|text| format!("in the run without faults:\n{text}"));
+    let in_twin = twin_differs.map(|text| format!("in the reference run:\n{text}"));
     if let Some(difference) = differs.or(in_twin) {
         return Ok(disagree(&Disagreement { replay: record.replay, difference }, 1));
     }
@@ -86,7 +87,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
 /// The same for a run of a service.
 fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exit, UsageError> {
     if args.world.is_some() {
-        return Err(wrong("a service runs in a world of its own; leave `--world` out"));
+        return Err(wrong("`--world` does not apply to services; omit it"));
     }
     let shown = args.trace.clone().unwrap_or(trace::WHOLE);
     let told = subject.replay(id, args.stretch.as_ref(), &shown).map_err(wrong)?;
@@ -105,7 +106,7 @@ fn check_stretch(args: &ReplayArgs, record: &Record) -> Result<(), UsageError> {
         return Ok(());
     };
     let (from, length) = (seconds(stretch.start), seconds(record.length_ns));
-    Err(wrong(format!("--stretch begins at {from}, and the run lasts {length}")))
+    Err(wrong(format!("--stretch begins at {from}, but the run lasts only {length}")))
 }
 
 /// Prints the run as the options say; `events`: all of its events, if they are wanted.
@@ -136,7 +137,7 @@ fn exit(record: &Record) -> Exit {
 fn draw(file: &Path, run: &RunIdentity, story: &Story) -> Result<(), UsageError> {
     let failed = |why: &dyn Display| wrong(format!("{}: {why}", file.display()));
     let Some(figure) = figures::of_run(run, story) else {
-        return Err(failed(&"no fault struck this run, so there is nothing to draw"));
+        return Err(failed(&"no fault was injected in this run, so there is nothing to draw"));
     };
     let is_png = file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("png"));
     let bytes = match is_png {

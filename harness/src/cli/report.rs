@@ -18,7 +18,7 @@ fn folder(args: &ReportArgs) -> Result<Folder, UsageError> {
     match args.records.iter().find(own) {
         Some(_) if args.records.len() == 1 => Folder::make(&args.out),
         Some(read) => Err(wrong(format!(
-            "{} is one of the files to read, whose records this would replace; give another --out",
+            "{} is an input file, and its records would be overwritten; choose another --out",
             read.display()
         ))),
         None => Folder::of_report(&args.out),

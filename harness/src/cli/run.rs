@@ -26,7 +26,7 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let runs = campaign.runs();
     if runs > KEPT_MAX {
         let message =
-            format!("{runs} runs, at most {KEPT_MAX} at once; take fewer seeds with --seeds");
+            format!("{runs} runs exceed the limit of {KEPT_MAX}; select fewer seeds with --seeds");
         return Err(wrong(message));
     }
     if let Some(missing) = engines::missing(campaign.blocks().iter().map(|b| b.case), registry) {
@@ -51,12 +51,10 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let interrupted = stop.load(Ordering::Relaxed) && done < runs;
     if outcome.records.is_empty() {
         if interrupted {
-            complain("interrupted before the first run was done; nothing is written\n");
+            complain("interrupted before the first run finished; nothing was written\n");
             return Ok(Exit::Interrupted);
         }
-        complain(
-            "nothing ran: no case of the scenarios is left by the seeds and strategies asked for\n",
-        );
+        complain("nothing ran: no case matches the selected seeds and strategies\n");
         return Ok(Exit::NothingRan);
     }
     let mut report = Report::of(&outcome.records, &outcome.cases);
@@ -81,8 +79,8 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
     }
     if interrupted {
         complain(&format!(
-            "interrupted: {done} of {runs} runs are done and written to {}; cases that lack runs \
-             are not judged as a whole\n",
+            "interrupted: {done} of {runs} runs finished and were written to {}; incomplete cases \
+             get no overall verdict\n",
             args.out.display()
         ));
         return Ok(Exit::Interrupted);

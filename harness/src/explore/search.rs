@@ -36,8 +36,8 @@ pub enum UntilError {
     #[error(transparent)]
     Limit(#[from] LimitError),
     #[error(
-        "`{0}` cannot be looked for; write `broken`, or a quantity, or one with a limit \
-         (\"recovery.r2 > 500ms\"); `aftermath list quantities` names the quantities"
+        "cannot search for `{0}`; write `broken`, a quantity, or a quantity with a limit \
+         (\"recovery.r2 > 500ms\"); `aftermath list quantities` lists the quantities"
     )]
     Form(String),
 }
@@ -296,7 +296,8 @@ impl Search<'_> {
         let runs = campaign.runs();
         if runs > KEPT_MAX {
             return Err(format!(
-                "{runs} runs at each value, at most {KEPT_MAX}; take fewer seeds with --seeds"
+                "{runs} runs per value exceed the limit of {KEPT_MAX}; select fewer seeds with \
+                 --seeds"
             ));
         }
         Ok(())
@@ -331,8 +332,8 @@ impl Search<'_> {
             }
             let paths = scenario::parameters(path, self.case.as_deref()).unwrap_or_default();
             format!(
-                "`{}` cannot be {} here:\n{mistakes}\nin {} there are {}; so can be what has a \
-                 default (`timing.redirect`): see scenarios/README.md",
+                "cannot set `{}` to {}:\n{mistakes}\nthe parameters in {} are {}; keys with a \
+                 default (`timing.redirect`) also work: see docs/exploration.md",
                 self.parameter,
                 amount,
                 path.display(),

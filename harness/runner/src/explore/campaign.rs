@@ -86,9 +86,7 @@ pub struct Unit<'a> {
 pub enum Refused {
     #[error(transparent)]
     TooLarge(#[from] TooLarge),
-    #[error(
-        "{0} is about a service or an engine, which runs in a world of its own; leave `--world` out"
-    )]
+    #[error("{0} tests a service or an engine, to which `--world` does not apply; omit it")]
     NoWorld(String),
     /// A service that cannot be judged: the text says why and what to do.
     #[error("{0}")]
@@ -98,8 +96,8 @@ pub enum Refused {
 /// A case has more machines than turmoil can simulate.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "case `{case}` under {strategy} has {machines} machines, and turmoil carries {HOSTS_MAX}: the \
-     time of a tick grows with their cube; give `--world events`"
+    "case `{case}` under {strategy} has {machines} machines, but the turmoil world supports at \
+     most {HOSTS_MAX} (the cost of a tick is cubic in their number); use `--world events`"
 )]
 pub struct TooLarge {
     case: String,

@@ -56,7 +56,7 @@ impl Subject for StrategySubject<'_> {
     fn expected(&self, seed: u64) -> Twin {
         let plan = Rc::new(RunPlan::twin(&self.case.config, Seed(seed)));
         let (log, difference) = agreement::run(self.worlds.of_seed(seed), &plan, false);
-        let difference = difference.map(|text| format!("in the run without faults:\n{text}"));
+        let difference = difference.map(|text| format!("in the reference run:\n{text}"));
         Twin { log, difference }
     }
 

@@ -58,7 +58,7 @@ fn effects(run: &RunLog, hit: &FaultHit, kind: FaultKind) -> Vec<String> {
     let words = match kind {
         FaultKind::ProcessCrash => killed(hit),
         FaultKind::MachineLoss | FaultKind::PowerLoss => {
-            let unsent = hit.unsent.then(|| "tuples lost that had not left it yet".to_string());
+            let unsent = hit.unsent.then(|| "unsent tuples lost".to_string());
             killed(hit).into_iter().chain([unsent]).collect()
         }
         FaultKind::Pause => vec![
@@ -66,17 +66,17 @@ fn effects(run: &RunLog, hit: &FaultHit, kind: FaultKind) -> Vec<String> {
             hit.delayed_start.then(|| "delayed the start of the process".to_string()),
             some(hit.waited, "event", "waited"),
         ],
-        FaultKind::SlowNode => vec![some(hit.stretched, "service", "took longer")],
-        FaultKind::StorageSlow => vec![some(hit.saves.delayed, "save", "took longer")],
-        FaultKind::StorageRefuse => vec![some(hit.saves.refused, "save", "refused")],
-        FaultKind::StorageLose => vec![some(hit.saves.lost, "save", "reported and lost")],
+        FaultKind::SlowNode => vec![some(hit.stretched, "processing step", "slowed")],
+        FaultKind::StorageSlow => vec![some(hit.saves.delayed, "save", "slowed")],
+        FaultKind::StorageRefuse => vec![some(hit.saves.refused, "save", "rejected")],
+        FaultKind::StorageLose => vec![some(hit.saves.lost, "save", "acknowledged but lost")],
         FaultKind::StorageTear => vec![some(hit.saves.torn, "stored version", "torn")],
         kind => vec![over_links(run, hit, kind)],
     };
     words.into_iter().flatten().collect()
 }
 
-/// "28 tuples reached no machine".
+/// "28 tuples dropped".
 fn some(count: u64, noun: &str, fate: &str) -> Option<String> {
     (count > 0).then(|| format!("{} {fate}", words::plural(count, noun)))
 }
@@ -86,8 +86,8 @@ fn killed(hit: &FaultHit) -> Vec<Option<String>> {
         hit.was_primary.then(|| "stopped the active replica".to_string()),
         some(hit.queued, "queued tuple", "lost"),
         hit.unsaved.then(|| "an unsaved write lost".to_string()),
-        some(hit.items_lost, "tuple", "reached no machine"),
-        some(hit.messages_lost, "protocol message", "reached no machine"),
+        some(hit.items_lost, "tuple", "dropped"),
+        some(hit.messages_lost, "protocol message", "dropped"),
     ]
 }
 
@@ -100,10 +100,10 @@ fn over_links(run: &RunLog, hit: &FaultHit, kind: FaultKind) -> Option<String> {
         || kind == FaultKind::ConnectionReset && suspected_during(run, hit);
     let has_effect = touched.items + touched.messages > 0 || heartbeats;
     let how = match kind {
-        FaultKind::Duplicate => "came twice",
-        FaultKind::Reorder => "were held up",
-        FaultKind::Redelivery => "came again",
-        _ => "lost or late",
+        FaultKind::Duplicate => "duplicated",
+        FaultKind::Reorder => "delayed",
+        FaultKind::Redelivery => "redelivered",
+        _ => "lost or delayed",
     };
     has_effect.then(|| {
         format!(
@@ -156,7 +156,7 @@ pub fn idle(run: &RunLog, faults: &[FaultFacts]) -> Option<String> {
     let late = faults.iter().find(|fault| fault.is_too_late);
     Some(late.map_or("no fault had an effect".to_string(), |fault| {
         format!(
-            "no fault had an effect: the stream was over at {}, and {} struck at {}",
+            "no fault had an effect: the stream ended at {}, and {} was injected at {}",
             words::seconds(delivered_at(run)),
             crate::faults::of(fault.kind).name,
             words::seconds(fault.hit.at)

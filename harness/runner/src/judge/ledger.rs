@@ -173,7 +173,10 @@ impl<'a> Ledger<'a> {
             ));
         }
         if self.twin_repeats > 0 {
-            broken.push(format!("ledger: the twin repeats {} outputs", self.twin_repeats));
+            broken.push(format!(
+                "ledger: the reference run duplicates {} outputs",
+                self.twin_repeats
+            ));
         }
         broken
     }

@@ -121,7 +121,7 @@ fn parse_number(unit: Unit, text: &str) -> Result<u64, LimitError> {
         _ if text == "0" => return Ok(0),
         Unit::Nanoseconds => (
             parse_duration(text).ok(),
-            "a span of time; write a number and ns, us, ms or s, such as \"250ms\"",
+            "a duration; write a number and ns, us, ms or s, such as \"250ms\"",
         ),
         Unit::Thousandths => {
             // Thousandths of a number are to it as microseconds to milliseconds.
@@ -129,7 +129,7 @@ fn parse_number(unit: Unit, text: &str) -> Result<u64, LimitError> {
             (ns.map(|ns| ns / 1_000), "a number with up to three decimals")
         }
         Unit::Millionths if text.ends_with('%') => {
-            (parse_percent(text).ok().map(u64::from), "a share, such as \"2.5%\"")
+            (parse_percent(text).ok().map(u64::from), "a percentage, such as \"2.5%\"")
         }
         Unit::Millionths | Unit::Count => (text.parse().ok(), "a whole number"),
     };
@@ -152,7 +152,7 @@ pub fn resolve(case: AnyCase, quantity: Quantity, bound: &Bound) -> (String, Lim
         }
         Bound::Formula { name, times, within_ppm, within_milli_tuples } => {
             let AnyCase::Strategy(case) = case else {
-                unreachable!("the scenario reader refuses formulas for services")
+                unreachable!("the scenario reader rejects formulas for services")
             };
             let once = formulas::predict(name, &case.config).unwrap_or(f64::NAN);
             let predicted = once * *times as f64;

@@ -123,7 +123,7 @@ fn respect_of(checker: Checker) -> Option<&'static str> {
     }
 }
 
-/// A broken respect as a sentence: "49 outputs are missing; exactly once was promised".
+/// A broken respect as a sentence: "49 outputs are missing; exactly once was claimed".
 fn sentence(respect: &str, promise: &Guarantee, counts: &Counts) -> String {
     let promised = words::guarantee(&Guarantee { memory_bounded: None, ..*promise });
     let outputs = |count: u64| match count {
@@ -131,9 +131,9 @@ fn sentence(respect: &str, promise: &Guarantee, counts: &Counts) -> String {
         count => format!("{} outputs", words::amount(count as f64)),
     };
     let happened = match respect {
-        "settles" => "the stream stands still".to_string(),
+        "settles" => "the stream is stuck".to_string(),
         "gap" => format!("{} missing", are(outputs(counts.lost))),
-        "duplicates" => format!("{} came again", outputs(counts.duplicates)),
+        "duplicates" => format!("{} duplicated", are(outputs(counts.duplicates))),
         "value" => match (counts.wrong, counts.unexpected) {
             (wrong, 0) => format!("{} wrong", are(outputs(wrong))),
             (0, unexpected) => format!("{} unexpected", are(outputs(unexpected))),
@@ -143,10 +143,10 @@ fn sentence(respect: &str, promise: &Guarantee, counts: &Counts) -> String {
                 format!("{} wrong, {unexpected} {verb} unexpected", are(outputs(wrong)))
             }
         },
-        "state" => return "the final state is wrong; the right state was promised".to_string(),
-        _ => return "retained memory grows; bounded memory was promised".to_string(),
+        "state" => return "the final state is wrong; the correct state was claimed".to_string(),
+        _ => return "retained memory grows; bounded memory was claimed".to_string(),
     };
-    format!("{happened}; {promised} was promised")
+    format!("{happened}; {promised} was claimed")
 }
 
 fn are(outputs: String) -> String {
@@ -183,9 +183,9 @@ mod tests {
         let counts =
             Counts { lost: 49, duplicates: 1, wrong: 2, unexpected: 1, ..Counts::default() };
         let said = |respect| sentence(respect, &promise, &counts);
-        assert_eq!(said("gap"), "49 outputs are missing; exactly once was promised");
-        assert_eq!(said("duplicates"), "1 output came again; exactly once was promised");
-        let wrong = "2 outputs are wrong, 1 is unexpected; exactly once was promised";
+        assert_eq!(said("gap"), "49 outputs are missing; exactly once was claimed");
+        assert_eq!(said("duplicates"), "1 output is duplicated; exactly once was claimed");
+        let wrong = "2 outputs are wrong, 1 is unexpected; exactly once was claimed";
         assert_eq!(said("value"), wrong);
     }
 

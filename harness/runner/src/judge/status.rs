@@ -145,7 +145,8 @@ impl Findings {
         } else if !self.broken_promises.is_empty() {
             let observed = words::guarantee(&self.observed);
             let excused = self.broken_promises.iter();
-            let excused = excused.map(|p| format!("beyond claims: {p}; observed: {observed}"));
+            let excused =
+                excused.map(|p| format!("outside the fault model: {p}; observed: {observed}"));
             (Status::NotCovered, excused.collect())
         } else if !self.idle.is_empty() || (is_covered && !missing.is_empty()) {
             missing.append(&mut self.idle);

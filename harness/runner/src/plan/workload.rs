@@ -61,7 +61,7 @@ pub fn instants(
         (Pace::Recorded { speed }, InputConfig::Events(events)) => {
             events.instants(speed).chain([events.length_ns(speed)]).collect()
         }
-        (Pace::Recorded { .. }, _) => unreachable!("the scenario reader refuses it"),
+        (Pace::Recorded { .. }, _) => unreachable!("the scenario reader rejects it"),
         (Pace::Even { tuples: rate, in_ns }, _) => {
             let phase = phase();
             // Exact: never a sum of rounded steps.

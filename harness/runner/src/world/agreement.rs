@@ -39,18 +39,18 @@ pub fn differences(events: &RunLog, turmoil: &RunLog) -> Option<String> {
     for (plan, (a, b)) in events.plan.systems.nodes.iter().zip(pairs) {
         let node = |node: &NodeLog| {
             format!(
-                "hash {:016x} over {} events, {} frames lost, leads: {}, state {:?}",
+                "hash {:016x} over {} events, {} frames lost, leader: {}, state {:?}",
                 node.hash, node.handlers, node.log.frames_lost, node.is_primary, node.digest
             )
         };
         compare(&plan.name, node(a), node(b));
         if a.log != b.log {
-            compare(&plan.name, "its log".into(), "another".into());
+            compare(&plan.name, "one log".into(), "a different log".into());
         }
     }
     if events.deliveries != turmoil.deliveries {
         let outputs = |run: &RunLog| format!("{} outputs", run.deliveries.len());
-        compare("outputs", outputs(events), format!("{}, others", outputs(turmoil)));
+        compare("outputs", outputs(events), format!("{} that differ", outputs(turmoil)));
     }
     (!lines.is_empty()).then_some(lines)
 }
@@ -60,6 +60,6 @@ fn first_event(plan: &Rc<RunPlan>) -> String {
     let [events, turmoil] = [World::Events, World::Turmoil].map(|world| run_in(world, plan, true));
     match trace::differing_events(&events, &turmoil) {
         Some((a, b)) => format!("first event that differs\nevents:\n{a}\nturmoil:\n{b}\n"),
-        None => "every event is the same\n".to_string(),
+        None => "all events are identical\n".to_string(),
     }
 }

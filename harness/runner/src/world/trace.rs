@@ -50,7 +50,7 @@ pub fn render(run: &RunLog, instants: &Range<Nanos>) -> String {
     let mut text = legend(run);
     shown.for_each(|(_, line)| text += &format!("{line}\n"));
     if left_out > 0 {
-        let _ = writeln!(text, "{} before or after, not shown", plural(left_out, "event"));
+        let _ = writeln!(text, "{} outside the time range, not shown", plural(left_out, "event"));
     }
     text
 }
@@ -74,12 +74,12 @@ fn legend(run: &RunLog) -> String {
 /// Width of a line with names of nodes.
 const LEGEND_WIDTH: usize = 100;
 const LEGEND: &str = "\
-  instant  node #incarnation.handler  event  <- whose frame it is
+  instant  node #incarnation.handler  event  <- handler that sent the message
              number effect
-  instant  == a fault hits or is over, after the events of the same instant
-a tuple is: stream@sequence[.sub] means kind/key/index of the instant its input is due: content
-bytes of messages, states and checkpoints are a strategy's own: how many, and a checksum
-numbers called `at` are ns
+  instant  == a fault is injected or ends, after the events of the same instant
+tuple format: stream@sequence[.sub] means kind/key/index of <time its input is due>: content
+messages, states and checkpoints of a strategy are opaque bytes, shown as length and checksum
+fields named `at` are in nanoseconds
 ";
 
 /// The beginnings and ends of faults.
@@ -92,9 +92,9 @@ fn faults(run: &RunLog) -> Vec<(Nanos, String)> {
             let at_ms = at as f64 / 1e6;
             lines.push((at, format!("{at_ms:>14.6} ms  == {kind} of {place} {what}")));
         };
-        line(hit.at, "hits");
+        line(hit.at, "injected");
         if let Some(healed) = hit.healed {
-            line(healed, "is over");
+            line(healed, "ended");
         }
     }
     lines
@@ -120,7 +120,7 @@ fn one(run: &RunLog, event: &TraceEvent) -> String {
         );
     }
     for (number, effect) in event.effects.iter().enumerate() {
-        let never = if number < event.done { "" } else { "  (not carried out)" };
+        let never = if number < event.done { "" } else { "  (not executed)" };
         let _ = write!(text, "\n                 {number:>3} {effect}{never}");
     }
     text

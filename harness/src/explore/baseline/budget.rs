@@ -58,8 +58,9 @@ enum Mistake {
     Quantity { name: String, nearest: Option<String> },
 }
 
-const FORM: &str = "write a quantity, a sign and a limit: \"recovery.r2.p99 <= 1s\", \"lost = 0\"; \
-                    `aftermath list quantities` names the quantities";
+const FORM: &str = "write a quantity, a comparison operator and a limit: \
+                    \"recovery.r2.p99 <= 1s\", \"lost = 0\"; `aftermath list quantities` lists the \
+                    quantities";
 
 impl fmt::Display for BudgetError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -69,7 +70,7 @@ impl fmt::Display for BudgetError {
             Mistake::Limit(error) => error.fmt(f),
             Mistake::Quantity { name, nearest } => {
                 let help = nearest.as_ref().map(|near| format!("did you mean `{near}`?"));
-                write!(f, "there is no quantity `{name}`; {}", help.as_deref().unwrap_or(FORM))
+                write!(f, "unknown quantity `{name}`; {}", help.as_deref().unwrap_or(FORM))
             }
         }
     }
@@ -300,11 +301,11 @@ mod tests {
     #[test]
     fn what_is_no_budget_is_told_with_what_was_meant() {
         for (text, words) in [
-            ("recovery.r2", "write a quantity, a sign and a limit"),
+            ("recovery.r2", "write a quantity, a comparison operator and a limit"),
             ("recovery.r4 <= 1s", "did you mean `recovery.r1`?"),
-            ("recovery.r2.p98 <= 1s", "there is no quantity `recovery.r2.p98`"),
+            ("recovery.r2.p98 <= 1s", "unknown quantity `recovery.r2.p98`"),
             ("overhead.messages.stat = 1", "did you mean `overhead.messages.state`?"),
-            ("recovery.r2 <= 1000", "\"1000\" is not a span of time"),
+            ("recovery.r2 <= 1000", "\"1000\" is not a duration"),
             ("recovery_ms.r2 <= 1s", "\"1s\" is not a number of milliseconds"),
             ("lost <= -1", "\"-1\" is not a whole number"),
             ("overhead.messages_per_checkpoint < 1.2345", "three decimals"),

@@ -128,7 +128,7 @@ fn of_row(name: &CaseName, before: &Row, now: &Row) -> Vec<Change> {
         traces.sort_unstable();
         traces.dedup();
         let runs = runs(&traces, both.len());
-        let text = format!("{name}: the trace differs, no number does ({runs})");
+        let text = format!("{name}: the trace differs, but no metric changed ({runs})");
         changes.push(Change { text, only_trace: true });
     }
     changes
@@ -273,7 +273,7 @@ mod tests {
     fn a_trace_that_differs_is_told_as_what_it_is() {
         let before: [(&str, &[u64]); 2] = [("lost", &[0, 0]), ("hash.run", &[1, 2])];
         let now: [(&str, &[u64]); 2] = [("lost", &[0, 0]), ("hash.run", &[1, 3])];
-        let text = "flights / base / amnesia: the trace differs, no number does (seed 1)";
+        let text = "flights / base / amnesia: the trace differs, but no metric changed (seed 1)";
         assert_eq!(changes(row(&before), row(&now)), [(text.to_string(), true)]);
     }
 

@@ -52,7 +52,7 @@ impl Baseline {
         let told = |what: String| BaselineError(format!("{}: {what}", path.display()));
         // A device may have no end, and a pipe no beginning.
         if path.metadata().is_ok_and(|there| !there.is_file()) {
-            return Err(told("cannot be read: it is no regular file".to_string()));
+            return Err(told("cannot be read: not a regular file".to_string()));
         }
         match std::fs::read_to_string(path) {
             Ok(text) => parse(&text).map(Some).map_err(told),
@@ -96,15 +96,17 @@ fn parse(text: &str) -> Result<Baseline, String> {
     let known = ["budget", "baseline", "measured"];
     if let Some(key) = table.keys().find(|key| !known.contains(&key.as_str())) {
         return Err(format!(
-            "unknown key `{key}`; a baseline has `[budget]`, and what `--bless` writes below it"
+            "unknown key `{key}`; a baseline contains only `[budget]` and the measurements that \
+             `--bless` writes below it"
         ));
     }
     let marker = marker(text);
     let measured = table.contains_key("baseline") || table.contains_key("measured");
     if measured != marker.is_some() {
         return Err(format!(
-            "what is measured begins with this line, and only that:\n{MARKER}\nput it back \
-                 below your budgets, or remove what is measured and give --bless"
+            "this marker line must be present exactly when measurements follow \
+             it:\n{MARKER}\nrestore it below your budgets, or delete the marker and the \
+             measurements and run with --bless"
         ));
     }
     let mut head = text.to_string();
@@ -114,8 +116,9 @@ fn parse(text: &str) -> Result<Baseline, String> {
         head.truncate(at);
         if !matches!(version, Some(1..=FORMAT)) {
             return Err(format!(
-                "another version of aftermath wrote it: its format is {}, and this one reads 1 to \
-                 {FORMAT}; upgrade aftermath, or remove what is measured and give --bless",
+                "written by another version of aftermath: its format is {}, and this version \
+                 reads 1 to {FORMAT}; upgrade aftermath, or delete the marker line and the \
+                 measurements and run with --bless",
                 format.map_or("missing".to_string(), ToString::to_string)
             ));
         }
@@ -123,8 +126,8 @@ fn parse(text: &str) -> Result<Baseline, String> {
         let others = above.keys().any(|key| key != "budget");
         if others || above.get("budget") != table.get("budget") {
             return Err(format!(
-                "only budgets stand above this line, and all of them do: what is below it is \
-                     written anew by --bless\n{MARKER}"
+                "put all budgets, and nothing else, above this line; --bless overwrites \
+                 everything below it\n{MARKER}"
             ));
         }
     } else if !head.is_empty() && !head.ends_with("\n\n") {
@@ -144,7 +147,7 @@ fn mistake(text: &str, error: &toml::de::Error) -> String {
     let line = before.matches('\n').count() + 1;
     let column = before.rsplit('\n').next().unwrap_or("").chars().count() + 1;
     let message = error.message().escape_debug();
-    format!("no TOML at line {line}, column {column}: {message}")
+    format!("invalid TOML at line {line}, column {column}: {message}")
 }
 
 /// Where the line begins above which people write.
@@ -165,7 +168,7 @@ fn budgets(value: &toml::Value) -> Result<Vec<Budget>, String> {
             toml::Value::String(text) => {
                 Budget::parse(pattern, text).map_err(|error| error.to_string())
             }
-            other => Err(format!("the budget of \"{pattern}\" is {other}, which is no text")),
+            other => Err(format!("the budget of \"{pattern}\" is {other}, which is not a string")),
         };
         match budgets {
             toml::Value::Array(several) => {
@@ -200,7 +203,7 @@ fn table<'a>(value: &'a toml::Value, name: &str) -> Result<&'a toml::Table, Stri
 
 fn row(measured: &toml::Table) -> Result<Row, String> {
     let seeds = measured.get("seeds").and_then(toml::Value::as_str).and_then(range);
-    let seeds = seeds.ok_or("`seeds` is missing or not like \"0..4\"")?;
+    let seeds = seeds.ok_or("`seeds` is missing or not a range such as \"0..4\"")?;
     let strata = match measured.get("strata") {
         None => None,
         Some(strata) => {
@@ -218,11 +221,12 @@ fn row(measured: &toml::Table) -> Result<Row, String> {
     let runs = runs.ok_or("there are too many runs")?;
     // A few lines must not ask for more memory than there is.
     if runs.saturating_mul(flat.len()) > VALUES_MAX {
-        return Err(format!("{} quantities of {runs} runs are too many", flat.len()));
+        return Err(format!("{} quantities of {runs} runs exceed the size limit", flat.len()));
     }
     for (name, value) in flat {
         let read = |value: &toml::Value| {
-            Value::read(&name, value).ok_or_else(|| format!("{value} is no value of `{name}`"))
+            Value::read(&name, value)
+                .ok_or_else(|| format!("{value} is not a valid value of `{name}`"))
         };
         let values = match value {
             toml::Value::Array(list) => list.iter().map(read).collect::<Result<Vec<_>, _>>()?,
@@ -325,17 +329,20 @@ mod tests {
         for (broken, word) in [
             (text.replace("format = 2", "format = 7"), "another version"),
             (text.replace("\n[baseline]\nformat = 2", ""), "another version"),
-            (text.replace(MARKER, ""), "begins with this line"),
+            (text.replace(MARKER, ""), "this marker line must be present"),
             (text.replace("lost = 0", "lost = [0]"), "`lost` has 1 values for 2 runs"),
-            (text.replace("lost = 0", "lost = -1"), "-1 is no value of `lost`"),
+            (text.replace("lost = 0", "lost = -1"), "-1 is not a valid value of `lost`"),
             (text.replace("3..5", "5..3"), "`seeds`"),
             (text.replace("3..5", "0..99999999999"), "too many runs"),
             (text.replace("[budget]", "[budgets]"), "unknown key `budgets`"),
-            (text.replace("\"lost <= 0\"", "7"), "which is no text"),
+            (text.replace("\"lost <= 0\"", "7"), "which is not a string"),
             (text.replace("lost <= 0", "lots <= 0"), "did you mean `lost`?"),
             ("pipeline = ".to_string(), "line 1"),
-            (format!("{}\n{budget}", text.replace(budget, "")), "only budgets stand above"),
-            (text.replace("# mine", "[measured.a]"), "only budgets stand above"),
+            (
+                format!("{}\n{budget}", text.replace(budget, "")),
+                "put all budgets, and nothing else, above",
+            ),
+            (text.replace("# mine", "[measured.a]"), "put all budgets, and nothing else, above"),
         ] {
             let error = Baseline::parse(&broken).expect_err(&broken).to_string();
             assert!(error.contains(word), "`{word}` is missing in: {error}\n{broken}");

@@ -21,7 +21,7 @@ impl FailureKind {
 
     pub fn respects(&self) -> String {
         let signature = self.signature.as_ref();
-        signature.map_or("another status than expected".into(), Signature::to_string)
+        signature.map_or("unexpected status".into(), Signature::to_string)
     }
 }
 

@@ -158,12 +158,12 @@ impl CampaignFolder {
             let shown = self.records.display();
             let message = match appending.file.write_all(jsonl(&records).as_bytes()) {
                 Err(error) => Some(format!(
-                    "cannot write to {shown}: {error}; what is done is kept, and the same command \
-                     goes on"
+                    "cannot write to {shown}: {error}; finished runs are kept; run the same \
+                     command to resume"
                 )),
                 // The system still writes to a file that has lost its name.
                 Ok(()) if !self.records.exists() => {
-                    Some(format!("{shown} has been removed; the same command begins again"))
+                    Some(format!("{shown} has been removed; run the same command to start over"))
                 }
                 Ok(()) => None,
             };
@@ -196,11 +196,11 @@ fn differences_of_writer(
         .map_err(|error| RecordsError::unusable(&dir.join(LOCK), error))?;
     let mut differences = Vec::new();
     if there.build.is_some() && now.build.is_some() && there.build != now.build {
-        let text = "the program: another build made the runs there, and its strategies may differ";
+        let text = "the program: another build made the stored runs; its strategies may differ";
         differences.push(text.to_string());
     }
     if there.shard != shard {
-        differences.push(format!("shard: {} there, {shard} now", there.shard));
+        differences.push(format!("shard: {} stored, {shard} now", there.shard));
     }
     Ok(differences)
 }
@@ -235,7 +235,7 @@ fn done(records: &Path, plan: &CampaignPlan) -> Result<Vec<bool>, RecordsError> 
     });
     read.map_err(|mut error| {
         if error.line.is_some() {
-            error.what += "; delete that line, and its run is made again";
+            error.what += "; delete that line to repeat its run";
         }
         error
     })?;

@@ -70,7 +70,8 @@ impl MergedRecords {
         for path in paths {
             if path.metadata().is_ok_and(|file| !file.is_file() && !file.is_dir()) {
                 return Err(RecordsError::Conflict(format!(
-                    "{}: not a file that can be read twice; write its text to one",
+                    "{}: not a regular file (records are read twice); save the input to a file \
+                     first",
                     path.display()
                 )));
             }
@@ -99,7 +100,7 @@ impl MergedRecords {
                 if load::planned(line).is_none() {
                     let record = load::record(line)?;
                     if record.run.world == OBSERVED {
-                        let why = "`aftermath compare` wrote it, with a report of its own";
+                        let why = "written by `aftermath compare`, which produces its own report";
                         return Err(LineError(why.to_string()));
                     }
                     let number = numbers.find(&record).next().map(|number| number.run);
@@ -131,9 +132,9 @@ impl MergedRecords {
                 // Two runs outside of campaigns may have the same hash.
                 if number < OUTSIDE || identity(&first) == identity(&second) {
                     return Err(RecordsError::Conflict(format!(
-                        "{} and {} have the same run with different results, which must not be: \
-                         another version of aftermath or another scenario of that name, or a bug \
-                         of aftermath\n{}",
+                        "{} and {} contain the same run with different results; the cause is a \
+                         different version of aftermath, a different scenario with the same name, \
+                         or a bug in aftermath\n{}",
                         lines.place(last.1),
                         lines.place(at),
                         first.replay

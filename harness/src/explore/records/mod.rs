@@ -29,12 +29,15 @@ pub enum RecordsError {
     Load(#[from] LoadError),
     #[error("cannot write to {}: {error}", path.display())]
     Write { path: PathBuf, error: io::Error },
-    #[error("another process is at work in {}; wait for it, or give another --out", .0.display())]
+    #[error("another process is using {}; wait for it, or choose another --out", .0.display())]
     Busy(PathBuf),
-    #[error("{} has records of something else; give another --out, or delete the folder", .0.display())]
+    #[error(
+        "{} contains unrelated records; choose another --out, or delete the folder",
+        .0.display()
+    )]
     OtherRecords(PathBuf),
     #[error(
-        "{} is the folder of another campaign; give another --out, or delete the folder:\n  {}",
+        "{} is the folder of another campaign; choose another --out, or delete the folder:\n  {}",
         folder.display(),
         differences.join("\n  ")
     )]
@@ -55,6 +58,8 @@ impl RecordsError {
     /// A file of a campaign's folder that cannot be understood.
     fn unusable(file: &Path, error: impl fmt::Display) -> RecordsError {
         let file = file.display();
-        RecordsError::Conflict(format!("{file}: {error}; give another --out, or delete the folder"))
+        RecordsError::Conflict(format!(
+            "{file}: {error}; choose another --out, or delete the folder"
+        ))
     }
 }

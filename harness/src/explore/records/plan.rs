@@ -91,7 +91,7 @@ impl CampaignPlan {
     pub(crate) fn read(line: &str) -> Option<Result<CampaignPlan, String>> {
         let plan = serde_json::from_str::<CampaignPlan>(load::planned(line)?);
         let plan = plan.map_err(|e| e.to_string()).and_then(|plan| plan.check().map(|()| plan));
-        Some(plan.map_err(|error| format!("not the head of a campaign: {error}")))
+        Some(plan.map_err(|error| format!("invalid campaign header: {error}")))
     }
 
     /// Whether such a campaign is possible: a file may say anything.
@@ -100,9 +100,9 @@ impl CampaignPlan {
         for (scenario, case) in self.cases() {
             let all = scenario.runs_of(case).and_then(|of_case| runs.checked_add(of_case));
             let (from, to) = scenario.seeds;
-            runs = all.filter(|all| *all <= u64::from(u32::MAX)).ok_or_else(|| {
-                format!("seeds {from}..{to} of {} cannot have been run", scenario.name)
-            })?;
+            runs = all
+                .filter(|all| *all <= u64::from(u32::MAX))
+                .ok_or_else(|| format!("invalid seed range {from}..{to} for {}", scenario.name))?;
         }
         Ok(())
     }
@@ -122,13 +122,13 @@ impl CampaignPlan {
         let PlannedScenario { name, .. } = self.scenarios.iter().find(|here| !same(here))?;
         Some(if self.program == other.program {
             format!(
-                "scenario {name}, or a file that it reads, is another one here than in the files \
-                 before; make a report of each, or give one of them another `name`"
+                "scenario {name}, or a file that it reads, differs between this file and the \
+                 preceding ones; report on each separately, or change the `name` of one"
             )
         } else {
             format!(
-                "scenario {name} was run by aftermath {} here, and by {} in the files before; make \
-                 reports of each version",
+                "scenario {name} was run by aftermath {} in this file, and by {} in the preceding \
+                 ones; report on each version separately",
                 other.program, self.program
             )
         })
@@ -140,9 +140,9 @@ impl CampaignPlan {
         let names: BTreeSet<&String> = there.keys().chain(here.keys()).collect();
         let difference = |name: &String| match (there.get(name), here.get(name)) {
             (Some(there), Some(here)) if there == here => None,
-            (Some(there), Some(here)) => Some(format!("{name}: {there} there, {here} now")),
-            (Some(_), None) => Some(format!("{name}: there, and not now")),
-            (None, _) => Some(format!("{name}: now, and not there")),
+            (Some(there), Some(here)) => Some(format!("{name}: {there} stored, {here} now")),
+            (Some(_), None) => Some(format!("{name}: stored, but not requested now")),
+            (None, _) => Some(format!("{name}: requested now, but not stored")),
         };
         let mut list: Vec<String> = names.into_iter().filter_map(difference).collect();
         let more = list.len().saturating_sub(DIFFERENCES_MAX);

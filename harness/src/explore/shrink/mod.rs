@@ -120,12 +120,12 @@ pub enum Unshrunk {
     #[error("the run is {}, so there is nothing to shrink", status(.0.status))]
     NotBroken(Box<Record>),
     /// The reader refuses the scenario with the drawn faults.
-    #[error("the faults that the seed drew cannot be written as a scenario:\n{0}")]
+    #[error("the faults generated from this seed cannot be written as a scenario:\n{0}")]
     Refused(Diagnostics),
     /// The written scenario does not show the violation: a bug of aftermath.
     #[error(
-        "the run was broken, and the scenario written from it is not broken in the same way, which \
-         is a bug of aftermath:\n{0}"
+        "the scenario written from the broken run does not reproduce its violation, which is a \
+         bug in aftermath:\n{0}"
     )]
     Different(String),
 }

@@ -72,12 +72,12 @@ fn told(found: &Origin, record: &Record, setting: Vec<String>, events: Vec<Strin
     paragraph(origin(found));
     // A file has one `expect` line.
     let place = match write_expect(found.expect) {
-        Some(_) => "this line says so in place of the other",
-        None => "this line says so",
+        Some(_) => "replace the `expect` line with this one",
+        None => "add this line",
     };
     let mended = Expect { status: Some(Status::Held), ..found.expect.clone() };
     let line = write_expect(&mended).unwrap_or_default();
-    let end = format!("Once it is mended, {place}, and the file can be a regression:");
+    let end = format!("Once the bug is fixed, {place} to make the file a regression test:");
     text += &format!("#\n{}# {line}\n", comment(&end));
     text
 }
@@ -132,21 +132,23 @@ fn setting(case: &Case, log: &RunLog, record: &Record) -> Vec<String> {
     let tuples = plural(systems.workload.inputs.len() as u64, "tuple");
     let drawn = match &config.input {
         InputConfig::Generated { tuples, keys } => {
-            format!("of {tuples}, over {}", plural(u64::from(*keys), "key"))
+            format!("out of {tuples}, over {}", plural(u64::from(*keys), "key"))
         }
-        InputConfig::Recorded(recording) => format!("of {} recorded rows", recording.rows.len()),
-        InputConfig::Events(events) => format!("of {} recorded events", events.list.len()),
-        InputConfig::Nexmark { events } => format!("of {events} events of NEXMark"),
+        InputConfig::Recorded(recording) => {
+            format!("out of {} recorded rows", recording.rows.len())
+        }
+        InputConfig::Events(events) => format!("out of {} recorded events", events.list.len()),
+        InputConfig::Nexmark { events } => format!("out of {events} NEXMark events"),
     };
     let pace = match config.pace {
-        Pace::Even { tuples, in_ns: SECOND } => format!("at a rate of {tuples} a second"),
+        Pace::Even { tuples, in_ns: SECOND } => format!("at a rate of {tuples} per second"),
         Pace::Even { in_ns, .. } => format!("one every {}", milliseconds(in_ns)),
-        Pace::Recorded { speed: 1 } => "at their own times".to_string(),
-        Pace::Recorded { speed } => format!("at their own times, {speed} times faster"),
+        Pace::Recorded { speed: 1 } => "at their recorded times".to_string(),
+        Pace::Recorded { speed } => format!("at their recorded times, {speed} times faster"),
     };
     lines.push(format!("The source emits {tuples} {drawn}, {pace}."));
     let planted = planted_bugs::ALL.iter().find(|entry| Some(entry.bug) == config.plant);
-    lines.extend(planted.map(|bug| format!("Planted is {}: {}.", bug.name, bug.summary)));
+    lines.extend(planted.map(|bug| format!("Planted bug {}: {}.", bug.name, bug.summary)));
     let Explanation { claimed, observed, .. } = explain(record);
     lines.push(format!("Claimed for these faults: {claimed}. Observed: {observed}."));
     lines
@@ -170,7 +172,7 @@ fn events(record: &Record, log: &RunLog) -> Vec<String> {
             }
         }
         let activations = node.log.activations.iter().filter(|at| first.is_some_and(|f| **at > f));
-        reached.extend(activations.map(|at| (*at, format!("{name} has been activated"))));
+        reached.extend(activations.map(|at| (*at, format!("{name} is activated"))));
     }
     // Stable: a machine's own points stay in their order.
     reached.sort_by_key(|(at, _)| *at);
@@ -182,10 +184,10 @@ fn events(record: &Record, log: &RunLog) -> Vec<String> {
     let told = events.iter().map(|(at, event)| format!("At {} {event}.", milliseconds(*at)));
     let mut told: Vec<String> = told.collect();
     if left_out > 0 {
-        told.push(format!("{} later are left out.", plural(left_out as u64, "point")));
+        told.push(format!("Omitted after that: {}.", plural(left_out as u64, "point")));
     }
     if hits.is_empty() {
-        told.push("No fault hits.".to_string());
+        told.push("No fault is injected.".to_string());
     }
     let never = record.unreached.iter().map(|fault| format!("{}.", words::unreached(fault)));
     told.extend(never);
@@ -194,10 +196,10 @@ fn events(record: &Record, log: &RunLog) -> Vec<String> {
 
 /// One fault: its target, its point and its effects.
 fn befell(fault: &Fault, node: NodeId, hit: &FaultHit, log: &RunLog) -> String {
-    let mut text = format!("{} befalls {}", fault.kind, fault.node);
+    let mut text = format!("{} targets {}", fault.kind, fault.node);
     let of_node = log.plan.systems.node(node).name == fault.node;
     if of_node && hit.was_primary {
-        text += ", which leads,";
+        text += ", the leader,";
     }
     if fault.healed_ns < log.length_ns {
         let _ = write!(text, " for {}", milliseconds(fault.healed_ns - fault.at_ns));
@@ -224,10 +226,10 @@ fn outcome(record: &Record) -> Vec<String> {
     let arrive = if c.unique == 1 { "arrives" } else { "arrive" };
     let mut counts = vec![format!("{} of {} {arrive}", c.unique, plural(c.expected, "output"))];
     let others = [
-        (c.lost, "never"),
-        (c.duplicates, "once more"),
-        (c.wrong, "with another value"),
-        (c.unexpected, "that the fault-free run does not have"),
+        (c.lost, "lost"),
+        (c.duplicates, "duplicated"),
+        (c.wrong, "with a wrong value"),
+        (c.unexpected, "not in the reference run"),
     ];
     let others = others.iter().filter(|(count, _)| *count > 0);
     counts.extend(others.map(|(count, how)| format!("{count} {how}")));
@@ -238,7 +240,7 @@ fn outcome(record: &Record) -> Vec<String> {
         let name = format!("{} of {}", fault.kind, fault.node);
         lines.push(match recovery.r3 {
             Time::Ns(ns) => format!(
-                "Recovery from {name} is over {} after it, at {}.",
+                "Recovery from {name} takes {} and ends at {}.",
                 milliseconds(ns),
                 milliseconds(fault.at_ns.saturating_add(ns))
             ),
@@ -257,8 +259,8 @@ fn origin(found: &Origin) -> Vec<String> {
         format!("{} and {}", plural(size.faults, "fault"), plural(size.tuples, "tuple"))
     };
     let end = match is_smallest {
-        true => "Nothing more can be left out.",
-        false => "More may be left out: it was stopped, or has used up its budget.",
+        true => "Nothing more can be removed.",
+        false => "It may shrink further: shrinking was interrupted or used up its budget.",
     };
     vec![format!(
         "Found by seed {}{stratum} of scenario {}, case {}, under {}, with {}; shrunk to {} in {}. \

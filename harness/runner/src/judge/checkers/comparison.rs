@@ -73,7 +73,7 @@ impl<'a> Comparison<'a> {
     /// If it never struck.
     pub fn fault(&self, number: usize) -> &FaultFacts<'a> {
         let fault = self.faults.iter().find(|fault| fault.hit.fault == number);
-        fault.expect("a fault that struck")
+        fault.expect("the fault was injected")
     }
 
     /// Recovery from the fault with this number, if it had an effect.

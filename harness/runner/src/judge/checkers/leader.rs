@@ -51,9 +51,9 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
             });
         witnesses.extend(missed.map(|deadline| Witness {
             checker: Checker::Leader,
-            subject: format!("{} was killed and nobody leads", systems.node(fault.node).name),
-            expected: format!("a living machine to take over by {}", format_duration(deadline)),
-            observed: "none has".into(),
+            subject: format!("{} was killed and there is no leader", systems.node(fault.node).name),
+            expected: format!("failover to a live machine by {}", format_duration(deadline)),
+            observed: "no failover".into(),
             at_ns: Some(deadline),
         }));
     }

@@ -45,7 +45,7 @@ pub fn check(case: &Comparison) -> Memory {
         }
     };
     let steady = !case.twin_facts.overloaded;
-    let judged: Vec<_> = [("twin", case.twin_facts.memory), ("run", after)]
+    let judged: Vec<_> = [("reference run", case.twin_facts.memory), ("run", after)]
         .into_iter()
         .filter(|_| steady)
         .filter_map(|(which, stretch)| Some((which, stretch?)))
@@ -55,11 +55,11 @@ pub fn check(case: &Comparison) -> Memory {
         checker: Checker::Memory,
         subject: format!("retained tuples, {which}"),
         expected: format!(
-            "at most {} + 25 % + 2, as in the second quarter (median {}, least {})",
+            "at most {} + 25 % + 2, as in the second quarter (median {}, min {})",
             second.max, second.median, second.min
         ),
         observed: format!(
-            "{} in the last quarter (median {}, least {})",
+            "{} in the last quarter (median {}, min {})",
             last.max, last.median, last.min
         ),
         at_ns: None,

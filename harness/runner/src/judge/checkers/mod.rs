@@ -174,8 +174,8 @@ fn unfinished(case: &Comparison) -> Option<String> {
     let blamed = case.faults.iter().find(|fault| lasts(fault))?;
     (run.ended == Ended::Restarts).then(|| {
         format!(
-            "the run was ended at {}: replicas depose each other again and again while {} lasts; \
-             give the fault a shorter `for`",
+            "the run was stopped at {}: replicas keep deposing each other while {} lasts; give \
+             the fault a shorter `for`",
             words::seconds(run.length_ns),
             crate::faults::of(blamed.kind).name
         )
@@ -184,16 +184,16 @@ fn unfinished(case: &Comparison) -> Option<String> {
 
 fn stuck(run: &RunLog) -> Witness {
     let observed = match run.ended {
-        Ended::Livelock => "a node handles event after event at one instant",
-        Ended::Restarts => "a machine restarts again and again",
+        Ended::Livelock => "livelock: a node keeps handling events without time advancing",
+        Ended::Restarts => "a machine is in a restart loop",
         Ended::Stuck | Ended::Drained | Ended::Panicked => {
-            "output is still under way, or a node has not settled"
+            "output is still in flight, or a node has not settled"
         }
     };
     Witness {
         checker: Checker::Stuck,
         subject: "the stream".into(),
-        expected: "drained after everything healed".into(),
+        expected: "drained after all faults ended".into(),
         observed: observed.into(),
         at_ns: Some(run.length_ns),
     }

@@ -58,7 +58,7 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
         }
         witnesses.push(Witness {
             checker: Checker::Pair,
-            subject: format!("{} is back and nobody stands by", systems.node(node).name),
+            subject: format!("{} is back, but there is no standby", systems.node(node).name),
             expected: format!("a complete pair by {}", format_duration(deadline)),
             observed: "none".into(),
             at_ns: Some(deadline),

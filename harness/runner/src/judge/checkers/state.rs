@@ -48,7 +48,7 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
 }
 
 fn told(state: Option<u64>) -> String {
-    state.map_or("no replica leads".to_string(), |digest| format!("state {digest:016x}"))
+    state.map_or("no leader".to_string(), |digest| format!("state {digest:016x}"))
 }
 
 /// What the leading replica has. Of two that lead, one has not heard yet that it was replaced: the

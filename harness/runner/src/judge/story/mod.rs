@@ -111,10 +111,10 @@ fn phases(scene: &Scene) -> Vec<Phase> {
     let mut until = 0;
     let parts = [
         ("down", recovery.down),
-        ("unnoticed", recovery.detect),
+        ("detecting", recovery.detect),
         ("redirecting", recovery.redirect),
         ("restoring", recovery.restore),
-        ("computing again", recovery.replay),
+        ("recomputing", recovery.replay),
         ("catching up", recovery.catch_up),
     ];
     let parts = parts.into_iter().filter_map(|(name, time)| Some((name, time.ns()? / 1_000)));

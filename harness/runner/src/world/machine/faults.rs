@@ -52,7 +52,7 @@ impl Machine {
         let planned = &self.plan.faults[fault];
         let effect = planned.effect;
         let healed = planned.for_ns.map(|length| now + length);
-        tell!(INFO, now, "{}: {} hits", self.name(), crate::faults::of(planned.kind).name);
+        tell!(INFO, now, "{}: {} injected", self.name(), crate::faults::of(planned.kind).name);
         let parked = self.process.parked.iter();
         let parked = parked.filter(|parked| matches!(parked.work, Work::Receive(_))).count() as u64;
         self.log.hits.push(FaultHit {
@@ -94,7 +94,7 @@ impl Machine {
     /// A fault that did not kill is over. After the last pause the process goes on with its parked
     /// work, in the old order.
     pub(super) fn end_fault(&mut self, now: Nanos, fault: usize) {
-        tell!(INFO, now, "{}: a fault is over", self.name());
+        tell!(INFO, now, "{}: fault ended", self.name());
         self.faults.slow.retain(|(slow, _)| *slow != fault);
         self.storage.faults.retain(|other| *other != fault);
         let was_paused = !self.faults.pauses.is_empty();

@@ -294,7 +294,7 @@ impl Machine {
         if let Some(hit) = self.latest_kill() {
             hit.healed = Some(now);
         }
-        tell!(INFO, now, "{}: the fault is over", self.name());
+        tell!(INFO, now, "{}: fault ended", self.name());
         self.process.phase = Phase::Loading;
         self.process.refuses = false;
         let stored = self.read_disk(now);

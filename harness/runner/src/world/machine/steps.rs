@@ -32,10 +32,10 @@ impl EventKind {
             Event::Timer(_) => "timer",
             Event::Saved(_) => "saved",
             Event::ConnectionLost(_) => "connection lost",
-            Event::SaveRefused(_) => "save refused",
+            Event::SaveRefused(_) => "save rejected",
             Event::BarrierPasses { .. } => "barrier",
             Event::Leased { .. } => "leased",
-            Event::LeaseRefused => "lease refused",
+            Event::LeaseRefused => "lease rejected",
         })
     }
 }
@@ -88,7 +88,7 @@ fn talk(link: &Link) -> &'static str {
         Link::Heartbeat { .. } => "heartbeat",
         Link::Ack { .. } => "acknowledgement",
         Link::Trim { .. } => "trim",
-        Link::Takeover { .. } => "take-over",
+        Link::Takeover { .. } => "takeover",
         Link::Rewound { .. } => "rewound",
         Link::Wanted { .. } => "wanted",
         Link::Hello { .. } => "hello",

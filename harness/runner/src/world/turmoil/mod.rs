@@ -51,7 +51,7 @@ impl TurmoilWorld {
     /// When the plan has more than [`HOSTS_MAX`] machines.
     pub fn new(plan: &Rc<RunPlan>, traced: bool) -> TurmoilWorld {
         let count = plan.systems.nodes.len();
-        assert!(count <= HOSTS_MAX, "{count} machines, turmoil carries {HOSTS_MAX}");
+        assert!(count <= HOSTS_MAX, "{count} machines, turmoil supports at most {HOSTS_MAX}");
         let tick = Duration::from_nanos(plan.tick_ns);
         // Turmoil neither loses nor delays frames by chance here, so its seed and clock do not
         // matter.

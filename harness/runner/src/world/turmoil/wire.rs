@@ -56,6 +56,6 @@ impl Wire {
     /// When a frame that was sent has neither arrived nor is under way.
     pub fn check(&self, sent: u64) {
         let under_way: usize = self.parcels.iter().map(Vec::len).sum();
-        assert_eq!(sent, self.arrived + under_way as u64, "sent = arrived + under way");
+        assert_eq!(sent, self.arrived + under_way as u64, "sent = arrived + in flight");
     }
 }

@@ -84,7 +84,8 @@ impl<'a> Excuses<'a> {
             }
             let Some(first) = outputs.iter().map(|output| output.scheduled).min() else { continue };
             sentences.push(format!(
-                "{UNEXPLAINED} {respect}: no injected fault explains {}, from the input at {} on",
+                "{UNEXPLAINED} {respect}: no injected fault explains {}, starting with the input \
+                 at {}",
                 words::plural(outputs.len() as u64, &format!("{adjective} output")),
                 words::seconds(first)
             ));

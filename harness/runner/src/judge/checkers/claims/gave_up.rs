@@ -25,7 +25,7 @@ pub fn reason(case: &Comparison) -> Option<String> {
     let names: Vec<String> = spares.map(|node| format!("`{}`", systems.node(*node).name)).collect();
     let idle = match names.is_empty() {
         true => String::new(),
-        false => format!(", while {} stood by", names.join(" and ")),
+        false => format!(", with {} still on standby", names.join(" and ")),
     };
-    Some(format!("the job failed for good after {restarts} restarts{idle}"))
+    Some(format!("the job failed permanently after {restarts} restarts{idle}"))
 }

@@ -48,7 +48,7 @@ pub fn excuses<'a>(case: &'a Comparison<'a>) -> Excuses<'a> {
     let (run, systems) = (case.run, &case.run.plan.systems);
     let mut excuses = Excuses::new(case, standing(run));
     if let Some((at, _)) = gave_up(run, &case.outages) {
-        excuses.add(Answer::NotCovered("the job failed for good"), at);
+        excuses.add(Answer::NotCovered("the job failed permanently"), at);
     }
     for fault in case.faults.iter().filter(|fault| !fault.kind.kills()) {
         let failover = case.failovers.iter().any(|failover| failover.fault == fault.hit.fault);
@@ -56,7 +56,7 @@ pub fn excuses<'a>(case: &'a Comparison<'a>) -> Excuses<'a> {
         if changes_arrival(fault, failover)
             && ends(systems, place, fault.node).into_iter().any(|end| arbitrary(systems, end))
         {
-            let why = "an operator depends on when its inputs arrive";
+            let why = "an operator depends on input arrival times";
             excuses.add(Answer::NotCovered(why), fault.hit.at);
         }
     }
@@ -78,11 +78,11 @@ pub fn excuses<'a>(case: &'a Comparison<'a>) -> Excuses<'a> {
         repairs.add(case, failover);
     }
     if let Some(at) = repeats_pass_a_resend(case) {
-        let why = "fencing is off, and two neighbours lost their leaders";
+        let why = "fencing is off, and two adjacent operators lost their leaders";
         excuses.add(Answer::NotCovered(why), at);
     }
     if let Some(at) = old_leader_is_heard(case) {
-        let why = "fencing and deduplication are off, and a replaced leader went on";
+        let why = "fencing and deduplication are off, and a deposed leader kept running";
         excuses.add(Answer::NotCovered(why), at);
     }
     if let Some(rescale) = systems.rescale
@@ -154,7 +154,7 @@ fn answers(
     let answer = |operator| {
         if depends_on_arrival(systems, operator) {
             // Any recovery delays tuples, and so changes the order in which they arrive.
-            return Answer::NotCovered("an operator behind depends on when its inputs arrive");
+            return Answer::NotCovered("a downstream operator depends on input arrival times");
         }
         let upstream_repeats = all.upstream_repeats(case, failover, operator);
         let under_repair = UnderRepair { upstream_repeats, ..repairs.at(case, failover, operator) };

@@ -42,7 +42,7 @@ pub fn check(twin: &RunLog) -> Option<Witness> {
         checker: Checker::Reference,
         subject: (systems.describe)(&SemanticId { kind, key, index }, &systems.workload.symbols),
         expected: format!("{:?}", expected.get(differing)),
-        observed: format!("{:?} in the twin", found.get(differing)),
+        observed: format!("{:?} in the reference run", found.get(differing)),
         at_ns: None,
     })
 }
@@ -59,7 +59,7 @@ fn check_totals(twin: &RunLog) -> Option<Witness> {
         checker: Checker::Reference,
         subject: format!("bidder {bidder}, all windows together"),
         expected: format!("{} bids", bids(&expected)),
-        observed: format!("{} in the twin", bids(&found)),
+        observed: format!("{} in the reference run", bids(&found)),
         at_ns: None,
     })
 }
