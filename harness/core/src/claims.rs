@@ -1,19 +1,19 @@
-//! Guarantees in the words of the field: what a service, or another system, promises.
+//! The delivery guarantees that a service or an engine can claim.
 
 use aftermath_record::record::{Guarantee, ValueClass};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What is promised about the outputs of each accepted input. None allows wrong values.
+/// The delivery guarantee claimed for each accepted input. No guarantee allows wrong values.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[allow(clippy::enum_variant_names)]
 pub enum Claims {
-    /// They come, and may come again.
+    /// Outputs are never lost, but may be duplicated.
     AtLeastOnce,
-    /// They may be lost, and never come again.
+    /// Outputs may be lost, but are never duplicated.
     AtMostOnce,
-    /// They come, and never again.
+    /// Outputs are neither lost nor duplicated.
     #[default]
     ExactlyOnce,
 }

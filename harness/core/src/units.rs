@@ -1,4 +1,4 @@
-//! Spans of time and shares, as scenarios write them: `"250ms"`, `"2.5%"`.
+//! Durations and percentages, as scenarios write them: `"250ms"`, `"2.5%"`.
 
 use aftermath_systems::options::{format_duration, parse_duration, parse_percent};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
@@ -6,7 +6,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
-/// A span of time. `LEAST` is the number of its name and least length in [`TIMES`].
+/// A duration. `LEAST` is the index of its name and minimum in [`TIMES`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Time<const LEAST: usize>(pub Nanos);
@@ -19,10 +19,10 @@ pub type Milliseconds = Time<3>;
 
 /// The name of each kind of span in the schema, and its description.
 pub const TIMES: [(&str, &str); 4] = [
-    ("Span", "a span of time"),
-    ("Positive", "a span of time, longer than 0"),
-    ("Ticks", "a span of time, at least one tick"),
-    ("Milliseconds", "a span of time, whole milliseconds"),
+    ("Span", "a duration"),
+    ("Positive", "a duration, longer than 0"),
+    ("Ticks", "a duration, at least one tick"),
+    ("Milliseconds", "a duration, whole milliseconds"),
 ];
 
 impl<const LEAST: usize> Time<LEAST> {
@@ -77,7 +77,7 @@ pub fn round_up(number: u64) -> u64 {
     steps.find(|step| *step >= number).unwrap_or(number)
 }
 
-/// A share in millionths, such as `"2.5%"`.
+/// A fraction in ppm, written as a percentage such as `"2.5%"`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Share(pub u32);
@@ -110,6 +110,7 @@ impl JsonSchema for Share {
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         let pattern = r"^0*(100(\.0{1,4})?|[0-9]{1,2}(\.[0-9]{1,4})?)%$";
-        json_schema!({ "title": "a share such as \"2.5%\"", "type": "string", "pattern": pattern })
+        let title = "a percentage such as \"2.5%\"";
+        json_schema!({ "title": title, "type": "string", "pattern": pattern })
     }
 }

@@ -7,11 +7,11 @@ use crate::seed::Draw;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Connections break: lost frames are sent again, and each end thinks the other dead.
+/// Connections are reset: lost frames are retransmitted, and each end considers the other dead.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct ConnectionReset {
-    /// Whether the ends are told that the connection was lost.
+    /// Whether the ends are notified that the connection was lost.
     told: Told,
 }
 

@@ -8,14 +8,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use smart_default::SmartDefault;
 
-/// Transmissions come over twice; sessions drop the second.
+/// Packets are duplicated; sessions drop the copy.
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Duplicate {
-    /// The probability that a transmission is copied.
+    /// The probability that a packet is duplicated.
     #[default(Share::percent(5))]
     probability: Share,
-    /// How much later than the original the copy comes.
+    /// The delay of the copy after the original.
     #[default(Span::ms(1))]
     after: Span,
 }

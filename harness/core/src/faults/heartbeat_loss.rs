@@ -9,7 +9,7 @@ use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize, Serializer};
 use smart_default::SmartDefault;
 
-/// Heartbeats are lost at random, and nothing else.
+/// Heartbeats are dropped at random; other traffic is unaffected.
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct HeartbeatLoss {

@@ -7,11 +7,11 @@ use crate::seed::Draw;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The machine goes silent and its disk is gone; peers learn by missing heartbeats.
+/// The machine goes silent and its disk is lost; peers detect this by heartbeat timeout.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct MachineLoss {
-    /// The fate of frames that are on the wire when their sender dies.
+    /// What happens to frames in flight when their sender dies.
     wire: Wire,
 }
 

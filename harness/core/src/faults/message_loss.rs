@@ -8,11 +8,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use smart_default::SmartDefault;
 
-/// Transmissions are lost at random; sessions send again, heartbeats are lost.
+/// Packets are dropped at random; sessions retransmit, but heartbeats are lost.
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct MessageLoss {
-    /// The probability that a transmission is lost.
+    /// The probability that a packet is dropped.
     #[default(Share::percent(5))]
     probability: Share,
 }

@@ -7,7 +7,7 @@ use aftermath_systems::protocol::Nanos;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
-/// One kind of fault; a value of the type is its settings, as a scenario writes them.
+/// One kind of fault. A value of the type holds its settings from the scenario.
 trait Fault: Default + JsonSchema {
     /// Its name in scenarios and records.
     const NAME: &str;
@@ -21,13 +21,13 @@ trait Fault: Default + JsonSchema {
     fn draw(draw: &mut Draw) -> Self;
 }
 
-/// A fault of the list.
+/// A registered kind of fault.
 pub struct FaultEntry {
     pub name: &'static str,
     pub kind: FaultKind,
     pub place: Place,
     pub noun: &'static str,
-    /// The settings if a scenario gives none.
+    /// The default settings.
     pub default: fn() -> FaultSettings,
     pub draw: fn(&mut Draw) -> FaultSettings,
     /// The schema of its settings.
@@ -103,18 +103,18 @@ pub enum Place {
 pub enum Effect {
     /// The process dies at the start, and may come back at the end.
     Crash {
-        /// Whether peers are told at once that the connection is closed.
+        /// Whether peers are notified immediately that the connection is closed.
         closes_connections: bool,
         leaves: Left,
-        /// Whether frames on the wire die with it.
+        /// Whether its frames in flight are lost.
         wire_dies: bool,
     },
     Pause {
-        /// The process reads messages of replicas and coordinators so much later, ns.
+        /// How much later the process reads messages from replicas and coordinators, ns.
         reads_late_ns: Nanos,
     },
     SlowServices {
-        /// So many times as long.
+        /// The slowdown factor.
         times: u64,
     },
     Link(LinkEffect),
@@ -149,12 +149,12 @@ impl Effect {
     }
 }
 
-/// What a crash leaves of the machine's own disk.
+/// What survives a crash on the machine's local disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Left {
-    /// All that was written: the operating system lives on.
+    /// Everything that was written: the operating system keeps running.
     Written,
-    /// What was synced.
+    /// Only what was fsynced.
     Synced,
     Nothing,
 }
@@ -162,14 +162,14 @@ pub enum Left {
 /// The effect of a fault on the frames of a link.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LinkEffect {
-    /// Frames that are under way during the fault are lost.
+    /// Frames in flight during the fault are lost.
     Cut,
-    /// Frames that are under way during the fault arrive at its end.
+    /// Frames in flight during the fault are delivered when it ends.
     Hold,
     /// Frames that are sent during the fault take longer.
     Slow {
         by_ns: Nanos,
-        /// And up to so much more, ns.
+        /// The maximum additional random delay, ns.
         jitter_ns: Nanos,
     },
     /// A frame that is sent during the fault is lost with this probability.
@@ -180,27 +180,27 @@ pub enum LinkEffect {
         /// In a service, heartbeats are the packets from and to this port.
         port: Option<u16>,
     },
-    /// A frame that is sent during the fault and arrives comes twice with this probability.
+    /// A frame that is sent during the fault and arrives is duplicated with this probability.
     Copy {
         millionths: u32,
-        /// How much later the copy comes, ns.
+        /// The delay of the copy, ns.
         after_ns: Nanos,
     },
     /// A frame that is sent during the fault takes longer with this probability.
     Delay { millionths: u32, by_ns: Nanos },
-    /// A message that arrives during the fault is delivered again with this probability. Heartbeats
-    /// are not.
+    /// A message that arrives during the fault is redelivered with this probability. Heartbeats are
+    /// not.
     Again {
         millionths: u32,
-        /// At most so much later, ns.
+        /// The maximum delay of the redelivery, ns.
         within_ns: Nanos,
     },
-    /// Frames that are under way during the fault are lost. The ends may be told at its start.
+    /// Frames in flight during the fault are lost. The ends may be notified when it starts.
     Reset { told: bool },
 }
 
 impl LinkEffect {
-    /// The probability that it affects a frame, in millionths; `None`: it affects all.
+    /// The probability that it affects a frame, in ppm; `None`: it affects all.
     pub fn millionths(self) -> Option<u32> {
         match self {
             LinkEffect::Lose { millionths }
@@ -221,11 +221,12 @@ impl LinkEffect {
 pub enum StorageEffect {
     /// Saves that start during the fault take longer.
     Slow { by_ns: Nanos },
-    /// A save that starts during the fault fails with this probability, and the process is told.
+    /// A save that starts during the fault fails with this probability, and the process gets an
+    /// error.
     Refuse { millionths: u32 },
     /// A save that starts during the fault is reported durable and lost with this probability.
     Lose { millionths: u32 },
-    /// A kill during the fault that interrupts a save to the own disk destroys the old version.
+    /// A kill during the fault that interrupts a save to the local disk destroys the old version.
     Tear,
 }
 

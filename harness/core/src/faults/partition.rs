@@ -7,11 +7,11 @@ use crate::seed::Draw;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Nothing comes over a link; sessions send again, heartbeats are lost.
+/// A network partition: the link delivers nothing; sessions retransmit, but heartbeats are lost.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Partition {
-    /// Whether frames on the way are lost and sent again, or come over at the end.
+    /// Whether frames in flight are dropped and retransmitted, or held until the partition heals.
     in_flight: InFlight,
 }
 

@@ -13,11 +13,13 @@ use schemars::JsonSchema;
 use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize, Serializer};
 
-/// The process stands still and goes on without knowing; a long pause makes a zombie.
+/// The process is paused and resumes unaware, as after a GC pause; a long pause can cause split
+/// brain.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Pause {
-    /// Afterwards it processes inputs for so long before it reads any other message.
+    /// After it resumes, the process handles only inputs for this long before it reads other
+    /// messages.
     reads_late: Span,
 }
 

@@ -6,7 +6,7 @@ use crate::seed::Draw;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The machine goes silent, and its disk keeps only what was synced.
+/// The machine loses power and goes silent; its disk keeps only what was fsynced.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PowerLoss {}
 

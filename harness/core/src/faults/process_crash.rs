@@ -7,7 +7,8 @@ use crate::seed::Draw;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The process dies: connections close, the disk survives, memory and unfinished saves are gone.
+/// The process crashes: connections close, the disk survives, memory and unfinished writes are
+/// lost.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ProcessCrash {}
 

@@ -9,14 +9,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use smart_default::SmartDefault;
 
-/// Old messages come again, later, also after their receiver has started again.
+/// Old messages are redelivered later, even after their receiver has restarted.
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Redelivery {
-    /// The probability that a message is delivered again.
+    /// The probability that a message is redelivered.
     #[default(Share::percent(5))]
     probability: Share,
-    /// How much later at most: uniform up to this.
+    /// The maximum delay of a redelivery. Delays are uniformly distributed.
     #[default(Span::ms(100))]
     within: Span,
 }

@@ -8,14 +8,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use smart_default::SmartDefault;
 
-/// Transmissions are overtaken on the wire; sessions put them in order.
+/// Packets are reordered in flight; sessions restore the order.
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Reorder {
-    /// The probability that a transmission is delayed.
+    /// The probability that a packet is delayed.
     #[default(Share::percent(5))]
     probability: Share,
-    /// How late; transmissions that are sent within that time may overtake it.
+    /// The delay. Packets sent within this time may overtake the delayed one.
     #[default(Span::ms(5))]
     by: Span,
 }

@@ -8,14 +8,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use smart_default::SmartDefault;
 
-/// Everything on a link takes longer.
+/// The link has extra latency.
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct SlowLink {
-    /// How much longer.
+    /// The added latency.
     #[default(Span::ms(20))]
     by: Span,
-    /// And up to so much more, drawn for each transmission.
+    /// The maximum additional random delay, drawn for each packet.
     jitter: Span,
 }
 

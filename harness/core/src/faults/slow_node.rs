@@ -7,11 +7,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use smart_default::SmartDefault;
 
-/// Every service takes several times as long.
+/// The machine is slow: every service time is multiplied by a factor.
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct SlowNode {
-    /// How many times as long.
+    /// The slowdown factor.
     #[default = 4]
     #[schemars(range(min = 1, max = 1000))]
     times: u64,

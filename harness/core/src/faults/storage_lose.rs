@@ -9,11 +9,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use smart_default::SmartDefault;
 
-/// Saves are reported durable and are not there when they are read.
+/// Lost writes: they are acknowledged as durable, but are missing when read.
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct StorageLose {
-    /// The probability that a save is lost.
+    /// The probability that a write is lost.
     #[default(Share::percent(100))]
     probability: Share,
 }

@@ -8,11 +8,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use smart_default::SmartDefault;
 
-/// Saves fail at random, and the process is told.
+/// Writes to storage fail at random, and the process gets an error.
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct StorageRefuse {
-    /// The probability that a save fails.
+    /// The probability that a write fails.
     #[default(Share::percent(100))]
     probability: Share,
 }

@@ -8,11 +8,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use smart_default::SmartDefault;
 
-/// Saves take longer to become durable.
+/// Writes take longer to become durable, as with a slow fsync.
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct StorageSlow {
-    /// How much longer a save takes.
+    /// The added latency of a write.
     #[default(Span::ms(100))]
     by: Span,
 }

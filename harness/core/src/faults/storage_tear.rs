@@ -8,7 +8,7 @@ use crate::seed::Draw;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A kill during a save to the own disk destroys the version that was being overwritten.
+/// A torn write: a kill during a write to the local disk destroys the version being overwritten.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StorageTear {}
 

@@ -114,7 +114,7 @@ fn draft(reader: &Reader, header: &Settings, number: usize, said: &Header, base:
     if !is_named {
         name = Some(base.name.clone());
         if said.case.len() > 1 {
-            let wrong = Mistake::new("of several cases, each needs a name");
+            let wrong = Mistake::new("each case needs a name when there are several");
             header.key_error(&path, wrong.help("write name = \"passive, secondary stores\""));
         }
     }
@@ -174,7 +174,7 @@ impl<'a> Multiplier<'a> {
             if total > CASES_MAX {
                 let path = draft.matrix.first().map_or(&draft.path, |(list, _)| &list.source);
                 let wrong = Mistake::new(format!(
-                    "more than {CASES_MAX} cases, for all strategies together"
+                    "more than {CASES_MAX} cases, counted over all strategies"
                 ));
                 reader.errors.note(&document.place(path).key, wrong);
                 break;
@@ -283,7 +283,7 @@ impl<'a> Multiplier<'a> {
                 let text = at(&self.document.value, source).map(Value::to_string);
                 // All seeds of a case have the same number of runs.
                 if path.starts_with("fault") && text.is_some_and(|text| text.contains("strata")) {
-                    let wrong = Mistake::new("a fault with `strata` cannot be drawn");
+                    let wrong = Mistake::new("a fault with `strata` cannot be used in `draw`");
                     let wrong = wrong.help("write it in the file or in a case");
                     reader.errors.note(&self.document.place(source).value, wrong);
                 }

@@ -85,7 +85,7 @@ impl<'a> Checker<'a> {
             None => format!("unknown value `{text}` of `{path}`"),
         });
         (!words.contains(&text))
-            .then(|| Mistake { help: suggest(text, words, "known are"), ..wrong })
+            .then(|| Mistake { help: suggest(text, words, "known values"), ..wrong })
     }
 
     fn list(
@@ -107,11 +107,11 @@ impl<'a> Checker<'a> {
             return Some(if is_required {
                 wrong
             } else {
-                wrong.help("leave the key out for its default")
+                wrong.help("omit the key to use its default")
             });
         }
         if let Some(most) = most.filter(|most| length > *most) {
-            let message = format!("`{path}` has {length} elements, at most {most} are possible");
+            let message = format!("`{path}` has {length} elements, but the maximum is {most}");
             self.settings.error(&join(path, &most.to_string()), Mistake::new(message));
             values.fill(Value::Null);
             return None;
@@ -120,7 +120,7 @@ impl<'a> Checker<'a> {
         for (number, value) in values.iter_mut().enumerate() {
             let inner = join(path, &number.to_string());
             if let Some(twice) = value.as_str().filter(|name| names.contains(*name)) {
-                self.settings.error(&inner, Mistake::new(format!("`{twice}` is named twice")));
+                self.settings.error(&inner, Mistake::new(format!("`{twice}` is listed twice")));
             }
             self.value(&schema["items"], value, &inner);
             if schema["uniqueItems"] == true {
@@ -195,10 +195,9 @@ impl<'a> Checker<'a> {
                 let first = own.find_map(|form| required(form).next());
                 let is_there = |first: &&str| present.iter().any(|key| key == first);
                 let wrong = match first.filter(|first| is_optional && !is_there(first)) {
-                    Some(first) => Mistake::new(format!("`{key}` needs `{first}`")).help(format!(
-                        "write `{first}` in place of `{other}`, or leave `{key}` out"
-                    )),
-                    None => Mistake::new(format!("`{other}` and `{key}` exclude each other"))
+                    Some(first) => Mistake::new(format!("`{key}` needs `{first}`"))
+                        .help(format!("write `{first}` instead of `{other}`, or remove `{key}`")),
+                    None => Mistake::new(format!("`{other}` and `{key}` are mutually exclusive"))
                         .help("keep one of them"),
                 };
                 self.settings.key_error(&inner, wrong);
@@ -243,8 +242,8 @@ impl<'a> Checker<'a> {
         let is_set = self.settings.is_set(&whole);
         if is_set && path.is_empty() && of_file.contains(&key) {
             let help = match ["strategies", "name", "expect"].contains(&key) {
-                true => format!("a case has `{key}` of its own, beside `set`"),
-                false => "it is of the file as a whole and stands at its top".to_string(),
+                true => format!("write `{key}` directly in the case, next to `set`"),
+                false => "it applies to the whole file: write it at the top level".to_string(),
             };
             return Mistake::new(format!("`{key}` is not a setting of a run")).help(help);
         }
@@ -265,12 +264,12 @@ impl<'a> Checker<'a> {
             && top.clone().any(|top| *top == key)
         {
             // A key after a [table] belongs to that table.
-            Some("it belongs to the top of the file: before the first [table]".to_string())
+            Some("it is a top-level key: move it before the first [table]".to_string())
         } else if let (true, Some(near)) = (is_set, nearest(key, known.iter().copied())) {
             Some(format!("did you mean `{}`?", join(path, near)))
         } else if known.contains(&"options") && nearest(key, known.iter().copied()).is_none() {
             let all = suggest(key, known.iter().copied(), "known keys").unwrap_or_default();
-            Some(format!("{all}; those of its own stand in `options = {{ ... }}`"))
+            Some(format!("{all}; other settings go in `options = {{ ... }}`"))
         } else {
             suggest(key, known.iter().copied(), "known keys")
         };
@@ -342,23 +341,23 @@ fn wrong_type(schema: &Value, value: &Value, path: &str) -> Mistake {
     let title = schema["title"].as_str().unwrap_or_default();
     let key = path.rsplit('.').next().unwrap_or_default();
     let (wanted, help) = match schema["type"].as_str().unwrap_or_default() {
-        "string" if title.starts_with("a span of time") => {
+        "string" if title.starts_with("a duration") => {
             let number = value.as_u64().map_or("250".to_string(), |number| number.to_string());
-            ("a span of time", format!("write it as a string with its unit: \"{number}ms\""))
+            ("a duration", format!("write it as a string with its unit: \"{number}ms\""))
         }
-        "string" if title.starts_with("a share such") => {
-            ("a share", "write it as a string: \"2.5%\"".to_string())
+        "string" if title.starts_with("a percentage such") => {
+            ("a percentage", "write it as a string: \"2.5%\"".to_string())
         }
         "integer" => ("an integer", String::new()),
         "boolean" => ("`true` or `false`", String::new()),
         "object" if path == "faults" => {
-            let help = "each fault that is written has a table of its own, [[fault]]; a swarm draws \
-                        faults: write faults = { swarm = { most = 4 } }";
+            let help = "write each fault in a separate [[fault]] table; for random faults, write \
+                        faults = { swarm = { most = 4 } }";
             ("a table", help.to_string())
         }
         "object" => ("a table", String::new()),
         "array" if value.is_object() => {
-            ("an array of tables", format!("each has a table of its own: write [[{key}]]"))
+            ("an array of tables", format!("write each entry as a separate [[{key}]] table"))
         }
         "array" => ("an array", "write it in brackets: [\"a\", \"b\"]".to_string()),
         _ if title.contains("such as") => ("a string", format!("write {title}")),

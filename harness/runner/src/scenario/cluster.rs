@@ -14,9 +14,8 @@ pub fn read(settings: &Settings, flow: Option<&Dataflow>, pace: Pace) -> Cluster
     let network = &cluster.network;
     if settings.get("network.latency").is_none() && network.tick.ns() > network.latency.ns() {
         let default = format_duration(network.latency.ns());
-        let message =
-            format!("the tick is longer than the latency of the links ({default} if not given)");
-        let help = "nothing crosses between nodes within a tick: set `network.latency`";
+        let message = format!("the tick is longer than the link latency ({default} by default)");
+        let help = "a message between nodes takes at least one tick: set `network.latency`";
         settings.error("network.tick", Mistake::new(message).help(help));
     }
     for name in settings.keys("network.edges") {
@@ -31,8 +30,8 @@ pub fn read(settings: &Settings, flow: Option<&Dataflow>, pace: Pace) -> Cluster
 fn check_phases(settings: &Settings, timing: &Timing, pace: Pace) {
     let phases = &timing.phases;
     if phases.tuple.is_some() && pace.spacing().is_none() {
-        let wrong = Mistake::new("events that come at their own times have no phase");
-        settings.error("timing.phases.tuple", wrong.help("leave it out"));
+        let wrong = Mistake::new("events that follow their timestamps have no phase");
+        settings.error("timing.phases.tuple", wrong.help("remove the key"));
     }
     let of_interval = ("`timing.interval`", timing.interval.ns());
     for (name, phase, (what, period)) in [
@@ -76,9 +75,9 @@ fn no_edge(name: &str, flow: &Dataflow) -> Option<Mistake> {
         _ => false,
     };
     let help = format!(
-        "`{from} -> {operator}` are all links of the edge, `{from} -> {operator}/0/1` those to replica \
-         1 of instance 0"
+        "`{from} -> {operator}` selects all links of the edge, `{from} -> {operator}/0/1` the \
+         links to replica 1 of instance 0"
     );
-    let wrong = Mistake::new(format!("`{to}` names no replica of `{operator}`"));
+    let wrong = Mistake::new(format!("`{to}` is not a replica of `{operator}`"));
     (!is_there).then(|| wrong.help(help))
 }

@@ -211,7 +211,7 @@ fn syntax(source: &Source, errors: &[toml::de::Error]) -> Vec<Diagnostic> {
         let mut mistake = source.at(error.span().unwrap_or(end..end), message);
         if error.message() == "duplicate key" {
             let help =
-                "every key and every [table] is written once; only [[lists]] of tables go on";
+                "write each key and each [table] once; only [[array]] tables can be repeated";
             mistake.help = Some(help.to_string());
         }
         mistake

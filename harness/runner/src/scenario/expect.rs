@@ -11,41 +11,41 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
 
-/// What a case expects. Empty: every covered claim holds, the run settles, not inconclusive.
+/// The expected results of a case. If empty: every claimed guarantee that covers the faults holds,
+/// and each run settles and is not inconclusive.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Expect {
-    /// How the observed guarantee of each run compares with the claimed one; if left out, it is at
-    /// least as good.
+    /// How the observed guarantee of each run must compare with the claimed guarantee. Default: at
+    /// least as strong.
     pub observed: Option<Observed>,
-    /// The verdict of each run; held or not covered, if left out.
+    /// The expected verdict of each run. Default: held or not covered.
     #[schemars(with = "Option<String>", extend("enum" = ["held", "not-covered", "inconclusive", "broken"]))]
     pub status: Option<Status>,
-    /// What is missing or repeated, all runs of the case together.
+    /// Whether outputs are lost or duplicated, over all runs of the case.
     pub delivery: Option<DeliveryWord>,
-    /// What becomes of values, in the worst of the runs.
+    /// How output values compare with the reference run, in the worst run.
     #[schemars(with = "Option<String>", extend("enum" = ["same", "converges", "diverges"]))]
     pub value: Option<ValueClass>,
-    /// Whether the tuples that are kept to be sent again stay bounded, in all runs that could judge
-    /// it.
+    /// Whether the tuples retained for replay stay bounded, in all runs that can judge this.
     pub memory: Option<MemoryWord>,
-    /// Quantities and their bounds, of the mean of the runs.
+    /// Bounds on the mean of each quantity over all runs.
     #[serde(deserialize_with = "bounds")]
     #[schemars(with = "Quantities")]
     pub mean: Vec<(Quantity, Bound)>,
-    /// The same, of the smallest of the runs.
+    /// Bounds on the minimum of each quantity over all runs.
     #[serde(deserialize_with = "bounds")]
     #[schemars(with = "Quantities")]
     pub min: Vec<(Quantity, Bound)>,
-    /// The same, of the largest of the runs.
+    /// Bounds on the maximum of each quantity over all runs.
     #[serde(deserialize_with = "bounds")]
     #[schemars(with = "Quantities")]
     pub max: Vec<(Quantity, Bound)>,
-    /// Bounds for each run.
+    /// Bounds that every run must meet.
     #[serde(flatten, deserialize_with = "bounds")]
     #[schemars(with = "Quantities")]
     pub run: Vec<(Quantity, Bound)>,
-    /// What is expected under one strategy, over and above.
+    /// Additional expectations for one strategy.
     #[serde(skip)]
     pub under: Vec<(&'static str, Expect)>,
 }
@@ -90,12 +90,12 @@ pub enum Observed {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Bound {
     Exact(u64),
-    /// At least and at most, both optional.
+    /// The minimum and the maximum, both optional.
     Range(Option<u64>, Option<u64>),
     Formula {
-        /// Its name, looked up in [`crate::scenario::formulas::ALL`].
+        /// The formula's name, looked up in [`crate::scenario::formulas::ALL`].
         name: String,
-        /// How often it counts: once for each failure.
+        /// The multiplier: the number of failures.
         times: u64,
         /// Relative tolerance, parts per million.
         within_ppm: u64,
@@ -126,18 +126,18 @@ pub enum MemoryWord {
 enum BoundKeys<T> {
     Exact(T),
     Formula {
-        /// What this formula predicts, see `aftermath list formulas`.
+        /// The formula that predicts the value, see `aftermath list formulas`.
         of: FormulaName,
-        /// How far off it may be; of several tolerances the widest holds.
+        /// The allowed deviation. Of several tolerances, the widest applies.
         within: Option<OneOrMore<Tolerance>>,
-        /// For how many failures the formula counts; for one, if left out.
+        /// The number of failures to multiply the prediction by. Default: 1.
         #[schemars(range(min = 1, max = 1000))]
         times: Option<u64>,
     },
     Range {
-        /// At least this.
+        /// The lower bound, inclusive.
         min: Option<T>,
-        /// At most this.
+        /// The upper bound, inclusive.
         max: Option<T>,
     },
 }
@@ -231,14 +231,12 @@ fn one(settings: &Settings, path: &str) -> Expect {
             let path = format!("{path}{key}.{}", quantity.name());
             match bound {
                 Bound::Range(Some(min), Some(max)) if min > max => {
-                    let wrong = "`min` is more than `max`: nothing can hold";
+                    let wrong = "`min` is greater than `max`, so no value can satisfy both";
                     settings.error(&path, Mistake::new(wrong));
                 }
                 Bound::Range(None, None) if settings.get(&path) == Some(&json!({})) => {
                     let help = match quantity.is_time() {
-                        true => {
-                            "a span of time, { min = \"1ms\", max = \"2s\" } or { of = FORMULA }"
-                        }
+                        true => "a duration, { min = \"1ms\", max = \"2s\" } or { of = FORMULA }",
                         false => "a number, { min = 1, max = 2 } or { of = FORMULA }",
                     };
                     let wrong = Mistake::new(format!("`{path}` has no bound"));

@@ -21,55 +21,56 @@ pub struct FaultConfig {
     pub settings: FaultSettings,
     pub place: FaultPlace,
     pub at: FaultAt,
-    /// Its length. Without one, a fault of a machine lasts until everything heals, and a fault of
-    /// links until the last tuple is due at the source.
+    /// The duration. By default, a machine fault lasts until all faults heal, and a link fault
+    /// until the last tuple is due at the source.
     pub for_ns: Option<Nanos>,
-    /// The number that its chance is drawn from; without one, its place in the schedule, counted by
-    /// machines and by start. Of several machines, each has the number after.
+    /// The number of the fault's random stream. Default: its position in the schedule, counted by
+    /// machine and start time. Further machines of the fault use the next numbers.
     pub draws: Option<u64>,
 }
 
-/// The same as its keys stand in the file.
+/// A fault as it is written in a scenario file.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 struct FaultKeys {
-    /// The name of the fault, with its place and settings.
+    /// The name of the fault, with its target and settings.
     #[serde(flatten)]
     what: Map<String, Value>,
-    /// When it begins: an instant of virtual time, or how that is drawn or waited for.
+    /// When the fault is injected: at a virtual time, at a random time, or on a trigger.
     #[schemars(example = &"2s")]
     at: FaultAt,
-    /// How long it lasts; if left out, until everything heals, and on links until the last tuple is
-    /// due at the source.
+    /// How long the fault lasts. Default: until all faults heal; for a link fault, until the last
+    /// tuple is due at the source.
     #[serde(rename = "for")]
     lasts: Option<Positive>,
-    /// The number that its chance is drawn from: what it loses, how long it delays, `between`; if
-    /// left out, its place in the schedule.
+    /// The number of the random stream that decides what the fault drops, how long it delays, and
+    /// the time of `between`. Default: the fault's position in the schedule.
     #[schemars(range(min = 0, max = 1_000_000_000))]
     draws: Option<u64>,
 }
 
-/// Where a fault occurs.
+/// The target of a fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged)]
 #[schemars(inline)]
 pub enum FaultPlace {
     Nodes {
-        /// The machine: replica 1 of instance 0 ("count/0/1"), the leader of instance 1 ("count/1")
-        /// or of instance 0 ("count"), or a "coordinator"; a list names several at once.
+        /// The target machine: replica 1 of instance 0 ("count/0/1"), the leader of instance 1
+        /// ("count/1") or of instance 0 ("count"), or a "coordinator". A list targets several at
+        /// once.
         #[schemars(example = &"count/0/1")]
         node: OneOrMore<Target>,
     },
     BothWays {
-        /// The two ends of the links, both ways: all machines of an operator, source or sink
-        /// ("count"), of an instance ("count/0"), or one.
+        /// The two ends of the target links, in both directions. An end is all machines of an
+        /// operator, source or sink ("count"), all of an instance ("count/0"), or one machine.
         #[schemars(example = ENDS)]
         between: [LinkEnd; 2],
     },
     OneWay {
-        /// The senders, of one way.
+        /// The senders, for a one-way fault.
         #[schemars(example = &"source")]
         from: LinkEnd,
-        /// The receivers, of one way.
+        /// The receivers, for a one-way fault.
         #[schemars(example = &"count")]
         to: LinkEnd,
     },
@@ -138,7 +139,7 @@ impl fmt::Display for LinkEnd {
 pub struct Target {
     pub operator: String,
     pub instance: u16,
-    /// The replica; the one that leads where `None`.
+    /// The replica; the current leader where `None`.
     pub replica: Option<u16>,
 }
 
@@ -165,68 +166,71 @@ impl fmt::Display for Target {
     }
 }
 
-/// When a fault begins.
+/// When a fault is injected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged)]
 #[schemars(rename = "At")]
 pub enum FaultAt {
     Instant(Ticks),
     Between {
-        /// An instant drawn from the seed, from the first up to the second.
+        /// A random time, drawn from the seed, from the first value up to the second.
         #[schemars(example = INSTANTS)]
         between: [Ticks; 2],
     },
     After {
-        /// So long after the start of the fault before.
+        /// The delay after the start of the previous fault.
         #[schemars(example = &"1s")]
         after: Span,
     },
     Strata {
-        /// One run in the middle of each of so many equal parts of a span.
+        /// Splits `span` into this many equal strata, and makes one run with the fault in the
+        /// middle of each.
         #[schemars(range(min = 1, max = 100_000), example = 20)]
         strata: u32,
-        /// Where the strata begin.
+        /// The start of the first stratum.
         #[schemars(example = &"3s")]
         start: Ticks,
-        /// How long the strata are together, at least 1ns each.
+        /// The total length of the strata, at least 1ns for each.
         #[schemars(example = &"1s")]
         span: Positive,
     },
     Point {
-        /// When a machine gets to a point of its protocol, see `aftermath list points`.
+        /// Injects the fault when a machine reaches this protocol point, see `aftermath list
+        /// points`.
         #[schemars(example = &"took-over")]
         point: PointName,
-        /// The machines that count; if left out, those of the operators that the fault is about.
+        /// The machines that can trigger the fault. Default: those of the operators that it
+        /// targets.
         #[serde(default)]
         node: PointNodes,
-        /// How often one must have got there; once, if left out.
+        /// Triggers when a machine reaches the point for the nth time. Default: 1.
         #[schemars(range(min = 1))]
         nth: Option<u64>,
     },
     Mark {
-        /// When a host of a service sets this mark.
+        /// Injects the fault when a host of a service sets this mark.
         #[schemars(example = &"leads")]
         mark: String,
-        /// The host that counts; any, if left out.
+        /// The host that can trigger the fault. Default: any host.
         #[serde(default)]
         node: PointNodes,
-        /// How often it must have been set; once, if left out.
+        /// Triggers when the mark is set for the nth time. Default: 1.
         #[schemars(range(min = 1))]
         nth: Option<u64>,
     },
     Address {
-        /// The machine of an address, that of an effect; `aftermath replay --trace` shows
-        /// addresses.
+        /// The machine in the address of an effect; `aftermath replay --trace` shows addresses.
         #[schemars(example = &"count/0/0")]
         node: LinkEnd,
-        /// The life of the process, counted from 1; `aftermath replay --trace` shows it.
+        /// The incarnation of the process, counted from 1; `aftermath replay --trace` shows it.
         #[schemars(range(min = 1, max = 4_294_967_295_u64), example = 1)]
         incarnation: u32,
-        /// The handler of that life, counted from 1; `aftermath replay --trace` shows it.
+        /// The handler call in that incarnation, counted from 1; `aftermath replay --trace` shows
+        /// it.
         #[schemars(range(min = 1), example = 57)]
         handler: u64,
-        /// Just before this effect of the handler, counted from 0; their number: after the last;
-        /// `aftermath replay --trace` shows it.
+        /// Injects the fault just before this effect of the handler, counted from 0. The number of
+        /// effects means after the last one; `aftermath replay --trace` shows it.
         #[schemars(range(min = 0), example = 2)]
         effect: u64,
     },
@@ -239,8 +243,8 @@ impl FaultAt {
     }
 }
 
-/// Each of these machines counts how often it gets to a point. A file names one machine or none;
-/// for none, the reader lists the operators of the fault.
+/// The machines that can trigger a fault; each counts separately how often it reaches the point. A
+/// file names one machine or none. None means the operators that the fault targets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(from = "Option<LinkEnd>", into = "Option<LinkEnd>")]
 #[schemars(inline)]

@@ -1,4 +1,4 @@
-//! Keys and faults as people read them: `aftermath list`, and the tables of `scenarios/README.md`.
+//! Help for keys and faults: `aftermath list`, and the generated tables in `docs/`.
 
 use super::diagnostic::{Mistake, nearest};
 use super::document::join;
@@ -9,12 +9,12 @@ use crate::faults::{ALL, FaultEntry, Place};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// A key of a scenario, as `aftermath list keys` tells it.
+/// A key of a scenario, as `aftermath list keys` prints it.
 pub struct KeyHelp {
     /// The setting, dotted: `N` stands for a number, `NAME` for a name.
     pub path: String,
     pub takes: String,
-    /// `required`, a default, or nothing.
+    /// Whether the key is required, its default, or nothing.
     pub default: String,
     pub doc: String,
     /// Whether a table like this one has been listed before.
@@ -56,16 +56,19 @@ impl Schema {
         let (name, own) = self.resolve(schema);
         let again = again || !name.is_empty() && !seen.insert(name.to_string());
         let mut told = BTreeSet::new();
-        for (_, form) in self.forms(name, own) {
-            let (_, form) = self.resolve(form);
+        let forms = self.forms(name, own).into_iter().map(|(_, form)| self.resolve(form).1);
+        let forms: Vec<&Value> = forms.collect();
+        for &form in &forms {
             for (key, schema) in form["properties"].as_object().into_iter().flatten() {
                 if !told.insert(key) {
                     continue;
                 }
                 let path = join(path, key);
-                let required =
-                    form["required"].as_array().is_some_and(|keys| keys.contains(&json!(key)));
+                let required = requires(form, key);
                 let default = match &schema["default"] {
+                    _ if required && !is_always_required(&forms, key) => {
+                        alternative(name, &forms, form, key)
+                    }
                     _ if required => {
                         let others = schema["x-instead"].as_array().into_iter().flatten();
                         let others = others.filter_map(Value::as_str);
@@ -125,6 +128,39 @@ impl Schema {
     }
 }
 
+fn requires(form: &Value, key: &str) -> bool {
+    form["required"].as_array().is_some_and(|keys| keys.contains(&json!(key)))
+}
+
+fn is_table(form: &Value) -> bool {
+    form["properties"].is_object()
+}
+
+/// Whether every table among the alternative `forms` of a value requires `key`.
+fn is_always_required(forms: &[&Value], key: &str) -> bool {
+    forms.iter().filter(|form| is_table(form)).all(|form| requires(form, key))
+}
+
+/// The required key that distinguishes `form` from the other `forms`.
+fn selector<'a>(forms: &[&Value], form: &'a Value) -> Option<&'a str> {
+    let mut required = form["required"].as_array()?.iter().filter_map(Value::as_str);
+    required.find(|key| !is_always_required(forms, key))
+}
+
+/// The note for a key that `form` requires, but other `forms` of the definition `name` do not.
+fn alternative(name: &str, forms: &[&Value], form: &Value, key: &str) -> String {
+    if name == "Fault" {
+        return format!(" (exactly one of the {} faults is needed)", forms.len());
+    }
+    if let Some(first) = selector(forms, form).filter(|first| *first != key) {
+        return format!(" (required with `{first}`)");
+    }
+    let tables = forms.iter().filter(|form| is_table(form));
+    let selectors: Option<Vec<&str>> = tables.map(|form| selector(forms, form)).collect();
+    // A form without a selector makes all the others optional.
+    selectors.map_or(String::new(), |keys| format!(" (one of `{}` is needed)", keys.join("`, `")))
+}
+
 /// The keys at a path as in a case's `set`, or in the table there, or else all of that name.
 ///
 /// # Errors
@@ -141,7 +177,7 @@ pub fn find(wanted: &str, schema: &Schema) -> Result<Vec<KeyHelp>, Mistake> {
     let near = nearest(wanted, others.iter().map(|key| key.path.as_str()));
     let help = match near {
         Some(near) => format!("did you mean `{near}`?"),
-        None => "a key is named with its table before a dot: `timing.interval`".to_string(),
+        None => "write a key as TABLE.KEY, such as `timing.interval`".to_string(),
     };
     let is_named = |key: &KeyHelp| key.path.rsplit('.').next() == Some(wanted) && !key.again;
     let named = others.into_iter().filter(is_named);
@@ -186,15 +222,15 @@ pub fn table_of_keys(schema: &Schema) -> String {
         .filter(|key| !key.path.contains('.'))
         .partition(|key| key.takes.contains("a table") && key.path != "expect");
     let top = values.into_iter().map(name).collect::<Vec<_>>().join(", ");
-    let mut text =
-        "| table | what it says | its keys, with their defaults |\n|---|---|---|\n".to_string();
+    let mut text = "| table | purpose | keys and defaults |\n|---|---|---|\n".to_string();
     text += &format!("| top level | What the scenario is and how it is run. | {top} |\n");
     tables.sort_by_key(|key| key.path == "case");
     for table in tables {
         let path = &table.path;
         text += &match path.as_str() {
             "fault" => {
-                let keys = "one of the faults below, `at` (required), `for`, `draws`";
+                let keys = "exactly one fault (see `aftermath list faults`), `at` (required), `for`, \
+                     `draws`";
                 format!("| `[[fault]]` | {} | {keys} |\n", table.doc)
             }
             "strategy" => {

@@ -69,7 +69,7 @@ impl Recordings {
                 ReadError::Data(list) => {
                     let n = list.len();
                     elsewhere(list);
-                    let mistakes = if n == 1 { "a mistake" } else { "mistakes" };
+                    let mistakes = if n == 1 { "an error" } else { "errors" };
                     format!("the recorded stream `{file}` has {mistakes}")
                 }
                 ReadError::File(why) => format!("cannot read `{file}`: {why}"),
@@ -102,7 +102,7 @@ pub fn read(
     let found: Vec<&str> =
         kinds.into_iter().filter(|kind| settings.get(&format!("input.{kind}")).is_some()).collect();
     if let [first, second, ..] = found[..] {
-        let wrong = Mistake::new(format!("`{first}` and `{second}` exclude each other"));
+        let wrong = Mistake::new(format!("`{first}` and `{second}` are mutually exclusive"));
         settings.key_error(&format!("input.{second}"), wrong.help("keep one of them"));
     }
     let kind = found.first().copied();
@@ -112,7 +112,8 @@ pub fn read(
         && !settings.is_set(&format!("input.{kind}"))
     {
         let count = if kind == "generated" { "tuples" } else { "events" };
-        let wrong = Mistake::new("`take` is for recorded streams").help(format!("write `{count}`"));
+        let wrong = Mistake::new("`take` applies only to recorded streams")
+            .help(format!("write `{count}`"));
         settings.key_error("input.take", wrong);
     }
     let generated = said
@@ -171,7 +172,7 @@ fn wanted(schema: InputSchema) -> (&'static str, &'static str, String) {
             ("generated", "generated tuples", help.to_string())
         }
         InputSchema::Nexmark => {
-            ("nexmark", "events of NEXMark", "write nexmark = { events = 20000 }".to_string())
+            ("nexmark", "NEXMark events", "write nexmark = { events = 20000 }".to_string())
         }
     }
 }
@@ -182,8 +183,8 @@ fn kept(settings: &Settings, said: &Input, tuples: Option<u64>) -> Kept {
     for (number, text) in said.only.iter().flatten().enumerate() {
         let Ok(range) = values::tuples(&text.0) else { continue };
         let wrong = if ranges.last().is_some_and(|before| range.start < before.end) {
-            Mistake::new("these tuples do not come after those before")
-                .help("name the tuples in ascending order, each once")
+            Mistake::new("these tuples overlap or precede the previous entry")
+                .help("list the tuples in ascending order, each once")
         } else if let Some(tuples) = tuples.filter(|tuples| range.end > *tuples) {
             Mistake::new(format!("the stream has the tuples 0 to {}", tuples.saturating_sub(1)))
         } else {

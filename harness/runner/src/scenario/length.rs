@@ -27,8 +27,8 @@ pub fn mistake(config: &RunConfig) -> Option<Mistake> {
     let longest = named.chain([("the stream".to_string(), stream)]).max_by_key(|(_, ns)| *ns);
     let (what, length) = longest.expect("the stream is one of them");
     let message = format!(
-        "a run could last {} before it is given up, and its machines note their memory every {}: at \
-         most {} are possible",
+        "a run could last {} before it times out, but with memory sampled every {} the maximum \
+         is {}",
         format_duration(all.div_ceil(SECOND) * SECOND),
         format_duration(config.sample_every_ns()),
         format_duration(config.longest_ns())
@@ -44,8 +44,8 @@ pub fn mistake(config: &RunConfig) -> Option<Mistake> {
         );
     }
     let help = format!(
-        "most of it is {what} ({}): shorten that, or make both `timing.heartbeat` and \
-         `timing.interval` longer, a quarter of which lies between two notes",
+        "most of it is {what} ({}): shorten that, or increase both `timing.heartbeat` and \
+         `timing.interval`, from which the sampling period is derived",
         format_duration(length)
     );
     Some(Mistake::new(message).help(help))

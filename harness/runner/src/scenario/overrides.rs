@@ -21,7 +21,7 @@ pub fn lists(header: &Settings, source: &str, set: &[Override]) -> Vec<ValueList
         let is_set = set.iter().any(|other| other.path == list.path);
         let wrong = match values.map(Vec::len) {
             Some(0) => Mistake::new("at least one value is needed"),
-            Some(_) if is_set => Mistake::new(format!("`{}` is set already", list.path)),
+            Some(_) if is_set => Mistake::new(format!("`{}` is already set", list.path)),
             Some(_) => return true,
             None => Mistake::new(format!("`{}` needs an array of values here", list.path))
                 .help("a single value belongs in `set`"),
@@ -55,7 +55,7 @@ pub fn overrides(header: &Settings, source: &str, path: &str, list: &mut Vec<Ove
         } else if value.is_object() && !document.is_in_braces(&source) {
             overrides(header, &source, &path, list);
         } else if path == "fault" {
-            let help = "a case's own faults replace the file's: write [[case.fault]]";
+            let help = "write [[case.fault]]: the faults of a case replace those of the file";
             header.key_error(&source, Mistake::new("`fault` cannot be set").help(help));
         } else {
             list.push(Override { path, key: source.clone(), source });

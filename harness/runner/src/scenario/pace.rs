@@ -11,7 +11,7 @@ pub fn read(settings: &Settings, said: &Input, input: Option<&InputConfig>) -> P
     let path = |way: &str| format!("input.{way}");
     let mut said_so = ways.into_iter().filter(|way| settings.get(&path(way)).is_some());
     if let (Some(first), Some(second)) = (said_so.next(), said_so.next()) {
-        let wrong = Mistake::new(format!("`{first}` and `{second}` exclude each other"));
+        let wrong = Mistake::new(format!("`{first}` and `{second}` are mutually exclusive"));
         settings.key_error(&path(second), wrong.help("keep one of them"));
     }
     let even = match (said.rate_per_s, said.every) {
@@ -24,9 +24,9 @@ pub fn read(settings: &Settings, said: &Input, input: Option<&InputConfig>) -> P
             return Pace::Recorded { speed };
         }
         Some(InputConfig::Events(_)) => {
-            Mistake::new("`speed` needs the times of the events").help("write time = \"COLUMN\"")
+            Mistake::new("`speed` needs event timestamps").help("write time = \"COLUMN\"")
         }
-        Some(_) => Mistake::new("`speed` is for events of your own, with times")
+        Some(_) => Mistake::new("`speed` applies only to your recorded events with timestamps")
             .help("write rate_per_s = 2500"),
         // The mistake in the input has been told.
         None => return even,

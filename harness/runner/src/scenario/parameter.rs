@@ -28,7 +28,10 @@ impl Amount {
         match text.parse() {
             Ok(number) => Ok(Amount::Number(number)),
             Err(_) => parse_duration(text).map(Amount::Duration).map_err(|_| {
-                format!("`{text}` is no number, time or share; write `3`, `250ms` or `2.5%`")
+                format!(
+                    "`{text}` is not a number, duration or percentage; write `3`, `250ms` or \
+                     `2.5%`"
+                )
             }),
         }
     }

@@ -92,8 +92,8 @@ pub fn read(settings: &mut Settings, schema: &Schema) -> Option<Dataflow> {
     }
     for (name, capacity) in &said.capacity_per_s {
         if said.service.contains_key(name) {
-            let wrong = Mistake::new(format!("`{name}` has a time in `service` already"))
-                .help("a capacity is another way to say the time of a tuple: keep one");
+            let wrong = Mistake::new(format!("`{name}` already has a service time in `service`"))
+                .help("capacity and service time set the same thing: keep one of them");
             settings.key_error(&format!("pipeline.capacity_per_s.{name}"), wrong);
         } else if is_task("capacity_per_s", name) {
             service.insert(name.clone(), SECOND / capacity.0);
@@ -127,19 +127,23 @@ fn rescaling(settings: &Settings, flow: &Dataflow, said: Rescale) -> Option<Resc
     let from = flow.parallelism.get(&operator).copied().unwrap_or(1);
     if let Some(behind) = state_behind(flow, &operator) {
         let message = format!("`{behind}` has state and reads from `{operator}`");
-        let help = "the last operator with state can get another parallelism";
+        let help = "only the last stateful operator can be rescaled";
         wrong("operator", Mistake::new(message).help(help));
     } else if !is_keyed || !is_split {
         let message = format!("the state of `{operator}` cannot be split by key");
-        let help = "an operator such as `count` of `keyed-count` can: its input is distributed by \
-                    key, and its state is a table of keys";
+        let help = "rescale an operator whose input is partitioned by key and whose state is keyed, \
+             such as `count` of `keyed-count`";
         wrong("operator", Mistake::new(message).help(help));
     } else if from == to {
-        let message = format!("`{operator}` has {to} instances already");
-        wrong("to", Mistake::new(message).help("`pipeline.parallelism` has those at the start"));
+        let message = format!("`{operator}` already has {to} instances");
+        wrong(
+            "to",
+            Mistake::new(message)
+                .help("`pipeline.parallelism` sets the initial number of instances"),
+        );
     } else if from.max(to) > groups {
-        let message = format!("{} instances cannot share {groups} groups of keys", from.max(to));
-        wrong("groups", Mistake::new(message).help("each instance needs a group of its own"));
+        let message = format!("{} instances cannot share {groups} key groups", from.max(to));
+        wrong("groups", Mistake::new(message).help("each instance needs at least one key group"));
     } else {
         return Some(Rescaling { operator, to, at_ns: at.ns(), groups });
     }
@@ -164,13 +168,15 @@ fn check_parallelism(settings: &Settings, flow: &Dataflow) {
             continue;
         }
         let message = format!(
-            "`{}` cannot have {to} instances: the edge from `{}` ({from}) neither distributes by key \
-             nor broadcasts",
+            "`{}` cannot have {to} instances: the edge from `{}` ({from}) neither partitions by \
+             key nor broadcasts",
             connection.to, connection.from
         );
         let help = match from {
-            1 => "only operators behind a keyed or broadcasting edge can be parallel".to_string(),
-            from => format!("both ends need the same number, {from}"),
+            1 => {
+                "only operators downstream of a keyed or broadcast edge can be parallel".to_string()
+            }
+            from => format!("both ends need the same parallelism, {from}"),
         };
         let path = format!("pipeline.parallelism.{}", connection.to);
         settings.error(&path, Mistake::new(message).help(help));

@@ -98,7 +98,7 @@ fn parse(
         if recording.rows.len() as u64 >= TUPLES_MAX {
             let mut long =
                 whole(file, format!("the recorded stream has more than {TUPLES_MAX} rows"));
-            long.help = Some(format!("write take = {TUPLES_MAX} or less beside `recorded`"));
+            long.help = Some(format!("write take = {TUPLES_MAX} or less next to `recorded`"));
             return Err(vec![long]);
         }
         let row = match row {
@@ -172,12 +172,12 @@ fn field(
         }
         ColumnType::Minute => minute(value)
             .map(Field::Integer)
-            .ok_or_else(|| format!("`{value}` is not an instant written YYYY-MM-DDTHH:MM")),
+            .ok_or_else(|| format!("`{value}` is not a timestamp of the form YYYY-MM-DDTHH:MM")),
         ColumnType::Text => {
             if let Some(number) = known.get(value) {
                 return Ok(Field::Text(Symbol(*number)));
             }
-            let number = u32::try_from(symbols.len()).map_err(|_| "too many different texts")?;
+            let number = u32::try_from(symbols.len()).map_err(|_| "too many distinct strings")?;
             known.insert(value.to_string(), number);
             symbols.push(value.to_string());
             Ok(Field::Text(Symbol(number)))

@@ -15,7 +15,7 @@ pub fn check(settings: &Settings, config: &RunConfig) {
     let is_protected = config.protect.contains(operator);
     let length = config.input.length_ns(config.pace);
     if !config.mixture.is_empty() {
-        let message = "the operators of `mixture` take no savepoint together".to_string();
+        let message = "the operators of `mixture` cannot take a common savepoint".to_string();
         settings
             .error(PATH, Mistake::new(message).help("remove `mixture`, or keep the parallelism"));
     } else if !is_protected || !(entry.build)(options).rescales() {
@@ -25,18 +25,21 @@ pub fn check(settings: &Settings, config: &RunConfig) {
             }
             false => format!("`{operator}` takes no savepoints: it is not protected"),
         };
-        let help = "checkpoint-rollback can, for all operators together, with `replay` and without \
-                    unaligned barriers: let the case run under strategies = [\"checkpoint-rollback\"]";
+        let help = "only checkpoint-rollback can rescale, if it covers all operators and uses \
+                    `replay` and aligned barriers: write strategies = [\"checkpoint-rollback\"]";
         settings.error(&format!("{PATH}.operator"), Mistake::new(message).help(help));
     } else if !config.cluster.source.replayable {
-        let message = "sources have no log: inputs after the savepoint are lost".to_string();
+        let message =
+            "the sources are not replayable: inputs after the savepoint would be lost".to_string();
         let help = "remove `source.replayable`, or keep the parallelism";
         settings.error(PATH, Mistake::new(message).help(help));
     } else if rescale.at_ns + config.cluster.timing.interval.ns() >= length {
-        let message =
-            format!("the stream may be over before: it ends at {}", format_duration(length));
-        let help = "the operator stops at the first checkpoint after this instant, and they come \
-                    once in `timing.interval`";
+        let message = format!(
+            "the stream may end before the savepoint: it ends at {}",
+            format_duration(length)
+        );
+        let help = "the operator stops at the first checkpoint after this time, and checkpoints \
+                    are `timing.interval` apart";
         settings.error(&format!("{PATH}.at"), Mistake::new(message).help(help));
     }
 }

@@ -40,7 +40,7 @@ impl Reader<'_> {
         let flow = flow.as_ref();
         if settings.get("service").is_some() {
             let wrong = Mistake::new("a case cannot turn a dataflow into a service");
-            let help = "write [service] at the top of a file of its own";
+            let help = "put [service] in a separate scenario file";
             settings.key_error("service", wrong.help(help));
         }
         let pipeline = flow.map(|flow| flow.pipeline);
@@ -120,7 +120,7 @@ fn check_spares(
         let needed = (entry.build)(options).spares_min();
         if needed > spares {
             let message =
-                format!("strategy `{}` needs {needed} spare, there are {spares}", entry.name);
+                format!("strategy `{}` needs {needed} spare, but there are {spares}", entry.name);
             let help = "set `protection.spares`, or name other `strategies`";
             settings.error("protection.spares", Mistake::new(message).help(help));
         }

@@ -117,12 +117,12 @@ impl Schema {
         }
         for entry in registry.iter() {
             let mut own = table(entry.options, "Span");
-            own["description"] = "Options for this strategy alone.".into();
+            own["description"] = "Options for this strategy only.".into();
             options.insert(entry.name.to_string(), own);
         }
         let mut expect = FIXED["Expect"].clone();
         for name in registry.labels() {
-            let doc = "What is expected under this strategy, over and above.";
+            let doc = "Additional expectations for this strategy.";
             expect["properties"][name] =
                 json!({ "description": doc, "$ref": "#/$defs/ExpectOfStrategy" });
         }
@@ -247,8 +247,8 @@ impl Schema {
         }
         json!({
             "$schema": "https://json-schema.org/draft/2020-12/schema",
-            "title": "A scenario of aftermath",
-            "description": "What runs, which faults occur and what is expected.",
+            "title": "An aftermath scenario",
+            "description": "The system under test, the faults to inject and the expected results.",
             "type": "object",
             "properties": properties,
             "additionalProperties": false,

@@ -1,7 +1,6 @@
 //! The tables of a scenario. A struct is all there is to a table: serde reads and writes it, and
 //! the [schema](mod@super::schema) is made from it, by which mistakes are found, editors complete
 //! and `aftermath list keys` describes its keys. An option that is `required` must be there.
-//!
 
 use super::claims::Claims;
 use super::expect::Expect;
@@ -25,54 +24,56 @@ use std::collections::BTreeMap;
 /// Most tuples of a run.
 pub const TUPLES_MAX: u64 = 5_000_000;
 
-/// The keys at the top that are about the file as a whole.
+/// The top-level keys that apply to the whole file.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Header {
-    /// The name of the scenario in tables and records; if left out, the name of the file.
+    /// The name of the scenario in tables and records. Default: the file name.
     pub name: Option<ShownName>,
-    /// What it shows.
+    /// A description of what the scenario shows.
     pub about: String,
-    /// Each strategy runs with each of these seeds; if left out, with seed 0.
+    /// The seeds that each strategy runs with. Default: seed 0.
     pub seeds: Option<SeedRange>,
-    /// The strategies that run; all, if left out.
+    /// The strategies to run. Default: all.
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
     pub strategies: Option<Vec<StrategyName>>,
-    /// The simulated world that runs it; both are run and must agree.
+    /// The simulator to use: the event world (`events`) or `turmoil`. With `both`, every run is
+    /// made in both worlds and the results must agree. With `sample`, all runs are made in the
+    /// event world, and every 20th seed is cross-checked on turmoil.
     pub world: Worlds,
-    /// The version of the scenario format that the file is written for; 1, if left out.
+    /// The scenario format version that the file is written for. Default: 1.
     #[schemars(range(min = 1, max = FORMAT_VERSION))]
     pub format_version: Option<u64>,
-    /// What the runs of cases without an `expect` of their own must show.
+    /// The expected results, for cases that have no `expect`.
     pub expect: Expect,
-    /// Settings with a list of values each: every seed draws one of them.
+    /// Randomized settings, each with a list of values: every seed draws one value.
     pub draw: Draw,
-    /// Cases: each sets something else over the file.
+    /// Variations of the scenario: each case overrides some settings of the file.
     pub case: Vec<Case>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Case {
-    /// The name of the case; of several cases, each needs one of its own.
+    /// The name of the case. If there are several cases, each needs a unique name.
     pub name: Option<ShownName>,
-    /// The strategies that run in this case; those of the file, if left out.
+    /// The strategies to run in this case. Default: those of the file.
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
     pub strategies: Option<Vec<StrategyName>>,
-    /// Values that replace those of the file, a table as a whole: "timing.interval" = "250ms",
-    /// "fault.0.at" = "3s".
+    /// Overrides for settings of the file: "timing.interval" = "250ms", "fault.0.at" = "3s". A
+    /// table is replaced as a whole.
     pub set: Set,
-    /// The same with a list of values each: the case is run once for each combination.
+    /// Overrides with a list of values each: the case runs once for each combination.
     pub matrix: Matrix,
-    /// The same with a list of values each: every seed draws one of them.
+    /// Overrides with a list of values each: every seed draws one value.
     pub draw: Draw,
-    /// A deliberately wrong variant in this case.
+    /// The planted bug to enable in this case.
     pub plant: Option<BugName>,
-    /// Replaces all faults of the file.
+    /// The faults of this case. They replace all faults of the file.
     pub fault: Vec<FaultConfig>,
-    /// Draws schedules in this case.
+    /// Random fault schedules for this case.
     pub faults: Option<Drawn>,
-    /// What the runs of this case must show.
+    /// The expected results of this case.
     pub expect: Option<Expect>,
 }
 
@@ -93,37 +94,39 @@ macro_rules! open_tables { ($($Name:ident)*) => { $(
 )* } }
 open_tables! { Set Matrix Draw StrategyOptions PipelineOptions EngineOptions }
 
-/// Everything that determines a run: the part of the file that cases can set.
+/// The settings that determine a run. Cases can override them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Run {
-    /// A run is stuck when nothing has moved for so long after everything healed; if left out, 10 s
-    /// and ten times what it takes to suspect, to ask around and to trim. A run of a service or an
-    /// engine ends when no output has come for so long: see SERVICES.md and REAL.md for defaults.
+    /// The progress timeout: a run is stuck if it makes no progress for this long after all faults
+    /// have healed. Default: 10 s plus ten times the time for failure detection, recovery queries
+    /// and trimming. A run of a service or an engine ends after this long without output;
+    /// docs/services.md and docs/real-systems.md give their defaults.
     pub drain_within: Option<Positive>,
-    /// A deliberately wrong variant of the honest code, which must be found.
+    /// The planted bug to enable: a deliberately incorrect variant that the checks must detect.
     pub plant: Option<BugName>,
     /// The dataflow.
     #[schemars(required, extend("x-instead" = ["service", "engine"]))]
     pub pipeline: Option<Pipeline>,
-    /// A service of your own, in the place of a dataflow and its strategies.
+    /// Your service, tested instead of a dataflow and its strategies.
     pub service: Option<Service>,
-    /// A message queue with its consumer, in the place of a dataflow: real processes on this
-    /// computer, or simulated.
+    /// A message queue and its consumer, tested instead of a dataflow: real processes on this
+    /// machine, or simulated.
     pub engine: Option<Engine>,
-    /// What the source emits.
+    /// The input that the source emits.
     #[schemars(required)]
     pub input: Option<Input>,
     #[serde(flatten)]
     pub cluster: Cluster,
-    /// Options for every strategy that knows them; a table called like a strategy is for that one.
+    /// Options for every strategy that supports them. A sub-table named after a strategy applies to
+    /// that strategy only.
     pub strategy: StrategyOptions,
-    /// Protected operators that have a strategy of their own.
+    /// Per-operator strategies for protected operators.
     pub mixture: BTreeMap<String, StrategyName>,
-    /// Faults: which, where and when.
+    /// The faults to inject: kind, target and time.
     #[schemars(length(max = 1000))]
     pub fault: Vec<FaultConfig>,
-    /// How each seed draws a schedule of its own instead of the faults of the file.
+    /// Generates a random fault schedule for each seed, instead of a fixed list of faults.
     #[schemars(example = one_swarm())]
     pub faults: Option<Drawn>,
 }
@@ -132,23 +135,23 @@ fn one_swarm() -> Value {
     serde_json::json!({ "swarm": { "most": 4 } })
 }
 
-/// The machines and what connects them. A section is a struct and its line here.
+/// The machines and the network. Each section is a struct and a field here.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Cluster {
-    /// The beginning of the dataflow, which emits the input.
+    /// The start of the dataflow, which emits the input.
     pub source: Source,
-    /// Spares, and what becomes of duplicates.
+    /// Spares, deduplication and fencing.
     pub protection: Protection,
     /// The end of the dataflow, where outputs are counted.
     pub sink: Sink,
     /// The links between machines.
     pub network: Network,
-    /// How failures are noticed, and how often state is saved.
+    /// Failure detection and checkpoint intervals.
     pub timing: Timing,
     /// The storage device of each machine.
     pub storage: Storage,
-    /// Modelled bytes of what crosses links and is saved.
+    /// The modelled sizes of messages and saved state, in bytes.
     pub sizes: Sizes,
 }
 
@@ -158,35 +161,35 @@ pub struct Pipeline {
     /// The name of the dataflow.
     #[schemars(required, example = &"keyed-count")]
     pub name: Option<PipelineName>,
-    /// The operators that the strategy protects; all, if left out. The others have no spare.
+    /// The operators that the strategy protects. The others have no spare. Default: all.
     #[schemars(extend("uniqueItems" = true))]
     pub protect: Option<Vec<String>>,
     /// Options of the pipeline, see `aftermath list pipelines`.
     pub options: PipelineOptions,
-    /// How many instances an operator has: behind a keyed or broadcasting edge, or one for each
-    /// instance before it.
+    /// The number of instances of an operator: any number downstream of a keyed or broadcast edge,
+    /// otherwise one for each upstream instance.
     pub parallelism: BTreeMap<String, Instances>,
-    /// CPU time of a tuple in an operator.
+    /// The service time of an operator: CPU time per tuple.
     pub service: BTreeMap<String, Span>,
-    /// How many tuples an operator serves in a second: another way to say its `service`.
+    /// The capacity of an operator in tuples per second, as an alternative to `service`.
     pub capacity_per_s: BTreeMap<String, Capacity>,
-    /// An operator stops with a savepoint, and continues with more or fewer instances.
+    /// Rescales an operator: it stops with a savepoint and resumes with more or fewer instances.
     pub rescale: Option<Rescale>,
 }
 
 #[derive(Clone, Debug, PartialEq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Rescale {
-    /// The operator. `pipeline.parallelism` has its instances at the start.
+    /// The operator to rescale. `pipeline.parallelism` sets its initial number of instances.
     #[schemars(required, example = &"count")]
     pub operator: Option<String>,
-    /// How many instances it has afterwards.
+    /// The number of instances after rescaling.
     #[schemars(required, range(min = 1, max = 16), example = 4)]
     pub to: Option<u16>,
-    /// The first checkpoint after this instant is the savepoint.
+    /// The first checkpoint after this time is the savepoint.
     #[schemars(required, example = &"2s")]
     pub at: Option<Ticks>,
-    /// Keys are kept in so many groups, of which each instance has a range.
+    /// The number of key groups. Each instance owns a range of them.
     #[default = 128]
     #[schemars(range(min = 1, max = 32_768))]
     pub groups: u16,
@@ -195,46 +198,48 @@ pub struct Rescale {
 #[derive(Clone, Debug, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Service {
-    /// Its name in the program that runs it, see `aftermath list services`.
+    /// The name under which the service is registered, see `aftermath list services`.
     #[schemars(required, example = &"queue")]
     pub name: Option<String>,
-    /// The variants that run, in the place of strategies; all, if left out.
+    /// The variants to run, which take the place of strategies. Default: all.
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
     pub variants: Option<Vec<String>>,
-    /// What it promises about each input that it has accepted.
+    /// The delivery guarantee that the service claims for each accepted input.
     pub claims: Claims,
-    /// The first input is due so long after the hosts have been started.
+    /// The delay from starting the hosts to the first input.
     #[default(Span::ms(500))]
     pub warm_up: Span,
-    /// An input without an answer is given up after so long.
+    /// The request timeout: how long to wait for the response to an input.
     #[default(Positive::ms(10_000))]
     pub patience: Positive,
-    /// Whether the service drops some inputs on purpose. If not, each accepted input must have an
+    /// Whether the service drops some inputs on purpose. If false, each accepted input must have an
     /// output in the reference run.
     pub filters: bool,
-    /// Whether it combines several inputs into one output, which carries the id of one of them.
+    /// Whether the service combines several inputs into one output, which carries the id of one of
+    /// them.
     pub aggregates: bool,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Engine {
-    /// Its name, see `aftermath list engines`.
+    /// The name of the engine, see `aftermath list engines`.
     #[schemars(required, example = &"embedded")]
     pub name: Option<String>,
     /// Options of the engine, see `aftermath list engines`.
     pub options: EngineOptions,
-    /// The promises of the consumer, in the place of strategies: it runs once for each; all three,
-    /// if left out.
+    /// The delivery guarantees to test, which take the place of strategies: the consumer runs once
+    /// for each. Default: all three.
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
     pub promises: Option<Vec<Claims>>,
-    /// A consumer of your own: its program and arguments, started in the folder of the scenario.
+    /// Your consumer: its program and arguments, started in the scenario's directory.
     #[schemars(length(min = 1))]
     pub consumer: Option<Vec<String>>,
-    /// Whether the consumer drops some inputs on purpose. If not, each accepted input must have an
-    /// output in the reference run.
+    /// Whether the consumer drops some inputs on purpose. If false, each accepted input must have
+    /// an output in the reference run.
     pub filters: bool,
-    /// Whether it combines several inputs into one output, which carries the id of one of them.
+    /// Whether the consumer combines several inputs into one output, which carries the id of one of
+    /// them.
     pub aggregates: bool,
 }
 
@@ -249,40 +254,40 @@ pub struct Capacity(#[schemars(range(min = 1, max = 1_000_000_000))] pub u64);
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Input {
-    /// How many tuples the source emits in a second; or else `every` or `speed` says it.
+    /// The input rate in tuples per second. `every` and `speed` are alternatives.
     #[schemars(required, range(min = 1, max = 1_000_000), example = 2500)]
     #[schemars(extend("x-instead" = ["every", "speed"]))]
     pub rate_per_s: Option<u64>,
-    /// The time between two tuples, for less than one a second.
+    /// The time between two tuples, for rates below one per second.
     pub every: Option<Positive>,
-    /// Events of your own come at the times of the column `time`, so many times faster, with all
-    /// bursts and pauses.
+    /// Replays your events at the timestamps of the `time` column, sped up by this factor. Bursts
+    /// and gaps are preserved.
     #[schemars(range(min = 1, max = 1_000_000_000))]
     pub speed: Option<u64>,
-    /// Pairs of a key and a number drawn from the seed: for most pipelines.
+    /// Random key-value pairs generated from the seed. Most pipelines accept them.
     pub generated: Option<Generated>,
-    /// A file, relative to the scenario. For `flights` a CSV file with its columns; for pipelines
-    /// that take generated tuples CSV or JSON lines with events of your own, whose columns `key`,
-    /// `value` and `time` name.
+    /// An input file, relative to the scenario. `flights` needs a CSV file with its columns.
+    /// Pipelines that accept generated tuples read your events from CSV or JSON Lines; `key`,
+    /// `value` and `time` select the columns (docs/data.md).
     pub recorded: Option<String>,
-    /// The column by which events belong together.
+    /// The key column, by which events are grouped.
     pub key: Option<String>,
-    /// The column of the numbers, counted in units of its last decimal; if left out, each is 1.
+    /// The numeric value column, counted in units of its last decimal place. Default: every value
+    /// is 1.
     pub value: Option<String>,
-    /// The column of the times: dates, or seconds, or the milli-, micro- or nanoseconds since 1970.
-    /// Events come in their order; if left out, in that of the file.
+    /// The timestamp column: dates, seconds, or milli-, micro- or nanoseconds since 1970. Events
+    /// are sorted by it. Default: file order.
     pub time: Option<String>,
-    /// What becomes of rows that cannot be read: the scenario is refused, or they are left out and
-    /// counted.
+    /// How to handle malformed rows: reject the scenario, or skip and count them.
     pub malformed: Malformed,
-    /// People, auctions and bids of NEXMark, 1 : 3 : 46, which the seed chooses: for the pipelines
-    /// of its queries.
+    /// NEXMark persons, auctions and bids in the ratio 1 : 3 : 46, generated from the seed, for the
+    /// NEXMark query pipelines.
     pub nexmark: Option<Nexmark>,
-    /// Only so many rows of a recorded stream, from its beginning.
+    /// Reads only this many rows from the start of a recorded stream.
     #[schemars(range(min = 1, max = 5_000_000))]
     pub take: Option<u64>,
-    /// The tuples that are kept, counted from 0, in ascending order. They keep their instants, keys
-    /// and values, and the stream its end; formulas speak of the whole stream.
+    /// The tuples to keep, counted from 0, in ascending order. Their times, keys and values and the
+    /// end of the stream do not change. Formulas still refer to the whole stream.
     #[schemars(length(min = 1))]
     pub only: Option<Vec<TupleRange>>,
 }
@@ -311,10 +316,10 @@ pub enum Malformed {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Generated {
-    /// How long the stream is.
+    /// The number of tuples in the stream.
     #[schemars(required, range(min = 1, max = 5_000_000), example = 20000)]
     pub tuples: Option<u64>,
-    /// How many different keys there are, drawn alike.
+    /// The number of distinct keys, drawn uniformly.
     #[schemars(required, range(min = 1, max = 1_000_000_000), example = 1000)]
     pub keys: Option<u32>,
 }
@@ -322,7 +327,7 @@ pub struct Generated {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Nexmark {
-    /// How long the stream is.
+    /// The number of events in the stream.
     #[schemars(required, range(min = 1, max = 5_000_000), example = 20000)]
     pub events: Option<u64>,
 }
@@ -334,24 +339,24 @@ pub struct Protection {
     #[default = 1]
     #[schemars(range(min = 0, max = 1))]
     pub spares: u16,
-    /// Who drops duplicates between operators: the receiver, a new primary that asks what is wanted
-    /// before it sends, or nobody.
+    /// Where duplicates between operators are dropped: at the receiver, at a new primary that asks
+    /// where to resume before it sends, or nowhere.
     #[default(Dedup::Receiver)]
     #[schemars(with = "String", extend("enum" = ["receiver", "handshake", "off"]))]
     pub dedup: Dedup,
-    /// Whether receivers refuse what a replaced leader still sends. If not, both leaders of a split
-    /// brain are heard.
+    /// Whether receivers reject messages from a replaced leader. Without fencing, they accept
+    /// messages from both leaders of a split brain.
     #[default = true]
     pub fencing: bool,
-    /// Whether dropping a duplicate costs nothing, or the CPU time of a tuple.
+    /// The cost of dropping a duplicate: nothing, or the CPU time of a tuple.
     pub duplicate_cost: DuplicateCost,
 }
 
 #[derive(Clone, Debug, PartialEq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Source {
-    /// Whether it is a log, which can be read again, also after its machine has failed. If not, it
-    /// sends each tuple once, and those that are due while it is down are lost.
+    /// Whether the source is a log that can be replayed, even after its machine has failed. If
+    /// false, it sends each tuple once, and tuples that are due while it is down are lost.
     #[default = true]
     pub replayable: bool,
 }
@@ -359,16 +364,17 @@ pub struct Source {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Sink {
-    /// Whether each output is written as it comes, or in a transaction that is committed when the
+    /// Whether each output is written immediately, or in a transaction that commits when the
     /// checkpoint that covers it is complete.
     pub kind: SinkKind,
-    /// A transaction that is not committed so long after its first output is given up; 0 is never.
+    /// A transaction is aborted if it has not committed this long after its first output. 0
+    /// disables the timeout.
     pub transaction_timeout: Span,
-    /// What a reader of the outputs sees: every write; the first write of each output; the newest
-    /// write of each key, as in a table; or also what is not committed.
+    /// What a reader of the outputs sees: every write; the first write of each output (idempotent);
+    /// the latest write of each key (upsert); or uncommitted writes too.
     pub reads: Reads,
-    /// Whether it refuses what a replaced leader still sends: files and most queues do not, a sink
-    /// that commits always does. If left out, as `protection.fencing`.
+    /// Whether the sink rejects writes from a replaced leader. Files and most queues do not; a
+    /// transactional sink always does. Default: `protection.fencing`.
     pub fencing: Option<bool>,
 }
 
@@ -401,25 +407,25 @@ pub enum DuplicateCost {
 #[derive(Clone, Debug, PartialEq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Network {
-    /// Nothing between nodes is faster, and nothing happens in between.
+    /// The time resolution of the network, and the minimum delay between nodes.
     #[default(Milliseconds::ms(1))]
     pub tick: Milliseconds,
-    /// One way, of every link.
+    /// The one-way latency of every link.
     #[default(Ticks::ms(1))]
     pub latency: Ticks,
-    /// Each frame takes up to so much longer, drawn from the seed.
+    /// The maximum extra delay of each frame, drawn from the seed.
     pub jitter: Span,
-    /// Of each link; 0 is unlimited.
+    /// The bandwidth of each link. 0 is unlimited.
     #[schemars(range(min = 0, max = 1_000_000_000_000_u64))]
     pub bandwidth_bytes_per_s: u64,
-    /// An operator keeps an output for up to so long, to send it together with others; checkpoints
-    /// and control messages send all of them.
+    /// How long an operator may buffer an output for batching. Checkpoints and control messages
+    /// flush the buffer.
     pub buffer: Span,
-    /// After how long a session sends again what a fault took.
+    /// The retransmission timeout: how long a session waits before it resends a lost frame.
     #[default(Ticks::ms(20))]
     pub retransmit: Ticks,
-    /// Latency of the links of one edge, "source -> count", or of those to one replica of its
-    /// receiver, "source -> count/0/1"; or else latency, jitter and buffer.
+    /// Overrides for the links of one edge, "source -> count", or for the links to one replica of
+    /// its receiver, "source -> count/0/1": a latency, or a table of latency, jitter and buffer.
     pub edges: BTreeMap<String, Edge>,
 }
 
@@ -429,11 +435,11 @@ pub struct Network {
 pub enum Edge {
     Latency(Ticks),
     Delays {
-        /// One way, of these links; if left out, `network.latency`.
+        /// The one-way latency of these links. Default: `network.latency`.
         latency: Option<Ticks>,
-        /// Each frame on these links takes up to so much longer; if left out, `network.jitter`.
+        /// The maximum extra delay of each frame on these links. Default: `network.jitter`.
         jitter: Option<Span>,
-        /// The sender keeps an output for up to so long; if left out, `network.buffer`.
+        /// How long the sender may buffer an output. Default: `network.buffer`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         buffer: Option<Span>,
     },
@@ -489,47 +495,47 @@ impl Network {
 #[derive(Clone, Debug, PartialEq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Timing {
-    /// H, between heartbeats.
+    /// The heartbeat period, H.
     #[default(Ticks::ms(100))]
     pub heartbeat: Ticks,
-    /// K, how many heartbeats must be missing before their sender is suspected. The timeout is K
-    /// times H.
+    /// The number of missed heartbeats, K, after which their sender is suspected. The failure
+    /// detection timeout is K times H.
     #[default = 3]
     #[schemars(range(min = 1, max = 1000))]
     pub misses: u64,
-    /// R, what it takes to redirect the streams.
+    /// The time to redirect the streams in a failover, R.
     #[default(Span::ms(50))]
     pub redirect: Span,
-    /// M, between checkpoints, acknowledgements and trims.
+    /// The interval of checkpoints, acknowledgements and trims, M.
     #[default(Ticks::ms(1_000))]
     pub interval: Ticks,
-    /// When each of these grids begins, less than its period; if left out, the seed draws it.
+    /// The offset of each periodic timer, less than its period. Default: drawn from the seed.
     pub phases: Phases,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Phases {
-    /// Of heartbeats, less than `timing.heartbeat`.
+    /// The offset of heartbeats, less than `timing.heartbeat`.
     pub heartbeat: Option<Span>,
-    /// Of acknowledgements, less than `timing.interval`.
+    /// The offset of acknowledgements, less than `timing.interval`.
     pub ack: Option<Span>,
-    /// Of checkpoints, less than `timing.interval`.
+    /// The offset of checkpoints, less than `timing.interval`.
     pub checkpoint: Option<Span>,
-    /// Of the first tuple, less than the time between tuples.
+    /// The offset of the first tuple, less than the time between tuples.
     pub tuple: Option<Span>,
 }
 
 #[derive(Clone, Debug, PartialEq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Storage {
-    /// Of a save.
+    /// The latency of one durable write.
     #[default(Span::ms(100))]
     pub latency: Span,
-    /// Of writing; 0 is unlimited.
+    /// The write bandwidth. 0 is unlimited.
     #[schemars(range(min = 0, max = 1_000_000_000_000_u64))]
     pub bandwidth_bytes_per_s: u64,
-    /// Of loading at a restart; 0 is unlimited.
+    /// The read bandwidth when state is restored at a restart. 0 is unlimited.
     #[schemars(range(min = 0, max = 1_000_000_000_000_u64))]
     pub restore_bytes_per_s: u64,
 }

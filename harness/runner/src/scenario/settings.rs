@@ -45,7 +45,7 @@ impl<'d> Settings<'d> {
         self.overrides.push(new);
         if !put {
             let wrong = Mistake::new(format!("no such setting: `{path}`"));
-            let help = "a list must have the element in the file; the first has the number 0";
+            let help = "the list element must exist in the file; elements are numbered from 0";
             self.key_error(&path, wrong.help(help));
         }
     }

@@ -46,7 +46,7 @@ fn takes_no_part(config: &RunConfig, writer: &str) -> Option<Mistake> {
             "a transactional sink commits with checkpoints, and `{writer}`, which writes to it, takes \
              none: it is not protected"
         );
-        let help = format!("name `{writer}` in `pipeline.protect`, too");
+        let help = format!("add `{writer}` to `pipeline.protect`");
         return Some(Mistake::new(message).help(help));
     }
     let (entry, options) = config.strategy_of(writer);
@@ -55,7 +55,7 @@ fn takes_no_part(config: &RunConfig, writer: &str) -> Option<Mistake> {
          what `{writer}` writes",
         entry.name
     );
-    let help = "let the case run under strategies = [\"checkpoint-rollback\"]";
+    let help = "restrict the case with strategies = [\"checkpoint-rollback\"]";
     (!(entry.build)(options).commits_outputs()).then(|| Mistake::new(message).help(help))
 }
 
@@ -68,13 +68,13 @@ fn too_short(config: &RunConfig) -> Option<Mistake> {
     let (interval, save) = (cluster.timing.interval.ns(), cluster.storage.latency.ns());
     let needed = interval.saturating_add(save.saturating_mul(2)).saturating_add(HOPS * hop);
     let message = format!(
-        "no output would ever be committed: that takes up to {}, for `timing.interval` ({}), two saves \
-         (`storage.latency`, {}) and {HOPS} messages",
+        "every transaction would time out: a commit takes up to {}, for `timing.interval` ({}), \
+         two saves (`storage.latency`, {}) and {HOPS} messages",
         format_duration(needed),
         format_duration(interval),
         format_duration(save)
     );
-    let help = "make it longer than that by the longest outage that outputs must survive, or leave it \
-                out";
+    let help = "set the timeout to that time plus the longest outage that outputs must survive, or \
+         remove it";
     (timeout > 0 && timeout < needed).then(|| Mistake::new(message).help(help))
 }

@@ -42,7 +42,7 @@ pub fn mixture(
         let path = format!("mixture.{operator}");
         if let Some(flow) = flow.filter(|flow| !flow.protect.contains(&operator)) {
             let wrong = Mistake::new(format!("`{operator}` is not a protected operator"));
-            let help = format!("protected are: {}", flow.protect.join(", "));
+            let help = format!("protected operators: {}", flow.protect.join(", "));
             settings.key_error(&path, wrong.help(help));
         }
         let entry = settings.text(&path).and_then(|name| registry.find(name));
@@ -72,7 +72,10 @@ pub fn check_options(
         let others: Vec<String> = others.map(|entry| format!("`{}`", entry.name)).collect();
         if !others.is_empty() {
             let message = format!("strategy `{}` has no option `{name}`", strategy.name);
-            let help = format!("{} has: name that in the case's `strategies`", others.join(" or "));
+            let help = format!(
+                "it is an option of {}: add that to the case's `strategies`",
+                others.join(" or ")
+            );
             settings.key_error(&path, Mistake::new(message).help(help));
         }
     }

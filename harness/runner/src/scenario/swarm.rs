@@ -10,11 +10,12 @@ use serde_json::{Value, json};
 use smart_default::SmartDefault;
 use std::ops::Range;
 
-/// Faults that are drawn.
+/// Randomly generated faults.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Drawn {
-    /// Each seed draws which kinds of faults may occur, and then how many, which, where and when.
+    /// Swarm testing: each seed draws a subset of fault kinds, then the number, kinds, targets and
+    /// times of its faults.
     #[schemars(required, example = one_swarm())]
     pub swarm: Option<Swarm>,
 }
@@ -26,24 +27,25 @@ fn one_swarm() -> Value {
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Swarm {
-    /// The faults that may occur, of which each seed draws a part; all, if left out.
+    /// The fault kinds from which each seed draws its subset. Default: all.
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
     pub kinds: Option<Vec<FaultName>>,
-    /// Most faults of a schedule.
+    /// The maximum number of faults in a schedule.
     #[default = 4]
     #[schemars(range(min = 1, max = 1000))]
     pub most: u32,
-    /// The first fault begins then at the earliest; if left out, at the first tick.
+    /// The earliest start of a fault. Default: the first tick.
     pub from: Option<Ticks>,
-    /// All begin before, and within the stream; if left out, until its end.
+    /// All faults start before this time, which must be within the stream. Default: the end of the
+    /// stream.
     pub until: Option<Ticks>,
-    /// Whether failures may come while others are recovered from, and near the begin and end of
-    /// others.
+    /// Whether faults may be injected during recovery from another fault, or close to its start or
+    /// end.
     pub overlap: bool,
-    /// Whether machines of sources may fail, too.
+    /// Whether source machines may fail too.
     pub sources: bool,
-    /// Whether any fault may occur anywhere, promised or not; a broken promise is told then and is
-    /// no failure.
+    /// Whether to also generate schedules outside the strategy's fault model. Violations are then
+    /// reported as not covered and do not fail the run.
     pub beyond_claims: bool,
 }
 

@@ -43,8 +43,8 @@ impl<'t> Table<'t> {
             return Ok(Table { source, names: Vec::new(), separator: None });
         }
         if first.starts_with('[') {
-            let help = "write one object a line: `jq -c '.[]' FILE` does so";
-            return Err(told("this is a list of JSON, not JSON lines", help));
+            let help = "write one object per line: convert the file with `jq -c '.[]' FILE`";
+            return Err(told("this is a JSON array, not JSON Lines", help));
         }
         if first.starts_with('{') {
             object(&source, begin..begin + first.len())?;
@@ -124,7 +124,7 @@ impl<'t> Table<'t> {
                 let (wanted, found) = (self.names.len(), row.len());
                 let message = format!("{wanted} columns expected, found {found}");
                 let wrong = self.source.at(place(wanted.min(found)), message);
-                let help = "write a field that has the separator in it between quotes";
+                let help = "quote any field that contains the separator";
                 Err(Diagnostic { help: more.then(|| help.to_string()), ..wrong })
             } else {
                 Ok(())
@@ -205,8 +205,8 @@ fn closed(source: &Source, row: Range<usize>, separator: u8) -> Result<(), Diagn
     match fields(source.text, row.start, separator).into_iter().find(is_open) {
         None => Ok(()),
         Some(field) => {
-            let mut wrong = source.at(field, "a quote is opened and not closed");
-            let help = "close it at the end of the field; write a quote within one as `\"\"`";
+            let mut wrong = source.at(field, "unclosed quote");
+            let help = "close it at the end of the field; escape a quote inside a field as `\"\"`";
             wrong.help = Some(help.to_string());
             Err(wrong)
         }
@@ -239,8 +239,8 @@ fn object(source: &Source, line: Range<usize>) -> Result<Map<String, Value>, Dia
         let at = line.start + error.column().saturating_sub(1);
         let message = error.to_string();
         let message = message.split(" at line ").next().unwrap_or_default();
-        let mut wrong = source.at(at..at, format!("not an object of JSON: {message}"));
-        wrong.help = Some("write one object a line: {\"id\": \"a\", \"value\": 1.5}".to_string());
+        let mut wrong = source.at(at..at, format!("not a JSON object: {message}"));
+        wrong.help = Some("write one object per line: {\"id\": \"a\", \"value\": 1.5}".to_string());
         wrong
     })
 }

@@ -37,12 +37,12 @@ macro_rules! text_schema { ($Name:ident $what:literal $pattern:literal) => {
     }
 } }
 texts! {
-    SeedRange "seeds from..to, without the last, such as \"0..20\"" r"^ *\+?[0-9]+ *\.\. *\+?[0-9]+ *$"
+    SeedRange "seeds from..to, end exclusive, such as \"0..20\"" r"^ *\+?[0-9]+ *\.\. *\+?[0-9]+ *$"
     ShownName "a name of at most 100 characters" r"^[^\x00-\x1f\x7f-\x9f]{1,100}$"
-    TupleRange "tuples from..to, without the last, or one tuple, such as \"3..17\"" r"^ *\+?[0-9]+ *(\.\. *\+?[0-9]+ *)?$"
+    TupleRange "tuples from..to, end exclusive, or one tuple, such as \"3..17\"" r"^ *\+?[0-9]+ *(\.\. *\+?[0-9]+ *)?$"
     Machine "a machine, such as \"count/0/1\"" r"^[^/]+(/[0-9]+){0,2}$"
     FormulaName "a formula" r"^[a-z0-9_.]+$"
-    Tolerance "a share, or a number of tuples, such as \"2 tuples\"" r"^\s*[0-9]{1,9}(\.[0-9]{1,4}\s*%|\s*%|(\.[0-9]{1,3})?\s*tuples?)\s*$"
+    Tolerance "a percentage, or a number of tuples, such as \"2 tuples\"" r"^\s*[0-9]{1,9}(\.[0-9]{1,4}\s*%|\s*%|(\.[0-9]{1,3})?\s*tuples?)\s*$"
 }
 
 /// Names from a list. [`super::schema`] adds those that depend on the strategies.
@@ -96,17 +96,17 @@ pub fn mistake(name: &str, text: &str, path: &str, tick: Nanos) -> Option<Mistak
         "Tolerance" => tolerance(text).is_none().then(|| {
             let help = "write \"1%\", \"0.5%\", \"2 tuples\" or \"0.5 tuples\"; at most 4 decimals of \
                         a percent, 3 of a tuple";
-            Mistake::new(format!("\"{text}\" is no tolerance")).help(help)
+            Mistake::new(format!("\"{text}\" is not a tolerance")).help(help)
         }),
         "ShownName" => {
             let wrong = if text.trim().is_empty() {
                 "a name cannot be empty"
             } else if text.chars().any(super::diagnostic::turns_text) {
-                "a name has no characters that turn the direction of the text"
+                "a name cannot contain bidirectional control characters"
             } else if text.chars().any(char::is_control) {
-                "a name has no control characters and no line breaks"
+                "a name cannot contain control characters or line breaks"
             } else if text.chars().count() > 100 {
-                "a name has at most 100 characters"
+                "a name can have at most 100 characters"
             } else {
                 return None;
             };
@@ -166,8 +166,8 @@ pub fn seeds(text: &str) -> Result<Range<u64>, Mistake> {
     let number = |text: &str| text.trim().parse::<u64>().ok();
     let ends = text.split_once("..").and_then(|(a, b)| number(a).zip(number(b)));
     match ends {
-        None => Err(Mistake::new(format!("\"{text}\" is no range of seeds")).help(help)),
-        Some((from, to)) if from >= to => Err(Mistake::new("no seed is in that range").help(help)),
+        None => Err(Mistake::new(format!("\"{text}\" is not a seed range")).help(help)),
+        Some((from, to)) if from >= to => Err(Mistake::new("the seed range is empty").help(help)),
         Some((from, to)) if to - from > SEEDS_MAX => {
             Err(Mistake::new(format!("more than {SEEDS_MAX} seeds")))
         }
@@ -184,8 +184,8 @@ pub fn tuples(text: &str) -> Result<Range<u64>, Mistake> {
         None => number(text).and_then(|only| Some((only, only.checked_add(1)?))),
     };
     match ends {
-        None => Err(Mistake::new(format!("\"{text}\" names no tuples")).help(help)),
-        Some((from, to)) if from >= to => Err(Mistake::new("no tuple is in that range").help(help)),
+        None => Err(Mistake::new(format!("\"{text}\" is not a tuple range")).help(help)),
+        Some((from, to)) if from >= to => Err(Mistake::new("the tuple range is empty").help(help)),
         Some((from, to)) => Ok(from..to),
     }
 }

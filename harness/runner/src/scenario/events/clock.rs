@@ -25,7 +25,7 @@ impl Stamp {
             _ => return Ok(self),
         };
         let wrong = Mistake::new(format!("other rows have {others}"));
-        Err(wrong.help("write all times of a column alike"))
+        Err(wrong.help("use one time format for the whole column"))
     }
 }
 
@@ -98,10 +98,10 @@ fn mistake(text: &str) -> Mistake {
     let numbers: Vec<&str> = text.split(' ').next().unwrap_or_default().split('/').collect();
     match numbers[..] {
         [_, _, year] if year.len() == 4 => {
-            let message = format!("`{text}` does not tell which number is the month");
+            let message = format!("`{text}` is ambiguous: either number could be the month");
             Mistake::new(message).help("write the year first: 2024-03-05T14:30:00")
         }
-        _ => Mistake::new(format!("`{text}` is no time")).help(help),
+        _ => Mistake::new(format!("`{text}` is not a timestamp")).help(help),
     }
 }
 
@@ -160,10 +160,10 @@ mod tests {
             (wrong.message, wrong.help.unwrap_or_default())
         };
         let (message, help) = told("03/05/2024 2:30 PM");
-        assert!(message.contains("which number is the month"), "{message}");
+        assert!(message.contains("either number could be the month"), "{message}");
         assert!(help.contains("year first"), "{help}");
         for text in ["05.03.24 14:30", "2024-02-30", "2024-03-05T25:00", "noon", "2024-03"] {
-            assert!(told(text).0.ends_with("is no time"), "{text}");
+            assert!(told(text).0.ends_with("is not a timestamp"), "{text}");
         }
     }
 

@@ -111,7 +111,7 @@ fn no_column(key: &str, name: &str, there: &[String]) -> Option<Mistake> {
         1 => None,
         0 if name.is_empty() => {
             let wrong = Mistake::new(format!("`input.{key}` is missing"));
-            Some(wrong.help(format!("it names the column of the keys; {columns}")))
+            Some(wrong.help(format!("set it to the name of the key column; {columns}")))
         }
         0 => {
             let near = nearest(name, there.iter().copied());
@@ -121,7 +121,7 @@ fn no_column(key: &str, name: &str, there: &[String]) -> Option<Mistake> {
         }
         _ => {
             let wrong = Mistake::new(format!("the file has several columns `{name}`"));
-            Some(wrong.help("give each a name of its own in its first line"))
+            Some(wrong.help("give each column a unique name in the header line"))
         }
     }
 }
@@ -159,9 +159,9 @@ pub fn read(
             ("recorded", wrong.help("a path is relative to the scenario's directory"))
         }
         Err(Failure::Rows { number, can_skip }) => {
-            let mistakes = if number == 1 { "a mistake" } else { "mistakes" };
+            let mistakes = if number == 1 { "an error" } else { "errors" };
             let wrong = Mistake::new(format!("the recorded stream `{file}` has {mistakes}"));
-            let help = "correct them, or leave malformed rows out: malformed = \"skip\"";
+            let help = "correct them, or skip malformed rows: malformed = \"skip\"";
             ("recorded", if can_skip { wrong.help(help) } else { wrong })
         }
     };
@@ -176,8 +176,9 @@ pub fn refuse_keys(settings: &Settings, kind: &str, reads: &str) {
         let path = format!("input.{key}");
         let is_meant = settings.is_set(&path) || !settings.is_set(&format!("input.{kind}"));
         if settings.get(&path).is_some() && is_meant {
-            let wrong = Mistake::new(format!("`{key}` is for events of your own, not for {reads}"));
-            settings.key_error(&path, wrong.help("leave it out"));
+            let wrong =
+                Mistake::new(format!("`{key}` applies to your recorded events, not to {reads}"));
+            settings.key_error(&path, wrong.help("remove the key"));
         }
     }
 }

@@ -49,7 +49,7 @@ pub fn mistake(text: &str) -> Mistake {
         return Mistake::new("a number is missing");
     }
     if let Some(point) = with_point(text) {
-        let help = format!("write {point}: a spreadsheet does so if its numbers are English");
+        let help = format!("write {point}: export the spreadsheet with an English locale");
         return Mistake::new(format!("`{text}` has a decimal comma")).help(help);
     }
     Mistake::new(format!("`{text}` is not a number")).help("write it as 12 or 1.25, without a unit")

@@ -104,7 +104,7 @@ pub fn read(table: &Table, columns: &Columns, take: Option<u64>) -> Result<Event
     if drafts.list.len() as u64 > TUPLES_MAX {
         let wrong = Mistake::new(format!("the recorded stream has more than {TUPLES_MAX} rows"));
         return Err(told(
-            wrong.help(format!("write take = {TUPLES_MAX} or less beside `recorded`")),
+            wrong.help(format!("write take = {TUPLES_MAX} or less next to `recorded`")),
         ));
     }
     drafts.events(columns, left_out).map_err(told)
@@ -146,7 +146,7 @@ impl Drafts<'_> {
         let text = &row.cells[0];
         if text.is_empty() {
             let wrong = Mistake::new("a key is missing");
-            return Err((0, wrong.help("write a text by which events belong together")));
+            return Err((0, wrong.help("every row needs a key, by which events are grouped")));
         }
         let key = match self.numbers.get(text) {
             Some(key) => *key,
@@ -167,14 +167,15 @@ impl Drafts<'_> {
         let sum: i128 = self.list.iter().map(|draft| draft.value.with(decimals).abs()).sum();
         if sum > SUM_MAX {
             let name = self.value.map_or("", |nth| self.columns[nth]);
-            let message = format!("the numbers of column `{name}` are too large to be added up");
-            let help = format!("together they may have {SUM_MAX} units of the last decimal");
+            let message = format!("the sum of column `{name}` would overflow");
+            let help =
+                format!("the sum can be at most {SUM_MAX}, in units of the last decimal place");
             return Err(Mistake::new(message).help(help));
         }
         if self.list.iter().all(|draft| clock::is_date_in_digits(draft.at)) {
             let name = self.time.map_or("", |nth| self.columns[nth]);
             let wrong = Mistake::new(format!("the numbers of column `{name}` look like dates"));
-            return Err(wrong.help("write them as 2024-03-05; plain numbers count seconds"));
+            return Err(wrong.help("write them as 2024-03-05; plain numbers are read as seconds"));
         }
         let number = |stamp: Stamp| match stamp {
             Stamp::Date(ns) | Stamp::Number(ns) => ns,
@@ -188,7 +189,7 @@ impl Drafts<'_> {
         let last = self.list.iter().map(|draft| ns(draft.at)).max().unwrap_or(0);
         if last - first > i128::from(Nanos::MAX) {
             let name = self.time.map_or("", |nth| self.columns[nth]);
-            let wrong = Mistake::new("the times lie more than 584 years apart");
+            let wrong = Mistake::new("the timestamps span more than 584 years");
             return Err(wrong.help(format!("look for a wrong year in column `{name}`")));
         }
         let event = |draft: &Draft| Event {

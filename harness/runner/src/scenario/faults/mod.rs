@@ -25,8 +25,8 @@ const AFTER_END_MAX: Nanos = 600 * SECOND;
 pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, Option<Swarm>) {
     let written = settings.get("fault").and_then(Value::as_array);
     if written.is_some() && settings.get("faults").is_some() {
-        let wrong = Mistake::new("`faults` and [[fault]] exclude each other");
-        let help = "a swarm draws the whole schedule: keep one of the two";
+        let wrong = Mistake::new("`faults` and [[fault]] are mutually exclusive");
+        let help = "a swarm generates the whole fault schedule: keep one of the two";
         settings.key_error("faults", wrong.help(help));
     }
     let swarm = settings.get("faults.swarm").filter(|value| value.is_object());
@@ -38,7 +38,7 @@ pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, O
         let path = format!("fault.{number}");
         if matches!(fault.at, FaultAt::Strata { .. }) {
             if has_strata {
-                let wrong = "a case can have one stratified fault only";
+                let wrong = "a case can have only one fault with `strata`";
                 settings.key_error(&path, Mistake::new(wrong));
             }
             has_strata = true;
@@ -50,10 +50,10 @@ pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, O
         if let Some((other, target)) = faults.iter().find_map(clash) {
             let at = match other.at {
                 FaultAt::Instant(at) => format_duration(at.ns()),
-                _ => "an instant of its own".to_string(),
+                _ => "a time that depends on the run".to_string(),
             };
             let message =
-                format!("another outcome for `{target}`, which has a fault at that time already");
+                format!("conflicting faults: `{target}` already has a fault at that time");
             let help = format!(
                 "the other is `{}` at {at}; end it earlier with `for`, or name another machine",
                 of(other.kind()).name
@@ -81,7 +81,7 @@ fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<F
     let port = format!("{path}.heartbeat-loss.port");
     if settings.get(&port).is_some() {
         let wrong = Mistake::new("the machines of a strategy have no ports");
-        settings.key_error(&port, wrong.help("leave `port` out: it is for services"));
+        settings.key_error(&port, wrong.help("remove `port`: it applies only to services"));
         return None;
     }
     Some(FaultConfig { place: place?, at: at?, ..said })
@@ -108,6 +108,6 @@ pub fn far_away(fault: &FaultConfig, number: usize, stream_ns: Option<Nanos>) ->
         format_duration(last),
         format_duration(end)
     );
-    let help = "leave `for` out to let it heal when the stream has ended";
+    let help = "remove `for` to heal the fault when the stream ends";
     (last > end.saturating_add(AFTER_END_MAX)).then(|| Mistake::new(message).help(help))
 }

@@ -54,7 +54,7 @@ fn nodes(settings: &Settings, path: &str, targets: &[Target], context: &FaultCon
     let there_are = context.flow.tasks().map(machines).sum::<usize>() + coordinators + ends.count();
     if there_are < targets.len() {
         let message =
-            format!("{} machines, and there are {there_are} that can fail", targets.len());
+            format!("{} machines are targeted, but only {there_are} can fail", targets.len());
         settings.error(path, Mistake::new(message));
         return false;
     }
@@ -68,10 +68,10 @@ fn nodes(settings: &Settings, path: &str, targets: &[Target], context: &FaultCon
         let Some(other) = targets[..number].iter().find(may_be_same) else { continue };
         let wrong = if other.replica == target.replica {
             let help = "name one, or several: node = [\"count/0/0\", \"format/0/0\"]";
-            Mistake::new(format!("`{target}` is named twice")).help(help)
+            Mistake::new(format!("`{target}` is listed twice")).help(help)
         } else {
             Mistake::new(format!("`{other}` and `{target}` may be the same machine"))
-                .help("without a replica, the leader is meant: name the replicas")
+                .help("a name without a replica means the leader: name the replicas explicitly")
         };
         settings.error(&format!("{path}.{number}"), wrong);
         return false;
@@ -89,7 +89,8 @@ fn links(
     let (Some(from), Some(to)) = ends else { return false };
     let (a, b) = (machines(&from, context), machines(&to, context));
     if a.len() == 1 && from.operator == to.operator && a == b {
-        let message = format!("there is no link from `{from}` to `{to}`: they are one machine");
+        let message =
+            format!("there is no link from `{from}` to `{to}`: they are the same machine");
         let help = "name two machines, such as `count/0/0` and `count/0/1`";
         settings.error(path, Mistake::new(message).help(help));
         return false;
@@ -154,8 +155,8 @@ fn no_machine(
             });
         }
         Some(role @ VertexRole::Sink) if fails && !context.commits(role) => {
-            let help = "an appending sink takes each output in one durable step; a sink that commits \
-                        can fail: write `sink.kind = \"transactional\"`";
+            let help = "an appending sink writes each output in one atomic, durable step; only a \
+                 transactional sink can fail: write `sink.kind = \"transactional\"`";
             return Some(Mistake::new(format!("`{operator}` cannot fail")).help(help));
         }
         Some(_) => {}
@@ -171,7 +172,7 @@ fn no_machine(
                  replica 1)"
             }
         };
-        return Some(Mistake::new(format!("`{text}` names no node")).help(help));
+        return Some(Mistake::new(format!("`{text}` is not a valid node name")).help(help));
     }
     let instances = flow.instances(operator);
     if let Some(instance) = end.instance.filter(|instance| *instance >= instances) {
@@ -200,9 +201,8 @@ fn no_coordinator(
 ) -> Option<Mistake> {
     let names: Vec<String> = (0..context.coordinators).map(coordinator_name).collect();
     if names.is_empty() {
-        let help = "coordinators belong to strategies such as `checkpoint-rollback`: let the case run \
-                    under those only, with strategies = [\"checkpoint-rollback\"], or name them in \
-                    `mixture`";
+        let help = "only strategies such as `checkpoint-rollback` have coordinators: restrict the \
+                    case with strategies = [\"checkpoint-rollback\"], or name such a strategy in `mixture`";
         return Some(Mistake::new("no operator here has a coordinator").help(help));
     }
     if !names.contains(&end.operator) {
@@ -216,6 +216,6 @@ fn no_coordinator(
         _ => false,
     };
     let wrong = Mistake::new(format!("`{}` has no other replica", end.operator));
-    let help = "it has two machines with `strategy.coordinators` = 2";
+    let help = "set `strategy.coordinators` = 2 for a second machine";
     (!is_there).then(|| if replicas == 1 { wrong.help(help) } else { wrong })
 }

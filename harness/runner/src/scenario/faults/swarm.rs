@@ -25,11 +25,12 @@ pub fn read(settings: &Settings, context: &FaultContext) -> Option<Swarm> {
             "`faults.swarm.until` is after the end of the stream ({})",
             format_duration(end)
         );
-        let wrong = Mistake::new(message).help("leave it out to draw until the end");
+        let wrong =
+            Mistake::new(message).help("remove it to inject faults until the end of the stream");
         settings.error("faults.swarm.until", wrong);
     } else if from_ns >= until_ns {
         let message = format!(
-            "no fault can start from {} and before {}",
+            "no fault can start at or after {} and before {}",
             format_duration(from_ns),
             format_duration(until_ns)
         );

@@ -44,8 +44,8 @@ pub fn read(
         }
         FaultAt::Address { .. } => drop(node?),
         FaultAt::Mark { .. } => {
-            let wrong = Mistake::new("marks are set by the hosts of a service");
-            let help = "a strategy has points: write { point = \"took-over\" }";
+            let wrong = Mistake::new("only the hosts of a service set marks");
+            let help = "for a strategy, use a protocol point: write { point = \"took-over\" }";
             settings.key_error(&at("mark"), wrong.help(help));
             return None;
         }
@@ -64,19 +64,21 @@ pub fn instant(
     let at = |key: &str| format!("fault.{number}.at.{key}");
     match &said {
         FaultAt::Between { between: [from, to] } if to <= from => {
-            let wrong = "the second instant must be later than the first";
+            let wrong = "the second time must be later than the first";
             settings.error(&at("between.1"), Mistake::new(wrong));
         }
         FaultAt::After { .. } if number == 0 => {
-            let wrong = Mistake::new("the first fault has none before it to come after");
-            let wrong = wrong.help("write an instant, such as at = \"2s\"");
+            let wrong =
+                Mistake::new("the first fault cannot use `after`: there is no previous fault");
+            let wrong = wrong.help("write a time, such as at = \"2s\"");
             settings.key_error(&at("after"), wrong);
             return None;
         }
         FaultAt::After { .. } if !may_wait && awaits(settings, number - 1) => {
-            let wrong = "the fault before waits for a machine, and has no instant to count from";
-            let help = "give it a point of its own, such as { point = \"took-over\" }, or put a \
-                        fault with an instant before it";
+            let wrong = "the previous fault waits for a trigger, so `after` has no start time to \
+                         count from";
+            let help = "give this fault a trigger too, such as { point = \"took-over\" }, or put a \
+                 fault with a fixed time before it";
             settings.key_error(&at("after"), Mistake::new(wrong).help(help));
             return None;
         }
@@ -125,7 +127,7 @@ fn point(
         let help = suggest(name, reached, "points that can be reached here");
         Mistake { message: format!("unknown point `{name}`"), help }
     } else {
-        let help = format!("{} can: name it in `strategies`", strategies.join(" or "));
+        let help = format!("{} can reach it: add that to `strategies`", strategies.join(" or "));
         Mistake::new(format!("no operator here can reach `{name}`")).help(help)
     };
     settings.error(path, wrong);

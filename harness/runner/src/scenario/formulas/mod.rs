@@ -77,7 +77,9 @@ pub const ALL: &[Formula] = &[
     },
     Formula {
         name: "passive.duplicates_resent",
-        doc: "λ·age + λ·u: a shipped output log is sent again blindly; u = age of the untrimmed outputs at the cut, d more than the time since the last trim that had arrived was sent (a plain consumer trims when it acknowledges)",
+        doc: "λ·age + λ·u: a shipped output log is resent in full; u = age of the untrimmed \
+             outputs at the cut, d more than the time since the last trim that had arrived was \
+             sent (a plain consumer trims when it acknowledges)",
         value: |s| s.lambda * (s.passive_age() + s.untrimmed()),
         scale: TUPLES,
     },
@@ -158,7 +160,9 @@ pub const ALL: &[Formula] = &[
     },
     Formula {
         name: "active.duplicates",
-        doc: "σλ(age − x), age = M/2 + 2d + x: what the standby has kept and downstream has got; a trim speaks of what left A d before it was sent, and counts when A has it, d after, or the standby, where its copy may die",
+        doc: "σλ(age − x), age = M/2 + 2d + x: what the standby has retained and downstream has \
+             received; a trim covers what left A d before it was sent, and takes effect when it \
+             reaches A, d later, or the standby, where its copy may be lost",
         value: |s| s.repeated(s.active_age()),
         scale: TUPLES,
     },
@@ -182,7 +186,9 @@ pub const ALL: &[Formula] = &[
     },
     Formula {
         name: "active.bytes_per_hop",
-        doc: "1 + A/(λMS): every input twice, and one forwarded trim per M. The paper's inputs are trimmed too; here nobody asks for them again, so they are neither kept nor acknowledged",
+        doc: "1 + A/(λMS): every input twice, and one forwarded trim per M. The paper trims \
+             inputs too; here they are never requested again, so they are neither retained nor \
+             acknowledged",
         value: |s| 1.0 + s.ack_bytes / s.interval_bytes(),
         scale: RATIO,
     },
@@ -249,7 +255,8 @@ pub const ALL: &[Formula] = &[
     },
     Formula {
         name: "checkpoint.r2",
-        doc: "r' + ρ·age + w + 2d, r' = Dt + R + 5d + tick: restart, restored, go, take-over and data are one way each, and the store answers a tick after it was asked",
+        doc: "r' + ρ·age + w + 2d, r' = Dt + R + 5d + tick: restart, restored, go, failover and \
+             data take one link delay each, and the store answers one tick after a request",
         value: |s| s.restarted() + s.rho() * s.checkpoint_age() + s.w + 2.0 * s.d,
         scale: SECONDS,
     },
@@ -321,10 +328,10 @@ pub fn mistake(expect: &Expect, config: &RunConfig) -> Option<Mistake> {
     let says_nothing = |name: &&String| predict(name, config).is_some_and(f64::is_nan);
     let name = names.find(|name| !is_even || is_buffered || says_nothing(name))?;
     let why = match (is_even, is_buffered) {
-        (false, _) => "an even rate, and these events come at their own times",
-        (true, true) => "outputs that are sent at once, without `network.buffer`",
+        (false, _) => "a constant rate, but these events follow their timestamps",
+        (true, true) => "outputs that are sent immediately, without `network.buffer`",
         (true, false) => "generated tuples: it counts their keys or numbers",
     };
     let wrong = Mistake::new(format!("formula `{name}` holds only for {why}"));
-    Some(wrong.help("write a limit in its place: { max = ... }"))
+    Some(wrong.help("write a bound instead: { max = ... }"))
 }

@@ -12,34 +12,36 @@ use aftermath_systems::pipelines::{self, VertexRole};
 
 /// What the symbols of the formulas stand for, for people.
 pub const SYMBOLS: [(&str, &str); 18] = [
-    ("A, B or D", "the protected operator that fails; the operator behind it"),
+    ("A, B or D", "the protected operator that fails; the operator downstream of it"),
     ("λ, σ", "input rate; outputs of A for each input"),
     ("μ, w = 1/μ, ρ = λ/μ", "capacity of A, its service time, its utilisation; w_D, ρ_D: of D"),
     ("d", "one-way delay of every link"),
-    ("H, K", "heartbeat period, periods until suspicion"),
+    ("H, K", "heartbeat period; missed heartbeats before a node is suspected"),
     ("Dt = (K − ½)H + d", "mean detection delay: the last heartbeat left U(0, H) before the crash"),
     (
         "R, r = Dt + R",
-        "redirect time, and restart time of a region; crash to the spare being active",
+        "redirect time, and restart time of a region; time from the crash until the spare is \
+         active",
     ),
     ("M", "interval of checkpoints, acknowledgements and trims"),
     (
         "L = Lp + Ls",
-        "cut of a checkpoint to its confirmation being possible: Lp is spent where the crash destroys \
-         it (the primary's storage), Ls on survivors (wire, the secondary's storage)",
+        "time from the cut of a checkpoint until it can be confirmed: Lp is spent where the \
+         crash destroys it (the primary's storage), Ls on survivors (network, the secondary's \
+         storage)",
     ),
-    ("k", "number of protected operators, one after the other"),
-    ("age", "how old what is recovered from is at the crash"),
-    ("u", "age of the outputs that nobody has trimmed, at the cut of a checkpoint"),
+    ("k", "number of protected operators in sequence"),
+    ("age", "age of the recovery point at the crash"),
+    ("u", "age of the untrimmed outputs at the cut of a checkpoint"),
     ("W", "span of a sliding window"),
     (
         "x",
-        "0 where frames on the wire survive their sender; where they die with it, d less a tick: \
-         what is due within a tick has arrived",
+        "0 if frames in flight survive their sender; otherwise d minus one tick, because a frame \
+         due within a tick has arrived",
     ),
-    ("Δ", "distance between the instants at which runs of a case fail"),
-    ("δ = 3d + w", "source to sink while nothing fails"),
-    ("tail = δ − d − w", "A's output to the sink"),
+    ("Δ", "spacing of the failure times across the runs of a case"),
+    ("δ = 3d + w", "latency from source to sink without faults"),
+    ("tail = δ − d − w", "latency from A's output to the sink"),
     (
         "S, A, s_e, n",
         "bytes of a tuple, of an acknowledgement (no operator), of a state entry; number of keys",

@@ -128,7 +128,7 @@ fn a_mistake_that_only_some_cases_have_names_one() {
     let text = wrong(
         minimal("[protection]\nspares = 0\n"),
         &[
-            "strategy `passive-standby` needs 1 spare, there are 0",
+            "strategy `passive-standby` needs 1 spare, but there are 0",
             "test.toml:8:10",
             "= note: in case \"base\" under passive-standby\n",
         ],
@@ -151,7 +151,7 @@ fn a_mistake_that_only_some_cases_have_names_one() {
 #[test]
 fn each_mistake_of_a_case_has_its_message() {
     for (text, expected) in [
-        ("[[case]]\n[[case]]\nname = \"b\"", "of several cases, each needs a name"),
+        ("[[case]]\n[[case]]\nname = \"b\"", "each case needs a name when there are several"),
         ("[[case]]\nname = \"b\"\n[[case]]\nname = \"b\"", "two cases are called \"b\""),
         ("[[case]]\nmatrix = { \"timing.misses\" = [1, 1] }", "two cases are called"),
         ("[[case]]\nmatrix = { \"timing.misses\" = [] }", "at least one value is needed"),
@@ -159,7 +159,7 @@ fn each_mistake_of_a_case_has_its_message() {
         ("[[case]]\nset.plant = \"never-trims\"\nmatrix.plant = []", "at least one value"),
         (
             "[[case]]\nset.timing.misses = 2\nmatrix.timing.misses = [1]",
-            "`timing.misses` is set already",
+            "`timing.misses` is already set",
         ),
         (
             "[[case]]\nmatrix.\"timing.mises\" = [1, 2]",
@@ -175,7 +175,7 @@ fn each_mistake_of_a_case_has_its_message() {
         ("[[case]]\nexpects = {}", "did you mean `expect`?"),
         (
             "[[case]]\nset.timing.interval.x = 1",
-            "`timing.interval` must be a span of time, not a table",
+            "`timing.interval` must be a duration, not a table",
         ),
         ("[[case]]\nset.\"\" = 1", "no such setting: ``"),
         ("[[case]]\nset.\"fault.0.at\" = \"1s\"", "no such setting: `fault.0.at`"),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 /// The beginning of a scenario over `x.csv`.
 const OWN: &str = "[pipeline]\nname = \"keyed-count\"\n[input]\nrecorded = \"x.csv\"\n";
 const COLUMNS: &str = "key = \"place\"\nvalue = \"size\"\ntime = \"at\"\n";
-const QUOTE: &str = "a quote is opened and not closed";
+const QUOTE: &str = "unclosed quote";
 
 /// A scenario over a file of its own with this text.
 fn over(name: &str, data: impl AsRef<[u8]>, more: &str) -> Result<Scenario, String> {
@@ -93,13 +93,13 @@ fn malformed_rows_have_their_places_and_remedies() {
             "write it as 12 or 1.25, without a unit",
             "column `place`: a key is missing",
             "x.csv:3:18\n",
-            "`03/05/2024 10:01` does not tell which number is the month",
+            "`03/05/2024 10:01` is ambiguous: either number could be the month",
             "write the year first",
             "column `size`: a number is missing",
             "x.csv:5:23\n",
             "3 columns expected, found 2",
-            "the recorded stream `x.csv` has mistakes",
-            "leave malformed rows out: malformed = \"skip\"",
+            "the recorded stream `x.csv` has errors",
+            "skip malformed rows: malformed = \"skip\"",
         ],
     );
     assert_eq!(count(&text), 6, "{text}");
@@ -114,7 +114,7 @@ fn a_comma_is_the_sign_before_decimals_where_semicolons_separate_columns() {
     let more = "key = \"place\"\nvalue = \"size\"\nrate_per_s = 5\n";
     let read = events(over("commas", "place;size\nBern;4,5\nBern;1.234,25\n", more));
     assert_eq!(read.list.iter().map(|event| event.value).collect::<Vec<_>>(), [450, 123_425]);
-    let help = "write 4.5: a spreadsheet does so if its numbers are English";
+    let help = "write 4.5: export the spreadsheet with an English locale";
     wrong(over("comma", "place,size\nBern,\"4,5\"\n", more), &["has a decimal comma", help]);
 }
 
@@ -148,11 +148,11 @@ fn files_that_are_no_table_are_told_with_a_remedy() {
     let more = "key = \"place\"\nrate_per_s = 5\n";
     for (name, data, expected) in [
         ("excel", &b"place\nZ\xfcrich\n"[..], ["not UTF-8", "CSV UTF-8", "x.csv:2:2"]),
-        ("list", b"[{\"place\": 1}]", ["a list of JSON", "jq -c '.[]' FILE", "x.csv:1:1"]),
+        ("list", b"[{\"place\": 1}]", ["a JSON array", "jq -c '.[]' FILE", "x.csv:1:1"]),
         (
             "json",
             b"{\"place\": 1}\n{\"place\": }\n",
-            ["not an object", "one object a line", "x.csv:2:"],
+            ["not a JSON object", "one object per line", "x.csv:2:"],
         ),
         ("quote", b"place,b\n\"a,1\nb,2\n", [QUOTE, "close it", "x.csv:2:1"]),
         ("header", b"place,\"b\na,1\nb,2\n", [QUOTE, "close it", "x.csv:1:7"]),
@@ -174,7 +174,7 @@ fn a_quote_that_takes_in_the_rows_below_is_refused_even_where_malformed_rows_are
         for malformed in ["skip", "refuse"] {
             let more = skip.replace("skip", malformed);
             let text = wrong(over("last-quote", data, &more), &[QUOTE, place]);
-            assert!(!text.contains("leave malformed rows out"), "{text}");
+            assert!(!text.contains("skip malformed rows"), "{text}");
         }
     }
     let closed = "place,b\na,\"1\n\"\"2\"\"\"\n\"b\",\"\"\n";
@@ -185,7 +185,7 @@ fn a_quote_that_takes_in_the_rows_below_is_refused_even_where_malformed_rows_are
 fn times_that_lie_too_far_apart_are_refused() {
     let data = "place,at\na,1024-03-05\na,2024-03-05\n";
     let far = over("far", data, "key = \"place\"\ntime = \"at\"\nspeed = 1\n");
-    wrong(far, &["the times lie more than 584 years apart", "a wrong year in column `at`"]);
+    wrong(far, &["the timestamps span more than 584 years", "a wrong year in column `at`"]);
 }
 
 #[test]
@@ -195,14 +195,17 @@ fn one_key_says_the_pace() {
     wrong(at(""), &["`input.rate_per_s` is missing"]);
     wrong(
         at("rate_per_s = 1\nevery = \"10s\"\n"),
-        &["`rate_per_s` and `every` exclude each other"],
+        &["`rate_per_s` and `every` are mutually exclusive"],
     );
-    wrong(at("speed = 1\n"), &["`speed` needs the times of the events", "write time ="]);
+    wrong(at("speed = 1\n"), &["`speed` needs event timestamps", "write time ="]);
     good(at("every = \"10s\"\n"));
     good(at("time = \"at\"\nspeed = 3\n[[case]]\nset = { \"input.rate_per_s\" = 5 }\n"));
     let generated = MINIMAL.replace("rate_per_s = 1000", "speed = 3");
-    wrong(read(&generated), &["`speed` is for events of your own"]);
-    wrong(minimal("key = \"a\"\n"), &["`key` is for events of your own, not for generated tuples"]);
+    wrong(read(&generated), &["`speed` applies only to your recorded events"]);
+    wrong(
+        minimal("key = \"a\"\n"),
+        &["`key` applies to your recorded events, not to generated tuples"],
+    );
     good(at(
         "rate_per_s = 1\n[[case]]\nset = { \"input.generated\" = { tuples = 9, keys = 2 } }\n",
     ));
@@ -225,7 +228,10 @@ fn a_formula_is_refused_where_it_would_be_wrong() {
     let at = |more: &str| {
         over("formula", data, &format!("key = \"place\"\ntime = \"at\"\n{more}\n{expect}"))
     };
-    wrong(at("speed = 1"), &["`passive.duplicates` holds only for an even rate", "test.toml:8:2"]);
+    wrong(
+        at("speed = 1"),
+        &["`passive.duplicates` holds only for a constant rate", "test.toml:8:2"],
+    );
     good(at("rate_per_s = 5"));
 }
 

@@ -27,19 +27,19 @@ fn each_mistake_has_its_message() {
         (&loss("sink"), "at = \"2s\"", "`sink` cannot fail"),
         (&loss("count/1"), "at = \"2s\"", "`count` has no instance 1"),
         (&loss("count/0/2"), "at = \"2s\"", "replicas are 0 and 1"),
-        (&loss("count/0/x"), "at = \"2s\"", "`count/0/x` names no node"),
-        (&loss("count/0/0/0"), "at = \"2s\"", "names no node"),
-        (crash, "at = 2", "`fault.0.at` must be a span of time, not an integer"),
+        (&loss("count/0/x"), "at = \"2s\"", "`count/0/x` is not a valid node name"),
+        (&loss("count/0/0/0"), "at = \"2s\"", "is not a valid node name"),
+        (crash, "at = 2", "`fault.0.at` must be a duration, not an integer"),
         (crash, "at = \"0s\"", "`fault.0.at` must be at least one tick (1ms)"),
         (crash, "at = {}", "`fault.0.at` needs one of `between`"),
         (crash, "at = { betwen = [\"1s\", \"2s\"] }", "did you mean `between`?"),
         (crash, "at = { between = [\"1s\"] }", "`fault.0.at.between` takes 2 elements, not 1"),
         (crash, "at = { between = [\"2s\", \"1s\"] }", "must be later than the first"),
-        (crash, "at = { between = [\"1s\", \"2s\"], after = \"1s\" }", "exclude each other"),
+        (crash, "at = { between = [\"1s\", \"2s\"], after = \"1s\" }", "are mutually exclusive"),
         (crash, "at = { strata = 20, span = \"1s\" }", "`fault.0.at.start` is missing"),
         (crash, "at = { strata = 20, start = \"1s\", span = \"3ns\" }", "1ns for each stratum"),
         (crash, "at = { strata = 0, start = \"1s\", span = \"1s\" }", "must be from 1 to 100000"),
-        (crash, "at = { after = \"1s\" }", "the first fault has none before it"),
+        (crash, "at = { after = \"1s\" }", "the first fault cannot use `after`"),
         (crash, "at = \"2s\"\nfor = \"0s\"", "`fault.0.for` must be longer than 0"),
         (crash, "at = \"2s\"\nunti = \"0s\"", "unknown key `unti` in `fault.0`"),
     ] {
@@ -56,7 +56,7 @@ fn each_mistake_has_its_message() {
     }
     wrong(
         fault(crash, "machine-loss = { node = \"count\" }\nat = \"1s\""),
-        &["exclude each other"],
+        &["are mutually exclusive"],
     );
 }
 
@@ -82,7 +82,7 @@ fn one_machine_has_one_outcome_at_a_time() {
     wrong(
         minimal(&text("count/0/1", "count/0/1", "1.5s")),
         &[
-            "another outcome for `count/0/1`",
+            "conflicting faults: `count/0/1` already has a fault",
             "the other is `process-crash` at 1s",
             "test.toml:11:1",
         ],
@@ -99,12 +99,12 @@ fn one_machine_has_one_outcome_at_a_time() {
 fn strata_and_numbers_are_limited() {
     let strata = "[[fault]]\nprocess-crash = { node = \"count\" }\n\
                   at = { strata = 2, start = \"1s\", span = \"1s\" }\n";
-    wrong(minimal(&strata.repeat(2)), &["one stratified fault only", "test.toml:10:1"]);
+    wrong(minimal(&strata.repeat(2)), &["only one fault with `strata`", "test.toml:10:1"]);
     let fault = "[[fault]]\nprocess-crash = { node = \"count\" }\nat = \"1s\"\n";
     good(minimal(&fault.repeat(1_000)));
     wrong(
         minimal(&fault.repeat(1_001)),
-        &["`fault` has 1001 elements, at most 1000", "test.toml:3007:1"],
+        &["`fault` has 1001 elements, but the maximum is 1000", "test.toml:3007:1"],
     );
 }
 
@@ -123,14 +123,14 @@ fn each_mistake_about_links_and_options_has_its_message() {
         ("partition = { from = \"source\" }", "`fault.0.partition.to` is missing"),
         (
             "partition = { between = [\"source\", \"count\"], to = \"count\" }",
-            "`between` and `to` exclude each other",
+            "`between` and `to` are mutually exclusive",
         ),
         (
             "partition = { between = [\"source\", \"count\"], from = \"count\" }",
-            "`between` and `from` exclude each other",
+            "`between` and `from` are mutually exclusive",
         ),
-        ("partition = { between = [\"source\", \"source\"] }", "they are one machine"),
-        ("partition = { from = \"count/0/1\", to = \"count/0/1\" }", "they are one machine"),
+        ("partition = { between = [\"source\", \"source\"] }", "they are the same machine"),
+        ("partition = { from = \"count/0/1\", to = \"count/0/1\" }", "they are the same machine"),
         ("partition = { between = [\"source\", \"count/0/2\"] }", "replicas are 0 and 1"),
         ("partition = { between = [\"source/1\", \"count\"] }", "`source` has no instance 1"),
         ("partition = { between = [\"count\", \"coordinator\"] }", "has a coordinator"),
@@ -144,7 +144,7 @@ fn each_mistake_about_links_and_options_has_its_message() {
         ),
         (
             "message-loss = { between = [\"source\", \"count\"], probability = 5 }",
-            "must be a share, not an integer",
+            "must be a percentage, not an integer",
         ),
         ("slow-node = { node = \"count\", times = 0 }", "must be from 1 to 1000"),
         ("slow-node = { node = \"sink\" }", "`sink` cannot fail"),
@@ -159,7 +159,7 @@ fn each_mistake_about_links_and_options_has_its_message() {
             "write \"0%\" to \"100%\"",
         ),
         ("storage-lose = { node = \"count\", chance = \"1%\" }", "unknown key `chance`"),
-        ("storage-slow = { node = \"count\", by = 100 }", "must be a span of time, not an integer"),
+        ("storage-slow = { node = \"count\", by = 100 }", "must be a duration, not an integer"),
         ("storage-tear = { node = \"coordinator\" }", "has a coordinator"),
         ("storage-slow = { by = \"1s\" }", "`fault.0.storage-slow.node` is missing"),
         ("storage-losse = { node = \"count\" }", "did you mean `storage-lose`?"),

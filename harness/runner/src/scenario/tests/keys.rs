@@ -1,5 +1,6 @@
 use super::*;
 use crate::faults;
+use crate::scenario::help;
 use crate::scenario::schema::{self, Schema};
 use crate::scenario::sections::{Input, Pipeline, Run};
 use crate::scenario::swarm::Drawn;
@@ -106,4 +107,24 @@ fn numbers_are_refused_beyond_the_limits_in_the_schema() {
         tried += 1;
     }
     assert!(tried >= 10, "{tried}");
+}
+
+#[test]
+fn alternative_keys_are_not_marked_as_required() {
+    let keys = help::find("fault", &Schema::new(&Registry::built_in())).unwrap();
+    let note = |path: &str| {
+        let path = format!("fault.N.{path}");
+        keys.iter().find(|key| key.path == path).expect(&path).default.as_str()
+    };
+    let one_fault = format!(" (exactly one of the {} faults is needed)", faults::ALL.len());
+    for fault in faults::ALL {
+        assert_eq!(note(fault.name), one_fault, "{}", fault.name);
+    }
+    assert_eq!(note("at"), " (required)");
+    assert_eq!(note("for"), "");
+    assert_eq!(note("pause.node"), " (required)");
+    assert_eq!(note("partition.between"), " (one of `between`, `from` is needed)");
+    assert_eq!(note("partition.from"), " (one of `between`, `from` is needed)");
+    assert_eq!(note("partition.to"), " (required with `from`)");
+    assert_eq!(note("at.span"), " (required with `strata`)");
 }

@@ -16,7 +16,7 @@ interval = 250
 machine-loss = { node = "sink" }
 at = "2s"
 "#;
-    let expected = r#"error: no seed is in that range
+    let expected = r#"error: the seed range is empty
  --> test.toml:1:9
   |
 1 | seeds = "5..5"
@@ -37,7 +37,7 @@ error: unknown key `hartbeat` in `timing`
   | ^^^^^^^^
   = help: did you mean `heartbeat`?
 
-error: `timing.interval` must be a span of time, not an integer
+error: `timing.interval` must be a duration, not an integer
   --> test.toml:10:12
    |
 10 | interval = 250
@@ -49,7 +49,7 @@ error: `sink` cannot fail
    |
 12 | machine-loss = { node = "sink" }
    |                         ^^^^^^
-   = help: an appending sink takes each output in one durable step; a sink that commits can fail: write `sink.kind = "transactional"`
+   = help: an appending sink writes each output in one atomic, durable step; only a transactional sink can fail: write `sink.kind = "transactional"`
 "#;
     assert_eq!(read(text).map(|_| ()), Err(expected.to_string()));
 }
@@ -84,11 +84,11 @@ fn each_mistake_has_its_message() {
         ("timing = 3", "unknown key `timing` in `input`"),
         ("[network]\ntick = \"1500us\"", "`network.tick` must be a whole number of milliseconds"),
         ("[network]\ntick = \"500us\"", "`network.tick` must be at least one millisecond (1ms)"),
-        ("[network]\ntick = \"2ms\"", "the tick is longer than the latency"),
+        ("[network]\ntick = \"2ms\"", "the tick is longer than the link latency"),
         ("[network]\ntick = \"2ms\"\nlatency = \"1ms\"", "must be at least one tick (2ms)"),
         ("[network]\nedges = { \"source > count\" = \"2ms\" }", "did you mean `source -> count`?"),
         ("[network]\nedges = { nope = \"2ms\" }", "edges: `source -> count`, `count -> format`"),
-        ("[network]\njitter = 1", "`network.jitter` must be a span of time, not an integer"),
+        ("[network]\njitter = 1", "`network.jitter` must be a duration, not an integer"),
         (
             "[network]\nedges = { \"source -> count\" = { latncy = \"2ms\" } }",
             "did you mean `latency`?",
@@ -115,14 +115,14 @@ fn each_mistake_has_its_message() {
         ("[expect]\nlots = 1", "unknown key `lots` in `expect`"),
         ("[expect]\nlots = 1", "did you mean `lost`?"),
         ("[expect]\nlost = \"1s\"", "`expect.lost` must be an integer, not a string"),
-        ("[expect]\nrecovery.r2 = 1", "`expect.recovery.r2` must be a span of time"),
+        ("[expect]\nrecovery.r2 = 1", "`expect.recovery.r2` must be a duration"),
         ("[expect]\nrecovery.r4 = 1", "did you mean `r1`?"),
         ("[expect]\nlost = {}", "`expect.lost` has no bound"),
-        ("[expect]\nlost = { min = 2, max = 1 }", "`min` is more than `max`"),
+        ("[expect]\nlost = { min = 2, max = 1 }", "`min` is greater than `max`"),
         ("[expect]\nlost = { of = \"passive.rr2\" }", "did you mean `passive.r2`?"),
-        ("[expect]\nlost = { of = \"passive.r2\", within = \"1\" }", "\"1\" is no tolerance"),
+        ("[expect]\nlost = { of = \"passive.r2\", within = \"1\" }", "\"1\" is not a tolerance"),
         ("[expect]\nlost = { max = 1, within = \"1%\" }", "`within` needs `of`"),
-        ("[expect]\nlost = { max = 1, of = \"passive.r2\" }", "exclude each other"),
+        ("[expect]\nlost = { max = 1, of = \"passive.r2\" }", "are mutually exclusive"),
         ("[expect]\nobserved = \"exact\"", "unknown value `exact` of `expect.observed`"),
         ("[expect]\nstatus = \"brokn\"", "did you mean `broken`?"),
         (
@@ -146,24 +146,32 @@ fn each_mistake_at_the_top_has_its_message() {
         ("tuples = 1000", "tuples = 99999999999999999999", "must be from 1 to 5000000"),
         (", keys = 10", "", "`input.generated.keys` is missing"),
         ("generated", "recorded", "`input.recorded` must be a string, not a table"),
-        ("generated", "take = 3\ngenerated", "`take` is for recorded streams"),
-        ("generated", "recorded = \"x\"\ngenerated", "`recorded` and `generated` exclude"),
+        ("generated", "take = 3\ngenerated", "`take` applies only to recorded streams"),
+        (
+            "generated",
+            "recorded = \"x\"\ngenerated",
+            "`recorded` and `generated` are mutually exclusive",
+        ),
         ("[pipeline]", "strategies = []\n[pipeline]", "`strategies` needs at least one element"),
         ("[pipeline]", "strategies = [\"amnesa\"]\n[pipeline]", "did you mean `amnesia`?"),
         ("[pipeline]", "strategies = \"amnesia\"\n[pipeline]", "must be an array, not a string"),
         (
             "[pipeline]",
             "strategies = [\"amnesia\", \"amnesia\"]\n[pipeline]",
-            "`amnesia` is named twice",
+            "`amnesia` is listed twice",
         ),
-        ("[pipeline]", "seeds = \"5\"\n[pipeline]", "\"5\" is no range of seeds"),
+        ("[pipeline]", "seeds = \"5\"\n[pipeline]", "\"5\" is not a seed range"),
         ("[pipeline]", "seeds = \"0..9999999\"\n[pipeline]", "more than 1000000 seeds"),
         ("[pipeline]", "name = \"\"\n[pipeline]", "a name cannot be empty"),
-        ("[pipeline]", "name = \"a\\nb\"\n[pipeline]", "no line breaks"),
+        (
+            "[pipeline]",
+            "name = \"a\\nb\"\n[pipeline]",
+            "cannot contain control characters or line breaks",
+        ),
         ("[pipeline]", "drain_within = \"0s\"\n[pipeline]", "must be longer than 0"),
         ("[pipeline]", "plant = \"trim-on-reciept\"\n[pipeline]", "`trim-on-receipt`?"),
         ("[input]", "protect = [\"source\"]\n[input]", "`source` is the source or the sink"),
-        ("[input]", "protect = [\"count\", \"count\"]\n[input]", "`count` is named twice"),
+        ("[input]", "protect = [\"count\", \"count\"]\n[input]", "`count` is listed twice"),
         ("[input]", "parallelism = { count = 17 }\n[input]", "must be from 1 to 16"),
         ("[input]", "parallelism = { sink = 2 }\n[input]", "`sink` is the source or the sink"),
         ("[input]", "capacity_per_s = { count = 0 }\n[input]", "must be from 1 to 1000000000"),
@@ -171,7 +179,7 @@ fn each_mistake_at_the_top_has_its_message() {
         (
             "[input]",
             "capacity_per_s = { count = 5 }\nservice = { count = \"1us\" }\n[input]",
-            "`count` has a time in `service` already",
+            "`count` already has a service time in `service`",
         ),
         ("[input]", "options = { span = \"1s\" }\n[input]", "unknown key `span`"),
     ] {
@@ -196,7 +204,7 @@ fn only_behind_a_keyed_edge_is_an_operator_parallel() {
     let config = &scenario.cases[0].config;
     assert_eq!((config.parallelism["count"], target(&config.faults[0]).instance), (4, 3));
     good(minimal(&format!("{count}format = 4\n")));
-    wrong(minimal(&format!("{count}format = 2\n")), &["both ends need the same number, 4"]);
+    wrong(minimal(&format!("{count}format = 2\n")), &["both ends need the same parallelism, 4"]);
 }
 
 #[test]
@@ -249,7 +257,7 @@ fn a_run_that_could_last_for_days_is_refused_and_what_is_longest_is_named() {
             "`fault.0.reorder`",
         ),
     ] {
-        wrong(minimal(more), &["a run could last", "at most 100000s", longest]);
+        wrong(minimal(more), &["a run could last", "the maximum is 100000s", longest]);
     }
     wrong(read(&format!("drain_within = \"100000s\"\n{MINIMAL}")), &["`drain_within`"]);
     let slow =

@@ -53,7 +53,7 @@ fn good(result: Result<Scenario, String>) -> Scenario {
 /// Whether the mistakes hold each of these texts, and are as many.
 #[track_caller]
 fn wrong(result: Result<Scenario, String>, expected: &[&str]) -> String {
-    let text = result.map(|_| ()).expect_err("a mistake is expected");
+    let text = result.map(|_| ()).expect_err("an error is expected");
     for part in expected {
         assert!(text.contains(part), "{part:?} is not in\n{text}");
     }

@@ -85,7 +85,7 @@ fn each_mistake_about_a_point_has_its_message() {
         (
             "amnesia",
             "{ point = \"checkpoint-cut\" }",
-            "passive-standby or checkpoint-rollback can: name it in `strategies`",
+            "passive-standby or checkpoint-rollback can reach it: add that to `strategies`",
         ),
         ("amnesia", "{ point = \"took-over\", node = \"cuont\" }", "did you mean `count`?"),
         ("amnesia", "{ point = \"took-over\", node = \"count/1\" }", "`count` has no instance 1"),
@@ -103,8 +103,12 @@ fn each_mistake_about_a_point_has_its_message() {
             "{ point = \"restored\", node = \"coordinator\" }",
             "it is reached by `count`, `format`",
         ),
-        ("amnesia", "{ point = \"took-over\", between = [\"1s\", \"2s\"] }", "exclude each other"),
-        ("amnesia", "{ point = \"took-over\", effect = 2 }", "exclude each other"),
+        (
+            "amnesia",
+            "{ point = \"took-over\", between = [\"1s\", \"2s\"] }",
+            "are mutually exclusive",
+        ),
+        ("amnesia", "{ point = \"took-over\", effect = 2 }", "are mutually exclusive"),
         ("amnesia", "{ node = \"count/0/0\" }", "`fault.0.at.point` is missing"),
         ("amnesia", &address("handler = 57, effect = 2"), "`fault.0.at.incarnation` is missing"),
         ("amnesia", &address("handler = 57, incarnation = 1"), "`fault.0.at.effect` is missing"),
@@ -183,7 +187,10 @@ fn nothing_comes_after_a_fault_that_waits() {
     let address = "{ node = \"count/0/0\", incarnation = 1, handler = 57, effect = 2 }";
     for at in ["{ point = \"took-over\", node = \"format\" }", address] {
         let text = format!("strategies = [\"amnesia\"]\n{MINIMAL}{}", text(at));
-        let text = wrong(read(&text), &["has no instant to count from", "a point of its own"]);
+        let text = wrong(
+            read(&text),
+            &["has no start time to count from", "give this fault a trigger too"],
+        );
         assert_eq!(count(&text), 1, "{text}");
     }
     good(minimal(&text("\"1s\"")));

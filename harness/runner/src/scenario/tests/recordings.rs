@@ -88,14 +88,14 @@ fn mistakes_in_rows_have_their_places() {
         &[
             "column `distance_miles`: `17x` is not a whole number",
             "x.csv:3:27\n  |\n3 | 2001-01-01T00:48,\"é,\",LAS,17x,66\n  |                           ^^^\n",
-            "`2001-01-01` is not an instant written YYYY-MM-DDTHH:MM",
+            "`2001-01-01` is not a timestamp of the form YYYY-MM-DDTHH:MM",
             "x.csv:4:1\n",
             "x.csv:4:22\n",
             "5 columns expected, found 2",
             "x.csv:6:4\n",
             "5 columns expected, found 6",
             "x.csv:7:11\n",
-            "the recorded stream `x.csv` has mistakes",
+            "the recorded stream `x.csv` has errors",
             "test.toml:5:12\n",
         ],
     );

@@ -14,9 +14,12 @@ fn an_operator_gets_more_instances_only_if_all_parts_of_the_run_can() {
     let rescale = scenario.cases[0].config.rescale.as_ref().expect("it is read");
     assert_eq!((rescale.operator.as_str(), rescale.to, rescale.at_ns), ("count", 2, 10_000_000));
     wrong(rescaled("passive-standby", to, ""), &["`passive-standby` cannot change", "`count`"]);
-    wrong(rescaled(strategy, "to = 1", ""), &["`count` has 1 instances already"]);
-    wrong(rescaled(strategy, "to = 9\ngroups = 8", ""), &["9 instances cannot share 8 groups"]);
-    wrong(rescaled(strategy, to, "[source]\nreplayable = false\n"), &["sources have no log"]);
+    wrong(rescaled(strategy, "to = 1", ""), &["`count` already has 1 instances"]);
+    wrong(rescaled(strategy, "to = 9\ngroups = 8", ""), &["9 instances cannot share 8 key groups"]);
+    wrong(
+        rescaled(strategy, to, "[source]\nreplayable = false\n"),
+        &["the sources are not replayable"],
+    );
     wrong(rescaled(strategy, to, "[strategy]\nbarriers = \"unaligned\"\n"), &["cannot change"]);
     let unprotected = MINIMAL.replace("\n\n", "\nprotect = []\n\n");
     let table = "[pipeline.rescale]\noperator = \"count\"\nat = \"10ms\"\nto = 2\n";
@@ -32,7 +35,10 @@ fn a_savepoint_comes_before_the_stream_is_over() {
         read(&format!("strategies = [\"checkpoint-rollback\"]\n{MINIMAL}{table}{timing}"))
     };
     good(at("890ms"));
-    wrong(at("900ms"), &["the stream may be over before: it ends at 1s", "`timing.interval`"]);
+    wrong(
+        at("900ms"),
+        &["the stream may end before the savepoint: it ends at 1s", "`timing.interval`"],
+    );
 }
 
 #[test]

@@ -54,9 +54,12 @@ fn each_absurd_request_is_refused() {
         ("kinds = [\"fire\"]", "unknown fault `fire`"),
         ("kinds = []", "`faults.swarm.kinds` needs at least one element"),
         ("kinds = \"pause\"", "must be an array, not a string"),
-        ("kinds = [\"pause\", \"pause\"]", "`pause` is named twice"),
-        ("from = \"300ms\"\nuntil = \"300ms\"", "no fault can start from 300ms and before 300ms"),
-        ("from = \"2s\"", "no fault can start from 2s and before 1s"),
+        ("kinds = [\"pause\", \"pause\"]", "`pause` is listed twice"),
+        (
+            "from = \"300ms\"\nuntil = \"300ms\"",
+            "no fault can start at or after 300ms and before 300ms",
+        ),
+        ("from = \"2s\"", "no fault can start at or after 2s and before 1s"),
         ("until = \"1001ms\"", "`faults.swarm.until` is after the end of the stream (1s)"),
         ("from = \"-1s\"", "\"-1s\" is not a span of time"),
         ("from = \"0s\"", "`faults.swarm.from` must be at least one tick (1ms)"),
@@ -103,7 +106,7 @@ fn all_mistakes_of_a_swarm_come_at_once() {
    |
 11 | until = \"2s\"
    |         ^^^^
-   = help: leave it out to draw until the end
+   = help: remove it to inject faults until the end of the stream
 ",
         ],
     );
@@ -114,7 +117,7 @@ fn all_mistakes_of_a_swarm_come_at_once() {
 fn what_is_written_and_what_is_drawn_exclude_each_other_unless_a_case_displaces_one() {
     let fault = "[[fault]]\npause = { node = \"count\" }\nat = \"500ms\"\n";
     let both = format!("{fault}[faults.swarm]\n");
-    let text = wrong(minimal(&both), &["`faults` and [[fault]] exclude each other"]);
+    let text = wrong(minimal(&both), &["`faults` and [[fault]] are mutually exclusive"]);
     assert_eq!(count(&text), 1, "{text}");
 
     let case = "[[case]]\nfaults = { swarm = { most = 2 } }\n";
@@ -149,15 +152,15 @@ fn several_machines_are_one_fault() {
     assert_eq!(target(&good(fault("[\"count/0/1\"]")).cases[0].config.faults[0]).replica, Some(1));
     for (node, expected) in [
         ("[]", "`fault.0.machine-loss.node` needs at least one element"),
-        ("[\"count/0/0\", \"count/0/0\"]", "`count/0/0` is named twice"),
-        ("[\"count\", \"count/0\"]", "`count` is named twice"),
+        ("[\"count/0/0\", \"count/0/0\"]", "`count/0/0` is listed twice"),
+        ("[\"count\", \"count/0\"]", "`count` is listed twice"),
         ("[\"count\", \"count/0/1\"]", "`count` and `count/0/1` may be the same machine"),
         ("[\"count\", \"cuont\"]", "did you mean `count`?"),
         ("[\"count\", 7]", "must be a string, not an integer"),
         ("7", "must be a string, not an integer"),
         (
             "[\"count\", \"count\", \"count\", \"count\", \"count\", \"count\"]",
-            "6 machines, and there are 5 that can fail",
+            "6 machines are targeted, but only 5 can fail",
         ),
     ] {
         let text = wrong(fault(node), &[expected]);
@@ -165,5 +168,5 @@ fn several_machines_are_one_fault() {
     }
     let clash = "[[fault]]\nprocess-crash = { node = \"format/0/1\" }\nat = \"500ms\"\n[[fault]]\n\
                  machine-loss = { node = [\"count/0/0\", \"format/0/1\"] }\nat = \"500ms\"\n";
-    wrong(minimal(clash), &["another outcome for `format/0/1`"]);
+    wrong(minimal(clash), &["conflicting faults: `format/0/1` already has a fault"]);
 }

@@ -228,12 +228,15 @@ fn a_pipeline_of_nexmark_reads_its_events_and_nothing_else() {
     let with = |input: &str| read(&format!("{pipeline}{input}\n"));
     let scenario = good(with("nexmark = { events = 7 }"));
     assert!(matches!(scenario.cases[0].config.input, InputConfig::Nexmark { events: 7 }));
-    let reads = "pipeline `nexmark-q3` reads events of NEXMark";
+    let reads = "pipeline `nexmark-q3` reads NEXMark events";
     wrong(with(""), &[reads, "write nexmark = { events = 20000 }"]);
     wrong(with("generated = { tuples = 7, keys = 1 }"), &[reads, "test.toml:5:1"]);
     wrong(with("recorded = \"x.csv\""), &[reads, "test.toml:5:1"]);
     wrong(with("nexmark = { tuples = 7 }"), &["`input.nexmark.events` is missing"]);
-    wrong(with("nexmark = { events = 7 }\ntake = 3"), &["is for recorded streams", "`events`"]);
+    wrong(
+        with("nexmark = { events = 7 }\ntake = 3"),
+        &["applies only to recorded streams", "`events`"],
+    );
     let other =
         MINIMAL.replace("generated = { tuples = 1000, keys = 10 }", "nexmark = { events = 7 }");
     wrong(read(&other), &["pipeline `keyed-count` reads generated tuples"]);
