@@ -8,8 +8,8 @@
 //! | exactly once | writes each id once, then acknowledges |
 
 use crate::engine::{Client, Engine, connect, in_time};
-use crate::engines::consume_from;
 use crate::sink::Sink;
+use crate::spawn::subprocess;
 use aftermath_core::Options;
 use aftermath_core::claims::Claims;
 use std::collections::BTreeMap;
@@ -64,14 +64,17 @@ pub type Given = BTreeMap<String, String>;
 
 /// The command of the consumer of this engine.
 pub fn command(engine: &str, options: &Options) -> Command {
-    let mut command = crate::part::again(PART);
+    let mut command = subprocess(PART);
     let given = options.iter().map(|(name, value)| format!("{name}={value}"));
     command.arg(engine).args(given);
     command
 }
 
-/// The process of the consumer.
-pub fn main(mut arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
+/// The process of the consumer. `consume_from` calls [`consume`] for the engine of a given name.
+pub fn main(
+    mut arguments: impl Iterator<Item = OsString>,
+    consume_from: fn(&str, &Given, &Wiring) -> io::Result<()>,
+) -> io::Result<()> {
     let engine = arguments.next().unwrap_or_default();
     let given = arguments.filter_map(|given| {
         let (name, value) = given.to_str()?.split_once('=')?;
@@ -114,13 +117,14 @@ async fn serve<E: Engine>(
         }
         for (delivery, _) in batch.iter().zip(is_ours).filter(|(_, is_ours)| *is_ours) {
             std::thread::sleep(WORK);
+            let message = &delivery.message;
             let once = wiring.promise == Claims::ExactlyOnce;
             if engine.keeps_outputs() {
-                in_time(engine.write(&delivery.message, once)).await?;
+                in_time(engine.write(message, once)).await?;
             } else if once {
-                sink.write_once(&delivery.message).map_err(io::Error::other)?;
+                sink.write_once(message.id, &message.value).map_err(io::Error::other)?;
             } else {
-                sink.write(&delivery.message).map_err(io::Error::other)?;
+                sink.write(message.id, &message.value).map_err(io::Error::other)?;
             }
         }
         if wiring.promise != Claims::AtMostOnce {

@@ -4,8 +4,8 @@
 //! end of every run; if the command is killed, or interrupted, it is the same.
 
 use crate::identity::Identity;
-use crate::part::again;
-use crate::power::unmount_soon;
+use crate::mount::unmount_soon;
+use crate::spawn::subprocess;
 use std::io::{self, BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Stdio};
@@ -24,7 +24,7 @@ pub struct Guard {
 
 impl Guard {
     pub fn start(temp_dir: &Path) -> io::Result<Guard> {
-        let mut command = again(PART);
+        let mut command = subprocess(PART);
         command.env("TMPDIR", std::path::absolute(temp_dir)?);
         let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
         let pipe = process.stdin.take();

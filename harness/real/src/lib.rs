@@ -1,29 +1,31 @@
-//! Runs message queues as real processes of this computer, under faults.
+//! Runs message queues as real processes on this machine, and injects faults into them.
 //!
 //! ```text
 //!  source ──▶ proxy ──▶ engine ──▶ proxy ──▶ consumer ──▶ sink
 //! ```
 //!
-//! The engine and the consumer are processes of their own, which faults kill and stop. The sink is
-//! a file of SQLite. The source and the proxies, which break and hold connections, are part of the
-//! command. The run is judged as that of a service: see [`aftermath_core::hosts`].
+//! The engine and the consumer are subprocesses, which faults kill or pause. The sink is an SQLite
+//! file. The source runs in the harness process, as do the proxies that reset and partition
+//! connections. A run is judged like that of a service: see [`aftermath_core::hosts`].
 //!
-//! | file | |
+//! | file | contents |
 //! |---|---|
 //! | `engine.rs` | the contract of an engine; `engines/` has a folder for each |
-//! | `installed.rs` | programs of this computer |
-//! | `left_out.rs` | in the place of clients that are built in only with the feature `engines` |
-//! | `consumer.rs` | the consumer, with one way to work for each promise |
+//! | `installed.rs` | finds installed programs |
+//! | `left_out.rs` | stands in for the clients that need the feature `engines` |
+//! | `consumer.rs` | the built-in consumer, with one mode for each guarantee |
 //! | `source.rs`, `sink.rs`, `proxy.rs` | the other parts |
-//! | `run/` | a run: its processes, its faults and its end |
+//! | `run/` | one run: its processes, its faults and its end |
 //! | `values.rs` | output values that differ from run to run |
-//! | `power.rs` | a disk that can lose its power |
-//! | `process.rs`, `identity.rs`, `guard.rs` | nothing is left behind, and nothing else is touched |
+//! | `power.rs`, `mount.rs` | a disk that can lose power |
+//! | `spawn.rs`, `dispatch.rs` | this program as a subprocess: starting it, and its entry point |
+//! | `process.rs`, `identity.rs`, `guard.rs` | cleanup that touches only the run's own processes |
 
 #![cfg(target_os = "linux")]
 #![warn(missing_docs)]
 
 mod consumer;
+mod dispatch;
 mod engine;
 mod engines;
 mod guard;
@@ -32,23 +34,24 @@ mod identity;
 mod installed;
 #[cfg(not(feature = "engines"))]
 mod left_out;
-mod part;
+mod mount;
 mod power;
 mod process;
 mod proxy;
 mod run;
 mod sink;
 mod source;
+mod spawn;
 mod values;
 
 use aftermath_core::Registry;
 
 /// Adds all engines to a registry.
 ///
-/// The processes of a run are this program, started again. If this is such a process, the function
-/// does its work and does not return. So call it first in `main`.
+/// Call it first in `main`. A run starts this program again for its subprocesses, and in those the
+/// function does not return.
 #[must_use]
 pub fn with_engines(registry: Registry) -> Registry {
-    part::work();
+    dispatch::run_part();
     engines::ALL.iter().fold(registry, |registry, entry| registry.with_engine(*entry))
 }

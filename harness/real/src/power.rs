@@ -4,6 +4,7 @@
 
 use crate::guard::Guard;
 use crate::installed::find;
+use crate::mount::unmount;
 use crate::process::Process;
 use rustix::fs::{major, minor, syncfs};
 use std::fs::File;
@@ -12,15 +13,9 @@ use std::os::fd::AsRawFd;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::thread::sleep;
-use std::time::Duration;
 
 /// The file takes only as much space as is written to it.
 const BYTES: u64 = 512 << 20;
-
-/// A disk is busy for some time after the last process that used it.
-const TRIES: u32 = 100;
-const RETRY: Duration = Duration::from_millis(20);
 
 pub struct Disk {
     image: PathBuf,
@@ -128,36 +123,6 @@ async fn call(
 
 fn missing(program: &str) -> io::Error {
     io::Error::other(format!("`{program}` is not installed"))
-}
-
-/// Removes the disk that is mounted on this folder, if there is one. Returns whether it is gone: it
-/// stays while a process uses it.
-pub fn unmount(folder: &Path) -> bool {
-    for _ in 0..TRIES {
-        if !is_mounted(folder) || umount(folder, &[]) {
-            return true;
-        }
-        sleep(RETRY);
-    }
-    false
-}
-
-/// As [`unmount`]; if a process uses the disk, it goes with the end of that process.
-pub fn unmount_soon(folder: &Path) {
-    if !unmount(folder) {
-        umount(folder, &["--lazy"]);
-    }
-}
-
-fn is_mounted(folder: &Path) -> bool {
-    let device = |path: &Path| std::fs::metadata(path).map(|metadata| metadata.dev()).ok();
-    device(folder) != folder.parent().and_then(device)
-}
-
-fn umount(folder: &Path, options: &[&str]) -> bool {
-    let command =
-        Command::new(find("umount").unwrap_or_default()).args(options).arg(folder).output();
-    command.is_ok_and(|done| done.status.success())
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 
 use crate::guard::Guard;
 use crate::identity::Identity;
-use crate::part::again;
+use crate::spawn::subprocess;
 use std::ffi::OsString;
 use std::fs::OpenOptions;
 use std::io::{self, Write};
@@ -26,7 +26,7 @@ impl Process {
     /// Starts a command; its output goes to the end of a file.
     pub fn start(command: &Command, log: &Path, guard: &mut Guard) -> io::Result<Process> {
         let output = OpenOptions::new().create(true).append(true).open(log)?;
-        let mut waiting = again(PART);
+        let mut waiting = subprocess(PART);
         waiting.arg(command.get_program()).args(command.get_args());
         for (name, value) in command.get_envs() {
             waiting.env(name, value.unwrap_or_default());

@@ -1,7 +1,6 @@
 //! Where outputs go: a table in a file of SQLite. Consumers in any language can write it, and
 //! several processes at once.
 
-use crate::engine::Message;
 use rusqlite::types::ValueRef;
 use rusqlite::{Connection, Result};
 use std::path::Path;
@@ -40,17 +39,17 @@ impl Sink {
         Ok(Sink(connection))
     }
 
-    pub fn write(&self, message: &Message) -> Result<()> {
+    pub fn write(&self, id: u64, value: &str) -> Result<()> {
         let insert = "insert into outputs (id, value) values (?, ?)";
-        self.0.execute(insert, (message.id, &message.value)).map(drop)
+        self.0.execute(insert, (id, value)).map(drop)
     }
 
     /// Writes an output unless its id is there. This is one statement, so no other process comes
     /// between the question and the write, and no crash.
-    pub fn write_once(&self, message: &Message) -> Result<()> {
+    pub fn write_once(&self, id: u64, value: &str) -> Result<()> {
         let insert = "insert into outputs (id, value) select ?1, ?2
                       where not exists (select 1 from outputs where id = ?1)";
-        self.0.execute(insert, (message.id, &message.value)).map(drop)
+        self.0.execute(insert, (id, value)).map(drop)
     }
 
     /// All outputs behind this number.

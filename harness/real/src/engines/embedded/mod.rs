@@ -7,7 +7,7 @@ mod queue;
 pub use broker::main;
 
 use crate::engine::{Client, Count, Delivery, Engine, Message, Site};
-use crate::part::again;
+use crate::spawn::subprocess;
 use aftermath_core::Options;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -46,7 +46,7 @@ impl Engine for Embedded {
     type Client = Connection;
 
     fn command(site: &Site) -> io::Result<Command> {
-        let mut command = again(PART);
+        let mut command = subprocess(PART);
         command.arg(site.data).arg(site.port.to_string());
         Ok(command)
     }

@@ -1,0 +1,21 @@
+//! The entry point of the subprocesses that `spawn.rs` starts. The first argument names the part.
+
+use crate::engines::{consume_from, embedded};
+use crate::{consumer, guard, process};
+
+/// If this process was started as a part of a run, runs that part and exits.
+pub fn run_part() {
+    let Some(part) = std::env::args_os().nth(1) else { return };
+    let arguments = std::env::args_os().skip(2);
+    let done = match part.to_str() {
+        Some(guard::PART) => guard::main(),
+        Some(process::PART) => process::main(arguments),
+        Some(consumer::PART) => consumer::main(arguments, consume_from),
+        Some(embedded::PART) => embedded::main(arguments),
+        _ => return,
+    };
+    if let Err(error) = &done {
+        eprintln!("{error}");
+    }
+    std::process::exit(done.is_err().into());
+}
