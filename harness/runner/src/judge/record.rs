@@ -1,18 +1,20 @@
-//! Writes the record of a run.
+//! Builds the record of a run: one constructor for all judges, and the judge of strategies.
 
 use crate::judge::checkers::{self, Comparison, TwinFacts};
 use crate::judge::expect;
 use crate::judge::impact::{FaultFacts, rate};
 use crate::judge::metrics::overhead::overhead;
 use crate::judge::metrics::rescaling::rescaling;
-use crate::judge::status::Decision;
+use crate::judge::status::{Decision, Findings};
 use crate::scenario::config::{AnyCase, Case, Scenario, Worlds};
 use crate::scenario::{setting, write_faults};
 use crate::world::run::RunLog;
 use aftermath_record::record::{
-    Check, Checker, Counts, FORMAT_VERSION, Fault, Record, RunIdentity, Status, Witness,
+    Check, Checker, Computer, Counts, FORMAT_VERSION, Fault, Overhead, Record, Rescaling,
+    RunIdentity, Status, Unreached, Witness,
 };
 use aftermath_systems::planted_bugs;
+use std::collections::BTreeMap;
 
 /// Which run of a case.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -29,13 +31,122 @@ pub struct Context<'a> {
     pub worlds: Worlds,
 }
 
-/// Judges a run and writes its record.
+/// What a record says about a run before anything is measured: which run it is, and how to repeat
+/// it.
+#[derive(Default)]
+pub(super) struct RunDescription<'a> {
+    pub scenario: String,
+    pub case: String,
+    pub strategy: String,
+    pub options: BTreeMap<String, String>,
+    pub planted: Option<String>,
+    pub seed: u64,
+    pub stratum: Option<u32>,
+    pub world: &'a str,
+    pub setting: BTreeMap<String, Vec<String>>,
+    pub rows_left_out: u64,
+    pub warnings: Vec<String>,
+    pub replay: String,
+    pub schedule: Option<String>,
+    /// The case whose expectations the run must meet.
+    pub expectations: Option<AnyCase<'a>>,
+}
+
+impl<'a> RunDescription<'a> {
+    /// The parts that cases of all kinds have.
+    pub fn of_case(scenario: &Scenario, case: AnyCase<'a>, id: RunId) -> Self {
+        RunDescription {
+            scenario: scenario.name.clone(),
+            case: case.name().to_string(),
+            strategy: case.label().to_string(),
+            seed: id.seed,
+            stratum: id.stratum,
+            rows_left_out: case.input().rows_left_out(),
+            replay: line_about("replay", (scenario, case), id),
+            expectations: Some(case),
+            ..RunDescription::default()
+        }
+    }
+}
+
+/// What a judge measured; the fields are those of [`Record`]. A judge leaves out what its backend
+/// cannot measure.
+#[derive(Default)]
+pub(super) struct Measurements {
+    pub counts: Counts,
+    pub faults: Vec<Fault>,
+    pub unreached: Vec<Unreached>,
+    pub inputs: Option<u64>,
+    pub refused: Option<u64>,
+    pub restarts: Option<u64>,
+    pub rescaling: Option<Rescaling>,
+    pub computer: Option<Computer>,
+    pub overhead: Overhead,
+    pub witnesses: Vec<Witness>,
+    pub retained_unpaired: u64,
+    pub handlers: u64,
+    pub length_ns: u64,
+    pub trace_hash: String,
+    pub twin_hash: String,
+}
+
+/// Decides the status of a run, checks its expectations and builds its record. Every judge ends
+/// here.
+pub(super) fn build(run: RunDescription, measured: Measurements, findings: Findings) -> Record {
+    let mut record = Record {
+        format_version: FORMAT_VERSION,
+        run: RunIdentity {
+            scenario: run.scenario,
+            case: run.case,
+            strategy: run.strategy,
+            options: run.options,
+            planted: run.planted,
+            seed: run.seed,
+            stratum: run.stratum,
+            world: run.world.to_string(),
+            repetition: None,
+        },
+        setting: run.setting,
+        // Expectations read the record, so the decision is filled in below.
+        status: Status::Held,
+        reasons: Vec::new(),
+        unproven: None,
+        checks: Vec::new(),
+        claimed: findings.claimed.clone(),
+        observed: findings.observed,
+        counts: measured.counts,
+        faults: measured.faults,
+        unreached: measured.unreached,
+        inputs: measured.inputs,
+        refused: measured.refused,
+        restarts: measured.restarts,
+        rescaling: measured.rescaling,
+        computer: measured.computer,
+        overhead: measured.overhead,
+        witnesses: measured.witnesses,
+        retained_unpaired: measured.retained_unpaired,
+        handlers: measured.handlers,
+        length_ns: measured.length_ns,
+        rows_left_out: run.rows_left_out,
+        warnings: run.warnings,
+        trace_hash: measured.trace_hash,
+        twin_hash: measured.twin_hash,
+        replay: run.replay,
+        schedule: run.schedule,
+    };
+    let Decision { status, reasons, unproven, checks } = findings.decide(|status| {
+        run.expectations.map_or_else(Vec::new, |case| expect::check_run(case, &record, status))
+    });
+    record.witnesses.extend(failed(&checks));
+    Record { status, reasons, unproven, checks, ..record }
+}
+
+/// Judges a run of a strategy against its reference run.
 pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Record {
     let (scenario, case) = (context.scenario, context.case);
     let twin_facts = TwinFacts::of(twin);
     let comparison = Comparison::new(run, twin, &twin_facts);
     let verdict = checkers::judge(&comparison);
-    let findings = verdict.findings;
     let config = &case.config;
     // Runs of one case have one setting, also if their seeds draw parts of it.
     let of_all = case.draws.as_ref().map_or(config, |draws| draws.first());
@@ -43,54 +154,38 @@ pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Reco
     let drawn = case.draws.as_ref().map(|draws| ("draw".to_string(), draws.lines()));
     all_settings.extend(drawn);
     let planted = planted_bugs::ALL.iter().find(|entry| Some(entry.bug) == config.plant);
-    let measured = Record {
-        format_version: FORMAT_VERSION,
-        run: RunIdentity {
-            scenario: scenario.name.clone(),
-            case: case.name.clone(),
-            strategy: case.strategy.clone(),
-            options: case.fixed_options(),
-            planted: planted.map(|entry| entry.name.to_string()),
-            seed: id.seed,
-            stratum: id.stratum,
-            world: context.worlds.name().to_string(),
-            repetition: None,
-        },
+    let mut description = RunDescription {
+        options: case.fixed_options(),
+        planted: planted.map(|entry| entry.name.to_string()),
+        world: context.worlds.name(),
         setting: all_settings,
-        status: Status::Held,
-        reasons: Vec::new(),
-        unproven: None,
-        claimed: findings.claimed.clone(),
-        observed: findings.observed,
+        warnings: case.warnings.clone(),
+        schedule: drawn_of(case, run),
+        ..RunDescription::of_case(scenario, case.into(), id)
+    };
+    if context.worlds != scenario.worlds.of_seed(id.seed) || context.worlds != Worlds::default() {
+        description.replay += &option("world", context.worlds.name());
+    }
+    let measured = Measurements {
         counts: Counts { outdated_ns: run.outdated_ns, ..verdict.counts },
         faults: comparison.faults.iter().map(|facts| fault(&comparison, facts)).collect(),
         unreached: verdict.unreached,
-        inputs: None,
-        refused: None,
         restarts: run.restarts(),
         rescaling: rescaling(run),
-        computer: None,
         overhead: overhead(twin),
-        checks: Vec::new(),
         witnesses: verdict.witnesses,
         retained_unpaired: verdict.retained_unpaired,
         handlers: run.handlers(),
         length_ns: run.length_ns,
-        rows_left_out: config.input.rows_left_out(),
-        warnings: case.warnings.clone(),
         trace_hash: format!("{:016x}", run.hash),
         twin_hash: format!("{:016x}", twin.hash),
-        replay: replay_line(context, id),
-        schedule: drawn_of(case, run),
+        ..Measurements::default()
     };
-    let Decision { status, reasons, unproven, checks } =
-        findings.decide(|status| expect::check_run(case.into(), &measured, status));
-    let witnesses = [measured.witnesses.clone(), failed(&checks)].concat();
-    Record { status, reasons, unproven, checks, witnesses, ..measured }
+    build(description, measured, verdict.findings)
 }
 
 /// The evidence of expectations that do not hold.
-pub fn failed(checks: &[Check]) -> Vec<Witness> {
+fn failed(checks: &[Check]) -> Vec<Witness> {
     let witness = |check: &Check| Witness {
         checker: Checker::Expectation,
         subject: check.what.clone(),
@@ -124,16 +219,6 @@ fn fault(comparison: &Comparison, facts: &FaultFacts) -> Fault {
         noun: entry.noun.into(),
         point: run.plan.faults[hit.fault].trigger.as_ref().map(|trigger| trigger.text.clone()),
     }
-}
-
-/// The command that runs this alone.
-fn replay_line(context: &Context, id: RunId) -> String {
-    let mut line = line_about("replay", (context.scenario, context.case.into()), id);
-    let scenario = context.scenario;
-    if context.worlds != scenario.worlds.of_seed(id.seed) || context.worlds != Worlds::default() {
-        line += &format!(" --world {}", context.worlds.name());
-    }
-    line
 }
 
 /// A command about one run.

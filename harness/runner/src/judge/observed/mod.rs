@@ -11,15 +11,13 @@ use crate::hash::TraceHash;
 use crate::judge::checkers::WITNESSES_MAX;
 use crate::judge::ledger::Ledger;
 use crate::judge::outputs::{Names, Outputs};
+use crate::judge::record::{Measurements, RunDescription, build};
 use crate::judge::signature::broken_respects;
-use crate::judge::status::{Decision, Evidence, Findings};
+use crate::judge::status::{Evidence, Findings};
 use crate::world::machine::Delivery;
 use aftermath_record::difference::Difference;
-use aftermath_record::record::{
-    Claimed, FORMAT_VERSION, Guarantee, OBSERVED, Overhead, Record, RunIdentity, ValueClass,
-};
+use aftermath_record::record::{Claimed, Guarantee, OBSERVED, Record, ValueClass};
 use aftermath_systems::protocol::{Payload, SemanticId};
-use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::path::Path;
 
@@ -66,50 +64,24 @@ pub fn judge(
         idle: Vec::new(),
         unfinished: None,
         evidence: Evidence::of_stream(&counts),
-        claimed: claimed.clone(),
-        observed: seen,
-    };
-    let Decision { status, reasons, unproven, checks } = findings.decide(|_| Vec::new());
-    let record = Record {
-        format_version: FORMAT_VERSION,
-        run: RunIdentity {
-            scenario: "compare".to_string(),
-            case: name(expected.0),
-            strategy: name(observed.0),
-            options: BTreeMap::new(),
-            planted: None,
-            seed: 0,
-            stratum: None,
-            world: OBSERVED.to_string(),
-            repetition: None,
-        },
-        setting: BTreeMap::new(),
-        status,
-        reasons,
-        unproven,
         claimed,
         observed: seen,
+    };
+    let description = RunDescription {
+        scenario: "compare".to_string(),
+        case: name(expected.0),
+        strategy: name(observed.0),
+        world: OBSERVED,
+        ..RunDescription::default()
+    };
+    let measured = Measurements {
         counts,
-        faults: Vec::new(),
-        unreached: Vec::new(),
-        inputs: None,
-        refused: None,
-        restarts: None,
-        rescaling: None,
-        computer: None,
-        overhead: Overhead::default(),
-        checks,
         witnesses,
-        retained_unpaired: 0,
-        handlers: 0,
-        length_ns: 0,
-        rows_left_out: 0,
-        warnings: Vec::new(),
         trace_hash: hash(observed.1),
         twin_hash: hash(expected.1),
-        replay: String::new(),
-        schedule: None,
+        ..Measurements::default()
     };
+    let record = build(description, measured, findings);
     (record, differences::differences(expected, observed, &came))
 }
 

@@ -16,17 +16,15 @@ pub use story::story;
 use crate::hash::TraceHash;
 use crate::hosts::{HostsPlan, NoRun, Seen, Sent};
 use crate::judge::checkers::WITNESSES_MAX;
-use crate::judge::expect::check_run;
 use crate::judge::ledger::Ledger;
 use crate::judge::outputs::Outputs;
-use crate::judge::record::{RunId, failed, line_about};
+use crate::judge::record::{Measurements, RunDescription, RunId, build};
 use crate::judge::signature::broken_respects;
-use crate::judge::status::{AfterHealing, Decision, Findings};
+use crate::judge::status::{AfterHealing, Findings};
 use crate::scenario::config::{Scenario, ServiceCase};
 use crate::scenario::service_setting;
 use aftermath_record::record::{
-    Checker, Claimed, Counts, FORMAT_VERSION, Guarantee, REAL, Record, RunIdentity, SERVICE,
-    Status, ValueClass, Witness,
+    Checker, Claimed, Counts, Guarantee, REAL, Record, SERVICE, ValueClass, Witness,
 };
 use aftermath_record::words::plural;
 use aftermath_systems::protocol::Nanos;
@@ -89,7 +87,6 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     witnesses.truncate(10);
     let mut violations = ledger.broken_identities();
     violations.extend(reference_violations(judged, &outputs));
-    let claimed = Claimed::Guarantee(promise);
     let unreached = faults::unreached(plan, run);
     let faults = faults::faults(judged, run, (&outputs, calm), &ledger);
     let findings = Findings {
@@ -99,54 +96,32 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
         idle: faults::idle(plan, run, &faults),
         unfinished: None,
         evidence: evidence::collect(judged, run, twin, &counts),
-        claimed: claimed.clone(),
+        claimed: Claimed::Guarantee(promise),
         observed,
     };
     let inputs = run.sent.len() as u64;
-    let measured = Record {
-        format_version: FORMAT_VERSION,
-        run: RunIdentity {
-            scenario: scenario.name.clone(),
-            case: case.name.clone(),
-            strategy: case.config.label().to_string(),
-            options: case.config.options.clone(),
-            planted: None,
-            seed: id.seed,
-            stratum: id.stratum,
-            world: if case.config.service.hosts.is_real() { REAL } else { SERVICE }.to_string(),
-            repetition: None,
-        },
+    let description = RunDescription {
+        options: case.config.options.clone(),
+        world: if case.config.service.hosts.is_real() { REAL } else { SERVICE },
         setting: service_setting(&case.config, scenario.folder()),
-        status: Status::Held,
-        reasons: Vec::new(),
-        unproven: None,
-        claimed,
-        observed,
+        ..RunDescription::of_case(scenario, case.into(), id)
+    };
+    let measured = Measurements {
         counts,
         faults,
         unreached,
         inputs: Some(inputs),
         refused: Some(inputs - findings.evidence.accepted),
-        restarts: None,
-        rescaling: None,
         computer: run.computer.clone(),
         overhead: costs::overhead(twin, calm),
-        checks: Vec::new(),
         witnesses,
-        retained_unpaired: 0,
         handlers: run.packets.len() as u64,
         length_ns: run.length_ns,
-        rows_left_out: case.config.input.rows_left_out(),
-        warnings: Vec::new(),
         trace_hash: hash(run),
         twin_hash: hash(twin),
-        replay: line_about("replay", (scenario, case.into()), id),
-        schedule: None,
+        ..Measurements::default()
     };
-    let Decision { status, reasons, unproven, checks } =
-        findings.decide(|status| check_run(case.into(), &measured, status));
-    let witnesses = [measured.witnesses.clone(), failed(&checks)].concat();
-    Record { status, reasons, unproven, checks, witnesses, ..measured }
+    build(description, measured, findings)
 }
 
 /// A hash of all packets and outputs.
