@@ -1,55 +1,56 @@
-//! The promises of strategies.
+//! The guarantees that strategies claim.
 //!
-//! A claim describes the output after one fault in one situation. The claims of several faults, or
-//! of several operators that one fault hits, are joined to the weakest, component by component. A
-//! fault without a claim is *not covered*: that is the weakest of all and never counts as held.
+//! A [`Claim`] describes the output after one fault in one situation. Claims for several faults, or
+//! for several operators that one fault affects, are joined by taking the weakest value of each
+//! component. A fault without a claim is *not covered*, which is weaker than any claim and never
+//! counts as held.
 
 use crate::operator::{OperatorClass, Span};
 use crate::plan::Dedup;
 use crate::planted_bugs::Bug;
 
-/// Which tuples reach the sink, compared with the run without faults.
+/// The delivery guarantee: which outputs reach the sink, compared with the reference run.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Delivery {
-    /// Some may be missing.
+    /// Outputs may be lost.
     pub gap: bool,
-    /// Some may come more than once.
+    /// Outputs may be duplicated.
     pub duplicates: bool,
 }
 
 impl Delivery {
-    /// Each exactly once.
+    /// Exactly once.
     pub const NONE: Delivery = Delivery { gap: false, duplicates: false };
-    /// Some missing.
+    /// At most once: outputs may be lost.
     pub const GAP: Delivery = Delivery { gap: true, duplicates: false };
-    /// Some repeated.
+    /// At least once: outputs may be duplicated.
     pub const DUPLICATES: Delivery = Delivery { gap: false, duplicates: true };
 
-    /// Everything that either allows.
+    /// The weaker guarantee, which allows everything that `self` or `other` allows.
     pub fn join(self, other: Delivery) -> Delivery {
         Delivery { gap: self.gap || other.gap, duplicates: self.duplicates || other.duplicates }
     }
 }
 
-/// The values of the tuples that arrive, compared with the run without faults.
+/// The guarantee on the values of delivered outputs, compared with the reference run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Value {
-    /// Always the same value: the *repeating* recovery of Hwang et al., or no change at all.
+    /// Values always match: the *repeating* recovery of Hwang et al., or no change at all.
     Same,
-    /// Wrong for a bounded time, then the same for ever: *convergent*.
+    /// Values are wrong for a bounded time and match afterwards: *convergent* recovery.
     Converges,
-    /// Wrong for ever: *divergent*.
+    /// Values may stay wrong forever: *divergent* recovery.
     Any,
 }
 
-/// A promise about one fault.
+/// The guarantee that a strategy claims for one fault.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Claim {
-    /// Missing and repeated outputs.
+    /// Whether outputs may be lost or duplicated.
     pub delivery: Delivery,
-    /// Values of outputs.
+    /// Whether outputs may have wrong values.
     pub value: Value,
-    /// Whether the operator state ends up as without the fault.
+    /// Whether the final operator state matches that of the reference run.
     pub state_same: bool,
     /// Whether retained memory stays bounded while every pair is complete.
     pub memory_bounded: bool,
@@ -67,8 +68,8 @@ impl Claim {
         settles: true,
     };
 
-    /// The claim of a strategy that computes the same outputs again: exactly once if the receivers
-    /// drop duplicates, otherwise repeated outputs with their consequences downstream.
+    /// The guarantee of a strategy that recomputes the same outputs: exactly once if the receivers
+    /// deduplicate, otherwise at least once, with the effects of the duplicates downstream.
     pub fn repeating(situation: &Situation) -> Claim {
         match situation.dedup {
             Dedup::Receiver | Dedup::Handshake => Claim::PRECISE,
@@ -81,7 +82,8 @@ impl Claim {
         }
     }
 
-    /// The claim of a strategy whose operator may process inputs again that its state contains.
+    /// The guarantee of a strategy whose operator may reprocess inputs that its state already
+    /// contains.
     pub fn processed_twice(situation: &Situation) -> Claim {
         let memory = situation.downstream.max(Downstream::of(situation.span));
         Claim {
@@ -92,7 +94,7 @@ impl Claim {
         }
     }
 
-    /// Component by component the weaker of two promises.
+    /// The weaker of two guarantees, component by component.
     pub fn join(self, other: Claim) -> Claim {
         Claim {
             delivery: self.delivery.join(other.delivery),
@@ -104,17 +106,18 @@ impl Claim {
     }
 }
 
-/// A strategy's answer: a promise, or why it promises nothing.
+/// A strategy's answer for one fault: a claimed guarantee, or the reason why it claims none.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Answer {
-    /// It promises this.
+    /// The strategy claims this guarantee.
     Claim(Claim),
-    /// It promises nothing, for this reason.
+    /// The fault is outside the strategy's fault model, for this reason.
     NotCovered(&'static str),
 }
 
 impl Answer {
-    /// The answer for two faults, or for two operators hit by one: *not covered* wins.
+    /// The combined answer for two faults, or for two operators that one fault affects. The result
+    /// is *not covered* if either answer is.
     pub fn join(self, other: Answer) -> Answer {
         match (self, other) {
             (Answer::Claim(a), Answer::Claim(b)) => Answer::Claim(a.join(b)),
@@ -123,38 +126,38 @@ impl Answer {
     }
 }
 
-/// The fault that hit the operator.
+/// The kind of fault that was injected into the operator.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum FaultKind {
-    /// The process died; its disk is intact and its connections closed.
+    /// The process crashed. Its disk is intact and its connections were closed.
     ProcessCrash,
-    /// The machine went silent; its disk is gone.
+    /// The machine stopped responding and its disk is lost.
     MachineLoss,
-    /// The machine went silent; its disk kept what was synced.
+    /// The machine stopped responding and its disk kept only fsynced data.
     PowerLoss,
-    /// The process stood still and went on, without knowing.
+    /// The process was paused and resumed without noticing.
     Pause,
-    /// Its services took longer.
+    /// The node took longer to process each item.
     SlowNode,
     /// A link delivered nothing for some time, and its messages arrived late.
     Partition,
-    /// Everything came late over a link.
+    /// A link had extra latency.
     SlowLink,
-    /// Messages were lost on a link, and sent again by the session.
+    /// A link dropped messages, and the session retransmitted them.
     MessageLoss,
     /// Heartbeats were lost on a link.
     HeartbeatLoss,
-    /// Connections between processes that lived were closed.
+    /// Connections between live processes were reset.
     ConnectionReset,
-    /// Messages came twice on a link, below the session, which dropped the copies.
+    /// A link duplicated messages, and the session dropped the duplicates.
     Duplicate,
-    /// Messages were overtaken on a link, and put in order by the session.
+    /// A link reordered messages, and the session restored their order.
     Reorder,
-    /// Old messages came again, above the session.
+    /// Old messages were redelivered above the session layer, so the strategy received them.
     Redelivery,
     /// Saves took longer.
     StorageSlow,
-    /// Saves failed, and the process was told.
+    /// Saves failed, and the process was notified.
     StorageRefuse,
     /// Saves were reported durable and lost. The strategy is asked for its claim only after a
     /// replica has read the store and missed one.
@@ -165,12 +168,12 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
-    /// Whether a process loses its memory.
+    /// Whether the fault kills a process, which loses its memory.
     pub fn kills(self) -> bool {
         matches!(self, FaultKind::ProcessCrash | FaultKind::MachineLoss | FaultKind::PowerLoss)
     }
 
-    /// Whether it hits a storage device.
+    /// Whether the fault targets a storage device.
     pub fn is_of_storage(self) -> bool {
         matches!(self, FaultKind::StorageSlow | FaultKind::StorageRefuse) || self.loses_saves()
     }
@@ -181,15 +184,15 @@ impl FaultKind {
     }
 }
 
-/// Operators that were still being repaired when the fault struck.
+/// The operators that were still recovering when the fault was injected.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct UnderRepair {
-    /// The same instance: its pair was not complete.
+    /// The targeted instance itself: its pair was not complete.
     pub own_pair: bool,
     /// An operator directly upstream whose new primary does not have all outputs of the old one.
     pub upstream: bool,
-    /// Such an operator was hit at any time before. Its repair may be over, but those outputs are
-    /// lost for ever.
+    /// Such an upstream operator failed at any earlier time. It may have recovered, but those
+    /// outputs are permanently lost.
     pub upstream_forgot: bool,
     /// An operator directly upstream that lost its leader at about the same time. Its new primary
     /// may send again what the old one had sent.
@@ -198,15 +201,15 @@ pub struct UnderRepair {
     pub downstream: bool,
 }
 
-/// The longest memory among the operators that follow: so long do a gap or a repetition affect
-/// them.
+/// The longest span of state among the downstream operators. A lost or duplicated input affects
+/// them for that long.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Downstream {
-    /// Only stateless operators follow.
+    /// All downstream operators are stateless.
     Stateless,
-    /// State of a bounded span follows.
+    /// A downstream operator has state of a bounded span, such as a window.
     BoundedSpan,
-    /// State since the start follows.
+    /// A downstream operator has state that depends on all inputs since the start.
     Unbounded,
 }
 
@@ -220,7 +223,7 @@ impl Downstream {
         }
     }
 
-    /// The values behind an operator whose output has gaps or repetitions.
+    /// The value guarantee downstream of an operator that loses or duplicates outputs.
     pub fn value(self) -> Value {
         match self {
             Downstream::Stateless => Value::Same,
@@ -230,34 +233,33 @@ impl Downstream {
     }
 }
 
-/// Everything a promise may depend on.
+/// Everything that a claimed guarantee may depend on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Situation {
-    /// The fault.
+    /// The kind of the injected fault.
     pub fault: FaultKind,
-    /// Determinism class of the operator that was hit.
+    /// The determinism class of the targeted operator.
     pub class: OperatorClass,
-    /// Its span.
+    /// How far back the operator's outputs depend on its inputs.
     pub span: Span,
-    /// Deduplication on its output edges.
+    /// The deduplication mode of the operator's output edges.
     pub dedup: Dedup,
-    /// Whether a living standby was there when the fault struck.
+    /// Whether a live standby existed when the fault was injected.
     pub spare_left: bool,
-    /// Other repairs at the time of the fault.
+    /// Other recoveries in progress at the time of the fault.
     pub under_repair: UnderRepair,
-    /// Whether outputs were lost on the way. They were still in the queue of a link when the
-    /// successor took over, and the receiver refused them as items of a replaced leader. Or they
-    /// had not left the machine that was lost.
+    /// Whether outputs were lost in flight. Either they were still queued on a link at the failover
+    /// and the receiver fenced them off, or they had not left the machine that was lost.
     pub overtaken: bool,
-    /// The operators that follow.
+    /// The state of the downstream operators.
     pub downstream: Downstream,
     /// Whether an operator with several inputs processes duplicates from its own region.
     pub region_takes_duplicates: bool,
     /// Whether all outputs go to sinks that commit them with the checkpoints of the strategy.
     pub committed: bool,
-    /// Whether such a sink has given up outputs that were prepared: their commit came too late.
-    /// A gap in the claim then excuses these outputs only.
+    /// Whether a transactional sink aborted prepared outputs because their transaction timed out. A
+    /// gap in the claim then excuses only those outputs.
     pub expired: bool,
-    /// A deliberately wrong variant may promise too much.
+    /// The planted bug of the run, if any. It may make a strategy claim too much.
     pub planted: Option<Bug>,
 }

@@ -31,22 +31,22 @@ pub trait Node: ForkNode {
     /// Handles one event and adds its effects to `fx`.
     fn on(&mut self, cx: &Cx, event: Event, fx: &mut Effects);
 
-    /// The membership and the task of a replica that is built from these blocks. The methods below
-    /// answer from them by default.
+    /// The membership and task of a replica that is built from these blocks. The default
+    /// implementations of the methods below delegate to them.
     fn parts(&self) -> Option<(&Membership, &Task)> {
         None
     }
 
     /// Whether an item that arrives now may join the queue.
     ///
-    /// Items of a replaced leader are refused here, on arrival. An item that arrived before its
-    /// sender was replaced stays valid, however long it queues.
+    /// Items from a replaced leader are rejected here, on arrival (fencing). An item that arrived
+    /// before its sender was replaced stays valid, however long it is queued.
     fn admits(&self, _cx: &Cx, stamp: SenderStamp, channel: ChannelId) -> bool {
         self.parts().is_none_or(|(_, task)| task.ports.inbox.admits(stamp, channel))
     }
 
-    /// Whether a barrier is handled on arrival, before the items that wait for the processor. It
-    /// then comes as [`Event::BarrierPasses`].
+    /// Whether a barrier is handled on arrival, ahead of queued items. The node then receives
+    /// [`Event::BarrierPasses`].
     fn lets_barriers_pass(&self) -> bool {
         false
     }
@@ -62,12 +62,12 @@ pub trait Node: ForkNode {
         self.parts().is_some_and(|(member, _)| member.leads().is_some())
     }
 
-    /// The operator state, if this node runs an operator.
+    /// A digest of the operator state, if this node runs an operator.
     fn digest(&self) -> Option<Digest> {
         self.parts().map(|(_, task)| task.digest())
     }
 
-    /// Tuples held in logs and hold-backs, operator state not counted.
+    /// The number of tuples held in logs and buffers, excluding operator state.
     fn retained(&self) -> u64 {
         self.parts().map_or(0, |(_, task)| task.ports.outbox.retained())
     }

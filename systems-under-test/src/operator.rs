@@ -11,13 +11,15 @@ pub use state::{Extent, State, StatePart, StateReader, StateWriter};
 /// restarting it empty at every input.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum OperatorClass {
-    /// Restarted empty at a suitable earlier input it only repeats, then continues.
+    /// When restarted empty at a suitable earlier input, the operator emits duplicates and then
+    /// continues correctly.
     Repeatable,
-    /// Restarted empty anywhere it agrees with the uninterrupted run after a bounded prefix.
+    /// When restarted empty at any input, the operator matches the reference run after a bounded
+    /// prefix.
     ConvergentCapable,
     /// Same inputs in the same order per stream give the same outputs.
     Deterministic,
-    /// Output depends on arrival order, time or chance.
+    /// Outputs depend on arrival order, time or randomness.
     Arbitrary,
 }
 
@@ -38,9 +40,9 @@ impl OperatorClass {
 pub enum Span {
     /// Each output depends on one input only.
     Stateless,
-    /// On inputs scheduled at most this long ago.
+    /// Outputs depend on inputs scheduled at most this many nanoseconds earlier.
     Bounded(Nanos),
-    /// On everything since the start.
+    /// Outputs depend on all inputs since the start.
     Unbounded,
 }
 

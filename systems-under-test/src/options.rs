@@ -6,29 +6,29 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt::{Display, Formatter};
 
-/// The values of an option.
+/// The type of an option's value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OptionKind {
     /// One of these words.
     Choice(&'static [&'static str]),
-    /// A span of time, written `"250ms"`.
+    /// A duration, such as `"250ms"`.
     Duration,
-    /// A whole number from the first to the second.
+    /// An integer between the two bounds, inclusive.
     Number(u64, u64),
-    /// A share, written `"2.5%"`.
+    /// A percentage, such as `"2.5%"`.
     Percent,
 }
 
-/// One option.
+/// The declaration of one option.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct OptionDoc {
-    /// Its key.
+    /// The option's key in a scenario.
     pub name: &'static str,
-    /// Its values.
+    /// The type of the option's value.
     pub kind: OptionKind,
-    /// Its value when not given, written as in a scenario; empty: not set.
+    /// The default value in scenario syntax; empty if the option is unset by default.
     pub default: &'static str,
-    /// One sentence.
+    /// A one-sentence description, shown by `aftermath list`.
     pub doc: &'static str,
 }
 
@@ -50,8 +50,8 @@ impl OptionKind {
 }
 
 impl Options {
-    /// The given values, and the defaults of all other options. A default also replaces a value
-    /// that its option does not admit: the reader of scenarios reports that value.
+    /// Combines the given values with the defaults of all other options. An invalid value is also
+    /// replaced by its default; the scenario parser reports the error.
     pub fn resolve(docs: &[OptionDoc], given: &BTreeMap<String, String>) -> Options {
         let value = |doc: &OptionDoc| {
             let given = given.get(doc.name).filter(|value| doc.kind.admits(value));
@@ -60,7 +60,7 @@ impl Options {
         Options(docs.iter().map(|doc| (doc.name, value(doc))).collect())
     }
 
-    /// The same with another value of one option, which its description must allow.
+    /// Returns these options with one value replaced. The value must be valid for the option.
     #[must_use]
     pub fn with(&self, doc: &OptionDoc, value: &str) -> Options {
         let mut options = self.clone();
@@ -73,50 +73,51 @@ impl Options {
         self.0.iter().map(|(name, value)| (*name, value.as_str()))
     }
 
-    /// A choice's word.
+    /// The value of a choice option.
     ///
     /// # Panics
-    /// When the option is not in the description: our own bug.
+    /// If the option is not declared.
     pub fn choice(&self, name: &str) -> &str {
-        self.0.get(name).expect("an option that is read is described")
+        self.0.get(name).expect("an option must be declared before it is read")
     }
 
-    /// A span of time, ns; `None` when not set.
+    /// The value of a duration option in nanoseconds; `None` if it is unset.
     ///
     /// # Panics
-    /// When the option is not in the description: our own bug.
+    /// If the option is not declared.
     pub fn duration(&self, name: &str) -> Option<Nanos> {
         let text = self.choice(name);
-        (!text.is_empty()).then(|| parse_duration(text).expect("checked when resolved"))
+        (!text.is_empty())
+            .then(|| parse_duration(text).expect("option values are validated by `resolve`"))
     }
 
-    /// A number.
+    /// The value of an integer option.
     ///
     /// # Panics
-    /// When the option is not in the description, or not a number: our own bug.
+    /// If the option is not declared or is not an integer.
     pub fn number(&self, name: &str) -> u64 {
-        self.choice(name).parse().expect("checked when resolved")
+        self.choice(name).parse().expect("option values are validated by `resolve`")
     }
 
-    /// A share, in millionths.
+    /// The value of a percentage option in parts per million (ppm).
     ///
     /// # Panics
-    /// When the option is not in the description, or not a share: our own bug.
+    /// If the option is not declared or is not a percentage.
     pub fn millionths(&self, name: &str) -> u32 {
-        parse_percent(self.choice(name)).expect("checked when resolved")
+        parse_percent(self.choice(name)).expect("option values are validated by `resolve`")
     }
 }
 
-/// A text that is not a value, with the way to write one.
+/// An error from parsing a duration or a percentage.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ValueError {
-    /// It is not a span of time.
+    /// The text is not a duration.
     NotADuration(String),
-    /// It is a span of time of more than a hundred years.
+    /// The duration is longer than a hundred years.
     TooLong(String),
-    /// It is not a share.
+    /// The text is not a percentage.
     NotAShare(String),
-    /// It has more decimals than this smallest unit.
+    /// The value is more precise than the smallest unit, which the second field names.
     TooFine(String, &'static str),
 }
 
@@ -125,11 +126,14 @@ impl Display for ValueError {
         match self {
             ValueError::NotADuration(text) => write!(
                 f,
-                "\"{text}\" is not a span of time; write a number and ns, us, ms or s, such as \"250ms\""
+                "\"{text}\" is not a duration; write a number and ns, us, ms or s, such as \"250ms\""
             ),
-            ValueError::TooLong(text) => write!(f, "\"{text}\" is too long a span of time"),
+            ValueError::TooLong(text) => write!(f, "\"{text}\" is too long a duration"),
             ValueError::NotAShare(text) => {
-                write!(f, "\"{text}\" is no share; write \"0%\" to \"100%\", such as \"2.5%\"")
+                write!(
+                    f,
+                    "\"{text}\" is not a percentage; write \"0%\" to \"100%\", such as \"2.5%\""
+                )
             }
             ValueError::TooFine(text, unit) => write!(f, "\"{text}\" is finer than {unit}"),
         }
@@ -144,15 +148,15 @@ impl From<ValueError> for String {
     }
 }
 
-/// Parses `"2.5%"` into millionths.
+/// Parses a percentage such as `"2.5%"` into parts per million (ppm).
 ///
 /// # Errors
-/// The text is not a share from 0% to 100%.
+/// If the text is not a percentage from 0% to 100%.
 pub fn parse_percent(text: &str) -> Result<u32, ValueError> {
     let number = text.strip_suffix('%').and_then(Decimal::read);
     let number = number.ok_or_else(|| ValueError::NotAShare(text.into()))?;
     match number.times(10_000) {
-        None => Err(ValueError::TooFine(text.into(), "a millionth")),
+        None => Err(ValueError::TooFine(text.into(), "1 ppm")),
         Some(millionths @ 0..=1_000_000) => Ok(millionths as u32),
         Some(_) => Err(ValueError::NotAShare(text.into())),
     }
@@ -161,7 +165,7 @@ pub fn parse_percent(text: &str) -> Result<u32, ValueError> {
 /// Parses `"2s"`, `"250ms"`, `"1.5s"`, `"10us"`, `"7ns"` into nanoseconds.
 ///
 /// # Errors
-/// The text is not a span of time, or one of more than a hundred years.
+/// If the text is not a duration, or is longer than a hundred years.
 pub fn parse_duration(text: &str) -> Result<Nanos, ValueError> {
     let unit = text.trim_start_matches(|c: char| !c.is_ascii_alphabetic());
     let scale = match unit {

@@ -13,9 +13,10 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Dedup {
-    /// It processes them.
+    /// The receiver processes duplicates.
     Off,
-    /// It drops tuples before the next wanted position of the stream. Needs FIFO channels.
+    /// The receiver drops tuples before the next expected position of the stream. Requires FIFO
+    /// channels.
     Receiver,
     /// As `Receiver`. In addition a new primary asks for that position before it sends anything, so
     /// no duplicate crosses the network.
@@ -25,9 +26,9 @@ pub enum Dedup {
 /// Which replicas of the receiver an edge feeds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Feed {
-    /// Only the one that leads.
+    /// Only the primary.
     Primary,
-    /// All of them.
+    /// All replicas.
     AllReplicas,
 }
 
@@ -41,13 +42,13 @@ pub struct EdgeContract {
     pub retain: bool,
     /// Whether the receiver acknowledges (and, if retained, trims), and how often.
     pub ack_every: Option<Nanos>,
-    /// First instant of the acknowledgement grid.
+    /// Time of the first acknowledgement, ns.
     pub ack_phase: Nanos,
     /// Deduplication at the receiver.
     pub dedup: Dedup,
     /// Whether the receiver is a sink that commits outputs with the checkpoints of the sender.
     pub commits: bool,
-    /// Whether the receiver refuses what a replaced leader still sends.
+    /// Whether the receiver rejects items from a replaced leader (fencing).
     pub fences: bool,
 }
 
@@ -94,19 +95,19 @@ pub enum OperatorRole {
 
 /// A vertex of the dataflow.
 pub struct OperatorPlan {
-    /// Its name in scenarios.
+    /// The operator's name in scenarios.
     pub name: String,
     /// Source, task, sink or coordinator.
     pub role: OperatorRole,
     /// CPU time of one tuple, ns (0: infinitely fast).
     pub service_ns: Nanos,
-    /// Whether the scenario's strategy protects it (the others run plain and alone).
+    /// Whether the scenario's strategy protects the operator. Unprotected operators have no spare.
     pub protected: bool,
-    /// Its instances.
+    /// The operator's parallel instances.
     pub instances: Vec<InstanceId>,
-    /// Edges into it.
+    /// Incoming edges.
     pub inputs: Vec<EdgeId>,
-    /// Edges out of it.
+    /// Outgoing edges.
     pub outputs: Vec<EdgeId>,
 }
 
@@ -123,31 +124,31 @@ impl OperatorPlan {
 /// One parallel instance.
 #[derive(Clone, Debug)]
 pub struct InstancePlan {
-    /// The operator that it belongs to.
+    /// The operator that this is an instance of.
     pub operator: OperatorId,
-    /// Which, from 0.
+    /// The index among the operator's instances, from 0.
     pub index: u16,
-    /// Its nodes; the first leads at the start.
+    /// The instance's replicas; the first is the initial primary.
     pub replicas: Vec<NodeId>,
-    /// Channels into it.
+    /// Incoming channels.
     pub inputs: Vec<ChannelId>,
-    /// Channels out of it.
+    /// Outgoing channels.
     pub outputs: Vec<ChannelId>,
     /// (stream of an input, stream that its outputs have), sorted; for a source one (s, s).
     pub streams: Vec<(StreamId, StreamId)>,
-    /// The same after the operator got another parallelism. The instance then has other keys, which
-    /// may be behind its own of before: in one stream they would be taken for duplicates.
+    /// The same mapping after rescaling. The instance then owns other keys, whose positions may lag
+    /// behind those of its earlier keys; in a single stream they would look like duplicates.
     pub later_streams: Vec<(StreamId, StreamId)>,
-    /// First instant of the instance's checkpoint grid.
+    /// Time of the instance's first checkpoint, ns.
     pub checkpoint_phase: Nanos,
-    /// The region it belongs to, by number.
+    /// The index of the instance's region.
     pub region: Option<usize>,
 }
 
 /// (edge, sender instance, receiver instance).
 #[derive(Clone, Debug)]
 pub struct ChannelPlan {
-    /// Of which edge.
+    /// The edge that the channel belongs to.
     pub edge: EdgeId,
     /// Sender.
     pub from: InstanceId,
@@ -160,7 +161,7 @@ pub struct ChannelPlan {
 /// A maximal connected set of operators that are checkpointed and rolled back together.
 #[derive(Clone, Debug)]
 pub struct RegionPlan {
-    /// The instance whose leader triggers checkpoints and roll-backs.
+    /// The instance whose leader triggers checkpoints and rollbacks.
     pub coordinator: InstanceId,
     /// The instances, upstream first.
     pub instances: Vec<InstanceId>,
@@ -169,13 +170,13 @@ pub struct RegionPlan {
 /// One process on one machine.
 #[derive(Clone, Debug)]
 pub struct NodePlan {
-    /// Its name: `count`, `count/0/1` (instance 0, replica 1).
+    /// The node's name: `count`, or `count/0/1` (instance 0, replica 1).
     pub name: String,
-    /// Replica of which instance.
+    /// The instance that the node is a replica of.
     pub instance: InstanceId,
-    /// Which replica, from 0.
+    /// The index among the instance's replicas, from 0.
     pub replica: u16,
-    /// First instant of its heartbeat grid.
+    /// Time of the node's first heartbeat, ns.
     pub heartbeat_phase: Nanos,
 }
 
@@ -188,9 +189,9 @@ pub struct Settings {
     pub heartbeat_misses: u64,
     /// R: the time to redirect streams or to start a process, ns.
     pub redirect: Nanos,
-    /// The longest that a heartbeat is under way, ns.
+    /// The maximum network delay of a heartbeat, ns.
     pub heartbeat_delay: Nanos,
-    /// By how much one may be under way longer than another, ns.
+    /// The maximum difference between the delays of two heartbeats, ns.
     pub heartbeat_jitter: Nanos,
     /// M: period of checkpoints to a standby and of acknowledgements, ns.
     pub interval: Nanos,
@@ -198,26 +199,27 @@ pub struct Settings {
     pub ack_bytes: u64,
     /// Modelled size of a heartbeat, bytes.
     pub heartbeat_bytes: u64,
-    /// Modelled size of a control message (take-over, hello, welcome) or marker, bytes.
+    /// Modelled size of a control message (failover, hello, welcome) or marker, bytes.
     pub control_bytes: u64,
     /// Modelled size of one keyed entry of operator state, bytes.
     pub entry_bytes: u64,
     /// Whether dropping a duplicate costs no CPU (else it costs a full service).
     pub duplicates_free: bool,
-    /// A transactional sink gives up outputs that are not committed after this time, ns; 0: never.
+    /// A transactional sink aborts outputs that are not committed within this time, ns; 0 disables
+    /// the timeout.
     pub transaction_timeout: Nanos,
     /// Whether readers of a transactional sink see outputs before they are committed.
     pub reads_uncommitted: bool,
 }
 
 impl Settings {
-    /// The longest silence that a failure detector accepts, ns. It includes the network's jitter.
+    /// The failure detector's timeout, ns. It includes the network's jitter.
     pub fn suspect_after(&self) -> Nanos {
         self.heartbeat_every * self.heartbeat_misses + self.heartbeat_jitter
     }
 
-    /// The longest silence at the start of the run, ns. It includes the latency of the first
-    /// heartbeat.
+    /// The failure detector's timeout at the start of the run, ns. It includes the latency of the
+    /// first heartbeat.
     pub fn first_suspect_after(&self) -> Nanos {
         self.suspect_after() + self.heartbeat_delay
     }
@@ -251,7 +253,7 @@ pub struct Workload {
     pub replayable: bool,
 }
 
-/// The whole plan.
+/// The topology, edge contracts and settings of a run. Every node can read the plan.
 pub struct Plan {
     /// The pipeline's name.
     pub pipeline: &'static str,
@@ -267,36 +269,36 @@ pub struct Plan {
     pub nodes: Vec<NodePlan>,
     /// Regions that a coordinator checkpoints and rolls back.
     pub regions: Vec<RegionPlan>,
-    /// An operator that gets another parallelism.
+    /// The operator that is rescaled during the run, if any.
     pub rescale: Option<Rescale>,
     /// Shared settings.
     pub settings: Settings,
     /// The input.
     pub workload: Workload,
-    /// A deliberately wrong variant, if the run plants one.
+    /// The planted bug of the run, if any.
     pub bug: Option<Bug>,
-    /// Names an output for people.
+    /// Formats an output's semantic id for reports.
     pub describe: fn(&SemanticId, &[String]) -> String,
 }
 
 impl Plan {
-    /// A vertex.
+    /// The operator with this id.
     pub fn operator(&self, id: OperatorId) -> &OperatorPlan {
         &self.operators[id.index()]
     }
-    /// A connection.
+    /// The edge with this id.
     pub fn edge(&self, id: EdgeId) -> &EdgePlan {
         &self.edges[id.index()]
     }
-    /// An instance.
+    /// The instance with this id.
     pub fn instance(&self, id: InstanceId) -> &InstancePlan {
         &self.instances[id.index()]
     }
-    /// A channel.
+    /// The channel with this id.
     pub fn channel(&self, id: ChannelId) -> &ChannelPlan {
         &self.channels[id.index()]
     }
-    /// A node.
+    /// The node with this id.
     pub fn node(&self, id: NodeId) -> &NodePlan {
         &self.nodes[id.index()]
     }

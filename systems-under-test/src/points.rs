@@ -1,15 +1,15 @@
-//! Protocol points: named instants of a strategy (`replica.mark("checkpoint-cut")`). A scenario can
-//! let a fault strike at one, so every strategy lists its points. Points that blocks mark are
+//! Protocol points: named steps of a strategy (`replica.mark("checkpoint-cut")`). A scenario can
+//! inject a fault at a point, so every strategy lists its points. Points that blocks mark are
 //! listed beside their code.
 
-/// A named instant of a strategy.
+/// A protocol point: a named step of a strategy, at which a fault can be injected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Point {
-    /// Its name in code, scenarios and records.
+    /// The point's name in code, scenarios and records.
     pub name: &'static str,
     /// What has just happened, in one sentence.
     pub summary: &'static str,
-    /// The nodes that mark it.
+    /// The nodes that mark the point.
     pub by: By,
 }
 
@@ -34,21 +34,24 @@ impl Point {
     }
 }
 
-/// The end of a repair. Every strategy with spares marks it.
+/// The point at which redundancy is restored. Every strategy with spares marks it.
 pub const PAIR_COMPLETE: &[Point] = &[Point::of_replicas(
     "pair-complete",
-    "a replica that had come back protects its instance, or is protected, again",
+    "a restarted replica has rejoined its pair, so redundancy is restored",
 )];
 
 /// The points of pairs in which the primary sends checkpoints to the standby.
 pub const CHECKPOINTS: &[Point] = &[
     Point::of_replicas("checkpoint-cut", "the primary is about to save or send a checkpoint"),
     Point::of_replicas("checkpoint-applied", "the standby holds a checkpoint and confirms it"),
-    Point::of_replicas("checkpoint-confirmed", "the primary knows that its standby holds one"),
+    Point::of_replicas(
+        "checkpoint-confirmed",
+        "the primary has received the standby's confirmation",
+    ),
 ];
 
-/// The point of replicas whose storage refuses a save.
+/// The point that a replica marks when a checkpoint write fails.
 pub const REFUSED: &[Point] = &[Point::of_replicas(
     "checkpoint-refused",
-    "the storage has refused to save a checkpoint, and it is given up",
+    "a checkpoint write has failed, and the checkpoint is aborted",
 )];

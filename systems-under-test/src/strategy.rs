@@ -1,4 +1,4 @@
-//! The strategy of an operator: how it survives a failure, and what it promises.
+//! The recovery strategy of an operator: how it survives a failure, and which guarantee it claims.
 
 use crate::claim::{Answer, Situation};
 use crate::node::Node;
@@ -8,21 +8,22 @@ use crate::points::Point;
 use crate::protocol::{Nanos, NodeId};
 use std::fmt;
 
-/// What a strategy needs of the edges of its operators. Planning joins the demands of both ends.
+/// What a strategy requires of its operators' edges. The planner combines the demands of both ends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Demand {
-    /// The replicas of the receiver that must be fed.
+    /// The replicas of the receiver that must receive the tuples.
     pub feed: Feed,
     /// Whether the sender must retain its tuples, to send them again on request.
     pub retain: bool,
     /// Whether the receiver must acknowledge.
     pub ack: bool,
-    /// Offset of the acknowledgement grid from the instance's checkpoint grid, ns; free if `None`.
+    /// Offset of the acknowledgement timer from the instance's checkpoint timer, ns; unconstrained
+    /// if `None`.
     pub ack_phase: Option<Nanos>,
 }
 
 impl Demand {
-    /// Nothing: tuples are sent to the primary once.
+    /// No requirements: each tuple is sent once, to the primary.
     pub const NONE: Demand =
         Demand { feed: Feed::Primary, retain: false, ack: false, ack_phase: None };
 
@@ -30,8 +31,8 @@ impl Demand {
     pub const RETAINED: Demand = Demand { retain: true, ack: true, ..Demand::NONE };
 }
 
-/// How an operator survives a failure. How its replicas work together is a
-/// [`ReplicaProtocol`](crate::replica::ReplicaProtocol).
+/// A recovery strategy: how an operator survives a failure. A
+/// [`ReplicaProtocol`](crate::replica::ReplicaProtocol) defines how its replicas cooperate.
 pub trait Strategy {
     /// What the strategy needs of the edges into its operators.
     fn input_demand(&self) -> Demand {
@@ -63,13 +64,13 @@ pub trait Strategy {
         false
     }
 
-    /// Whether an operator can get another parallelism during the run.
+    /// Whether an operator can be rescaled during the run.
     fn rescales(&self) -> bool {
         false
     }
 
-    /// Whether a process that has died answers messages of the strategy by a closed connection, as
-    /// the operating system of a living machine does.
+    /// Whether a strategy message to a crashed process is answered with a connection reset, as the
+    /// operating system of a live machine would do.
     fn hears_refusals(&self) -> bool {
         false
     }
@@ -100,26 +101,26 @@ pub trait Strategy {
         0
     }
 
-    /// Whether an input may only be trimmed after a durable save that covers it. The judge then
-    /// checks it.
+    /// Whether an input may be trimmed only after a durable save covers it. If true, the judge
+    /// checks this.
     fn trims_follow_saves(&self) -> bool {
         false
     }
 
-    /// What the strategy promises for one fault that hits one of its operators.
+    /// The guarantee that the strategy claims for one fault in one of its operators.
     fn claim(&self, situation: &Situation) -> Answer;
 }
 
-/// A strategy in the list of all strategies.
+/// The registration of a strategy.
 #[derive(Clone, Copy)]
 pub struct StrategyEntry {
-    /// Its name in scenarios.
+    /// The strategy's name in scenarios and on the command line.
     pub name: &'static str,
-    /// One sentence.
+    /// A one-sentence description, shown by `aftermath list`.
     pub summary: &'static str,
-    /// Its options.
+    /// The options that the strategy accepts.
     pub options: &'static [OptionDoc],
-    /// The protocol points that its nodes can mark.
+    /// The protocol points that the strategy's nodes can mark.
     pub points: &'static [&'static [Point]],
     /// Builds the strategy from its options.
     pub build: fn(&Options) -> Box<dyn Strategy>,
@@ -132,7 +133,7 @@ impl fmt::Debug for StrategyEntry {
 }
 
 impl StrategyEntry {
-    /// The protocol points that its nodes can mark.
+    /// Iterates over the protocol points that the strategy's nodes can mark.
     pub fn points(&self) -> impl Iterator<Item = &'static Point> + Clone + use<> {
         self.points.iter().copied().flatten()
     }

@@ -34,25 +34,25 @@ enum Role {
 /// How an event has changed the roles of an instance.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Change {
-    /// Not at all.
+    /// The roles are unchanged.
     None,
     /// This replica leads from the start of the run.
     Leads,
     /// This replica has taken over in this term. Its neighbours do not know yet.
     TookOver(Term),
-    /// This replica is a standby of this primary now, and has no state of it.
+    /// This replica is now a standby of the given primary, and does not have its state.
     Follows(NodeId),
-    /// This replica leads, and that one is its standby now.
+    /// This replica leads, and the given replica has become its standby.
     Joined(NodeId),
 }
 
-/// The role of one replica.
+/// The role of one replica (primary, standby or joining), with failure detection and failover.
 #[derive(Clone)]
 pub struct Membership {
     role: Role,
     term: Term,
     primary: NodeId,
-    /// The primary is suspected, and the activation is under way.
+    /// The primary is suspected, and the activation is in flight.
     activating: bool,
     incarnation: u32,
     /// The newest incarnation of each peer that has said hello.
@@ -62,9 +62,12 @@ pub struct Membership {
 impl Membership {
     /// The points that every replica with a membership can reach.
     pub const POINTS: &[Point] = &[
-        Point::of_replicas("suspected", "the standby has missed its primary and is activating"),
-        Point::of_replicas("took-over", "a replica leads from now on and announces itself"),
-        Point::of_replicas("deposed", "a leader has learnt of its successor and starts again"),
+        Point::of_replicas("suspected", "the standby suspects its primary and begins the failover"),
+        Point::of_replicas(
+            "took-over",
+            "a replica has become the primary and notifies its neighbours",
+        ),
+        Point::of_replicas("deposed", "a primary has learnt that it was replaced, and restarts"),
     ];
 
     /// The membership of a process that has not started yet.
@@ -95,7 +98,7 @@ impl Membership {
         self.incarnation
     }
 
-    /// The newest incarnation in which a peer has said hello; 0 if it never has.
+    /// The incarnation in the latest hello from `peer`; 0 if it has sent none.
     pub fn heard(&self, peer: NodeId) -> u32 {
         self.heard.iter().find(|(node, _)| *node == peer).map_or(0, |(_, newest)| *newest)
     }

@@ -67,10 +67,10 @@ impl Writer {
 impl Transactional {
     /// The points that a transactional sink marks.
     pub const POINTS: &[Point] = &[
-        Point::of_replicas("output-prepared", "a sink can commit the outputs of a checkpoint"),
-        Point::of_replicas("output-committed", "readers see the outputs of a checkpoint"),
-        Point::of_replicas("output-expired", "a sink has given up outputs that were prepared"),
-        Point::of_replicas("pair-complete", "all writers of a sink continue after a restart"),
+        Point::of_replicas("output-prepared", "a sink has prepared the outputs of a checkpoint"),
+        Point::of_replicas("output-committed", "a sink has committed the outputs of a checkpoint"),
+        Point::of_replicas("output-expired", "a sink has aborted prepared outputs after a timeout"),
+        Point::of_replicas("pair-complete", "all writers of a sink have resumed after a restart"),
     ];
 
     /// The sink at `me`.

@@ -35,7 +35,7 @@ impl ClockWindow {
     /// # Panics
     /// When the length is zero.
     pub fn new(length: Nanos) -> ClockWindow {
-        assert!(length > 0, "a window has a length");
+        assert!(length > 0, "the window length must be positive");
         ClockWindow { length, window: OpenWindow::default(), counts: Keyed::default() }
     }
 

@@ -45,7 +45,7 @@ impl NewSellers {
     /// # Panics
     /// When the length is zero.
     pub fn new(window: Nanos) -> NewSellers {
-        assert!(window > 0, "a window has a length");
+        assert!(window > 0, "the window length must be positive");
         NewSellers {
             window,
             merge: Merge::default(),

@@ -31,7 +31,7 @@ impl TimeoutWindow {
     /// # Panics
     /// When the timeout is zero.
     pub fn new(timeout: Nanos) -> TimeoutWindow {
-        assert!(timeout > 0, "a window has a length");
+        assert!(timeout > 0, "the window length must be positive");
         TimeoutWindow { timeout, closes_at: None, contents: Keyed::default() }
     }
 

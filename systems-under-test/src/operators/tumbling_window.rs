@@ -29,7 +29,7 @@ impl TumblingWindow {
     /// # Panics
     /// When the span is zero.
     pub fn new(span: Nanos) -> TumblingWindow {
-        assert!(span > 0, "a window has a length");
+        assert!(span > 0, "the window length must be positive");
         TumblingWindow { span, window: OpenWindow::default(), contents: Keyed::default() }
     }
 

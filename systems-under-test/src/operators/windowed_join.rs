@@ -30,7 +30,7 @@ impl WindowedJoin {
     /// # Panics
     /// When the window is zero.
     pub fn new(window: Nanos) -> WindowedJoin {
-        assert!(window > 0, "a window has a length");
+        assert!(window > 0, "the window length must be positive");
         WindowedJoin { window, merge: Merge::default(), recent: Default::default() }
     }
 
@@ -40,7 +40,7 @@ impl WindowedJoin {
     /// # Panics
     /// When one of them has more than 31 bits.
     pub fn index(left: u64, right: u64, left_is_later: bool) -> u64 {
-        assert!(left.max(right) < 1 << 31, "streams of less than two thousand million inputs");
+        assert!(left.max(right) < 1 << 31, "a stream has fewer than two billion inputs");
         let (later, earlier) = if left_is_later { (left, right) } else { (right, left) };
         later << 32 | earlier << 1 | u64::from(left_is_later)
     }

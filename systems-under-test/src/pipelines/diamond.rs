@@ -10,13 +10,13 @@ use crate::protocol::SemanticId;
 /// source -> left and right -> union -> format -> sink.
 pub(super) const PIPELINE: Pipeline = Pipeline {
     name: "diamond",
-    summary: "two maps side by side, and a union that folds the order of both into its answers",
+    summary: "two parallel maps, then a union whose outputs depend on the merge order",
     input: InputSchema::Generated,
     options: &[OptionDoc {
         name: "union",
         kind: OptionKind::Choice(&["sorted", "arrival"]),
         default: "sorted",
-        doc: "Take both branches in the order of schedule, or as they arrive.",
+        doc: "Whether the union merges its branches in event-time order or in arrival order.",
     }],
     build,
     describe,

@@ -9,7 +9,7 @@ use crate::protocol::SemanticId;
 /// source -> clean -> delays -> sink.
 pub(super) const PIPELINE: Pipeline = Pipeline {
     name: "flights",
-    summary: "plausible flights; their running total and weekly delays per origin",
+    summary: "filters out implausible flights, then running totals and weekly delays per origin",
     input: InputSchema::Recorded(&[
         Column { name: "time", kind: ColumnType::Minute },
         Column { name: "origin", kind: ColumnType::Text },

@@ -17,7 +17,7 @@ pub(super) const PIPELINE: Pipeline = Pipeline {
         name: "window",
         kind: OptionKind::Duration,
         default: "200ms",
-        doc: "Tuples meet that are scheduled less than this apart; some twenty keys keep the outputs few.",
+        doc: "Tuples join if their event times differ by less than this; about 20 keys keep the output small.",
     }],
     build,
     describe,

@@ -16,7 +16,7 @@ pub(super) const PIPELINE: Pipeline = Pipeline {
         name: "window",
         kind: OptionKind::Duration,
         default: "10s",
-        doc: "Length of the windows, which lie side by side in the time of the clock.",
+        doc: "Length of the tumbling windows, in processing time.",
     }],
     build,
     describe,

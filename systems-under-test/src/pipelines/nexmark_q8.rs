@@ -17,7 +17,7 @@ pub(super) const PIPELINE: Pipeline = Pipeline {
         name: "window",
         kind: OptionKind::Duration,
         default: "10s",
-        doc: "Length of the windows, which lie side by side in the time of the schedule.",
+        doc: "Length of the tumbling windows, in event time.",
     }],
     build,
     describe,

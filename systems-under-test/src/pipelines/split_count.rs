@@ -9,7 +9,7 @@ use crate::options::Options;
 /// source -> even and odd -> count -> format -> sink.
 pub(super) const PIPELINE: Pipeline = Pipeline {
     name: "split-count",
-    summary: "even and odd keys go separate ways and meet in a running count per key",
+    summary: "even and odd keys take separate branches that merge into a running count per key",
     input: InputSchema::Generated,
     options: &[],
     build,

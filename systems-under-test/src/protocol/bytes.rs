@@ -16,7 +16,7 @@ impl Bytes {
     }
 }
 
-/// Another encoding than [`Bytes::encode`].
+/// Wraps bytes in an encoding other than that of [`Bytes::encode`].
 impl From<Vec<u8>> for Bytes {
     fn from(bytes: Vec<u8>) -> Bytes {
         Bytes(bytes.into())
@@ -31,7 +31,7 @@ impl Deref for Bytes {
     }
 }
 
-/// Their number and a checksum (FNV-1a), so that traces stay short and still show differences.
+/// Prints the length and a checksum (FNV-1a), so traces stay short and still show differences.
 impl Debug for Bytes {
     fn fmt(&self, f: &mut Formatter<'_>) -> std::fmt::Result {
         let sum = self
@@ -44,9 +44,9 @@ impl Debug for Bytes {
 /// Reverses [`Bytes::encode`].
 ///
 /// # Panics
-/// When the bytes encode another type. That is a mistake in the strategy.
+/// If the bytes encode another type, which is a bug in the strategy.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> T {
-    postcard::from_bytes(bytes).expect("bytes encode the type that is read")
+    postcard::from_bytes(bytes).expect("the bytes must encode the type that is decoded")
 }
 
 #[cfg(test)]

@@ -7,8 +7,8 @@ use super::link::{Link, SenderStamp};
 use super::tuple::{Positions, Tuple};
 use serde::{Deserialize, Serialize};
 
-/// The reason why bytes crossed the network. Reports split the overhead by it. The sizes are those
-/// that the scenario declares, so our own encoding changes no result.
+/// The cause of network traffic. Reports break the network overhead down by cause. Sizes are those
+/// that the scenario declares, so the harness's encoding does not affect results.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Cause {
     /// The dataflow itself: first transmission of a tuple.
@@ -29,7 +29,7 @@ pub enum Cause {
     Marker,
     /// Heartbeats.
     Heartbeat,
-    /// Take-over, hello, welcome and closed connections.
+    /// Failover, hello and welcome messages, and closed connections.
     Control,
 }
 
@@ -114,14 +114,14 @@ pub enum Effect {
     Timer {
         /// The same id replaces the timer.
         id: TimerId,
-        /// When.
+        /// When the timer fires, ns.
         at: Nanos,
     },
     /// Deliver a tuple to the outside world. Only sinks do.
     Deliver(Tuple),
     /// A named protocol point has been reached.
     Mark(&'static str),
-    /// The data lane stalls for this long before the next service.
+    /// Stall data processing for this many nanoseconds.
     Busy(Nanos),
     /// Redirect the streams to this node. It keeps its memory, and
     /// [`Event::Activated`](super::Event::Activated) follows.
@@ -151,16 +151,15 @@ pub enum Effect {
         /// The change.
         step: Transaction,
     },
-    /// Ask the shared store for a lease, or to have it for longer. [`Event::Leased`] follows, or
-    /// [`Event::LeaseRefused`]. A lease runs out unless it is renewed; until then its machine alone
-    /// can have it.
+    /// Acquire or renew a lease in the shared store. [`Event::Leased`] or [`Event::LeaseRefused`]
+    /// follows. A lease expires unless it is renewed; until then no other machine can acquire it.
     ///
     /// [`Event::Leased`]: super::Event::Leased
     /// [`Event::LeaseRefused`]: super::Event::LeaseRefused
     Lease {
-        /// Which one: one for each slot of the store.
+        /// The lease's slot. Each slot of the store has one lease.
         slot: u32,
-        /// For how long from now on, ns.
+        /// The lease's duration from now, ns.
         for_ns: Nanos,
     },
 }
@@ -242,22 +241,22 @@ impl Effects {
         self.list.push(Effect::Mark(name));
     }
 
-    /// Stall the data lane for `duration_ns`.
+    /// Stall data processing for `duration_ns`.
     pub fn busy(&mut self, duration_ns: Nanos) {
         self.list.push(Effect::Busy(duration_ns));
     }
 
-    /// RequestId to become active.
+    /// Request activation of this node.
     pub fn activate(&mut self) {
         self.list.push(Effect::Activate);
     }
 
-    /// RequestId to be restarted.
+    /// Request a restart of this process.
     pub fn restart(&mut self, from: RestartFrom) {
         self.list.push(Effect::Restart(from));
     }
 
-    /// Versions of `slot` in the shared store before `number` may go.
+    /// Allow the shared store to delete the versions of `slot` before `number`.
     pub fn discard(&mut self, slot: u32, number: u64) {
         self.list.push(Effect::Discard { slot, number });
     }

@@ -6,7 +6,7 @@ use super::link::Link;
 use super::tuple::Tuple;
 use serde::{Deserialize, Serialize};
 
-/// An element of a channel. All of them stay in order.
+/// An element of a channel. Items are delivered in order.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Item {
     /// A tuple, or the end marker of a stream.
@@ -15,20 +15,20 @@ pub enum Item {
     Barrier(u64),
 }
 
-/// Names a timer of one node; setting it again replaces it.
+/// The id of one of a node's timers. Setting a timer again replaces it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct TimerId(pub u16);
 
-/// The name of a save. A restart finds the largest `number` of each `slot`.
+/// The key of a save. A restart finds the largest `number` of each `slot`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct SaveKey {
     /// Place in the store. The slots of the shared store belong to all nodes.
     pub slot: u32,
-    /// Its version.
+    /// The version within the slot.
     pub number: u64,
 }
 
-/// Bytes with a declared size in the modelled system. Devices and links charge for that size.
+/// Encoded data with a modelled size. Storage devices and links charge for that size.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Blob {
     /// The encoded value.
@@ -47,12 +47,13 @@ impl Blob {
     }
 }
 
-/// The store of a save.
+/// The store that a save is written to.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Scope {
-    /// The machine's own disk: survives a process crash, dies with the machine.
+    /// The machine's local disk. It survives a process crash, but not a machine loss.
     Local,
-    /// A remote store: survives both; read by anyone, a tick or more after asking.
+    /// A remote store that survives both. Any node can read it, with a latency of at least one
+    /// tick.
     Shared,
 }
 
@@ -112,7 +113,7 @@ pub enum Event {
     },
     /// A timer is due.
     Timer(TimerId),
-    /// This save and all earlier ones of the node that were not refused are durable.
+    /// This save and all earlier saves of the node that did not fail are durable.
     Saved(SaveKey),
     /// The connection to this node has closed, because its process has died or the network broke
     /// it.
@@ -131,23 +132,23 @@ pub enum Event {
         /// The tuples of this channel that wait, in order. They are served later.
         passed: Vec<Tuple>,
     },
-    /// The lease that this process has asked for is its own.
+    /// This process has acquired the lease that it requested.
     Leased {
-        /// Counts the processes that have had it.
+        /// The number of processes that have held the lease.
         term: Term,
-        /// When it runs out, ns.
+        /// When the lease expires, ns.
         until: Nanos,
     },
-    /// Another machine has the lease that this process has asked for.
+    /// The lease request was rejected because another machine holds the lease.
     LeaseRefused,
 }
 
 /// The store from which a restarted process reads its state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum RestartFrom {
-    /// None: it starts empty.
+    /// No store: the process starts empty.
     Nothing,
-    /// Its own disk.
+    /// The machine's local disk.
     Local,
     /// A durable version of this slot of the shared store.
     Shared {
@@ -160,11 +161,11 @@ pub enum RestartFrom {
     },
     /// Versions of several slots of the shared store.
     SharedSlots {
-        /// The first slot.
+        /// The first slot to read.
         slot: u32,
-        /// How many.
+        /// The number of slots.
         slots: u32,
-        /// Which version of each.
+        /// The version to read from each slot.
         number: u64,
         /// A number that the node hands over to its next incarnation.
         attempt: u32,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Virtual time in nanoseconds since the start of the run. Also used for spans of time.
+/// Virtual time in nanoseconds since the start of the run. Also used for durations.
 pub type Nanos = u64;
 
 /// Nanoseconds in one second.
@@ -11,8 +11,9 @@ pub const SECOND: Nanos = 1_000_000_000;
 /// Nanoseconds in one millisecond.
 pub const MILLISECOND: Nanos = 1_000_000;
 
-/// Counts the take-overs of an instance. Every item carries the term of its sender, so that a
-/// receiver can refuse the items of a replaced primary (a *zombie*).
+/// The leadership epoch of an instance, which increases with each failover. Every item carries its
+/// sender's term as a fencing token, so a receiver can reject items from a replaced primary (a
+/// *zombie*).
 pub type Term = u32;
 
 macro_rules! index {
@@ -53,8 +54,8 @@ index!(
     EdgeId, "e"
 );
 index!(
-    /// (edge, sender instance, receiver instance). Its items stay in order and are retained
-    /// together.
+    /// A connection from one sender instance to one receiver instance along an edge. Its items stay
+    /// in order and are retained together.
     ChannelId, "c"
 );
 index!(

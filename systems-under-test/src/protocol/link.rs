@@ -1,9 +1,9 @@
 //! Messages that nodes of every strategy understand.
 //!
-//! The network may deliver an old message again (`redelivery`), also to a process that has
-//! restarted since. Therefore an answer names its request: items name the request to send again,
-//! a welcome the incarnation that said hello. A command names the term of its sender. The replicas
-//! of an instance lead in turn, each in terms of its own.
+//! The network may redeliver an old message (`redelivery`), even to a process that has restarted
+//! since. Every response therefore identifies its request: items carry the id of the resend
+//! request, and a welcome carries the incarnation that sent the hello. A command carries its
+//! sender's term. No two replicas of an instance lead in the same term.
 
 use super::ids::{ChannelId, InstanceId, NodeId, Term};
 use super::tuple::Positions;
@@ -11,7 +11,7 @@ use super::tuple::Positions;
 /// A message between neighbours, or between replicas, that does not depend on the strategy.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Link {
-    /// From a primary to its standby: the sender lives and leads in this term.
+    /// From a primary to its standby: the sender is alive and leads in this term.
     Heartbeat {
         /// The sender's term.
         term: Term,
@@ -36,7 +36,7 @@ pub enum Link {
         instance: InstanceId,
         /// The new primary.
         node: NodeId,
-        /// Its term, larger than all before.
+        /// The new primary's term, larger than all earlier terms.
         term: Term,
         /// To an upstream neighbour: a request to send items again.
         resend: Option<Request>,
@@ -53,8 +53,8 @@ pub enum Link {
         /// all, the receiver knows what to request from its successor.
         until: Positions,
     },
-    /// Answer to a take-over upstream, with deduplication by handshake, or to the hello of a
-    /// source: send everything from these positions on, and nothing before.
+    /// Answer to a failover upstream, with deduplication by handshake, or to the hello of a source:
+    /// send everything from these positions on, and nothing before.
     Wanted {
         /// The channel.
         channel: ChannelId,
@@ -95,7 +95,7 @@ pub enum Link {
         channel: ChannelId,
         /// The checkpoint.
         number: u64,
-        /// Whether it can.
+        /// Whether the sink has prepared the outputs.
         prepared: bool,
     },
     /// To a transactional sink: this checkpoint is complete. Commit all outputs up to it.
@@ -106,7 +106,7 @@ pub enum Link {
         number: u64,
     },
     /// To a transactional sink, before any output of a new term: the writer has restored a
-    /// checkpoint. Commit all outputs up to it and delete the others, which will come again.
+    /// checkpoint. Commit all outputs up to it and abort the rest, which will be recomputed.
     Resume {
         /// The channel on which the outputs come.
         channel: ChannelId,
@@ -117,8 +117,8 @@ pub enum Link {
         /// The incarnation of the sink that this is for.
         answers: u32,
     },
-    /// From a transactional sink: outputs were not committed in time, and the sink has given them
-    /// up. It takes no others in this term.
+    /// From a transactional sink: a transaction timed out and was aborted. The sink accepts no more
+    /// outputs in this term.
     Expired {
         /// The channel on which the outputs came.
         channel: ChannelId,
@@ -130,24 +130,24 @@ pub enum Link {
 /// A new primary requests retained items of a channel.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Request {
-    /// Which channel.
+    /// The channel whose items are requested.
     pub channel: ChannelId,
     /// The requested part of its log.
     pub which: Resend,
-    /// Its answer names this id.
+    /// The id that the response carries.
     pub id: RequestId,
 }
 
-/// The name of a request. It is unique among those of all primaries of an instance.
+/// The id of a request, unique across all primaries of an instance.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct RequestId {
     /// The term of the primary that makes the request.
     pub term: Term,
-    /// Counts its requests on one channel, from 1.
+    /// The sequence number of the request on its channel, from 1.
     pub number: u32,
 }
 
-/// The sender's state when it sent an item. With it the receiver refuses items of a replaced
+/// The sender's state when it sent an item. The receiver uses it to reject items from a replaced
 /// primary, and items that were sent before a request was answered.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct SenderStamp {
@@ -157,10 +157,10 @@ pub struct SenderStamp {
     pub answered: RequestId,
 }
 
-/// The items that a new primary requests again.
+/// The items that a new primary asks upstream to resend.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Resend {
-    /// None: the stream continues with the next item.
+    /// No items: the stream continues with the next one.
     Nothing,
     /// All retained items.
     All,

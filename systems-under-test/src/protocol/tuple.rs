@@ -112,7 +112,7 @@ impl Positions {
         position < self.get(stream)
     }
 
-    /// Whether every bound of `other` is at or before ours.
+    /// Whether every bound of `other` is at or before the same stream's bound in `self`.
     pub fn includes(&self, other: &Positions) -> bool {
         other.iter().all(|(stream, position)| position <= self.get(stream))
     }
@@ -190,18 +190,19 @@ impl Serialize for Positions {
     }
 }
 
-/// Receivers deduplicate and acknowledge by it. It is derived from the input, so an output that a
-/// restarted operator computes again has the same id.
+/// The id by which receivers deduplicate and acknowledge a tuple. It is derived from the input, so
+/// a recomputed output has the same id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct DeliveryId {
     /// The path from the source.
     pub stream: StreamId,
-    /// The place within that path.
+    /// The position within that stream.
     pub position: Position,
 }
 
-/// The judge compares outputs by it. The operator chooses it by meaning ("origin DTW, week 3"), not
-/// by the input that caused the output: after a gap another input may close a window.
+/// The id by which the judge compares outputs. The operator derives it from the output's meaning
+/// ("origin DTW, week 3"), not from the input that caused it: after a gap, another input may close
+/// a window.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 pub struct SemanticId {
     /// Which of the operator's kinds of output; the pipeline names them.

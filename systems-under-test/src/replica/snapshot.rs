@@ -6,10 +6,10 @@ use crate::plan::Plan;
 use crate::protocol::{Cause, ChannelId, Positions, Tuple};
 use serde::{Deserialize, Serialize};
 
-/// The state of one replica, or what changed in it.
+/// A full or incremental snapshot of one replica's state.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Snapshot {
-    /// The state of the operator, or its changes since the cut before.
+    /// The operator's state, or its changes since the previous snapshot.
     pub state: State,
     /// The inputs that the operator's state contains.
     pub inputs: InboxState,

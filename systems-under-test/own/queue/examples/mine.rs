@@ -1,4 +1,4 @@
-//! The command `aftermath` with the queue:
+//! The `aftermath` command with the queue registered:
 //!
 //! `cargo run --release --example mine -- run queue/queue.toml`
 

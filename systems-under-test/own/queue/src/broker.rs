@@ -1,4 +1,4 @@
-//! A broker: it leads, or it follows the other one.
+//! A broker, which is either the leader or the follower.
 
 use crate::{BEAT, PATIENCE, PORT};
 use aftermath_net::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
@@ -13,10 +13,10 @@ use tokio::time::{sleep, timeout};
 type Reader = Lines<BufReader<OwnedReadHalf>>;
 type Writer = OwnedWriteHalf;
 
-/// The follower gets messages in batches, one every so often.
+/// The interval at which batches are replicated to the follower.
 const BATCH: Duration = Duration::from_millis(10);
 
-/// The two decisions on which the promise of the queue rests.
+/// The two design decisions that the queue's guarantee depends on.
 #[derive(Clone, Copy, Debug)]
 pub struct Settings {
     /// A publisher gets its `ok` after the follower has the message, not before.
@@ -38,7 +38,7 @@ struct Broker {
     state: watch::Sender<State>,
 }
 
-/// Runs a broker for ever. `first`: it leads when both are new.
+/// Runs a broker forever. `first` makes it the initial leader.
 pub async fn serve(peer: &str, first: bool, settings: Settings) -> io::Result<()> {
     let broker = Arc::new(Broker { settings, state: watch::Sender::default() });
     let listener = TcpListener::bind(("0.0.0.0", PORT)).await?;
@@ -60,7 +60,7 @@ impl Broker {
             if followed.is_ok() || first && nobody_leads {
                 self.state.send_modify(|state| state.leads = true);
                 if let Ok(mut old_leader) = followed {
-                    // It may only have been slow, and reads this when it goes on.
+                    // The old leader may only have been slow; it reads this when it resumes.
                     let _ = old_leader.write_all(b"step down\n").await;
                 }
                 let _ = self.state.subscribe().wait_for(|state| !state.leads).await;
@@ -69,7 +69,7 @@ impl Broker {
         }
     }
 
-    /// Copies the log of the peer until that falls silent. An error: the peer does not lead.
+    /// Replicates the peer's log until the peer times out. Fails if the peer is not the leader.
     async fn follow(&self, peer: &str) -> io::Result<Writer> {
         let stream = timeout(PATIENCE, TcpStream::connect((peer, PORT))).await??;
         let (read, mut write) = stream.into_split();
@@ -120,7 +120,7 @@ impl Broker {
         copied.unwrap_or(state.log.len())
     }
 
-    /// Takes a message. False if this broker has stepped down before the message was safe.
+    /// Appends a message. Returns false if this broker stepped down before the message was safe.
     async fn publish(&self, message: &str) -> bool {
         self.state.send_modify(|state| state.log.push(message.to_string()));
         let number = self.state.borrow().log.len();
@@ -162,7 +162,7 @@ impl Broker {
         Ok(())
     }
 
-    /// Sends messages from a number on, as far as `until` allows, and a beat when there are none.
+    /// Sends messages from an offset, as far as `until` allows, and heartbeats while idle.
     async fn send_log(
         &self,
         write: &mut Writer,

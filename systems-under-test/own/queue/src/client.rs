@@ -7,7 +7,7 @@ use std::io::{self, ErrorKind};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::time::{sleep, timeout};
 
-/// Publishes a message: asks one broker after the other until one has it for certain.
+/// Publishes a message, trying each broker in turn until one acknowledges it.
 pub async fn publish(brokers: &[&str], message: impl Display) -> io::Result<()> {
     for broker in brokers.iter().cycle().take(40) {
         let asked = async {
@@ -26,8 +26,7 @@ pub async fn publish(brokers: &[&str], message: impl Display) -> io::Result<()> 
     Err(ErrorKind::TimedOut.into())
 }
 
-/// Consumes messages for ever, from the broker that leads. After a change of brokers it goes on
-/// with the next number.
+/// Consumes messages from the leader forever. After a failover it resumes at the next offset.
 pub async fn consume(brokers: &[&str], mut each: impl FnMut(&str)) -> io::Result<()> {
     let mut next = 0;
     for broker in brokers.iter().cycle() {

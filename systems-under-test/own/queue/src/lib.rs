@@ -1,9 +1,9 @@
-//! A message queue on two brokers. One leads and takes messages; the other follows it with a copy,
-//! and leads when the first falls silent.
+//! A message queue on two brokers. The leader accepts messages; the follower replicates them and
+//! takes over when the leader's heartbeats stop.
 //!
-//! The protocol has lines of text. A client sends `publish MESSAGE` and gets `ok`, or it sends
-//! `consume N` and gets all messages from the Nth on. A broker that does not lead answers
-//! `not leader`, and the client asks the other one.
+//! The protocol is line-based. A client sends `publish MESSAGE` and gets `ok`, or it sends
+//! `consume N` and gets all messages from offset N. A follower answers `not leader`, and the client
+//! tries the other broker.
 
 mod broker;
 mod client;
@@ -15,8 +15,8 @@ use std::time::Duration;
 
 const PORT: u16 = 7000;
 
-/// A broker that has nothing to say sends a beat this often.
+/// The heartbeat interval of an idle broker.
 const BEAT: Duration = Duration::from_millis(50);
 
-/// A broker that has said nothing for so long is taken for dead.
+/// The timeout after which a silent broker is considered dead.
 const PATIENCE: Duration = Duration::from_millis(200);

@@ -1,5 +1,5 @@
-//! The queue with each of its two decisions taken wrongly. Messages are lost when the leader
-//! crashes, or stands still for a while.
+//! The queue with each of its two design decisions made wrongly. Messages are lost when the leader
+//! crashes or is paused.
 
 mod system;
 
@@ -25,6 +25,6 @@ fn under_a_crash_it_must_not_answer_before_the_follower_has_the_message() {
 fn under_a_pause_the_old_leader_must_step_down() {
     let queue = Scenario::of(queue()).claims(Guarantee::AtLeastOnce);
     let results = queue.fault("pause", "a", "1s..2s", "500ms").run();
-    // One that answers early loses the messages that the new leader does not have.
+    // A leader that acknowledges early loses the messages that the new leader does not have.
     assert_eq!(broken(&results), ["answers-early", "never-steps-down"]);
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// Writes a number: asks one node after the other until one has committed it.
+/// Writes a number, trying each node in turn until one commits it.
 pub async fn write(number: u64) -> Result<(), Error> {
     for node in NODES.iter().cycle().take(60) {
         let patience = Duration::from_millis(300);
@@ -18,7 +18,7 @@ pub async fn write(number: u64) -> Result<(), Error> {
     Err("no node has committed it".into())
 }
 
-/// Reads for ever from the leader, and tells each number when it is there for the first time.
+/// Reads from the leader forever, and reports each number when it first appears.
 pub async fn watch(mut each: impl FnMut(u64)) -> Result<(), Error> {
     let mut known = BTreeSet::new();
     let mut peers = NODES.map(Peer::new).into_iter().collect::<std::collections::VecDeque<_>>();

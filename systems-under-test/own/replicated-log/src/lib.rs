@@ -25,6 +25,6 @@ enum Ask {
     Install(InstallSnapshotRequest<TypeConfig>),
     /// From a client: commit this number.
     Write(u64),
-    /// From a client: tell all committed numbers.
+    /// From a client: return all committed numbers.
     Read,
 }

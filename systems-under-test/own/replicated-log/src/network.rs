@@ -19,7 +19,7 @@ use tokio::time::timeout;
 
 type Failed<E = Infallible> = RPCError<u64, (), RaftError<u64, E>>;
 
-/// A connection to a node, which is made when it is needed.
+/// A connection to a node, opened on demand.
 pub struct Peer {
     node: u64,
     stream: Option<BufReader<TcpStream>>,
@@ -35,7 +35,7 @@ impl Peer {
         ask: &Ask,
         patience: Duration,
     ) -> io::Result<T> {
-        // A connection whose request is given up half-way is not used again.
+        // A connection whose request was cancelled is not reused.
         let stream = self.stream.take();
         let node = format!("node-{}", self.node);
         let asked = async {

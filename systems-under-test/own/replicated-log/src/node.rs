@@ -19,7 +19,7 @@ impl Default for Store {
     }
 }
 
-/// Runs a node for ever. `leads` is called when it becomes the leader.
+/// Runs a node forever. `leads` is called when it becomes the leader.
 pub async fn serve(id: u64, store: Store, leads: impl Fn() + Send + 'static) -> Result<(), Error> {
     let config = Config {
         heartbeat_interval: 50,

@@ -1,4 +1,4 @@
-//! The command `aftermath` with both strategies of this crate. The tutorial calls it `mine`.
+//! The `aftermath` command with both strategies of this crate. The tutorial calls it `mine`.
 
 mod forgetful;
 

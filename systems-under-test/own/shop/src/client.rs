@@ -11,7 +11,7 @@ use tokio::time::{sleep, timeout};
 
 pub(crate) type Error = Box<dyn std::error::Error + Send + Sync>;
 
-/// Orders something, and asks again when the shop does not answer.
+/// Places an order, and retries if the shop does not respond.
 pub async fn buy(order: u64) -> Result<(), Error> {
     for _ in 0..15 {
         let asked = ask(Method::POST, "shop", format!("/orders/{order}"));

@@ -1,5 +1,5 @@
-//! A shop that takes orders over HTTP and has a bank charge for each. A client that gets no answer
-//! asks again, so the shop must recognise an order that it has charged.
+//! A shop that takes orders over HTTP and charges each through a bank. A client that gets no
+//! response retries, so charging must be idempotent.
 
 mod client;
 
@@ -15,26 +15,26 @@ use std::io;
 use std::sync::{Arc, Mutex};
 use tokio::sync::OnceCell;
 
-/// The decisions on which the promise of the shop rests.
+/// The design decisions that the shop's guarantee depends on.
 #[derive(Clone, Copy, Debug)]
 pub struct Settings {
     pub orders: Orders,
-    /// The charge is finished also when the client has hung up. Otherwise axum drops the handler,
-    /// and with it the note that the bank was asked.
+    /// The charge completes even if the client disconnects. Otherwise axum cancels the handler, and
+    /// the shop never records that it called the bank.
     pub finishes: bool,
-    /// The bank is asked first whether it has charged for the order. Otherwise a shop that was
-    /// started again charges for those that it has forgotten.
+    /// The shop first asks the bank whether the order was charged. Otherwise a restarted shop
+    /// charges again for orders that it has forgotten.
     pub checks: bool,
 }
 
-/// How the shop treats an order that comes again.
+/// How the shop handles a retried order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Orders {
-    /// As a new one.
+    /// The retry is treated as a new order.
     Forgotten,
-    /// It is not charged if the first charge has succeeded.
+    /// The retry is not charged if the first charge has succeeded.
     LookedUp,
-    /// It waits for the first charge.
+    /// The retry waits for the first charge.
     Awaited,
 }
 
@@ -44,7 +44,7 @@ struct Shop {
     charges: Arc<Mutex<BTreeMap<u64, Arc<OnceCell<()>>>>>,
 }
 
-/// Runs the shop for ever.
+/// Runs the shop forever.
 pub async fn serve(settings: Settings) -> io::Result<()> {
     let shop = Shop { settings, charges: Arc::default() };
     let app = Router::new().route("/orders/{order}", post(take)).with_state(shop);

@@ -1,5 +1,5 @@
-//! The shop while clients cannot reach it for a time, and while its process is dead. Of six ways to
-//! treat their second requests, one charges each order once in both cases.
+//! The shop under a partition from its clients and under a process crash. Of six ways to handle
+//! retries, one charges each order exactly once in both cases.
 
 mod system;
 
@@ -10,7 +10,7 @@ fn shop_that_charges_once() -> ServiceScenario {
     Scenario::of(shop()).claims(Guarantee::ExactlyOnce).seeds(0..5)
 }
 
-/// The variants that break the promise in a seed.
+/// The variants that break the guarantee for some seed.
 fn broken(scenario: &ServiceScenario) -> Vec<String> {
     let results = scenario.run();
     let broken = results.records().iter().filter(|record| record.status != Status::Held);

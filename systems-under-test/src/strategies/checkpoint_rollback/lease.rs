@@ -14,8 +14,8 @@ use crate::protocol::{Effects, Event, SaveKey};
 
 /// The points that coordinators mark if there are two.
 pub(super) const POINTS: &[Point] = &[
-    Point::of_coordinators("elected", "the coordinator that stood by has the lease and leads"),
-    Point::of_coordinators("deposed", "a coordinator's lease has run out, and it starts again"),
+    Point::of_coordinators("elected", "the standby coordinator has acquired the lease and leads"),
+    Point::of_coordinators("deposed", "a coordinator's lease has expired, and it restarts"),
 ];
 
 /// One of the machines.

@@ -14,34 +14,34 @@ pub(super) const OPTIONS: [OptionDoc; 5] = [
         name: "restart",
         kind: OptionKind::Choice(&["at-once", "fixed-delay", "exponential-delay", "failure-rate"]),
         default: "at-once",
-        doc: "how a region restarts: at once, on machines that live; or after a delay, and also on a \
-              machine that has failed and has not been silent for long",
+        doc: "restart policy: immediately, on live machines; or after a delay, possibly on a \
+              failed machine whose heartbeats have not timed out yet",
     },
     OptionDoc {
         name: "restart_delay",
         kind: OptionKind::Duration,
         default: "1s",
-        doc: "time before a restart; with exponential-delay before the first, and half as much again \
-              before each further one",
+        doc: "delay before a restart; with exponential-delay, the initial delay, which grows by \
+              a factor of 1.5 per attempt",
     },
     OptionDoc {
         name: "restart_delay_max",
         kind: OptionKind::Duration,
         default: "60s",
-        doc: "longest time before a restart, with exponential-delay",
+        doc: "maximum delay before a restart, with exponential-delay",
     },
     OptionDoc {
         name: "restart_attempts",
         kind: OptionKind::Number(0, 1_000_000),
         default: "10",
-        doc: "restarts before the region fails for good: in all with fixed-delay, within \
+        doc: "restarts before the region fails permanently: in total with fixed-delay, within \
               restart_window with failure-rate",
     },
     OptionDoc {
         name: "restart_window",
         kind: OptionKind::Duration,
         default: "60s",
-        doc: "the time in which failure-rate counts restarts",
+        doc: "the interval over which failure-rate counts restarts",
     },
 ];
 

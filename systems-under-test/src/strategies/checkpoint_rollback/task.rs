@@ -16,7 +16,7 @@ pub(super) const POINTS: &[Point] = &[
     Point::of_replicas("checkpoint-cut", "a task is about to save its part of a checkpoint"),
     Point::of_replicas("checkpoint-stored", "a task's part of a checkpoint is durable"),
     Point::of_replicas("restored", "a task has loaded its part and waits for the others"),
-    Point::of_replicas("took-over", "all have restored: a task goes on in a new term"),
+    Point::of_replicas("took-over", "all tasks have restored, and a task resumes in a new term"),
 ];
 
 /// How a region takes checkpoints.

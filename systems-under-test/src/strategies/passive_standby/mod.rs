@@ -7,15 +7,16 @@
 //! checkpoint may upstream delete the inputs that it covers. When the primary dies, the standby
 //! continues from the last checkpoint and asks upstream to send again from there.
 //!
-//! A checkpoint that the storage refuses is dropped: it is neither confirmed nor applied, and the
+//! A checkpoint whose write fails is dropped: it is neither confirmed nor applied, and the
 //! next one is full.
 //!
 //! With `ship_output_log = "resend"` a checkpoint also holds all outputs that a receiver may still
 //! request. These include acknowledged ones, because a receiver that is rolled back requests them
 //! again.
 //!
-//! Claims: exactly once with deduplication at the receivers, repeating duplicates without, for
-//! every deterministic operator; nothing for arbitrary ones, whose re-computation may differ.
+//! Claims: exactly once with deduplication at the receivers, duplicates with the same values
+//! without it, for every deterministic operator; nothing for arbitrary ones, whose recomputation
+//! may differ.
 //!
 //! Costs: state bytes per M (every entry that changed), one confirmation, acknowledgement and trim
 //! per M and hop; the shipped output log, if any.
@@ -23,7 +24,7 @@
 //! Cannot survive: a second failure of the pair before a returning standby has been sent a full
 //! checkpoint; failures of two neighbouring operators within one repair time, unless the output log
 //! is shipped (`ship_output_log = "resend"`). Without it, two kinds of outputs are lost: those that
-//! a neighbour requests again after its own roll-back, and those that are still in the queue of a
+//! a neighbour requests again after its own rollback, and those that are still in the queue of a
 //! link when the standby takes over.
 
 mod pair;
@@ -37,7 +38,7 @@ use pair::CheckpointedPair;
 /// The strategy's line in the list.
 pub const ENTRY: StrategyEntry = StrategyEntry {
     name: "passive-standby",
-    summary: "a standby is sent the state: it continues from the last checkpoint",
+    summary: "the primary sends checkpoints to a standby, which resumes from the last one",
     options: &[
         OptionDoc {
             name: "store_at",
@@ -49,13 +50,15 @@ pub const ENTRY: StrategyEntry = StrategyEntry {
             name: "ship_output_log",
             kind: OptionKind::Choice(&["no", "resend"]),
             default: "no",
-            doc: "whether checkpoints carry the outputs that downstream may still ask for, to be sent again after a take-over",
+            doc: "whether checkpoints include the outputs that downstream may still request, so \
+                  that they can be resent after a failover",
         },
         OptionDoc {
             name: "ack_phase",
             kind: OptionKind::Duration,
             default: "",
-            doc: "how much later than checkpoints the acknowledgements on this operator's edges come; drawn if not set",
+            doc: "offset of the acknowledgements on this operator's edges from its checkpoints; \
+                  random if not set",
         },
     ],
     points: &[Membership::POINTS, PAIR_COMPLETE, CHECKPOINTS, REFUSED],
@@ -124,16 +127,16 @@ impl Strategy for PassiveStandby {
         }
         let promised = situation.planted == Some(Bug::UnshippedLogPromised);
         if repair.upstream && !promised {
-            return Answer::NotCovered("the neighbour upstream had lost what it had sent");
+            return Answer::NotCovered("the upstream neighbour had lost what it had sent");
         }
         if repair.downstream && !self.ship_output_log && !promised {
-            return Answer::NotCovered("a neighbour was under repair and no output log is shipped");
+            return Answer::NotCovered("a neighbour was recovering and no output log is shipped");
         }
         if situation.overtaken && !self.ship_output_log {
-            return Answer::NotCovered("outputs on their way were overtaken by the successor");
+            return Answer::NotCovered("outputs in flight were lost in the failover");
         }
         if situation.class == OperatorClass::Arbitrary {
-            return Answer::NotCovered("an arbitrary operator may re-compute differently");
+            return Answer::NotCovered("a nondeterministic operator may recompute other values");
         }
         Answer::Claim(Claim::repeating(situation))
     }

@@ -1,4 +1,4 @@
-//! The three example services, each in the variant that keeps its promise.
+//! The three example services, each in its correct variant.
 
 mod outcomes;
 mod same_seed;
@@ -12,15 +12,15 @@ mod shop_system;
 
 use aftermath::{Guarantee, Scenario, ServiceEntry, ServiceScenario};
 
-/// A service, and where faults hit it.
+/// A service and its fault targets.
 struct Example {
     service: ServiceEntry,
     claims: Guarantee,
     /// The host that serves clients.
     host: &'static str,
-    /// Between the client and a host.
+    /// The link between the client and a host.
     link: &'static str,
-    /// From host to host.
+    /// A link between two hosts.
     inner_link: &'static str,
 }
 

@@ -1,4 +1,4 @@
-//! Each run has a process of its own, and two runs of a seed are the same to the last packet.
+//! Each run has its own process, and two runs of a seed are identical down to the last packet.
 
 use super::examples;
 
@@ -14,7 +14,7 @@ fn the_same_seed_gives_the_same_run_in_another_process() {
             .scenario()
             .fault("message-loss", example.link, "600ms", "500ms")
             .fault("process-crash", example.host, "700ms..1200ms", "300ms")
-            // The wait for late outputs is in no hash, and would take most of the time.
+            // The wait for late outputs does not affect any hash, and would take most of the time.
             .drain_within(std::time::Duration::from_secs(1))
             .seeds(0..seeds);
         let (first, second) = (scenario.run(), scenario.run());

@@ -23,7 +23,7 @@ const VARIANTS: [(&str, Settings); 6] = [
     ("checked", Settings { orders: Orders::Awaited, finishes: true, checks: true }),
 ];
 
-/// Tells each charge that the shop asks for, and whether there was one.
+/// Reports each charge that the shop requests, and answers whether an order was charged.
 async fn bank(sink: Sink) -> std::io::Result<()> {
     let charged: Arc<Mutex<BTreeSet<u64>>> = Arc::default();
     let known = Arc::clone(&charged);
@@ -33,7 +33,7 @@ async fn bank(sink: Sink) -> std::io::Result<()> {
     };
     let charge = move |Path(order): Path<u64>| async move {
         charged.lock().unwrap().insert(order);
-        // A bank takes its time, and finishes also if the shop has hung up.
+        // The bank is slow, and completes a charge even if the shop disconnects.
         let charge = async move {
             sleep(Duration::from_millis(200)).await;
             sink.output(order, "charged");
