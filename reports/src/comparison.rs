@@ -1,5 +1,5 @@
-//! The report of a comparison: outputs that another system wrote, beside those that should have
-//! come. The terminal, Markdown and the page show the same sentences and tables.
+//! The report of a comparison: outputs that another system wrote, compared with the expected ones.
+//! The terminal, Markdown and the page show the same sentences and tables.
 
 use crate::files::{self, RenderError, csv_text};
 use crate::grid::{BOLD, clean, paint};
@@ -36,7 +36,7 @@ struct Told {
     /// "orders.csv delivered every output at least once."
     said: String,
     badges: Vec<Badge>,
-    /// Whether the promise was kept; `None`: there was none.
+    /// Whether the guarantee held; `None`: none was claimed.
     verdict: Option<String>,
     broken: bool,
     tables: Vec<Table>,
@@ -55,7 +55,7 @@ struct Table {
 fn more(record: &Record, differences: &[Difference]) -> Vec<String> {
     let kinds = [
         (Checker::Lost, "lost"),
-        (Checker::Duplicate, "repeated"),
+        (Checker::Duplicate, "duplicated"),
         (Checker::WrongValue, "wrong"),
         (Checker::Unexpected, "unexpected"),
     ];
@@ -73,13 +73,13 @@ fn tell(record: &Record, differences: &[Difference]) -> Told {
     let outcome = Outcome { wrong: counts.wrong > 0, ..Outcome::of(record) };
     let (mut said, mut badges) = (verb(outcome), outcome.badges());
     if counts.unexpected > 0 {
-        let outputs = plural(counts.unexpected, "output");
-        said += &format!(", and added {outputs} that nobody expected");
+        let outputs = plural(counts.unexpected, "unexpected output");
+        said += &format!(", and added {outputs}");
         badges.push(UNEXPECTED);
     }
     let numbers = [
         ("expected", counts.expected),
-        ("came", counts.delivered),
+        ("delivered", counts.delivered),
         ("lost", counts.lost),
         ("duplicates", counts.duplicates),
         ("wrong", counts.wrong),
@@ -108,11 +108,11 @@ fn tell(record: &Record, differences: &[Difference]) -> Told {
         said: format!("{} {said}.", record.run.strategy),
         badges,
         verdict: match &record.claimed {
-            _ if broken => Some(format!("✕ BROKEN PROMISE: {}", record.reasons.join("; "))),
+            _ if broken => Some(format!("✕ GUARANTEE BROKEN: {}", record.reasons.join("; "))),
             _ if record.status == Status::Inconclusive => {
                 Some(format!("? inconclusive: {}", record.reasons.join("; ")))
             }
-            Claimed::Guarantee(promise) => Some(format!("✓ {}: kept", guarantee(promise))),
+            Claimed::Guarantee(promise) => Some(format!("✓ {}: held", guarantee(promise))),
             Claimed::NotCovered(_) => None,
         },
         broken,

@@ -38,6 +38,7 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
         phases => titles(&PHASES),
         costs => titles(&COSTS),
         missing => cells::missing(report),
+        cross_checked => cells::cross_checked(report),
         warnings => report.warnings.clone(),
         real => rows.iter().any(Row::is_real),
     };
@@ -93,6 +94,7 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
         cases_beside => overview.columns.iter().map(|case| (*case).to_owned()).collect::<Vec<_>>(),
         lines => lines(report, &overview, cost::of(rows))?,
         cost => cost::of(rows).title,
+        simulated => !rows.iter().any(Row::is_real),
         commits => rows.iter().any(Row::commits),
         columns => titles(&columns),
         left_out => overview.left_out,
@@ -192,7 +194,7 @@ fn is_broken(report: &Report, row: &Row) -> bool {
     report.verdict_of(row) == Status::Broken
 }
 
-/// A broken promise or an unmet expectation, with the reason of its first run.
+/// A broken guarantee or an unmet expectation, with the reason of its first run.
 fn alert(report: &Report, row: &Row) -> Option<Value> {
     if !is_broken(report, row) {
         return None;
@@ -202,7 +204,7 @@ fn alert(report: &Report, row: &Row) -> Option<Value> {
     let reason = record.and_then(|record| record.reasons.first());
     let what = match reason {
         Some(reason) => format!("{reason} ({runs} of {})", plural(row.runs, "run")),
-        None => "an expectation about all runs does not hold".to_owned(),
+        None => "an expectation over all runs does not hold".to_owned(),
     };
     let title = record.map_or("Unmet expectation", cells::failure_title);
     Some(context! { row => format!("{}, {}", row.case, row.label()), what, title })
@@ -215,7 +217,7 @@ fn inconclusive(report: &Report, row: &Row) -> Option<String> {
     Some(format!("{}, {}: {why}", row.case, row.label()))
 }
 
-/// A run with its diagram and its steps in words; `None`: no fault struck.
+/// A run with its diagram and its steps in words; `None`: no fault was injected.
 fn picture(run: &RunIdentity, story: &Story) -> Result<Option<Value>, RenderError> {
     let Some(figure) = figures::of_run(run, story) else { return Ok(None) };
     let steps: Vec<Value> = steps(story)
@@ -237,10 +239,10 @@ fn one_case(rows: &[Row], cases: &[CaseResult]) -> Option<String> {
 /// The parts of recovery time, with their titles.
 const PHASES: [(Quantity, &str); 7] = [
     (Quantity::Down, "machine down"),
-    (Quantity::Detect, "unnoticed"),
+    (Quantity::Detect, "detecting"),
     (Quantity::Redirect, "redirecting"),
     (Quantity::Restore, "restoring"),
-    (Quantity::Replay, "computing again"),
+    (Quantity::Replay, "recomputing"),
     (Quantity::CatchUp, "catching up"),
     (Quantity::R2, "first new output (R2)"),
 ];
@@ -318,10 +320,19 @@ mod tests {
     }
 
     #[test]
+    fn cross_checked_runs_are_counted() {
+        let mut records = sample::three_strategies();
+        assert!(!render(&Report::of(&records, &[])).unwrap().contains("cross-checked"));
+        records[4].run.world = crate::record::BOTH.to_owned();
+        let page = render(&Report::of(&records, &[])).unwrap();
+        assert_eq!(page.matches("1 of 9 runs was cross-checked on turmoil.").count(), 1);
+    }
+
+    #[test]
     fn expectations_stand_with_their_scenario() {
         let cases = sample::three_strategies_cases();
         let page = render(&Report::of(&sample::three_strategies(), &cases)).unwrap();
         assert!(page.contains("passive.r2 = 639.000 ms within 1% or 2 tuples"));
-        assert!(!page.contains("Without a single run"));
+        assert!(!page.contains("Cases without runs"));
     }
 }

@@ -1,6 +1,5 @@
-//! The verdicts as JUnit XML, which every program that runs tests in bulk can read: one suite a
-//! scenario, one test a case and strategy. It says nothing of wall time or host, so the same runs
-//! give the same bytes.
+//! The verdicts as JUnit XML, for CI test viewers: one suite per scenario, one test per case and
+//! strategy. It says nothing of wall time or host, so the same runs give the same bytes.
 
 use crate::cells::{self, claimed, statuses};
 use crate::explain::explain;
@@ -91,7 +90,7 @@ fn against(lines: &[String], kind: &str) -> TestCaseStatus {
 fn status(report: &Report, row: &Row) -> TestCaseStatus {
     if let Some(replay) = &row.differ {
         let error = TestCaseStatus::non_success(NonSuccessKind::Error);
-        let text = format!("This is a bug of aftermath.\nreplay: {replay}\n");
+        let text = format!("This is a bug in aftermath.\nreplay: {replay}\n");
         return said(error, "the two worlds differ", "worlds-differ", &text);
     }
     match report.verdict_of(row) {
@@ -134,14 +133,16 @@ fn reason(report: &Report, row: &Row) -> String {
         let check = report.case_of(row)?.checks.iter().find(|check| !check.held)?;
         Some(words::failed_check(check))
     };
-    of_run.or_else(of_case).unwrap_or_else(|| "not as the case expects".to_owned())
+    of_run
+        .or_else(of_case)
+        .unwrap_or_else(|| "the result differs from what the case expects".to_owned())
 }
 
-/// The promised and the observed guarantee, the checks that failed, and the first broken runs with
+/// The claimed and the observed guarantee, the checks that failed, and the first broken runs with
 /// their replay commands.
 fn evidence(report: &Report, row: &Row) -> String {
     let mut text = format!(
-        "{}\npromised: {}\nhappened: {}\n",
+        "{}\nclaimed: {}\nobserved: {}\n",
         statuses(row),
         claimed(row),
         row.observed_words()
@@ -188,7 +189,7 @@ fn properties(row: &Row) -> Vec<Property> {
     if row[Quantity::Stopped].n > 0 {
         let mean = cells::cell(row, Quantity::Stopped);
         let clock = if row.is_real() { "" } else { "virtual time, " };
-        list.push(Property::new(format!("output stopped for ({clock}mean)"), mean));
+        list.push(Property::new(format!("downtime ({clock}mean)"), mean));
     }
     list
 }

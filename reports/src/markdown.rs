@@ -25,6 +25,9 @@ pub fn render(report: &Report) -> String {
     if let Some(missing) = cells::missing(report) {
         page.add(&format!("{}\n\n", escaped(&missing)));
     }
+    if let Some(sentence) = cells::cross_checked(report) {
+        page.add(&format!("{sentence}\n\n"));
+    }
     for warning in &report.warnings {
         page.add(&format!("**Warning:** {}\n\n", escaped(warning)));
     }
@@ -62,9 +65,9 @@ fn against(check: &BaselineCheck) -> String {
     }
     let told = list(&check.changed);
     text += &match (check.fails, told.is_empty()) {
-        (true, _) => format!("### ❌ Another than in the baseline\n\n{told}\n"),
-        (false, true) => "Nothing is another than in the baseline.\n\n".to_string(),
-        (false, false) => format!("### In words, beside the baseline\n\n{told}\n"),
+        (true, _) => format!("### ❌ Changed since the baseline\n\n{told}\n"),
+        (false, true) => "No changes since the baseline.\n\n".to_string(),
+        (false, false) => format!("### Notes on the comparison with the baseline\n\n{told}\n"),
     };
     text
 }
@@ -88,7 +91,7 @@ impl Page {
     fn finish(self) -> String {
         let mut text = self.text;
         if self.full {
-            text += "\nThe rest does not fit in here; it is in `report.html`.\n";
+            text += "\nThe rest does not fit here; see `report.html`.\n";
         }
         text.truncate(text.trim_end().len());
         text + "\n"
@@ -133,7 +136,7 @@ fn table(report: &Report, rows: &[Row]) -> String {
     let mut text = String::new();
     let titles = ["case", "strategy", "outcome"].into_iter();
     let columns = cells::columns(rows);
-    let titles = titles.chain(columns.iter().map(|(_, title)| *title)).chain(["promise"]);
+    let titles = titles.chain(columns.iter().map(|(_, title)| *title)).chain(["guarantee"]);
     text += &line(titles.map(str::to_owned));
     text += &format!("|---|---|---|{}---|\n", "--:|".repeat(columns.len()));
     for row in rows.iter().take(ROWS_MAX) {
@@ -168,7 +171,7 @@ fn setting(rows: &[Row]) -> String {
         text += &item(&format!("{section}: {keys}"));
     }
     if !setting.own.is_empty() {
-        text += "\n<details><summary>What cases have of their own</summary>\n\n";
+        text += "\n<details><summary>Settings that differ by case</summary>\n\n";
         for (case, sections) in &setting.own {
             let sections = sections.iter().map(|(section, keys)| format!("{section}: {keys}"));
             let sections: Vec<_> = sections.collect();
@@ -283,8 +286,22 @@ mod tests {
         assert!(!text.contains("What was run") && text.contains("does not fit"));
         let text = render(&Report::of(&records[1..3], &[]));
         let own = format!("- 2: fault: 2{}\n", "x".repeat(300));
-        assert!(text.contains("What cases have of their own") && text.contains(&own), "{text}");
+        assert!(text.contains("Settings that differ by case") && text.contains(&own), "{text}");
         assert!(text.contains("- timing: heartbeat = \"100ms\", misses = 2\n"), "{text}");
+    }
+
+    #[test]
+    fn cross_checked_runs_are_counted_in_any_order_of_shards() {
+        let mut records: Vec<_> =
+            (0..200).map(|seed| sample::record("s", "c", "a", seed)).collect();
+        assert!(!render(&Report::of(&records, &[])).contains("cross-checked"));
+        for record in records.iter_mut().step_by(20) {
+            record.run.world = crate::record::BOTH.to_owned();
+        }
+        let whole = render(&Report::of(&records, &[]));
+        assert!(whole.contains("\n\n10 of 200 runs were cross-checked on turmoil.\n\n"), "{whole}");
+        records.sort_by_key(|record| std::cmp::Reverse(record.run.seed % 3));
+        assert_eq!(render(&Report::of(&records, &[])), whole);
     }
 
     #[test]

@@ -138,8 +138,8 @@ pub fn csv(search: &Search) -> String {
     files::csv(["case", "strategy", setting, "runs", "found", "measured", &mean], points)
 }
 
-/// For a terminal: up to which value the answer holds, and from which on another. A note tells
-/// where it changes several times.
+/// For a terminal: up to which value the answer holds, and from which on another. A note says where
+/// it changes several times.
 pub fn table(search: &Search) -> String {
     let row = |curve: &Curve| vec![curve.case.clone(), curve.strategy.clone(), answer(curve)];
     let rows: Vec<Vec<String>> = search.curves.iter().map(row).collect();

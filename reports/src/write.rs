@@ -267,7 +267,7 @@ mod tests {
         fs::remove_dir_all(&dir).unwrap();
         fs::write(&dir, "a file").unwrap();
         let error = write_all(&dir, &[], &[]).unwrap_err().to_string();
-        assert!(error.contains("the folder cannot be made: "), "{error}");
+        assert!(error.contains("cannot create the folder: "), "{error}");
         fs::remove_file(dir).unwrap();
     }
 }

@@ -29,8 +29,8 @@ pub const COLUMNS: [(Quantity, &str); 5] = [
     (Quantity::Lost, "lost"),
     (Quantity::Duplicates, "duplicates"),
     (Quantity::Wrong, "wrong"),
-    (Quantity::Stopped, "output stopped"),
-    (Quantity::NormalAgain, "normal again after"),
+    (Quantity::Stopped, "downtime"),
+    (Quantity::NormalAgain, "recovery time"),
 ];
 
 /// The columns of these rows. Latency is among them as soon as a sink commits outputs: it is the
@@ -48,7 +48,7 @@ pub fn latency(line: &[&Row]) -> String {
     all.join(" / ")
 }
 
-/// Values that stay wrong are never normal again.
+/// The recovery time of a row whose values stay wrong.
 pub const NEVER: &str = "never";
 
 /// A number of a row as a cell of a table: the mean over its runs, or over those with any harm. A
@@ -75,7 +75,7 @@ pub fn cell(row: &Row, quantity: Quantity) -> String {
         }
         None if spread.beyond > 0 => format!("> {}", in_unit(unit, bound)),
         None if quantity == Quantity::Stopped && row[Quantity::Delivered].total > 0 => {
-            "did not stop".to_owned()
+            "none".to_owned()
         }
         None => "-".to_owned(),
     }
@@ -87,7 +87,7 @@ pub fn range(row: &Row, quantity: Quantity) -> String {
     format!("{} to {}", number(row[quantity].min), number(row[quantity].max))
 }
 
-/// Whether a row kept its promise, in a few words, with the share of rejected inputs.
+/// Whether a row's guarantee held, in a few words, with the share of rejected inputs.
 pub fn promise(verdict: Status, row: &Row) -> String {
     let rejected = row.rejected_share().map(|share| format!("; {share} of inputs rejected"));
     kept(verdict, row) + &rejected.unwrap_or_default()
@@ -111,9 +111,9 @@ fn kept(verdict: Status, row: &Row) -> String {
         _ if held > 0 && row.is_real() => {
             format!("{promised}: broken in 0 of {}", plural(held, "run"))
         }
-        _ if held == row.runs => format!("{promised}: kept"),
-        _ if held > 0 => format!("{promised}: kept in {held} of {runs}"),
-        _ => "nothing is promised for this".to_owned(),
+        _ if held == row.runs => format!("{promised}: held"),
+        _ if held > 0 => format!("{promised}: held in {held} of {runs}"),
+        _ => "no guarantee is claimed for these faults".to_owned(),
     }
 }
 
@@ -133,8 +133,15 @@ pub fn missing(report: &Report) -> Option<String> {
     let planned = report.planned.filter(|planned| *planned > report.runs)?;
     let done = report.runs;
     Some(format!(
-        "{done} of {planned} runs are done; cases that lack runs are not judged as a whole"
+        "{done} of {planned} runs are done; cases with missing runs have no overall verdict"
     ))
+}
+
+/// "10 of 200 runs were cross-checked on turmoil."; `None` if no run was.
+pub fn cross_checked(report: &Report) -> Option<String> {
+    let checked: u64 = report.rows.iter().map(|row| row.cross_checked).sum();
+    let (runs, verb) = (plural(report.runs, "run"), if checked == 1 { "was" } else { "were" });
+    (checked > 0).then(|| format!("{checked} of {runs} {verb} cross-checked on turmoil."))
 }
 
 /// Notes without which the numbers of a row would mislead.
@@ -144,7 +151,7 @@ pub fn notes(row: &Row) -> Vec<String> {
     if late.beyond > 0 {
         let mean = if late.n > 0 { "; these are left out of the mean" } else { "" };
         notes.push(format!(
-            "outputs were still late at the end of {} of {}, after {} at least{mean}",
+            "outputs were still late at the end of {} of {}, after at least {}{mean}",
             late.beyond,
             plural(row.runs, "run"),
             time(late.beyond_bound as f64)
@@ -153,7 +160,7 @@ pub fn notes(row: &Row) -> Vec<String> {
     if row.untimed > 0 {
         let runs = plural(row.runs, "run");
         notes.push(format!(
-            "the computer was too busy to measure times in {} of {runs}",
+            "the machine was too busy to measure times in {} of {runs}",
             row.untimed
         ));
     }
@@ -166,12 +173,12 @@ pub fn notes(row: &Row) -> Vec<String> {
     let outdated = &row[Quantity::Outdated];
     if outdated.above_zero > 0 {
         let longest = time(outdated.max as f64);
-        notes.push(format!("rows of the table showed older values again, for up to {longest}"));
+        notes.push(format!("table rows went back to stale values for up to {longest}"));
     }
     let refused = row[Quantity::Refused].total as u64;
     if refused > 0 {
         let runs = plural(row.runs, "run");
-        notes.push(format!("{} in {runs} not accepted", plural(refused, "input")));
+        notes.push(format!("{} rejected in {runs}", plural(refused, "input")));
     }
     if row.is_of_service() && row.status == Status::Broken && row[Quantity::Lost].total > 0 {
         notes.push("if lost outputs would be retried after the run, raise `drain_within`".into());
@@ -186,10 +193,13 @@ pub fn notes(row: &Row) -> Vec<String> {
     }
     if row.unreached > 0 {
         let runs = plural(row.runs, "run");
-        notes.push(format!("a fault's point was never reached in {} of {runs}", row.unreached));
+        notes.push(format!(
+            "a fault's trigger point was never reached in {} of {runs}",
+            row.unreached
+        ));
     }
     if row.setting.is_none() {
-        notes.push("its runs were not all run with the same setting".to_owned());
+        notes.push("the settings differ between these runs".to_owned());
     }
     notes
 }
@@ -197,7 +207,7 @@ pub fn notes(row: &Row) -> Vec<String> {
 /// What kind of failure a broken run is.
 pub fn failure_title(record: &Record) -> &'static str {
     if broke_promise(record) {
-        "Broken promise"
+        "Guarantee broken"
     } else if record.checks.iter().any(|check| !check.held) {
         "Unmet expectation"
     } else {
@@ -205,7 +215,7 @@ pub fn failure_title(record: &Record) -> &'static str {
     }
 }
 
-/// Whether a broken run broke a promise, and not only an expectation of the scenario.
+/// Whether a broken run broke a guarantee, and not only an expectation of the scenario.
 pub fn broke_promise(record: &Record) -> bool {
     let unkept = match &record.claimed {
         Claimed::Guarantee(promise) => {

@@ -17,7 +17,7 @@ pub enum Checker {
     Expectation,
     /// The sums of the ledger do not add up.
     Ledger,
-    /// The run without faults differs from the answer computed from the input.
+    /// The reference run differs from the answer computed from the input.
     Reference,
     ConfirmedBeforeDurable,
     Pair,
@@ -35,7 +35,7 @@ impl Checker {
         Checker::Leader,
     ];
 
-    /// Its name in records.
+    /// The checker's name in records.
     pub fn name(self) -> &'static str {
         match self {
             Checker::Lost => "lost",

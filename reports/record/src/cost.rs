@@ -15,8 +15,8 @@ pub struct Cost {
 
 const TRAFFIC: Cost = Cost {
     quantity: Quantity::BytesPerHopPpm,
-    title: "extra traffic",
-    counted: "extra traffic, % of the data that a protected operator is sent",
+    title: "network overhead",
+    counted: "network overhead, % of the data sent to a protected operator",
     // As much again as the data itself.
     full: 1e6,
 };
@@ -24,7 +24,7 @@ const TRAFFIC: Cost = Cost {
 const CPU: Cost = Cost {
     quantity: Quantity::CpuPerOutput,
     title: "CPU per output",
-    counted: "CPU time of engine and consumer for each output, ms",
+    counted: "CPU time of engine and consumer per output, ms",
     full: 1.0,
 };
 

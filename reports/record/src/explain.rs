@@ -14,7 +14,7 @@ use serde::Serialize;
 pub struct Explanation {
     /// The name of the run within its scenario.
     pub name: String,
-    /// Each fault and its effects, also the faults that never struck.
+    /// Each fault and its effects, also the faults that were never injected.
     pub faults: Vec<String>,
     pub claimed: String,
     pub observed: String,
@@ -60,14 +60,14 @@ pub fn effects(fault: &Fault) -> String {
     if fault.met.is_empty() { "no effect".to_owned() } else { fault.met.join(", ") }
 }
 
-/// The settings and faults that the seed drew, so indented, to be pasted into the scenario.
+/// The settings and faults that the seed generated, as TOML indented by `indent` spaces.
 pub fn schedule(record: &Record, indent: usize) -> String {
     let Some(schedule) = &record.schedule else { return String::new() };
     let indent = " ".repeat(indent);
     let lines = schedule.lines().filter(|line| !line.is_empty()).map(clean);
     let lines: String = lines.map(|line| format!("{indent}  {line}\n")).collect();
     match lines.is_empty() {
-        true => format!("{indent}the swarm drew no fault\n"),
+        true => format!("{indent}the swarm generated no fault\n"),
         false => {
             let strategy = clean(&record.run.strategy);
             let drawn = [
@@ -78,7 +78,7 @@ pub fn schedule(record: &Record, indent: usize) -> String {
             let places = drawn.iter().filter(|(table, _)| schedule.contains(table));
             let places: Vec<_> = places.map(|(_, place)| *place).collect();
             let places = places.join(" and ");
-            format!("{indent}drawn for {strategy}, to be pasted in place of {places}:\n{lines}")
+            format!("{indent}generated for {strategy}; paste in place of {places}:\n{lines}")
         }
     }
 }
@@ -98,10 +98,10 @@ pub fn in_full(record: &Record, story: &Story) -> String {
             &match felt.r3 {
                 Time::Ns(ns) => {
                     let normal = time(ns as f64);
-                    format!("output stopped for {stopped} and was normal again after {normal}")
+                    format!("downtime {stopped}, recovery time {normal}")
                 }
                 _ => {
-                    format!("output stopped for {stopped} and was not normal again before the end")
+                    format!("downtime {stopped}, not recovered by the end of the run")
                 }
             },
         );
@@ -109,13 +109,13 @@ pub fn in_full(record: &Record, story: &Story) -> String {
     text += &format!("\n{}\n", steps::as_text(story));
     let mut line = |indent: usize, words: &str| text += &format!("{:indent$}{words}\n", "");
     told.faults.iter().for_each(|fault| line(2, fault));
-    line(2, &format!("promised: {}; {}", told.claimed, words::status(record.status)));
+    line(2, &format!("claimed: {}; {}", told.claimed, words::status(record.status)));
     told.reasons.iter().chain(&told.evidence).for_each(|sentence| line(4, sentence));
     let length = milliseconds(record.length_ns);
     let end = match record.run.world == REAL {
         true => format!("real processes, {length}; the next run of this seed may end differently"),
         false => format!(
-            "trace hash {}, the same twice; {} events in {length} of virtual time",
+            "trace hash {}, identical in both runs; {} events in {length} of virtual time",
             record.trace_hash, record.handlers
         ),
     };

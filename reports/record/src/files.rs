@@ -1,4 +1,4 @@
-//! Files that are written whole or not at all.
+//! Atomic file writes, and the JSON lines and CSV formats.
 
 use crate::record::FORMAT_VERSION;
 use serde::Serialize;
@@ -74,34 +74,34 @@ pub fn csv_text(name: &str) -> String {
     }
 }
 
-/// Makes a folder, and those that it is in, if it is missing.
+/// Creates a folder and its missing parents.
 ///
 /// # Errors
 ///
-/// When it cannot be made.
+/// When the folder cannot be created.
 pub fn make_folder(dir: &Path) -> Result<(), WriteError> {
     fs::create_dir_all(dir).map_err(|e| WriteError {
         file: dir.to_owned(),
-        what: format!("the folder cannot be made: {e}"),
+        what: format!("cannot create the folder: {e}"),
     })
 }
 
-/// Whether files can be written into a folder that is there. Nothing is left of the trial.
+/// Checks that an existing folder is writable, and leaves no file behind.
 ///
 /// # Errors
 ///
-/// When they cannot.
+/// When the folder is not writable.
 pub fn can_write(dir: &Path) -> Result<(), WriteError> {
     let failed = |e: io::Error| WriteError {
         file: dir.to_owned(),
-        what: format!("no file can be written into it: {e}"),
+        what: format!("the folder is not writable: {e}"),
     };
     let trial = beside(dir, "trial");
     fs::File::create(&trial).map_err(failed)?;
     fs::remove_file(trial).map_err(failed)
 }
 
-/// Writes a file whole or not at all. A device or pipe is written into and not replaced by a file.
+/// Writes a file atomically. A device or pipe is written into and not replaced by a file.
 ///
 /// # Errors
 ///
@@ -120,8 +120,7 @@ pub fn write_whole(path: &Path, text: &str) -> io::Result<()> {
     written
 }
 
-/// The name that a file is to have once it is whole, if it is not yet: `summary.csv` of
-/// `.summary.csv.4711.tmp`.
+/// The final name of a temporary file: `summary.csv` of `.summary.csv.4711.tmp`.
 pub fn torn_of(name: &str) -> Option<&str> {
     let inner = name.strip_prefix('.')?.strip_suffix(".tmp")?;
     let (whole, process) = inner.rsplit_once('.')?;
@@ -146,7 +145,7 @@ pub fn write_files(dir: &Path, files: &[(String, Vec<u8>)]) -> Result<(), WriteE
 /// A file that is written line by line, by name.
 pub(crate) type Streamed<'a> = (&'a str, &'a mut dyn FnMut(&mut dyn Write) -> io::Result<()>);
 
-/// The same, after one that is too large to be held.
+/// Like [`write_files`], but first streams one file that is too large for memory.
 pub fn write_with(
     dir: &Path,
     first: Option<Streamed>,

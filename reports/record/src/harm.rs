@@ -6,7 +6,7 @@ use crate::row::Row;
 use crate::spread::Spread;
 use crate::words::{self, amount, plural};
 
-/// A number of outputs that were lost, came again, or were wrong.
+/// A number of outputs that were lost, duplicated or wrong.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Harm {
     /// The mean over the runs that had any: "13,010".

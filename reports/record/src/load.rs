@@ -18,7 +18,7 @@ pub struct LoadError {
     pub what: String,
 }
 
-/// The reason why a line of a file is refused.
+/// The reason why a line of a file is rejected.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct LineError(pub String);
@@ -81,7 +81,7 @@ pub fn read_records(path: &Path) -> Result<Vec<Record>, LoadError> {
 pub fn record(line: &str) -> Result<Record, LineError> {
     let what = |what: String| LineError(format!("not a record: {what}"));
     if checked_version(line).map_err(what)?.is_none() {
-        return Err(what("`format_version` is missing: not a record of aftermath".to_owned()));
+        return Err(what("`format_version` is missing: not written by aftermath".to_owned()));
     }
     value(line).map_err(what)
 }
@@ -120,13 +120,13 @@ pub fn read_cases(path: &Path) -> Result<Vec<CaseResult>, LoadError> {
     values(path, "a case result")
 }
 
-/// Reads the told runs of `stories.jsonl`. Empty lines are skipped.
+/// Reads the timelines of `stories.jsonl`. Empty lines are skipped.
 ///
 /// # Errors
 ///
-/// When the file cannot be read or a line is not a whole story of a known version.
+/// When the file cannot be read or a line is not a complete timeline of a known version.
 pub fn read_stories(path: &Path) -> Result<Vec<ToldRun>, LoadError> {
-    values(path, "a told run")
+    values(path, "a timeline")
 }
 
 /// Reads a file in which each line is a value; `noun` names such a value in messages.
@@ -145,12 +145,12 @@ fn value<T: DeserializeOwned>(line: &str) -> Result<T, String> {
     serde_json::from_str(line).map_err(|e| one_line(e.to_string()))
 }
 
-/// Hands on each line of a file that is not empty, with its offset in bytes. One line is in memory
+/// Calls `each` with every non-empty line of a file and its offset in bytes. One line is in memory
 /// at a time.
 ///
 /// # Errors
 ///
-/// When the file cannot be read, a line is not text, or `each` refuses a line.
+/// When the file cannot be read, a line is not text, or `each` rejects a line.
 pub fn each_line(
     path: &Path,
     mut each: impl FnMut(u64, &str) -> Result<(), LineError>,

@@ -1,5 +1,5 @@
-//! The outcome of a run: its outputs, compared with those of the same run without the fault. The
-//! page, the terminal, Markdown and JUnit all show it by the same signs.
+//! The outcome of a run: its outputs, compared with those of the reference run. The page, the
+//! terminal, Markdown and JUnit all show it by the same signs.
 
 use crate::quantity::Quantity;
 use crate::record::{Fault, Guarantee, Record, Status, ValueClass};
@@ -9,12 +9,12 @@ use std::fmt;
 /// The worst that any run of a row showed, in the words of the field.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Delivery {
-    /// No fault touched anything, so the run tells nothing.
+    /// No fault touched anything, so the run tested nothing.
     NoEffect,
     ExactlyOnce,
     AtLeastOnce,
     AtMostOnce,
-    /// Some outputs were lost, others came again.
+    /// Some outputs were lost, others were duplicated.
     Neither,
     /// A run failed or lacks evidence, so its counts show no guarantee.
     Unproven,
@@ -82,7 +82,7 @@ impl Outcome {
         if unproven { Outcome { delivery: Delivery::Unproven, ..self } } else { self }
     }
 
-    /// `any`: whether there is any output that was lost, repeated or wrong.
+    /// `any`: whether there is any output that was lost, duplicated or wrong.
     pub fn new(any: impl Fn(Quantity) -> bool, without_effect: bool) -> Outcome {
         let wrong = any(Quantity::Wrong) || any(Quantity::Unexpected);
         let delivery = match (any(Quantity::Lost), any(Quantity::Duplicates)) {
@@ -116,7 +116,7 @@ impl Outcome {
         }
     }
 
-    /// How bad it is, for the order of rows: wrong values, then lost outputs, then repeated ones.
+    /// How bad it is, for the order of rows: wrong values, then lost outputs, then duplicates.
     pub fn harm(self) -> (bool, Delivery) {
         (self.wrong, self.delivery)
     }

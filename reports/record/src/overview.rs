@@ -19,7 +19,7 @@ pub struct Overview<'a> {
     /// The names of the cases that stand side by side; one empty name if there is only one column.
     pub columns: Vec<&'a str>,
     pub lines: Vec<Line<'a>>,
-    /// Whether the lines with the least extra traffic stand first; else as in the scenario.
+    /// Whether the lines with the least network overhead come first; else as in the scenario.
     pub cheapest_first: bool,
     /// Rows that no line shows.
     pub left_out: usize,
@@ -259,13 +259,13 @@ fn said(columns: &[&str], outcomes: &[Outcome]) -> String {
 
 pub fn verb(outcome: Outcome) -> String {
     let delivery = match outcome.delivery {
-        Delivery::NoEffect => "felt no fault",
+        Delivery::NoEffect => "saw no effect of a fault",
         Delivery::Unproven => "showed no guarantee",
         Delivery::ExactlyOnce if outcome.wrong => "delivered every output, some with wrong values",
         Delivery::ExactlyOnce => "delivered every output exactly once",
         Delivery::AtLeastOnce => "delivered every output at least once",
         Delivery::AtMostOnce => "lost outputs",
-        Delivery::Neither => "lost outputs and repeated others",
+        Delivery::Neither => "lost outputs and duplicated others",
     };
     let also = outcome.wrong && !matches!(outcome.delivery, Delivery::ExactlyOnce);
     format!("{delivery}{}", if also { ", and got values wrong" } else { "" })

@@ -91,7 +91,7 @@ pub enum Columns {
 macro_rules! quantities {
     ($($(#[doc = $meaning:literal])* $id:ident $name:literal, $unit:ident, $columns:expr,
        $source:ident $from:ident => $value:expr;)*) => {
-        /// A number of a run.
+        /// A metric of a run, which expectations, budgets and searches can name.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
         #[serde(try_from = "String", into = "String")]
         pub enum Quantity { $($(#[doc = $meaning])* $id,)* }
@@ -132,114 +132,117 @@ enum Read {
 use Columns::{All, Max, Mean, No};
 
 quantities! {
-    /// Outputs of the fault-free run.
+    /// Outputs of the reference run.
     Expected "expected", Count, Mean("expected_mean"), Run r => r.counts.expected;
-    /// Outputs that arrived, all copies.
+    /// Outputs that arrived, including duplicates.
     Delivered "delivered", Count, No, Run r => r.counts.delivered;
-    /// Different expected outputs that arrived.
+    /// Distinct expected outputs that arrived.
     Unique "unique", Count, No, Run r => r.counts.unique;
-    /// Outputs of the fault-free run that never arrived.
+    /// Outputs of the reference run that never arrived.
     Lost "lost", Count, All("lost"), Run r => r.counts.lost;
     /// Copies of outputs beyond the first.
     Duplicates "duplicates", Count, All("duplicates"), Run r => r.counts.duplicates;
-    /// Outputs with another value than in the fault-free run.
+    /// Outputs whose value differs from the reference run.
     Wrong "wrong", Count, All("wrong"), Run r => r.counts.wrong;
-    /// Outputs that the fault-free run does not have.
+    /// Outputs that the reference run does not have.
     Unexpected "unexpected", Count, All("unexpected"), Run r => r.counts.unexpected;
     /// First copies that arrived after a later output of the same key.
     Reordered "reordered", Count, All("reordered"), Run r => r.counts.reordered;
-    /// The longest time for which a row of a table showed an older value than before.
+    /// The longest time for which a table row went back to a stale value.
     Outdated "outdated", Nanoseconds, No, Run r => r.counts.outdated_ns;
 
-    /// Inputs that a service did not accept.
+    /// Inputs that a service rejected, or that timed out.
     Refused "refused", Count, All("refused"), Run r => r.refused;
-    /// How often coordinators restarted their regions.
+    /// Region restarts by coordinators.
     Restarts "restarts", Count, No, Run r => r.restarts;
 
-    /// How long no output came while an operator got another parallelism.
+    /// Downtime while an operator was rescaled.
     RescaleStopped "rescaling.stopped", Nanoseconds, No,
         Run r => r.rescaling.map_or(Time::None, |rescaling| rescaling.stopped);
-    /// From then on until outputs were as quick as before.
+    /// Time from the end of the rescaling downtime until lag is back to normal.
     RescaleCatchUp "rescaling.catch_up", Nanoseconds, No,
         Run r => r.rescaling.map_or(Time::None, |rescaling| rescaling.catch_up);
-    /// Bytes of state that its instances read.
+    /// Bytes of state that the rescaled instances read.
     RescaleMoved "rescaling.moved_bytes", Count, No,
         Run r => r.rescaling.map(|rescaling| rescaling.moved_bytes);
 
-    /// How long no new output came around the last fault; none if no output was lost or late.
+    /// Downtime: the longest time without a new output around the last fault; none if no output was
+    /// lost or late.
     Stopped "output.stopped", Nanoseconds, All("output_stopped"),
         Run r => r.stopped_ns();
-    /// From that fault until outputs are as quick as before.
+    /// Recovery time: from the last fault until lag is back to normal; none if no output was lost
+    /// or late.
     NormalAgain "output.normal_again", Nanoseconds, All("normal_again"),
         Run r => r.felt_recovery().map_or(Time::None, |recovery| recovery.r3);
 
-    /// From the fault to the first output that descends from the recovery.
+    /// Time from the fault to the first output after the failover or restart.
     R1 "recovery.r1", Nanoseconds, All("r1"), Recovery r => r.r1;
-    /// From the fault to the first new output that does.
+    /// Time from the fault to the first new output after the failover or restart.
     R2 "recovery.r2", Nanoseconds, All("r2"), Recovery r => r.r2;
-    /// From the fault to the output from which on lag is normal again.
+    /// Time from the fault to the first output from which on lag stays normal.
     R3 "recovery.r3", Nanoseconds, All("r3"), Recovery r => r.r3;
     /// The longest gap between new outputs around the fault.
     Silence "recovery.silence", Nanoseconds, All("silence"), Recovery r => r.silence_ns;
     /// The largest lag of a new output around the fault.
     PeakLag "recovery.peak_lag", Nanoseconds, All("peak_lag"), Recovery r => r.peak_lag_ns;
-    /// From the fault to the return of the machine, if no spare replaced it.
+    /// Time from the fault until the machine is back, if no spare replaced it.
     Down "recovery.down", Nanoseconds, All("down"), Recovery r => r.down;
-    /// From the fault until it was suspected.
+    /// Detection time: from the fault until the machine is suspected.
     Detect "recovery.detect", Nanoseconds, All("detect"), Recovery r => r.detect;
-    /// From suspicion or return until streams lead to the new leader.
+    /// Time from detection, or the machine's return, until streams are redirected to the new
+    /// leader.
     Redirect "recovery.redirect", Nanoseconds, All("redirect"), Recovery r => r.redirect;
-    /// From there until state is restored.
+    /// Time from the redirect until state is restored.
     Restore "recovery.restore", Nanoseconds, All("restore"), Recovery r => r.restore;
-    /// From there to the first new output.
+    /// Time from the restore to the first new output.
     Replay "recovery.replay", Nanoseconds, All("replay"), Recovery r => r.replay;
-    /// From there until lag is normal again.
+    /// Time from the first new output until lag is back to normal.
     CatchUp "recovery.catch_up", Nanoseconds, All("catch_up"), Recovery r => r.catch_up;
 
-    /// Faults that struck.
+    /// Faults that were injected.
     FaultsStruck "faults.struck", Count, No, Run r => r.faults.len() as u64;
     /// Faults that had an effect.
     FaultsMet "faults.met", Count, No,
         Run r => r.faults.iter().filter(|fault| !fault.met.is_empty()).count() as u64;
-    /// Faults that never struck, because no machine reached their point.
+    /// Faults that were never injected, because no machine reached their trigger point.
     FaultsUnreached "faults.unreached", Count, No, Run r => r.unreached.len() as u64;
 
-    /// Extra bytes of a hop into a protected operator, without heartbeats, in millionths of its
-    /// tuple bytes, while nothing fails.
+    /// Network overhead without faults: extra bytes of a hop into a protected operator, excluding
+    /// heartbeats, in ppm of its tuple bytes.
     BytesPerHopPpm "overhead.bytes_per_hop_ppm", Millionths,
         Mean("overhead_bytes_per_hop_percent"), Run r => r.simulated(r.overhead.bytes_per_hop_ppm);
-    /// All extra bytes, in millionths of all tuple bytes, while nothing fails.
+    /// Total network overhead without faults: all extra bytes, in ppm of all tuple bytes.
     BytesPpm "overhead.bytes_ppm", Millionths, Mean("overhead_bytes_percent"),
         Run r => r.simulated(r.overhead.bytes_ppm);
-    /// Saves to storage while nothing fails.
+    /// Saves to storage in the reference run.
     Saves "overhead.saves", Count, Mean("saves_mean"), Run r => r.simulated(r.overhead.saves);
-    /// Parts of checkpoints that tasks cut while nothing fails.
+    /// Task checkpoints taken in the reference run.
     Checkpoints "overhead.checkpoints", Count, No, Run r => r.simulated(r.overhead.checkpoints);
-    /// Messages that carry, confirm or coordinate checkpoints, for each part of one.
+    /// Messages that carry, confirm or coordinate checkpoints, per task checkpoint.
     MessagesPerCheckpoint "overhead.messages_per_checkpoint", Thousandths, No,
         Run r => r.overhead.messages_per_checkpoint_milli();
-    /// CPU time of all machines while nothing fails.
+    /// CPU time of all machines in the reference run.
     Cpu "overhead.cpu", Nanoseconds, Mean("cpu_mean_ms"), Run r => r.simulated(r.overhead.cpu_ns);
-    /// CPU time of engine and consumer for each output, if they are real processes.
+    /// CPU time of engine and consumer per output; real processes only.
     CpuPerOutput "overhead.cpu_per_output", Nanoseconds, Mean("cpu_per_output_mean_ms"),
         Run r => r.cpu_per_output_ns();
-    /// Outputs in the second that had the most, if engine and consumer are real processes.
+    /// Peak throughput, in outputs per second; real processes only.
     Throughput "output.most_per_s", Count, Max("output_most_per_s_max"),
         Run r => r.computer.as_ref().map(|computer| computer.outputs_per_s);
-    /// Mean lag of outputs while nothing fails.
+    /// Mean lag of outputs in the reference run.
     LagMean "overhead.lag_mean", Nanoseconds, Mean("twin_lag_mean_ms"),
         Run r => r.overhead.lag_mean_ns;
-    /// Largest lag of an output while nothing fails.
+    /// Largest lag of an output in the reference run.
     LagMax "overhead.lag_max", Nanoseconds, Max("twin_lag_max_ms"), Run r => r.overhead.lag_max_ns;
-    /// Most tuples that were kept to be sent again.
+    /// Peak number of tuples retained for resending.
     RetainedMax "overhead.retained_max", Count, Max("retained_max_tuples"),
         Run r => r.simulated(r.overhead.retained_max);
-    /// Most tuples that were kept to be sent again while a machine had no spare.
+    /// Peak number of tuples retained for resending while a machine had no spare.
     RetainedUnpaired "retained_unpaired", Count, Max("retained_unpaired_max_tuples"),
         Run r => r.simulated(r.retained_unpaired);
     /// Events that machines handled.
     Handlers "handlers", Count, No, Run r => r.simulated(r.handlers);
-    /// Virtual length of the run.
+    /// Length of the run in virtual time.
     Length "length", Nanoseconds, No, Run r => r.length_ns;
     /// Outputs that the system still had when the run ended: late, and not counted as lost.
     Pending "pending", Count, All("pending"), Run r => r.counts.pending;
@@ -251,29 +254,32 @@ impl Quantity {
         Quantity::ALL.iter().copied().find(|quantity| quantity.name() == name)
     }
 
+    /// The quantity's name in scenarios, budgets and baselines, such as `output.stopped`.
     pub fn name(self) -> &'static str {
         self.entry().name
     }
 
-    /// One sentence about it.
+    /// The quantity's definition, in one sentence.
     pub fn meaning(self) -> &'static str {
         self.entry().meaning.trim_start()
     }
 
+    /// The unit of the quantity's values.
     pub fn unit(self) -> Unit {
         self.entry().unit
     }
 
-    /// Whether it is a span of time, which people write as `"639ms"`.
+    /// Whether the quantity is a duration, written like `"639ms"`.
     pub fn is_time(self) -> bool {
         self.unit() == Unit::Nanoseconds
     }
 
+    /// The columns of `summary.csv` that the quantity fills.
     pub fn columns(self) -> Columns {
         self.entry().columns
     }
 
-    /// The number of a run; `None` if the run has no such number.
+    /// The quantity's value in a run; `None` if the run has none.
     pub fn read(self, record: &Record) -> Option<Number> {
         match self.entry().read {
             Read::Run(read) => read(record),
@@ -281,7 +287,8 @@ impl Quantity {
         }
     }
 
-    /// The number of one recovery; `None` also for quantities of the whole run.
+    /// The quantity's value in one recovery; `None` if there is none, and for quantities of the
+    /// whole run.
     pub fn of_recovery(self, recovery: &Recovery) -> Option<Number> {
         match self.entry().read {
             Read::Run(_) => None,
@@ -297,7 +304,7 @@ impl From<Quantity> for String {
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("there is no quantity `{0}`")]
+#[error("unknown quantity `{0}`")]
 pub struct UnknownQuantity(String);
 
 impl TryFrom<String> for Quantity {

@@ -1,7 +1,6 @@
-//! One run, one JSON line: the contract between running and reporting. No record names a date, a
-//! host or a path. Times are virtual, but for those of real processes ([`REAL`]). Integers only,
-//! times in nanoseconds, so that two records can be compared for equality.
-//!
+//! The record of a run: one JSON line, and the contract between running and reporting. A record
+//! contains no date, host or path. Times are virtual, except for real processes ([`REAL`]). Numbers
+//! are integers and times are nanoseconds, so that records can be compared for equality.
 
 pub use crate::checker::Checker;
 use crate::evidence::Unproven;
@@ -9,34 +8,38 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Raised whenever the meaning of a field changes, or one is renamed or removed. New fields do not
-/// raise it.
+/// The version of the record format. It is raised whenever the meaning of a field changes, or one
+/// is renamed or removed. New fields do not raise it.
 pub const FORMAT_VERSION: u32 = 3;
 /// The oldest version that can still be read: version 3 has removed fields that nothing needs.
 pub const OLDEST_FORMAT: u32 = 2;
 
-/// The reason that stands in the record of a run in which two worlds differ.
+/// The reason recorded for a run in which two worlds differ.
 pub const WORLDS_DIFFER: &str = "the two worlds differ";
+
+/// The world of runs that were made in the event world and cross-checked on turmoil.
+pub const BOTH: &str = "both";
 
 /// The world of services: hosts that run their own code.
 pub const SERVICE: &str = "service";
 
-/// The world of engines: real processes on some computer. A seed gives the instants of their
-/// faults, and not their results.
+/// The world of engines: real processes. A seed determines when faults are injected, but not the
+/// results.
 pub const REAL: &str = "real";
 
-/// The world of outputs that another system wrote: its records know no seed, fault, time or cost.
+/// The world of outputs that another system wrote: its records have no seed, fault, time or cost.
 pub const OBSERVED: &str = "observed";
 
 /// A guarantee, claimed or observed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Guarantee {
-    /// Outputs may be (were) missing.
+    /// Whether outputs may be lost (claimed), or were lost (observed).
     pub gap: bool,
-    /// Outputs may come (came) more than once.
+    /// Whether outputs may be duplicated (claimed), or were duplicated (observed).
     pub duplicates: bool,
+    /// How output values compare with the reference run.
     pub value: ValueClass,
-    /// Whether the operator state ends as in the twin.
+    /// Whether the operator state ends as in the reference run.
     pub state_same: bool,
     /// Whether retained memory stays bounded; `None`: not judged.
     pub memory_bounded: Option<bool>,
@@ -44,75 +47,84 @@ pub struct Guarantee {
     pub settles: bool,
 }
 
+/// How output values compare with the reference run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ValueClass {
-    /// Always as in the twin.
+    /// Values always equal those of the reference run.
     Same,
-    /// Wrong for a bounded time, then the same.
+    /// Values are wrong for a bounded time, then correct.
     Converges,
+    /// Values stay wrong.
     Diverges,
 }
 
-/// The promise of the strategy for everything that happened.
+/// The guarantee that the system claims for the faults of a run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Claimed {
+    /// The claimed guarantee.
     Guarantee(Guarantee),
+    /// The faults are outside the fault model, for this reason.
     NotCovered(String),
 }
 
-/// The judgement of one run.
+/// The verdict on a run or a case.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {
-    /// Every promise and expectation held.
+    /// Every guarantee and expectation held.
     Held,
-    /// The situation was one about which the strategy promises nothing.
+    /// The system claims no guarantee for the faults of the run.
     NotCovered,
     /// Nothing was broken, but evidence is missing: see the reasons of the record.
     Inconclusive,
-    /// A promise or an expectation was broken.
+    /// A guarantee or an expectation was broken.
     Broken,
 }
 
-/// Outputs counted against the twin.
+/// Numbers of outputs, compared with the reference run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Counts {
+    /// Outputs of the reference run.
     pub expected: u64,
-    /// Outputs that arrived, all copies.
+    /// Outputs that arrived, including duplicates.
     pub delivered: u64,
-    /// Different expected outputs that arrived.
+    /// Distinct expected outputs that arrived.
     pub unique: u64,
     /// Expected outputs that never arrived.
     pub lost: u64,
     /// Expected outputs that the system still had when the run ended. They are not in `lost`.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub pending: u64,
+    /// Copies of outputs beyond the first.
     pub duplicates: u64,
-    /// Outputs of which a copy carried another value than in the twin.
+    /// Outputs with a copy whose value differs from the reference run.
     pub wrong: u64,
-    /// Outputs that the twin does not have.
+    /// Outputs that the reference run does not have.
     pub unexpected: u64,
     /// First copies that arrived after a later one of the same key.
     pub reordered: u64,
-    /// The longest time for which a row of a table showed an older value than before, ns; `None`:
-    /// outputs are not read as a table.
+    /// The longest time for which a table row went back to a stale value, ns; `None`: outputs are
+    /// not read as a table.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outdated_ns: Option<u64>,
 }
 
+/// A measured duration, which may be unknown or absent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Time {
+    /// The duration, ns.
     Ns(u64),
-    /// The stream ended first: it is more than this, ns. Left out of means.
+    /// The stream ended first, so the duration exceeds this bound, ns. Left out of means.
     MoreThanNs(u64),
-    /// There is no such thing in this run (no activation).
+    /// The duration does not apply to this run, for example without a failover.
     None,
 }
 
 impl Time {
+    /// The duration in ns, if it is known exactly.
     pub fn ns(self) -> Option<u64> {
         match self {
             Time::Ns(ns) => Some(ns),
@@ -124,90 +136,97 @@ impl Time {
 /// Recovery from one fault, measured at the sink from the start of the fault.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Recovery {
-    /// R1: the first output of any kind that descends from an activation after the fault.
+    /// R1: time to the first output that descends from a failover or restart after the fault.
     pub r1: Time,
-    /// R2: the first new one.
+    /// R2: time to the first such output that is new.
     pub r2: Time,
-    /// R3: the first new output from which on none lags more than the twin's worst lag + 50 us.
+    /// R3: time to the first new output from which on no lag exceeds the worst lag of the reference
+    /// run by more than 50 us.
     pub r3: Time,
     /// Longest gap between arrivals of new outputs that overlaps [fault start, R3], ns.
     pub silence_ns: u64,
     /// Largest lag of a new output, ns.
     pub peak_lag_ns: u64,
-    /// Whether a new output was late; `None`: inputs come at an even rate, and the lag tells.
+    /// Whether a new output was late; `None`: inputs come at an even rate, so the lag decides.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub late: Option<bool>,
-    /// Anatomy: fault start to the return of the machine, ns; only if no spare replaced it.
+    /// Phase: from the fault until the machine is back, ns; only if no spare replaced it.
     pub down: Time,
-    /// Anatomy: fault start to suspicion, ns; none if the machine was back first.
+    /// Phase: from the fault until the machine is suspected, ns; none if the machine was back
+    /// first.
     pub detect: Time,
-    /// Anatomy: streams are led to the new leader, ns.
+    /// Phase: redirecting the streams to the new leader, ns.
     pub redirect: Time,
-    /// Anatomy: the further time of the activation or restart, ns: asking for state, reading and
-    /// loading it, waiting for the others of a region. None if there is nothing to restore.
+    /// Phase: the rest of the failover or restart, ns: requesting state, reading and loading it,
+    /// waiting for the others of a region. None if there is nothing to restore.
     pub restore: Time,
-    /// Anatomy: from there to the first new output, ns.
+    /// Phase: from the restore to the first new output, ns.
     pub replay: Time,
-    /// Anatomy: from there to R3, ns.
+    /// Phase: from the first new output to R3, ns.
     pub catch_up: Time,
 }
 
-/// How often a fault of chance did something.
+/// How often a probabilistic fault took effect.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Rate {
-    /// How often it should, in parts per million.
+    /// The configured probability, ppm.
     pub configured_ppm: u32,
-    /// Transmissions (or arrivals) about which was drawn.
+    /// Transmissions (or arrivals) that the fault could have affected.
     pub of: u64,
+    /// Transmissions that the fault affected.
     pub changed: u64,
-    /// Of those that were held up: how many really came after one that had been sent later.
+    /// Delayed transmissions that were overtaken by a later one.
     pub overtaken: u64,
 }
 
-/// One fault of the run, as it happened.
+/// A fault that was injected in the run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Fault {
-    /// Its kind, as scenarios name it: `process-crash`, `partition`.
+    /// The fault's kind, as scenarios name it: `process-crash`, `partition`.
     pub kind: String,
-    /// The node that it hit, or the links: `source -> count`, `count/0/0 <-> count/0/1`.
+    /// The targeted node or links: `source -> count`, `count/0/0 <-> count/0/1`.
     pub node: String,
+    /// When the fault started, ns.
     pub at_ns: u64,
-    /// End, ns: when it healed.
+    /// When the fault healed, ns.
     pub healed_ns: u64,
-    /// Its effects, for people; empty if it had none.
+    /// The fault's effects, as text; empty if it had none.
     pub met: Vec<String>,
-    /// How often it did something, of a fault of chance.
+    /// How often the fault took effect, if it is probabilistic.
     #[serde(default)]
     pub rate: Option<Rate>,
-    /// Recovery from it; `None` if it had no effect.
+    /// The recovery from the fault; `None` if it had no effect.
     pub recovery: Option<Recovery>,
-    /// Its noun in a sentence: `a lost machine`; empty: an old record.
+    /// The fault as a noun phrase, such as `a lost machine`; empty in old records.
     #[serde(default)]
     pub noun: String,
-    /// The protocol point that it waited for, if it had no instant of its own, for people: `3rd
-    /// checkpoint-cut of count`. It struck when a machine reached that point, or a tick later.
+    /// The protocol point that triggered the fault, if it had no fixed time: `3rd checkpoint-cut of
+    /// count`. The fault was injected when a machine reached that point, or a tick later.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub point: Option<String>,
 }
 
-/// A fault that never struck: no machine reached its point.
+/// A fault that was never injected, because no machine reached its trigger point.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Unreached {
-    /// Its kind, as scenarios name it.
+    /// The fault's kind, as scenarios name it.
     pub kind: String,
-    /// Its target: `count`, `count/0/1`, `source -> count`.
+    /// The fault's target: `count`, `count/0/1`, `source -> count`.
     pub node: String,
-    /// The point that it waited for, for people.
+    /// The trigger point, as text.
     pub point: String,
 }
 
+/// Network traffic of one cause.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Traffic {
+    /// The number of messages.
     pub messages: u64,
+    /// The total size of the messages, bytes.
     pub bytes: u64,
 }
 
-/// The cost of protection while nothing fails: measured without faults.
+/// The cost of fault tolerance, measured in the reference run.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Overhead {
     /// Traffic by cause (`tuple`, `copy`, `state`, `log`, `ack`, `trim`, `heartbeat`, …) of the
@@ -217,8 +236,9 @@ pub struct Overhead {
     pub bytes_per_hop_ppm: u64,
     /// All overhead bytes ÷ all tuple bytes, in parts per million.
     pub bytes_ppm: u64,
+    /// Saves to storage.
     pub saves: u64,
-    /// Parts of checkpoints that tasks have cut: how often `checkpoint-cut` was marked.
+    /// Task checkpoints taken: how often `checkpoint-cut` was marked.
     #[serde(default)]
     pub checkpoints: u64,
     /// CPU time served by all nodes, ns.
@@ -245,23 +265,28 @@ impl Overhead {
 /// Evidence for one violation.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Witness {
+    /// The checker that found the violation.
     pub checker: Checker,
-    /// The output or machine that it is about ("origin DTW, row 51").
+    /// The output or machine concerned ("origin DTW, row 51").
     pub subject: String,
+    /// What the checker expected, as text.
     pub expected: String,
+    /// What the checker observed, as text.
     pub observed: String,
+    /// When the violation was observed, ns.
     pub at_ns: Option<u64>,
 }
 
-/// A number that an expectation or a formula is about.
+/// The result of checking one expectation or formula.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Check {
     /// The number or property that was compared: `lost`, `recovery.r2`, `observed`, …
     pub what: String,
-    /// The limit, for people ("passive.r2 = 639.000 ms within 1% or 2 tuples").
+    /// The limit, as text ("passive.r2 = 639.000 ms within 1% or 2 tuples").
     pub expected: String,
-    /// The measured value, for people.
+    /// The measured value, as text.
     pub measured: String,
+    /// Whether the expectation was met.
     pub held: bool,
 }
 
@@ -279,10 +304,12 @@ impl fmt::Display for CaseName {
     }
 }
 
-/// Which run a record is of.
+/// Identifies a run.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct RunIdentity {
+    /// The name of the scenario.
     pub scenario: String,
+    /// The name of the case.
     pub case: String,
     /// The system under test: a strategy, or a mixture of them (`a + b`).
     pub strategy: String,
@@ -290,74 +317,84 @@ pub struct RunIdentity {
     pub options: BTreeMap<String, String>,
     /// The planted bug, if any.
     pub planted: Option<String>,
+    /// The seed of all random choices in the run.
     pub seed: u64,
-    /// Which stratum of a stratified case, from 0.
+    /// The stratum of a stratified case, counted from 0.
     pub stratum: Option<u32>,
-    /// Where it was run: `events`, `turmoil`, or `both`, which agreed unless `reasons` say
-    /// otherwise; or [`SERVICE`], [`REAL`] or [`OBSERVED`].
+    /// The world in which the run was made: `events`, `turmoil`, or `both`, which agreed unless
+    /// `reasons` say otherwise; or [`SERVICE`], [`REAL`] or [`OBSERVED`].
     #[serde(default = "events")]
     pub world: String,
-    /// Which run of the same seed, from 0, where one seed can give different runs.
+    /// Reserved for numbering several runs of one seed; aftermath does not write it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub repetition: Option<u32>,
 }
 
 impl RunIdentity {
+    /// The scenario, case and strategy of the run.
     pub fn case_name(&self) -> CaseName {
         let RunIdentity { scenario, case, strategy, .. } = self.clone();
         CaseName { scenario, case, strategy }
     }
 }
 
+/// The result of one run: one line of `records.jsonl`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Record {
-    /// [`FORMAT_VERSION`].
+    /// The [`FORMAT_VERSION`] that this line was written with.
     pub format_version: u32,
+    /// The scenario, case, strategy and seed of the run.
     #[serde(flatten)]
     pub run: RunIdentity,
-    /// The settings: by section of a scenario, its keys with their values as scenarios write them;
-    /// of each fault (`fault`) all of them in one line. `top` are keys in no section. A key that is
-    /// left out had the default of the program that ran it.
+    /// The settings by scenario section, as `key = value` lines. `fault` has one line per fault,
+    /// and `top` has the keys outside any section. A key that is left out had the default of the
+    /// program that ran it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub setting: BTreeMap<String, Vec<String>>,
+    /// The verdict on the run.
     pub status: Status,
-    /// Why it is broken, inconclusive or not covered; empty when held.
+    /// Why the run is broken, inconclusive or not covered; empty when held.
     pub reasons: Vec<String>,
     /// The evidence that is missing. If set, `observed` is no guarantee.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unproven: Option<Unproven>,
+    /// The guarantee that the system claims for the faults of this run.
     pub claimed: Claimed,
+    /// The guarantee that the run showed.
     pub observed: Guarantee,
+    /// Numbers of outputs, compared with the reference run.
     pub counts: Counts,
     /// The faults, in the order of their start.
     pub faults: Vec<Fault>,
-    /// The faults that never struck.
+    /// The faults that were never injected.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreached: Vec<Unreached>,
-    /// Inputs that were offered to a service; `None`: the run is of a strategy.
+    /// Inputs that were offered to a service; `None`: the run tests a strategy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inputs: Option<u64>,
-    /// Inputs that a service did not accept; `None`: the run is of a strategy.
+    /// Inputs that a service rejected, or that timed out; `None`: the run tests a strategy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<u64>,
     /// How often coordinators restarted their regions; `None`: there is no coordinator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restarts: Option<u64>,
-    /// What another parallelism has cost; `None`: it did not change.
+    /// The cost of rescaling; `None`: the parallelism did not change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rescaling: Option<Rescaling>,
-    /// The computer on which it was made; `None`: the run was simulated.
+    /// The test environment of real processes; `None`: the run was simulated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub computer: Option<Computer>,
+    /// The cost of fault tolerance, measured in the reference run.
     pub overhead: Overhead,
-    /// Predicted values of the formulas that the case names: times in ns, counts in thousandths.
+    /// The results of the expectations about this run.
     pub checks: Vec<Check>,
-    /// Up to ten pieces of evidence.
+    /// Evidence for violations: up to ten witnesses.
     pub witnesses: Vec<Witness>,
-    /// Largest retained memory while a pair was incomplete, tuples.
+    /// Peak number of tuples retained while a machine had no spare.
     pub retained_unpaired: u64,
+    /// The number of events that machines handled.
     pub handlers: u64,
-    /// Virtual length of the run, ns.
+    /// Length of the run, ns; virtual time unless the processes are real.
     pub length_ns: u64,
     /// Malformed rows of the recorded stream that were left out.
     #[serde(default, skip_serializing_if = "is_zero")]
@@ -367,52 +404,54 @@ pub struct Record {
     pub warnings: Vec<String>,
     /// Hash of every event of every node.
     pub trace_hash: String,
-    /// The same of the twin.
+    /// The trace hash of the reference run.
     pub twin_hash: String,
-    /// A command that runs this again, alone.
+    /// The command that reproduces this run alone.
     pub replay: String,
-    /// The faults as scenarios write them, TOML, if a swarm drew them: pasted in place of the
+    /// The faults as scenarios write them, TOML, if a swarm generated them: pasted in place of the
     /// swarm, they give the same run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<String>,
 }
 
-/// An operator has stopped with a savepoint, and continued with another number of instances.
+/// The cost of rescaling: an operator stopped with a savepoint, and resumed with a different number
+/// of instances.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Rescaling {
-    /// How long no output came.
+    /// The downtime.
     pub stopped: Time,
-    /// From then on until an output was as quick as before.
+    /// Time from the end of the downtime until lag was back to normal.
     pub catch_up: Time,
-    /// State that instances have read.
+    /// State that the new instances read, bytes.
     pub moved_bytes: u64,
 }
 
-/// Where a run of real processes was made, and what it took there.
+/// The test environment of a run of real processes, and the resources that the run used.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Computer {
-    /// The engine with its version, as its program says it.
+    /// The engine's name and version, as the engine reports them.
     pub engine: String,
-    /// Of its processor.
+    /// The number of CPU cores.
     pub cores: u32,
-    /// One of a hundred timers of the command itself was at least so late, ns.
+    /// p99 timer delay in the harness process, ns.
     pub late_ns: u64,
-    /// CPU time of the engine and the consumer, restarts included.
+    /// CPU time of the engine and the consumer, restarts included, ns.
     #[serde(default)]
     pub cpu_ns: u64,
-    /// In the second that had the most.
+    /// Peak throughput, in outputs per second.
     #[serde(default)]
     pub outputs_per_s: u64,
 }
 
 impl Computer {
-    /// Whether it was too busy to measure times.
+    /// Whether the machine was too busy to measure times.
     pub fn is_busy(&self) -> bool {
         self.late_ns > 20_000_000
     }
 }
 
-/// An output may come so much later than the latest one without faults, ns, and is not late.
+/// The margin by which an output's lag may exceed the worst lag of the reference run before the
+/// output counts as late, ns.
 pub const LAG_MARGIN: u64 = 50_000;
 
 impl Record {
@@ -439,7 +478,7 @@ impl Record {
         (self.run.world != REAL).then_some(number)
     }
 
-    /// Recovery from the last fault that outputs felt: some were lost or late.
+    /// Recovery from the last fault that caused lost or late outputs.
     pub fn felt_recovery(&self) -> Option<Recovery> {
         let normal = self.overhead.lag_max_ns + LAG_MARGIN;
         let late = |recovery: &Recovery| recovery.late.unwrap_or(recovery.peak_lag_ns > normal);
@@ -447,8 +486,8 @@ impl Record {
         self.faults.iter().rev().filter_map(|fault| fault.recovery).find(felt)
     }
 
-    /// How long no new output came after that fault, ns. An output that is due once a second has
-    /// not stopped for a second if the next one is in time.
+    /// Downtime after the last fault that caused lost or late outputs, ns. It is capped at the
+    /// recovery time, so that the normal gaps of a slow stream do not count.
     pub fn stopped_ns(&self) -> Option<u64> {
         let felt = self.felt_recovery()?;
         Some(felt.r3.ns().map_or(felt.silence_ns, |normal| felt.silence_ns.min(normal)))
@@ -474,10 +513,10 @@ fn current() -> u32 {
     FORMAT_VERSION
 }
 
-/// The judgement of a case over all its runs: one JSON line each in `cases.jsonl`.
+/// The verdict on a case over all its runs: one JSON line each in `cases.jsonl`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CaseResult {
-    /// [`FORMAT_VERSION`].
+    /// The [`FORMAT_VERSION`] that this line was written with.
     #[serde(default = "current")]
     pub format_version: u32,
     pub scenario: String,
@@ -493,6 +532,7 @@ pub struct CaseResult {
 }
 
 impl CaseResult {
+    /// The scenario, case and strategy of the verdict.
     pub fn name(&self) -> CaseName {
         let CaseResult { scenario, case, strategy, .. } = self.clone();
         CaseName { scenario, case, strategy }

@@ -3,8 +3,8 @@
 use crate::outcome::{NO_GUARANTEE, Outcome};
 use crate::quantity::Quantity;
 use crate::record::{
-    CaseResult, Claimed, Computer, Guarantee, REAL, Record, RunIdentity, SERVICE, Status, Traffic,
-    WORLDS_DIFFER,
+    BOTH, CaseResult, Claimed, Computer, Guarantee, REAL, Record, RunIdentity, SERVICE, Status,
+    Traffic, WORLDS_DIFFER,
 };
 use crate::spread::Spread;
 use crate::words::{guarantee, options_label};
@@ -21,7 +21,7 @@ pub struct Row {
     pub options: String,
     /// The planted bug, if any.
     pub planted: Option<String>,
-    /// Their setting, by section of a scenario; `None`: it differs between runs.
+    /// The settings of the runs, by scenario section; `None` if they differ between runs.
     pub setting: Option<BTreeMap<String, Vec<String>>>,
     pub runs: u64,
     /// Number of runs by status.
@@ -33,7 +33,7 @@ pub struct Row {
     pub checks_broken: u64,
     /// The worst that was claimed, over the covered runs; `None`: no run was covered.
     pub claimed: Option<Guarantee>,
-    /// How the first run in which two worlds differ is run again, if there is one.
+    /// The replay command of the first run in which two worlds differ, if any.
     pub differ: Option<String>,
     /// Why runs were not covered.
     pub not_covered: BTreeSet<String>,
@@ -49,8 +49,10 @@ pub struct Row {
     pub inconclusive: Option<String>,
     /// Runs in which a fault waited for a point that no machine reached.
     pub unreached: u64,
-    /// Runs of real processes for whose times the computer was too busy.
+    /// Runs of real processes in which the machine was too busy to measure times.
     pub untimed: u64,
+    /// The number of runs that were cross-checked on turmoil.
+    pub cross_checked: u64,
     /// The worst that was observed, over all runs, component by component.
     pub observed: Guarantee,
     /// The faults of all runs, as nouns in a sentence: "a lost machine".
@@ -59,7 +61,7 @@ pub struct Row {
     first: RunIdentity,
     /// The first runs, with the numbers by which the most typical one is chosen.
     candidates: Vec<Candidate>,
-    /// Traffic of the twins by cause, summed over runs.
+    /// Traffic of the reference runs by cause, summed over runs.
     pub traffic: BTreeMap<String, Traffic>,
     /// By [`Quantity`]: see [`Row::index`].
     numbers: [Spread; Quantity::ALL.len()],
@@ -106,8 +108,8 @@ impl Row {
         self.first.world == SERVICE || self.is_real()
     }
 
-    /// Whether its runs were real processes. No number of them proves a promise, so what was never
-    /// seen is told with the number of runs.
+    /// Whether its runs were real processes. These cannot prove a guarantee, so reports give the
+    /// number of runs without a violation.
     pub fn is_real(&self) -> bool {
         self.first.world == REAL
     }
@@ -135,7 +137,7 @@ impl Row {
         if self.checks_broken > 0 { Status::Broken } else { self.status }
     }
 
-    /// How many of its runs ended so.
+    /// The number of runs with this status.
     pub fn count(&self, status: Status) -> u64 {
         self.by_status.get(&status).copied().unwrap_or(0)
     }
@@ -224,6 +226,7 @@ impl Row {
             inconclusive: None,
             unreached: 0,
             untimed: 0,
+            cross_checked: 0,
             observed: record.observed,
             faults: Vec::new(),
             first: record.run.clone(),
@@ -259,6 +262,7 @@ impl Row {
         self.inputs = self.inputs.zip(r.inputs).map(|(sum, inputs)| sum.saturating_add(inputs));
         self.unreached += u64::from(!r.unreached.is_empty());
         self.untimed += u64::from(r.computer.as_ref().is_some_and(Computer::is_busy));
+        self.cross_checked += u64::from(r.run.world == BOTH);
         for quantity in Quantity::ALL {
             if let Some(number) = quantity.read(r) {
                 self.numbers[*quantity as usize].add(number);

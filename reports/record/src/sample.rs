@@ -181,7 +181,7 @@ pub fn story() -> Story {
             moment(260_000, 2, What::TakesOver, None),
             moment(260_000, 2, What::AsksAgain, Some((0, 261_000))),
         ],
-        phases: [("unnoticed", 210_000), ("redirecting", 260_000), ("catching up", 400_000)]
+        phases: [("detecting", 210_000), ("redirecting", 260_000), ("catching up", 400_000)]
             .map(|(name, until)| Phase { name: name.into(), until })
             .to_vec(),
         followed: Some(Followed {

@@ -12,7 +12,7 @@ pub struct Step {
     pub what: String,
 }
 
-/// The steps of a run; none if no fault struck.
+/// The steps of a run; none if no fault was injected.
 pub fn steps(story: &Story) -> Vec<Step> {
     let name = |lane: usize| match &story.lanes[lane] {
         lane if lane.part == "first machine" || lane.part == "standby" => {
@@ -44,9 +44,9 @@ pub fn steps(story: &Story) -> Vec<Step> {
             (What::Suspects, _) => "suspects a failure".to_owned(),
             (What::TakesOver, _) => "takes over".to_owned(),
             (What::StepsDown, _) => "learns of its successor and steps down".to_owned(),
-            (What::Restarts, _) => "starts again".to_owned(),
+            (What::Restarts, _) => "restarts".to_owned(),
             (What::AsksAgain, other) => {
-                format!("asks {} to send again", other.unwrap_or_default())
+                format!("asks {} to resend", other.unwrap_or_default())
             }
         };
         all.push((moment.at, machine, said));
@@ -60,12 +60,14 @@ pub fn steps(story: &Story) -> Vec<Step> {
             Fate::Lost => {
                 let reach = if messages.count == 1 { "reaches" } else { "reach" };
                 let of = name(messages.from);
-                (format!("{number} message{s} of {of}"), format!("{reach} no machine"))
+                (format!("{number} message{s} from {of}"), format!("{reach} no machine"))
             }
-            Fate::Again => (format!("{number} output{s}"), format!("come{verb_s} a second time")),
-            Fate::Late => (format!("{number} new output{s}"), format!("come{verb_s} late")),
+            Fate::Again => {
+                (format!("{number} output{s}"), format!("arrive{verb_s} as duplicate{s}"))
+            }
+            Fate::Late => (format!("{number} new output{s}"), format!("arrive{verb_s} late")),
             Fate::Wrong => {
-                (format!("{number} output{s}"), format!("come{verb_s} with a wrong value"))
+                (format!("{number} output{s}"), format!("arrive{verb_s} with a wrong value"))
             }
         };
         all.push((first(messages), subject, said));
@@ -73,7 +75,7 @@ pub fn steps(story: &Story) -> Vec<Step> {
     if let Some(values) = &story.values {
         let wrong = values.said.iter().find(|said| said.value != said.due);
         all.extend(wrong.map(|said| {
-            let rest = format!("says {} where {} was due", said.value, said.due);
+            let rest = format!("has the value {}, expected {}", said.value, said.due);
             (said.at, values.key.clone(), rest)
         }));
     }

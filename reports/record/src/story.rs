@@ -1,6 +1,7 @@
-//! One run around its fault: the machines, and the messages between them. Space-time diagrams and
-//! their steps in words are made from it. A strategy fills it from its simulated messages; anything
-//! else that runs can fill it, too. Instants are microseconds from the fault.
+//! The timeline of one run around its fault: the machines, and the messages between them.
+//! Space-time diagrams and their steps in words are made from it. A strategy fills it from its
+//! simulated messages; anything else that runs can fill it, too. Instants are microseconds from the
+//! fault.
 
 use crate::record::RunIdentity;
 use serde::{Deserialize, Serialize};
@@ -21,19 +22,19 @@ pub struct Story {
     /// The idea of the strategy in a few words: `a spare starts empty`.
     pub strategy: String,
     pub dataflow: Dataflow,
-    /// Outputs received minus outputs of the run without faults: from each instant on so many.
+    /// Outputs received minus those of the reference run, as a step function of time.
     pub surplus: Vec<(Micros, i64)>,
     /// The first and the last output with a wrong value.
     pub wrong: Option<(Micros, Micros)>,
-    /// The stretch of time that `lanes` and all below are about.
+    /// The time range that `lanes` and the fields below cover.
     pub stretch: (Micros, Micros),
     /// The machines between which something changed, from the source to the sink; none if no fault
-    /// struck.
+    /// was injected.
     pub lanes: Vec<Lane>,
     pub messages: Vec<Messages>,
     /// In the order of time.
     pub moments: Vec<Moment>,
-    /// The parts of the time from the fault until outputs were normal again.
+    /// The phases of the recovery time.
     pub phases: Vec<Phase>,
     pub followed: Option<Followed>,
     /// Values of one key around the fault, if any was wrong.
@@ -52,7 +53,7 @@ pub struct Operator {
     pub name: String,
     /// Machines that take over if its own fails.
     pub spares: u16,
-    /// Whether a fault struck it.
+    /// Whether a fault targeted the operator.
     pub struck: bool,
 }
 
@@ -63,16 +64,16 @@ pub struct Lane {
     pub name: String,
     /// Its part: `upstream`, `first machine`, `standby`; empty for a source or sink.
     pub part: String,
-    /// When it leads the struck operator.
+    /// The time ranges in which the machine leads the targeted operator.
     pub leads: Vec<(Micros, Micros)>,
-    /// When it is dead.
+    /// The time ranges in which the machine is down.
     pub down: Vec<(Micros, Micros)>,
 }
 
 /// A part of the time that a recovery takes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Phase {
-    /// Its name: `unnoticed`, `catching up`.
+    /// Its name: `detecting`, `catching up`.
     pub name: String,
     pub until: Micros,
 }
@@ -98,9 +99,9 @@ pub struct Messages {
     pub from: usize,
     pub to: usize,
     pub fate: Fate,
-    /// Of the whole run, also outside the stretch.
+    /// The number of messages in the whole run, also outside the time range.
     pub count: u64,
-    /// One line of a diagram stands for so many.
+    /// The number of messages that one line of a diagram stands for.
     pub each: u64,
     /// When those that are drawn were sent, and when they arrived.
     pub drawn: Vec<(Micros, Micros)>,
@@ -119,7 +120,7 @@ pub struct Moment {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum What {
-    /// A fault struck the machine or its links; for people: `lost machine`.
+    /// A fault targeted the machine or its links; its display name: `lost machine`.
     Fault(String),
     /// The last state, in bytes, that reached its keeper before the fault.
     LastState(u64),
@@ -131,7 +132,7 @@ pub enum What {
     AsksAgain,
     /// A leader learns that another machine has taken over.
     StepsDown,
-    /// The machine starts again.
+    /// The machine restarts.
     Restarts,
 }
 
@@ -140,7 +141,7 @@ pub enum What {
 pub struct Followed {
     /// The output, for people: "flight 162 from DTW".
     pub name: String,
-    /// The first way, and the second if it came again.
+    /// The path of the output, and a second one if it was duplicated.
     pub ways: Vec<Vec<Leg>>,
 }
 
@@ -154,7 +155,7 @@ pub struct Leg {
     pub lost: bool,
 }
 
-/// Values of one key: those that came, and those that were due.
+/// Values of one key: observed and expected.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Values {
     pub key: String,

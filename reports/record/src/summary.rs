@@ -45,13 +45,13 @@ pub struct Report {
     pub rows: Vec<Row>,
     pub cases: Vec<CaseResult>,
     pub runs: u64,
-    /// How many there should be, where that is known.
+    /// The number of planned runs, if known.
     pub planned: Option<u64>,
     /// Some of the broken runs.
     pub broken: Failures,
     /// Some of the broken runs of each scenario.
     pub broken_of: BTreeMap<String, Failures>,
-    /// The runs that pictures show, as far as they have been told: see [`Report::wanted`].
+    /// The available timelines of the runs that figures show: see [`Report::wanted`].
     pub stories: Vec<ToldRun>,
     /// The result of a comparison with a baseline, if there was one.
     pub baseline: Option<BaselineCheck>,
@@ -157,7 +157,7 @@ impl Report {
         self.broken_runs(&rows[0].scenario).take(TOLD_MAX).map(|record| record.run.clone())
     }
 
-    /// The typical run of a row that shows best how a strategy recovers: outputs come again, but
+    /// The typical run of a row that shows best how a strategy recovers: one with duplicates, but
     /// few of them.
     pub fn example(&self, rows: &[Row]) -> Option<&ToldRun> {
         let lines = Overview::of(rows, LINES_MAX).lines;
@@ -178,7 +178,7 @@ impl Report {
         told.min_by_key(rank).map(|(_, told)| told)
     }
 
-    /// The most typical run of a row among those that have been told.
+    /// The most typical run of a row among those that have a timeline.
     pub fn typical(&self, row: &Row) -> Option<&ToldRun> {
         // A run that failed has an empty story.
         let drawn = self.stories.iter().filter(|told| told.story != Story::default());
@@ -223,7 +223,7 @@ impl Report {
     }
 }
 
-/// At most so many broken runs, so chosen that every row that has one is seen before any has two.
+/// A bounded sample of broken runs. Every broken row gets one before any gets two.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Failures {
     limit: usize,

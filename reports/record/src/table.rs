@@ -87,7 +87,7 @@ fn dataflow(flow: &Dataflow) -> String {
 fn outcomes(overview: &Overview, rows: &[Row], colour: bool) -> String {
     // Otherwise the first line is taken for the best one.
     let order = if overview.cheapest_first && overview.lines.len() > 1 {
-        "least traffic first"
+        "least overhead first"
     } else {
         ""
     };
@@ -95,9 +95,7 @@ fn outcomes(overview: &Overview, rows: &[Row], colour: bool) -> String {
     let titles = overview.columns.iter().map(|case| if case.is_empty() { "outcome" } else { case });
     columns.extend(titles.map(|title| (title, Column::Text)));
     let cost = cost::of(rows);
-    columns.extend(
-        ["output stopped", "normal again", cost.title].map(|title| (title, Column::Number)),
-    );
+    columns.extend(["downtime", "recovery time", cost.title].map(|title| (title, Column::Number)));
     let commits = rows.iter().any(Row::commits);
     columns.extend(commits.then_some(("latency", Column::Number)));
     let mut body: Vec<Vec<Cell>> = Vec::new();
@@ -161,7 +159,7 @@ fn checks(cases: &[CaseResult], colour: bool) -> String {
         .iter()
         .flat_map(|case| case.checks.iter().map(move |check| (case, check)))
         .map(|(case, check)| {
-            let (result, style) = if check.held { ("holds", GREEN) } else { ("does not", RED) };
+            let (result, style) = if check.held { ("holds", GREEN) } else { ("fails", RED) };
             vec![
                 Cell::from(case.case.clone()),
                 Cell::from(case.strategy.clone()),
@@ -181,7 +179,7 @@ fn checks(cases: &[CaseResult], colour: bool) -> String {
     format!("{title}\n{}\n", layout(&columns, &body, 2, colour))
 }
 
-/// The rows that broke a promise, each with its first broken run.
+/// The rows that broke a guarantee, each with its first broken run.
 fn failures(report: &Report, colour: bool) -> String {
     let rows: Vec<&Row> = report.rows.iter().filter(|row| row.status == Status::Broken).collect();
     let mut text = String::new();
@@ -194,8 +192,8 @@ fn failures(report: &Report, colour: bool) -> String {
         let title = format!("✕ {}", cells::failure_title(record).to_uppercase());
         let title = paint(&title, RED, colour);
         text += &format!("{title}  {}: {share}\n", clean(&name));
-        text += &paragraph(&clean(&format!("promised  {}", told.claimed)), 4, "", colour);
-        let happened = format!("happened  {} (seed {})", words::happened(record), record.run.seed);
+        text += &paragraph(&clean(&format!("claimed   {}", told.claimed)), 4, "", colour);
+        let happened = format!("observed  {} (seed {})", words::happened(record), record.run.seed);
         text += &paragraph(&happened, 4, "", colour);
         text.push_str(&first(told.reasons, "reason", colour));
         text.push_str(&first(told.evidence, "witness", colour));
@@ -272,7 +270,7 @@ mod tests {
             text.lines().filter(|l| !l.contains("replay:")).all(|l| l.chars().count() <= WIDTH)
         );
         let painted = render(&three_strategies(), true);
-        assert!(painted.contains("\u{1b}[1;31m✕ BROKEN PROMISE"), "{painted}");
+        assert!(painted.contains("\u{1b}[1;31m✕ GUARANTEE BROKEN"), "{painted}");
     }
 
     #[test]
@@ -292,7 +290,7 @@ mod tests {
             r.reasons = (0..5).map(|n| format!("reason {n}")).collect();
         }
         let text = render(&Report::of(&records, &[]), false);
-        assert!(text.contains("✕ BROKEN PROMISE  s, c, a0: 1 of 1 run\n"), "{text}");
+        assert!(text.contains("✕ GUARANTEE BROKEN  s, c, a0: 1 of 1 run\n"), "{text}");
         assert_eq!(text.matches("… and 2 more reasons").count(), 10);
         assert!(text.ends_with("and 3 more with broken runs, see the report\n"), "{text}");
     }

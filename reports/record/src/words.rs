@@ -1,4 +1,4 @@
-//! How things are said: guarantees in the vocabulary of the field, times, percentages, counts.
+//! Formats guarantees, times, percentages and counts.
 
 use crate::outcome::{NO_GUARANTEE, Outcome};
 use crate::quantity::Unit;
@@ -7,7 +7,7 @@ use crate::record::{
 };
 use std::collections::BTreeMap;
 
-/// How often a fault of chance did something: "27 of 541, 4.99% where 5% was set".
+/// How often a probabilistic fault took effect: "27 of 541, 4.99% where 5% was set".
 pub fn rate(rate: &Rate) -> String {
     let share = rate.changed as f64 * 1e6 / rate.of.max(1) as f64;
     let overtaken = match rate.overtaken {
@@ -51,7 +51,7 @@ pub fn status(status: Status) -> &'static str {
     }
 }
 
-/// "of 2,000 outputs, 49 were lost and 3 came again".
+/// "of 2,000 outputs, 49 were lost and 3 were duplicates".
 pub fn happened(record: &Record) -> String {
     let c = &record.counts;
     let parts = [
@@ -59,7 +59,7 @@ pub fn happened(record: &Record) -> String {
         (c.pending, if c.pending == 1 { "was still pending" } else { "were still pending" }),
         (c.duplicates, if c.duplicates == 1 { "was a duplicate" } else { "were duplicates" }),
         (c.wrong, "had a wrong value"),
-        (c.unexpected, "should not have come"),
+        (c.unexpected, if c.unexpected == 1 { "was unexpected" } else { "were unexpected" }),
     ];
     let parts = parts.into_iter().filter(|(count, _)| *count > 0);
     let parts: Vec<_> = parts.map(|(n, words)| format!("{} {words}", amount(n as f64))).collect();
@@ -71,7 +71,7 @@ pub fn happened(record: &Record) -> String {
     } else if record.is_unproven() {
         format!("{} arrived", plural(c.delivered, "output"))
     } else {
-        format!("all {of} outputs came once, with the right value")
+        format!("all {of} outputs arrived once, with the right value")
     };
     match record.refused.zip(record.inputs).and_then(|(some, all)| rejected_share(some, all)) {
         Some(share) => format!("{outputs}; {share} of inputs were rejected"),
@@ -242,7 +242,7 @@ pub fn failed_check(check: &Check) -> String {
     format!("{} is {}, expected {}", check.what, check.measured, check.expected)
 }
 
-/// A fault that never struck as one line.
+/// A fault that was never injected as one line.
 pub fn unreached(fault: &Unreached) -> String {
     format!("{} of {}: its point was never reached ({})", fault.kind, fault.node, fault.point)
 }

@@ -26,7 +26,7 @@ fn colour(seen: Seen) -> Colour {
 pub(crate) fn heat_map(title: &str, cells: &[SweepCell]) -> Scene {
     let (rows, columns) = (rows(cells), columns(cells));
     let bottom = TOP + STEP * rows.len() as i32;
-    let about = format!("{title}: what came of a failure at every protocol point");
+    let about = format!("{title}: the result of a fault at each protocol point");
     let mut scene = Scene::new(WIDTH, bottom + 78, &about);
     style::title(&mut scene, &about);
     let width = (WIDTH - 20 - NAMES) / columns.len().max(1) as i32;
@@ -111,8 +111,8 @@ fn foot(scene: &mut Scene, bottom: i32) {
     let mut entries: Vec<style::LegendEntry<'_>> =
         Seen::ALL.iter().map(|s| (Box::new(seen(*s)) as Box<_>, s.name())).collect();
     entries.push((Box::new(|scene, rect| scene.hatch(rect, INK)), "some not covered"));
-    entries.push((Box::new(|scene, rect| scene.outline(rect, INK)), "breaks its claim"));
+    entries.push((Box::new(|scene, rect| scene.outline(rect, INK)), "guarantee broken"));
     let last = style::legend(scene, (20, bottom + 28), &entries);
-    let note = "Colours: the worst that was seen. Numbers: how many runs came to that.";
+    let note = "Colour: the worst result. Number: the runs with that result.";
     scene.text((20, last + 26), note, TEXT, SOFT, Anchor::Start);
 }

@@ -4,8 +4,8 @@
 //! |---|---|
 //! | outcome and cost of each strategy | `outcome`, with the curves of `curve` |
 //! | a run around its fault | `diagram`, with the texts of `labels` |
-//! | the dataflow, with the struck operator | `dataflow` |
-//! | how long output stopped against extra traffic | `tradeoff` |
+//! | the dataflow, with the targeted operator | `dataflow` |
+//! | downtime against network overhead | `tradeoff` |
 //! | the result of a failure at each protocol point | `heat_map` |
 //! | a search over one setting | `search` |
 //! | numbers of several sources side by side | `points` |
@@ -77,7 +77,7 @@ impl Figure {
     }
 }
 
-/// The figures that a report has as files: two for each scenario, and one for each told run that
+/// The figures that a report has as files: two for each scenario, and one for each traced run that
 /// the page shows.
 pub fn figures(report: &Report) -> Vec<Figure> {
     let mut list = Vec::new();
@@ -96,7 +96,7 @@ fn figure(kind: &str, nth: usize, scene: Scene) -> Figure {
     Figure { name, scene }
 }
 
-/// The space-time diagram of a run; `None`: no fault struck it.
+/// The space-time diagram of a run; `None`: no fault was injected.
 pub fn of_run(run: &RunIdentity, story: &Story) -> Option<Figure> {
     diagram::diagram(story, &full_run_name(run)).map(|scene| figure("told-run", 0, scene))
 }
@@ -106,17 +106,17 @@ pub fn of_dataflow(story: &Story, struck: &str) -> Figure {
     figure("dataflow", 0, dataflow::dataflow(&story.dataflow, struck))
 }
 
-/// How long output stopped against the cost, for the rows of a scenario.
+/// Downtime against the cost, for the rows of a scenario.
 pub fn of_costs(rows: &[Row]) -> Figure {
     figure("tradeoff", 0, tradeoff::tradeoff(rows))
 }
 
-/// One curve for each story, all at the same scale.
+/// One curve for each timeline, all at the same scale.
 pub fn curves(stories: &[Option<&Story>]) -> Vec<Option<Figure>> {
     let known: Vec<&Story> = stories.iter().copied().flatten().collect();
     let scale = curve::Scale::of(&known);
     let curve = |story: &Story| {
-        let mut scene = Scene::new(240, 56, "Outputs received, compared with no fault");
+        let mut scene = Scene::new(240, 56, "Outputs received, compared with the reference run");
         curve::draw(&mut scene, Rect(0, 1, 240, 55), story, &scale);
         figure("curve", 0, scene)
     };

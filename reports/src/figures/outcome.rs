@@ -51,7 +51,7 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
     }
     let (stopped, price) = (left(columns), left(columns) + COST);
     let cost = cost::of(rows);
-    scene.bold((stopped, y), "output stopped", 13, INK, Anchor::Start);
+    scene.bold((stopped, y), "downtime", 13, INK, Anchor::Start);
     scene.bold((price, y), cost.title, 13, INK, Anchor::Start);
     scene.line(&[(EDGE, y + 9), (WIDTH - EDGE, y + 9)], INK, 1);
     y += 10;
@@ -92,7 +92,7 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
         y += height;
         scene.line(&[(EDGE, y), (WIDTH - EDGE, y)], LINE, 1);
     }
-    let note = "Curves: outputs received, compared with the same run without the fault (red line).";
+    let note = "Curves: outputs received, compared with the reference run. Red line: the fault.";
     scene.text((EDGE, y + 22), note, SMALL, SOFT, Anchor::Start);
     scene.height = y + 36;
     scene

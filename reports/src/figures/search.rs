@@ -44,7 +44,7 @@ pub(crate) fn search(search: &Search) -> Scene {
         true => Axis::over(least - pad, most + pad),
         false => Axis::new(&[0.0, most.max(0.0)]),
     };
-    let found = format!("% of the runs: {}", search.until);
+    let found = format!("% of runs: {}", search.until);
     let mut panels = vec![(found, Axis::over(-100.0 * PAD, 100.0 * (1.0 + PAD)), false)];
     if let Some(title) = search.mean_title() {
         let largest = points().filter_map(|point| point.mean).fold(0.0, f64::max);
@@ -131,7 +131,7 @@ fn legend(scene: &mut Scene, curves: &[Drawn]) -> i32 {
             let middle = (left + right) / 2;
             scene.rect(Rect(middle - 2, top, middle + 2, bottom), style::tint(INK, 0.35));
         };
-        entries.push((Box::new(sign), "the border"));
+        entries.push((Box::new(sign), "threshold"));
     }
     style::legend(scene, (20, 52), &entries)
 }

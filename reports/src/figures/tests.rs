@@ -107,6 +107,6 @@ fn a_heat_map_is_legible_and_shows_broken_and_uncovered_cells() {
     {
         let figure = heat_map("sweep", &cells);
         assert_eq!(figure.flaws(), [""; 0], "{}", figure.name);
-        assert!(figure.svg().unwrap().contains("breaks its claim"));
+        assert!(figure.svg().unwrap().contains("guarantee broken"));
     }
 }

@@ -31,7 +31,7 @@ impl Group<'_> {
     }
 }
 
-const TIME: &str = "output stopped for";
+const TIME: &str = "downtime";
 
 /// The point of one row: means, and smallest and largest over the runs.
 struct Point<'a> {
@@ -52,7 +52,7 @@ pub(crate) fn tradeoff(rows: &[Row]) -> Scene {
     let group = &Group { rows, strategies: distinct(rows.iter().map(Row::label)) };
     let scenario = rows.first().map_or("no runs", |row| &row.scenario);
     let cost = cost::of(rows);
-    let title = format!("{scenario}: how long output stopped, against {}", cost.title);
+    let title = format!("{scenario}: downtime against {}", cost.title);
     let mut scene = Scene::new(WIDTH, HEIGHT, &title);
     style::title(&mut scene, &title);
     let key = Key::new(group);
@@ -234,7 +234,7 @@ fn legend(scene: &mut Scene, group: &Group<'_>, points: &[Point<'_>], key: &Key,
         notes.push("Arrow: some runs ended before they had recovered.".to_owned());
     }
     if points.iter().any(|p| p.hollow) {
-        notes.push("Hollow: no run had, the time is a bound.".to_owned());
+        notes.push("Hollow: no run recovered; the time is a lower bound.".to_owned());
     }
     if points.len() < group.rows.len() {
         let missing = (group.rows.len() - points.len()) as u64;

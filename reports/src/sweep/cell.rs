@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Seen {
-    /// Everything is as without it.
+    /// The outputs equal those of the reference run.
     Nothing,
     Duplicated,
     Lost,
@@ -31,25 +31,26 @@ impl Seen {
     }
 }
 
-/// Numbers of runs by result, and by promise.
+/// Numbers of runs by result, and by verdict.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Tally {
-    /// In which everything was as without a failure.
+    /// Runs whose outputs equal those of the reference run.
     pub nothing: u64,
-    /// In which the worst was that outputs came again.
+    /// Runs whose worst result was duplicated outputs.
     pub duplicated: u64,
-    /// In which the worst was that outputs were missing.
+    /// Runs whose worst result was lost outputs.
     pub lost: u64,
-    /// In which the worst was that a value or state was wrong.
+    /// Runs whose worst result was a wrong value or state.
     pub wrong: u64,
+    /// Runs in which the stream did not drain.
     pub stuck: u64,
-    /// That kept the claim.
+    /// Runs in which the guarantee held.
     pub kept: u64,
-    /// In which the failure had no effect.
+    /// Runs in which the fault had no effect.
     pub idle: u64,
-    /// About which nothing was claimed.
+    /// Runs for which no guarantee was claimed.
     pub not_covered: u64,
-    /// That broke the claim.
+    /// Runs that broke the guarantee.
     pub broken: u64,
 }
 
@@ -93,7 +94,7 @@ pub struct SweepCell {
     pub place: String,
     /// Numbers of runs by result.
     pub tally: Tally,
-    /// Shows the first run that breaks its claim; a command.
+    /// The command that replays the first run that broke the guarantee.
     pub replay: Option<String>,
 }
 

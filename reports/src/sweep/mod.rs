@@ -55,7 +55,7 @@ pub(crate) mod tests {
         let text = table(&cells, 2, false);
         let line = text.lines().nth(1).expect("a row");
         assert!(line.contains("BROKEN") && line.contains("lost"), "{text}");
-        assert!(text.contains("and 1 more row: --all"), "{text}");
+        assert!(text.contains("and 1 more row: use --all to show them"), "{text}");
         assert!(text.lines().all(|line| line.chars().count() <= 120), "{text}");
     }
 

@@ -11,9 +11,9 @@ impl Diagram<'_> {
     /// The values of one key, and below them those that were due.
     pub fn values(&mut self, top: i32) {
         let Some(values) = &self.story.values else { return };
-        let key = format!("{} said", shorten_in(Weight::Bold, &values.key, TEXT, LEFT - 70));
+        let key = format!("{}: got", shorten_in(Weight::Bold, &values.key, TEXT, LEFT - 70));
         self.scene.bold((LEFT - 14, top + 18), &key, TEXT, INK, Anchor::End);
-        self.scene.text((LEFT - 14, top + 38), "was due", TEXT, SOFT, Anchor::End);
+        self.scene.text((LEFT - 14, top + 38), "expected", TEXT, SOFT, Anchor::End);
         let mut free = LEFT;
         for said in &values.said {
             let widest = [&said.value, &said.due].map(|text| width_in(Weight::Bold, text, TEXT));
@@ -36,7 +36,7 @@ impl Diagram<'_> {
         self.scene.rect(Rect(area.0, area.1, area.2, area.3), PAPER);
         curve::draw(&mut self.scene, area, self.story, &self.scale);
         let zero = self.scale.y(area, 0);
-        self.scene.bold((LEFT - 14, zero + 4), "as without the fault", TEXT, INK, Anchor::End);
+        self.scene.bold((LEFT - 14, zero + 4), "reference run", TEXT, INK, Anchor::End);
         for (text, y, room) in
             [("more", area.1 + 8, zero - area.1), ("fewer", area.3, area.3 - zero)]
         {
@@ -47,8 +47,8 @@ impl Diagram<'_> {
         let last = self.story.surplus.last().map_or(0, |(_, value)| *value);
         let said = match last {
             0 => return,
-            more if more > 0 => (format!("{} more in the end", amount(more as f64)), OCHRE),
-            less => (format!("{} fewer in the end", amount(-less as f64)), RED),
+            more if more > 0 => (format!("{} more at the end", amount(more as f64)), OCHRE),
+            less => (format!("{} fewer at the end", amount(-less as f64)), RED),
         };
         let value = self.scale.y(area, last);
         let y = if last > 0 { (value + 16).min(zero - 4) } else { (value - 6).max(zero + 14) };

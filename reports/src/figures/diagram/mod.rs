@@ -157,7 +157,7 @@ impl Diagram<'_> {
             return;
         }
         let mut from = 0;
-        let said = "where the time went";
+        let said = "recovery phases";
         let x = self.x(0) - 10;
         if !self.story.phases.is_empty() && x - width_in(Weight::Regular, said, TEXT) > 4 {
             self.scene.text((x, 37), said, TEXT, SOFT, Anchor::End);
@@ -181,7 +181,7 @@ impl Diagram<'_> {
         }
         let end = self.x(from);
         if !self.story.phases.is_empty() && free[0] < end && end + 100 < WIDTH {
-            self.scene.bold((end + 6, 37), "normal again", TEXT, INK, Anchor::Start);
+            self.scene.bold((end + 6, 37), "recovered", TEXT, INK, Anchor::Start);
         }
     }
 
@@ -209,7 +209,7 @@ impl Diagram<'_> {
             let text = match (nth, last.lost) {
                 (_, true) => format!("{name}: lost"),
                 (0, _) => name.clone(),
-                _ => format!("{name}, again"),
+                _ => format!("{name}, resent"),
             };
             let below = y + 25;
             let sides = [Anchor::Middle, Anchor::End, Anchor::Start];
@@ -238,7 +238,7 @@ impl Diagram<'_> {
                 Fate::Normal => continue,
                 Fate::Lost if messages.count == 1 => ("1 reaches no machine".to_owned(), RED),
                 Fate::Lost => (format!("{number} reach no machine"), RED),
-                Fate::Again => (format!("{number} again"), OCHRE),
+                Fate::Again => (format!("{number} duplicated"), OCHRE),
                 Fate::Late => (format!("{number} late, but new"), TEAL),
                 Fate::Wrong => (format!("{number} wrong"), VIOLET),
             };

@@ -86,11 +86,11 @@ impl Diagram<'_> {
             What::Fault(noun) => (noun.clone(), RED, Weight::Bold),
             What::TakesOver => ("takes over".to_owned(), INK, Weight::Bold),
             What::StepsDown => ("steps down".to_owned(), INK, Weight::Bold),
-            What::Restarts => ("starts again".to_owned(), INK, Weight::Bold),
-            What::AsksAgain => ("“Send again”".to_owned(), INK, Weight::Bold),
+            What::Restarts => ("restarts".to_owned(), INK, Weight::Bold),
+            What::AsksAgain => ("“Resend”".to_owned(), INK, Weight::Bold),
             What::Suspects => ("suspects".to_owned(), INK, Weight::Bold),
             What::LastState(bytes) => (state(*bytes), INK, Weight::Bold),
-            What::MissingHeartbeat => ("heartbeats are missing".to_owned(), SOFT, Weight::Regular),
+            What::MissingHeartbeat => ("missed heartbeats".to_owned(), SOFT, Weight::Regular),
         };
         let places = match (&moment.what, moment.to) {
             (What::Fault(_), _) => vec![
