@@ -1,8 +1,8 @@
 //! Runs ordinary tokio services in a simulated network and on simulated disks, under faults.
 //!
-//! A [`System`] names the hosts of a service, the client that hands inputs over, and the sink that
-//! sees its outputs. The service takes its sockets from [`net`] and its files from [`fs`]; outside
-//! a simulated run these are the ones of tokio.
+//! A [`System`] declares the hosts of a service, the client that sends inputs, and the sink that
+//! observes outputs. The service takes its sockets from [`net`] and its files from [`fs`]; outside
+//! a simulated run these are tokio's.
 //!
 //! ```
 //! use aftermath_service::net::{TcpListener, TcpStream};

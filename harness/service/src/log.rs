@@ -85,14 +85,14 @@ impl Entries {
     }
 }
 
-/// The inputs of a run, for a client that hands them over itself.
+/// The inputs of a run, for a client that sends them itself.
 pub struct Inputs {
     log: Log,
     next: usize,
     /// Inputs that are sent again because of a fault: when, and which.
     again: BTreeSet<(Nanos, usize)>,
-    /// Where the client tells which inputs the service has accepted. A task that reads answers can
-    /// have a clone.
+    /// The handle for reporting which inputs the service accepted. Clone it for a task that reads
+    /// responses.
     pub answers: Answers,
 }
 
@@ -102,7 +102,7 @@ impl Inputs {
     }
 
     /// Waits until the next input is due. `None` after the last. Under the fault `redelivery` some
-    /// inputs come a second time.
+    /// inputs are returned twice.
     pub async fn next(&mut self) -> Option<Input> {
         let (plan, now) = {
             let log = self.log.lock();
@@ -124,17 +124,18 @@ impl Inputs {
     }
 }
 
-/// Where a client tells what the service answered. The first answer to an input counts.
+/// A client's handle for reporting the service's responses. Only the first response to an input
+/// counts.
 #[derive(Clone)]
 pub struct Answers(Log);
 
 impl Answers {
-    /// The service has promised to process this input.
+    /// Reports that the service accepted this input, so its guarantee applies.
     pub fn accepted(&self, input: u64) {
         self.answer(input, |at| Sent::Accepted { at });
     }
 
-    /// The service has promised nothing about this input, for this reason.
+    /// Reports that this input was rejected or failed, and why. The service need not process it.
     pub fn refused(&self, input: u64, why: impl ToString) {
         self.answer(input, |at| Sent::Refused { at, why: why.to_string() });
     }
@@ -145,28 +146,30 @@ impl Answers {
         let inputs = log.sent.len();
         let Some(sent) = log.sent.get_mut(input as usize) else {
             drop(log);
-            panic!("the client tells an answer to input {input}, but there are {inputs} inputs");
+            panic!(
+                "the client reported a response to input {input}, but there are {inputs} inputs"
+            );
         };
         sent.get_or_insert_with(|| answer(at));
     }
 
-    /// A client gives an input up after this time.
+    /// The timeout for the response to an input.
     pub(crate) fn patience(&self) -> Duration {
         Duration::from_nanos(self.0.lock().plan.patience_ns)
     }
 }
 
-/// Where a sink tells the outputs that it sees. Tasks can have clones.
+/// A sink's handle for reporting the outputs that it observes. Tasks can share clones.
 #[derive(Clone)]
 pub struct Sink(pub(crate) Log);
 
 impl Sink {
-    /// An output of this input has arrived.
+    /// Reports an output for the input with this id.
     pub fn output(&self, input: u64, value: impl ToString) {
         self.output_as(input, "", value);
     }
 
-    /// One of several outputs of this input has arrived; `what` tells them apart.
+    /// Reports one of several outputs for the input with this id; `what` distinguishes them.
     pub fn output_as(&self, input: u64, what: &str, value: impl ToString) {
         let mut log = self.0.lock();
         let at = log.now;

@@ -1,4 +1,4 @@
-//! A service that can be run, each time in a process of its own.
+//! Runs a service, each time in a new subprocess.
 
 use crate::apart::{self, Way};
 use crate::difference::difference;
@@ -10,10 +10,10 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
 
-/// A host that has run for so long without giving way never will.
+/// The timeout, in wall-clock seconds, for a host that does not yield.
 const PATIENCE_S: u64 = 10;
 
-/// A service of one's own.
+/// Your service, ready to be run in the simulation.
 #[derive(Debug)]
 pub struct Service {
     way: Way,
@@ -22,9 +22,9 @@ pub struct Service {
 impl Service {
     /// Describes a service. `describe` is called for each run, in a new process.
     ///
-    /// That process is this program or test, started again. If this is such a process, the function
-    /// makes the run and does not return. So describe services at the beginning of `main`, and all
-    /// services of a test before the first of them runs.
+    /// That subprocess re-executes this program or test. There, this function performs the run and
+    /// does not return. So describe services at the beginning of `main`, and all services of a test
+    /// before the first of them runs.
     pub fn new(name: &str, describe: impl Fn(&mut System) + Send + Sync + 'static) -> Service {
         let way = Way::here(name);
         if let Some(plan) = way.asked() {
@@ -66,7 +66,9 @@ fn run_here(
     let builder = thread::Builder::new().name("run".to_string());
     let run = match builder.spawn(run) {
         Ok(run) => run,
-        Err(error) => return Ok(Seen::impossible(format!("no thread for a run: {error}"))),
+        Err(error) => {
+            return Ok(Seen::impossible(format!("cannot spawn the thread of a run: {error}")));
+        }
     };
     let mut turns = 0;
     loop {
@@ -77,7 +79,7 @@ fn run_here(
             }
             Err(RecvTimeoutError::Timeout) => turns = progress.turns(),
             Err(RecvTimeoutError::Disconnected) => {
-                let panic = run.join().expect_err("it has told nothing");
+                let panic = run.join().expect_err("the thread ended without a result");
                 let text = panic.downcast_ref::<String>().map(String::as_str);
                 let text = text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("no message");
                 return Err(format!("the run panicked: {text}").into());

@@ -16,8 +16,8 @@ pub(crate) type Main = Box<dyn Fn(Host) -> Task>;
 pub(crate) type Client = Box<dyn FnOnce(Inputs) -> Task>;
 pub(crate) type Watch = Box<dyn FnOnce(Sink) -> Task>;
 
-/// The system of one run. The closure that describes it is called anew for each run, so a value
-/// that is made in the closure belongs to that run alone.
+/// The hosts, client and sink of one run. The closure that describes them is called once per run,
+/// so a value created in the closure belongs to that run alone.
 #[derive(Default)]
 pub struct System {
     pub(crate) variant: String,
@@ -35,9 +35,8 @@ impl System {
     /// Adds a host. `main` is called when its process starts, and again after each crash. Other
     /// hosts reach it by its name: `TcpStream::connect("a:7000")`.
     ///
-    /// A process that exits because a fault hit it is restarted, as by a supervisor. One that
-    /// returns or panics without a fault, or after a restart once all faults have healed, breaks
-    /// the run.
+    /// A process that exits because of a fault is restarted, as by a supervisor. One that returns
+    /// or panics without a fault, or after a restart once all faults have healed, breaks the run.
     pub fn host<F, E>(&mut self, name: &str, main: impl Fn(Host) -> F + 'static) -> &mut System
     where
         F: Future<Output = Result<(), E>> + 'static,
@@ -47,11 +46,11 @@ impl System {
         self
     }
 
-    /// Adds the client that hands inputs over, on a host of its own. `send` is called for each
-    /// input at its instant, also while earlier calls still wait.
+    /// Adds the client that sends inputs, on its own host. `send` is called when each input is due,
+    /// even while earlier calls are in flight.
     ///
-    /// `Ok` means that the service has promised to process the input. Return an error if it has
-    /// not, after as many attempts as the client makes in production.
+    /// `Ok` means that the service has accepted the input, so its guarantee applies. Return an
+    /// error if it has not, after as many attempts as the client makes in production.
     pub fn source<F, T, E>(
         &mut self,
         name: &str,
@@ -81,7 +80,7 @@ impl System {
         })
     }
 
-    /// Adds a client that hands over all inputs itself, for example over one long connection.
+    /// Adds a client that sends all inputs itself, for example over one long connection.
     ///
     /// ```
     /// # use aftermath_service::{Inputs, System, net::TcpStream};
@@ -110,8 +109,8 @@ impl System {
         self
     }
 
-    /// Adds the place where outputs arrive, on a host of its own: a consumer, a server that the
-    /// service calls, or a reader that asks it again and again.
+    /// Adds the sink that observes outputs, on its own host: a consumer, a server that the service
+    /// calls, or a reader that polls the service.
     pub fn sink<F, E>(&mut self, name: &str, watch: impl FnOnce(Sink) -> F + 'static) -> &mut System
     where
         F: Future<Output = Result<(), E>> + 'static,
@@ -126,16 +125,16 @@ fn boxed<E: Debug>(task: impl Future<Output = Result<(), E>> + 'static) -> Task 
     Box::pin(async move { task.await.map_err(|error| format!("{error:?}")) })
 }
 
-/// One input, as the scenario has it.
+/// One input of the scenario.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Input {
-    /// Its number, from 0. Outputs name their input by it.
+    /// The input's number, counted from 0. Outputs refer to their input by this id.
     pub id: u64,
-    /// The instant at which it is handed over, since the start of the run.
+    /// When the input is sent, measured from the start of the run.
     pub due: Duration,
     /// Inputs with the same key belong together; empty if the scenario has no keys.
     pub key: String,
-    /// The content; empty if the scenario has none.
+    /// The payload; empty if the scenario has none.
     pub value: String,
 }
 
@@ -150,7 +149,7 @@ pub struct Host {
 }
 
 impl Host {
-    /// The name that the system gave it.
+    /// The host's name, as given to [`System::host`].
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -173,8 +172,8 @@ impl Host {
         value.downcast_ref::<T>().expect("values are kept by their type").clone()
     }
 
-    /// Notes that the service has reached a point, such as `"leads"`. A fault can hit the host that
-    /// set a mark last, or begin when a mark is set.
+    /// Records that the service has reached a named point, such as `"leads"`. A fault can target
+    /// the host that set a mark last, or begin when a mark is set.
     pub fn mark(&self, name: &str) {
         self.log.mark(&self.name, name);
     }

@@ -1,8 +1,8 @@
 //! Tests a tokio service under crashes, partitions and disk faults, in a deterministic simulation.
 //!
-//! The service takes its sockets and files from `aftermath-net`. A test names its hosts, the client
-//! that sends inputs and the sink that observes outputs. Each run is compared with a reference run
-//! without faults.
+//! The service takes its sockets and files from `aftermath-net`. A test declares its hosts, the
+//! client that sends inputs and the sink that observes outputs. Each run is compared with a
+//! reference run without faults.
 //!
 //! ```no_run
 //! # use aftermath_sim as aftermath;

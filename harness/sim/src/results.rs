@@ -1,4 +1,4 @@
-//! The runs of a scenario, judged.
+//! The results of a scenario's runs.
 
 #[cfg(feature = "full")]
 mod report;
@@ -22,7 +22,7 @@ impl Results {
     pub(crate) fn new(scenario: config::Scenario, outcome: Outcome) -> Results {
         assert!(
             outcome.disagreements.is_empty(),
-            "the two worlds differ, which is a bug of aftermath: {:?}",
+            "the two worlds differ, which is a bug in aftermath: {:?}",
             outcome.disagreements
         );
         let mut records = outcome.records;
@@ -41,11 +41,12 @@ impl Results {
         &self.records
     }
 
-    /// Passes if every promise and every expectation held in every run.
+    /// Passes if every guarantee and every expectation held in every run.
     ///
     /// # Panics
-    /// When a run broke a promise or an expectation, with the evidence and a line that runs it
-    /// again. When a case is inconclusive, with the evidence that is missing.
+    /// If a run broke a guarantee or an expectation; the message has the evidence and a command
+    /// that reproduces the run. Also if a case is inconclusive; the message names the missing
+    /// evidence.
     #[track_caller]
     pub fn assert_held(&self) {
         let fails =

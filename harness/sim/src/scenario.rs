@@ -1,4 +1,4 @@
-//! A scenario, the strategies or services that it is about, and its seeds.
+//! A scenario, the strategies or services that it tests, and its seeds.
 
 #[cfg(unix)]
 pub mod expect;
@@ -35,8 +35,8 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    /// The scenario of this TOML file. A relative path begins where the program runs; that is the
-    /// folder of your `Cargo.toml` under `cargo test`.
+    /// Uses the scenario in a TOML file. A relative path starts at the working directory, which
+    /// under `cargo test` is the folder of your `Cargo.toml`.
     pub fn load(path: impl AsRef<Path>) -> Scenario {
         Scenario {
             path: path.as_ref().to_path_buf(),
@@ -47,20 +47,20 @@ impl Scenario {
         }
     }
 
-    /// Adds a service, which a file names in `[service]`.
+    /// Registers a service, so that the file can name it in `[service]`.
     ///
     /// # Panics
-    /// When a service that was added before has its name.
+    /// If a service with the same name is already registered.
     #[must_use]
     pub fn with_service(self, service: ServiceEntry) -> Scenario {
         Scenario { registry: self.registry.with_service(service), ..self }
     }
 
-    /// Runs this strategy, and of all others only those that are also added here. Without it all
-    /// strategies run that the scenario names.
+    /// Registers a custom strategy, and restricts the runs to the strategies registered this way.
+    /// By default, all strategies that the scenario names run.
     ///
     /// # Panics
-    /// When a built-in strategy, or one added before, has its name.
+    /// If a built-in or registered strategy has the same name.
     #[cfg(feature = "full")]
     #[must_use]
     pub fn with(mut self, strategy: aftermath_systems::strategies::StrategyEntry) -> Scenario {
@@ -69,24 +69,25 @@ impl Scenario {
         self
     }
 
-    /// Runs these seeds in place of the scenario's own. Each seed is one run of each case and
-    /// strategy; the same seed gives the same run on every computer.
+    /// Runs these seeds instead of the scenario's. Each seed is one run of each case and strategy;
+    /// the same seed gives the same run on every machine.
     ///
     /// # Panics
-    /// When there is no seed in them.
+    /// If the range is empty.
     #[must_use]
     #[track_caller]
     pub fn seeds(mut self, seeds: Range<u64>) -> Scenario {
-        assert!(!seeds.is_empty(), "no seed is in {seeds:?}; the first 20 are 0..20");
+        assert!(!seeds.is_empty(), "the seed range {seeds:?} is empty; for 20 seeds, write 0..20");
         self.seeds = Some(seeds);
         self
     }
 
-    /// Reads the file and makes all runs, on all cores. The variable `AFTERMATH_SEED` replaces the
-    /// seeds by one.
+    /// Reads the file and executes all runs, on all cores. The environment variable
+    /// `AFTERMATH_SEED` selects a single seed instead.
     ///
     /// # Panics
-    /// When the scenario has a mistake, with its place and its remedy; when nothing runs.
+    /// If the scenario is invalid; the message has the location of the error and a hint. Also if
+    /// there is nothing to run.
     #[track_caller]
     pub fn run(&self) -> Results {
         let name = self.path.display().to_string();
@@ -114,7 +115,7 @@ impl Scenario {
             panic!("{refused}");
         }
         let runs = campaign.runs();
-        assert!(runs <= KEPT_MAX, "{runs} runs, and at most {KEPT_MAX} fit; take fewer `seeds`");
+        assert!(runs <= KEPT_MAX, "{runs} runs exceed the limit of {KEPT_MAX}; use fewer `seeds`");
         let mut outcome = campaign.run(&|_| ());
         if one_seed.is_some() {
             judge_alone(&scenario, &mut outcome);
@@ -148,6 +149,6 @@ fn one_seed() -> Option<Range<u64>> {
     let text = std::env::var(SEED).ok()?;
     match text.parse::<u64>() {
         Ok(seed) if seed < u64::MAX => Some(seed..seed + 1),
-        _ => panic!("{SEED} is `{text}`, and a seed is a whole number such as 7"),
+        _ => panic!("invalid {SEED} `{text}`: expected a whole number such as 7"),
     }
 }

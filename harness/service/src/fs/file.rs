@@ -25,12 +25,12 @@ enum Kind {
 }
 
 impl File {
-    /// Opens a file for reading, or a folder to sync it.
+    /// Opens a file for reading, or a directory in order to fsync it.
     pub async fn open(path: impl AsRef<Path>) -> Result<File> {
         OpenOptions::new().read(true).open(path).await
     }
 
-    /// Opens a file for writing: an empty one, in place of a file that is there.
+    /// Opens a file for writing, creating it or truncating an existing one.
     pub async fn create(path: impl AsRef<Path>) -> Result<File> {
         OpenOptions::new().write(true).create(true).truncate(true).open(path).await
     }
@@ -40,7 +40,7 @@ impl File {
         OpenOptions::new()
     }
 
-    /// Waits until the content is on the disk, or the entries of a folder.
+    /// Makes the content of the file, or the entries of the directory, durable (fsync).
     pub async fn sync_all(&self) -> Result<()> {
         match &self.0 {
             Kind::Real(file) => file.sync_all().await,
@@ -58,7 +58,7 @@ impl File {
         }
     }
 
-    /// Waits until the content is on the disk.
+    /// Makes the content of the file durable (fdatasync).
     pub async fn sync_data(&self) -> Result<()> {
         match &self.0 {
             Kind::Real(file) => file.sync_data().await,
@@ -66,7 +66,7 @@ impl File {
         }
     }
 
-    /// Cuts the file off, or adds zeros at its end.
+    /// Truncates the file to `len` bytes, or extends it with zeros.
     pub async fn set_len(&self, len: u64) -> Result<()> {
         match &self.0 {
             Kind::Real(file) => file.set_len(len).await,
@@ -75,7 +75,7 @@ impl File {
         }
     }
 
-    /// Size and kind.
+    /// The size and kind of the file or directory.
     pub async fn metadata(&self) -> Result<Metadata> {
         match &self.0 {
             Kind::Real(file) => {
@@ -102,7 +102,7 @@ fn change(path: &Path) -> Result<()> {
 fn is_folder<T>(path: &Path) -> Result<T> {
     Err(std::io::Error::new(
         std::io::ErrorKind::IsADirectory,
-        format!("{} is a folder", path.display()),
+        format!("{} is a directory", path.display()),
     ))
 }
 
@@ -192,24 +192,24 @@ macro_rules! options {
 }
 
 impl OpenOptions {
-    /// Options for a file that is neither read nor written yet.
+    /// Creates options with every flag off.
     pub fn new() -> OpenOptions {
         let (real, simulated) = (real::OpenOptions::new(), simulated::OpenOptions::new());
         OpenOptions { real, simulated, changes: false }
     }
 
     options! {
-        /// The file will be read.
+        /// Opens the file for reading.
         read;
-        /// The file will be written.
+        /// Opens the file for writing.
         write;
-        /// The file will be written at its end.
+        /// Opens the file for appending.
         append;
-        /// The file is emptied first.
+        /// Truncates the file when it is opened.
         truncate;
-        /// The file is made if it is not there.
+        /// Creates the file if it does not exist.
         create;
-        /// The file is made, and must not be there.
+        /// Creates the file, and fails if it exists.
         create_new;
     }
 

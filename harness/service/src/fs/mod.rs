@@ -1,11 +1,11 @@
-//! The files of tokio, which are simulated within a run of [`Service`](crate::Service).
+//! The `tokio::fs` API, simulated within a run of [`Service`](crate::Service).
 //!
-//! Each host has a disk of its own, which is empty at first. A crash of a process loses no write,
-//! since the operating system has it. A loss of power loses all that was not synced:
+//! Each host has its own disk, which starts empty. A process crash loses no write, because the page
+//! cache survives it. A power loss discards everything that was not fsynced:
 //!
-//! - the content of a file is safe after [`File::sync_all`] or [`File::sync_data`];
-//! - a new, renamed or removed file is safe after its folder was synced too:
-//!   `File::open(folder).await?.sync_all().await?`. POSIX promises no more; some file systems do.
+//! - the content of a file is durable after [`File::sync_all`] or [`File::sync_data`];
+//! - a new, renamed or removed file is durable once its directory is fsynced too:
+//!   `File::open(folder).await?.sync_all().await?`. POSIX guarantees no more; some file systems do.
 
 mod file;
 
@@ -35,12 +35,12 @@ fn write_to(path: &Path) -> Result<()> {
     Disk::here().expect("asked only within a run").write(path)
 }
 
-/// The content of a file.
+/// Reads a whole file.
 pub async fn read(path: impl AsRef<Path>) -> Result<Vec<u8>> {
     if Disk::is_here() { simulated::read(within_run(path)) } else { tokio::fs::read(path).await }
 }
 
-/// The content of a text file.
+/// Reads a whole file as UTF-8.
 pub async fn read_to_string(path: impl AsRef<Path>) -> Result<String> {
     if Disk::is_here() {
         simulated::read_to_string(within_run(path))
@@ -49,7 +49,7 @@ pub async fn read_to_string(path: impl AsRef<Path>) -> Result<String> {
     }
 }
 
-/// Replaces the content of a file, or makes it. Nothing is synced.
+/// Replaces the content of a file, or creates it. Does not fsync.
 pub async fn write(path: impl AsRef<Path>, content: impl AsRef<[u8]>) -> Result<()> {
     if Disk::is_here() {
         let path = within_run(path);
@@ -60,7 +60,7 @@ pub async fn write(path: impl AsRef<Path>, content: impl AsRef<[u8]>) -> Result<
     }
 }
 
-/// Gives a file or folder another name, in place of a file that has it.
+/// Renames a file or directory, replacing a file at `to`.
 pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<()> {
     if Disk::is_here() {
         let (from, to) = (within_run(from), within_run(to));
@@ -89,19 +89,19 @@ macro_rules! changes {
 }
 
 changes! {
-    /// Makes a folder.
+    /// Creates a directory.
     create_dir;
-    /// Makes a folder, and those around it.
+    /// Creates a directory and its missing parents.
     create_dir_all;
     /// Removes a file.
     remove_file;
-    /// Removes an empty folder.
+    /// Removes an empty directory.
     remove_dir;
-    /// Removes a folder with all that it contains.
+    /// Removes a directory and its contents.
     remove_dir_all;
 }
 
-/// Whether there is a file or folder at this path.
+/// Whether there is a file or directory at this path.
 pub async fn try_exists(path: impl AsRef<Path>) -> Result<bool> {
     if Disk::is_here() {
         Ok(simulated::exists(within_run(path)))
@@ -110,7 +110,7 @@ pub async fn try_exists(path: impl AsRef<Path>) -> Result<bool> {
     }
 }
 
-/// Size and kind of a file or folder.
+/// Size and kind of a file or directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Metadata {
     len: u64,
@@ -124,18 +124,18 @@ impl Metadata {
         self.len
     }
 
-    /// Whether it is a folder.
+    /// Whether the entry is a directory.
     pub fn is_dir(&self) -> bool {
         self.is_dir
     }
 
-    /// Whether it is a file.
+    /// Whether the entry is a file.
     pub fn is_file(&self) -> bool {
         !self.is_dir
     }
 }
 
-/// Size and kind of a file or folder.
+/// Size and kind of a file or directory.
 pub async fn metadata(path: impl AsRef<Path>) -> Result<Metadata> {
     Ok(if Disk::is_here() {
         let found = simulated::metadata(within_run(path))?;
@@ -146,8 +146,8 @@ pub async fn metadata(path: impl AsRef<Path>) -> Result<Metadata> {
     })
 }
 
-/// The paths in a folder, sorted by name. Unlike tokio's function of this name it returns them all
-/// at once: the order of a real folder differs between computers.
+/// The paths in a directory, sorted by name. Unlike `tokio::fs::read_dir`, this returns all of them
+/// at once, because the order of a real directory differs between machines.
 pub async fn read_dir(path: impl AsRef<Path>) -> Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     if Disk::is_here() {

@@ -35,7 +35,7 @@ impl Written for str {
         let parts = self.rsplit_once(':').and_then(|(host, port)| {
             Some(Parts::Text(host.trim_matches(['[', ']']), port.parse().ok()?))
         });
-        let why = || format!("`{self}` is no address: write HOST:PORT");
+        let why = || format!("invalid address `{self}`: expected HOST:PORT");
         parts.ok_or_else(|| Error::new(ErrorKind::InvalidInput, why()))
     }
 }
@@ -80,7 +80,7 @@ pub(super) fn resolve(kernel: &Kernel, address: &impl ToSocketAddrs) -> Result<S
         IpAddr::V6(Ipv6Addr::UNSPECIFIED) => Ipv4Addr::UNSPECIFIED,
         IpAddr::V6(Ipv6Addr::LOCALHOST) => Ipv4Addr::LOCALHOST,
         IpAddr::V6(ip) => {
-            let why = format!("hosts of a run have IPv4 only: name a host in place of {ip}");
+            let why = format!("simulated hosts support IPv4 only: use a host name instead of {ip}");
             return Err(Error::new(ErrorKind::AddrNotAvailable, why));
         }
     };

@@ -1,11 +1,11 @@
-//! The sockets of tokio, which are simulated within a run of [`Service`](crate::Service).
+//! The `tokio::net` API, simulated within a run of [`Service`](crate::Service).
 //!
-//! A service that says `use aftermath::net::{TcpListener, TcpStream}` in place of `tokio::net` can
-//! be tested, and runs in production as before. The sockets have the functions of tokio's that
-//! clients and servers commonly need.
+//! A service that imports its sockets from `aftermath_net::net` instead of `tokio::net` can be
+//! tested, and runs in production as before. The sockets have those methods of tokio's that clients
+//! and servers commonly need.
 //!
 //! Within a run, a host is reached by its name, and has one IPv4 address. TCP delivers every byte
-//! in order or breaks the connection, as always; a fault can make it late.
+//! in order or breaks the connection, as on a real network; a fault can delay the bytes.
 
 mod address;
 mod simulated;
@@ -89,7 +89,7 @@ macro_rules! same {
 }
 
 impl TcpListener {
-    /// Listens on an address; `0.0.0.0` is all of this host.
+    /// Listens on an address; `0.0.0.0` means all interfaces of this host.
     pub async fn bind(address: impl ToSocketAddrs) -> Result<TcpListener> {
         Ok(Socket(if let Some(kernel) = Kernel::here() {
             Kind::Simulated(simulated::TcpListener::bind(kernel, address)?)
@@ -134,22 +134,22 @@ impl TcpStream {
         }))
     }
 
-    /// Reads without taking the bytes.
+    /// Reads bytes without consuming them.
     pub async fn peek(&self, to: &mut [u8]) -> Result<usize> {
         either!(&self.0, stream => stream.peek(to).await)
     }
 
-    /// Waits until [`try_read`](Self::try_read) has something to tell.
+    /// Waits until [`try_read`](Self::try_read) can make progress.
     pub async fn readable(&self) -> Result<()> {
         either!(&self.0, stream => stream.readable().await)
     }
 
-    /// Waits until [`try_write`](Self::try_write) has room.
+    /// Waits until [`try_write`](Self::try_write) can make progress.
     pub async fn writable(&self) -> Result<()> {
         either!(&self.0, stream => stream.writable().await)
     }
 
-    /// Two halves that borrow the stream.
+    /// Splits the stream into borrowed read and write halves.
     pub fn split(&mut self) -> (tcp::ReadHalf<'_>, tcp::WriteHalf<'_>) {
         match &mut self.0 {
             Kind::Simulated(stream) => {
@@ -162,7 +162,7 @@ impl TcpStream {
         }
     }
 
-    /// Two halves that tasks can own.
+    /// Splits the stream into owned read and write halves.
     pub fn into_split(self) -> (tcp::OwnedReadHalf, tcp::OwnedWriteHalf) {
         match self.0 {
             Kind::Simulated(stream) => {
@@ -189,7 +189,7 @@ impl TcpStream {
 }
 
 impl UdpSocket {
-    /// Receives and sends datagrams on an address.
+    /// Binds a UDP socket to an address.
     pub async fn bind(address: impl ToSocketAddrs) -> Result<UdpSocket> {
         Ok(Socket(if let Some(kernel) = Kernel::here() {
             Kind::Simulated(simulated::UdpSocket::bind(kernel, address)?)
@@ -198,7 +198,7 @@ impl UdpSocket {
         }))
     }
 
-    /// Sends to this address and receives from no other.
+    /// Sets the peer that the socket sends to and receives from.
     pub async fn connect(&self, address: impl ToSocketAddrs) -> Result<()> {
         either!(&self.0, socket => socket.connect(address).await)
     }
@@ -213,7 +213,7 @@ impl UdpSocket {
         either!(&self.0, socket => socket.send(bytes).await)
     }
 
-    /// Waits for a datagram, and tells its sender.
+    /// Waits for a datagram, and returns its length and sender.
     pub async fn recv_from(&self, to: &mut [u8]) -> Result<(usize, SocketAddr)> {
         either!(&self.0, socket => socket.recv_from(to).await)
     }

@@ -181,7 +181,7 @@ fn without_waiting(poll: impl FnOnce(&Context) -> Poll<Result<usize>>) -> Result
     }
 }
 
-/// It shuts its direction down when it is dropped, as that of tokio does.
+/// The write half of a stream. Dropping it shuts down the write direction, as in tokio.
 #[derive(Debug)]
 pub struct OwnedWriteHalf(Arc<TcpStream>);
 

@@ -14,11 +14,12 @@ impl Results {
     /// Writes the page `report.html`, the records and all figures into a folder.
     ///
     /// # Errors
-    /// When a file cannot be written; when the folder has the records of a campaign.
+    /// If a file cannot be written, or the folder contains the records of a campaign.
     pub fn write_report(&self, folder: impl AsRef<Path>) -> io::Result<()> {
         if is_of_campaign(folder.as_ref()) {
             let folder = folder.as_ref().display();
-            let text = format!("{folder} has the records of a campaign; choose another folder");
+            let text =
+                format!("{folder} contains the records of a campaign; choose another folder");
             return Err(io::Error::other(text));
         }
         let mut report = Report::of(&self.records, &self.cases);

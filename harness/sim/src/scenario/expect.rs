@@ -7,7 +7,7 @@ use aftermath_runner::scenario::config::DeliveryWord;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// Expectations that the runs of a case must meet beside the claimed guarantee.
+/// Expectations that the runs of a case must meet in addition to the claimed guarantee.
 ///
 /// ```
 /// # use aftermath_sim as aftermath;
@@ -28,28 +28,28 @@ impl Expect {
         self.bound("", quantity, &range)
     }
 
-    /// Bounds its mean over all runs.
+    /// Bounds a quantity's mean over all runs.
     pub fn mean<T: Amount>(self, quantity: Quantity, range: RangeInclusive<T>) -> Expect {
         self.bound("mean.", quantity, &range)
     }
 
-    /// Bounds its smallest value in any run.
+    /// Bounds a quantity's minimum over all runs.
     pub fn min<T: Amount>(self, quantity: Quantity, range: RangeInclusive<T>) -> Expect {
         self.bound("min.", quantity, &range)
     }
 
-    /// Bounds its largest value in any run.
+    /// Bounds a quantity's maximum over all runs.
     pub fn max<T: Amount>(self, quantity: Quantity, range: RangeInclusive<T>) -> Expect {
         self.bound("max.", quantity, &range)
     }
 
-    /// The status of each run; held by default.
+    /// Expects this status of each run; the default is held.
     pub fn status(self, status: Status) -> Expect {
         let name = aftermath_record::words::status(status).replace(' ', "-");
         Expect(self.0.with("status", string(&name)))
     }
 
-    /// Whether outputs are lost or duplicated, in all runs together.
+    /// Expects lost outputs, duplicates, both or neither, over all runs together.
     pub fn delivery(self, delivery: DeliveryWord) -> Expect {
         let name = match delivery {
             DeliveryWord::None => "none",
@@ -60,7 +60,7 @@ impl Expect {
         Expect(self.0.with("delivery", string(name)))
     }
 
-    /// Whether values are right in the worst run.
+    /// Expects this class of output values in the worst run.
     pub fn value(self, value: ValueClass) -> Expect {
         let name = match value {
             ValueClass::Same => "same",
@@ -75,7 +75,7 @@ impl Expect {
         Expect(self.0.with("observed", string("exactly")))
     }
 
-    /// Further expectations for one variant.
+    /// Adds expectations for one variant.
     pub fn under(self, variant: &str, expect: Expect) -> Expect {
         let mut keys = self.0;
         keys.extend(expect.0.below(&string(variant)));

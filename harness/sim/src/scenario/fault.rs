@@ -32,12 +32,12 @@ impl Fault {
         Fault::new("process-crash", host.into().0)
     }
 
-    /// Loses the machine with its disk. Peers get no notice.
+    /// Destroys the machine and its disk. Peers are not notified.
     pub fn machine_loss(host: impl Into<Target>) -> Fault {
         Fault::new("machine-loss", host.into().0)
     }
 
-    /// Cuts the power, which loses the writes that were not synced.
+    /// Cuts the power, which loses the writes that were not fsynced.
     pub fn power_loss(host: impl Into<Target>) -> Fault {
         Fault::new("power-loss", host.into().0)
     }
@@ -47,7 +47,7 @@ impl Fault {
         Fault::new("pause", host.into().0)
     }
 
-    /// Makes the process so many times slower.
+    /// Slows the process down by the factor `times`.
     pub fn slow_node(host: impl Into<Target>, times: u64) -> Fault {
         Fault::new("slow-node", host.into().0.with("times", times))
     }
@@ -62,7 +62,7 @@ impl Fault {
         Fault::new("storage-refuse", host.into().0.with("probability", percent(probability)))
     }
 
-    /// Loses writes that the disk has confirmed.
+    /// Loses writes although fsync reports success.
     pub fn storage_lose(host: impl Into<Target>, probability: f64) -> Fault {
         Fault::new("storage-lose", host.into().0.with("probability", percent(probability)))
     }
@@ -77,7 +77,7 @@ impl Fault {
         Fault::new("partition", link.0)
     }
 
-    /// Breaks the open connections of the link.
+    /// Resets the open connections of the link.
     pub fn connection_reset(link: Link) -> Fault {
         Fault::new("connection-reset", link.0)
     }
@@ -87,12 +87,12 @@ impl Fault {
         Fault::new("slow-link", link.0.with("by", duration(by)).with("jitter", duration(jitter)))
     }
 
-    /// Drops some packets.
+    /// Drops each packet with the given probability.
     pub fn message_loss(link: Link, probability: f64) -> Fault {
         Fault::new("message-loss", link.0.with("probability", percent(probability)))
     }
 
-    /// Drops some packets from and to one port.
+    /// Drops each packet from or to `port` with the given probability.
     pub fn heartbeat_loss(link: Link, port: u16, probability: f64) -> Fault {
         Fault::new(
             "heartbeat-loss",
@@ -100,7 +100,7 @@ impl Fault {
         )
     }
 
-    /// Delivers some packets a second time.
+    /// Duplicates each packet with the given probability; the copy arrives `after` the original.
     pub fn duplicate(link: Link, probability: f64, after: Duration) -> Fault {
         Fault::new(
             "duplicate",
@@ -108,7 +108,7 @@ impl Fault {
         )
     }
 
-    /// Delays some packets, so that others overtake them.
+    /// Delays each packet by `by` with the given probability, so that others overtake them.
     pub fn reorder(link: Link, probability: f64, by: Duration) -> Fault {
         Fault::new(
             "reorder",
@@ -116,7 +116,7 @@ impl Fault {
         )
     }
 
-    /// Makes the client send some inputs a second time.
+    /// Makes the client resend each input with the given probability, at most `within` later.
     pub fn redelivery(link: Link, probability: f64, within: Duration) -> Fault {
         Fault::new(
             "redelivery",
@@ -124,7 +124,7 @@ impl Fault {
         )
     }
 
-    /// For a partition: packets in flight arrive at its end (`in_flight = "held"`).
+    /// For a partition: packets in flight arrive when it heals (`in_flight = "held"`).
     pub fn holding_packets(self) -> Fault {
         Fault { settings: self.settings.with("in_flight", string("held")), ..self }
     }
@@ -139,12 +139,13 @@ impl Fault {
         Fault { settings: self.settings.with("wire", string("die")), ..self }
     }
 
-    /// How long it lasts; by default until the last input is due.
+    /// Sets the fault's duration; by default it lasts until the last input is due.
     pub fn lasting(self, length: Duration) -> Fault {
         Fault { timing: self.timing.with("for", duration(length)), ..self }
     }
 
-    /// The number from which its random choices are drawn; by default its place in the schedule.
+    /// Selects the stream of the fault's random choices; the default is its position in the
+    /// schedule.
     pub fn draws(self, number: u64) -> Fault {
         Fault { timing: self.timing.with("draws", number), ..self }
     }
@@ -166,8 +167,8 @@ fn percent(probability: f64) -> String {
     string(&format!("{}%", (probability * 1e6).round() / 1e4))
 }
 
-/// The hosts that a fault hits: `"a"` or `["a", "b"]`. The name of a mark stands for the host that
-/// set it last.
+/// The hosts that a fault targets: `"a"` or `["a", "b"]`. The name of a mark stands for the host
+/// that set it last.
 #[derive(Clone, Debug)]
 pub struct Target(Keys);
 
@@ -183,7 +184,7 @@ impl<const N: usize> From<[&str; N]> for Target {
     }
 }
 
-/// The link that a fault hits.
+/// The link that a fault targets.
 #[derive(Clone, Debug)]
 pub struct Link(Keys);
 
@@ -200,27 +201,28 @@ impl Link {
 }
 
 /// When a fault starts. A `Duration` converts to that instant since the start of the hosts, and a
-/// range of them to an instant that each seed draws.
+/// range to a random instant that depends on the seed.
 #[derive(Clone, Debug)]
 pub struct At(String);
 
 impl At {
-    /// So long after the start of the previous fault.
+    /// Starts the fault `delay` after the start of the previous one.
     pub fn after_previous(delay: Duration) -> At {
         At(Keys::default().with("after", duration(delay)).inline())
     }
 
-    /// When hosts have set this mark for the `nth` time, counted from 1.
+    /// Starts the fault when any host sets `mark` for the `nth` time, counted from 1.
     pub fn mark(mark: &str, nth: u64) -> At {
         At(Keys::default().with("mark", string(mark)).with("nth", nth).inline())
     }
 
-    /// When this host has set the mark for the `nth` time.
+    /// Starts the fault when `host` sets `mark` for the `nth` time.
     pub fn mark_of(host: &str, mark: &str, nth: u64) -> At {
         At(Target::from(host).0.with("mark", string(mark)).with("nth", nth).inline())
     }
 
-    /// One run in the middle of each of so many equal parts of a time range.
+    /// Splits `range` into `parts` equal parts, and makes one run with the fault in the middle of
+    /// each.
     pub fn strata(parts: u32, range: Range<Duration>) -> At {
         let keys = Keys::default().with("strata", parts).with("start", duration(range.start));
         At(keys.with("span", duration(range.end.saturating_sub(range.start))).inline())

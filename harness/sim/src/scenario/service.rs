@@ -1,4 +1,4 @@
-//! A service of one's own under faults, without a scenario file.
+//! Builds a scenario for your service in code, without a scenario file.
 
 mod cases;
 mod input;
@@ -15,16 +15,22 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A service that scenario files can name, without variants and without a summary:
+/// Defines a service that scenario files can name. The entry has no variants and no summary; set
+/// them like this:
 ///
-/// ```ignore
+/// ```no_run
+/// # use aftermath_sim as aftermath;
+/// use aftermath::{Registry, ServiceEntry, System, service};
+/// # fn system(_: &mut System) {}
+///
 /// const VARIANTS: &[&str] = &["safe", "fast"];
 /// let queue = ServiceEntry { variants: VARIANTS, ..service("queue", system) };
-/// cli::main(&Registry::built_in().with_service(queue))
+/// let registry = Registry::built_in().with_service(queue);
 /// ```
 ///
-/// Call it at the beginning of `main`: each run is made in a new process, which is this program,
-/// started again.
+/// Pass the entry to [`Scenario::of`], or the registry to `cli::main` of the package
+/// `aftermath-test`. Call this function at the start of `main`, because each run re-executes the
+/// program in a subprocess.
 pub fn service(
     name: &'static str,
     system: impl Fn(&mut System) + Send + Sync + 'static,
@@ -34,11 +40,11 @@ pub fn service(
 }
 
 impl Scenario {
-    /// A scenario about a service of your own, in the place of a file. `system` names its hosts,
-    /// the client that hands inputs over and the sink that sees the outputs.
+    /// Starts building a scenario for your service, without a file. `system` declares the hosts,
+    /// the client that sends inputs and the sink that observes outputs.
     ///
-    /// Each run is made in a new process, which is this test, started again: it must come to this
-    /// call before it runs another service.
+    /// Each run re-executes the test in a subprocess, so the test must reach this call before it
+    /// runs another service.
     pub fn service(
         name: &'static str,
         system: impl Fn(&mut System) + Send + Sync + 'static,
@@ -46,14 +52,14 @@ impl Scenario {
         Scenario::of(service(name, system))
     }
 
-    /// The same with all variants of a service.
+    /// Like [`Scenario::service`], for all variants of a service entry.
     pub fn of(service: ServiceEntry) -> ServiceScenario {
         ServiceScenario::new(service)
     }
 }
 
-/// A scenario about a service. It becomes the text of a scenario file, so its settings mean the
-/// same as there, and mistakes are told with their line.
+/// A builder of a scenario for a service. It generates the [text](Self::text) of a scenario file,
+/// so settings mean the same as in a file, and errors refer to lines of that text.
 #[derive(Clone, Debug)]
 pub struct ServiceScenario {
     service: ServiceEntry,
@@ -90,15 +96,14 @@ impl ServiceScenario {
         empty.claims(Guarantee::default()).inputs(1000, 500)
     }
 
-    /// What the service promises about each input that it has accepted; exactly once, if this is
-    /// left out.
+    /// The guarantee that the service claims for each accepted input; exactly once by default.
     #[must_use]
     pub fn claims(mut self, claims: Guarantee) -> ServiceScenario {
         self.settings.set("claims", string(claims.name()));
         self
     }
 
-    /// The name in tables and records; by default that of the service.
+    /// The scenario's name in tables and records; by default that of the service.
     #[must_use]
     pub fn name(mut self, name: &str) -> ServiceScenario {
         self.header.set("name", string(name));
@@ -149,8 +154,8 @@ impl ServiceScenario {
         self
     }
 
-    /// Ends a run when no output has come for so long. By default that is 65 s of virtual time, or
-    /// 130 s while an accepted input has no output.
+    /// Ends a run when no output has arrived for `time`. By default that is 65 s of virtual time,
+    /// or 130 s while an accepted input has no output.
     #[must_use]
     pub fn drain_within(mut self, time: Duration) -> ServiceScenario {
         self.run.set("drain_within", duration(time));
@@ -164,8 +169,8 @@ impl ServiceScenario {
         self
     }
 
-    /// Adds expectations that runs must meet beside the claimed guarantee. A new bound of the same
-    /// quantity replaces the old one.
+    /// Adds expectations that runs must meet in addition to the claimed guarantee. A new bound of
+    /// the same quantity replaces the old one.
     #[must_use]
     pub fn expect(mut self, expect: Expect) -> ServiceScenario {
         self.expect.get_or_insert_default().0.extend(expect.0);
@@ -179,23 +184,24 @@ impl ServiceScenario {
         self
     }
 
-    /// Adds a fault: one of `aftermath list faults`, where it strikes, when it begins and how long
-    /// it lasts.
+    /// Injects a fault given as strings: its kind from `aftermath list faults`, its target, its
+    /// start and its duration. [`inject`](Self::inject) is the typed form.
     ///
     /// - `place`: a host, a mark (then the host that has set it last), or the links between two
     ///   hosts: `"a <-> b"`, or one way `"a -> b"`.
-    /// - `at`: an instant such as `"1s"`; `"500ms..1500ms"`, of which each seed draws one; or a
-    ///   mark, when a host sets it.
+    /// - `at`: an instant such as `"1s"`; `"500ms..1500ms"`, a range from which each seed picks an
+    ///   instant; or a mark, to start when a host sets it.
     ///
     /// # Panics
-    /// When a fault of links names a host, or a fault of hosts a link.
+    /// If a link fault targets a host, or a host fault targets a link.
     #[must_use]
     #[track_caller]
     pub fn fault(self, kind: &str, place: &str, at: &str, lasts: &str) -> ServiceScenario {
         self.fault_with(kind, place, at, lasts, "")
     }
 
-    /// Adds a fault with settings, written as in a file: `"port = 7001, probability = '80%'"`.
+    /// Like [`fault`](Self::fault), with settings written as in a file:
+    /// `"port = 7001, probability = '80%'"`.
     ///
     /// # Panics
     /// As [`fault`](Self::fault).
@@ -213,9 +219,9 @@ impl ServiceScenario {
         let is_link = place.contains("->");
         match entry.map(|entry| entry.place) {
             Some(Place::Link) if !is_link => {
-                panic!("`{kind}` hits the link between two hosts: write \"{place} <-> OTHER\"")
+                panic!("`{kind}` targets the link between two hosts: write \"{place} <-> OTHER\"")
             }
-            Some(Place::Node) if is_link => panic!("`{kind}` hits a host: name one, not a link"),
+            Some(Place::Node) if is_link => panic!("`{kind}` targets a host: name one, not a link"),
             _ => {}
         }
         let ends = |(from, to): (&str, &str)| (from.trim().to_string(), to.trim().to_string());
@@ -234,18 +240,18 @@ impl ServiceScenario {
         self
     }
 
-    /// Runs these seeds; the first ten, if this is left out.
+    /// Runs these seeds; `0..10` by default.
     ///
     /// # Panics
-    /// When there is no seed in them.
+    /// If the range is empty.
     #[must_use]
     #[track_caller]
     pub fn seeds(self, seeds: Range<u64>) -> ServiceScenario {
-        assert!(!seeds.is_empty(), "no seed is in {seeds:?}; the first 20 are 0..20");
+        assert!(!seeds.is_empty(), "the seed range {seeds:?} is empty; for 20 seeds, write 0..20");
         ServiceScenario { seeds, ..self }
     }
 
-    /// The scenario as a file would have it.
+    /// The scenario as the text of a TOML file.
     pub fn text(&self) -> String {
         let top = self.header.lines() + &self.run.lines() + &self.expect_line();
         let (service, input) = (self.settings.lines(), self.input.lines());
@@ -261,12 +267,12 @@ impl ServiceScenario {
         self.faults.iter().map(|fault| format!("\n[[{name}]]\n{fault}")).collect()
     }
 
-    /// Makes all runs, on all cores, and compares each with the same run without faults. The
-    /// variable `AFTERMATH_SEED` replaces the seeds by one.
+    /// Executes all runs, on all cores, and compares each with its reference run without faults.
+    /// The environment variable `AFTERMATH_SEED` selects a single seed instead.
     ///
     /// # Panics
-    /// When a setting is wrong; when nothing comes out although nothing fails; when two runs of the
-    /// same seed differ.
+    /// If a setting is invalid, the reference run has no output, or two runs of the same seed
+    /// differ.
     #[track_caller]
     pub fn run(&self) -> Results {
         let scenario = Scenario { text: Some(self.text()), ..Scenario::load(self.service.name) };

@@ -34,7 +34,7 @@ impl ServiceScenario {
     /// Adds one [case](Self::case) for each value.
     ///
     /// # Panics
-    /// When there are no values.
+    /// If there are no values.
     #[must_use]
     #[track_caller]
     pub fn matrix<T: Clone + Debug + Send + Sync + 'static>(

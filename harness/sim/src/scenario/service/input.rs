@@ -7,34 +7,34 @@ use std::path::Path;
 use std::time::Duration;
 
 impl ServiceScenario {
-    /// Hands over so many inputs, so many a second; 1000 and 500, if this is left out. The first
-    /// one comes after the [warm-up](Self::warm_up).
+    /// Sends `number` inputs at `per_s` per second; 1000 and 500 by default. The first is sent
+    /// after the [warm-up](Self::warm_up).
     #[must_use]
     pub fn inputs(self, number: u64, per_s: u64) -> ServiceScenario {
         let keys = self.generated.1;
         self.generate(number, keys).rate_per_s(per_s)
     }
 
-    /// Draws the key of each generated input from so many; 1 by default.
+    /// The number of distinct keys of generated inputs; 1 by default.
     #[must_use]
     pub fn keys(self, keys: u32) -> ServiceScenario {
         let number = self.generated.0;
         self.generate(number, keys)
     }
 
-    /// Hands over so many inputs a second.
+    /// Sends `per_s` inputs per second.
     #[must_use]
     pub fn rate_per_s(self, per_s: u64) -> ServiceScenario {
         self.pace("rate_per_s", per_s)
     }
 
-    /// Hands over one input in each interval.
+    /// Sends one input per `interval`.
     #[must_use]
     pub fn every(self, interval: Duration) -> ServiceScenario {
         self.pace("every", duration(interval))
     }
 
-    /// Replays recorded inputs at their [own times](Self::time_column), so many times faster.
+    /// Replays recorded inputs at their [timestamps](Self::time_column), `factor` times faster.
     #[must_use]
     pub fn speed(self, factor: u64) -> ServiceScenario {
         self.pace("speed", factor)
@@ -56,7 +56,7 @@ impl ServiceScenario {
         self
     }
 
-    /// The column with the times of recorded inputs.
+    /// The column with the timestamps of recorded inputs.
     #[must_use]
     pub fn time_column(mut self, column: &str) -> ServiceScenario {
         self.input.set("time", string(column));
