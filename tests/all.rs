@@ -1,12 +1,15 @@
 //! All tests of the command, the library and the scenarios, as one program. `cargo test golden::`
 //! runs those of one file.
 
+#[cfg(unix)]
+mod action;
 mod agreement;
 #[cfg(unix)]
 mod builder;
 mod campaign;
 mod check;
 mod cli;
+mod cli_page;
 mod compare;
 mod determinism;
 mod documents;
@@ -20,6 +23,7 @@ mod golden;
 mod handshake;
 mod honest;
 mod hunt;
+mod init;
 mod judge;
 mod ledger;
 mod library;

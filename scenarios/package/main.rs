@@ -1,4 +1,6 @@
-//! The `aftermath` command with the built-in strategies and engines.
+//! The `aftermath` command with the built-in strategies, engines and templates.
+
+mod templates;
 
 use aftermath::Registry;
 use std::process::ExitCode;
@@ -9,5 +11,5 @@ fn main() -> ExitCode {
     let registry = aftermath_queue::with_simulated_queue(registry);
     #[cfg(all(feature = "real", target_os = "linux"))]
     let registry = aftermath_real::with_engines(registry);
-    aftermath::cli::main(&registry)
+    aftermath::cli::main_with_templates(&registry, &templates::TEMPLATES)
 }

@@ -16,10 +16,14 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Tests which outputs a stream processor loses, repeats or gets wrong when something fails.
+/// Finds the outputs that a service, message queue or stream processor loses, duplicates or gets
+/// wrong under faults.
 ///
-/// Runs recovery strategies in a deterministic simulated world, injects faults, and judges the
-/// output against the same run without faults. The same seed gives the same run, always.
+/// Injects crashes, network faults and disk faults, and compares the outputs with a reference run
+/// without faults. Tokio services and the recovery strategies of stream processors run in a
+/// deterministic simulation, where a seed reproduces a run exactly. Message queues and your
+/// consumers run as real processes in real time, so their runs vary. `compare` checks the output
+/// files of any other system.
 #[derive(Parser, Debug)]
 #[command(name = "aftermath", version, after_help = help::PROGRAM)]
 pub struct Args {
@@ -29,47 +33,62 @@ pub struct Args {
 
 #[derive(Subcommand, Debug)]
 pub enum Command {
-    /// Run scenarios and judge them
+    /// Write a runnable example to start from; never overwrites a file
+    Init(InitArgs),
+    /// Run scenarios and check their guarantees
     Run(RunArgs),
-    /// Run scenarios and list changes against a baseline; silent if there are none
+    /// Run scenarios and compare them with a baseline; silent if nothing changed
     Check(CheckArgs),
-    /// Run scenarios over many seeds: in parts, resumable, nothing per run in memory
+    /// Run scenarios over many seeds, resumably and in shards
     Campaign(CampaignArgs),
-    /// Find the value of one setting from which on something breaks
+    /// Find the threshold at which a setting breaks a guarantee or a limit
     Search(SearchArgs),
-    /// Repeat one run of a scenario, twice, and tell its story
+    /// Reproduce one run and print its timeline
     Replay(ReplayArgs),
-    /// Make a broken run the smallest scenario that still shows the same violation
+    /// Reduce a broken run to a minimal scenario with the same violation
     Shrink(ShrinkArgs),
-    /// Let a machine fail at every protocol point of a scenario and judge each run
+    /// Inject a crash at every protocol point of a scenario and check each run
     Sweep(SweepArgs),
-    /// Compare outputs that your own system wrote with the outputs that should have come
+    /// Compare the output file of any system with the expected outputs
     Compare(CompareArgs),
-    /// Write the report again from records alone
+    /// Regenerate a report from stored records
     Report(ReportArgs),
     /// List strategies, services, engines, pipelines, faults, points, quantities, formulas, planted
     /// bugs and keys
     List(ListArgs),
-    /// Print a JSON schema of scenarios, for editors
+    /// Print the JSON schema of scenario files, for editors
     Schema(SchemaArgs),
-    /// Print a script that completes this command line in a shell
+    /// Print a shell completion script
     Completions(CompletionsArgs),
+}
+
+#[derive(ClapArgs, Debug)]
+pub struct InitArgs {
+    /// One of the templates below
+    #[arg(value_name = "TEMPLATE")]
+    pub template: Option<String>,
+    /// Folder to write into, created if missing; default: the current folder
+    #[arg(long, value_name = "DIR")]
+    pub out: Option<PathBuf>,
+    /// Checkout or git URL of aftermath for the dependencies of a crate; default: the checkout that
+    /// this program was built from
+    #[arg(long, value_name = "PATH_OR_GIT_URL")]
+    pub source: Option<String>,
 }
 
 // No doc comment: the help of every command would show it.
 #[derive(ClapArgs, Debug)]
 pub struct Selection {
-    /// Only this strategy; may be given several times
+    /// Only this strategy, service variant or claimed guarantee of an engine; repeatable
     #[arg(long, value_name = "NAME")]
     pub strategy: Vec<String>,
     /// Seeds from A up to but not including B; default: the scenario's
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     pub seeds: Option<Range<u64>>,
-    /// Runs at once; default: the number of cores
+    /// Parallel runs; default: the number of cores
     #[arg(long, value_name = "N", value_parser = jobs)]
     pub jobs: Option<u16>,
-    /// Where to run it; both must agree exactly. Default: the scenario's, or events
-    #[arg(long, value_name = "WORLD", value_parser = worlds())]
+    #[arg(long, value_name = "WORLD", value_parser = worlds(), help = help::WORLD)]
     pub world: Option<Worlds>,
 }
 
@@ -81,17 +100,17 @@ pub struct RunArgs {
     pub scenarios: Vec<PathBuf>,
     #[command(flatten)]
     pub selection: Selection,
-    /// Run a scenario about an engine under this one; several with commas: redis,nats
+    /// Use this engine instead of the scenario's; several with commas: redis,nats
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub engine: Vec<String>,
     /// Folder for records.jsonl, cases.jsonl, summary.csv, summary.md, junit.xml, report.html and
     /// plots
     #[arg(long, value_name = "DIR", default_value = "aftermath-out")]
     pub out: PathBuf,
-    /// Also print the schedule of faults that a swarm drew for the first seed of each case
+    /// Also print the fault schedule that a swarm generated for the first seed of each case
     #[arg(long)]
     pub schedules: bool,
-    /// Print tables, or one JSON line a run
+    /// Print tables, or one JSON line per run
     #[arg(long, value_enum, default_value_t = Format::Human)]
     pub format: Format,
 }
@@ -104,14 +123,13 @@ pub struct CheckArgs {
     pub scenarios: Vec<PathBuf>,
     #[command(flatten)]
     pub selection: Selection,
-    /// The file of the baseline (TOML)
+    /// The baseline file (TOML)
     #[arg(long, value_name = "FILE")]
     pub baseline: PathBuf,
     /// Write the new values into the baseline, and list the changes
     #[arg(long)]
     pub bless: bool,
-    /// With --bless, drop other scenarios and strategies from the baseline; else report them as
-    /// gone
+    /// Report other scenarios and strategies of the baseline as gone; with --bless, remove them
     #[arg(long)]
     pub all: bool,
     /// Folder for a report, as `run` writes it; default: none is written
@@ -127,22 +145,22 @@ pub struct CampaignArgs {
     pub scenarios: Vec<PathBuf>,
     #[command(flatten)]
     pub selection: Selection,
-    /// Only the I-th of N parts, from 1; every part has some seeds of each case
+    /// Only shard I of N, counted from 1; each shard gets some seeds of every case
     #[arg(long, value_name = "I/N", value_parser = shard)]
     pub shard: Option<Shard>,
-    /// Start no run after this time: 90s, 10m, 2h; the same command goes on later
+    /// Start no run after this time: 90s, 10m, 2h; the same command resumes later
     #[arg(long, value_name = "TIME", value_parser = time_limit)]
     pub time_limit: Option<Duration>,
-    /// Start no run after the first broken one
+    /// Stop after the first broken run
     #[arg(long)]
     pub fail_fast: bool,
     /// Continue after a broken run; this is the default
     #[arg(long, conflicts_with = "fail_fast")]
     pub keep_going: bool,
-    /// Budget for shrinking a failure of each of the first five kinds, in runs; 0: shrink none
+    /// Runs to spend on shrinking each of the first five kinds of failure; 0 disables shrinking
     #[arg(long, value_name = "N", default_value_t = 200)]
     pub shrink: u32,
-    /// Folder of the campaign; if it exists, only missing runs are made
+    /// Folder of the campaign; if it exists, the campaign resumes
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
 }
@@ -156,16 +174,16 @@ pub struct SearchArgs {
     /// The setting, as in a case's `set`: fault.0.for, timing.interval
     #[arg(long, value_name = "PATH")]
     pub parameter: String,
-    /// Its first value: 3, 250ms, 2.5%
+    /// Start of the range: 3, 250ms, 2.5%
     #[arg(long, value_name = "X", value_parser = Amount::parse, allow_hyphen_values = true)]
     pub from: Amount,
-    /// Its last value
+    /// End of the range
     #[arg(long, value_name = "Y", value_parser = Amount::parse, allow_hyphen_values = true)]
     pub to: Amount,
     /// The condition to look for in any run: broken, lost, duplicates, "recovery.r2 > 500ms"
     #[arg(long, value_name = "WHAT", default_value = "broken", value_parser = Until::parse)]
     pub until: Until,
-    /// Parts of the grid that is tried first
+    /// Intervals of the initial grid
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = steps())]
     pub steps: u64,
     /// Only this case
@@ -176,7 +194,7 @@ pub struct SearchArgs {
     /// Folder for search.csv, search.jsonl, search.svg and search.png
     #[arg(long, value_name = "DIR", default_value = "aftermath-search")]
     pub out: PathBuf,
-    /// Print a table, or one JSON line a case and strategy
+    /// Print a table, or one JSON line per case and strategy
     #[arg(long, value_enum, default_value_t = Format::Human)]
     pub format: Format,
 }
@@ -205,24 +223,22 @@ pub struct OneRun {
 pub struct ReplayArgs {
     #[command(flatten)]
     pub run: OneRun,
-    /// The engine, if not that of the scenario
+    /// Use this engine instead of the scenario's
     #[arg(long, value_name = "NAME")]
     pub engine: Option<String>,
-    /// Where to run it; both must agree exactly. Default: the scenario's, or events
-    #[arg(long, value_name = "WORLD", value_parser = worlds())]
+    #[arg(long, value_name = "WORLD", value_parser = worlds(), help = help::WORLD)]
     pub world: Option<Worlds>,
-    /// Also print every event of every node and its effects: all, or with --trace=1.5s..2s those
-    /// from 1.5 s on and before 2 s
+    /// Also print every event and its effects; --trace=1.5s..2s limits this to a time range
     #[arg(long, value_name = "FROM..UNTIL", num_args = 0..=1, require_equals = true,
         default_missing_value = "..", value_parser = instants)]
     pub trace: Option<Range<Nanos>>,
-    /// Draw what went between the machines into this file: SVG, or PNG if its name says so
+    /// Write a message sequence diagram to this file: SVG, or PNG if the name ends in .png
     #[arg(long, value_name = "FILE")]
     pub diagram: Option<PathBuf>,
-    /// The part of the run that the diagram and the steps show; default: around the last fault
+    /// The time range of the diagram and the listed steps; default: around the last fault
     #[arg(long, value_name = "FROM..UNTIL", value_parser = instants)]
     pub stretch: Option<Range<Nanos>>,
-    /// Print an account for people, or the record as JSON
+    /// Print the timeline, or the record as JSON
     #[arg(long, value_enum, default_value_t = Format::Human)]
     pub format: Format,
 }
@@ -236,38 +252,38 @@ pub struct SweepArgs {
     /// The case; default: all
     #[arg(long, value_name = "NAME")]
     pub case: Option<String>,
-    /// Only this strategy; may be given several times
+    /// Only this strategy; repeatable
     #[arg(long, value_name = "NAME")]
     pub strategy: Vec<String>,
     /// The seed; default: the scenario's first
     #[arg(long, value_name = "N", value_parser = seed)]
     pub seed: Option<u64>,
-    /// How long a failure lasts; default: until it is suspected, and two redirects
+    /// Duration of a failure; default: the detection time plus two redirects
     #[arg(long = "for", value_name = "SPAN", value_parser = parse_duration)]
     pub for_ns: Option<u64>,
-    /// How long the first of two failures lasts; default: as long as the second. Long ones find
-    /// bugs in machines that come back late
+    /// Duration of the first of two failures; default: that of the second. Long ones find bugs in
+    /// nodes that rejoin late
     #[arg(long = "first-for", value_name = "SPAN", value_parser = parse_duration,
         requires = "second", conflicts_with = "limit")]
     pub first_for_ns: Option<u64>,
-    /// Two failures a run: a first one at one place of each kind, and a second one at every place
+    /// Inject two failures per run: the first at one point of each kind, the second at every point
     /// from there until recovery
     #[arg(long)]
     pub second: bool,
-    /// Most pairs of failures, over all cases and strategies
+    /// Maximum number of failure pairs, over all cases and strategies
     #[arg(long, value_name = "N", default_value = "200000", requires = "second",
         value_parser = at_least_one)]
     pub pairs: NonZeroUsize,
-    /// Most places of each case and strategy, spread evenly; default: all
+    /// Maximum number of points per case and strategy, spread evenly; default: all
     #[arg(long, value_name = "N", conflicts_with = "second", value_parser = at_least_one)]
     pub limit: Option<NonZeroUsize>,
-    /// Share of the runs that are repeated from start to end, and must have the same verdict
+    /// Share of runs that are rerun from start to end to confirm their verdict
     #[arg(long, value_name = "SHARE", default_value = "1%", value_parser = parse_percent)]
     pub audit: u32,
-    /// Runs at once; default: the number of cores
+    /// Parallel runs; default: the number of cores
     #[arg(long, value_name = "N", value_parser = jobs)]
     pub jobs: Option<u16>,
-    /// Folder for sweep.jsonl, sweep.csv, the heat map, and scenarios that show broken claims
+    /// Folder for sweep.jsonl, sweep.csv, the heat map, and scenarios that reproduce violations
     #[arg(long, value_name = "DIR", default_value = "aftermath-out")]
     pub out: PathBuf,
     /// Print every row of the table
@@ -280,7 +296,7 @@ pub struct SweepArgs {
 pub struct ShrinkArgs {
     #[command(flatten)]
     pub run: OneRun,
-    /// Most runs
+    /// Maximum number of runs
     #[arg(long, value_name = "N", default_value_t = 500)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     pub budget: u32,
@@ -292,22 +308,22 @@ pub struct ShrinkArgs {
 #[derive(ClapArgs, Debug)]
 #[command(after_help = help::COMPARE)]
 pub struct CompareArgs {
-    /// The outputs that should come, such as those of a run without a failure (CSV or JSON lines)
+    /// The expected outputs, such as those of a run without faults (CSV or JSON lines)
     #[arg(value_name = "EXPECTED")]
     pub expected: PathBuf,
-    /// The outputs that came
+    /// The observed outputs
     #[arg(value_name = "OBSERVED")]
     pub observed: PathBuf,
-    /// The guarantee that must hold; without it the outcome is told, and nothing fails
+    /// The guarantee that must hold; without it the outcome is printed, and nothing fails
     #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
     pub claims: Option<Claims>,
-    /// The column that names an output; several with commas
+    /// The column that identifies an output; several with commas
     #[arg(long, value_name = "COLUMN", default_value = "id", value_delimiter = ',')]
     pub id: Vec<String>,
-    /// The column that must be the same, or several; default: `value`, if EXPECTED has it
+    /// The columns that must be equal; default: `value`, if EXPECTED has it
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     pub value: Vec<String>,
-    /// The column with the time of arrival; default: `time`, if there is one, or else the order of
+    /// The column with the arrival time; default: `time`, if there is one, or else the order of
     /// the lines
     #[arg(long, value_name = "COLUMN")]
     pub time: Option<String>,
@@ -323,7 +339,7 @@ pub struct CompareArgs {
 #[derive(ClapArgs, Debug)]
 #[command(after_help = help::REPORT)]
 pub struct ReportArgs {
-    /// Files of records, as `run` and `campaign` write them, or parts of such files
+    /// Record files from `run` or `campaign`, or parts of such files
     #[arg(required = true, value_name = "RECORDS")]
     pub records: Vec<PathBuf>,
     /// Folder for the report
@@ -345,7 +361,7 @@ pub struct ListArgs {
     /// The list to print; default: all
     #[arg(value_enum)]
     pub what: Option<What>,
-    /// Only this key and the keys in it: timing.interval, fault.0.at, faults
+    /// Only this key and the keys below it: timing.interval, fault.0.at, faults
     #[arg(value_name = "KEY")]
     pub key: Option<String>,
 }

@@ -12,6 +12,7 @@ mod exit;
 mod failures;
 mod folder;
 mod help;
+mod init;
 mod interrupt;
 mod list;
 mod output;
@@ -27,16 +28,23 @@ mod sweep;
 mod values;
 
 pub use exit::Exit;
+pub use init::{Template, Templates};
 
 use crate::Registry;
 use args::{Args, Command, SchemaArgs};
-use clap::Parser;
+use clap::{CommandFactory, FromArgMatches};
 use output::{UsageError, complain};
 use std::process::ExitCode;
 
-/// Runs the command line with these strategies.
+/// Runs the command line with these strategies, services and engines, and without `init`.
 pub fn main(registry: &Registry) -> ExitCode {
-    let args = match Args::try_parse() {
+    main_with_templates(registry, &Templates::default())
+}
+
+/// Runs the command line like [`main`], and offers these templates through `init`.
+pub fn main_with_templates(registry: &Registry, templates: &Templates) -> ExitCode {
+    let matches = command(templates).try_get_matches();
+    let args = match matches.and_then(|matches| Args::from_arg_matches(&matches)) {
         Ok(args) => args,
         Err(error) => {
             // Help and version are not errors.
@@ -48,6 +56,7 @@ pub fn main(registry: &Registry) -> ExitCode {
         }
     };
     let exit = match args.command {
+        Command::Init(args) => init::init(&args, templates),
         Command::Run(args) => run::run(&args, registry),
         Command::Check(args) => check::check(&args, registry),
         Command::Campaign(args) => campaign::campaign(&args, registry),
@@ -68,9 +77,34 @@ pub fn main(registry: &Registry) -> ExitCode {
     exit.into()
 }
 
-/// Prints help, which clap would colour and print itself, but without a word if it cannot.
+/// The parser of the command line. `init` lists the templates, and is hidden if there are none.
+fn command(templates: &Templates) -> clap::Command {
+    Args::command().mut_subcommand("init", |init| {
+        let after_help = format!("Templates:{}\n\n{}", templates.table(), help::INIT);
+        init.hide(templates.all.is_empty()).after_help(after_help)
+    })
+}
+
+/// Prints help. clap could do that itself, but would ignore a write error.
 fn help(error: &clap::Error) -> Exit {
     let text = error.render();
     let colour = output::colour();
     output::print_all(&if colour { text.ansi().to_string() } else { text.to_string() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn init_is_listed_only_by_a_program_with_templates() {
+        const ONE: Template =
+            Template { name: "one", summary: "", files: &[], command: "", next_step: "" };
+        let lists_init = |all| {
+            let help = command(&Templates { all, checkout: None }).render_help().to_string();
+            help.lines().any(|line| line.starts_with("  init "))
+        };
+        assert!(lists_init(&[ONE]));
+        assert!(!lists_init(&[]));
+    }
 }

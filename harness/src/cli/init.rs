@@ -1,0 +1,312 @@
+//! `aftermath init`: writes the files of a template, and overwrites nothing.
+
+use super::args::InitArgs;
+use super::exit::Exit;
+use super::output::{UsageError, harmless, print_all, wrong};
+use crate::judge::record::path_word;
+use crate::scenario::diagnostic::nearest;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+/// A runnable example that `init` can write.
+#[derive(Clone, Copy, Debug)]
+pub struct Template {
+    /// Its name on the command line.
+    pub name: &'static str,
+    /// One line for `--help`.
+    pub summary: &'static str,
+    /// Relative paths and their contents.
+    ///
+    /// In `Cargo.toml`, `{{aftermath-net}}` and `{{aftermath-sim}}` become the `path` or `git` key
+    /// of that package. A leading `#:schema` line is dropped, because no schema is written.
+    pub files: &'static [(&'static str, &'static str)],
+    /// The command that runs the example in its folder.
+    pub command: &'static str,
+    /// What to try after that command.
+    pub next_step: &'static str,
+}
+
+/// The templates of a program.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Templates {
+    /// The first is the default. Without any, the program has no `init` command.
+    pub all: &'static [Template],
+    /// The checkout that the program was built from: the default of `--source`, while it exists.
+    pub checkout: Option<&'static str>,
+}
+
+const MANIFEST: &str = "Cargo.toml";
+
+/// The placeholder of each package that a template can depend on, and its folder in a checkout.
+const PACKAGES: [(&str, &str); 2] =
+    [("{{aftermath-net}}", "harness/net"), ("{{aftermath-sim}}", "harness/sim")];
+
+/// Cargo rejects a crate that lies inside a workspace without being a member, unless it has this.
+const OWN_WORKSPACE: &str = "
+# Keeps this crate out of the enclosing workspace. Remove it to make the crate a member.
+[workspace]
+";
+
+/// Writes a template, and prints its files and the command that runs it.
+pub fn init(args: &InitArgs, templates: &Templates) -> Result<Exit, UsageError> {
+    let printed = write_template(args, templates).map_err(|message| wrong(harmless(&message)))?;
+    Ok(print_all(&harmless(&printed)))
+}
+
+fn write_template(args: &InitArgs, templates: &Templates) -> Result<String, String> {
+    let template = templates.find(args.template.as_deref())?;
+    let folder = args.out.as_deref().unwrap_or(Path::new(""));
+    let has_manifest = template.files.iter().any(|(path, _)| *path == MANIFEST);
+    let source = match (has_manifest, &args.source) {
+        (true, Some(given)) => Some(Source::parse(given)?),
+        (true, None) => Some(Source::built_from(templates.checkout)?),
+        (false, Some(_)) => {
+            return Err(format!("the template `{}` has no crate; omit --source", template.name));
+        }
+        (false, None) => None,
+    };
+    let mut files = Vec::new();
+    for (path, text) in template.files {
+        let text = match &source {
+            Some(source) if *path == MANIFEST => manifest(text, source, folder),
+            _ => without_schema(text).to_string(),
+        };
+        files.push((folder.join(path), text));
+    }
+    reject_conflicts(&files, template)?;
+    create_all(&files)?;
+
+    let mut printed: String =
+        files.iter().map(|(path, _)| format!("created {}\n", path.display())).collect();
+    if let Some(Source::Checkout(place) | Source::Git(place)) = &source {
+        printed += &format!("\nThe crate takes aftermath from {place} (see --source).\n");
+    }
+    printed += "\nRun it:\n";
+    if let Some(out) = &args.out {
+        printed += &format!("  cd {}\n", path_word(&out.to_string_lossy()));
+    }
+    Ok(format!("{printed}  {}\n\n{}\n", template.command, template.next_step))
+}
+
+impl Templates {
+    /// One line for each template, with its name and summary.
+    pub(super) fn table(&self) -> String {
+        let width = self.all.iter().map(|template| template.name.len()).max().unwrap_or(0);
+        let mut table = String::new();
+        for (index, Template { name, summary, .. }) in self.all.iter().enumerate() {
+            let default = if index == 0 { " (default)" } else { "" };
+            table += &format!("\n  {name:width$}  {summary}{default}");
+        }
+        table
+    }
+
+    fn find(&self, name: Option<&str>) -> Result<&Template, String> {
+        let Some(default) = self.all.first() else {
+            return Err("this program has no templates; use `init` of `aftermath` itself".into());
+        };
+        let Some(name) = name else { return Ok(default) };
+        self.all.iter().find(|template| template.name == name).ok_or_else(|| {
+            let near = nearest(name, self.all.iter().map(|template| template.name));
+            let hint = near.map_or(String::new(), |near| format!("; did you mean `{near}`?"));
+            format!("unknown template `{}`{hint}\nTemplates:{}", name.escape_debug(), self.table())
+        })
+    }
+}
+
+/// Where a generated crate gets the packages of aftermath.
+enum Source {
+    /// An absolute path.
+    Checkout(String),
+    Git(String),
+}
+
+impl Source {
+    fn parse(given: &str) -> Result<Source, String> {
+        if given.contains("://") {
+            return Ok(Source::Git(given.to_string()));
+        }
+        Source::checkout(given).ok_or_else(|| {
+            format!(
+                "--source {given} is not a checkout of aftermath; give the folder that contains \
+                 harness/net and harness/sim, or a git URL (https://, ssh:// or file://)"
+            )
+        })
+    }
+
+    fn built_from(checkout: Option<&str>) -> Result<Source, String> {
+        checkout.and_then(Source::checkout).ok_or_else(|| {
+            "the crate needs the source of aftermath, and this program was not built from a \
+             checkout that still exists; name one with --source PATH_OR_GIT_URL"
+                .to_string()
+        })
+    }
+
+    fn checkout(path: &str) -> Option<Source> {
+        let root = Path::new(path).canonicalize().ok()?;
+        let complete = PACKAGES.iter().all(|(_, at)| root.join(at).join(MANIFEST).is_file());
+        complete.then_some(Source::Checkout(root.to_str()?.to_string()))
+    }
+
+    /// The `path` or `git` key of a dependency on the package in this folder of the repository.
+    fn key(&self, folder: &str) -> String {
+        match self {
+            Source::Checkout(root) => {
+                format!("path = {}", toml::Value::String(format!("{root}/{folder}")))
+            }
+            Source::Git(url) => format!("git = {}", toml::Value::String(url.clone())),
+        }
+    }
+}
+
+/// The manifest of a crate in `folder`.
+fn manifest(template: &str, source: &Source, folder: &Path) -> String {
+    let mut text = template.to_string();
+    for (placeholder, package) in PACKAGES {
+        text = text.replace(placeholder, &source.key(package));
+    }
+    if is_in_workspace(folder) {
+        text += OWN_WORKSPACE;
+    }
+    text
+}
+
+/// Whether a folder, which need not exist yet, lies below the root of a Cargo workspace.
+fn is_in_workspace(folder: &Path) -> bool {
+    let folder = Path::new(".").join(folder);
+    let existing = folder.ancestors().find_map(|above| above.canonicalize().ok());
+    existing.iter().flat_map(|existing| existing.ancestors()).any(|above| {
+        let text = fs::read_to_string(above.join(MANIFEST)).unwrap_or_default();
+        text.parse::<toml::Table>().is_ok_and(|table| table.contains_key("workspace"))
+    })
+}
+
+fn without_schema(text: &str) -> &str {
+    match text.split_once('\n') {
+        Some((first, rest)) if first.starts_with("#:schema ") => rest,
+        _ => text,
+    }
+}
+
+/// Fails if a file exists, or something else is in the place of one of its folders. A dangling
+/// symbolic link counts as existing.
+fn reject_conflicts(files: &[(PathBuf, String)], template: &Template) -> Result<(), String> {
+    let mut conflicts = Vec::new();
+    for (file, _) in files {
+        let Some(existing) = file.ancestors().find(|path| path.symlink_metadata().is_ok()) else {
+            continue;
+        };
+        let conflict = if existing == file {
+            format!("{} already exists", existing.display())
+        } else if !existing.is_dir() {
+            format!("{} exists and is not a folder", existing.display())
+        } else {
+            continue;
+        };
+        if !conflicts.contains(&conflict) {
+            conflicts.push(conflict);
+        }
+    }
+    if conflicts.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "{}; nothing was written\nMove what is in the way, or choose a new folder: \
+         aftermath init {} --out DIR",
+        conflicts.join(", "),
+        template.name
+    ))
+}
+
+/// Creates all files. After an error it removes those that it has created, so that the command can
+/// be run again.
+fn create_all(files: &[(PathBuf, String)]) -> Result<(), String> {
+    let mut created = Vec::new();
+    for (path, text) in files {
+        let written = create(path).and_then(|mut file| {
+            created.push(path);
+            file.write_all(text.as_bytes())
+        });
+        if let Err(error) = written {
+            for path in created {
+                let _ = fs::remove_file(path);
+            }
+            return Err(format!("cannot write {}: {error}", path.display()));
+        }
+    }
+    Ok(())
+}
+
+fn create(path: &Path) -> io::Result<File> {
+    if let Some(folder) = path.parent() {
+        fs::create_dir_all(folder)?;
+    }
+    File::create_new(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CRATE: Template = Template {
+        name: "crate",
+        summary: "a crate",
+        files: &[(MANIFEST, "net = { {{aftermath-net}} }\n")],
+        command: "cargo test",
+        next_step: "",
+    };
+
+    /// A folder that does not exist, and is removed when dropped.
+    struct Unused(PathBuf);
+
+    impl Unused {
+        fn new(name: &str) -> Unused {
+            let name = format!("aftermath-init-{name}-{}", std::process::id());
+            Unused(std::env::temp_dir().join(name))
+        }
+
+        fn args(&self, source: Option<&str>) -> InitArgs {
+            InitArgs { template: None, out: Some(self.0.clone()), source: source.map(String::from) }
+        }
+    }
+
+    impl Drop for Unused {
+        fn drop(&mut self) {
+            let _ = fs::remove_dir_all(&self.0);
+        }
+    }
+
+    #[test]
+    fn a_program_without_templates_says_so() {
+        let folder = Unused::new("none");
+        let error = write_template(&folder.args(None), &Templates::default()).unwrap_err();
+        assert!(error.contains("no templates"), "{error}");
+    }
+
+    #[test]
+    fn a_crate_needs_source_once_the_checkout_is_gone() {
+        let folder = Unused::new("gone");
+        // The folder of this package exists, as that of an unpacked crate does, but is no checkout.
+        for checkout in [None, Some("/no/such/checkout"), Some(env!("CARGO_MANIFEST_DIR"))] {
+            let templates = Templates { all: &[CRATE], checkout };
+            let error = write_template(&folder.args(None), &templates).unwrap_err();
+            assert!(error.contains("--source PATH_OR_GIT_URL"), "{error}");
+            assert!(!folder.0.exists());
+        }
+        let templates = Templates { all: &[CRATE], checkout: None };
+        write_template(&folder.args(Some("file:///a")), &templates).unwrap();
+        let written = fs::read_to_string(folder.0.join(MANIFEST)).unwrap();
+        assert!(written.starts_with("net = { git = \"file:///a\" }\n"), "{written}");
+    }
+
+    #[test]
+    fn a_file_that_appears_after_the_check_is_kept_and_ours_are_removed() {
+        let folder = Unused::new("race");
+        let (ours, theirs) = (folder.0.join("ours"), folder.0.join("theirs"));
+        create_all(&[(theirs.clone(), "theirs".into())]).unwrap();
+        let files = [(ours.clone(), "new".into()), (theirs.clone(), "new".into())];
+        assert!(create_all(&files).unwrap_err().contains("theirs"));
+        assert!(!ours.exists());
+        assert_eq!(fs::read_to_string(theirs).unwrap(), "theirs");
+    }
+}
