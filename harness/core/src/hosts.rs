@@ -1,14 +1,15 @@
-//! Systems that are not written for aftermath: named hosts, a client that hands over inputs, and a
-//! sink that tells outputs. The plan of a run and everything that was seen of it are plain values:
-//! the program that makes the run may be another process.
+//! The interface to systems that are not written for aftermath: named hosts, a client that sends
+//! inputs, and a sink that reports outputs. Plans and results are plain values, because a run may
+//! happen in another process.
 
+pub use crate::capabilities::{Capabilities, FaultLimit, Feature, Unsupported};
 use crate::faults::FaultSettings;
 pub use aftermath_record::record::Computer;
 use aftermath_systems::protocol::Nanos;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// Why nothing was seen of a run, or cannot be, and what to do.
+/// Why a run has no result or cannot start, with a hint.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, thiserror::Error)]
 #[error("{0}")]
 pub struct NoRun(String);
@@ -19,16 +20,16 @@ impl<T: Into<String>> From<T> for NoRun {
     }
 }
 
-/// A system that can be run, as a scenario names it.
+/// A backend: a system that a scenario can name and run.
 pub trait Hosts: Send + Sync {
-    /// Runs it once, from nothing.
+    /// Runs the system once, from a fresh state.
     ///
     /// # Errors
-    /// When the run told nothing: the end of its process, and the remedy.
+    /// Returns an error if the run ends without a result, such as when its process exits early.
     fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun>;
 
-    /// The run without faults, with which the others are compared. It need not be made where its
-    /// outputs follow from its inputs.
+    /// The reference run, which has no faults. A backend may compute it if its outputs follow from
+    /// its inputs.
     ///
     /// # Errors
     /// As [`Hosts::run`].
@@ -36,52 +37,58 @@ pub trait Hosts: Send + Sync {
         self.run(plan)
     }
 
-    /// Looks whether a plan can be carried out, before the first run. It is asked of engines;
-    /// services show it by a run.
+    /// Validates a plan before the first run. Only backends that are not deterministic are asked;
+    /// the others get a trial run.
     ///
     /// # Errors
-    /// Why it cannot, and what to do.
+    /// Returns why the plan cannot be run, with a hint.
     fn check(&self, _plan: &HostsPlan) -> Result<(), NoRun> {
         Ok(())
     }
 
-    /// Whether it runs as processes of this computer, in real time. Then two runs of one plan
-    /// differ.
+    /// Whether the system runs as processes on this machine, in real time, so that two runs of one
+    /// plan differ. This selects the default of [`Hosts::capabilities`].
     fn is_real(&self) -> bool {
         false
     }
 
-    /// Compares two runs of one plan, which must be equal: the first difference, its usual causes
-    /// and the remedies.
+    /// What the backend can do. This decides which faults and commands are rejected, and how runs
+    /// are judged.
+    fn capabilities(&self) -> Capabilities {
+        if self.is_real() { Capabilities::REAL_PROCESSES } else { Capabilities::SERVICES }
+    }
+
+    /// Compares two runs of one plan, which must be equal. Returns the first difference, with its
+    /// usual causes.
     fn difference(&self, first: &Seen, second: &Seen) -> Option<String> {
         (first != second).then(|| "two runs of one seed differ".to_string())
     }
 }
 
-/// The last hosts of a run are not of the system: the client and the sink.
+/// The number of hosts that are not part of the system: the client and the sink, which come last.
 pub const OUTSIDE: usize = 2;
 
-/// All that decides a run.
+/// Everything that determines a run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct HostsPlan {
     /// One of the variants that the system was registered with; empty if it has none.
     pub variant: String,
     pub seed: u64,
-    /// By number; outputs name them by it.
+    /// Outputs refer to an input by its index here.
     pub inputs: Vec<Input>,
-    /// From host to host, one way.
+    /// The one-way latency between two hosts.
     pub latency_ns: Nanos,
-    /// By number; empty in the run without faults.
+    /// Empty in the reference run.
     pub faults: Vec<HostFault>,
-    /// The client gives an input up when the system has not answered for so long.
+    /// The client's timeout for one input.
     pub patience_ns: Nanos,
-    /// The run ends when no output has come for so long, nothing is sent any more and every fault
-    /// is over.
+    /// The run ends after this long without an output, once all inputs are sent and all faults
+    /// have healed.
     pub quiet_ns: Nanos,
     /// The scenario sets no `drain_within`, so the backend decides how much longer than `quiet_ns`
     /// it waits for late outputs.
     pub default_drain: bool,
-    /// The run ends here in any case.
+    /// The maximum length of the run.
     pub longest_ns: Nanos,
 }
 
@@ -97,7 +104,7 @@ pub struct HostFault {
     pub settings: FaultSettings,
     pub place: HostPlace,
     pub at: HostAt,
-    /// Until everything else is over if `None`.
+    /// The duration; if `None`, the fault lasts until the inputs and all other faults are over.
     pub for_ns: Option<Nanos>,
 }
 
@@ -124,17 +131,17 @@ pub enum HostAt {
         host: Option<String>,
         nth: u64,
     },
-    /// So long after the start of the fault before.
+    /// This long after the start of the previous fault.
     After(Nanos),
 }
 
-/// All that one run leaves behind.
+/// The result of one run.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Seen {
     /// Why the run could not be made or observed, through no fault of the system. Then nothing else
     /// in here is judged.
     pub impossible: Option<String>,
-    /// Where it was made, if its processes were real.
+    /// The test environment, if the processes were real.
     pub computer: Option<Computer>,
     /// In the order in which the system names them; the client and the sink are the last two.
     pub hosts: Vec<String>,
@@ -152,7 +159,7 @@ pub struct Seen {
     /// All packets between hosts, in the order in which they were sent.
     pub packets: Vec<Packet>,
     pub length_ns: Nanos,
-    /// Whether the client got rid of every input before the run ended.
+    /// Whether the client finished sending every input before the run ended.
     pub drained: bool,
     /// Set if the run ended while the system was known to have work left.
     pub pending: Option<Pending>,
@@ -204,12 +211,12 @@ pub enum PendingInputs {
     Unknown,
 }
 
-/// The fate of an input at the client.
+/// The outcome of an input, as the client saw it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Sent {
-    /// The system promised to have it.
+    /// The system acknowledged it, so the guarantee covers it.
     Accepted { at: Nanos },
-    /// Nothing is promised about it.
+    /// It was rejected or timed out, and no guarantee covers it.
     Refused { at: Nanos, why: String },
     /// The run ended first.
     Unanswered,
@@ -220,11 +227,12 @@ pub struct Output {
     pub at: Nanos,
     /// The number of its input.
     pub input: u64,
-    /// Tells several outputs of one input apart; empty if there is one.
+    /// Distinguishes several outputs of one input; empty if there is one.
     pub what: String,
     pub value: String,
 }
 
+/// A fault as it was injected.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Struck {
     /// Its start; `None` if it waited for a mark that never came.
@@ -232,7 +240,7 @@ pub struct Struck {
     pub until: Nanos,
     /// The host, or "a <-> b".
     pub place: String,
-    /// Its effects, for people; none if it changed nothing.
+    /// Its effects, as text; empty if it changed nothing.
     pub effects: Vec<String>,
 }
 

@@ -1,11 +1,11 @@
-//! A simulated message queue, for a look beside real ones: the same producer, consumer and faults,
-//! in a world that repeats exactly.
+//! A simulated message queue, to compare with real ones: the same producer, consumer and faults,
+//! in a deterministic simulation.
 //!
 //! ```text
 //!  source ──▶ engine ──▶ consumer ──▶ sink
 //! ```
 //!
-//! Redis, PostgreSQL, NATS and others differ in its settings when something fails.
+//! Its options model how Redis, PostgreSQL, NATS and others differ under faults.
 
 #![cfg(unix)]
 #![warn(missing_docs)]
@@ -18,7 +18,7 @@ mod sink;
 mod store;
 
 use aftermath_core::claims::Claims;
-use aftermath_core::hosts::{Hosts, HostsPlan, NoRun, Seen};
+use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen};
 use aftermath_core::{EngineEntry, Registry};
 use aftermath_service::{Service, System};
 use settings::Settings;
@@ -28,14 +28,14 @@ static SERVICE: OnceLock<Service> = OnceLock::new();
 
 /// Adds the simulated queue to a registry, as the engine `simulated`.
 ///
-/// Each run is a process of its own: this program, started again. If this is such a process, the
-/// function makes the run and does not return. So call it first in `main`.
+/// Call it first in `main`. Each run starts this program again as a subprocess, and there the
+/// function does not return.
 #[must_use]
 pub fn with_simulated_queue(registry: Registry) -> Registry {
     SERVICE.get_or_init(|| Service::new("simulated", describe));
     registry.with_engine(EngineEntry {
         name: "simulated",
-        summary: "a queue in the simulated network, which can behave like each of the others",
+        summary: "a queue on the simulated network, with options that model the real engines",
         options: settings::OPTIONS,
         has_client: true,
         missing: || None,
@@ -61,6 +61,10 @@ impl Runs {
 impl Hosts for Runs {
     fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
         service().run(&self.plan(plan))
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        Capabilities::SIMULATED_QUEUE
     }
 
     fn difference(&self, first: &Seen, second: &Seen) -> Option<String> {

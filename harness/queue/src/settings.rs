@@ -10,34 +10,34 @@ pub const OPTIONS: &[OptionDoc] = &[
         name: "confirms",
         kind: OptionKind::Choice(&["synced", "written", "buffered"]),
         default: "synced",
-        doc: "A message is confirmed when it is on the disk, when the operating system has it, or \
-              when it is in the memory of the queue.",
+        doc: "When a message is confirmed: after fsync, once it is in the page cache, or while it \
+              is only in the queue's memory.",
     },
     OptionDoc {
         name: "sync_every",
         kind: OptionKind::Duration,
         default: "1s",
-        doc: "Messages and acknowledgements that are not on the disk yet are synced this often.",
+        doc: "How often messages and acknowledgements that are not yet durable are fsynced.",
     },
     OptionDoc {
         name: "acknowledges",
         kind: OptionKind::Choice(&["at-once", "late"]),
         default: "at-once",
-        doc: "An acknowledgement is as safe as a message when it is answered, or only after the next \
-              `sync_every`.",
+        doc: "When an acknowledgement is as durable as a message: when it is confirmed, or only \
+              after the next `sync_every`.",
     },
     OptionDoc {
         name: "redelivers_after",
         kind: OptionKind::Duration,
         default: "",
-        doc: "A message that was taken and not acknowledged comes again after this time; when the \
-              connection of its consumer ends, if not set.",
+        doc: "The timeout after which an unacknowledged message is redelivered. If not set, it is \
+              redelivered when its consumer disconnects.",
     },
     OptionDoc {
         name: "redelivers",
         kind: OptionKind::Choice(&["first", "last"]),
         default: "first",
-        doc: "Such a message comes before newer ones, or after them.",
+        doc: "Whether a redelivered message comes before newer ones or after them.",
     },
 ];
 

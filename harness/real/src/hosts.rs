@@ -6,14 +6,14 @@ use crate::run::fault::action;
 use crate::run::{Baseline, HOSTS, run};
 use crate::source::leaves;
 use crate::values;
-use aftermath_core::hosts::{Hosts, HostsPlan, Input, NoRun, Output, Seen, Sent};
+use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, Input, NoRun, Output, Seen, Sent};
 use aftermath_core::{Options, Program};
 use std::marker::PhantomData;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
-/// A report tells some of the first runs again, and a second run of the same seed would tell
-/// something else. So this many are remembered.
+/// A report traces some of the first runs by repeating them, and a real run would differ the second
+/// time. So this many results are cached.
 const REMEMBERED: usize = 500;
 
 type Made = Vec<(HostsPlan, Result<Seen, NoRun>)>;
@@ -98,6 +98,10 @@ impl<E: Engine> Hosts for Runs<E> {
 
     fn is_real(&self) -> bool {
         true
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        Capabilities::REAL_ENGINES
     }
 
     /// The built-in consumer needs no run: each input comes out once, with its value.

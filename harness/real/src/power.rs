@@ -40,7 +40,7 @@ impl Disk {
         let impossible = |error: io::Error| {
             let error = error.to_string();
             let why = format!(
-                "no disk can lose its power here: {}; it takes root, loop devices, and \
+                "`power-loss` cannot be injected here: {}; it needs root, loop devices, and \
                  `apt-get install e2fsprogs xfsprogs`",
                 error.trim_end_matches('.')
             );
@@ -80,7 +80,7 @@ impl Disk {
         let file = std::fs::read_to_string(format!("/sys/dev/block/{number}/loop/backing_file"));
         match file.is_ok_and(|file| file.trim_end() == self.image.to_string_lossy()) {
             true => Ok(folder),
-            false => Err(io::Error::other("another disk is mounted in the place of this one")),
+            false => Err(io::Error::other("another disk is mounted over the run's disk")),
         }
     }
 
@@ -91,7 +91,7 @@ impl Disk {
     pub async fn restore(&mut self, guard: &mut Guard) -> io::Result<()> {
         if !self.has_power {
             if !unmount(&self.folder) {
-                let why = "another process of this computer uses the disk of the run";
+                let why = "another process on this machine is using the run's disk";
                 return Err(io::Error::new(ErrorKind::Unsupported, why));
             }
             // Another mount namespace may keep the dead file system and its loop device alive, and

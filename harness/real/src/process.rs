@@ -73,12 +73,12 @@ impl Process {
         !self.identity.is_alive()
     }
 
-    /// How a process has ended, with the last line that it wrote: "exit status: 1; it wrote last: …".
+    /// How a process has ended, with the last line that it wrote: "exit status: 1; last output: …".
     pub fn end(&mut self) -> String {
         self.kill();
         let status = self.child.wait().map_or_else(|error| error.to_string(), |s| s.to_string());
         match self.last_line() {
-            Some(line) => format!("{status}; it wrote last: {line}"),
+            Some(line) => format!("{status}; last output: {line}"),
             None => status,
         }
     }
@@ -108,7 +108,7 @@ pub fn main(mut arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
     let mut go = String::new();
     io::stdin().read_line(&mut go)?;
     if go.is_empty() {
-        return Err(io::Error::other("the command has ended"));
+        return Err(io::Error::other("aftermath has exited"));
     }
     let program = arguments.next().unwrap_or_default();
     let error = Command::new(&program).args(arguments).stdin(Stdio::null()).exec();

@@ -66,18 +66,20 @@ impl Way {
     /// Makes a run in a new process.
     ///
     /// # Errors
-    /// When the process told nothing, or an error.
+    /// Returns an error if the child process exits without a result, or reports an error.
     pub fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
         if let Ok(asked) = std::env::var(ASKED) {
             answer(&Err(NoRun::from(format!(
                 "the process for a run of service {asked} cannot reach it, because service {} runs \
-                 before. Describe all services of a test before the first of them runs",
+                 first. Describe all services of a test before the first of them runs",
                 self.service
             ))));
         }
         let output = match self.start(plan) {
             Ok(output) => output,
-            Err(error) => return Ok(Seen::impossible(format!("no process for a run: {error}"))),
+            Err(error) => {
+                return Ok(Seen::impossible(format!("cannot start a process for the run: {error}")));
+            }
         };
         let end = output.stdout.windows(ANSWER.len()).position(|bytes| bytes == ANSWER);
         if std::env::var_os(ONE_SEED).is_some() {
@@ -92,7 +94,7 @@ impl Way {
         match answer {
             Some(Ok(answer)) => answer,
             _ => Err(NoRun::from(format!(
-                "the process of the run has told nothing ({}). Its last output:\n{}",
+                "the process of the run exited without a result ({}). Its last output:\n{}",
                 output.status,
                 last_lines(&text(&output.stdout, &output.stderr))
             ))),

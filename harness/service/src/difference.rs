@@ -9,27 +9,27 @@ pub(crate) fn difference(first: &Seen, second: &Seen) -> Option<String> {
     }
     let same = first.packets.iter().zip(&second.packets).take_while(|(a, b)| a == b).count();
     let place = match (first.packets.get(same), second.packets.get(same)) {
-        (None, None) => "All packets are the same; marks, answers or outputs differ.".to_string(),
+        (None, None) => "All packets are the same; marks, responses or outputs differ.".to_string(),
         (a, b) => format!("First run:  {}\nSecond run: {}", told(first, a), told(second, b)),
     };
     // Where the seed decides random numbers and clocks, these are no cause.
-    let seeded = "- an address in memory that is printed, hashed or sorted by: use a number instead\n\
-                  - the number of the process (`std::process::id`): take the name of the host\n\
-                  - a thread of its own (`std::thread`, `spawn_blocking`): use `tokio::spawn`";
+    let seeded = "- a memory address that is printed, hashed or sorted by: use a number instead\n\
+                  - the process id (`std::process::id`): use the host name\n\
+                  - a separate thread (`std::thread`, `spawn_blocking`): use `tokio::spawn`";
     let system = "- the order of a `HashMap` or `HashSet`: use a `BTreeMap`, or sort\n\
                   - `tokio::select!` without `biased;`\n\
                   - random numbers: seed the generator\n\
                   - `SystemTime` or `std::time::Instant`: use `tokio::time::Instant`\n";
     let system = if aftermath_still::REPLACES { "" } else { system };
     Some(format!(
-        "two runs of one seed differ, so a failure could not be repeated.\n{place}\n\
+        "two runs of one seed differ, so a failure could not be reproduced.\n{place}\n\
          Usual causes:\n{system}{seeded}"
     ))
 }
 
 fn told(seen: &Seen, packet: Option<&Packet>) -> String {
     let Some(Packet { at, from, to, bytes, hash, .. }) = packet else {
-        return "no packet more".to_string();
+        return "no more packets".to_string();
     };
     let end = |(host, port): &(u16, u16)| {
         format!("{}:{port}", seen.hosts.get(usize::from(*host)).map_or("?", |host| host))

@@ -161,13 +161,13 @@ impl Disk {
             let effect = match effect {
                 StorageEffect::Slow { by_ns } => {
                     sync.slower += Duration::from_nanos(*by_ns);
-                    "syncs slowed"
+                    "fsyncs delayed"
                 }
                 StorageEffect::Lose { millionths }
                     if draw.below(1_000_000) < (*millionths).into() =>
                 {
                     sync.lies = true;
-                    "syncs reported and not done"
+                    "fsyncs acknowledged and skipped"
                 }
                 _ => continue,
             };
@@ -188,7 +188,7 @@ impl Device {
             if let StorageEffect::Refuse { millionths } = effect
                 && self.draw.below(1_000_000) < (*millionths).into()
             {
-                *self.effects.entry((*fault, "writes refused")).or_default() += 1;
+                *self.effects.entry((*fault, "writes failed")).or_default() += 1;
                 return Err(Error::new(ErrorKind::StorageFull, "no space left on the disk"));
             }
         }

@@ -4,7 +4,7 @@ use crate::apart::{self, Way};
 use crate::difference::difference;
 use crate::watch::Progress;
 use crate::{System, panics, run};
-use aftermath_core::hosts::{Hosts, HostsPlan, NoRun, Seen};
+use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen};
 use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
@@ -37,6 +37,10 @@ impl Service {
 impl Hosts for Service {
     fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
         self.way.run(plan)
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        Capabilities::SERVICES
     }
 
     fn difference(&self, first: &Seen, second: &Seen) -> Option<String> {
@@ -117,7 +121,7 @@ mod tests {
         };
         let told = run_here(describe, plan, 1).expect_err("the run never ends");
         assert!(
-            told.to_string().starts_with("host `a` has run for 1 s without giving way, at 3"),
+            told.to_string().starts_with("host `a` has run for 1 s without yielding, at 3"),
             "{told}"
         );
     }

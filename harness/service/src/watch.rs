@@ -1,5 +1,5 @@
-//! Finds the host that never gives way: a task that waits in real time, or goes round without
-//! waiting for anything. Virtual time then stands still, and the run would never end.
+//! Finds the host that never yields: a task that blocks, or loops without awaiting anything.
+//! Virtual time then stops, and the run would never end.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed};
@@ -30,16 +30,18 @@ impl Progress {
         self.turns.load(Relaxed)
     }
 
-    /// Tells who has not given way for so long.
+    /// The error for a host that has not yielded for this long.
     pub fn stuck(&self, seconds: u64) -> String {
         let host = self.hosts.get().and_then(|hosts| hosts.get(self.host.load(Relaxed)));
         let Some(host) = host else {
-            return format!("the closure that describes the system did not end within {seconds} s");
+            return format!(
+                "the closure that describes the system did not return within {seconds} s"
+            );
         };
         format!(
-            "host `{host}` has run for {seconds} s without giving way, at {} ms of virtual time. A \
-             task goes round without waiting for a message or a timer, or it waits in real time, \
-             for a lock or a thread. Let it await something of tokio",
+            "host `{host}` has run for {seconds} s without yielding, at {} ms of virtual time. A \
+             task loops without awaiting a message or a timer, or blocks on a lock or a thread. \
+             Make it await a tokio future",
             self.ms.load(Relaxed)
         )
     }

@@ -7,7 +7,7 @@ use super::interrupt;
 use super::output::{Output, UsageError, colour, complain, disagree, wrong};
 use super::progress::Progress;
 use super::run::verdict;
-use super::selection::{describe, known, load, repeatable};
+use super::selection::{describe, known, load, require};
 use crate::Registry;
 use crate::explore::campaign::{Block, Disagreement, Unit, run_units, units_by_seed};
 use crate::explore::records::{
@@ -15,6 +15,7 @@ use crate::explore::records::{
 };
 use crate::explore::subject::JudgedRun;
 use crate::explore::tell::stories;
+use crate::hosts::Feature;
 use crate::judge::judgement::Expected;
 use aftermath_reports::words::plural;
 use aftermath_reports::{table, write};
@@ -27,20 +28,20 @@ const RUNS_MAX: u64 = 50_000_000;
 /// Makes the runs of a campaign that its folder does not have yet, and writes the report of all.
 pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let scenarios = load(&args.scenarios, registry)?;
-    repeatable(&scenarios)?;
+    require(&scenarios, Feature::Campaign)?;
     known(&args.selection.strategy, registry)?;
     let campaign = args.selection.campaign(&scenarios);
     let runs = campaign.runs();
     if runs > RUNS_MAX {
         return Err(wrong(format!(
-            "{runs} runs, at most {RUNS_MAX} in one folder; take fewer seeds with --seeds"
+            "{runs} runs, at most {RUNS_MAX} in one folder; select fewer seeds with --seeds"
         )));
     }
     campaign.check().map_err(wrong)?;
     let blocks = campaign.blocks();
     let shard = args.shard.unwrap_or(Shard::WHOLE);
     if !units_by_seed(&blocks).any(|unit| shard.has(&unit)) {
-        complain("nothing ran: no run is left by the seeds, strategies and shard asked for\n");
+        complain("nothing ran: no run matches the selected seeds, strategies and shard\n");
         return Ok(Exit::NothingRan);
     }
     // Ctrl-C must find a handler once the folder exists.
@@ -101,7 +102,7 @@ impl Session<'_> {
             Ok(smaller) => smaller,
             Err(Unwritten::Disk(message)) => return Err(wrong(message)),
             Err(Unwritten::Bug(message)) => {
-                complain(&format!("a bug of aftermath: {message}\n"));
+                complain(&format!("a bug in aftermath: {message}\n"));
                 return Ok(Exit::Bug);
             }
         };
@@ -129,8 +130,8 @@ impl Session<'_> {
         let (done, planned) = (summary.report.runs, ended.planned);
         if done < planned {
             complain(&format!(
-                "{}: {done} of {planned} runs are done and written to {}; the same command goes \
-                 on\n",
+                "{}: {done} of {planned} runs are done and written to {}; run the same command \
+                 to resume\n",
                 ended.reason,
                 out.display()
             ));
@@ -139,8 +140,8 @@ impl Session<'_> {
             }
         } else if shrinking_interrupted {
             complain(&format!(
-                "interrupted: all runs are done, and not all failures in {} are as small as they \
-                 can be; the same command goes on\n",
+                "interrupted: all runs are done, but not all failures in {} are fully shrunk; run \
+                 the same command to resume\n",
                 out.join("failures").display()
             ));
             return Exit::Interrupted;
@@ -194,10 +195,10 @@ impl Session<'_> {
         } else if set(&broken) {
             "stopped at a broken run"
         } else {
-            "the time is up"
+            "time limit reached"
         };
         let runs = plural(progress.done(), "run");
-        let rate = format!("{runs} in this session, {:.0} a second", progress.rate());
+        let rate = format!("{runs} in this session, {:.0} per second", progress.rate());
         let rate = (progress.done() > 0).then_some(rate);
         let disagreement = disagreement.into_inner().expect("no run panicked");
         Ended { planned, reason, rate, disagreement }

@@ -6,11 +6,12 @@ use super::folder::{Folder, folder_of};
 use super::interrupt;
 use super::output::{Output, UsageError, complain, disagree, harmless, wrong};
 use super::progress;
-use super::selection::{known, load, repeatable};
+use super::selection::{known, load, require};
 use crate::Registry;
 use crate::explore::baseline::{Baseline, Compared, RUNS_MAX, Rows, compare, rows};
 use crate::explore::campaign::{Campaign, Outcome};
 use crate::explore::tell::tell;
+use crate::hosts::Feature;
 use crate::scenario::config::{AnyCase, Scenario};
 use crate::scenario::diagnostic::nearest;
 use aftermath_reports::record::{CaseName, CaseResult, Record, Status};
@@ -26,7 +27,7 @@ use std::sync::atomic::Ordering;
 /// Runs scenarios and prints the changes since the baseline, or writes a new one.
 pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let scenarios = load(&args.scenarios, registry)?;
-    repeatable(&scenarios)?;
+    require(&scenarios, Feature::Check)?;
     known(&args.selection.strategy, registry)?;
     let campaign = args.selection.campaign(&scenarios);
     // Before hours of work, not after.
@@ -35,14 +36,12 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     let runs = campaign.runs();
     if runs > RUNS_MAX as u64 {
         return Err(wrong(format!(
-            "{runs} runs, at most {RUNS_MAX} in a baseline; take fewer seeds with --seeds"
+            "{runs} runs, at most {RUNS_MAX} in a baseline; select fewer seeds with --seeds"
         )));
     }
     campaign.check().map_err(wrong)?;
     if runs == 0 {
-        complain(
-            "nothing ran: no case of the scenarios is left by the seeds and strategies asked for\n",
-        );
+        complain("nothing ran: no case matches the selected seeds and strategies\n");
         return Ok(Exit::NothingRan);
     }
     let stop = interrupt::listen();
@@ -59,7 +58,7 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     let outcome = campaign.run_until(&|_| bar.inc(1), stop);
     bar.finish_and_clear();
     if stop.load(Ordering::Relaxed) && (outcome.records.len() as u64) < runs {
-        complain("interrupted: nothing was compared, and nothing is written\n");
+        complain("interrupted: nothing was compared, and nothing was written\n");
         return Ok(Exit::Interrupted);
     }
     if let Some(first) = outcome.disagreements.first() {
@@ -148,11 +147,11 @@ fn baseline(args: &CheckArgs, scenarios: &[Scenario]) -> Result<Baseline, String
             () if known.is_empty() => "nothing has been measured yet".to_string(),
             () => {
                 let known: Vec<&str> = known.into_iter().collect();
-                format!("it is of other scenarios: {}", known.join(", "))
+                format!("it covers other scenarios: {}", known.join(", "))
             }
         };
         return Err(format!(
-            "{}: {what}; the same command with --bless writes what is measured now",
+            "{}: {what}; run the same command with --bless to record a baseline",
             path.display()
         ));
     }
@@ -177,8 +176,8 @@ fn budgets(path: &Path, baseline: &Baseline, scenarios: &[Scenario]) -> Result<(
     let near = nearest(&budget.pattern, texts.iter().map(String::as_str));
     let help = near.or(texts.first().map(String::as_str)).unwrap_or("*");
     Err(format!(
-        "{}: the budget \"{}\" is of \"{}\", and there is no such case; write \"SCENARIO / CASE / \
-         STRATEGY\", such as \"{help}\", in which `*` stands for anything",
+        "{}: the budget \"{}\" applies to \"{}\", but there is no such case; write \"SCENARIO / CASE / \
+         STRATEGY\", such as \"{help}\", where `*` matches anything",
         path.display(),
         budget.text,
         budget.pattern

@@ -1,5 +1,5 @@
 //! Engines that people install: a scenario runs under each that `--engine` names. What is missing
-//! for that is told before the first run, all at once.
+//! for that is reported before the first run, all at once.
 
 use super::output::{UsageError, wrong};
 use super::selection;
@@ -24,14 +24,17 @@ pub fn load(
         scenario.services.first().is_some_and(|case| case.config.engine.is_some())
     };
     if let Some(other) = own.iter().find(|scenario| !is_of_engine(scenario)) {
-        return Err(wrong(format!("{} is not about an engine: leave --engine out", other.path)));
+        return Err(wrong(format!("{} does not test an engine; omit --engine", other.path)));
     }
     let names_several = |scenario: &&Scenario| {
         let name = |case: &ServiceCase| case.config.service.name;
         scenario.services.windows(2).any(|pair| name(&pair[0]) != name(&pair[1]))
     };
     if let Some(other) = own.iter().find(names_several) {
-        return Err(wrong(format!("the cases of {} name engines: leave --engine out", other.path)));
+        return Err(wrong(format!(
+            "the cases of {} name their own engines; omit --engine",
+            other.path
+        )));
     }
     let mut scenarios = Vec::new();
     let mut mistakes = String::new();
@@ -72,7 +75,7 @@ pub fn missing<'a>(
     if !left_out.is_empty() {
         let arguments = std::env::args().skip(1).map(|argument| quote(&argument));
         said += &format!(
-            "error: nothing was run: {} left out of this program; this builds the clients in:\n  \
+            "error: nothing was run: {} not built into this program; build the clients with:\n  \
              cargo run --release --features engines -- {}\n",
             are(&left_out),
             arguments.collect::<Vec<_>>().join(" ")

@@ -19,7 +19,7 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
     known(&selection.strategy, registry)?;
     if discriminant(&args.from) != discriminant(&args.to) || args.from.units() >= args.to.units() {
         return Err(wrong(format!(
-            "--from {} and --to {} must be of one kind, and the second one larger",
+            "--from {} and --to {} must be of the same kind, and --to must be larger",
             args.from, args.to
         )));
     }
@@ -47,10 +47,10 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
     let ran = |curve: &Curve| curve.seen.values().any(|seen| seen.runs > 0);
     if !curves.iter().any(ran) {
         if interrupted {
-            complain("interrupted before a first value was done; nothing is written\n");
+            complain("interrupted before the first value was finished; nothing was written\n");
             return Ok(Exit::Interrupted);
         }
-        complain("nothing ran: no run is left by the seeds, strategies and case asked for\n");
+        complain("nothing ran: no run matches the selected seeds, strategies and case\n");
         return Ok(Exit::NothingRan);
     }
     let searched = searched(args, &curves);
@@ -68,8 +68,8 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
     }
     if interrupted {
         complain(
-            "interrupted: what is done is written; values are missing, and a border may be wider \
-             than it could be\n",
+            "interrupted: partial results were written; values are missing, so a threshold may be \
+             less precise\n",
         );
         return Ok(Exit::Interrupted);
     }
@@ -79,7 +79,7 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
             let ((case, strategy), value) = (&curve.name, args.from.with(*units));
             complain(&format!(
                 "inconclusive: runs of {case} / {strategy} at {value} failed or lack evidence, so \
-                 the border may be elsewhere; `run` with that value prints the reason\n"
+                 the threshold may be elsewhere; `run` with that value prints the reason\n"
             ));
             return Ok(output.exit(Exit::Inconclusive));
         }

@@ -4,6 +4,7 @@ use super::args::Selection;
 use super::output::{UsageError, complain, wrong};
 use crate::Registry;
 use crate::explore::campaign::{Block, Campaign};
+use crate::hosts::{Capabilities, Feature};
 use crate::scenario;
 use crate::scenario::config::{AnyCase, InputConfig, Scenario, Worlds};
 use crate::scenario::diagnostic::nearest;
@@ -23,7 +24,7 @@ impl Selection {
     }
 }
 
-/// Reads scenarios, and reports the mistakes of all of them.
+/// Reads scenarios, and reports the errors of all of them.
 pub fn load(paths: &[PathBuf], registry: &Registry) -> Result<Vec<Scenario>, UsageError> {
     let mut scenarios: Vec<Scenario> = Vec::new();
     let mut mistakes = String::new();
@@ -32,7 +33,7 @@ pub fn load(paths: &[PathBuf], registry: &Registry) -> Result<Vec<Scenario>, Usa
             Ok(scenario) => {
                 if let Some(other) = scenarios.iter().find(|other| other.name == scenario.name) {
                     mistakes += &format!(
-                        "error: {} and {} are both called `{}`; give one another `name`\n",
+                        "error: {} and {} are both called `{}`; change the `name` of one\n",
                         other.path, scenario.path, scenario.name
                     );
                 }
@@ -45,16 +46,20 @@ pub fn load(paths: &[PathBuf], registry: &Registry) -> Result<Vec<Scenario>, Usa
     if mistakes.is_empty() { Ok(scenarios) } else { Err(UsageError(mistakes)) }
 }
 
-/// Refuses real processes, for commands that compare runs of one seed: these always differ.
-pub fn repeatable(scenarios: &[Scenario]) -> Result<(), UsageError> {
-    let is_real = |scenario: &&Scenario| {
-        scenario.services.iter().any(|case| case.config.service.hosts.is_real())
-    };
-    let Some(Scenario { path, .. }) = scenarios.iter().find(is_real) else { return Ok(()) };
-    Err(wrong(format!(
-        "{path} runs real processes, and no two such runs are the same: use `aftermath run`, and \
-         write limits as `expect`"
-    )))
+/// Rejects a command that the backend of some case does not support.
+pub fn require(scenarios: &[Scenario], command: Feature) -> Result<(), UsageError> {
+    for scenario in scenarios {
+        for case in scenario.every_case() {
+            let backend = match case {
+                AnyCase::Strategy(_) => Capabilities::STRATEGIES,
+                AnyCase::Service(case) => case.config.service.hosts.capabilities(),
+            };
+            backend
+                .require(command)
+                .map_err(|error| wrong(format!("{}: {error}", scenario.path)))?;
+        }
+    }
+    Ok(())
 }
 
 /// Whether there are these strategies.
@@ -68,7 +73,7 @@ pub fn known(strategies: &[String], registry: &Registry) -> Result<(), UsageErro
     let near = nearest(unknown, names.into_iter());
     let near = near.map_or(String::new(), |near| format!(" did you mean `{near}`?"));
     let several = match unknown.contains(',') {
-        true => " for several, give --strategy several times;",
+        true => " repeat --strategy to select several;",
         false => "",
     };
     let unknown = unknown.escape_debug();
@@ -133,7 +138,7 @@ fn left_out(scenario: &Scenario) -> BTreeSet<String> {
     let lines = inputs.filter_map(|input| match input {
         InputConfig::Events(events) if events.left_out > 0 => {
             let rows = plural(events.left_out, "malformed row");
-            Some(format!("{rows} of {} left out", events.file.display()))
+            Some(format!("{rows} of {} skipped", events.file.display()))
         }
         _ => None,
     });

@@ -7,9 +7,10 @@ use super::folder::Folder;
 use super::interrupt;
 use super::output::{Output, UsageError, complain, wrong};
 use super::progress;
-use super::selection::{load, repeatable};
+use super::selection::{load, require};
 use crate::Registry;
 use crate::explore::shrink::{Limits, Shrunk, Size, Unshrunk, shrink as search};
+use crate::hosts::Feature;
 use aftermath_reports::files::write_whole;
 use aftermath_reports::words::plural;
 use aftermath_systems::options::format_duration;
@@ -20,7 +21,7 @@ use std::sync::atomic::Ordering;
 /// Shrinks one run, and writes the smallest scenario.
 pub fn shrink(args: &ShrinkArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let scenarios = load(std::slice::from_ref(&args.run.scenario), registry)?;
-    repeatable(&scenarios)?;
+    require(&scenarios, Feature::Shrink)?;
     let scenario = &scenarios[0];
     let (case, id) = choose(scenario, &args.run).map_err(wrong)?;
     let path = args.out.clone().unwrap_or_else(|| default_path(&args.run.scenario));
@@ -30,7 +31,7 @@ pub fn shrink(args: &ShrinkArgs, registry: &Registry) -> Result<Exit, UsageError
     }
     if path.canonicalize().is_ok_and(|out| args.run.scenario.canonicalize().is_ok_and(|s| s == out))
     {
-        return Err(wrong(format!("{shown} is the scenario itself; give another --out")));
+        return Err(wrong(format!("{shown} is the scenario itself; choose another --out")));
     }
     let _folder = Folder::of_file(&path)?;
     let stop = interrupt::listen();
@@ -82,9 +83,9 @@ fn summary(shrunk: &Shrunk, path: &Path, interrupted: bool) -> String {
         let _ = writeln!(text, "{name:10} {before:>16} {after:>16}");
     }
     let end = match (shrunk.is_smallest, interrupted) {
-        (true, _) => "nothing more can be left out",
-        (false, true) => "interrupted, more may be left out",
-        (false, false) => "more may be left out: give a larger --budget",
+        (true, _) => "nothing more can be removed",
+        (false, true) => "interrupted; it may shrink further",
+        (false, false) => "it may shrink further with a larger --budget",
     };
     let runs = plural(u64::from(shrunk.evaluations), "run");
     let _ = writeln!(text, "\n{runs}; {end}");

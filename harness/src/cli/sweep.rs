@@ -6,9 +6,10 @@ use super::folder::Folder;
 use super::interrupt;
 use super::output::{Output, UsageError, colour, complain, wrong};
 use super::progress;
-use super::selection::{jobs, known, load};
+use super::selection::{jobs, known, load, require};
 use crate::Registry;
 use crate::explore::sweep::{Lengths, Sweep, Swept, SweptRun, cells, part, written};
+use crate::hosts::Feature;
 use crate::judge::record::path_word;
 use crate::plan::{RunPlan, settled};
 use crate::scenario::config::{Case, Expect, FaultConfig, Scenario};
@@ -44,8 +45,10 @@ struct Total {
 
 /// Sweeps a scenario, prints the table and writes the files.
 pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> {
-    let scenario = &load(std::slice::from_ref(&args.scenario), registry)?[0];
+    let scenarios = load(std::slice::from_ref(&args.scenario), registry)?;
     known(&args.strategy, registry)?;
+    require(&scenarios, Feature::Sweep)?;
+    let scenario = &scenarios[0];
     let chosen = chosen(scenario, args).map_err(wrong)?;
     if chosen.is_empty() {
         complain("nothing ran: the scenario has no case under these strategies\n");
@@ -79,19 +82,12 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
     bar.finish_and_clear();
     // No file contains wall time.
     let seconds = bar.elapsed().as_secs_f64();
-    complain(&format!("{seconds:.1} s, {:.0} runs a second\n", bar.position() as f64 / seconds));
+    complain(&format!("{seconds:.1} s, {:.0} runs per second\n", bar.position() as f64 / seconds));
     total.finish(args, scenario, &mut output)
 }
 
 /// The cases to sweep.
 fn chosen<'a>(scenario: &'a Scenario, args: &SweepArgs) -> Result<Vec<&'a Case>, String> {
-    if !scenario.services.is_empty() {
-        let path = &scenario.path;
-        return Err(format!(
-            "{path} is about a service, whose processes cannot be copied in the middle of a run; \
-             spread a fault with `strata` in place of a sweep"
-        ));
-    }
     let mut cases: Vec<&Case> = scenario.cases.iter().collect();
     if let Some(name) = &args.case {
         cases.retain(|case| case.name == *name);
@@ -116,7 +112,7 @@ fn chosen<'a>(scenario: &'a Scenario, args: &SweepArgs) -> Result<Vec<&'a Case>,
         }
         if config.swarm.is_some() {
             return Err(format!(
-                "the faults of case `{name}` are drawn by a swarm; write them down as [[fault]] \
+                "the faults of case `{name}` are drawn by a swarm; write them as [[fault]] \
                  first, see `run --schedules`"
             ));
         }
@@ -148,8 +144,8 @@ fn account(sweep: &Sweep, swept: &Swept) -> String {
     };
     let mut text = format!(
         "{}, case {}, seed {}: {} protocol points of {} kinds, {} of them the same as the one \
-         before\n  {runs} {unit}, machines away for {away}; ended early {}, audited {}, \
-         disagreements {}, covered by a claim {}\n",
+         before\n  {runs} {unit}, machines down for {away}; ended early {}, audited {}, \
+         disagreements {}, covered by a guarantee {}\n",
         sweep.case.strategy,
         sweep.case.name,
         sweep.seed,
@@ -163,11 +159,17 @@ fn account(sweep: &Sweep, swept: &Swept) -> String {
     );
     let late = count(&|found| found.late);
     if late > 0 {
-        let _ = writeln!(text, "  {late} of them too late: everything was over, and no fault hits");
+        let _ = writeln!(
+            text,
+            "  {late} of them too late: the run had finished, so no fault was injected"
+        );
     }
     let never = count(&never_came);
     if never > 0 {
-        let _ = writeln!(text, "  {never} failures never came: no machine reached their points");
+        let _ = writeln!(
+            text,
+            "  {never} failures were never injected: no machine reached their points"
+        );
     }
     if let Some(why) = swept.inconclusive() {
         let _ = writeln!(text, "  inconclusive: {why}");
@@ -240,8 +242,8 @@ impl Total {
         output.print(&format!("\nheat map: {}\n", args.out.join("sweep.svg").display()));
         if self.unreached > 0 || !self.disagreements.is_empty() {
             complain(&format!(
-                "{} of the audited runs have another verdict from start to end, and {} failures \
-                 never came, which is a bug of aftermath\n{}",
+                "{} of the audited runs have a different verdict when run in full, and {} failures \
+                 were never injected, which is a bug in aftermath\n{}",
                 self.disagreements.len(),
                 self.unreached,
                 self.disagreements.iter().take(SHOWN).cloned().collect::<String>()

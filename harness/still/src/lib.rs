@@ -1,4 +1,4 @@
-//! Gives a thread random numbers from a seed and a clock that the caller sets.
+//! libc interposition: gives a thread seeded random numbers and a clock that the caller sets.
 //!
 //! Ordinary code asks the operating system for hash keys, random numbers and the time, so two runs
 //! of it differ. [`begin`] makes this process call other functions in place of those of libc. They
@@ -9,14 +9,14 @@
 //! but the linker would take it for every program that contains the crate, also for those that
 //! never call `begin`.
 //!
-//! Replaced are:
+//! These functions are replaced:
 //!
-//! | function | asked by | answer |
+//! | function | called by | result |
 //! |---|---|---|
 //! | `getrandom`, and `syscall` with its number | `HashMap`, `rand`, `uuid` | from the seed |
 //! | `clock_gettime` | `Instant`, `SystemTime` | the time that [`set_now`] has set |
-//! | `nanosleep`, `clock_nanosleep` | `std::thread::sleep` | returns at once, told by [`refused`] |
-//! | `socket`, `getaddrinfo` | `std::net`, `tokio::net` | an error, told by [`refused`] |
+//! | `nanosleep`, `clock_nanosleep` | `std::thread::sleep` | returns at once, reported by [`refused`] |
+//! | `socket`, `getaddrinfo` | `std::net`, `tokio::net` | an error, reported by [`refused`] |
 //!
 //! This works on Linux with glibc. Elsewhere, and if it is built with `AFTERMATH_NO_STILL=1`, the
 //! crate is empty: its functions do nothing, and [`REPLACES`] is false.

@@ -1,4 +1,4 @@
-//! How late timers are: on a busy computer, times say more about its load than about a queue.
+//! Timer delay in the harness process. On a busy machine, times say more about its load than about a queue.
 
 use std::cell::RefCell;
 use std::convert::Infallible;
@@ -20,7 +20,7 @@ impl Delays {
         }
     }
 
-    /// One of a hundred timers was at least so late, ns.
+    /// The p99 timer delay, ns.
     pub fn longest(&self) -> u64 {
         let mut all = self.0.borrow().clone();
         all.sort_unstable();

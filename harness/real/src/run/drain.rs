@@ -1,4 +1,4 @@
-//! When a run ends. scenarios/REAL.md lists the waits for users.
+//! When a run ends. docs/real-systems.md lists the timeouts for users.
 
 use aftermath_core::hosts::HostsPlan;
 

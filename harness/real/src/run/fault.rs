@@ -1,9 +1,9 @@
-//! Faults of real processes: what each does, where it can strike, and which ones cannot.
+//! Faults of real processes: the action and the target of each.
 
 use crate::identity::Identity;
 use crate::proxy::{ANSWERS, REQUESTS};
-use aftermath_core::faults::{self, Effect, Left, LinkEffect};
-use aftermath_core::hosts::{HostAt, HostFault, HostPlace, Struck};
+use aftermath_core::faults::{Effect, Left, LinkEffect};
+use aftermath_core::hosts::{Capabilities, Feature, HostAt, HostFault, HostPlace, Struck};
 
 /// A process that faults can hit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -41,7 +41,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// The process that it strikes.
+    /// The process that it targets.
     pub fn part(self) -> Option<Part> {
         match self {
             Action::Kill(part) | Action::Pause(part) => Some(part),
@@ -50,7 +50,7 @@ impl Action {
         }
     }
 
-    /// The connection that it strikes.
+    /// The connection that it targets.
     pub fn link(self) -> Option<Link> {
         match self {
             Action::Reset(link) | Action::Hold(link, _) => Some(link),
@@ -67,47 +67,39 @@ impl Action {
     }
 }
 
-/// The effect of a fault.
+/// The action that implements a fault.
 ///
 /// # Errors
-/// When it cannot be done to real processes: why, and what to take in its place.
+/// Returns an error if real engines do not support the fault or its target.
 pub fn action(fault: &HostFault) -> Result<Action, String> {
-    let name = faults::of(fault.settings.kind()).name;
-    let why = match fault.settings.effect() {
-        Effect::Crash { leaves: Left::Written, .. } => return part(&fault.place).map(Action::Kill),
-        Effect::Crash { leaves: Left::Synced, .. } => {
-            return match part(&fault.place)? {
-                Part::Engine => Ok(Action::CutPower),
-                Part::Consumer => Err(format!(
-                    "`{name}` hits the engine only: the consumer keeps nothing on a disk. Take \
-                     `process-crash` for it"
-                )),
-            };
-        }
-        Effect::Pause { .. } => return part(&fault.place).map(Action::Pause),
+    let feature = Feature::fault(&fault.settings);
+    Capabilities::REAL_ENGINES.require(feature).map_err(|error| error.to_string())?;
+    match fault.settings.effect() {
+        Effect::Crash { leaves: Left::Written, .. } => part(&fault.place).map(Action::Kill),
+        Effect::Crash { leaves: Left::Synced, .. } => match part(&fault.place)? {
+            Part::Engine => Ok(Action::CutPower),
+            Part::Consumer => Err(format!(
+                "`{}` targets the engine only, because the consumer keeps nothing on a disk; use \
+                 `process-crash` for the consumer",
+                feature.name()
+            )),
+        },
+        Effect::Pause { .. } => part(&fault.place).map(Action::Pause),
         Effect::Link(LinkEffect::Reset { told: true }) => {
-            return link(&fault.place).map(|(link, _)| Action::Reset(link));
+            link(&fault.place).map(|(link, _)| Action::Reset(link))
         }
         Effect::Link(LinkEffect::Cut | LinkEffect::Hold) => {
-            return link(&fault.place).map(|(link, ways)| Action::Hold(link, ways));
+            link(&fault.place).map(|(link, ways)| Action::Hold(link, ways))
         }
-        Effect::Crash { .. } => "all processes run on this one computer",
-        Effect::Link(LinkEffect::Reset { .. }) => "both ends of a real connection are told",
-        Effect::Link(_) => "the system would repair it below the connection",
-        Effect::Storage(_) => "the disk of this computer cannot be made to fail",
-        Effect::SlowServices { .. } => "the speed of a real process cannot be chosen",
-    };
-    Err(format!(
-        "`{name}` cannot strike real processes: {why}. Take `process-crash`, `power-loss`, \
-         `pause`, `connection-reset` or `partition`"
-    ))
+        effect => unreachable!("{effect:?} is declared for real engines and has no action"),
+    }
 }
 
 fn part(place: &HostPlace) -> Result<Part, String> {
     match place {
         HostPlace::Host(host) if host == "engine" => Ok(Part::Engine),
         HostPlace::Host(host) if host == "consumer" => Ok(Part::Consumer),
-        _ => Err("only the engine and the consumer are processes of their own: write \
+        _ => Err("only the engine and the consumer are separate processes: write \
                   node = \"engine\" or \"consumer\""
             .to_string()),
     }
@@ -115,8 +107,8 @@ fn part(place: &HostPlace) -> Result<Part, String> {
 
 /// The connection of a fault, and the ways of it that are hit.
 fn link(place: &HostPlace) -> Result<(Link, [bool; 2]), String> {
-    let wrong = "the source and the consumer each have a connection to the engine, and there is no \
-                 other: write between = [\"engine\", \"consumer\"]";
+    let wrong = "the only links are those of the source and of the consumer to the engine: \
+                 write between = [\"engine\", \"consumer\"]";
     let HostPlace::Link { from, to, both_ways } = place else { return Err(wrong.to_string()) };
     let ends = (from.first().map(String::as_str), to.first().map(String::as_str));
     let (client, way) = match ends {
@@ -152,9 +144,9 @@ pub struct Fault {
     pub unconfirmed: u64,
     /// Connections broken, or requests and answers held back, when it began.
     pub hits: u64,
-    /// The process that it strikes.
+    /// The process that it targets.
     pub process: Option<Identity>,
-    /// Whether another consumer has been started in the place of the one that stands still.
+    /// Whether another consumer has been started in the place of the one that is paused.
     pub is_replaced: bool,
     /// How often the consumer exited between this fault and the next.
     pub consumer_exits: u32,
@@ -206,7 +198,7 @@ impl Fault {
         matches!(self.state, State::On(_))
     }
 
-    /// Whether a consumer has stood still for so long that it is replaced now.
+    /// Whether a consumer has been paused for so long that it is replaced now.
     pub fn replaces(&self, now: u64, after: u64) -> bool {
         let is_late = self.struck.at.is_some_and(|at| at + after <= now);
         self.action == Action::Pause(Part::Consumer) && is_late && !self.is_replaced
@@ -216,10 +208,10 @@ impl Fault {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use aftermath_core::faults::ALL;
+    use aftermath_core::faults::{self, ALL};
 
     #[test]
-    fn each_fault_strikes_or_is_refused_with_the_reason() {
+    fn each_fault_has_an_action_or_is_rejected_with_the_reason() {
         let (host, link) = (HostPlace::Host("engine".into()), |from: &str, to: &str, both_ways| {
             HostPlace::Link { from: vec![from.into()], to: vec![to.into()], both_ways }
         });
@@ -233,7 +225,8 @@ mod tests {
             let done = action(&HostFault { settings, place, at, for_ns: None });
             refused += usize::from(done.is_err());
             if let Err(why) = done {
-                assert!(why.starts_with(&format!("`{}` cannot strike", entry.name)), "{why}");
+                let start = format!("`{}` is not supported for real engines: ", entry.name);
+                assert!(why.starts_with(&start), "{why}");
             }
         }
         assert_eq!(refused, ALL.len() - 5);

@@ -199,7 +199,7 @@ impl<E: Engine> World<'_, E> {
         Ok(())
     }
 
-    /// Whether the engine stands still, and would not answer.
+    /// Whether the engine is paused, and would not answer.
     fn is_engine_paused(&self) -> bool {
         let mut on = self.faults.iter().filter(|fault| fault.is_on());
         on.any(|fault| fault.action == Action::Pause(Part::Engine))
@@ -243,8 +243,8 @@ impl<E: Engine> World<'_, E> {
             let next = counts.iter().find(|(at, _)| fault.struck.at.is_some_and(|own| *at > own));
             let number = next.map_or(0, |(_, failed)| failed - fault.unconfirmed);
             let what = match self.promise {
-                Claims::AtMostOnce => "sent once and given up",
-                _ => "sent again",
+                Claims::AtMostOnce => "sent once and not retried",
+                _ => "resent",
             };
             fault.struck.effects.extend((number > 0).then(|| format!("{number} {what}")));
             let exits = fault.consumer_exits;

@@ -72,7 +72,7 @@ impl<E: Engine> World<'_, E> {
         let has_no_deadline = self.plan.default_drain && !self.faults.is_empty();
         let would_be_accused = self.promise != Claims::AtMostOnce && self.missing(source) > 0;
         if has_no_deadline && would_be_accused && self.consumer_data.exists {
-            return Some(unknown("the consumer may still have had jobs of its own in the engine"));
+            return Some(unknown("the consumer may still have had its own jobs in the engine"));
         }
         let counted = count.waiting + count.taken;
         if counted == 0 && E::Client::COUNTS {

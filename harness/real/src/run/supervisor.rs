@@ -102,7 +102,8 @@ impl<E: Engine> World<'_, E> {
             fault.consumer_exits += 1;
         }
         if exits >= CRASH_LOOP_EXITS && length >= self.timeouts.crash_loop {
-            let why = format!("failed {exits} restarts in {} s, and last {how}", length / SECOND);
+            let why =
+                format!("failed {exits} restarts in {} s, and finally {how}", length / SECOND);
             return self.fail(Part::Consumer, why);
         }
         Ok(())

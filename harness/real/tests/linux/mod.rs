@@ -161,7 +161,7 @@ fn a_queue_that_syncs_loses_nothing_with_its_power() {
             // Not every computer lets its tests mount a disk.
             assert_eq!(record["status"], "inconclusive", "{record}");
             let reason = record["reasons"][0].as_str().expect("there is one");
-            assert!(reason.starts_with("no disk can lose its power here"), "{reason}");
+            assert!(reason.starts_with("`power-loss` cannot be injected here"), "{reason}");
         }
     }
     place.is_empty();
@@ -201,7 +201,7 @@ fn a_consumer_that_ends_by_itself_is_named() {
     let (records, _) = place.records(&place.write("ends.toml", &busy(consumer)), &[]);
     let reason = records[0]["reasons"][0].as_str().expect("there is one");
     assert_eq!(records[0]["status"], "inconclusive");
-    assert!(reason.contains("exit status: 3; it wrote last: no such queue"), "{reason}");
+    assert!(reason.contains("exit status: 3; last output: no such queue"), "{reason}");
     place.is_empty();
 }
 

@@ -4,7 +4,7 @@
 //! recovery. A simulated run is then repeated with extra inputs long after healing, the probes.
 //! They answer this one question and appear in no record.
 
-use crate::hosts::{CLIENT_EXITED, Hosts, HostsPlan, Input, Seen, Sent};
+use crate::hosts::{CLIENT_EXITED, Capabilities, Hosts, HostsPlan, Input, Seen, Sent};
 use crate::judge::status::AfterHealing;
 use aftermath_record::words::seconds;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
@@ -38,7 +38,9 @@ pub fn after_healing(
     if !tail.is_empty() && tail.iter().all(is_served) {
         return AfterHealing::Served;
     }
-    if !hosts.is_real() && run.ended.iter().all(|end| end.at >= run.length_ns) {
+    // Probing repeats the run and waits for minutes.
+    let Capabilities { deterministic, virtual_time, .. } = hosts.capabilities();
+    if deterministic && virtual_time && run.ended.iter().all(|end| end.at >= run.length_ns) {
         return probe(hosts, plan, run, healed);
     }
     let last = tail.first().filter(|input| is_after(input) && !is_served(input));

@@ -1,9 +1,9 @@
-//! The second kind of subject: a service of one's own, whose hosts run their own code.
+//! The second kind of subject: a service or an engine, whose hosts run their own code.
 
 use super::liveness::after_healing;
 use super::service_trace::trace;
 use super::subject::{JudgedRun, Subject};
-use crate::hosts::{HostsPlan, NoRun, OUTSIDE, Seen, Sent};
+use crate::hosts::{Feature, HostAt, HostsPlan, NoRun, OUTSIDE, Seen, Sent};
 use crate::judge::record::RunId;
 use crate::judge::service::{ServiceRun, ended, hash, record, story};
 use crate::judge::status::AfterHealing;
@@ -19,7 +19,7 @@ use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// What was seen of the run without faults, or why nothing was.
+/// The result of the reference run, or why it has none.
 pub type Twin = Result<Seen, NoRun>;
 
 /// A case under one variant of a service.
@@ -28,7 +28,7 @@ pub struct ServiceSubject<'a> {
     pub case: &'a ServiceCase,
 }
 
-/// A run with all that can be told about it.
+/// A traced run: its record, timeline and trace.
 pub struct ToldService {
     pub record: Record,
     pub story: Story,
@@ -91,18 +91,18 @@ impl ServiceSubject<'_> {
     /// Runs a seed again. Returns the hash of the run, and each of its events.
     ///
     /// # Errors
-    /// When nothing was seen of it: why.
+    /// Returns an error if the run has no result.
     pub fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
         let plan = self.plan(id, &self.expected(id.seed));
         let run = self.make(&plan)?;
         Ok((hash(&run), trace(&plan, &run, &WHOLE)))
     }
 
-    /// Runs a seed twice and tells everything about it. `stretch`: that of the story; `shown`: that
-    /// of the trace.
+    /// Runs a seed twice and traces it. `stretch` is the time range of the timeline, and `shown`
+    /// that of the trace.
     ///
     /// # Errors
-    /// When the two runs differ: how.
+    /// Returns the first difference if the two runs differ.
     pub fn replay(
         &self,
         id: RunId,
@@ -130,11 +130,11 @@ impl ServiceSubject<'_> {
         difference.map_or(Ok(first), |why| Err(why.into()))
     }
 
-    /// Looks whether the service can be judged at all: outputs come while nothing fails, faults
-    /// name what there is, and the same seed gives the same run.
+    /// Checks that the service can be judged: the reference run has outputs, the faults are
+    /// supported and their targets exist, and a deterministic backend repeats a run exactly.
     ///
     /// # Errors
-    /// Why it cannot, and what to do.
+    /// Returns the reason with a hint.
     pub fn rehearse(&self, seed: u64, twin: &Twin) -> Result<(), NoRun> {
         let ServiceCase { name, config, .. } = self.case;
         let wrong = |why: NoRun| {
@@ -142,19 +142,27 @@ impl ServiceSubject<'_> {
             NoRun::from(format!("{path}: case {name} under {label}, seed {seed}: {why}"))
         };
         let hosts = &config.service.hosts;
+        let capabilities = hosts.capabilities();
+        // If runs are deterministic, this one reference run stands for those to come.
         let seen = twin.as_ref().map_err(|why| wrong(why.clone()))?;
-        if seen.impossible.is_some() && !hosts.is_real() {
+        if seen.impossible.is_some() && capabilities.deterministic {
             // Each run is inconclusive, and says why.
             return Ok(());
         }
-        if seen.outputs.is_empty() && seen.pending.is_none() && !hosts.is_real() {
+        if seen.outputs.is_empty() && seen.pending.is_none() && capabilities.deterministic {
             return Err(wrong(silence(seen).into()));
         }
         if let Some(why) = self.misplaced(seen) {
             return Err(wrong(why.into()));
         }
         let plan = self.plan(RunId { seed, stratum: None }, twin);
-        if hosts.is_real() {
+        for fault in &plan.faults {
+            let at_mark = matches!(fault.at, HostAt::Mark { .. }).then_some(Feature::AtMark);
+            for feature in [Feature::fault(&fault.settings)].into_iter().chain(at_mark) {
+                capabilities.require(feature).map_err(|error| wrong(error.to_string().into()))?;
+            }
+        }
+        if !capabilities.deterministic {
             return hosts.check(&plan).map_err(wrong);
         }
         self.twice(&plan).map(drop).map_err(wrong)
@@ -172,8 +180,8 @@ impl ServiceSubject<'_> {
             let marks = if marks.is_empty() { "no marks".to_string() } else { list(&marks) };
             let hosts = list(&hosts);
             format!(
-                "a fault names `{name}`, which is no host and no mark that a host sets without \
-                 faults;{near} there are the hosts {hosts} and {marks}"
+                "a fault targets `{name}`, which is neither a host nor a mark set in the reference \
+                 run;{near} there are the hosts {hosts} and {marks}"
             )
         };
         let outside = &hosts[hosts.len().saturating_sub(OUTSIDE)..];
@@ -195,8 +203,8 @@ impl ServiceSubject<'_> {
                 && fault.kind().kills()
             {
                 return Some(format!(
-                    "a fault kills `{name}`, which hands over the inputs or sees the outputs: \
-                     without it nothing can be judged; name a host of the service"
+                    "a fault kills `{name}`, which sends the inputs or records the outputs, so \
+                     nothing could be judged; target a host of the service"
                 ));
             }
         }
@@ -204,13 +212,13 @@ impl ServiceSubject<'_> {
     }
 }
 
-/// Why nothing came out although nothing failed.
+/// Explains a reference run without outputs.
 fn silence(twin: &Seen) -> String {
-    let mut why = "nothing came out although nothing failed".to_string();
+    let mut why = "the reference run, which has no faults, produced no output".to_string();
     let refused = twin.rejection_from(0);
     let accepted = twin.sent.iter().filter(|sent| matches!(sent, Sent::Accepted { .. })).count();
     why += &match refused {
-        Some((input, refusal)) => format!("; input {input} was refused first: {refusal}"),
+        Some((input, refusal)) => format!("; the first rejected input was {input}: {refusal}"),
         None => format!(
             "; the service accepted {}: does the sink call `Sink::output`?",
             plural(accepted as u64, "input")

@@ -1,4 +1,4 @@
-//! Runs of services without faults. Cases that differ in their faults alone share them: each run
+//! Reference runs of services. Cases that differ in their faults alone share them: each run
 //! of a service needs a process, and strategies do not.
 
 use super::service::{ServiceSubject, Twin};

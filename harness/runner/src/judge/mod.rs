@@ -1,17 +1,17 @@
-//! Compares a run with the same run without faults, and decides its status.
+//! Compares a run with its reference run, and decides its status.
 //!
 //! | question | file |
 //! |---|---|
-//! | Which outputs were lost, repeated or wrong? | [`ledger`] |
+//! | Which outputs were lost, duplicated or wrong? | [`ledger`] |
 //! | Did a fault have an effect? | [`impact`] |
 //! | Which leaders were lost? | [`failovers`] |
 //! | How long did recovery take? | [`metrics`] |
 //! | How long may it take? | [`timeouts`] |
 //! | When can a fault explain an error? | [`outages`] |
-//! | Was a promise broken? | [`checkers`] |
+//! | Was a guarantee broken? | [`checkers`] |
 //! | Is the run held, broken, not covered or inconclusive? | [`status`] |
-//! | Were the outputs of a service lost, repeated or wrong? | [`service`] |
-//! | Were the outputs of another system lost, repeated or wrong? | [`observed`] |
+//! | Were the outputs of a service lost, duplicated or wrong? | [`service`] |
+//! | Were the outputs of another system lost, duplicated or wrong? | [`observed`] |
 //! | Is a case as its scenario expects? | [`expect`] for one run, [`judgement`] for all |
 
 pub mod checkers;

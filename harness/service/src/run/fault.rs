@@ -2,7 +2,9 @@
 
 use super::ms;
 use aftermath_core::faults::{self, Effect, LinkEffect, Place};
-use aftermath_core::hosts::{HostAt, HostFault, HostMark, HostPlace, Struck};
+use aftermath_core::hosts::{
+    Capabilities, Feature, HostAt, HostFault, HostMark, HostPlace, Struck,
+};
 use aftermath_systems::protocol::MILLISECOND;
 
 pub(crate) struct Fault {
@@ -34,20 +36,17 @@ impl Fault {
     pub fn new(fault: &HostFault, hosts: &[String]) -> Result<Fault, String> {
         let (effect, entry) = (fault.settings.effect(), faults::of(fault.settings.kind()));
         let name = entry.name;
-        if let Effect::Link(LinkEffect::LoseHeartbeats { port: None, .. }) = effect {
-            return Err(format!(
-                "`{name}` needs a `port`: a packet does not tell whether it is a heartbeat"
-            ));
-        }
+        let feature = Feature::fault(&fault.settings);
+        Capabilities::SERVICES.require(feature).map_err(|error| error.to_string())?;
         let is_link = matches!(fault.place, HostPlace::Link { .. });
         if is_link != (entry.place == Place::Link) {
             let place = if is_link { "a host" } else { "the link between hosts" };
-            return Err(format!("`{name}` hits {place}: change its place"));
+            return Err(format!("`{name}` applies to {place}: change its target"));
         }
         let number = |host: &String| {
             let found = hosts.iter().position(|known| known == host);
             let hosts = hosts.join(", ");
-            found.ok_or_else(|| format!("`{name}` hits `{host}`, but the hosts are {hosts}"))
+            found.ok_or_else(|| format!("`{name}` targets `{host}`, but the hosts are {hosts}"))
         };
         let numbers = |hosts: &[String]| hosts.iter().map(number).collect::<Result<Vec<_>, _>>();
         let place = match &fault.place {
@@ -61,8 +60,8 @@ impl Fault {
             && *host + 2 >= hosts.len()
         {
             return Err(format!(
-                "`{name}` hits `{}`, which hands over the inputs or sees the outputs: without it \
-                 nothing can be judged. Let it hit a host of the service",
+                "`{name}` targets `{}`, which sends the inputs or records the outputs, so nothing \
+                 could be judged; target a host of the service",
                 hosts[*host]
             ));
         }

@@ -39,7 +39,7 @@ fn ms(time: Nanos) -> u64 {
 ///
 /// # Errors
 /// When the system or the plan cannot be run, or the run tells nothing of the service: what is
-/// wrong, and the remedy.
+/// wrong, and the hint.
 pub(crate) fn run(system: System, plan: HostsPlan, progress: &Progress) -> Result<Seen, NoRun> {
     // The process ends with the run, so nothing has to be taken down.
     let mut world = ManuallyDrop::new(World::new(system, plan, progress)?);
@@ -189,14 +189,14 @@ impl<'p> World<'p> {
         let tokio_socket = panics.iter().any(|panic| panic.contains("IO is disabled"));
         let call = aftermath_still::refused().or(tokio_socket.then_some("a socket of tokio"));
         let Some(call) = call else { return Ok(()) };
-        let remedy = if call.ends_with("sleep") {
-            "It would stop the whole process. Await `tokio::time::sleep`"
+        let hint = if call.ends_with("sleep") {
+            "It would block the whole simulation. Await `tokio::time::sleep`"
         } else {
-            "Hosts of a run reach each other by the sockets of `aftermath::net` only. Use these in \
-             place of `tokio::net`; a library that opens sockets itself cannot run here"
+            "Simulated hosts reach each other only through `aftermath_net::net`. Use it instead \
+             of `tokio::net`; a library that opens sockets itself cannot run here"
         };
         let (host, now) = (&self.names[host], self.now);
-        Err(format!("host `{host}` used {call} at {now} ms of virtual time. {remedy}"))
+        Err(format!("host `{host}` used {call} at {now} ms of virtual time. {hint}"))
     }
 
     /// Packets that have left a host go on their way.

@@ -59,7 +59,7 @@ impl World<'_> {
                     Left::Written => machine.disk.kill(),
                     Left::Synced => {
                         let lost = machine.disk.lose_power();
-                        fault.had("files and folders with writes that were not synced", lost);
+                        fault.had("files and folders with writes that were not fsynced", lost);
                     }
                     Left::Nothing => machine.lose(),
                 }
@@ -135,7 +135,7 @@ impl World<'_> {
             }
             (Effect::Link(LinkEffect::Again { .. }), _) => {
                 let again = self.log.lock().again.take();
-                fault.had("inputs sent again", again.map_or(0, |again| again.inputs));
+                fault.had("inputs redelivered", again.map_or(0, |again| again.inputs));
             }
             _ => {}
         }

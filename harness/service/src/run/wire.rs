@@ -134,26 +134,29 @@ impl Wire {
                     return Fate::HeldBy(number);
                 }
                 LinkEffect::Lose { .. } | LinkEffect::LoseHeartbeats { .. } => {
-                    fault.had(if tcp { "packets lost and sent again" } else { "packets lost" }, 1);
+                    fault.had(
+                        if tcp { "packets lost and retransmitted" } else { "packets lost" },
+                        1,
+                    );
                     return Fate::Dropped;
                 }
                 LinkEffect::Slow { by_ns, jitter_ns } => {
                     late_by += ms(by_ns + self.draw.below(jitter_ns + 1));
-                    fault.had("packets slowed", 1);
+                    fault.had("packets delayed", 1);
                 }
                 LinkEffect::Delay { by_ns, .. } => {
                     late_by += ms(by_ns);
-                    fault.had("packets slowed", 1);
+                    fault.had("packets delayed", 1);
                 }
                 // TCP drops a copy, so no service can notice it.
                 LinkEffect::Copy { .. } | LinkEffect::Again { .. } if tcp => {}
                 LinkEffect::Copy { after_ns, .. } => {
                     copy_after = Some(ms(after_ns));
-                    fault.had("packets doubled", 1);
+                    fault.had("packets duplicated", 1);
                 }
                 LinkEffect::Again { within_ns, .. } => {
                     copy_after = Some(ms(self.draw.below(within_ns)));
-                    fault.had("packets doubled", 1);
+                    fault.had("packets duplicated", 1);
                 }
             }
         }

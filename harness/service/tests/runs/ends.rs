@@ -85,7 +85,7 @@ fn look_ups_of_names_and_sleeps_are_named() {
         return;
     }
     let (name, sleep) = (refused(&name), refused(&sleep));
-    assert!(name.starts_with("host `a` used a look-up of a name by DNS"), "{name}");
+    assert!(name.starts_with("host `a` used a DNS lookup"), "{name}");
     assert!(sleep.starts_with("host `a` used std::thread::sleep at 0 ms"), "{sleep}");
 }
 

@@ -97,21 +97,21 @@ fn every_fault_has_its_effect_and_no_confirmed_input_is_lost() {
     let expected = [
         "process-crash: stopped a running process",
         "machine-loss: stopped a running process",
-        "power-loss: stopped a running process, files and folders with writes that were not synced",
+        "power-loss: stopped a running process, files and folders with writes that were not fsynced",
         "pause: kept a running process waiting",
         "slow-node: kept a running process waiting",
         "partition: packets held back",
-        "slow-link: packets slowed",
-        "message-loss: packets lost and sent again",
-        "heartbeat-loss: `heartbeat-loss` needs a `port`",
+        "slow-link: packets delayed",
+        "message-loss: packets lost and retransmitted",
+        "heartbeat-loss: `heartbeat-loss` without `port` is not supported for services",
         "connection-reset: packets held back, connections broken",
         // TCP drops a copy before the service can see it.
         "duplicate: ",
-        "reorder: packets slowed",
-        "redelivery: inputs sent again",
-        "storage-slow: syncs slowed",
-        "storage-refuse: writes refused",
-        "storage-lose: syncs reported and not done",
+        "reorder: packets delayed",
+        "redelivery: inputs redelivered",
+        "storage-slow: fsyncs delayed",
+        "storage-refuse: writes failed",
+        "storage-lose: fsyncs acknowledged and skipped",
         // Only a kill tears.
         "storage-tear: ",
     ];
@@ -124,7 +124,7 @@ fn a_fault_that_cannot_be_is_refused_with_the_reason() {
     let unknown = refused(r#"{"pause": {}}"#, on("relya"));
     assert_eq!(
         unknown.to_string(),
-        "`pause` hits `relya`, but the hosts are relay, client, printer"
+        "`pause` targets `relya`, but the hosts are relay, client, printer"
     );
 }
 
@@ -194,7 +194,7 @@ fn a_client_with_one_connection_sends_inputs_again() {
     plan.faults = vec![fault(always, between("client", "printer"), 0, 5_000)];
     let seen = service.run(&plan).unwrap();
     assert_eq!(seen.outputs.len(), 200);
-    assert_eq!(seen.faults[0].effects, ["inputs sent again: 100"]);
+    assert_eq!(seen.faults[0].effects, ["inputs redelivered: 100"]);
 }
 
 #[test]

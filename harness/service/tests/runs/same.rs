@@ -95,7 +95,7 @@ fn addresses_and_threads_are_named_everywhere() {
     let address = client(|| format!("{:p}", Box::leak(Box::new(1))));
     let thread =
         client(|| std::thread::spawn(|| rand_09::random::<u64>().to_string()).join().unwrap());
-    for (service, cause) in [(address, "an address in memory"), (thread, "a thread of its own")] {
+    for (service, cause) in [(address, "a memory address"), (thread, "a separate thread")] {
         let told = difference(&service).expect(cause);
         assert!(told.contains(cause), "{told}");
     }

@@ -27,7 +27,7 @@ thread_local! {
 
 /// Calls that a simulated run must not make, by number; 0 is none.
 const REFUSED: [&str; 4] =
-    ["", "std::thread::sleep", "a socket of the operating system", "a look-up of a name by DNS"];
+    ["", "std::thread::sleep", "a socket of the operating system", "a DNS lookup"];
 
 static LAST_REFUSED: AtomicUsize = AtomicUsize::new(0);
 

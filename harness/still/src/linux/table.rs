@@ -88,7 +88,7 @@ unsafe fn write(place: *mut *const c_void, function: *const c_void) {
         let page = libc::sysconf(libc::_SC_PAGESIZE) as usize;
         let begin = (place as usize / page * page) as *mut c_void;
         let opened = libc::mprotect(begin, page, libc::PROT_READ | libc::PROT_WRITE);
-        assert_eq!(opened, 0, "the table of functions cannot be written");
+        assert_eq!(opened, 0, "the table of libc function addresses is not writable");
         place.write_volatile(function);
     }
 }

@@ -1,5 +1,5 @@
 //! The engine that needs no installation: a small message queue, which is part of this program.
-//! Its clients send one JSON value a line and get one back; scenarios/REAL.md has all of them.
+//! Its clients send one JSON value a line and get one back; see docs/real-systems.md.
 
 mod broker;
 mod queue;
@@ -42,7 +42,7 @@ struct Placed {
 
 impl Engine for Embedded {
     const NAME: &str = "embedded";
-    const SUMMARY: &str = "a small queue on a store of SQLite, which is part of this program";
+    const SUMMARY: &str = "a small queue stored in SQLite, built into this program";
     type Client = Connection;
 
     fn command(site: &Site) -> io::Result<Command> {

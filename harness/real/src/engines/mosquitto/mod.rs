@@ -22,19 +22,19 @@ pub struct Mosquitto;
 
 impl Engine for Mosquitto {
     const NAME: &str = "mosquitto";
-    const SUMMARY: &str = "Mosquitto, which keeps the messages of a client that is away";
+    const SUMMARY: &str = "Mosquitto (MQTT) with a persistent session";
     const OPTIONS: &[OptionDoc] = &[
         OptionDoc {
             name: "qos",
             kind: OptionKind::Choice(&["0", "1", "2"]),
             default: "1",
-            doc: "The quality of service: what MQTT promises of a message between two processes.",
+            doc: "The MQTT quality of service (QoS): the delivery guarantee of each hop.",
         },
         OptionDoc {
             name: "autosave_interval",
             kind: OptionKind::Number(1, 86_400),
             default: "1",
-            doc: "Seconds between two writes of its messages; Mosquitto itself takes 1800.",
+            doc: "Seconds between saves of the messages to disk. Mosquitto's own default is 1800.",
         },
     ];
     type Client = client::Connection;

@@ -17,12 +17,12 @@ pub struct Nats;
 
 impl Engine for Nats {
     const NAME: &str = "nats";
-    const SUMMARY: &str = "NATS JetStream with a stream in files";
+    const SUMMARY: &str = "NATS JetStream with file storage";
     const OPTIONS: &[OptionDoc] = &[OptionDoc {
         name: "sync_interval",
         kind: OptionKind::Choice(&["always", "1s", "10s", "2m"]),
         default: "2m",
-        doc: "When messages are synced to the disk; versions before 2.10 know only the default.",
+        doc: "How often messages are fsynced. Versions before 2.10 support only the default.",
     }];
     type Client = client::Connection;
 
@@ -52,7 +52,9 @@ impl Engine for Nats {
         };
         let (port, data) = (site.port, site.data.display());
         let file = site.data.join("nats.conf");
-        let text = format!("listen: \"127.0.0.1:{port}\"\njetstream {{\nstore_dir: \"{data}\"\n{sync}\n}}\n");
+        let text = format!(
+            "listen: \"127.0.0.1:{port}\"\njetstream {{\nstore_dir: \"{data}\"\n{sync}\n}}\n"
+        );
         std::fs::write(&file, text)?;
         let mut command = Command::new(find(PROGRAM).unwrap_or_else(|| PROGRAM.into()));
         command.arg("--config").arg(file);

@@ -40,20 +40,20 @@ pub struct Postgres;
 
 impl Engine for Postgres {
     const NAME: &str = "postgres";
-    const SUMMARY: &str = "a table of PostgreSQL, read with `for update skip locked`";
+    const SUMMARY: &str = "a PostgreSQL table, read with `for update skip locked`";
     const OPTIONS: &[OptionDoc] = &[
         OptionDoc {
             name: "synchronous_commit",
             kind: OptionKind::Choice(&["on", "off"]),
             default: "on",
-            doc: "Whether a message is on the disk before the server confirms it.",
+            doc: "Whether the WAL is fsynced before the server confirms a message.",
         },
         OptionDoc {
             name: "outputs",
             kind: OptionKind::Choice(&["sink", "same-transaction"]),
             default: "sink",
-            doc: "Where the consumer writes: into the sink, or into a table beside the messages, in \
-                  the transaction that acknowledges them. Under `at-most-once`, after it.",
+            doc: "Where the consumer writes: to the sink, or to a table in the same database, in \
+                  the transaction that acknowledges the message (after it under `at-most-once`).",
         },
     ];
     type Client = client::Connection;

@@ -75,7 +75,7 @@ impl Client for Connection {
         }
         for answer in answers {
             if answer.await.map_err(io::Error::other)?.is_nack() {
-                return Err(io::Error::other("the server has refused a message"));
+                return Err(io::Error::other("the server rejected a message"));
             }
         }
         Ok(())
@@ -98,7 +98,7 @@ impl Client for Connection {
         let mut patience = PATIENCE;
         while taken.len() < most {
             let Ok(next) = timeout(patience, messages.next()).await else { break };
-            let next = next.ok_or_else(|| io::Error::other("the server has ended the consumer"))?;
+            let next = next.ok_or_else(|| io::Error::other("the server cancelled the consumer"))?;
             let next = next.map_err(io::Error::other)?;
             let message = serde_json::from_slice(&next.data)?;
             if next.redelivered {

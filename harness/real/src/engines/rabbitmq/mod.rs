@@ -23,19 +23,19 @@ pub struct RabbitMq;
 
 impl Engine for RabbitMq {
     const NAME: &str = "rabbitmq";
-    const SUMMARY: &str = "a durable queue of RabbitMQ";
+    const SUMMARY: &str = "a durable RabbitMQ queue";
     const OPTIONS: &[OptionDoc] = &[
         OptionDoc {
             name: "publisher_confirms",
             kind: OptionKind::Choice(&["yes", "no"]),
             default: "yes",
-            doc: "Whether the source waits until the server has taken a message on.",
+            doc: "Whether the source waits for publisher confirms.",
         },
         OptionDoc {
             name: "messages",
             kind: OptionKind::Choice(&["persistent", "transient"]),
             default: "persistent",
-            doc: "Whether messages are written to the disk.",
+            doc: "Whether messages are persistent, that is, written to disk.",
         },
     ];
     type Client = client::Connection;

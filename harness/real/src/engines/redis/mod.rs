@@ -17,19 +17,19 @@ pub struct Redis;
 
 impl Engine for Redis {
     const NAME: &str = "redis";
-    const SUMMARY: &str = "Redis Streams with a group of consumers";
+    const SUMMARY: &str = "Redis Streams with a consumer group";
     const OPTIONS: &[OptionDoc] = &[
         OptionDoc {
             name: "appendonly",
             kind: OptionKind::Choice(&["yes", "no"]),
             default: "yes",
-            doc: "Whether each command is written into a file; Redis itself does not by default.",
+            doc: "Whether Redis writes its append-only file (AOF). Redis itself disables it by default.",
         },
         OptionDoc {
             name: "appendfsync",
             kind: OptionKind::Choice(&["always", "everysec", "no"]),
             default: "everysec",
-            doc: "When that file is synced to the disk.",
+            doc: "When the AOF is fsynced.",
         },
     ];
     type Client = client::Connection;

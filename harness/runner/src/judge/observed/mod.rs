@@ -1,5 +1,5 @@
-//! Judges outputs of a system that ran elsewhere: two files in place of a run and the run without
-//! faults. The record has counts and evidence, and neither faults nor costs.
+//! Judges outputs of a system that ran elsewhere: two files stand for a run and its reference
+//! run. The record has counts and evidence, and neither faults nor costs.
 
 mod differences;
 mod file;
@@ -27,8 +27,8 @@ const LINES_MAX: usize = 3;
 /// The outputs of a file, with its name.
 pub type Listed<'a> = (&'a str, &'a [Output]);
 
-/// Compares the outputs of two files. Without a promise the record tells the outcome alone. Beside
-/// it stand all differences, of which the record names the first ones.
+/// Compares the outputs of two files. Without a claimed guarantee, the record reports only what
+/// was observed. Also returns all differences; the record names the first few.
 pub fn judge(
     expected: Listed,
     observed: Listed,
@@ -51,7 +51,7 @@ pub fn judge(
     // Places in a file are no times.
     witnesses.iter_mut().for_each(|witness| witness.at_ns = None);
     let mut broken_promises = Vec::new();
-    let mut claimed = Claimed::NotCovered("no guarantee was named".to_string());
+    let mut claimed = Claimed::NotCovered("no guarantee was claimed".to_string());
     if let Some(promise) = promise {
         (broken_promises, witnesses) = broken_respects(&promise, &seen, &counts, witnesses);
         claimed = Claimed::Guarantee(promise);

@@ -7,7 +7,7 @@ use crate::judge::status::Evidence;
 use aftermath_record::record::Counts;
 use aftermath_record::words::{plural, seconds};
 
-const IN_REFERENCE: &str = "in the run without faults, ";
+const IN_REFERENCE: &str = "in the reference run, ";
 
 pub fn collect(judged: &ServiceRun, run: &Seen, reference: &Seen, counts: &Counts) -> Evidence {
     let mut evidence = Evidence {
@@ -30,11 +30,15 @@ pub fn collect(judged: &ServiceRun, run: &Seen, reference: &Seen, counts: &Count
                     evidence.pending.get_or_insert(format!("{prefix}{}", pending.why));
                 }
             }
-            // A real backend outlives the system, and reports its failures in `ended`.
-            Err(why) if judged.case.config.service.hosts.is_real() => {
-                evidence.harness_failure.get_or_insert(format!("{prefix}nothing was seen: {why}"));
+            // A supervisor outlives the system, and reports the system's failures in `ended`.
+            Err(why) if judged.capabilities().supervises => {
+                evidence
+                    .harness_failure
+                    .get_or_insert(format!("{prefix}the run has no result: {why}"));
             }
-            Err(why) => evidence.system_failures.push(format!("{prefix}nothing was seen: {why}")),
+            Err(why) => {
+                evidence.system_failures.push(format!("{prefix}the run has no result: {why}"))
+            }
         }
     }
     evidence
@@ -47,19 +51,19 @@ fn is_idle_exit(judged: &ServiceRun, seen: &Seen, end: &HostEnd) -> bool {
         (&own.host, &own.why) == (&end.host, &end.why) && busy_until.is_some_and(|at| own.at >= at)
     };
     let in_reference = |twin: &Seen| twin.ended.iter().any(|own| is_idle(twin, own));
-    !judged.case.config.service.hosts.is_real()
+    judged.capabilities().virtual_time
         && is_idle(seen, end)
         && judged.twin.as_ref().is_ok_and(in_reference)
 }
 
-/// "host a ended at 0.500 s although no fault had hit it: returned Err(AddrInUse)".
+/// "host a ended at 0.500 s although no fault had targeted it: returned Err(AddrInUse)".
 pub fn ended(seen: &Seen, end: &HostEnd) -> String {
     let HostEnd { at, host, why } = end;
     let mut earlier = seen.faults.iter().filter(|fault| fault.at.is_some_and(|start| start <= *at));
     if earlier.any(|fault| fault.place.split([' ', ',']).any(|name| name == host)) {
         format!("host {host} failed to recover, at {}: {why}", seconds(*at))
     } else {
-        format!("host {host} ended at {} although no fault had hit it: {why}", seconds(*at))
+        format!("host {host} ended at {} although no fault had targeted it: {why}", seconds(*at))
     }
 }
 
@@ -79,7 +83,7 @@ fn reference_problem(judged: &ServiceRun, reference: &Seen, counts: &Counts) -> 
         return Some(why.to_string());
     }
     if judged.run.as_ref().is_ok_and(|run| !run.unstable_values.is_empty()) {
-        let why = "values were not compared, because they differ between two runs without faults; \
+        let why = "values were not compared, because they differ between two reference runs; \
                    write only the reproducible part into `value`";
         return Some(why.to_string());
     }

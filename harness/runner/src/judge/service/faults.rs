@@ -46,7 +46,7 @@ pub fn idle(plan: &HostsPlan, run: &Seen, faults: &[Fault]) -> Vec<String> {
     let mut late = struck.filter_map(|(fault, hit)| Some((fault, hit.at?)));
     let late = late.find(|(_, at)| *at > over_at(run)).map(|(fault, at)| {
         let (over, name) = (seconds(over_at(run)), of(fault.settings.kind()).name);
-        format!(": the stream was over at {over}, and {name} struck at {}", seconds(at))
+        format!(": the stream ended at {over}, and {name} was injected at {}", seconds(at))
     });
     let reason = format!("no fault had an effect{}", late.unwrap_or_default());
     std::iter::once(reason).chain(unreached).collect()
@@ -84,7 +84,7 @@ pub fn faults(
 ) -> Vec<Fault> {
     let is_uneven = judged.case.config.pace.spacing().is_none();
     let every = if is_uneven { SECOND } else { Nanos::MAX };
-    let margin = if judged.case.config.service.hosts.is_real() { REAL_MARGIN } else { MARGIN };
+    let margin = if judged.capabilities().virtual_time { MARGIN } else { REAL_MARGIN };
     let normal = NormalLag::new(calm, every, margin);
     let struck = judged.plan.faults.iter().zip(&run.faults);
     let mut struck: Vec<_> = struck.filter_map(|(plan, hit)| Some((hit.at?, plan, hit))).collect();

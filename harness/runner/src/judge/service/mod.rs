@@ -1,7 +1,7 @@
-//! Judges a run of a service against the same run without faults.
+//! Judges a run of a service against its reference run.
 //!
-//! The outputs of each accepted input must come. Those of a refused input may come or not; how
-//! often the service refused is a number of the record. `evidence` collects what else a run must
+//! The outputs of each accepted input must come. Those of a rejected input may come or not; the
+//! record counts the rejections. `evidence` collects what else a run must
 //! show, and `faults` what each fault did.
 
 mod costs;
@@ -14,7 +14,7 @@ pub use evidence::ended;
 pub use story::story;
 
 use crate::hash::TraceHash;
-use crate::hosts::{HostsPlan, NoRun, Seen, Sent};
+use crate::hosts::{Capabilities, HostsPlan, NoRun, Seen, Sent};
 use crate::judge::checkers::WITNESSES_MAX;
 use crate::judge::ledger::Ledger;
 use crate::judge::outputs::Outputs;
@@ -31,18 +31,22 @@ use aftermath_systems::protocol::Nanos;
 use outputs::ServiceOutputs;
 use std::hash::{Hash, Hasher};
 
-/// A run of a service, beside the same run without faults.
+/// A run of a service, beside its reference run.
 pub struct ServiceRun<'a> {
     pub scenario: &'a Scenario,
     pub case: &'a ServiceCase,
     pub plan: &'a HostsPlan,
-    /// Its packets and outputs, or why nothing was seen of it.
+    /// Its packets and outputs, or why it has no result.
     pub run: &'a Result<Seen, NoRun>,
     pub twin: &'a Result<Seen, NoRun>,
     pub after_healing: AfterHealing,
 }
 
 impl ServiceRun<'_> {
+    fn capabilities(&self) -> Capabilities {
+        self.case.config.service.hosts.capabilities()
+    }
+
     /// The run and its reference run, if both were observed.
     fn observed(&self) -> Option<(&Seen, &Seen)> {
         let both = self.run.as_ref().ok().zip(self.twin.as_ref().ok());
@@ -61,9 +65,10 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     let counts = Counts { pending, expected: counts.expected + pending, ..counts };
     // Real processes lag differently in each run, so their normal lag is that before the fault.
     let first = run.faults.iter().filter_map(|fault| fault.at).min().unwrap_or(Nanos::MAX);
-    let calm = match case.config.service.hosts.is_real() {
-        true => &outputs.came[..outputs.came.partition_point(|output| output.at < first)],
-        false => &outputs.twin,
+    let calm = if judged.capabilities().deterministic {
+        &outputs.twin
+    } else {
+        &outputs.came[..outputs.came.partition_point(|output| output.at < first)]
     };
     let observed = Guarantee {
         gap: counts.lost > 0,
@@ -102,7 +107,7 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     let inputs = run.sent.len() as u64;
     let description = RunDescription {
         options: case.config.options.clone(),
-        world: if case.config.service.hosts.is_real() { REAL } else { SERVICE },
+        world: if judged.capabilities().virtual_time { SERVICE } else { REAL },
         setting: service_setting(&case.config, scenario.folder()),
         ..RunDescription::of_case(scenario, case.into(), id)
     };
@@ -141,7 +146,7 @@ fn reference_violations(judged: &ServiceRun, outputs: &ServiceOutputs) -> Vec<St
     let mut violations = Vec::new();
     if outputs.repeated_in_twin > 0 && !judged.case.config.claims.guarantee().duplicates {
         let outputs = plural(outputs.repeated_in_twin, "output");
-        violations.push(format!("{outputs} came again although nothing failed"));
+        violations.push(format!("{outputs} duplicated in the reference run, which has no faults"));
     }
     if outputs.invented_in_twin > 0 {
         let outputs = plural(outputs.invented_in_twin, "output");
@@ -155,7 +160,7 @@ fn stuck(run: &Seen) -> Witness {
     Witness {
         checker: Checker::Stuck,
         subject: "the client".into(),
-        expected: "an answer to every input".into(),
+        expected: "a response to every input".into(),
         observed: format!("{} without one", plural(unanswered, "input")),
         at_ns: Some(run.length_ns),
     }

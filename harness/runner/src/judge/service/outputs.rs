@@ -15,7 +15,7 @@ pub struct ServiceOutputs {
     pub expected: Vec<Delivery>,
     /// The outputs of the run without faults, in the order of arrival, once each.
     pub twin: Vec<Delivery>,
-    /// Outputs that came again although nothing failed.
+    /// Duplicate outputs of the reference run.
     pub repeated_in_twin: u64,
     /// Missing outputs that may still come. They are not in `expected`.
     pub pending: u64,
@@ -51,8 +51,8 @@ impl Texts {
     fn delivery(&mut self, judged: &ServiceRun, output: &Output) -> Delivery {
         let due = judged.plan.inputs.get(output.input as usize).map(|input| input.due);
         // Only a simulated clock is exact enough to show that an output came before its input.
-        let is_real = judged.case.config.service.hosts.is_real();
-        let was_sent = due.is_some_and(|due| is_real || due <= output.at + EARLY_NS);
+        let is_exact = judged.capabilities().virtual_time;
+        let was_sent = due.is_some_and(|due| !is_exact || due <= output.at + EARLY_NS);
         let kind = if was_sent { 0 } else { INVENTED };
         let scheduled = due.filter(|_| was_sent).unwrap_or(output.at);
         let is_unstable =

@@ -1,4 +1,4 @@
-//! `[engine]`: a message queue with its consumer. Each promise of its consumer is a variant.
+//! `[engine]`: a message queue with its consumer. Each guarantee of the consumer is a variant.
 
 use super::super::claims::Claims;
 use super::super::config::Engine;
@@ -7,6 +7,7 @@ use super::super::pipeline::given;
 use super::super::run::Reader;
 use super::super::schema;
 use super::super::settings::Settings;
+use aftermath_core::hosts::Feature;
 use aftermath_core::{EngineEntry, Options, PROMISES, Program, ServiceEntry};
 
 /// The keys of a run that engines have, too.
@@ -31,11 +32,11 @@ pub fn entry(settings: &Settings, said: &Engine, reader: &Reader) -> Option<Serv
         let message = format!("this program has no engine `{name}`");
         let help = match reader.registry.engines() {
             _ if !cfg!(target_os = "linux") => Some(
-                "real processes run on Linux only, where a signal is sure to reach the process \
-                 that was started: `simulated` runs here, too"
+                "real engines run on Linux only, where a signal is sure to reach the process that \
+                 was started; use the engine `simulated` here"
                     .to_string(),
             ),
-            [] => Some("the command `aftermath` has them, if built with its feature `real`".into()),
+            [] => Some("engines need the program `aftermath` with its feature `real`".into()),
             engines => suggest(name, engines.iter().map(|entry| entry.name), "it has"),
         };
         settings.error("engine.name", Mistake { message, help });
@@ -47,10 +48,10 @@ pub fn entry(settings: &Settings, said: &Engine, reader: &Reader) -> Option<Serv
     };
     let options = Options::resolve(entry.options, &given(&said.options.0));
     let hosts = (entry.hosts)(options, said.consumer.as_ref().map(program));
-    if said.consumer.is_some() && !hosts.is_real() {
-        let message = format!("`{name}` is simulated and has a consumer of its own");
-        let help = "leave `consumer` out, or take an engine that runs as real processes";
-        settings.error("engine.consumer", Mistake::new(message).help(help));
+    if said.consumer.is_some()
+        && let Err(error) = hosts.capabilities().require(Feature::Consumer)
+    {
+        settings.error("engine.consumer", error.into());
     }
     Some(ServiceEntry { name: entry.name, summary: entry.summary, variants: PROMISES, hosts })
 }

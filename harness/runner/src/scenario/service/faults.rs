@@ -6,16 +6,22 @@ use super::super::diagnostic::Mistake;
 use super::super::faults::{far_away, instant};
 use super::super::settings::Settings;
 use super::Subject;
-use crate::faults::{ALL, Effect, LinkEffect};
+use crate::faults::ALL;
+use crate::hosts::{Capabilities, FaultLimit, Feature};
 use aftermath_systems::protocol::Nanos;
 use serde_json::Value;
 
-/// `ends`: the end of the inputs, if that is known, ns.
-pub fn read(settings: &Settings, ends: Option<Nanos>) -> Vec<FaultConfig> {
+/// Reads the faults. `backend` and `ends`, the end of the inputs in ns, are `None` if the file has
+/// an error in them.
+pub fn read(
+    settings: &Settings,
+    backend: Option<Capabilities>,
+    ends: Option<Nanos>,
+) -> Vec<FaultConfig> {
     let written = settings.get("fault").and_then(Value::as_array).map_or(0, Vec::len);
     let mut faults = Vec::new();
     for number in 0..written {
-        let Some(fault) = fault(settings, number) else { continue };
+        let Some(fault) = fault(settings, backend, number) else { continue };
         if let Some(wrong) = far_away(&fault, number, ends) {
             settings.key_error("fault", wrong);
         }
@@ -24,55 +30,48 @@ pub fn read(settings: &Settings, ends: Option<Nanos>) -> Vec<FaultConfig> {
     faults
 }
 
-fn fault(settings: &Settings, number: usize) -> Option<FaultConfig> {
+fn fault(settings: &Settings, backend: Option<Capabilities>, number: usize) -> Option<FaultConfig> {
     let path = format!("fault.{number}");
     let mut tables = ALL.iter().map(|fault| format!("{path}.{}", fault.name));
     let names = tables.find(|table| settings.get(table).is_some());
     let are_hosts = names.as_ref().is_none_or(|table| check_names(settings, table));
     let said: FaultConfig = settings.read(&path)?;
-    let subject = Subject::of(settings);
-    if let Effect::Link(LinkEffect::LoseHeartbeats { port, .. }) = said.settings.effect()
-        && (port.is_none() || subject == Subject::Engine)
-    {
-        let wrong = "a packet does not tell whether it is a heartbeat";
-        let help = match subject {
-            Subject::Engine => "take `partition`, which hits all packets of a link",
-            Subject::Service => {
-                "name the port that carries the heartbeats, such as `port = 7001`; or take \
-                 `message-loss`, which hits all packets of a link"
-            }
+    if let Some(error) = rejection(settings, backend, Feature::fault(&said.settings)) {
+        let table = names?;
+        let limit = Subject::of(settings).capabilities().fault_limit;
+        let setting = match limit(said.settings.effect()) {
+            Some(FaultLimit::Setting { key, .. }) => Some(format!("{table}.{key}")),
+            _ => None,
         };
-        settings.key_error(&names?, Mistake::new(wrong).help(help));
+        let written = setting.filter(|setting| settings.get(setting).is_some());
+        settings.key_error(&written.unwrap_or(table), error);
         return None;
     }
-    if let Effect::Pause { reads_late_ns: 1.. } = said.settings.effect() {
-        let wrong = "a process of a service reads its connections itself";
-        let help = "leave `reads_late` out: it is for strategies";
-        settings.key_error(&format!("{}.reads_late", names?), Mistake::new(wrong).help(help));
-        return None;
-    }
-    let refused = match &said.at {
-        FaultAt::Point { .. } => Some("point"),
-        FaultAt::Address { .. } => Some("incarnation"),
-        FaultAt::Mark { .. } if subject == Subject::Engine => Some("mark"),
+    let trigger = match &said.at {
+        FaultAt::Point { .. } => Some(Feature::AtPoint),
+        FaultAt::Address { .. } => Some(Feature::AtAddress),
+        FaultAt::Mark { .. } => Some(Feature::AtMark),
         _ => None,
     };
-    if let Some(key) = refused {
-        let wrong = match key {
-            "mark" => "real processes set no marks".to_string(),
-            _ => format!("`{key}` is for strategies, and this is {subject}"),
-        };
-        let help = match subject {
-            Subject::Engine => "write an instant, such as { between = [\"1s\", \"2s\"] }",
-            Subject::Service => {
-                "write an instant, or { mark = \"NAME\" } for a mark that a host sets"
-            }
-        };
-        settings.key_error(&format!("{path}.at.{key}"), Mistake::new(wrong).help(help));
+    if let Some(feature) = trigger
+        && let Some(error) = rejection(settings, backend, feature)
+    {
+        settings.key_error(&format!("{path}.{}", feature.name()), error);
         return None;
     }
     let at = instant(settings, number, said.at.clone(), true)?;
     are_hosts.then_some(FaultConfig { at, ..said })
+}
+
+/// The error for a feature that no file of this kind can use. It is worded for the backend if that
+/// lacks the feature too, so that it lists what this backend supports.
+fn rejection(
+    settings: &Settings,
+    backend: Option<Capabilities>,
+    feature: Feature,
+) -> Option<Mistake> {
+    let general = Subject::of(settings).rejects(feature)?;
+    Some(backend.and_then(|backend| backend.require(feature).err()).map_or(general, Mistake::from))
 }
 
 /// Whether the place of a fault names hosts, and two for links.

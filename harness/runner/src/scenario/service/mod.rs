@@ -1,5 +1,5 @@
-//! A service of one's own or an engine in the place of a dataflow: `[service]` or `[engine]`, and
-//! the other keys that mean something for it. All others are refused with the reason.
+//! Reads scenarios with `[service]` or `[engine]` instead of a dataflow. Keys that do not apply to
+//! them are rejected with the reason.
 
 mod engine;
 mod faults;
@@ -13,6 +13,7 @@ use super::run::Reader;
 use super::sections::{Network, Service};
 use super::settings::Settings;
 use super::values::{Positive, Ticks, Time};
+use aftermath_core::hosts::{Capabilities, Feature, Unsupported};
 use aftermath_core::{Registry, ServiceEntry};
 use aftermath_systems::pipelines::InputSchema;
 use serde_json::Value;
@@ -36,6 +37,31 @@ impl Subject {
             None => Subject::Service,
         }
     }
+
+    /// The most that a file of this kind can ask for. The limits of one backend are checked before
+    /// its first run, since `--engine` may replace the engine that the file names.
+    fn capabilities(self) -> Capabilities {
+        match self {
+            Subject::Service => Capabilities::SERVICES,
+            Subject::Engine => Capabilities::ANY_ENGINE,
+        }
+    }
+
+    /// The error for a feature that no file of this kind can use.
+    fn rejects(self, feature: Feature) -> Option<Mistake> {
+        self.capabilities().require(feature).err().map(Mistake::from)
+    }
+
+    /// The error for a key that only strategies have.
+    fn unknown_key(self, key: &str, help: &str) -> Mistake {
+        Mistake::new(format!("`{key}` is for strategies, and this is {self}")).help(help)
+    }
+}
+
+impl From<Unsupported> for Mistake {
+    fn from(error: Unsupported) -> Mistake {
+        Mistake::new(error.message).help(error.hint)
+    }
 }
 
 impl fmt::Display for Subject {
@@ -44,31 +70,27 @@ impl fmt::Display for Subject {
     }
 }
 
-/// Refuses the keys about the file and its cases that are for strategies.
+/// Rejects the keys about the file and its cases that are for strategies.
 pub fn refuse_header(header: &Settings) {
     let subject = Subject::of(header);
-    let [strategies, world] = match subject {
-        Subject::Engine => [
-            "an engine has promises: write promises = [\"exactly-once\"] in [engine]",
-            "an engine has a world of its own: leave it out",
-        ],
-        Subject::Service => [
-            "a service has variants: write variants = [\"NAME\"] in [service]",
-            "services run in a world of their own: leave it out",
-        ],
+    let variants = match subject {
+        Subject::Engine => {
+            "an engine has guarantees: write promises = [\"exactly-once\"] in [engine]"
+        }
+        Subject::Service => "a service has variants: write variants = [\"NAME\"] in [service]",
     };
+    let errors = [
+        ("strategies", Some(subject.unknown_key("strategies", variants))),
+        ("draw", subject.rejects(Feature::Draw)),
+        ("world", subject.rejects(Feature::World)),
+    ];
     let cases = header.get("case").and_then(Value::as_array).map_or(0, Vec::len);
     let of_cases = (0..cases).map(|number| format!("case.{number}."));
     for table in std::iter::once(String::new()).chain(of_cases) {
-        for (key, help) in [
-            ("strategies", strategies),
-            ("draw", "write `matrix`, which runs a case for each value"),
-            ("world", world),
-        ] {
+        for (key, error) in &errors {
             let path = format!("{table}{key}");
-            if header.get(&path).is_some() {
-                let wrong = format!("`{key}` is for strategies, and this is {subject}");
-                header.key_error(&path, Mistake::new(wrong).help(help));
+            if let (Some(_), Some(error)) = (header.get(&path), error) {
+                header.key_error(&path, error.clone());
             }
         }
     }
@@ -99,7 +121,7 @@ fn formula(expect: &Expect, subject: Subject) -> Option<Mistake> {
         _ => None,
     });
     let wrong = format!("formula `{}` predicts strategies, and this is {subject}", names.next()?);
-    Some(Mistake::new(wrong).help("write a limit in its place: { max = ... }"))
+    Some(Mistake::new(wrong).help("write a limit instead: { max = ... }"))
 }
 
 /// The configurations of a case, one for each variant; none if something is wrong.
@@ -128,7 +150,8 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     });
     let (input, kept, pace) = input::read(settings, consumer, &reader.recordings);
     let ends = input.as_ref().map(|input| said.warm_up.ns().saturating_add(input.length_ns(pace)));
-    let faults = faults::read(settings, ends);
+    let backend = service.as_ref().map(|own| own.hosts.capabilities());
+    let faults = faults::read(settings, backend, ends);
     let (Some(service), Some(input)) = (service, input) else { return Vec::new() };
     let latency = settings.read::<Ticks>("network.latency");
     let drain_within = settings.read::<Positive>("drain_within");
@@ -159,7 +182,7 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     variants.into_iter().map(config).collect()
 }
 
-/// Refuses the keys that are for strategies, and removes them. Keys that are unknown anywhere are
+/// Rejects the keys that are for strategies, and removes them. Keys that are unknown anywhere are
 /// left to the schema.
 fn refuse_keys(reader: &Reader, settings: &mut Settings) {
     let subject = Subject::of(settings);
@@ -174,22 +197,19 @@ fn refuse_keys(reader: &Reader, settings: &mut Settings) {
     for path in tables.chain(of_network).collect::<Vec<_>>() {
         let help = match &*path {
             "pipeline" | "service" | "engine" => {
-                "a file has [pipeline], [service] or [engine]: leave the others out"
+                "a file has [pipeline], [service] or [engine]: remove the others"
             }
-            _ if subject == Subject::Engine => {
-                "the processes decide this themselves, or have no such thing: leave it out"
-            }
+            _ if subject == Subject::Engine => "it does not apply to an engine: remove it",
             "strategy" | "mixture" | "plant" => {
-                "a service has variants in their place: choose them by `service.variants`"
+                "a service has variants instead: choose them with `service.variants`"
             }
-            "faults" => "a swarm needs the claims of strategies: write the faults as [[fault]]",
             path if path.starts_with("network") => {
                 "links between hosts have a `latency`; faults such as `slow-link` do the rest"
             }
-            _ => "the code of the service decides this: leave it out",
+            _ => "the service's own code decides this: remove it",
         };
-        let wrong = format!("`{path}` is for strategies, and this is {subject}");
-        settings.key_error(&path, Mistake::new(wrong).help(help));
+        let swarm = subject.rejects(Feature::Swarm).filter(|_| path == "faults");
+        settings.key_error(&path, swarm.unwrap_or_else(|| subject.unknown_key(&path, help)));
         settings.remove(&path);
     }
 }
@@ -205,8 +225,8 @@ fn entry<'r>(settings: &Settings, name: &str, registry: &'r Registry) -> Option<
                     .to_string(),
             ),
             [] => Some(
-                "it is added by `Registry::with_service`, in a program of your own: see \
-                 scenarios/SERVICES.md"
+                "register it with `Registry::with_service` in your own program: see \
+                 docs/services.md"
                     .to_string(),
             ),
             services => suggest(name, services.iter().map(|own| own.name), "it has"),
@@ -235,7 +255,7 @@ fn variants(
         }
         let message = format!("service `{}` has no variant `{name}`", service.name);
         let help = match all.is_empty() {
-            true => Some("it has none at all: leave `variants` out".to_string()),
+            true => Some("it has no variants: remove `variants`".to_string()),
             false => suggest(name, all.iter().copied(), "it has"),
         };
         settings.error(&format!("service.variants.{number}"), Mistake { message, help });

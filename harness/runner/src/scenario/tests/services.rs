@@ -52,6 +52,16 @@ fn with(more: &str) -> Result<Scenario, String> {
 }
 
 #[test]
+fn a_backend_that_only_says_that_it_is_real_gets_the_capabilities_of_real_processes() {
+    for is_real in [false, true] {
+        let own = Nothing { is_real }.capabilities();
+        assert_eq!([own.deterministic, own.virtual_time], [!is_real; 2]);
+        assert_eq!([own.supervises, own.custom_consumer], [is_real; 2]);
+        assert!(crate::faults::ALL.iter().all(|fault| own.injects(fault.kind)));
+    }
+}
+
+#[test]
 fn a_service_runs_as_each_of_its_variants() {
     let scenario = good(with(""));
     assert!(scenario.cases.is_empty());
@@ -92,12 +102,12 @@ fn keys_of_strategies_are_refused_with_the_reason() {
     let told = wrong(
         with(more),
         &[
-            "`world` is for strategies, and this is a service",
+            "`world` is not supported for services",
             "write variants = [\"NAME\"] in [service]",
             "a file has [pipeline], [service] or [engine]",
             "`network.jitter` is for strategies",
             "`timing` is for strategies",
-            "a swarm needs the claims of strategies",
+            "a swarm needs the fault model of a strategy",
             "write `matrix`, which runs a case for each value",
             "formula `passive.r2` predicts strategies",
         ],
@@ -122,10 +132,10 @@ fn faults_name_hosts_and_marks() {
     let itself = fault("partition = { between = [\"a\", \"a\"] }, at = \"1s\"");
     wrong(itself, &["`a` is named twice"]);
     let heartbeats = fault("heartbeat-loss = { between = [\"a\", \"b\"] }, at = \"1s\"");
-    wrong(heartbeats, &["a packet does not tell whether it is a heartbeat", "`port = 7001`"]);
+    wrong(heartbeats, &["a packet does not show whether it is a heartbeat", "`port = 7001`"]);
     good(fault("heartbeat-loss = { between = [\"a\", \"b\"], port = 7001 }, at = \"1s\""));
     let point = fault("pause = { node = \"a\" }, at = { point = \"took-over\" }");
-    wrong(point, &["`point` is for strategies", "{ mark = \"NAME\" }"]);
+    wrong(point, &["`at.point` is not supported for services", "{ mark = \"NAME\" }"]);
 }
 
 const ENGINE: &str = "\
@@ -175,7 +185,10 @@ fn real_processes_have_no_simulated_settings() {
                 [[fault]]\npause = { node = \"engine\" }\nat = { mark = \"leads\" }\n";
     let told = wrong(
         read(&format!("{ENGINE}{more}")),
-        &["`network` is for strategies, and this is an engine", "real processes set no marks"],
+        &[
+            "`network` is for strategies, and this is an engine",
+            "`at.mark` is not supported for engines: no host sets marks",
+        ],
     );
     assert_eq!(count(&told), 3, "{told}");
     let unknown = ENGINE.replace("broker", "brker");

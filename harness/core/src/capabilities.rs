@@ -1,0 +1,400 @@
+//! What each backend can do. Rejections of faults, commands and scenario keys follow from these
+//! declarations, and so do the support tables in docs/faults.md.
+
+use crate::faults::{self, Effect, FaultSettings, Left, LinkEffect};
+use aftermath_systems::claim::FaultKind;
+
+/// What a backend can do. To declare your own, copy one of the constants and change its fields.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Capabilities {
+    /// The backend's name in messages, after "not supported for".
+    pub name: &'static str,
+    /// Whether the same plan always gives the same run.
+    pub deterministic: bool,
+    /// Whether the clock is simulated, so that times are exact and waiting costs nothing.
+    pub virtual_time: bool,
+    /// Whether the backend outlives the system under test and reports its exits. If so, a run
+    /// without a result is a failure of the harness; if not, of the system.
+    pub supervises: bool,
+    /// Whether hosts set marks that faults can wait for.
+    pub marks: bool,
+    /// Whether a scenario can supply the consumer program.
+    pub custom_consumer: bool,
+    /// Whether the harness steps the system's state machines itself. Then it sees protocol points,
+    /// can fork a run, knows the fault model and can choose the simulator.
+    pub state_machines: bool,
+    /// Why the backend cannot inject a fault with this effect; `None` if it can.
+    pub fault_limit: fn(Effect) -> Option<FaultLimit>,
+}
+
+/// Why a backend cannot inject a fault.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum FaultLimit {
+    /// No setting of this kind of fault works.
+    Kind {
+        /// The reason, as a clause.
+        why: &'static str,
+    },
+    /// The kind works with other settings.
+    Setting {
+        /// The key of the setting.
+        key: &'static str,
+        /// The offending use of it, to follow the name of the fault: "without `port`".
+        usage: &'static str,
+        /// The reason, as a clause.
+        why: &'static str,
+        /// What to write instead.
+        hint: &'static str,
+    },
+}
+
+/// Something that a command line or a scenario asks of a backend.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Feature {
+    Run,
+    Replay,
+    Search,
+    Campaign,
+    Check,
+    Shrink,
+    Sweep,
+    /// `[faults.swarm]`.
+    Swarm,
+    /// `[draw]`.
+    Draw,
+    /// `world`, the choice of simulator.
+    World,
+    /// A fault that starts at a protocol point.
+    AtPoint,
+    /// A fault that starts just before one effect of one handler.
+    AtAddress,
+    /// A fault that starts at a mark.
+    AtMark,
+    /// `engine.consumer`.
+    Consumer,
+    Fault(FaultKind, Effect),
+}
+
+impl Feature {
+    /// The commands that run scenarios.
+    pub const COMMANDS: &[Feature] = &[
+        Feature::Run,
+        Feature::Replay,
+        Feature::Search,
+        Feature::Campaign,
+        Feature::Check,
+        Feature::Shrink,
+        Feature::Sweep,
+    ];
+
+    /// A fault with these settings.
+    pub fn fault(settings: &FaultSettings) -> Feature {
+        Feature::Fault(settings.kind(), settings.effect())
+    }
+
+    /// Its name on the command line or in a scenario.
+    pub fn name(self) -> &'static str {
+        match self {
+            Feature::Run => "run",
+            Feature::Replay => "replay",
+            Feature::Search => "search",
+            Feature::Campaign => "campaign",
+            Feature::Check => "check",
+            Feature::Shrink => "shrink",
+            Feature::Sweep => "sweep",
+            Feature::Swarm => "faults.swarm",
+            Feature::Draw => "draw",
+            Feature::World => "world",
+            Feature::AtPoint => "at.point",
+            Feature::AtAddress => "at.incarnation",
+            Feature::AtMark => "at.mark",
+            Feature::Consumer => "engine.consumer",
+            Feature::Fault(kind, _) => faults::of(kind).name,
+        }
+    }
+}
+
+/// The error for a feature that a backend lacks.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{message}; {hint}")]
+pub struct Unsupported {
+    /// "`check` is not supported for real engines: it needs deterministic runs".
+    pub message: String,
+    /// What to do instead, and what is supported.
+    pub hint: String,
+}
+
+impl Capabilities {
+    /// Strategies in the dataflow simulator.
+    pub const STRATEGIES: Capabilities = Capabilities {
+        name: "strategies",
+        deterministic: true,
+        virtual_time: true,
+        supervises: false,
+        marks: false,
+        custom_consumer: false,
+        state_machines: true,
+        fault_limit: strategy_limit,
+    };
+
+    /// Tokio services on the simulated network.
+    pub const SERVICES: Capabilities = Capabilities {
+        name: "services",
+        marks: true,
+        state_machines: false,
+        fault_limit: service_limit,
+        ..Capabilities::STRATEGIES
+    };
+
+    /// The engine `simulated`.
+    pub const SIMULATED_QUEUE: Capabilities = Capabilities {
+        name: "the simulated queue",
+        marks: false,
+        fault_limit: engine_limit,
+        ..Capabilities::SERVICES
+    };
+
+    /// Message queues as real processes.
+    pub const REAL_ENGINES: Capabilities = Capabilities {
+        name: "real engines",
+        marks: false,
+        fault_limit: real_engine_limit,
+        ..Capabilities::REAL_PROCESSES
+    };
+
+    /// The built-in backends.
+    pub const BUILT_IN: [Capabilities; 4] = [
+        Capabilities::STRATEGIES,
+        Capabilities::SERVICES,
+        Capabilities::SIMULATED_QUEUE,
+        Capabilities::REAL_ENGINES,
+    ];
+
+    /// The default of a backend that only says that it is real. Its `Hosts::check` rejects the
+    /// faults that it cannot inject.
+    pub const REAL_PROCESSES: Capabilities = Capabilities {
+        name: "real processes",
+        deterministic: false,
+        virtual_time: false,
+        supervises: true,
+        custom_consumer: true,
+        ..Capabilities::SERVICES
+    };
+
+    /// The most that a scenario with `[engine]` can ask for, whichever engine it names.
+    pub const ANY_ENGINE: Capabilities =
+        Capabilities { name: "engines", custom_consumer: true, ..Capabilities::SIMULATED_QUEUE };
+
+    /// Whether the backend has a feature.
+    pub fn supports(&self, feature: Feature) -> bool {
+        self.obstacle(feature).is_none()
+    }
+
+    /// Whether the backend can inject this kind of fault, at least with some settings.
+    pub fn injects(&self, kind: FaultKind) -> bool {
+        let effect = (faults::of(kind).default)().effect();
+        !matches!((self.fault_limit)(effect), Some(FaultLimit::Kind { .. }))
+    }
+
+    /// Rejects a feature that the backend lacks.
+    ///
+    /// # Errors
+    /// Returns the reason, what to do instead, and what is supported.
+    pub fn require(&self, feature: Feature) -> Result<(), Unsupported> {
+        let Some(Obstacle { usage, why, hint }) = self.obstacle(feature) else { return Ok(()) };
+        // If only a setting is wrong, the hint already names the supported form.
+        let (usage, hint) = match usage {
+            Some(usage) => (format!(" {usage}"), hint.to_string()),
+            None => (String::new(), format!("{hint}; {}", self.alternatives(feature))),
+        };
+        let name = feature.name();
+        let message = format!("`{name}`{usage} is not supported for {}: {why}", self.name);
+        Err(Unsupported { message, hint })
+    }
+
+    fn obstacle(&self, feature: Feature) -> Option<Obstacle> {
+        let use_an_instant = if self.marks {
+            "write an instant, or { mark = \"NAME\" } for a mark that a host sets"
+        } else {
+            "write an instant, such as { between = [\"1s\", \"2s\"] }"
+        };
+        let (is_supported, why, hint) = match feature {
+            Feature::Run | Feature::Replay | Feature::Search => return None,
+            Feature::Fault(_, effect) => return (self.fault_limit)(effect).map(Obstacle::from),
+            Feature::Campaign | Feature::Check | Feature::Shrink => (
+                self.deterministic,
+                "it needs deterministic runs",
+                "use `aftermath run`, and write limits as `expect`",
+            ),
+            Feature::Sweep => (
+                self.state_machines,
+                "it forks a run at protocol points",
+                "spread a fault with `strata` instead",
+            ),
+            Feature::Swarm => (
+                self.state_machines,
+                "a swarm needs the fault model of a strategy",
+                "write the faults as [[fault]]",
+            ),
+            Feature::Draw => (
+                self.state_machines,
+                "it draws the settings of a dataflow",
+                "write `matrix`, which runs a case for each value",
+            ),
+            Feature::World => {
+                (self.state_machines, "there is no simulator to choose", "remove the key")
+            }
+            Feature::AtPoint | Feature::AtAddress => {
+                (self.state_machines, "the harness sees no protocol points", use_an_instant)
+            }
+            Feature::AtMark => (self.marks, "no host sets marks", use_an_instant),
+            Feature::Consumer => (
+                self.custom_consumer,
+                "the consumer is built in",
+                "remove `consumer`, or choose an engine that runs as real processes",
+            ),
+        };
+        (!is_supported).then_some(Obstacle { usage: None, why, hint })
+    }
+
+    /// The backend's other faults or commands; for a scenario key, the backends that have it.
+    fn alternatives(&self, feature: Feature) -> String {
+        let (label, names): (_, Vec<String>) = if let Feature::Fault(..) = feature {
+            let kinds = faults::ALL.iter().filter(|entry| self.injects(entry.kind));
+            ("faults", kinds.map(|entry| format!("`{}`", entry.name)).collect())
+        } else if Feature::COMMANDS.contains(&feature) {
+            let commands = Feature::COMMANDS.iter().filter(|command| self.supports(**command));
+            ("commands", commands.map(|command| format!("`{}`", command.name())).collect())
+        } else {
+            let backends = Capabilities::BUILT_IN.into_iter().filter(|own| own.supports(feature));
+            ("backends", backends.map(|backend| backend.name.to_string()).collect())
+        };
+        format!("supported {label}: {}", names.join(", "))
+    }
+}
+
+/// The parts of an [`Unsupported`] that differ from feature to feature.
+struct Obstacle {
+    usage: Option<&'static str>,
+    why: &'static str,
+    hint: &'static str,
+}
+
+impl From<FaultLimit> for Obstacle {
+    fn from(limit: FaultLimit) -> Obstacle {
+        match limit {
+            FaultLimit::Kind { why } => Obstacle { usage: None, why, hint: "choose another fault" },
+            FaultLimit::Setting { usage, why, hint, .. } => {
+                Obstacle { usage: Some(usage), why, hint }
+            }
+        }
+    }
+}
+
+const HEARTBEATS_ARE_OPAQUE: &str = "a packet does not show whether it is a heartbeat";
+
+fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
+    let has_port = matches!(effect, Effect::Link(LinkEffect::LoseHeartbeats { port: Some(_), .. }));
+    has_port.then_some(FaultLimit::Setting {
+        key: "port",
+        usage: "with `port`",
+        why: "the machines of a strategy have no ports",
+        hint: "remove `port`",
+    })
+}
+
+fn service_limit(effect: Effect) -> Option<FaultLimit> {
+    match effect {
+        Effect::Link(LinkEffect::LoseHeartbeats { port: None, .. }) => Some(FaultLimit::Setting {
+            key: "port",
+            usage: "without `port`",
+            why: HEARTBEATS_ARE_OPAQUE,
+            hint: "name the port that carries the heartbeats, such as `port = 7001`, or use \
+                   `message-loss`, which affects all packets of a link",
+        }),
+        Effect::Pause { reads_late_ns: 1.. } => Some(FaultLimit::Setting {
+            key: "reads_late",
+            usage: "with `reads_late`",
+            why: "a process decides for itself when it reads its connections",
+            hint: "remove `reads_late`",
+        }),
+        _ => None,
+    }
+}
+
+fn engine_limit(effect: Effect) -> Option<FaultLimit> {
+    match effect {
+        Effect::Link(LinkEffect::LoseHeartbeats { .. }) => {
+            Some(FaultLimit::Kind { why: HEARTBEATS_ARE_OPAQUE })
+        }
+        _ => service_limit(effect),
+    }
+}
+
+fn real_engine_limit(effect: Effect) -> Option<FaultLimit> {
+    let why = match effect {
+        Effect::Crash { leaves: Left::Written | Left::Synced, .. }
+        | Effect::Pause { .. }
+        | Effect::Link(
+            LinkEffect::Cut
+            | LinkEffect::Hold
+            | LinkEffect::Reset { told: true }
+            | LinkEffect::LoseHeartbeats { .. },
+        ) => return engine_limit(effect),
+        Effect::Link(LinkEffect::Reset { told: false }) => {
+            return Some(FaultLimit::Setting {
+                key: "told",
+                usage: "with `told = \"nobody\"`",
+                why: "both ends of a real connection see the reset",
+                hint: "remove `told`",
+            });
+        }
+        Effect::Crash { leaves: Left::Nothing, .. } => "all processes run on this one machine",
+        Effect::Link(_) => "the proxy sees byte streams, not packets",
+        Effect::Storage(_) => "the disk of this machine cannot be made to fail",
+        Effect::SlowServices { .. } => "the speed of a real process cannot be set",
+    };
+    Some(FaultLimit::Kind { why })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn error(backend: Capabilities, feature: Feature) -> String {
+        backend.require(feature).expect_err("it is not supported").to_string()
+    }
+
+    #[test]
+    fn a_rejection_gives_the_reason_and_names_what_is_supported() {
+        assert_eq!(
+            error(Capabilities::REAL_ENGINES, Feature::Check),
+            "`check` is not supported for real engines: it needs deterministic runs; use \
+             `aftermath run`, and write limits as `expect`; supported commands: `run`, `replay`, \
+             `search`"
+        );
+        let tear = (faults::of(FaultKind::StorageTear).default)();
+        assert_eq!(
+            error(Capabilities::REAL_ENGINES, Feature::fault(&tear)),
+            "`storage-tear` is not supported for real engines: the disk of this machine cannot be \
+             made to fail; choose another fault; supported faults: `process-crash`, `power-loss`, \
+             `pause`, `partition`, `connection-reset`"
+        );
+        assert_eq!(
+            error(Capabilities::SERVICES, Feature::Swarm),
+            "`faults.swarm` is not supported for services: a swarm needs the fault model of a \
+             strategy; write the faults as [[fault]]; supported backends: strategies"
+        );
+    }
+
+    #[test]
+    fn a_kind_that_needs_a_setting_counts_as_supported() {
+        let without_port = Feature::fault(&(faults::of(FaultKind::HeartbeatLoss).default)());
+        assert!(Capabilities::SERVICES.injects(FaultKind::HeartbeatLoss));
+        let message = error(Capabilities::SERVICES, without_port);
+        assert!(message.starts_with("`heartbeat-loss` without `port` is not"), "{message}");
+        assert!(!Capabilities::SIMULATED_QUEUE.injects(FaultKind::HeartbeatLoss));
+    }
+}
