@@ -1,7 +1,7 @@
 //! Excuses: each claim below exactly once, with the outputs that its cause can explain.
 //!
 //! Reports lost, duplicated and wrong outputs that the joined claim of the run allows, but that no
-//! excuse covers. `systems-under-test/README.md` lists the excuses and their bounds.
+//! excuse covers. `docs/strategies.md` lists the excuses and their bounds.
 
 use crate::judge::checkers::{Comparison, WITNESSES_MAX};
 use crate::judge::outages::{Outage, passed_by};
