@@ -56,6 +56,6 @@ mod service;
 mod system;
 mod watch;
 
-pub use log::{Answers, Inputs, Sink};
+pub use log::{Answers, Input, Inputs, Sink};
 pub use service::Service;
-pub use system::{Host, Input, System};
+pub use system::{Host, System};

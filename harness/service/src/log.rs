@@ -1,6 +1,5 @@
 //! The log of a run, which client, sink and hosts write while it goes on.
 
-use crate::Input;
 use aftermath_core::hosts::{HostMark, HostsPlan, Output, Sent};
 use aftermath_core::seed::Draw;
 use aftermath_systems::protocol::Nanos;
@@ -8,6 +7,19 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::time::sleep;
+
+/// One input of the scenario.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Input {
+    /// The input's number, counted from 0. Outputs refer to their input by this id.
+    pub id: u64,
+    /// When the input is sent, measured from the start of the run.
+    pub due: Duration,
+    /// Inputs with the same key belong together; empty if the scenario has no keys.
+    pub key: String,
+    /// The payload; empty if the scenario has none.
+    pub value: String,
+}
 
 #[derive(Clone)]
 pub(crate) struct Log(Arc<Mutex<Entries>>);

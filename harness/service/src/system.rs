@@ -1,6 +1,6 @@
 //! The description of a system: hosts, a client and a sink.
 
-use crate::log::{Inputs, Log, Sink};
+use crate::log::{Input, Inputs, Log, Sink};
 use std::any::{Any, TypeId};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -123,19 +123,6 @@ impl System {
 
 fn boxed<E: Debug>(task: impl Future<Output = Result<(), E>> + 'static) -> Task {
     Box::pin(async move { task.await.map_err(|error| format!("{error:?}")) })
-}
-
-/// One input of the scenario.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Input {
-    /// The input's number, counted from 0. Outputs refer to their input by this id.
-    pub id: u64,
-    /// When the input is sent, measured from the start of the run.
-    pub due: Duration,
-    /// Inputs with the same key belong together; empty if the scenario has no keys.
-    pub key: String,
-    /// The payload; empty if the scenario has none.
-    pub value: String,
 }
 
 pub(crate) type Kept = Arc<Mutex<BTreeMap<TypeId, Box<dyn Any + Send>>>>;
