@@ -7,10 +7,12 @@ mod agreement;
 #[cfg(unix)]
 mod builder;
 mod campaign;
+mod capabilities;
 mod check;
 mod cli;
 mod cli_page;
 mod compare;
+mod dependencies;
 mod determinism;
 mod documents;
 mod exactly_once;
