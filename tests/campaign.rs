@@ -131,7 +131,11 @@ fn joined_parts_give_the_report_of_the_whole_campaign() {
     let shards = ["3/3", "1/3", "2/3"].map(|shard| {
         let out = scratch.at(&shard.replace('/', "-of-"));
         let ran = campaign(path, &out, &["--shard", shard]);
-        assert!(ran.stdout.contains("cases that lack runs are not judged"), "{}", ran.stdout);
+        assert!(
+            ran.stdout.contains("cases with missing runs have no overall verdict"),
+            "{}",
+            ran.stdout
+        );
         assert!(matches!(ran.code, Some(0 | 1)), "{ran:?}");
         format!("{out}/records.jsonl")
     });
@@ -284,8 +288,8 @@ fn a_folder_of_another_campaign_is_refused_with_the_difference() {
     campaign(&path, &out, &[]).exits(1);
     let before = files_of_all(&out);
     let seeds = aftermath(&["campaign", &path, "--seeds", "0..7", "--out", &out]).exits(2);
-    seeds.complains("seeds of small: 0..6 there, 0..7 now").complains("another --out");
-    campaign(&path, &out, &["--shard", "1/2"]).exits(2).complains("shard: 1/1 there, 1/2 now");
+    seeds.complains("seeds of small: 0..6 stored, 0..7 now").complains("another --out");
+    campaign(&path, &out, &["--shard", "1/2"]).exits(2).complains("shard: 1/1 stored, 1/2 now");
     campaign(&path, &out, &["--strategy", "amnesia"]).exits(2).complains("cases of small");
     campaign(&path, &out, &["--world", "both"]).exits(2).complains("world of small");
     scratch.write("small.toml", format!("{SMALL}{CASES}").replace("\"60ms\"", "\"61ms\""));
@@ -303,18 +307,18 @@ fn a_folder_of_another_campaign_is_refused_with_the_difference() {
     scenario(&scratch);
     let other = scratch.at("other");
     aftermath(&["run", &path, "--seeds", "0..1", "--out", &other]).exits(1);
-    campaign(&path, &other, &[]).exits(2).complains("records of something else");
+    campaign(&path, &other, &[]).exits(2).complains("contains unrelated records");
     assert!(!Path::new(&other).join("campaign.lock").exists(), "no lock is left");
     // A damaged lock, and the files of an earlier version, whose lock was empty.
     scratch.write("out/campaign.lock", "{\"shard\":");
     let ran = campaign(&path, &out, &[]).exits(2);
-    ran.complains("campaign.lock: EOF").complains("give another --out, or delete the folder");
+    ran.complains("campaign.lock: EOF").complains("choose another --out, or delete the folder");
     std::fs::create_dir(scratch.at("earlier")).expect("the folder can be created");
     for (file, text) in [("campaign.json", "{}"), ("journal.jsonl", "{}\n"), ("campaign.lock", "")]
     {
         scratch.write(&format!("earlier/{file}"), text);
     }
-    campaign(&path, &scratch.at("earlier"), &[]).exits(2).complains("records of something else");
+    campaign(&path, &scratch.at("earlier"), &[]).exits(2).complains("contains unrelated records");
 }
 
 #[test]
@@ -322,7 +326,7 @@ fn records_without_their_first_line_are_still_judged() {
     let scratch = Scratch::new("campaign-headless");
     let ((path, whole), out) = (whole(), scratch.at("out"));
     let ran = campaign(path, &out, &["--time-limit", "0s"]).exits(4);
-    ran.complains("the same command goes on");
+    ran.complains("run the same command to resume");
     std::fs::write(format!("{out}/records.jsonl"), "").expect("the file can be written");
     campaign(path, &out, &[]).exits(1);
     same(whole, &out, &[]);
@@ -335,7 +339,7 @@ fn records_without_their_first_line_are_still_judged() {
     let other = head.replacen("\"seeds\":[0,6]", "\"seeds\":[0,7]", 1);
     std::fs::write(&records, format!("{other}\n{runs}")).expect("the file can be written");
     let ran = campaign(path, &out, &[]).exits(2);
-    ran.complains("seeds of small: 0..7 there, 0..6 now");
+    ran.complains("seeds of small: 0..7 stored, 0..6 now");
 }
 
 #[test]
@@ -351,10 +355,14 @@ fn records_of_an_impossible_campaign_or_of_two_are_refused() {
         let ran = aftermath(&["report", &records, &other, "--out", &out]).exits(2);
         ran.complains("head.jsonl:1").complains(why);
     };
-    refused("[0,6]", "[6,0]", "seeds 6..0 of small cannot have been run");
-    refused("[0,6]", "[0,18446744073709551615]", "cannot have been run");
-    refused("\"content\":\"", "\"content\":\"1", "another one here");
-    refused("\"program\":\"", "\"program\":\"9", "make reports of each version");
+    refused("[0,6]", "[6,0]", "invalid seed range 6..0 for small");
+    refused("[0,6]", "[0,18446744073709551615]", "invalid seed range");
+    refused(
+        "\"content\":\"",
+        "\"content\":\"1",
+        "differs between this file and the preceding ones",
+    );
+    refused("\"program\":\"", "\"program\":\"9", "report on each version separately");
     assert!(!Path::new(&out).exists());
 }
 
@@ -383,7 +391,7 @@ fn after_a_time_limit_the_same_command_continues_the_campaign() {
     let scratch = Scratch::new("campaign-limit");
     let ((path, whole), out) = (whole(), scratch.at("out"));
     let ran = campaign(path, &out, &["--time-limit", "0s"]).exits(4);
-    ran.complains(&format!("the time is up: 0 of {RUNS} runs are done"));
+    ran.complains(&format!("time limit reached: 0 of {RUNS} runs are done"));
     // Enough time for one or two runs.
     let ran = campaign(path, &out, &["--time-limit", "20ms", "--jobs", "1"]);
     assert!(matches!(ran.code, Some(0 | 1 | 4)), "{ran:?}");
@@ -404,10 +412,12 @@ fn fail_fast_stops_at_the_first_broken_run_and_writes_its_trace() {
     };
     let (fast, all) = (scratch.at("fast"), scratch.at("all"));
     let ran = run(&fast, &["--fail-fast"]).exits(1);
-    ran.complains("stopped at a broken run").complains("the same command goes on");
+    ran.complains("stopped at a broken run").complains("run the same command to resume");
     assert!(ran.stdout.contains("1 failing run, 1 signature"), "{}", ran.stdout);
     let told = std::fs::read_to_string(format!("{fast}/failures/1.txt")).expect("a failure");
-    for words in ["aftermath replay", "1 of 1 of its kind", "broken", " #1.1  Started"] {
+    for words in
+        ["aftermath replay", "failure 1 of 1 with this signature", "broken", " #1.1  Started"]
+    {
         assert!(told.contains(words), "{words}: {}", &told[..told.len().min(2000)]);
     }
     let small = format!("{fast}/failures/1.toml");
@@ -455,7 +465,7 @@ fn ctrl_c_writes_the_finished_runs_and_says_how_to_continue() {
     let ended = child.wait_with_output().expect("the program ends");
     let stderr = String::from_utf8(ended.stderr).expect("the output is UTF-8");
     assert_eq!(ended.status.code(), Some(130), "{stderr}");
-    assert!(stderr.contains("runs are done") && stderr.contains("goes on"), "{stderr}");
+    assert!(stderr.contains("runs are done") && stderr.contains("to resume"), "{stderr}");
     let records = load::read_records(&Path::new(&out).join("records.jsonl")).expect("records");
     assert!(records.len() >= 2 && path.exists());
     let page = std::fs::read_to_string(format!("{out}/report.html")).expect("a page");

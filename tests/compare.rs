@@ -38,16 +38,16 @@ fn a_lost_output_and_a_duplicate_are_told_with_their_lines_and_judged_by_the_cla
         aftermath(&[&["compare", files[0], files[1], "--out", &out], more].concat())
     };
     let told = compare(&[]).exits(0).stdout;
-    assert!(told.contains("lost outputs and repeated others"), "{told}");
+    assert!(told.contains("lost outputs and duplicated others"), "{told}");
     for place in ["orders-expected.csv:7)", "orders-observed.csv:5, 7)"] {
         assert!(told.contains(place), "{place} is missing in\n{told}");
     }
     let broken = compare(&["--claims", "at-least-once"]).exits(1).stdout;
-    assert!(broken.contains("BROKEN PROMISE: 1 output"), "{broken}");
+    assert!(broken.contains("GUARANTEE BROKEN: 1 output"), "{broken}");
     let evidence = broken.lines().skip_while(|line| !line.contains("evidence")).nth(1);
     assert!(evidence.is_some_and(|line| line.trim().starts_with("lost")), "{broken}");
     let page = std::fs::read_to_string(scratch.at("out/compare.html")).expect("a page");
-    assert!(page.contains("BROKEN PROMISE") && page.contains("orders-expected.csv:7"), "{page}");
+    assert!(page.contains("GUARANTEE BROKEN") && page.contains("orders-expected.csv:7"), "{page}");
 }
 
 #[test]
@@ -90,11 +90,11 @@ fn a_mistake_is_told_with_its_line_and_remedy() {
         }
     };
     refused("ident,value\n1,2\n", &["no column `id`", "`ident`, `value`", "--id"]);
-    refused("id,value\n1,2\n2,3,4\n", &["observed:3:", "found 3", "between quotes"]);
+    refused("id,value\n1,2\n2,3,4\n", &["observed:3:", "found 3", "quote any field"]);
     refused("id,value\r\n1,2\r\n,3\r\n", &["observed:3:", "column `id`: the cell is empty"]);
     refused("id,value\n1,\"2\n2,3\n3,\"4\"\n", &["observed:2:", "quote"]);
-    refused("{\"id\":1,\"value\":2}\n{\"id\":\n", &["observed:2:", "one object a line"]);
-    refused("id,value,time\n1,2,soon\n", &["observed:2:", "`soon` is no time"]);
+    refused("{\"id\":1,\"value\":2}\n{\"id\":\n", &["observed:2:", "one object per line"]);
+    refused("id,value,time\n1,2,soon\n", &["observed:2:", "`soon` is not a timestamp"]);
     let times = "{\"id\":1,\"value\":2,\"time\":5}\n{\"id\":2,\"value\":8}\n";
     refused(times, &["observed:2:", "column `time`: a time is missing"]);
     refused("id,value\n1,\"17,5\"\n", &["observed:2:", "`17,5` has a decimal comma", "write 17.5"]);
@@ -130,7 +130,7 @@ fn every_difference_is_in_a_file_and_the_evidence_says_what_it_leaves_out() {
     let claims = ["--claims", "exactly-once"];
     let arguments = [&["compare", &expected, &observed, "--out", &out], &claims[..]].concat();
     let told = aftermath(&arguments).exits(1).stdout;
-    let said = "1 output is wrong, 1 is unexpected; exactly once was promised";
+    let said = "1 output is wrong, 1 is unexpected; exactly once was claimed";
     assert!(told.contains(said), "{told}");
     let read = |name: &str| std::fs::read_to_string(scratch.at(name)).expect(name);
     for text in [told, read("out/compare.md"), read("out/compare.html")] {
@@ -154,10 +154,10 @@ fn every_difference_is_in_a_file_and_the_evidence_says_what_it_leaves_out() {
 #[test]
 fn an_output_that_nobody_expected_is_no_wrong_value() {
     let told = |observed: &str| compare("id\n1\n2\n", observed, &[]).exits(0).stdout;
-    let said = "delivered every output exactly once, and added 1 output that nobody expected.";
+    let said = "delivered every output exactly once, and added 1 unexpected output.";
     assert!(told("id\n1\n2\n3\n").contains(said), "{}", told("id\n1\n2\n3\n"));
     let lost = told("id\n1\n3\n");
-    assert!(lost.contains("lost outputs, and added 1 output"), "{lost}");
+    assert!(lost.contains("lost outputs, and added 1 unexpected output"), "{lost}");
 }
 
 #[test]
@@ -182,6 +182,6 @@ fn the_report_does_not_replace_the_compared_files() {
     let observed = scratch.write("compare.csv", EXPECTED);
     let out = scratch.path().display().to_string();
     let ran = aftermath(&["compare", &expected, &observed, "--out", &out]).exits(2);
-    assert!(ran.stderr.contains("give another --out"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("choose another --out"), "{}", ran.stderr);
     assert_eq!(std::fs::read_to_string(observed).expect("the file"), EXPECTED);
 }

@@ -96,7 +96,7 @@ fn a_run_whose_replicas_depose_each_other_for_ever_is_ended_and_says_why() {
     let record = judged(DEPOSED, |run| assert_eq!(run.ended, Ended::Restarts));
     assert_eq!(record.status, Status::Inconclusive);
     let [why] = &record.reasons[..] else { panic!("{:?}", record.reasons) };
-    assert!(why.contains("depose each other again and again while heartbeat-loss lasts"), "{why}");
+    assert!(why.contains("keep deposing each other while heartbeat-loss lasts"), "{why}");
     assert!(record.counts.expected < 400, "outputs after the end are not lost");
 }
 

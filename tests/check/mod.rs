@@ -96,7 +96,7 @@ fn exceeded_budgets_are_named_and_bless_keeps_their_text() {
     assert!(read(&baseline).starts_with(&head("1")), "--bless keeps the budgets as written");
     for (wrong, words) in [
         ("recovery_ms.r4.p99 <= 1", "did you mean `recovery.r1`?"),
-        ("recovery.r2 <= fast", "\"fast\" is not a span of time"),
+        ("recovery.r2 <= fast", "\"fast\" is not a duration"),
     ] {
         let text = text.replace("recovery_ms.r2.p99 <= 1000", wrong);
         std::fs::write(&baseline, text).expect("the file can be written");
@@ -116,10 +116,10 @@ fn an_invalid_baseline_is_refused_and_stays_unchanged() {
     assert!(!Path::new(&baseline).exists());
     bless(&path, &baseline).exits(0);
     let other = scratch.write("other.toml", text());
-    check(&other, &baseline, &[]).exits(2).complains("it is of other scenarios: small");
+    check(&other, &baseline, &[]).exits(2).complains("it covers other scenarios: small");
     for (content, words) in [
         ("seeds = \"0..2\"", "unknown key `seeds`"),
-        ("[measured", "baseline.toml: no TOML at line 1, column 10: unclosed table"),
+        ("[measured", "baseline.toml: invalid TOML at line 1, column 10: unclosed table"),
         ("", "nothing has been measured yet"),
     ] {
         std::fs::write(&baseline, content).expect("the file can be written");
@@ -133,14 +133,14 @@ fn an_invalid_baseline_is_refused_and_stays_unchanged() {
     let long = format!("# 1\n[budget]\n\"*\" = [\"\u{1b}[31m <= 1\"]\nx = {}", "[".repeat(100_000));
     std::fs::write(&baseline, long).expect("the file can be written");
     let told = check(&path, &baseline, &[]).exits(2).stderr;
-    assert!(told.contains("no TOML at line 4") && told.len() < 1_000, "{told}");
+    assert!(told.contains("invalid TOML at line 4") && told.len() < 1_000, "{told}");
     std::fs::write(&baseline, "[budget]\n\"*\" = [\"\\u001b[31m <= 1\"]\n")
         .expect("the file can be written");
     let told = check(&path, &baseline, &[]).exits(2).stderr;
     assert!(told.contains("[31m") && !told.contains('\u{1b}'), "{told}");
     std::fs::remove_file(&baseline).expect("the file existed");
     std::fs::create_dir(&baseline).expect("the folder can be created");
-    check(&path, &baseline, &["--bless"]).exits(2).complains("it is no regular file");
+    check(&path, &baseline, &["--bless"]).exits(2).complains("not a regular file");
     std::fs::remove_dir(&baseline).expect("the folder is empty");
     // The baseline must not be a file of the report, because one would replace the other.
     let out = scratch.at("out");
@@ -226,7 +226,7 @@ fn a_report_is_written_on_request() {
     assert!(xml.contains("<testsuite name=\"small\" tests=\"2\" skipped=\"0\""), "{xml}");
     let markdown = read(&format!("{out}/summary.md"));
     assert!(markdown.contains("| base | passive-standby | = exactly once |"), "{markdown}");
-    assert!(markdown.contains("Nothing is another than in the baseline."), "{markdown}");
+    assert!(markdown.contains("No changes since the baseline."), "{markdown}");
     assert!(xml.contains("<testsuite name=\"baseline\" tests=\"2\" skipped=\"0\" errors=\"0\""));
 
     // A difference from the baseline also fails in the written report.
@@ -237,10 +237,10 @@ fn a_report_is_written_on_request() {
     assert!(xml.contains("type=\"changed\"") && xml.contains("failures=\"1\""), "{xml}");
     assert!(xml.contains(&first.replace('>', "&gt;").replace('"', "&quot;")), "{first}: {xml}");
     let markdown = read(&format!("{out}/summary.md"));
-    assert!(markdown.contains("### ❌ Another than in the baseline"), "{markdown}");
+    assert!(markdown.contains("### ❌ Changed since the baseline"), "{markdown}");
     scratch.write("out/campaign.lock", "{}");
     let refused = check(&path, &baseline, &["--out", &out]).exits(2);
-    refused.complains("is the folder of a campaign");
+    refused.complains("is a campaign folder");
 }
 
 #[cfg(target_os = "linux")]
@@ -251,7 +251,7 @@ fn a_path_that_cannot_be_written_is_reported_before_the_first_run() {
     // The runs would take hours, so a test that ends shows that the program refused before. No file
     // can be created in /proc.
     let many = ["--bless", "--seeds", "0..20000"];
-    check(&path, "/proc/baseline.toml", &many).exits(2).complains("no file can be written into it");
+    check(&path, "/proc/baseline.toml", &many).exits(2).complains("the folder is not writable");
     check(&path, "/proc/none/b.toml", &many).exits(2).complains("cannot write to /proc/none");
     let out = [&many[..], &["--out", "/proc"]].concat();
     let deep = scratch.at("deep/er/baseline.toml");

@@ -42,7 +42,7 @@ fn replay_prints_every_event_on_demand() {
     let account = short.stdout.lines().count();
     assert!(account < 30 && long.stdout.lines().count() > 1_000 + account);
     assert!(short.stdout.contains("machine-loss of count/0/0"), "{}", short.stdout);
-    let struck = "\n    120.000000 ms  == machine-loss of count/0/0 hits\n";
+    let struck = "\n    120.000000 ms  == machine-loss of count/0/0 injected\n";
     assert_eq!(long.stdout.matches(struck).count(), 1);
     let (before, after) = long.stdout.split_once(struck).expect("the fault");
     let last = before.lines().rfind(|line| line.contains(" ms  ")).expect("an event");
@@ -69,15 +69,20 @@ fn a_trace_can_be_of_some_instants_only() {
     assert!(!some.is_empty() && some.len() < whole.len());
     let left_out = whole.len() - some.len();
     let said = aftermath(&["replay", &path, "--trace=100ms..200ms"]).exits(0).stdout;
-    assert!(said.contains(&format!("\n{left_out} events before or after, not shown\n")), "{said}");
+    assert!(
+        said.contains(&format!("\n{left_out} events outside the time range, not shown\n")),
+        "{said}"
+    );
     assert_eq!(events("--trace=.."), whole);
     assert_eq!([events("--trace=..100ms"), some, events("--trace=200ms..")].concat(), whole);
-    for (wrong, why) in [("2s..1s", "backwards"), ("soon", "1.5s..2s"), ("1..2", "span of time")] {
+    for (wrong, why) in
+        [("2s..1s", "ends before it starts"), ("soon", "1.5s..2s"), ("1..2", "is not a duration")]
+    {
         let ran = usage(aftermath(&["replay", &path, &format!("--trace={wrong}")]));
         ran.complains(why);
     }
     let ran = usage(aftermath(&["replay", &path, "--trace", "--format", "json"]));
-    ran.complains("without --format json");
+    ran.complains("cannot be combined with --format json");
 }
 
 #[test]

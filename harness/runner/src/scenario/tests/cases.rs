@@ -99,7 +99,7 @@ fn mistakes_in_what_a_case_sets_are_shown_there() {
             "error: no such setting: `timing.intervall`\n --> test.toml:9:9\n  |\n\
              9 | set = { \"timing.intervall\" = \"1s\" }\n  |         ^^^^^^^^^^^^^^^^^^\n  \
              = help: did you mean `timing.interval`?\n",
-            "\"1x\" is not a span of time",
+            "\"1x\" is not a duration",
             "test.toml:12:39",
         ],
     );
@@ -179,7 +179,7 @@ fn each_mistake_of_a_case_has_its_message() {
         ),
         ("[[case]]\nset.\"\" = 1", "no such setting: ``"),
         ("[[case]]\nset.\"fault.0.at\" = \"1s\"", "no such setting: `fault.0.at`"),
-        ("[case]\nname = \"x\"", "write [[case]]"),
+        ("[case]\nname = \"x\"", "write each entry as a separate [[case]] table"),
     ] {
         let text_wrong = wrong(minimal(text), &[expected]);
         assert_eq!(count(&text_wrong), 1, "{text}\n{text_wrong}");

@@ -46,7 +46,7 @@ fn each_mistake_has_its_message() {
         let text = wrong(fault(what, when), &[expected]);
         assert_eq!(count(&text), 1, "{what} {when}\n{text}");
     }
-    wrong(minimal("[fault]\nat = \"2s\""), &["write [[fault]]"]);
+    wrong(minimal("[fault]\nat = \"2s\""), &["write each entry as a separate [[fault]] table"]);
     let text = wrong(
         fault("at = \"1s\"", ""),
         &["write for example process-crash = { node = \"count\" }"],
@@ -150,10 +150,7 @@ fn each_mistake_about_links_and_options_has_its_message() {
         ("slow-node = { node = \"sink\" }", "`sink` cannot fail"),
         ("pause = { node = \"count\", times = 2 }", "unknown key `times` in `fault.0.pause`"),
         ("puase = { node = \"count\" }", "did you mean `pause`?"),
-        (
-            "slow-link = { between = [\"source\", \"count\"], by = \"soon\" }",
-            "is not a span of time",
-        ),
+        ("slow-link = { between = [\"source\", \"count\"], by = \"soon\" }", "is not a duration"),
         (
             "storage-refuse = { node = \"count\", probability = \"100.1%\" }",
             "write \"0%\" to \"100%\"",

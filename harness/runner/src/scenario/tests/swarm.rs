@@ -61,7 +61,7 @@ fn each_absurd_request_is_refused() {
         ),
         ("from = \"2s\"", "no fault can start at or after 2s and before 1s"),
         ("until = \"1001ms\"", "`faults.swarm.until` is after the end of the stream (1s)"),
-        ("from = \"-1s\"", "\"-1s\" is not a span of time"),
+        ("from = \"-1s\"", "\"-1s\" is not a duration"),
         ("from = \"0s\"", "`faults.swarm.from` must be at least one tick (1ms)"),
         ("overlap = \"yes\"", "must be `true` or `false`, not a string"),
         ("beyond_claims = 1", "must be `true` or `false`, not an integer"),
@@ -80,7 +80,7 @@ fn each_absurd_request_is_refused() {
     wrong(minimal("[faults]"), &["`faults.swarm` is missing"]);
     let loss = "[[fault]]\nat = \"1s\"\n[fault.message-loss]\n\
                 between = [\"count\", \"format\"]\nprobability = \"101%\"";
-    wrong(minimal(loss), &["\"101%\" is no share"]);
+    wrong(minimal(loss), &["\"101%\" is not a percentage"]);
 }
 
 #[test]
