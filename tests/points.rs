@@ -383,7 +383,7 @@ fn the_program_names_unreached_points_and_shows_addresses() {
     let told = aftermath(&["replay", &path]).exits(3);
     assert!(told.stdout.contains(never), "{}", told.stdout);
     let told = aftermath(&["run", &path, "--out", &scratch.at("out")]).exits(3);
-    let note = "a fault's point was never reached in 1 of 1 run";
+    let note = "a fault's trigger point was never reached in 1 of 1 run";
     assert!(told.stdout.contains(note), "{}", told.stdout);
     let at = "{ point = \"checkpoint-cut\", nth = 3 }";
     let crash = fault("process-crash = { node = \"count\" }", at, "40ms");
@@ -391,7 +391,7 @@ fn the_program_names_unreached_points_and_shows_addresses() {
     let told = aftermath(&["replay", &path, "--trace"]).exits(0).stdout;
     assert!(told.contains("(3rd checkpoint-cut of count)"), "{told}");
     assert!(told.contains("  1 Mark(\"checkpoint-cut\")\n"), "{told}");
-    assert_eq!(told.matches("  (not carried out)\n").count(), 1);
+    assert_eq!(told.matches("  (not executed)\n").count(), 1);
     let listed = aftermath(&["list", "points"]).exits(0).stdout;
     for (strategy, point, _) in points() {
         assert!(listed.contains(&format!("  {strategy}\n")), "{strategy}");

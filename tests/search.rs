@@ -132,18 +132,20 @@ fn a_setting_that_cannot_be_searched_is_refused_with_those_that_can() {
     let ran = wrong("--parameter|fault.0.fro|--from|5ms|--to|85ms");
     ran.complains("did you mean `fault.0.for`?").complains("timing.interval, timing.misses");
     wrong("--parameter|fault.1.for|--from|5ms|--to|85ms").complains("fault.1.for");
-    wrong("--parameter|timing.misses|--from|5ms|--to|85ms").complains("`timing.misses` cannot be");
-    wrong("--parameter|fault.0.for|--from|5ms|--to|5ms").complains("the second one larger");
-    wrong("--parameter|fault.0.for|--from|5ms|--to|7").complains("of one kind");
-    wrong("--parameter|fault.0.for|--from|-1ms|--to|7ms").complains("`-1ms` is no number, time");
+    wrong("--parameter|timing.misses|--from|5ms|--to|85ms")
+        .complains("cannot set `timing.misses` to");
+    wrong("--parameter|fault.0.for|--from|5ms|--to|5ms").complains("--to must be larger");
+    wrong("--parameter|fault.0.for|--from|5ms|--to|7").complains("of the same kind");
+    wrong("--parameter|fault.0.for|--from|-1ms|--to|7ms")
+        .complains("`-1ms` is not a number, duration");
     wrong("--parameter|fault.0.for|--from|x|--to|7").complains("2.5%");
     let until = "--parameter|fault.0.for|--from|5ms|--to|85ms|--until";
     wrong(&format!("{until}|recovery.r9")).complains("recovery.r2");
-    wrong(&format!("{until}|recovery.r2 > 5")).complains("not a span of time");
+    wrong(&format!("{until}|recovery.r2 > 5")).complains("not a duration");
     let cases = "[[case]]\nname = \"a\"\n[[case]]\nname = \"b\"\n";
     let twice = pinned(&scratch, &format!("{PAUSE}{cases}"));
     let many = "--parameter|fault.0.for|--from|5ms|--to|85ms|--seeds|0..1000000";
-    search(&twice, &out, many).exits(2).complains("take fewer seeds");
+    search(&twice, &out, many).exits(2).complains("select fewer seeds");
     pinned(&scratch, PAUSE);
     search(&path, &out, "--parameter|fault.0.for|--from|5ms|--to|85ms|--case|none").exits(4);
     assert!(!Path::new(&out).exists());

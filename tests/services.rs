@@ -145,7 +145,7 @@ fn what_was_accepted_must_come_out() {
     assert!(kept.iter().all(|record| record.status == Status::Held), "{:?}", kept[0].reasons);
     let lost = &records(&text("loses", CRASH))[0];
     assert_eq!((lost.status, lost.counts.lost), (Status::Broken, 5));
-    assert_eq!(lost.reasons, ["5 outputs are missing; at least once was promised"]);
+    assert_eq!(lost.reasons, ["5 outputs are missing; at least once was claimed"]);
     assert!(lost.witnesses[0].subject.starts_with("input "), "{:?}", lost.witnesses);
 }
 
@@ -165,7 +165,7 @@ fn repeated_outputs_break_the_promise_of_exactly_once_only() {
     assert!(records(&text).iter().all(|record| record.status == Status::Held));
     let once = text.replace("at-least-once", "exactly-once");
     let reasons = &records(&once)[0].reasons;
-    assert_eq!(reasons, &["5 outputs came again; exactly once was promised"]);
+    assert_eq!(reasons, &["5 outputs are duplicated; exactly once was claimed"]);
 }
 
 #[test]
@@ -211,15 +211,15 @@ fn a_fault_after_the_stream_tests_nothing() {
     for record in records(&text("loses", &late)) {
         assert_eq!(record.status, Status::Inconclusive);
         let reason = &record.reasons[0];
-        assert!(reason.contains("the stream was over at 1.5"), "{reason}");
+        assert!(reason.contains("the stream ended at 1.5"), "{reason}");
     }
 }
 
 #[test]
 fn a_service_from_which_nothing_comes_is_no_success() {
     let why = refusal(&text("silent", CRASH), None);
-    let told =
-        "nothing came out although nothing failed; input 0 was refused first: connection refused";
+    let told = "the reference run, which has no faults, produced no output; \
+                the first rejected input was 0: connection refused";
     assert!(why.contains(told), "{why}");
 }
 
@@ -234,7 +234,7 @@ fn a_fault_on_a_host_that_there_is_not_is_told_with_those_that_there_are() {
     let why = refusal(&text("keeps", &CRASH.replace("\"a\"", "\"consumr\"")), None);
     assert!(why.contains("did you mean `consumer`? there are the hosts `a`, `client`"), "{why}");
     let client = refusal(&text("keeps", &CRASH.replace("\"a\"", "\"client\"")), None);
-    assert!(client.contains("a fault kills `client`, which hands over the inputs"), "{client}");
+    assert!(client.contains("a fault kills `client`, which sends the inputs"), "{client}");
     let marked = records(&text("keeps", &CRASH.replace("\"a\"", "\"leads\"")));
     assert_eq!(marked[0].faults[0].node, "a");
 }
@@ -242,7 +242,7 @@ fn a_fault_on_a_host_that_there_is_not_is_told_with_those_that_there_are() {
 #[test]
 fn no_other_world_runs_a_service() {
     let why = refusal(&text("keeps", CRASH), Some(Worlds::Both));
-    assert!(why.contains("runs in a world of its own; leave `--world` out"), "{why}");
+    assert!(why.contains("to which `--world` does not apply; omit it"), "{why}");
 }
 
 fn from_a_test(variants: &'static [&'static str]) -> Results {

@@ -100,7 +100,7 @@ fn ctrl_c_writes_the_finished_runs_in_the_usual_order() {
     // complete.
     let pauses = (0..8).map(|doubled| Duration::from_millis(100 << doubled));
     let tries = pauses.map(|pause| interrupted(&path, &out, pause).exits(130));
-    let mut done = tries.skip_while(|ran| ran.stderr.contains("before the first run was done"));
+    let mut done = tries.skip_while(|ran| ran.stderr.contains("before the first run finished"));
     let stderr = done.next().expect("a run takes less than ten seconds").stderr;
     assert!(stderr.contains("interrupted") && !stderr.contains("panicked"), "{stderr}");
     let records = load::read_records(&Path::new(&out).join("records.jsonl")).expect("records");
@@ -215,7 +215,7 @@ fn help_has_examples_and_explains_the_columns() {
         assert!(widest <= Some(100), "{}", ran.stdout);
     }
     let ran = aftermath(&["run", "--help"]).exits(0);
-    for word in ["outcome", "output stopped", "normal again", "extra traffic", "130", "Ctrl-C"] {
+    for word in ["outcome", "downtime", "recovery time", "network overhead", "130", "Ctrl-C"] {
         assert!(ran.stdout.contains(word), "{word}");
     }
 }
@@ -229,7 +229,7 @@ fn replay_is_narrated_in_virtual_time_and_is_the_same_run() {
     assert_eq!(silent.stderr, "");
     let told = with(&[("RUST_LOG", "info")], &args).exits(0);
     assert_eq!(told.stdout, silent.stdout, "the log is not part of the record");
-    for words in ["120.000000 ms      1  INFO count/0/0: machine-loss hits", "activated"] {
+    for words in ["120.000000 ms      1  INFO count/0/0: machine-loss injected", "activated"] {
         told.complains(words);
     }
     for world in ["turmoil", "both"] {
@@ -270,7 +270,7 @@ fn printed_commands_work_in_a_shell() {
 fn records_cannot_be_read_from_a_pipe() {
     let scratch = Scratch::new("shell-pipe");
     let ran = aftermath(&["report", "/dev/null", "--out", &scratch.at("out")]).exits(2);
-    ran.complains("/dev/null: not a file that can be read twice");
+    ran.complains("/dev/null: not a regular file (records are read twice)");
 }
 
 #[test]
@@ -281,7 +281,7 @@ fn a_run_does_not_replace_the_records_of_a_campaign() {
     aftermath(&whole).exits(0);
     let before = files_of(&out);
     let other = ["run", &path, "--strategy", "passive-standby", "--out", &out];
-    aftermath(&other).exits(2).complains("folder of a campaign").complains("--out");
+    aftermath(&other).exits(2).complains("is a campaign folder").complains("--out");
     assert!(before == files_of(&out));
 }
 
@@ -313,7 +313,7 @@ fn a_report_does_not_replace_the_records_of_one_of_several_files() {
     let records = outs.each_ref().map(|out| format!("{out}/records.jsonl"));
     let before = files_of(&outs[0]);
     let ran = aftermath(&["report", &records[0], &records[1], "--out", &outs[0]]).exits(2);
-    ran.complains("is one of the files to read").complains("give another --out");
+    ran.complains("is an input file").complains("choose another --out");
     assert!(files_of(&outs[0]) == before, "no file was changed");
     // A report of that file alone has the same records.
     aftermath(&["report", &records[0], "--out", &outs[0]]).exits(0);
@@ -322,7 +322,7 @@ fn a_report_does_not_replace_the_records_of_one_of_several_files() {
     std::fs::create_dir(&campaign).expect("the folder can be created");
     scratch.write("campaign/campaign.lock", "{}");
     let ran = aftermath(&["report", &records[0], "--out", &campaign]).exits(2);
-    ran.complains("is the folder of a campaign");
+    ran.complains("is a campaign folder");
 }
 
 #[test]
@@ -330,7 +330,7 @@ fn impossible_numbers_are_refused_with_a_reason() {
     let scratch = Scratch::new("numbers");
     let (path, out) = (small(&scratch), scratch.at("out"));
     for (command, flags, told) in [
-        ("sweep", &["--limit", "0"][..], "`0` is no number from 1 on"),
+        ("sweep", &["--limit", "0"][..], "`0` is not a positive integer"),
         ("sweep", &["--limit", "3", "--first-for", "1s"], "cannot be used with"),
         ("sweep", &["--for", "1000000s"], "shorten --for"),
         ("run", &["--seeds", "18446744073709551615"], "18446744073709551614"),

@@ -106,9 +106,9 @@ fn a_bug_that_a_swarm_found_becomes_a_file_that_fails_alone() {
 
     for told in [
         "# The pipeline is source -> window -> format -> sink; upstream-backup protects window",
-        "# Planted is trim-on-receipt: ",
+        "# Planted bug trim-on-receipt: ",
         "# At ",
-        " befalls ",
+        " targets ",
         "reaches `took-over`",
         "# - wrong-value: tuple ",
         "# Found by seed ",
@@ -217,7 +217,7 @@ fn an_interrupted_search_returns_the_smallest_scenario_so_far() {
     let (case, seed, found) = first_broken(&scenario);
     let small = shrunk(&scenario, case, seed, 10).expect("the run is broken");
     assert!(small.evaluations == 10 && !small.is_smallest, "{small:?}");
-    assert!(found.is_shown_by(&small.signature) && small.text.contains("More may be left out"));
+    assert!(found.is_shown_by(&small.signature) && small.text.contains("It may shrink further"));
     let stop = AtomicBool::new(false);
     let progress = |runs: u32| stop.store(runs >= 10, Ordering::Relaxed);
     let path = root().join("scenarios/shrunk.toml");

@@ -179,7 +179,7 @@ fn a_planted_bug_is_found_within_thirty_seeds_and_its_schedule_is_printed() {
     let ran = aftermath(&["run", &path, "--seeds", &seeds, "--out", &scratch.at("out")]).exits(1);
     let first = broken.schedule.as_deref().and_then(|text| text.lines().nth(1)).expect("a fault");
     let told = ran.stdout.split("aftermath replay").nth(1).expect("a replay line");
-    assert!(told.contains("pasted in place of the swarm") && told.contains(first), "{told}");
+    assert!(told.contains("paste in place of the swarm") && told.contains(first), "{told}");
     let page = std::fs::read_to_string(scratch.path().join("out/report.html")).expect("a page");
     assert!(page.contains("[[fault]]"));
     let ran = aftermath(&["replay", &path, "--seed", &seeds]).exits(1);
@@ -197,7 +197,8 @@ fn a_planted_bug_is_found_within_thirty_seeds_and_its_schedule_is_printed() {
 fn beyond_claims_a_wrong_output_is_reported_but_does_not_fail() {
     let swarm = "[faults.swarm]\nmost = 6\nbeyond_claims = true\n";
     let outcome = campaign(&parse(&planted(swarm), PATH));
-    let told = |reasons: &[String]| reasons.iter().any(|why| why.starts_with("beyond claims: "));
+    let told =
+        |reasons: &[String]| reasons.iter().any(|why| why.starts_with("outside the fault model: "));
     let found: Vec<_> = outcome.records.iter().filter(|record| told(&record.reasons)).collect();
     assert!(!found.is_empty(), "the bug is found");
     for record in found {

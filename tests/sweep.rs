@@ -178,7 +178,7 @@ fn a_planted_bug_is_found_and_shown_alone() {
     let command = ran.stdout.lines().find_map(|line| line.trim().strip_prefix("aftermath run "));
     let shown = command.expect("the output has a replay command");
     let alone = aftermath(&["run", shown, "--out", &scratch.at("alone")]).exits(1);
-    assert!(alone.stdout.contains("BROKEN PROMISE"), "{}", alone.stdout);
+    assert!(alone.stdout.contains("GUARANTEE BROKEN"), "{}", alone.stdout);
 }
 
 #[test]

@@ -107,7 +107,9 @@ fn more_machines_than_turmoil_supports_are_refused() {
             aftermath(&["replay", &path, "--world", world]),
         ] {
             let ran = refused(ran);
-            ran.complains("21 machines").complains("carries 20").complains("--world events");
+            ran.complains("21 machines")
+                .complains("supports at most 20")
+                .complains("--world events");
         }
     }
     aftermath(&["run", &path, "--out", &out, "--world", "events"]).exits(0);

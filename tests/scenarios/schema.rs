@@ -65,11 +65,11 @@ fn the_key_table_of_the_manual_is_generated_from_the_keys() {
 #[test]
 fn a_key_is_listed_with_what_it_takes_its_default_and_what_it_is_for() {
     let told = |key: &str| aftermath(&["list", "keys", key]).exits(0).stdout;
-    let misses =
-        "  timing.misses = an integer, 1 to 1000 (default 3)\n      K, how many heartbeats ";
+    let misses = "  timing.misses = an integer, 1 to 1000 (default 3)\n      \
+                  The number of missed heartbeats, K";
     assert!(told("timing.misses").starts_with(misses), "{}", told("timing.misses"));
     // By its place in a file, by its table, and by its own name.
-    assert!(told("fault.0.at").starts_with("  fault.N.at = a span of time"));
+    assert!(told("fault.0.at").starts_with("  fault.N.at = a duration"));
     assert!(
         told("network.edges.source -> count.jitter").starts_with("  network.edges.NAME.jitter")
     );

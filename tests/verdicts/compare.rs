@@ -26,7 +26,7 @@ fn an_empty_file_is_no_evidence_of_at_most_once() {
     for empty in ["", "id,value\n"] {
         let text = compare("id,value\n1,2\n", empty, &["--claims", "at-most-once"]).exits(3).stdout;
         assert!(text.contains("inconclusive: no output was observed"), "{text}");
-        assert!(!text.contains("kept"), "{text}");
+        assert!(!text.contains("held"), "{text}");
         compare("id,value\n1,2\n", empty, &["--claims", "at-least-once"]).exits(1);
     }
 }

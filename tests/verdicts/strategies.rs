@@ -183,5 +183,5 @@ fn giving_up_with_restarts_left_excuses_nothing() {
         }
     });
     let record = judge_patched(&scenario, 0, "coordinator", &patch);
-    assert_verdict(&record, Status::Broken, "exactly once was promised");
+    assert_verdict(&record, Status::Broken, "exactly once was claimed");
 }

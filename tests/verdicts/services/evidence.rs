@@ -27,8 +27,8 @@ fn assert_no_guarantee(name: &str, results: &Results, shown: &str) {
             "delivered every output",
             "= exactly once",
             "none lost",
-            ": kept",
-            "came once",
+            ": held",
+            "arrived once",
             "no output was lost",
         ] {
             assert!(!text.contains(claim), "{claim}:\n{text}");

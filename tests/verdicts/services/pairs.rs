@@ -198,7 +198,7 @@ fn retry_after_a_minute_is_not_deduplicated() {
                 })
             }));
         });
-    check(pair, Broken, "came again");
+    check(pair, Broken, " duplicated");
 }
 
 /// Both exit on a disk error, which is correct. Only one can start afterwards.

@@ -191,7 +191,7 @@ fn a_new_idempotency_key_for_each_retry_duplicates_payments() {
             .source("client", move |input| pay(input.id, buggy))
             .sink("out", deduplicate);
     });
-    check(pair, Status::Broken, "3 outputs came again");
+    check(pair, Status::Broken, "3 outputs are duplicated");
 }
 
 /// <https://github.com/pathosDev/actor-ts/issues/726>

@@ -27,7 +27,7 @@ fn a_run_that_loses_messages_is_told_with_every_packet() {
     assert_eq!(code, Some(1), "{told}");
     let packets = ["client:", " -> a:7000  40 bytes  SYN", "bytes  data", "bytes  RST"];
     let events =
-        ["process-crash of a begins", "is accepted", "comes out", "observed never arrived"];
+        ["process-crash of a begins", "is accepted", "output of input ", "observed never arrived"];
     for part in [packets, events].concat() {
         assert!(told.contains(part), "{part}:\n{told}");
     }
