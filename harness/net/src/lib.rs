@@ -10,7 +10,7 @@
 //! }
 //! ```
 //!
-//! A production build depends on tokio only, and [`net`] and [`fs`] are tokio's own modules. A
+//! A production build depends on tokio only, and [`net`] and [`fs`] are tokio's own. A
 //! dev-dependency on `aftermath-sim` or `aftermath-test` enables the feature `sim` for `cargo test`.
 //! The two modules then have the subset of tokio's API that is simulated, so anything else fails to
 //! compile. Outside a simulated run that subset uses the real network and disk.
@@ -20,7 +20,20 @@
 #[cfg(all(feature = "sim", unix))]
 pub mod fs;
 
+/// The simulated subset of [`tokio::net`].
 #[cfg(all(feature = "sim", unix))]
-pub use aftermath_service::net;
+pub mod net {
+    pub use aftermath_service::net::{
+        TcpListener, TcpStream, ToSocketAddrs, UdpSocket, lookup_host, tcp,
+    };
+}
+
+/// [`tokio::fs`], with the type that its `metadata` returns.
 #[cfg(not(all(feature = "sim", unix)))]
-pub use tokio::{fs, net};
+pub mod fs {
+    pub use std::fs::Metadata;
+    pub use tokio::fs::*;
+}
+
+#[cfg(not(all(feature = "sim", unix)))]
+pub use tokio::net;
