@@ -39,6 +39,8 @@ jobs:
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v4
+        # One step installs from this clone, which must not be shallow.
+        with: { fetch-depth: 0 }
       - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
       - run: rustup default "$RUST"
       # Power loss of real engines needs root, for loop devices.

@@ -81,6 +81,11 @@ fn write_template(args: &InitArgs, templates: &Templates) -> Result<String, Stri
         files.iter().map(|(path, _)| format!("created {}\n", path.display())).collect();
     if let Some(Source::Checkout(place) | Source::Git(place)) = &source {
         printed += &format!("\nThe crate takes aftermath from {place} (see --source).\n");
+        // Cargo marks the checkouts in its cache, from which `cargo install --git` builds.
+        if Path::new(place).join(".cargo-ok").exists() {
+            printed += "That is cargo's cache on this machine. Before you share the crate, replace \
+                        each `path` in Cargo.toml with `git = \"URL\"`.\n";
+        }
     }
     printed += "\nRun it:\n";
     if let Some(out) = &args.out {
