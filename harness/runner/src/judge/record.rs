@@ -185,7 +185,7 @@ pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Reco
 }
 
 /// The evidence of expectations that do not hold.
-fn failed(checks: &[Check]) -> Vec<Witness> {
+pub fn failed(checks: &[Check]) -> Vec<Witness> {
     let witness = |check: &Check| Witness {
         checker: Checker::Expectation,
         subject: check.what.clone(),
