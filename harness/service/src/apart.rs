@@ -78,7 +78,9 @@ impl Way {
         let output = match self.start(plan) {
             Ok(output) => output,
             Err(error) => {
-                return Ok(Seen::impossible(format!("cannot start a process for the run: {error}")));
+                return Ok(Seen::impossible(format!(
+                    "cannot start a process for the run: {error}"
+                )));
             }
         };
         let end = output.stdout.windows(ANSWER.len()).position(|bytes| bytes == ANSWER);

@@ -7,7 +7,6 @@ use std::fmt::Debug;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 

@@ -216,7 +216,7 @@ fn reject_conflicts(files: &[(PathBuf, String)], template: &Template) -> Result<
         return Ok(());
     }
     Err(format!(
-        "{}; nothing was written\nMove what is in the way, or choose a new folder: \
+        "{}; nothing was written\nRemove or rename them, or choose a new folder: \
          aftermath init {} --out DIR",
         conflicts.join(", "),
         template.name
