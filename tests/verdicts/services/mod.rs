@@ -1,6 +1,7 @@
 //! Pairs of simulated services, and what they share: a request protocol and the check of a pair.
 
 mod evidence;
+mod more_public_bugs;
 mod pairs;
 mod public_bugs;
 mod tampered;
