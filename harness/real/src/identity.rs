@@ -3,7 +3,7 @@
 
 use rustix::process::{Pid, Signal, kill_process};
 use std::thread::sleep;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// A dead process is gone after some microseconds, unless the system holds it back.
 const GONE_WITHIN: Duration = Duration::from_secs(5);
@@ -111,10 +111,10 @@ impl Identity {
         let mut family = self.family();
         self.signal(Signal::CONT);
         self.signal(Signal::INT);
-        let mut waited = Duration::ZERO;
-        while waited < ENDS_WITHIN && self.is_alive() {
-            sleep(Duration::from_millis(1));
-            waited += Duration::from_millis(1);
+        // The scan of /proc takes longer than the first pauses, so the clock must set the limit.
+        let asked = Instant::now();
+        while asked.elapsed() < ENDS_WITHIN && self.is_alive() {
+            sleep(asked.elapsed().clamp(Duration::from_millis(1), Duration::from_millis(50)));
             for member in self.family() {
                 if !family.contains(&member) {
                     family.push(member);
