@@ -288,7 +288,9 @@ fn unsupported_keys_are_rejected() {
     let unsupported = KEYS.iter().filter(|key| !Capabilities::STRATEGIES.supports(**key));
     assert_eq!(Vec::from_iter(unsupported), [&Feature::AtMark]);
     let marked = line_with(Feature::AtMark, "count") + SMALL;
-    run(Feature::Run, &marked).exits(2).complains("only the hosts of a service set marks");
+    let ran = run(Feature::Run, &marked);
+    ran.complains("use a protocol point");
+    assert_rejected(ran, Capabilities::STRATEGIES, Feature::AtMark);
 }
 
 #[test]

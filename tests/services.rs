@@ -242,7 +242,8 @@ fn a_fault_on_a_host_that_there_is_not_is_told_with_those_that_there_are() {
 #[test]
 fn no_other_world_runs_a_service() {
     let why = refusal(&text("keeps", CRASH), Some(Worlds::Both));
-    assert!(why.contains("to which `--world` does not apply; omit it"), "{why}");
+    let expected = "not supported for services: there is no simulator to choose; omit `--world`";
+    assert!(why.contains(expected), "{why}");
 }
 
 fn from_a_test(variants: &'static [&'static str]) -> Results {

@@ -301,7 +301,7 @@ fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
         key: "port",
         usage: "with `port`",
         why: "the machines of a strategy have no ports",
-        hint: "remove `port`",
+        hint: "remove `port`: it applies only to services",
     })
 }
 

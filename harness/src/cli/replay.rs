@@ -7,7 +7,7 @@ use super::engines;
 use super::exit::Exit;
 use super::output::{Output, UsageError, complain, disagree, wrong};
 use crate::Registry;
-use crate::explore::campaign::{Disagreement, check_size};
+use crate::explore::campaign::{Disagreement, check_size, require_world};
 use crate::explore::service::ServiceSubject;
 use crate::explore::subject::{StrategySubject, Subject};
 use crate::judge::record::{Context, RunId, record};
@@ -87,7 +87,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
 /// The same for a run of a service.
 fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exit, UsageError> {
     if args.world.is_some() {
-        return Err(wrong("`--world` does not apply to services; omit it"));
+        require_world(subject.scenario, subject.case).map_err(wrong)?;
     }
     let shown = args.trace.clone().unwrap_or(trace::WHOLE);
     let told = subject.replay(id, args.stretch.as_ref(), &shown).map_err(wrong)?;

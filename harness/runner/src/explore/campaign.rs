@@ -7,11 +7,11 @@ use crate::explore::service::ServiceSubject;
 use crate::explore::subject::{JudgedRun, StrategySubject, Subject};
 use crate::explore::threads::at_once;
 use crate::explore::twins::Twins;
-use crate::hosts::NoRun;
+use crate::hosts::{Feature, NoRun};
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
 use crate::plan::{RunPlan, strata};
-use crate::scenario::config::{AnyCase, Case, Scenario, Worlds};
+use crate::scenario::config::{AnyCase, Case, Scenario, ServiceCase, Worlds};
 use crate::seed::Seed;
 use crate::world::{HOSTS_MAX, agreement, trace};
 use aftermath_record::record::{CaseName, CaseResult, Record};
@@ -86,11 +86,24 @@ pub struct Unit<'a> {
 pub enum Refused {
     #[error(transparent)]
     TooLarge(#[from] TooLarge),
-    #[error("{0} tests a service or an engine, to which `--world` does not apply; omit it")]
+    /// `--world` for a backend that has no choice of simulator: the text names the scenario and
+    /// says what to do.
+    #[error("{0}")]
     NoWorld(String),
     /// A service that cannot be judged: the text says why and what to do.
     #[error("{0}")]
     Service(NoRun),
+}
+
+/// Checks that the backend of a case supports `--world`.
+///
+/// # Errors
+/// [`Refused::NoWorld`] if it has no choice of simulator.
+pub fn require_world(scenario: &Scenario, case: &ServiceCase) -> Result<(), Refused> {
+    let backend = case.config.service.hosts.capabilities();
+    backend.require(Feature::World).map_err(|error| {
+        Refused::NoWorld(format!("{}: {}; omit `--world`", scenario.path, error.message))
+    })
 }
 
 /// A case has more machines than turmoil can simulate.
@@ -149,10 +162,10 @@ impl Campaign<'_> {
         for block in self.blocks().iter().filter(|block| block.runs() > 0) {
             let (scenario, seeds) = (block.scenario, &block.seeds);
             match block.case {
-                AnyCase::Service(_) if self.worlds.is_some() => {
-                    return Err(Refused::NoWorld(scenario.path.clone()));
-                }
                 AnyCase::Service(case) => {
+                    if self.worlds.is_some() {
+                        require_world(scenario, case)?;
+                    }
                     let (subject, seed) = (ServiceSubject { scenario, case }, seeds.start);
                     let rehearsed = twins.with(&subject, seed, |twin| subject.rehearse(seed, twin));
                     rehearsed.map_err(Refused::Service)?;

@@ -14,6 +14,7 @@ use super::diagnostic::Mistake;
 use super::settings::Settings;
 use super::swarm::Swarm;
 use crate::faults::{ALL, of};
+use crate::hosts::{Capabilities, FaultLimit, Feature};
 use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::{Nanos, SECOND};
 use serde_json::Value;
@@ -78,10 +79,14 @@ fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<F
     });
     let at = when::read(settings, number, place.as_ref(), context);
     let said: FaultConfig = settings.read(&path)?;
-    let port = format!("{path}.heartbeat-loss.port");
-    if settings.get(&port).is_some() {
-        let wrong = Mistake::new("the machines of a strategy have no ports");
-        settings.key_error(&port, wrong.help("remove `port`: it applies only to services"));
+    let (backend, feature) = (Capabilities::STRATEGIES, Feature::fault(&said.settings));
+    if let Err(error) = backend.require(feature) {
+        let mut offending = format!("{path}.{}", feature.name());
+        if let Some(FaultLimit::Setting { key, .. }) = (backend.fault_limit)(said.settings.effect())
+        {
+            offending = format!("{offending}.{key}");
+        }
+        settings.key_error(&offending, Mistake::new(error.message).help(error.hint));
         return None;
     }
     Some(FaultConfig { place: place?, at: at?, ..said })

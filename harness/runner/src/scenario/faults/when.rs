@@ -4,6 +4,7 @@ use super::super::config::{FaultAt, FaultPlace, LinkEnd, PointNodes};
 use super::super::diagnostic::{Mistake, list, suggest};
 use super::super::settings::Settings;
 use super::{FaultContext, awaits, place};
+use crate::hosts::{Capabilities, Feature};
 use aftermath_systems::points::Point;
 use std::collections::BTreeSet;
 
@@ -44,10 +45,12 @@ pub fn read(
         }
         FaultAt::Address { .. } => drop(node?),
         FaultAt::Mark { .. } => {
-            let wrong = Mistake::new("only the hosts of a service set marks");
-            let help = "for a strategy, use a protocol point: write { point = \"took-over\" }";
-            settings.key_error(&at("mark"), wrong.help(help));
-            return None;
+            if let Err(error) = Capabilities::STRATEGIES.require(Feature::AtMark) {
+                let point = "use a protocol point, such as { point = \"took-over\" }";
+                let help = format!("{point}, or {}", error.hint);
+                settings.key_error(&at("mark"), Mistake::new(error.message).help(help));
+                return None;
+            }
         }
         _ => return instant(settings, number, said, false),
     }
