@@ -248,6 +248,7 @@ fn the_program_reports_the_result_and_refuses_a_run_that_holds() {
     {
         assert!(ran.stdout.contains(told), "`{told}` is missing in\n{}", ran.stdout);
     }
+    assert!(ran.stdout.starts_with("The shrunk run still fails with "), "{}", ran.stdout);
     assert!(ran.stdout.contains(&format!("written: {out}")), "{}", ran.stdout);
     let replay = ran.stdout.lines().find(|line| line.starts_with("aftermath replay "));
     let words: Vec<&str> = replay.expect("a line").split(' ').skip(1).collect();

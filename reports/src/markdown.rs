@@ -148,7 +148,9 @@ fn table(report: &Report, rows: &[Row]) -> String {
         text += &line(cells.chain(numbers).chain([promise]).map(|cell| escaped(&cell)));
     }
     text += "\n";
-    if rows.len() > ROWS_MAX {
+    if rows.len() == ROWS_MAX + 1 {
+        text += "The other row is in `report.html`.\n\n";
+    } else if rows.len() > ROWS_MAX {
         text += &format!("The other {} rows are in `report.html`.\n\n", rows.len() - ROWS_MAX);
     }
     for row in rows.iter().take(ROWS_MAX) {

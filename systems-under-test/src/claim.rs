@@ -187,7 +187,7 @@ impl FaultKind {
 /// The operators that were still recovering when the fault was injected.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct UnderRepair {
-    /// The targeted instance itself: its pair was not complete.
+    /// The targeted instance itself: its redundancy was not yet restored.
     pub own_pair: bool,
     /// An operator directly upstream whose new primary does not have all outputs of the old one.
     pub upstream: bool,

@@ -108,8 +108,19 @@ fn exit_2_for_a_file_that_is_missing() {
 fn exit_2_for_a_strategy_that_is_not_known() {
     let ran = usage(run_text("strategy", SMALL, &["--strategy", "pasive-standby"]));
     ran.complains("pasive-standby").complains("passive-standby").complains("upstream-backup");
+    assert!(!ran.stderr.contains("at-least-once"), "{}", ran.stderr);
     let text = format!("strategies = [\"pasive-standby\"]\n{SMALL}");
     usage(run_text("named", &text, &[])).complains("did you mean `passive-standby`?");
+}
+
+#[cfg(all(unix, feature = "real"))]
+#[test]
+fn an_unknown_engine_is_an_error_of_the_command_line() {
+    let text = "engine = { name = \"simulated\" }\n\
+                input = { rate_per_s = 100, generated = { tuples = 10, keys = 2 } }\n";
+    let ran = usage(run_text("engine", text, &["--engine", "kafka"]));
+    ran.complains("--engine: this program has no engine `kafka`");
+    assert!(!ran.stderr.contains("-->"), "{}", ran.stderr);
 }
 
 #[test]

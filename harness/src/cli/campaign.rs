@@ -29,7 +29,7 @@ const RUNS_MAX: u64 = 50_000_000;
 pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let scenarios = load(&args.scenarios, registry)?;
     require(&scenarios, Feature::Campaign)?;
-    known(&args.selection.strategy, registry)?;
+    known(&args.selection.strategy, &scenarios, registry)?;
     let campaign = args.selection.campaign(&scenarios);
     let runs = campaign.runs();
     if runs > RUNS_MAX {
@@ -166,7 +166,7 @@ impl Session<'_> {
             shard => format!(" in shard {shard}"),
         };
         let done = planned - to_do;
-        output.print(&format!("  {planned} runs{part}, {done} of them done before\n"));
+        output.print(&format!("  {}{part}, {done} of them done before\n", plural(planned, "run")));
         let expected: Vec<&Expected> = self.plan.cases().map(|(_, case)| &case.expected).collect();
         let progress = Progress::new(to_do);
         let disagreement: Mutex<Option<Disagreement>> = Mutex::new(None);

@@ -28,7 +28,7 @@ use std::sync::atomic::Ordering;
 pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let scenarios = load(&args.scenarios, registry)?;
     require(&scenarios, Feature::Check)?;
-    known(&args.selection.strategy, registry)?;
+    known(&args.selection.strategy, &scenarios, registry)?;
     let campaign = args.selection.campaign(&scenarios);
     // Before hours of work, not after.
     let baseline = baseline(args, &scenarios);

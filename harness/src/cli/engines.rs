@@ -36,6 +36,12 @@ pub fn load(
             other.path
         )));
     }
+    let is_known = |name: &&String| registry.engines().iter().any(|entry| entry.name == *name);
+    if let Some(name) = engines.iter().find(|name| !is_known(name)) {
+        let error = scenario::unknown_engine(&name.escape_debug().to_string(), registry.engines());
+        let hint = error.help.map_or(String::new(), |hint| format!("; {hint}"));
+        return Err(wrong(format!("--engine: {}{hint}", error.message)));
+    }
     let mut scenarios = Vec::new();
     let mut mistakes = String::new();
     for path in paths {

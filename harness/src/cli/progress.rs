@@ -1,6 +1,7 @@
 //! Progress: a bar on terminals. Campaigns also print a line now and then where stderr is a file.
 
 use super::output::complain;
+use aftermath_reports::words::plural;
 use indicatif::{ProgressBar, ProgressStyle};
 use std::io::IsTerminal;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -61,7 +62,7 @@ impl Progress {
         if self.watched {
             self.bar.inc(runs);
             if failures > 0 {
-                self.bar.set_message(format!("{failing} failures"));
+                self.bar.set_message(plural(failing, "failure"));
             }
             return;
         }
@@ -73,8 +74,9 @@ impl Progress {
             let rate = self.rate();
             let left_s = (self.runs.saturating_sub(done) as f64 / rate.max(1e-9)).round();
             complain(&format!(
-                "{done}/{} runs, {rate:.0}/s, {failing} failures, {left_s:.0} s left\n",
-                self.runs
+                "{done}/{} runs, {rate:.0}/s, {}, {left_s:.0} s left\n",
+                self.runs,
+                plural(failing, "failure")
             ));
         }
     }

@@ -21,7 +21,7 @@ use std::sync::atomic::Ordering;
 /// Runs scenarios, prints the tables and writes the report.
 pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let scenarios = engines::load(&args.scenarios, &args.engine, registry)?;
-    known(&args.selection.strategy, registry)?;
+    known(&args.selection.strategy, &scenarios, registry)?;
     let campaign = args.selection.campaign(&scenarios);
     let runs = campaign.runs();
     if runs > KEPT_MAX {

@@ -16,7 +16,9 @@ use std::mem::discriminant;
 /// Searches, prints the borders and writes the curves.
 pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let selection = &args.selection;
-    known(&selection.strategy, registry)?;
+    // The search reports errors itself, with its setting applied.
+    let scenario = crate::scenario::load_file(&args.scenario, registry).ok();
+    known(&selection.strategy, scenario.as_slice(), registry)?;
     if discriminant(&args.from) != discriminant(&args.to) || args.from.units() >= args.to.units() {
         return Err(wrong(format!(
             "--from {} and --to {} must be of the same kind, and --to must be larger",
@@ -37,8 +39,7 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         jobs: jobs(selection.jobs),
         worlds: selection.world,
     };
-    // The search reports errors itself, with its setting applied.
-    if let Ok(scenario) = crate::scenario::load_file(&args.scenario, registry) {
+    if let Some(scenario) = &scenario {
         complain(&scenario.warning_lines());
     }
     let stop = interrupt::listen();

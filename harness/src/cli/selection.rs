@@ -62,15 +62,27 @@ pub fn require(scenarios: &[Scenario], command: Feature) -> Result<(), UsageErro
     Ok(())
 }
 
-/// Whether there are these strategies.
-pub fn known(strategies: &[String], registry: &Registry) -> Result<(), UsageError> {
+/// Rejects a `--strategy` that this program does not know. The error offers the names that fit
+/// `scenarios`: strategies, variants of a service, or guarantees of an engine's consumer.
+pub fn known(
+    strategies: &[String],
+    scenarios: &[Scenario],
+    registry: &Registry,
+) -> Result<(), UsageError> {
     let names: Vec<&str> = registry.labels().collect();
     let is_known = |name: &&String| names.contains(&&***name) || registry.service(name).is_some();
     let Some(unknown) = strategies.iter().find(|name| !is_known(name)) else {
         return Ok(());
     };
-    let known = names.join(", ");
-    let near = nearest(unknown, names.into_iter());
+    let mut offered: Vec<String> = Vec::new();
+    if scenarios.is_empty() || scenarios.iter().any(|scenario| scenario.services.is_empty()) {
+        offered.extend(registry.iter().map(|entry| entry.name.to_string()));
+    }
+    let services = scenarios.iter().flat_map(|scenario| &scenario.services);
+    offered.extend(services.map(|case| AnyCase::Service(case).label().to_string()));
+    let offered = distinct(offered.into_iter());
+    let known = offered.join(", ");
+    let near = nearest(unknown, offered.iter().map(String::as_str));
     let near = near.map_or(String::new(), |near| format!(" did you mean `{near}`?"));
     let several = match unknown.contains(',') {
         true => " repeat --strategy to select several;",

@@ -78,7 +78,9 @@ fn summary(shrunk: &Shrunk, path: &Path, interrupted: bool) -> String {
         ("machines", count(|size| size.machines)),
         ("length", (format_duration(before.length_ns), format_duration(after.length_ns))),
     ];
-    let mut text = format!("{}\n\n{:10} {:>16} {:>16}\n", shrunk.signature, "", "before", "after");
+    let mut text =
+        format!("The shrunk run still fails with this violation: {}\n\n", shrunk.signature);
+    let _ = writeln!(text, "{:10} {:>16} {:>16}", "", "before", "after");
     for (name, (before, after)) in rows {
         let _ = writeln!(text, "{name:10} {before:>16} {after:>16}");
     }

@@ -17,7 +17,7 @@ use crate::scenario::{self, Heading, write_faults};
 use crate::seed::Seed;
 use aftermath_reports::files::write_whole;
 use aftermath_reports::sweep::{SweepCell, table};
-use aftermath_reports::words::distinct;
+use aftermath_reports::words::{distinct, plural};
 use aftermath_reports::write::write_sweep;
 use aftermath_systems::options::format_duration;
 use std::fmt::Write;
@@ -46,7 +46,7 @@ struct Total {
 /// Sweeps a scenario, prints the table and writes the files.
 pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let scenarios = load(std::slice::from_ref(&args.scenario), registry)?;
-    known(&args.strategy, registry)?;
+    known(&args.strategy, &scenarios, registry)?;
     require(&scenarios, Feature::Sweep)?;
     let scenario = &scenarios[0];
     let chosen = chosen(scenario, args).map_err(wrong)?;
@@ -168,7 +168,8 @@ fn account(sweep: &Sweep, swept: &Swept) -> String {
     if never > 0 {
         let _ = writeln!(
             text,
-            "  {never} failures were never injected: no machine reached their points"
+            "  {} never injected: no machine reached the trigger point",
+            plural(never as u64, "failure")
         );
     }
     if let Some(why) = swept.inconclusive() {
@@ -242,17 +243,17 @@ impl Total {
         output.print(&format!("\nheat map: {}\n", args.out.join("sweep.svg").display()));
         if self.unreached > 0 || !self.disagreements.is_empty() {
             complain(&format!(
-                "{} of the audited runs have a different verdict when run in full, and {} failures \
-                 were never injected, which is a bug in aftermath\n{}",
+                "{} of the audited runs have a different verdict when run in full, and the sweep \
+                 did not inject {}, which is a bug in aftermath\n{}",
                 self.disagreements.len(),
-                self.unreached,
+                plural(self.unreached, "failure"),
                 self.disagreements.iter().take(SHOWN).cloned().collect::<String>()
             ));
             return Ok(Exit::Bug);
         }
         if self.interrupted {
             let (runs, out) = (self.runs, args.out.display());
-            complain(&format!("interrupted: {runs} runs are done and written to {out}\n"));
+            complain(&format!("interrupted: {} done and written to {out}\n", plural(runs, "run")));
             return Ok(Exit::Interrupted);
         }
         let broken = self.cells.iter().any(|cell| cell.tally.broken > 0);

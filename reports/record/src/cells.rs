@@ -206,13 +206,21 @@ pub fn notes(row: &Row) -> Vec<String> {
 
 /// What kind of failure a broken run is.
 pub fn failure_title(record: &Record) -> &'static str {
-    if broke_promise(record) {
+    if violated_only_an_invariant(record) {
+        "Invariant violated"
+    } else if broke_promise(record) {
         "Guarantee broken"
     } else if record.checks.iter().any(|check| !check.held) {
         "Unmet expectation"
     } else {
         "Failed run"
     }
+}
+
+/// Whether a run is broken although no guarantee is claimed for its faults: it violated an
+/// invariant that no fault excuses.
+pub(crate) fn violated_only_an_invariant(record: &Record) -> bool {
+    matches!(record.claimed, Claimed::NotCovered(_)) && broke_promise(record)
 }
 
 /// Whether a broken run broke a guarantee, and not only an expectation of the scenario.
@@ -235,6 +243,17 @@ pub fn broke_promise(record: &Record) -> bool {
 mod tests {
     use super::*;
     use crate::sample;
+
+    #[test]
+    fn a_violation_outside_the_fault_model_is_explained() {
+        let mut record = sample::record("s", "c", "a", 1);
+        record.status = Status::Broken;
+        record.claimed = Claimed::NotCovered("no spare".to_owned());
+        record.reasons = vec!["pair: no standby".to_owned()];
+        assert_eq!(failure_title(&record), "Invariant violated");
+        record.claimed = sample::record("s", "c", "a", 1).claimed;
+        assert_eq!(failure_title(&record), "Guarantee broken");
+    }
 
     #[test]
     fn latency_is_a_column_as_soon_as_a_sink_commits() {

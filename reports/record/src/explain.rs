@@ -1,6 +1,7 @@
 //! Explains a run in words. The terminal, the page, Markdown, JUnit and shrunk scenarios lay out
 //! the sentences that are made here.
 
+use crate::cells::violated_only_an_invariant;
 use crate::grid::clean;
 use crate::outcome::Outcome;
 use crate::record::{Claimed, Fault, REAL, Record, Time};
@@ -33,6 +34,9 @@ pub fn explain(record: &Record) -> Explanation {
         faults: faults.chain(record.unreached.iter().map(words::unreached)).collect(),
         claimed: match &record.claimed {
             Claimed::Guarantee(guarantee) => words::guarantee(guarantee),
+            Claimed::NotCovered(why) if violated_only_an_invariant(record) => {
+                format!("not covered ({why}), but no fault model excuses a violated invariant")
+            }
             Claimed::NotCovered(why) => format!("not covered ({why})"),
         },
         observed: words::observed(record),

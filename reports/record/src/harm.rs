@@ -29,6 +29,7 @@ impl Row {
         ];
         let harm = |(quantity, words, class): (Quantity, &str, &'static str)| {
             let (number, share) = self.mean_of_harmed(quantity)?;
+            let words = if words == "duplicates" && number == "1" { "duplicate" } else { words };
             Some(Harm { number, words: format!("{words}{share}"), class })
         };
         let held = self.count(Status::Held);

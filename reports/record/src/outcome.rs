@@ -55,7 +55,7 @@ impl Delivery {
             Delivery::ExactlyOnce => badge('=', "exactly once", "same"),
             Delivery::AtLeastOnce => badge('+', "at least once", "more"),
             Delivery::AtMostOnce => badge('−', "at most once", "fewer"),
-            Delivery::Neither => badge('±', "some lost, some twice", "fewer"),
+            Delivery::Neither => badge('±', "loss and duplicates", "fewer"),
             Delivery::Unproven => badge('?', NO_GUARANTEE, "none"),
         }
     }

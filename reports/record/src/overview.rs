@@ -5,7 +5,7 @@ use crate::cost;
 use crate::outcome::{Delivery, Outcome};
 use crate::quantity::Quantity;
 use crate::row::Row;
-use crate::words::{self, amount, distinct, list};
+use crate::words::{self, distinct, list};
 use std::cmp::Reverse;
 
 /// So many cases stand side by side at most.
@@ -188,9 +188,11 @@ fn in_short(outcomes: &[Outcome]) -> String {
         several => {
             let worst = several.iter().max_by_key(|outcome| outcome.harm());
             match worst.map(|worst| (worst.delivery, worst.wrong)) {
-                Some((Delivery::ExactlyOnce | Delivery::AtLeastOnce, true)) => "got values wrong",
+                Some((Delivery::ExactlyOnce | Delivery::AtLeastOnce, true)) => {
+                    "emitted wrong values"
+                }
                 Some((Delivery::AtMostOnce | Delivery::Neither, true)) => {
-                    "lost outputs, and got values wrong"
+                    "lost outputs and emitted wrong values"
                 }
                 Some((Delivery::AtMostOnce | Delivery::Neither, false)) => "lost outputs",
                 Some((Delivery::Unproven, _)) => "showed no guarantee",
@@ -267,16 +269,20 @@ pub fn verb(outcome: Outcome) -> String {
         Delivery::AtMostOnce => "lost outputs",
         Delivery::Neither => "lost outputs and duplicated others",
     };
-    let also = outcome.wrong && !matches!(outcome.delivery, Delivery::ExactlyOnce);
-    format!("{delivery}{}", if also { ", and got values wrong" } else { "" })
+    match outcome.delivery {
+        Delivery::AtMostOnce if outcome.wrong => format!("{delivery} and emitted wrong values"),
+        Delivery::ExactlyOnce => delivery.to_owned(),
+        _ if outcome.wrong => format!("{delivery}, and emitted wrong values"),
+        _ => delivery.to_owned(),
+    }
 }
 
 /// The harm of one line: "amnesia: of 21,989 outputs, 805 lost and 13,010 wrong."
 fn told(line: &Line, row: &Row) -> Option<String> {
     let harms = row.harms().into_iter().filter(|harm| !matches!(harm.class, "same" | "none"));
     let harms: Vec<_> = harms.map(|harm| format!("{} {}", harm.number, harm.words)).collect();
-    let of = amount(row[Quantity::Expected].mean().unwrap_or_default());
-    (!harms.is_empty()).then(|| format!("{}: of {of} outputs, {}.", line.full_name(), list(harms)))
+    let of = words::outputs(row[Quantity::Expected].mean().unwrap_or_default());
+    (!harms.is_empty()).then(|| format!("{}: of {of}, {}.", line.full_name(), list(harms)))
 }
 
 #[cfg(test)]

@@ -354,8 +354,10 @@ mod tests {
             (record.counts.duplicates, record.counts.lost) = (20, 20);
             record.counts.wrong = 200;
         });
-        assert_eq!(words, "some lost, some twice, wrong values");
+        assert_eq!(words, "loss and duplicates, wrong values");
         assert_eq!(harms.len(), 3);
+        let (_, harms) = outcome(|record| record.counts.duplicates = 1);
+        assert_eq!(harms, ["1 duplicate, in 3 of 20 runs"]);
         assert_eq!(outcome(|record| record.counts.wrong = 1).0, "wrong values");
     }
 

@@ -2,7 +2,7 @@
 
 use crate::grid::{WIDTH, clean, wrap};
 use crate::story::{Fate, Messages, Micros, Story, What};
-use crate::words::{amount, list, time};
+use crate::words::{amount, list, plural, time};
 use serde::Serialize;
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -15,8 +15,8 @@ pub struct Step {
 /// The steps of a run; none if no fault was injected.
 pub fn steps(story: &Story) -> Vec<Step> {
     let name = |lane: usize| match &story.lanes[lane] {
-        lane if lane.part == "first machine" || lane.part == "standby" => {
-            format!("the {} of {}", lane.part, lane.name)
+        lane if lane.is_replica() => {
+            format!("the {} of {}", lane.role(), lane.name)
         }
         lane => lane.name.clone(),
     };
@@ -39,7 +39,7 @@ pub fn steps(story: &Story) -> Vec<Step> {
             (What::LastState(_), Some(other)) => format!("sends its state to {other}"),
             (What::LastState(_), None) => "saves its state".to_owned(),
             (What::Suspects, _) if missing > 0 => {
-                format!("misses {missing} heartbeats and suspects a failure")
+                format!("misses {} and suspects a failure", plural(missing as u64, "heartbeat"))
             }
             (What::Suspects, _) => "suspects a failure".to_owned(),
             (What::TakesOver, _) => "takes over".to_owned(),
@@ -58,13 +58,17 @@ pub fn steps(story: &Story) -> Vec<Step> {
         let (subject, said) = match messages.fate {
             Fate::Normal => continue,
             Fate::Lost => {
-                let reach = if messages.count == 1 { "reaches" } else { "reach" };
+                let are = if messages.count == 1 { "is" } else { "are" };
                 let of = name(messages.from);
-                (format!("{number} message{s} from {of}"), format!("{reach} no machine"))
+                (format!("{number} message{s} from {of}"), format!("{are} dropped"))
             }
-            Fate::Again => {
-                (format!("{number} output{s}"), format!("arrive{verb_s} as duplicate{s}"))
-            }
+            Fate::Again => (
+                format!("{number} output{s}"),
+                format!(
+                    "arrive{verb_s} as {}",
+                    if messages.count == 1 { "a duplicate" } else { "duplicates" }
+                ),
+            ),
             Fate::Late => (format!("{number} new output{s}"), format!("arrive{verb_s} late")),
             Fate::Wrong => {
                 (format!("{number} output{s}"), format!("arrive{verb_s} with a wrong value"))

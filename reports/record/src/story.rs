@@ -70,6 +70,18 @@ pub struct Lane {
     pub down: Vec<(Micros, Micros)>,
 }
 
+impl Lane {
+    /// The machine's role as reports show it. Stored timelines call the primary `first machine`.
+    pub fn role(&self) -> &str {
+        if self.part == "first machine" { "primary" } else { &self.part }
+    }
+
+    /// Whether the machine is a replica of the targeted operator.
+    pub fn is_replica(&self) -> bool {
+        matches!(self.role(), "primary" | "standby")
+    }
+}
+
 /// A part of the time that a recovery takes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Phase {

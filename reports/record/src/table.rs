@@ -57,7 +57,8 @@ fn scenario(report: &Report, rows: &[Row], colour: bool) -> String {
     }
     text += &format!("\n{}", outcomes(&overview, rows, colour));
     if overview.left_out > 0 {
-        text += &format!("  and {} more lines, none worse: see the report\n", overview.left_out);
+        let lines = plural(overview.left_out as u64, "more line");
+        text += &format!("  and {lines}, none worse: see the report\n");
     }
     for row in overview.lines.iter().flat_map(|line| &line.rows) {
         for note in cells::notes(row) {

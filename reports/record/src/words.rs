@@ -63,20 +63,28 @@ pub fn happened(record: &Record) -> String {
     ];
     let parts = parts.into_iter().filter(|(count, _)| *count > 0);
     let parts: Vec<_> = parts.map(|(n, words)| format!("{} {words}", amount(n as f64))).collect();
-    let of = amount(c.expected as f64);
+    let of = outputs(c.expected as f64);
     let outputs = if !parts.is_empty() {
-        format!("of {of} outputs, {}", list(parts))
+        format!("of {of}, {}", list(parts))
     } else if c.delivered == 0 {
         "no output was observed".to_owned()
     } else if record.is_unproven() {
         format!("{} arrived", plural(c.delivered, "output"))
+    } else if c.expected == 1 {
+        "the only output arrived once, with the right value".to_owned()
     } else {
-        format!("all {of} outputs arrived once, with the right value")
+        format!("all {of} arrived once, with the right value")
     };
     match record.refused.zip(record.inputs).and_then(|(some, all)| rejected_share(some, all)) {
         Some(share) => format!("{outputs}; {share} of inputs were rejected"),
         None => outputs,
     }
+}
+
+/// A number of outputs, or a mean: "1 output", "2,000 outputs".
+pub(crate) fn outputs(number: f64) -> String {
+    let number = amount(number);
+    format!("{number} output{}", if number == "1" { "" } else { "s" })
 }
 
 /// "34 %", if any input was rejected.
@@ -247,6 +255,28 @@ pub fn unreached(fault: &Unreached) -> String {
     format!("{} of {}: its point was never reached ({})", fault.kind, fault.node, fault.point)
 }
 
+/// A client's error for a sentence. The errors of a service need only implement `Debug`, so they
+/// arrive in that form. Strings and I/O errors are reduced to their message; others stay.
+pub fn client_error(debug: &str) -> String {
+    let inside = |start: &str, end: &str| debug.strip_prefix(start)?.strip_suffix(end);
+    if let Some(kind) = inside("Kind(", ")").filter(|kind| kind.chars().all(char::is_alphabetic)) {
+        let words = kind.replace("Eof", "EndOfFile");
+        let spaced =
+            words.chars().flat_map(|c| c.is_uppercase().then_some(' ').into_iter().chain([c]));
+        return spaced.collect::<String>().trim_start().to_lowercase();
+    }
+    let fields = ["Os { code: ", "Custom { kind: ", "Error { kind: "]
+        .into_iter()
+        .find_map(|start| inside(start, " }"));
+    let message = fields.and_then(|fields| {
+        fields.split_once(", message: ").or_else(|| fields.split_once(", error: "))
+    });
+    match message.map_or(debug, |(_, message)| message) {
+        "Elapsed(())" => "timed out".to_owned(),
+        text => serde_json::from_str(text).unwrap_or_else(|_| debug.to_owned()),
+    }
+}
+
 /// Each name once, in the order in which they come first.
 pub fn distinct(names: impl Iterator<Item = String>) -> Vec<String> {
     let mut list = Vec::new();
@@ -288,7 +318,7 @@ mod tests {
             (g(false, true, Diverges), "at least once, wrong values"),
             (g(true, false, Same), "at most once"),
             (g(true, false, Diverges), "at most once, wrong values"),
-            (g(true, true, Converges), "some lost, some twice, wrong values for a while"),
+            (g(true, true, Converges), "loss and duplicates, wrong values for a while"),
             (g(false, false, Diverges), "wrong values"),
         ] {
             assert_eq!(guarantee(&given), words);
@@ -299,6 +329,21 @@ mod tests {
         bad.memory_bounded = Some(false);
         bad.settles = false;
         assert_eq!(guarantee(&bad), "exactly once; state differs; unbounded memory; stuck");
+    }
+
+    #[test]
+    fn errors_of_clients_are_reduced_to_their_message() {
+        use std::io::{Error, ErrorKind};
+        let shown = |error: &dyn std::fmt::Debug| client_error(&format!("{error:?}"));
+        assert_eq!(shown(&Error::from(ErrorKind::ConnectionRefused)), "connection refused");
+        assert_eq!(shown(&Error::other("no \"leader\"")), "no \"leader\"");
+        assert_eq!(shown(&"busy"), "busy");
+        let os = "Os { code: 32, kind: BrokenPipe, message: \"Broken pipe\" }";
+        assert_eq!(client_error(os), "Broken pipe");
+        assert_eq!(client_error("Elapsed(())"), "timed out");
+        for other in ["no answer in time", "NotLeader { term: 3 }"] {
+            assert_eq!(client_error(other), other);
+        }
     }
 
     #[test]

@@ -6,7 +6,7 @@
 
 use crate::hosts::{CLIENT_EXITED, Capabilities, Hosts, HostsPlan, Input, Seen, Sent};
 use crate::judge::status::AfterHealing;
-use aftermath_record::words::seconds;
+use aftermath_record::words::{client_error, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 
 /// The number of probes. The first ones may only find that a pooled connection is dead.
@@ -47,7 +47,7 @@ pub fn after_healing(
     let symptom = match last.and_then(|input| run.sent.get(*input as usize)) {
         Some(Sent::Accepted { .. }) => "had no output".to_string(),
         Some(Sent::Refused { at, why }) if *at > healed + RECONNECT => {
-            format!("was rejected ({why})")
+            format!("was rejected ({})", client_error(why))
         }
         _ if has_output_since(run, healed) => return AfterHealing::Served,
         _ => return untested(healed),
@@ -129,7 +129,7 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &Seen, healed: Nanos) -> Afte
     } else if let Some(why) = &seen.impossible {
         AfterHealing::NotSeen(why.clone())
     } else if accepted == 0 {
-        AfterHealing::Never(format!("{NEVER}: {when} were rejected ({rejection})"))
+        AfterHealing::Never(format!("{NEVER}: {when} were rejected ({})", client_error(rejection)))
     } else if seen.pending.is_some() {
         AfterHealing::NotSeen(format!("{when} were still pending; raise `drain_within`"))
     } else if delivered == 0 && control == Response::FULL {

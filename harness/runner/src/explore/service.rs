@@ -14,7 +14,7 @@ use crate::seed::Seed;
 use crate::world::trace::WHOLE;
 use aftermath_record::record::Record;
 use aftermath_record::story::Story;
-use aftermath_record::words::plural;
+use aftermath_record::words::{client_error, plural};
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -218,7 +218,9 @@ fn silence(twin: &Seen) -> String {
     let refused = twin.rejection_from(0);
     let accepted = twin.sent.iter().filter(|sent| matches!(sent, Sent::Accepted { .. })).count();
     why += &match refused {
-        Some((input, refusal)) => format!("; the first rejected input was {input}: {refusal}"),
+        Some((input, refusal)) => {
+            format!("; the first rejected input was {input}: {}", client_error(refusal))
+        }
         None => format!(
             "; the service accepted {}: does the sink call `Sink::output`?",
             plural(accepted as u64, "input")

@@ -8,7 +8,7 @@ use aftermath_record::record::{
     CaseName, CaseResult, Check, FORMAT_VERSION, Record, Status, ValueClass, WORLDS_DIFFER,
 };
 use aftermath_record::summary::Spread;
-use aftermath_record::words;
+use aftermath_record::words::{self, plural};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -183,7 +183,7 @@ impl CaseVerdict {
             let value = value.filter(|_| missing == 0);
             let mut check = limit.check(&what, *quantity, expected, value);
             if missing > 0 {
-                check.measured = format!("nothing in {missing} of {runs} runs");
+                check.measured = format!("nothing in {missing} of {}", plural(runs, "run"));
             }
             checks.push(check);
         }

@@ -6,6 +6,7 @@
 use crate::judge::outputs::Outputs;
 use crate::world::machine::Delivery;
 use aftermath_record::record::{Checker, Counts, Witness};
+use aftermath_record::words::plural;
 use aftermath_systems::protocol::{Nanos, Payload, SemanticId};
 use std::collections::BTreeMap;
 
@@ -174,8 +175,8 @@ impl<'a> Ledger<'a> {
         }
         if self.twin_repeats > 0 {
             broken.push(format!(
-                "ledger: the reference run duplicates {} outputs",
-                self.twin_repeats
+                "ledger: the reference run duplicates {}",
+                plural(self.twin_repeats, "output")
             ));
         }
         broken
@@ -201,12 +202,18 @@ impl<'a> Ledger<'a> {
     pub fn witness(&self, checker: Checker, output: &Delivery) -> Witness {
         let names = self.run.names;
         let row = find(&self.rows, 0, &output.semantic).map(|index| &self.rows[index].1);
-        let value = names.value(&output.payload);
+        // An empty value is worth a mention only beside another value.
+        let shown = |output: &Delivery, if_empty: &str| {
+            let value = names.value(&output.payload);
+            if value.is_empty() { if_empty.to_string() } else { value }
+        };
         let (expected, observed) = match (checker, row) {
-            (Checker::Lost, _) => (value, "never arrived".into()),
+            (Checker::Lost, _) => (shown(output, "an output"), "never arrived".into()),
             (Checker::Duplicate, Some(row)) => ("once".into(), format!("{} times", row.copies)),
-            (_, Some(row)) => (names.value(&row.expected.payload), value),
-            (_, None) => ("nothing".into(), value),
+            (_, Some(row)) => {
+                (shown(row.expected, "an empty value"), shown(output, "an empty value"))
+            }
+            (_, None) => ("nothing".into(), shown(output, "an output")),
         };
         let at_ns = (checker != Checker::Lost).then_some(output.at);
         Witness { checker, subject: names.output(&output.semantic), expected, observed, at_ns }

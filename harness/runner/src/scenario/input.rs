@@ -8,6 +8,7 @@ use super::recording::{self, ReadError};
 use super::sections::Input;
 use super::settings::Settings;
 use super::values;
+use aftermath_record::words::plural;
 use aftermath_systems::pipelines::{Column, InputSchema};
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -146,7 +147,7 @@ pub fn read(
                     read.map_err(|wrong| settings.error("input.recorded", wrong)).ok()?;
                 let rows = recording.rows.len() as u64;
                 if said.take.is_some_and(|take| take > rows) {
-                    let message = format!("the recorded stream has only {rows} rows");
+                    let message = format!("the recorded stream has only {}", plural(rows, "row"));
                     settings.error("input.take", Mistake::new(message));
                 }
                 Some(InputConfig::Recorded(recording))

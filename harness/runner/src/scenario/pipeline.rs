@@ -5,6 +5,7 @@ use super::diagnostic::{Mistake, suggest};
 use super::schema::{self, Schema};
 use super::sections::{Pipeline as Said, Rescale};
 use super::settings::Settings;
+use aftermath_record::words::plural;
 use aftermath_systems::operator::Span;
 use aftermath_systems::options::Options;
 use aftermath_systems::pipelines::{self, Pipeline, Topology, VertexRole};
@@ -135,14 +136,18 @@ fn rescaling(settings: &Settings, flow: &Dataflow, said: Rescale) -> Option<Resc
              such as `count` of `keyed-count`";
         wrong("operator", Mistake::new(message).help(help));
     } else if from == to {
-        let message = format!("`{operator}` already has {to} instances");
+        let message = format!("`{operator}` already has {}", plural(to.into(), "instance"));
         wrong(
             "to",
             Mistake::new(message)
                 .help("`pipeline.parallelism` sets the initial number of instances"),
         );
     } else if from.max(to) > groups {
-        let message = format!("{} instances cannot share {groups} key groups", from.max(to));
+        let message = format!(
+            "{} instances cannot share {}",
+            from.max(to),
+            plural(groups.into(), "key group")
+        );
         wrong("groups", Mistake::new(message).help("each instance needs at least one key group"));
     } else {
         return Some(Rescaling { operator, to, at_ns: at.ns(), groups });

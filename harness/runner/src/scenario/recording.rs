@@ -3,6 +3,7 @@
 use super::diagnostic::{Diagnostic, Source, utf8, whole};
 use super::sections::TUPLES_MAX;
 use crate::scenario::config::Recording;
+use aftermath_record::words::plural;
 use aftermath_systems::pipelines::{Column, ColumnType};
 use aftermath_systems::protocol::{Field, Symbol};
 use chrono::NaiveDateTime;
@@ -114,7 +115,8 @@ fn parse(
                 Some(extra) => extra.clone(),
                 None => spans.last().map_or(0..0, |last| last.end..last.end),
             };
-            let message = format!("{} columns expected, found {}", columns.len(), row.len());
+            let message =
+                format!("{} expected, found {}", plural(columns.len() as u64, "column"), row.len());
             mistakes.push(source.at(span, message));
             continue;
         }

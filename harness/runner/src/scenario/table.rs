@@ -2,6 +2,7 @@
 
 use super::diagnostic::{Diagnostic, Mistake, Source, whole};
 use super::recording::{fields, start};
+use aftermath_record::words::plural;
 use serde_json::{Map, Number, Value};
 use std::ops::Range;
 
@@ -122,7 +123,8 @@ impl<'t> Table<'t> {
             let more = row.iter().skip(self.names.len()).any(|cell| !cell.trim().is_empty());
             let read = if row.len() < self.names.len() || more {
                 let (wanted, found) = (self.names.len(), row.len());
-                let message = format!("{wanted} columns expected, found {found}");
+                let message =
+                    format!("{} expected, found {found}", plural(wanted as u64, "column"));
                 let wrong = self.source.at(place(wanted.min(found)), message);
                 let help = "quote any field that contains the separator";
                 Err(Diagnostic { help: more.then(|| help.to_string()), ..wrong })

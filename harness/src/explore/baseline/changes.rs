@@ -176,6 +176,7 @@ fn told(quantity: &str, differ: &[Differ], of: usize) -> String {
         named.push(format!("and {} more", differ.len() - NAMED));
     }
     let counted = match differ.len() == of {
+        true if of == 1 => "the only run".to_string(),
         true => format!("all {of} runs"),
         false => format!("{} of {of} runs", differ.len()),
     };

@@ -135,9 +135,11 @@ fn setting(case: &Case, log: &RunLog, record: &Record) -> Vec<String> {
             format!("out of {tuples}, over {}", plural(u64::from(*keys), "key"))
         }
         InputConfig::Recorded(recording) => {
-            format!("out of {} recorded rows", recording.rows.len())
+            format!("out of {}", plural(recording.rows.len() as u64, "recorded row"))
         }
-        InputConfig::Events(events) => format!("out of {} recorded events", events.list.len()),
+        InputConfig::Events(events) => {
+            format!("out of {}", plural(events.list.len() as u64, "recorded event"))
+        }
         InputConfig::Nexmark { events } => format!("out of {events} NEXMark events"),
     };
     let pace = match config.pace {

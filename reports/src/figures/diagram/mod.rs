@@ -128,7 +128,7 @@ impl Diagram<'_> {
     fn lanes(&mut self) {
         for (nth, lane) in self.story.lanes.iter().enumerate() {
             let y = Self::y(nth);
-            let waits = matches!(&*lane.part, "first machine" | "standby");
+            let waits = lane.is_replica();
             self.scene.line(&[(LEFT, y), (RIGHT, y)], INK, if waits { 1 } else { 2 });
             for (from, to) in &lane.leads {
                 let thick = Rect(self.x(*from), y - 3, self.x(*to), y + 3);
@@ -141,7 +141,7 @@ impl Diagram<'_> {
             }
             let name = shorten_in(Weight::Bold, &lane.name, TEXT, LEFT - 30);
             self.scene.bold((LEFT - 14, y + 1), &name, TEXT, INK, Anchor::End);
-            self.scene.text((LEFT - 14, y + 16), &lane.part, SMALL, SOFT, Anchor::End);
+            self.scene.text((LEFT - 14, y + 16), lane.role(), SMALL, SOFT, Anchor::End);
             // Above and below the line there is room for labels.
             self.labels.keep_free(Rect(LEFT, y - 4, RIGHT, y + 4));
         }
@@ -236,8 +236,7 @@ impl Diagram<'_> {
             let number = amount(messages.count as f64);
             let (text, colour) = match messages.fate {
                 Fate::Normal => continue,
-                Fate::Lost if messages.count == 1 => ("1 reaches no machine".to_owned(), RED),
-                Fate::Lost => (format!("{number} reach no machine"), RED),
+                Fate::Lost => (format!("{number} dropped"), RED),
                 Fate::Again => (format!("{number} duplicated"), OCHRE),
                 Fate::Late => (format!("{number} late, but new"), TEAL),
                 Fate::Wrong => (format!("{number} wrong"), VIOLET),

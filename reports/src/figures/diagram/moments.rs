@@ -6,7 +6,7 @@ use crate::font::Weight;
 use crate::scene::{Anchor, Rect};
 use crate::story::{Moment, What};
 use crate::style::{INK, PAPER, RED, SOFT};
-use crate::words::amount;
+use crate::words::{amount, plural};
 
 impl Diagram<'_> {
     pub fn moments(&mut self) {
@@ -134,7 +134,7 @@ impl Diagram<'_> {
 /// "last state, 16.6 kB".
 fn state(bytes: u64) -> String {
     let size = match bytes {
-        0..1_000 => format!("{bytes} bytes"),
+        0..1_000 => plural(bytes, "byte"),
         1_000..1_000_000 => format!("{} kB", amount((bytes as f64 / 100.0).round() / 10.0)),
         _ => format!("{} MB", amount((bytes as f64 / 1e5).round() / 10.0)),
     };

@@ -123,7 +123,7 @@ impl Strategy for PassiveStandby {
         }
         let repair = situation.under_repair;
         if repair.own_pair || !situation.spare_left {
-            return Answer::NotCovered("the pair was not complete");
+            return Answer::NotCovered("redundancy was not yet restored");
         }
         let promised = situation.planted == Some(Bug::UnshippedLogPromised);
         if repair.upstream && !promised {

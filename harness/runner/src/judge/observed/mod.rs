@@ -139,11 +139,7 @@ impl Names for Lines<'_> {
             Ok(place) => &self.expected.1[place],
             Err(_) => &self.observed.1[(-1 - value) as usize],
         };
-        if output.value.is_empty() {
-            "an output".to_string()
-        } else {
-            file::shortened(&output.value)
-        }
+        file::shortened(&output.value)
     }
 }
 

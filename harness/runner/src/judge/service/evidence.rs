@@ -5,14 +5,14 @@ use crate::hosts::{HostEnd, Seen};
 use crate::judge::checkers::WITNESSES_MAX;
 use crate::judge::status::Evidence;
 use aftermath_record::record::Counts;
-use aftermath_record::words::{plural, seconds};
+use aftermath_record::words::{client_error, plural, seconds};
 
 const IN_REFERENCE: &str = "in the reference run, ";
 
 pub fn collect(judged: &ServiceRun, run: &Seen, reference: &Seen, counts: &Counts) -> Evidence {
     let mut evidence = Evidence {
         accepted: (0..run.sent.len() as u64).filter(|input| run.accepted(*input)).count() as u64,
-        rejection: run.rejection_from(0).map(|(_, why)| why.to_string()),
+        rejection: run.rejection_from(0).map(|(_, why)| client_error(why)),
         after_healing: judged.after_healing.clone(),
         reference_problem: reference_problem(judged, reference, counts),
         ..Evidence::of_stream(counts)

@@ -147,9 +147,6 @@ impl Names for ServiceOutputs {
 
     fn value(&self, value: &Payload) -> String {
         let Payload::Pair { value, .. } = value else { return String::new() };
-        match &*self.texts.list[*value as usize] {
-            "" => "an output".to_string(),
-            text => text.to_string(),
-        }
+        self.texts.list[*value as usize].to_string()
     }
 }

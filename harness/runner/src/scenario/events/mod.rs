@@ -13,6 +13,7 @@ use super::recording::read_file;
 use super::sections::Input;
 use super::settings::Settings;
 use super::table::Table;
+use aftermath_record::words::plural;
 use rows::Refused;
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -145,7 +146,8 @@ pub fn read(
         Ok(events) => {
             let rows = events.list.len() as u64;
             if said.take.is_some_and(|take| take > rows) {
-                let wrong = Mistake::new(format!("the recorded stream has only {rows} rows"));
+                let wrong =
+                    Mistake::new(format!("the recorded stream has only {}", plural(rows, "row")));
                 settings.error("input.take", wrong);
             }
             return Some(InputConfig::Events(events));

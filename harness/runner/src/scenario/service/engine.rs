@@ -25,21 +25,26 @@ pub fn check_options(settings: &mut Settings, reader: &Reader) {
     }
 }
 
+/// The error for a name that none of `engines` has.
+pub fn unknown_engine(name: &str, engines: &[EngineEntry]) -> Mistake {
+    let message = format!("this program has no engine `{name}`");
+    let help = match engines {
+        _ if !cfg!(target_os = "linux") => Some(
+            "real engines run on Linux only, where a signal is sure to reach the process that was \
+             started; use the engine `simulated` here"
+                .to_string(),
+        ),
+        [] => Some("engines need the program `aftermath` with its feature `real`".into()),
+        engines => suggest(name, engines.iter().map(|entry| entry.name), "it has"),
+    };
+    Mistake { message, help }
+}
+
 /// The engine of this name, with the options and the consumer that the file gives.
 pub fn entry(settings: &Settings, said: &Engine, reader: &Reader) -> Option<ServiceEntry> {
     let name = said.name.as_ref()?;
     let Some(entry) = find(name, reader) else {
-        let message = format!("this program has no engine `{name}`");
-        let help = match reader.registry.engines() {
-            _ if !cfg!(target_os = "linux") => Some(
-                "real engines run on Linux only, where a signal is sure to reach the process that \
-                 was started; use the engine `simulated` here"
-                    .to_string(),
-            ),
-            [] => Some("engines need the program `aftermath` with its feature `real`".into()),
-            engines => suggest(name, engines.iter().map(|entry| entry.name), "it has"),
-        };
-        settings.error("engine.name", Mistake { message, help });
+        settings.error("engine.name", unknown_engine(name, reader.registry.engines()));
         return None;
     };
     let program = |command: &Vec<String>| Program {

@@ -4,6 +4,8 @@
 mod engine;
 mod faults;
 
+pub use engine::unknown_engine;
+
 use super::claims::Claims;
 use super::config::{Bound, Engine, Expect, ServiceCase, ServiceConfig};
 use super::diagnostic::{Mistake, suggest};

@@ -14,7 +14,7 @@ fn an_operator_gets_more_instances_only_if_all_parts_of_the_run_can() {
     let rescale = scenario.cases[0].config.rescale.as_ref().expect("it is read");
     assert_eq!((rescale.operator.as_str(), rescale.to, rescale.at_ns), ("count", 2, 10_000_000));
     wrong(rescaled("passive-standby", to, ""), &["`passive-standby` cannot change", "`count`"]);
-    wrong(rescaled(strategy, "to = 1", ""), &["`count` already has 1 instances"]);
+    wrong(rescaled(strategy, "to = 1", ""), &["`count` already has 1 instance\n"]);
     wrong(rescaled(strategy, "to = 9\ngroups = 8", ""), &["9 instances cannot share 8 key groups"]);
     wrong(
         rescaled(strategy, to, "[source]\nreplayable = false\n"),

@@ -2,6 +2,7 @@
 
 use crate::judge::checkers::Comparison;
 use crate::judge::outages::gave_up;
+use aftermath_record::words::plural;
 use aftermath_systems::protocol::NodeId;
 
 /// Says that a region failed for good, and which spares it might have restarted on.
@@ -27,5 +28,5 @@ pub fn reason(case: &Comparison) -> Option<String> {
         true => String::new(),
         false => format!(", with {} still on standby", names.join(" and ")),
     };
-    Some(format!("the job failed permanently after {restarts} restarts{idle}"))
+    Some(format!("the job failed permanently after {}{idle}", plural(restarts as u64, "restart")))
 }
