@@ -3,7 +3,9 @@
 //! happen in another process.
 
 pub use crate::capabilities::{Capabilities, FaultLimit, Feature, Unsupported};
-use crate::faults::FaultSettings;
+pub use crate::injection::{HostAt, HostEnd, HostFault, HostPlace, Struck};
+use crate::workload::{Recorded, WorkloadPlan};
+use aftermath_check::Checker;
 pub use aftermath_record::record::Computer;
 use aftermath_systems::protocol::Nanos;
 use serde::{Deserialize, Serialize};
@@ -44,6 +46,28 @@ pub trait Hosts: Send + Sync {
     /// Returns why the plan cannot be run, with a hint.
     fn check(&self, _plan: &HostsPlan) -> Result<(), NoRun> {
         Ok(())
+    }
+
+    /// Runs a workload once, from a fresh state, and records its history.
+    ///
+    /// # Errors
+    /// Returns an error if the backend has no clients for workloads, or if the run ends without a
+    /// result.
+    fn record(&self, _plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
+        Err("this system has no clients that run a workload; remove [workload]".into())
+    }
+
+    /// Validates the plan of a workload before the first run, without running it.
+    ///
+    /// # Errors
+    /// Returns why the plan cannot be run, with a hint.
+    fn check_workload(&self, _plan: &WorkloadPlan) -> Result<(), NoRun> {
+        Ok(())
+    }
+
+    /// The user's checker, which replaces that of the workload's model.
+    fn checker(&self) -> Option<Checker> {
+        None
     }
 
     /// Whether the system runs as processes on this machine, in real time, so that two runs of one
@@ -97,42 +121,6 @@ pub struct Input {
     pub due: Nanos,
     pub key: String,
     pub value: String,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct HostFault {
-    pub settings: FaultSettings,
-    pub place: HostPlace,
-    pub at: HostAt,
-    /// The duration; if `None`, the fault lasts until the inputs and all other faults are over.
-    pub for_ns: Option<Nanos>,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum HostPlace {
-    Host(String),
-    /// The host that set this mark last: `node = "leads"`.
-    Marked(String),
-    /// Each list has one host or more.
-    Link {
-        from: Vec<String>,
-        to: Vec<String>,
-        both_ways: bool,
-    },
-}
-
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum HostAt {
-    Instant(Nanos),
-    /// When a host sets a mark for the nth time, counted from 1 over all hosts that count.
-    Mark {
-        name: String,
-        /// Any host if `None`.
-        host: Option<String>,
-        nth: u64,
-    },
-    /// This long after the start of the previous fault.
-    After(Nanos),
 }
 
 /// The result of one run.
@@ -230,26 +218,6 @@ pub struct Output {
     /// Distinguishes several outputs of one input; empty if there is one.
     pub what: String,
     pub value: String,
-}
-
-/// A fault as it was injected.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Struck {
-    /// Its start; `None` if it waited for a mark that never came.
-    pub at: Option<Nanos>,
-    pub until: Nanos,
-    /// The host, or "a <-> b".
-    pub place: String,
-    /// Its effects, as text; empty if it changed nothing.
-    pub effects: Vec<String>,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct HostEnd {
-    pub at: Nanos,
-    pub host: String,
-    /// "returned Err(AddrInUse)", "panicked: …", "returned".
-    pub why: String,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -6,12 +6,17 @@
 
 pub mod capabilities;
 pub mod claims;
+pub mod cluster;
 pub mod faults;
 pub mod hosts;
+mod injection;
 mod registry;
 pub mod seed;
 pub mod units;
+pub mod workload;
 
+pub use aftermath_check as check;
 pub use registry::{
-    EngineEntry, OptionDoc, OptionKind, Options, PROMISES, Program, Registry, ServiceEntry,
+    ClusterBackend, EngineEntry, OptionDoc, OptionKind, Options, PROMISES, Program, Registry,
+    ServiceEntry,
 };

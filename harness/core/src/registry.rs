@@ -3,6 +3,7 @@
 
 pub use aftermath_systems::options::{OptionDoc, OptionKind, Options};
 
+use crate::cluster::ClusterSpec;
 use crate::hosts::Hosts;
 use aftermath_systems::strategies::{ALL, StrategyEntry};
 use std::fmt;
@@ -19,7 +20,11 @@ pub struct Registry {
     strategies: Vec<StrategyEntry>,
     services: Vec<ServiceEntry>,
     engines: Vec<EngineEntry>,
+    clusters: Option<ClusterBackend>,
 }
+
+/// Makes the backend that runs a cluster.
+pub type ClusterBackend = fn(ClusterSpec) -> Arc<dyn Hosts>;
 
 /// An engine that scenarios can name: a message queue, as real processes or simulated.
 #[derive(Clone, Copy, Debug)]
@@ -80,6 +85,7 @@ impl Registry {
             strategies: ALL.to_vec(),
             services: Vec::new(),
             engines: Vec::new(),
+            clusters: None,
         }
     }
 
@@ -110,6 +116,17 @@ impl Registry {
     pub fn with_engine(mut self, entry: EngineEntry) -> Registry {
         self.engines.push(entry);
         self
+    }
+
+    /// Adds the backend for scenarios with `[[nodes]]`.
+    #[must_use]
+    pub fn with_clusters(self, backend: ClusterBackend) -> Registry {
+        Registry { clusters: Some(backend), ..self }
+    }
+
+    /// The backend for scenarios with `[[nodes]]`, if this program has one.
+    pub fn clusters(&self) -> Option<ClusterBackend> {
+        self.clusters
     }
 
     /// Sets the command that starts this program, `aftermath` by default. Reports print it in front

@@ -25,6 +25,7 @@ pub mod explain;
 pub mod files;
 pub mod grid;
 pub mod harm;
+pub mod history;
 pub mod load;
 pub mod outcome;
 pub mod overview;

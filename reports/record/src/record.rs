@@ -4,6 +4,7 @@
 
 pub use crate::checker::Checker;
 use crate::evidence::Unproven;
+use crate::history::History;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -384,6 +385,9 @@ pub struct Record {
     /// The test environment of real processes; `None`: the run was simulated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub computer: Option<Computer>,
+    /// The findings of a run that is judged by its history; `None`: it has a reference run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history: Option<Box<History>>,
     /// The cost of fault tolerance, measured in the reference run.
     pub overhead: Overhead,
     /// The results of the expectations about this run.

@@ -57,6 +57,7 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
         inputs: None,
         refused: None,
         computer: None,
+        history: None,
         restarts: None,
         rescaling: None,
         rows_left_out: 0,

@@ -9,6 +9,7 @@ use crate::judge::status::{Decision, Findings};
 use crate::scenario::config::{AnyCase, Case, Scenario, Worlds};
 use crate::scenario::{setting, write_faults};
 use crate::world::run::RunLog;
+use aftermath_record::history::History;
 use aftermath_record::record::{
     Check, Checker, Computer, Counts, FORMAT_VERSION, Fault, Overhead, Record, Rescaling,
     RunIdentity, Status, Unreached, Witness,
@@ -81,6 +82,7 @@ pub(super) struct Measurements {
     pub restarts: Option<u64>,
     pub rescaling: Option<Rescaling>,
     pub computer: Option<Computer>,
+    pub history: Option<Box<History>>,
     pub overhead: Overhead,
     pub witnesses: Vec<Witness>,
     pub retained_unpaired: u64,
@@ -122,6 +124,7 @@ pub(super) fn build(run: RunDescription, measured: Measurements, findings: Findi
         restarts: measured.restarts,
         rescaling: measured.rescaling,
         computer: measured.computer,
+        history: measured.history,
         overhead: measured.overhead,
         witnesses: measured.witnesses,
         retained_unpaired: measured.retained_unpaired,

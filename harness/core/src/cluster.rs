@@ -1,0 +1,90 @@
+//! A cluster of real processes as a scenario describes it. Commands are scripts for `sh -e`, and
+//! get every value through their environment.
+
+use aftermath_systems::protocol::Nanos;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+/// The most nodes of a cluster, and the most clients.
+pub const HOSTS_MAX: u32 = 64;
+
+/// As the target of a fault: the node that leads when the fault starts.
+pub const LEADER: &str = "leader";
+/// As the target of a fault: a running node that has a leader probe and does not lead.
+pub const FOLLOWER: &str = "follower";
+/// As one end of a link: all nodes that are not at the other end.
+pub const OTHERS: &str = "others";
+
+/// The environment variables that aftermath sets, and that `[vars]` therefore cannot.
+pub const RESERVED_VARS: &[&str] = &[
+    "AFTERMATH",
+    "DIR",
+    "HERE",
+    "I",
+    "IP",
+    "NAME",
+    "NODE",
+    "NODES",
+    "NODE_IP",
+    "ROLE",
+    "RUN",
+    "SEED",
+];
+
+/// The tables `[[nodes]]`, `[client]`, `[vars]` and `[needs]`, with their defaults filled in.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ClusterSpec {
+    /// The folder of the scenario, `$HERE`.
+    pub folder: PathBuf,
+    pub roles: Vec<Role>,
+    pub client: ClientSpec,
+    /// Environment variables for all commands.
+    pub vars: BTreeMap<String, String>,
+    /// Programs, or absolute paths of files, that must exist, each with how to install it.
+    pub needs: BTreeMap<String, String>,
+}
+
+/// Nodes that run the same commands.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Role {
+    /// The nodes are called by this name and their number, counted from 1: `n1`, `worker2`.
+    pub name: String,
+    pub count: u32,
+    /// Runs the node in the foreground. The node is down when it exits.
+    pub start: String,
+    /// Succeeds when the node is ready.
+    pub ready: Option<String>,
+    /// Succeeds while the node leads, or holds the shared address.
+    pub leads: Option<String>,
+    /// Runs once, node by node, when all nodes are ready.
+    pub setup: Option<String>,
+    /// Runs before each start, as root of the node's namespaces.
+    pub prepare: Option<String>,
+    /// The user id under which the other commands run, for servers that reject root.
+    pub uid: Option<u32>,
+    /// Absolute paths of folders of which each node gets an empty one of its own.
+    pub private: Vec<String>,
+    /// The delay after which a supervisor restarts a node that exited by itself; `None`: never.
+    pub restart_ns: Option<Nanos>,
+    /// The timeout for becoming ready, and for `setup`.
+    pub ready_within_ns: Nanos,
+}
+
+/// The program that speaks JSON lines to aftermath and the system's own protocol to the nodes.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ClientSpec {
+    pub run: String,
+    /// The number of clients. They belong to the nodes of the first role in turn, and a partition
+    /// takes a client along with its node.
+    pub count: u32,
+}
+
+impl ClusterSpec {
+    /// All nodes with their roles, in order.
+    pub fn nodes(&self) -> impl Iterator<Item = (String, &Role)> {
+        self.roles
+            .iter()
+            .flat_map(|role| (1..=role.count).map(move |i| (format!("{}{i}", role.name), role)))
+    }
+}

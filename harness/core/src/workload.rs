@@ -1,0 +1,105 @@
+//! Runs that are judged by their history. Several clients issue the operations of a workload while
+//! faults are injected, and a final read follows healing. There is no reference run.
+
+use crate::injection::{HostEnd, HostFault, Struck};
+use aftermath_check::{Model, Operation, Rules, Tenure};
+use aftermath_record::record::Computer;
+use aftermath_systems::protocol::Nanos;
+use serde::{Deserialize, Serialize};
+
+/// The table `[workload]` of a scenario, with its defaults filled in.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Workload {
+    pub model: Model,
+    pub rules: Rules,
+    /// The most operations that each client starts per second.
+    pub rate_per_s: u32,
+    /// Whether a set workload reads acknowledged values back with `has`.
+    pub reads: bool,
+    /// The number of keys in use at a time, in models that have keys.
+    pub keys: u32,
+    /// Whether the system claims that two nodes never lead at the same time.
+    pub single_leader: bool,
+    /// The load lasts at least this long.
+    pub length_ns: Nanos,
+    /// The load continues this long after the last fault has healed. Faults without a duration
+    /// last this long beyond the start or end of every other fault, and heal when the load ends.
+    pub after_ns: Nanos,
+    /// The share of its earlier level at which throughput counts as recovered, ppm.
+    pub steady_ppm: u32,
+}
+
+/// Everything that the scenario and the seed decide about a run.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct WorkloadPlan {
+    /// One of the variants that the system was registered with; empty if it has none.
+    pub variant: String,
+    pub seed: u64,
+    pub workload: Workload,
+    /// When the load starts. It is 0 for a cluster, whose time starts when it is ready.
+    pub start_ns: Nanos,
+    /// The one-way latency of a simulated network.
+    pub latency_ns: Nanos,
+    pub faults: Vec<HostFault>,
+    /// The timeout of one operation.
+    pub timeout_ns: Nanos,
+    /// How long the system gets after the load to serve again and to complete the final read.
+    pub drain_ns: Nanos,
+    /// The scenario sets no `drain_within`, so the final read may end once its result is stable.
+    pub default_drain: bool,
+}
+
+/// The result of one run. Its times are on the clock of the plan.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Recorded {
+    /// Why the run could not be made or observed, with a hint: a node was never ready, or a client
+    /// broke the protocol. Then nothing else is judged, but the logs are kept.
+    pub impossible: Option<String>,
+    /// The test environment, if the processes were real.
+    pub computer: Option<Computer>,
+    pub nodes: Vec<String>,
+    /// In the order of [`Operation::client`].
+    pub clients: Vec<Client>,
+    /// All operations, those after the load included, in the order of their invocation.
+    pub history: Vec<Operation>,
+    /// Who led when; `None` if nothing observed that.
+    pub leaders: Option<Vec<Tenure>>,
+    /// One for each fault of the plan. `place` has node names in place of `leader` and the like.
+    pub faults: Vec<Struck>,
+    /// What the system or its supervisor did, such as fencing or restarting a node.
+    pub events: Vec<Event>,
+    /// Nodes that exited without a fault or after their restart, and that no supervisor restarts.
+    pub ended: Vec<HostEnd>,
+    /// Nodes that were restarted and did not become ready in time.
+    pub not_ready: Vec<String>,
+    /// The bytes that nodes had sent to each other by certain times, as (ns, total). There is a
+    /// sample at the start of the load, at the start of each fault and at the end of the load.
+    pub peer_bytes: Vec<(Nanos, u64)>,
+    /// The work that the system still had at the last final read, as a clause.
+    pub pending: Option<String>,
+    pub load_end_ns: Nanos,
+    pub length_ns: Nanos,
+    /// The time from starting the nodes until the load could start.
+    pub startup_ns: Nanos,
+    /// The real time that the harness spent on building and removing the network and the nodes.
+    pub harness_ns: Nanos,
+    /// The logs of nodes and clients, by file name. Long logs are cut in the middle.
+    pub logs: Vec<(String, Vec<u8>)>,
+}
+
+/// A client of a run.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Client {
+    pub name: String,
+    /// Whether a fault hit the node that it belongs to. Downtime is that of the other clients.
+    pub is_affected: bool,
+}
+
+/// Something that happened to a node and was no fault of the plan.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Event {
+    pub at_ns: Nanos,
+    pub node: String,
+    /// "was fenced", "exited with status 1 and was restarted".
+    pub what: String,
+}
