@@ -2,6 +2,7 @@
 
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
+use std::fmt;
 
 /// A request of a client. [`Model`](crate::Model) lists the functions.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -49,4 +50,72 @@ pub struct Tenure {
     pub from_ns: u64,
     /// The start of the last probe that found it leading, ns; at least `from_ns`.
     pub until_ns: u64,
+}
+
+impl Call {
+    /// A call without a key. `()` stands for no argument.
+    pub fn new(f: &str, value: impl Into<Value>) -> Call {
+        Call::keyed(f, (), value)
+    }
+
+    /// A call with a key.
+    pub fn keyed(f: &str, key: impl Into<Value>, value: impl Into<Value>) -> Call {
+        Call { f: f.to_owned(), key: key.into(), value: value.into() }
+    }
+}
+
+impl Operation {
+    /// The result, if the operation succeeded.
+    pub fn result(&self) -> Option<&Value> {
+        if let Outcome::Ok(result) = &self.outcome { Some(result) } else { None }
+    }
+
+    /// Whether the operation succeeded.
+    pub fn is_ok(&self) -> bool {
+        matches!(self.outcome, Outcome::Ok(_))
+    }
+
+    /// Whether the operation certainly had no effect.
+    pub fn is_fail(&self) -> bool {
+        matches!(self.outcome, Outcome::Fail(_))
+    }
+
+    /// Whether the outcome is unknown.
+    pub fn is_unknown(&self) -> bool {
+        matches!(self.outcome, Outcome::Unknown(_))
+    }
+}
+
+/// `has(17)`, or with a key `write(key 0, 17)`.
+impl fmt::Display for Call {
+    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+        let f = self.f.escape_debug();
+        match (&self.key, &self.value) {
+            (Value::Null, Value::Null) => write!(out, "{f}()"),
+            (Value::Null, value) => write!(out, "{f}({value})"),
+            (key, Value::Null) => write!(out, "{f}(key {key})"),
+            (key, value) => write!(out, "{f}(key {key}, {value})"),
+        }
+    }
+}
+
+/// `has(17) → false`, `add(17) → ok` or `add(18) → unknown: "timeout"`.
+impl fmt::Display for Operation {
+    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+        write!(out, "{} → ", self.call)?;
+        let (word, error) = match &self.outcome {
+            Outcome::Ok(result) => {
+                let argument = &self.call.value;
+                let is_plain = !argument.is_null() && (result.is_null() || result == argument);
+                return if is_plain { out.write_str("ok") } else { write!(out, "{result}") };
+            }
+            Outcome::Fail(error) => ("fail", error),
+            Outcome::Unknown(error) => ("unknown", error),
+        };
+        if error.is_empty() {
+            out.write_str(word)
+        } else {
+            write!(out, "{word}: {}", Value::from(error.as_str()))
+        }
+    }
 }

@@ -2,11 +2,19 @@
 
 #![warn(missing_docs)]
 
+mod checkers;
+mod formats;
+mod generator;
+mod hash;
 mod history;
 mod model;
+mod order;
 mod value;
 mod verdict;
 
+pub use checkers::{check, check_leaders, is_complete, split_brain_ns};
+pub use formats::write_json_lines;
+pub use generator::Generator;
 pub use history::{Call, Operation, Outcome, Tenure};
 pub use model::{Budget, Model, Rules};
 pub use value::Value;

@@ -1,5 +1,7 @@
 //! The data types that a history can be checked against.
 
+use crate::history::Operation;
+use crate::value::Value;
 use serde::{Deserialize, Serialize};
 
 /// What the system claims to be. Each model has its functions, its workload and its checker.
@@ -24,7 +26,74 @@ pub enum Model {
     Ping,
 }
 
-/// What a set or a queue may do. By default nothing is allowed.
+impl Model {
+    /// All models.
+    pub const ALL: [Model; 7] = [
+        Model::Set,
+        Model::Queue,
+        Model::Counter,
+        Model::UniqueIds,
+        Model::CasRegister,
+        Model::Kv,
+        Model::Ping,
+    ];
+
+    /// The name in scenarios and on the command line, such as `cas-register`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Model::Set => "set",
+            Model::Queue => "queue",
+            Model::Counter => "counter",
+            Model::UniqueIds => "unique-ids",
+            Model::CasRegister => "cas-register",
+            Model::Kv => "kv",
+            Model::Ping => "ping",
+        }
+    }
+
+    /// The model with this name.
+    pub fn named(name: &str) -> Option<Model> {
+        Model::ALL.into_iter().find(|model| model.name() == name)
+    }
+
+    /// The functions of the model.
+    pub fn functions(self) -> &'static [&'static str] {
+        match self {
+            Model::Set => &["add", "has", "final"],
+            Model::Queue => &["enqueue", "dequeue", "final"],
+            Model::Counter => &["add", "read", "final"],
+            Model::UniqueIds => &["generate"],
+            Model::CasRegister => &["read", "write", "cas"],
+            Model::Kv => &["get", "put", "append"],
+            Model::Ping => &["ping"],
+        }
+    }
+
+    /// Whether the success of the function `f` shows that the system accepts writes. `generate` and
+    /// `ping` count. `dequeue` does not, because it succeeds on an empty queue.
+    pub fn is_write(self, f: &str) -> bool {
+        self.functions().contains(&f) && !matches!(f, "has" | "read" | "get" | "dequeue" | "final")
+    }
+
+    /// Whether `operation` is a write that succeeded. A `cas` that returns false wrote nothing.
+    pub fn is_acknowledged_write(self, operation: &Operation) -> bool {
+        let f = operation.call.f.as_str();
+        self.is_write(f)
+            && operation.result().is_some_and(|result| f != "cas" || *result != Value::Bool(false))
+    }
+
+    /// Whether the model has the function `final`, without which there is no verdict.
+    pub fn has_final(self) -> bool {
+        self.functions().contains(&"final")
+    }
+
+    /// Whether calls have a key.
+    pub fn has_keys(self) -> bool {
+        matches!(self, Model::CasRegister | Model::Kv)
+    }
+}
+
+/// What a set, a queue or a counter may do. By default nothing is allowed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Rules {
     /// Whether acknowledged values may be lost, as under at-most-once delivery.

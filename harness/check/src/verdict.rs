@@ -18,6 +18,15 @@ pub enum Verdict {
     Undecided(String),
 }
 
+impl Verdict {
+    /// The verdict of a custom checker that found one violation. `witness` has the indices of the
+    /// operations that prove it.
+    pub fn invalid(text: impl Into<String>, witness: Vec<usize>) -> Verdict {
+        let kind = AnomalyKind::Custom;
+        Verdict::Invalid(vec![Anomaly { kind, count: 1, text: text.into(), witness }])
+    }
+}
+
 /// The kinds of anomaly.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -39,6 +48,22 @@ pub enum AnomalyKind {
     SplitBrain,
     /// The finding of a custom checker.
     Custom,
+}
+
+impl AnomalyKind {
+    /// The name in records and reports, such as `not-linearizable`.
+    pub fn name(self) -> &'static str {
+        match self {
+            AnomalyKind::Lost => "lost",
+            AnomalyKind::Stale => "stale",
+            AnomalyKind::Unexpected => "unexpected",
+            AnomalyKind::Duplicated => "duplicated",
+            AnomalyKind::Reordered => "reordered",
+            AnomalyKind::NotLinearizable => "not-linearizable",
+            AnomalyKind::SplitBrain => "split-brain",
+            AnomalyKind::Custom => "custom",
+        }
+    }
 }
 
 /// All cases of one kind of anomaly, with a small witness.

@@ -1,0 +1,5 @@
+//! History files.
+
+mod write;
+
+pub use write::write_json_lines;
