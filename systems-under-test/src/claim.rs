@@ -165,12 +165,17 @@ pub enum FaultKind {
     /// A kill destroyed the version that a save was overwriting. The strategy is asked for its
     /// claim only after a replica has read the store and missed that version.
     StorageTear,
+    /// The process got SIGTERM, and SIGKILL after a grace period. Never injected into strategies.
+    ProcessStop,
+    /// An operator's script ran on the node. Never injected into strategies.
+    Command,
 }
 
 impl FaultKind {
     /// Whether the fault kills a process, which loses its memory.
     pub fn kills(self) -> bool {
-        matches!(self, FaultKind::ProcessCrash | FaultKind::MachineLoss | FaultKind::PowerLoss)
+        use FaultKind::{MachineLoss, PowerLoss, ProcessCrash, ProcessStop};
+        matches!(self, ProcessCrash | MachineLoss | PowerLoss | ProcessStop)
     }
 
     /// Whether the fault targets a storage device.

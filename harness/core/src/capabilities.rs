@@ -1,7 +1,7 @@
 //! What each backend can do. Rejections of faults, commands and scenario keys follow from these
 //! declarations, and so do the support tables in docs/faults.md.
 
-use crate::faults::{self, Effect, FaultSettings, Left, LinkEffect};
+use crate::faults::{self, Effect, FaultEntry, FaultSettings, Left, LinkEffect};
 use aftermath_systems::claim::FaultKind;
 
 /// What a backend can do. To declare your own, copy one of the constants and change its fields.
@@ -164,12 +164,22 @@ impl Capabilities {
         ..Capabilities::REAL_PROCESSES
     };
 
+    /// Clusters of real processes, each node in its own namespaces.
+    pub const CLUSTERS: Capabilities = Capabilities {
+        name: "clusters",
+        marks: false,
+        custom_consumer: false,
+        fault_limit: cluster_limit,
+        ..Capabilities::REAL_PROCESSES
+    };
+
     /// The built-in backends.
-    pub const BUILT_IN: [Capabilities; 4] = [
+    pub const BUILT_IN: [Capabilities; 5] = [
         Capabilities::STRATEGIES,
         Capabilities::SERVICES,
         Capabilities::SIMULATED_QUEUE,
         Capabilities::REAL_ENGINES,
+        Capabilities::CLUSTERS,
     ];
 
     /// The default of a backend that only says that it is real. Its `Hosts::check` rejects the
@@ -198,6 +208,11 @@ impl Capabilities {
         !matches!((self.fault_limit)(effect), Some(FaultLimit::Kind { .. }))
     }
 
+    /// The kinds of fault that the backend can inject, in the order of [`faults::ALL`].
+    pub fn faults(self) -> impl Iterator<Item = &'static FaultEntry> + Clone {
+        faults::ALL.iter().filter(move |entry| self.injects(entry.kind))
+    }
+
     /// Rejects a feature that the backend lacks.
     ///
     /// # Errors
@@ -221,9 +236,9 @@ impl Capabilities {
             "write an instant, such as { between = [\"1s\", \"2s\"] }"
         };
         let (is_supported, why, hint) = match feature {
-            Feature::Run | Feature::Replay | Feature::Search => return None,
+            Feature::Run | Feature::Replay | Feature::Search | Feature::Campaign => return None,
             Feature::Fault(_, effect) => return (self.fault_limit)(effect).map(Obstacle::from),
-            Feature::Campaign | Feature::Check | Feature::Shrink => (
+            Feature::Check | Feature::Shrink => (
                 self.deterministic,
                 "it needs deterministic runs",
                 "use `aftermath run`, and write limits as `expect`",
@@ -262,8 +277,7 @@ impl Capabilities {
     /// The backend's other faults or commands; for a scenario key, the backends that have it.
     fn alternatives(&self, feature: Feature) -> String {
         let (label, names): (_, Vec<String>) = if let Feature::Fault(..) = feature {
-            let kinds = faults::ALL.iter().filter(|entry| self.injects(entry.kind));
-            ("faults", kinds.map(|entry| format!("`{}`", entry.name)).collect())
+            ("faults", self.faults().map(|entry| format!("`{}`", entry.name)).collect())
         } else if Feature::COMMANDS.contains(&feature) {
             let commands = Feature::COMMANDS.iter().filter(|command| self.supports(**command));
             ("commands", commands.map(|command| format!("`{}`", command.name())).collect())
@@ -295,14 +309,28 @@ impl From<FaultLimit> for Obstacle {
 
 const HEARTBEATS_ARE_OPAQUE: &str = "a packet does not show whether it is a heartbeat";
 
+/// The limit of every backend but clusters.
+fn needs_a_cluster(effect: Effect) -> Option<FaultLimit> {
+    let why = match effect {
+        Effect::Terminate { .. } => "only the nodes of a cluster get SIGTERM",
+        Effect::Command => "only the nodes of a cluster run scripts",
+        _ => return None,
+    };
+    Some(FaultLimit::Kind { why })
+}
+
 fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
-    let has_port = matches!(effect, Effect::Link(LinkEffect::LoseHeartbeats { port: Some(_), .. }));
-    has_port.then_some(FaultLimit::Setting {
-        key: "port",
-        usage: "with `port`",
-        why: "the machines of a strategy have no ports",
-        hint: "remove `port`: it applies only to services",
-    })
+    match effect {
+        Effect::Link(LinkEffect::LoseHeartbeats { port: Some(_), .. }) => {
+            Some(FaultLimit::Setting {
+                key: "port",
+                usage: "with `port`",
+                why: "the machines of a strategy have no ports",
+                hint: "remove `port`: it applies only to services",
+            })
+        }
+        _ => needs_a_cluster(effect),
+    }
 }
 
 fn service_limit(effect: Effect) -> Option<FaultLimit> {
@@ -320,7 +348,7 @@ fn service_limit(effect: Effect) -> Option<FaultLimit> {
             why: "a process decides for itself when it reads its connections",
             hint: "remove `reads_late`",
         }),
-        _ => None,
+        _ => needs_a_cluster(effect),
     }
 }
 
@@ -337,6 +365,8 @@ fn real_engine_limit(effect: Effect) -> Option<FaultLimit> {
     let why = match effect {
         Effect::Crash { leaves: Left::Written | Left::Synced, .. }
         | Effect::Pause { .. }
+        | Effect::Terminate { .. }
+        | Effect::Command
         | Effect::Link(
             LinkEffect::Cut
             | LinkEffect::Hold
@@ -359,6 +389,41 @@ fn real_engine_limit(effect: Effect) -> Option<FaultLimit> {
     Some(FaultLimit::Kind { why })
 }
 
+fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
+    let why = match effect {
+        Effect::Crash { leaves: Left::Synced, .. } => {
+            "the page cache survives a kill, so a missing fsync would go unnoticed"
+        }
+        Effect::Crash { wire_dies: true, .. } => {
+            return Some(FaultLimit::Setting {
+                key: "wire",
+                usage: "with `wire = \"die\"`",
+                why: "packets that have left a node are delivered",
+                hint: "remove `wire`",
+            });
+        }
+        Effect::Link(LinkEffect::Hold) => {
+            return Some(FaultLimit::Setting {
+                key: "in_flight",
+                usage: "with `in_flight = \"held\"`",
+                why: "the switch drops packets, and TCP retransmits them",
+                hint: "remove `in_flight`",
+            });
+        }
+        Effect::Pause { .. } => return service_limit(effect),
+        Effect::Crash { .. }
+        | Effect::Terminate { .. }
+        | Effect::Command
+        | Effect::Link(LinkEffect::Cut | LinkEffect::Slow { .. } | LinkEffect::Lose { .. }) => {
+            return None;
+        }
+        Effect::Link(LinkEffect::LoseHeartbeats { .. }) => HEARTBEATS_ARE_OPAQUE,
+        Effect::Link(_) => "the switch only drops and delays packets",
+        Effect::Storage(_) | Effect::SlowServices { .. } => return real_engine_limit(effect),
+    };
+    Some(FaultLimit::Kind { why })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -373,7 +438,7 @@ mod tests {
             error(Capabilities::REAL_ENGINES, Feature::Check),
             "`check` is not supported for real engines: it needs deterministic runs; use \
              `aftermath run`, and write limits as `expect`; supported commands: `run`, `replay`, \
-             `search`"
+             `search`, `campaign`"
         );
         let tear = (faults::of(FaultKind::StorageTear).default)();
         assert_eq!(

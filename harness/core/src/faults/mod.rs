@@ -81,6 +81,18 @@ faults! {
     storage_refuse::StorageRefuse
     storage_lose::StorageLose
     storage_tear::StorageTear
+    process_stop::ProcessStop
+    command::Command
+}
+
+impl FaultSettings {
+    /// The script of a `command` fault; `None` for other kinds.
+    pub fn command(&self) -> Option<&str> {
+        match self {
+            FaultSettings::Command(command) => command.run.as_deref(),
+            _ => None,
+        }
+    }
 }
 
 /// One of some values, drawn.
@@ -119,6 +131,13 @@ pub enum Effect {
     },
     Link(LinkEffect),
     Storage(StorageEffect),
+    /// The process gets SIGTERM at the start, and comes back at the end.
+    Terminate {
+        /// The time until SIGKILL follows, ns.
+        grace_ns: Nanos,
+    },
+    /// The script of [`FaultSettings::command`] runs on the node at the start.
+    Command,
 }
 
 impl Effect {
@@ -133,6 +152,7 @@ impl Effect {
             ) => millionths < CERTAIN,
             Effect::Storage(_) | Effect::Crash { .. } => false,
             Effect::Pause { .. } | Effect::SlowServices { .. } => false,
+            Effect::Terminate { .. } | Effect::Command => false,
         }
     }
 
@@ -245,7 +265,7 @@ mod tests {
 
     #[test]
     fn drawn_settings_do_something_and_not_always_the_same() {
-        for entry in ALL {
+        for entry in ALL.iter().filter(|entry| entry.kind != FaultKind::Command) {
             let mut draw = Seed(1).stream("test");
             let drawn: Vec<_> = (0..100).map(|_| (entry.draw)(&mut draw)).collect();
             for settings in &drawn {

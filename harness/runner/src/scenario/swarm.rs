@@ -2,6 +2,7 @@
 
 use super::values::{FaultName, Ticks};
 use crate::faults;
+use crate::hosts::Capabilities;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::Nanos;
 use schemars::JsonSchema;
@@ -55,7 +56,7 @@ impl Swarm {
         let named = |name: &FaultName| faults::ALL.iter().find(|fault| fault.name == name.0);
         match &self.kinds {
             Some(names) => names.iter().filter_map(named).map(|fault| fault.kind).collect(),
-            None => faults::ALL.iter().map(|fault| fault.kind).collect(),
+            None => Capabilities::STRATEGIES.faults().map(|fault| fault.kind).collect(),
         }
     }
 

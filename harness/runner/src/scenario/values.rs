@@ -2,7 +2,7 @@
 //! and by that name [`mistake`] checks a text.
 
 use super::diagnostic::Mistake;
-use crate::faults;
+use crate::hosts::Capabilities;
 pub use crate::units::{Milliseconds, Positive, Share, Span, TIMES, Ticks, Time};
 use aftermath_systems::options::{format_duration, parse_duration, parse_percent};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
@@ -64,7 +64,7 @@ macro_rules! names { ($($Name:ident $what:literal $list:expr;)*) => { $(
 names! {
     StrategyName "a strategy" strategies::ALL;
     PipelineName "a pipeline" pipelines::ALL;
-    FaultName "a fault" faults::ALL;
+    FaultName "a fault" Capabilities::STRATEGIES.faults().collect::<Vec<_>>();
     BugName "a planted bug" planted_bugs::ALL;
     PointName "a protocol point" strategies::amnesia::ENTRY.points().collect::<Vec<_>>();
 }

@@ -3,6 +3,8 @@
 use super::{Case, Engine, Expect, FaultConfig, InputConfig, Kept, Pace};
 use crate::scenario::claims::Claims;
 use aftermath_core::ServiceEntry;
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::workload::Workload;
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeMap;
 
@@ -42,6 +44,10 @@ pub struct ServiceConfig {
     pub pace: Pace,
     /// The faults, in the order of the file.
     pub faults: Vec<FaultConfig>,
+    /// Set if runs are judged by their history. Then `input` is empty.
+    pub workload: Option<Workload>,
+    /// Set if it is a cluster of real processes.
+    pub cluster: Option<ClusterSpec>,
 }
 
 impl ServiceConfig {

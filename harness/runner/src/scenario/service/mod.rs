@@ -173,6 +173,8 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         kept: kept.clone(),
         pace,
         faults: faults.clone(),
+        workload: None,
+        cluster: None,
     };
     let variants = match &engine {
         Some(engine) => engine::variants(engine),

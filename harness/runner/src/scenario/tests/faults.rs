@@ -170,7 +170,7 @@ fn each_mistake_about_links_and_options_has_its_message() {
 
 #[test]
 fn every_fault_of_the_list_can_be_written() {
-    for entry in crate::faults::ALL {
+    for entry in crate::hosts::Capabilities::STRATEGIES.faults() {
         let place = match entry.place {
             crate::faults::Place::Node => "node = \"count/0/1\"",
             crate::faults::Place::Link => "between = [\"count/0/0\", \"count/0/1\"]",

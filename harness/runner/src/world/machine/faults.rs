@@ -73,6 +73,9 @@ impl Machine {
             Effect::SlowServices { times } => self.faults.slow.push((fault, times)),
             Effect::Storage(_) => self.storage.faults.push(fault),
             Effect::Pause { .. } | Effect::Link(_) => {}
+            Effect::Terminate { .. } | Effect::Command => {
+                unreachable!("the reader rejects the faults of clusters for strategies")
+            }
         }
         if let Some(at) = healed {
             self.schedule_for_any(at, WorkClass::Fault, Work::EndFault { fault });
