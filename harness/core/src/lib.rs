@@ -8,6 +8,7 @@ pub mod capabilities;
 pub mod claims;
 pub mod cluster;
 pub mod faults;
+pub mod final_phase;
 pub mod hosts;
 mod injection;
 mod registry;
