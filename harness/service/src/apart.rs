@@ -13,6 +13,9 @@
 //! [`Service::new`]: crate::Service::new
 
 use aftermath_core::hosts::{HostsPlan, NoRun, Seen};
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use std::cell::Cell;
 use std::ffi::OsString;
 use std::io::{Read, Write};
@@ -27,6 +30,33 @@ const ONE_SEED: &str = "AFTERMATH_SEED";
 
 /// Stands between the output of the service and the answer.
 const ANSWER: &[u8] = b"\naftermath run:";
+
+/// The run that a process is asked for.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Request {
+    /// Its result is a [`Seen`].
+    Inputs(HostsPlan),
+    /// Its result is a [`Recorded`].
+    Workload(WorkloadPlan),
+}
+
+/// The result of a run.
+pub(crate) trait RunResult: Serialize + DeserializeOwned + Send + 'static {
+    /// The result of a run that the harness could not make.
+    fn impossible(why: String) -> Self;
+}
+
+impl RunResult for Seen {
+    fn impossible(why: String) -> Seen {
+        Seen::impossible(why)
+    }
+}
+
+impl RunResult for Recorded {
+    fn impossible(why: String) -> Recorded {
+        Recorded { impossible: Some(why), ..Recorded::default() }
+    }
+}
 
 /// The way of a new process to a service.
 #[derive(Debug)]
@@ -54,7 +84,7 @@ impl Way {
     }
 
     /// The run that this process is asked for, if it is one of this service.
-    pub fn asked(&self) -> Option<HostsPlan> {
+    pub fn asked(&self) -> Option<Request> {
         if std::env::var(ASKED).ok()? != self.service {
             return None;
         }
@@ -67,26 +97,28 @@ impl Way {
     ///
     /// # Errors
     /// Returns an error if the child process exits without a result, or reports an error.
-    pub fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+    pub fn run<T: RunResult>(&self, request: &Request) -> Result<T, NoRun> {
         if let Ok(asked) = std::env::var(ASKED) {
-            answer(&Err(NoRun::from(format!(
+            answer::<T>(&Err(NoRun::from(format!(
                 "the process for a run of service {asked} cannot reach it, because service {} runs \
                  first. Describe all services of a test before the first of them runs",
                 self.service
             ))));
         }
-        let output = match self.start(plan) {
+        let output = match self.start(request) {
             Ok(output) => output,
             Err(error) => {
-                return Ok(Seen::impossible(format!(
-                    "cannot start a process for the run: {error}"
-                )));
+                return Ok(T::impossible(format!("cannot start a process for the run: {error}")));
             }
         };
         let end = output.stdout.windows(ANSWER.len()).position(|bytes| bytes == ANSWER);
         if std::env::var_os(ONE_SEED).is_some() {
-            let faults = if plan.faults.is_empty() { "without" } else { "with" };
-            println!("--- {}, seed {}, {faults} faults:", self.service, plan.seed);
+            let (seed, faults) = match request {
+                Request::Inputs(plan) => (plan.seed, &plan.faults),
+                Request::Workload(plan) => (plan.seed, &plan.faults),
+            };
+            let faults = if faults.is_empty() { "without" } else { "with" };
+            println!("--- {}, seed {seed}, {faults} faults:", self.service);
             println!(
                 "{}",
                 text(&output.stdout[..end.unwrap_or(output.stdout.len())], &output.stderr)
@@ -103,7 +135,7 @@ impl Way {
         }
     }
 
-    fn start(&self, plan: &HostsPlan) -> std::io::Result<Output> {
+    fn start(&self, request: &Request) -> std::io::Result<Output> {
         let mut process = Command::new(std::env::current_exe()?)
             .args(&self.arguments)
             .env(ASKED, &self.service)
@@ -114,7 +146,7 @@ impl Way {
             .stderr(Stdio::piped())
             .spawn()?;
         let mut stdin = process.stdin.take().expect("it was asked for");
-        let plan = postcard::to_allocvec(plan).expect("plain values can be written");
+        let plan = postcard::to_allocvec(request).expect("plain values can be written");
         // Beside reading, since the process may print before it reads.
         thread::scope(|scope| {
             scope.spawn(move || stdin.write_all(&plan));
@@ -124,7 +156,7 @@ impl Way {
 }
 
 /// Tells the process that asked for a run how it went, and ends.
-pub(crate) fn answer(seen: &Result<Seen, NoRun>) -> ! {
+pub(crate) fn answer<T: RunResult>(seen: &Result<T, NoRun>) -> ! {
     let seen = postcard::to_allocvec(seen).expect("plain values can be written");
     let mut out = std::io::stdout().lock();
     let told = out.write_all(ANSWER).and_then(|()| out.write_all(&seen)).and_then(|()| out.flush());

@@ -1,8 +1,8 @@
 //! Runs ordinary tokio services in a simulated network and on simulated disks, under faults.
 //!
 //! A [`System`] declares the hosts of a service, the client that sends inputs, and the sink that
-//! observes outputs. The service takes its sockets from [`net`] and its files from [`fs`]; outside
-//! a simulated run these are tokio's.
+//! observes outputs; or, in place of those two, the clients of a workload. The service takes its
+//! sockets from [`net`] and its files from [`fs`]; outside a simulated run these are tokio's.
 //!
 //! ```
 //! use aftermath_service::net::{TcpListener, TcpStream};
@@ -44,6 +44,7 @@
 #![warn(missing_docs)]
 
 mod apart;
+mod client;
 mod difference;
 mod disk;
 pub mod fs;
@@ -56,6 +57,7 @@ mod service;
 mod system;
 mod watch;
 
+pub use client::ClientError;
 pub use log::{Answers, Input, Inputs, Sink};
 pub use service::Service;
 pub use system::{Host, System};

@@ -1,10 +1,11 @@
 //! Runs a service, each time in a new subprocess.
 
-use crate::apart::{self, Way};
+use crate::apart::{self, Request, RunResult, Way};
 use crate::difference::difference;
 use crate::watch::Progress;
 use crate::{System, panics, run};
 use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen};
+use aftermath_core::workload::{Recorded, WorkloadPlan};
 use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
@@ -27,16 +28,31 @@ impl Service {
     /// before the first of them runs.
     pub fn new(name: &str, describe: impl Fn(&mut System) + Send + Sync + 'static) -> Service {
         let way = Way::here(name);
-        if let Some(plan) = way.asked() {
-            apart::answer(&run_here(describe, plan, PATIENCE_S));
+        match way.asked() {
+            None => Service { way },
+            Some(Request::Inputs(plan)) => {
+                let (variant, seed) = (plan.variant.clone(), plan.seed);
+                let run =
+                    move |progress: &_| run::run(described(describe, variant), plan, progress);
+                apart::answer(&run_here(seed, PATIENCE_S, run))
+            }
+            Some(Request::Workload(plan)) => {
+                let (variant, seed) = (plan.variant.clone(), plan.seed);
+                let run =
+                    move |progress: &_| run::record(described(describe, variant), plan, progress);
+                apart::answer(&run_here(seed, PATIENCE_S, run))
+            }
         }
-        Service { way }
     }
 }
 
 impl Hosts for Service {
     fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
-        self.way.run(plan)
+        self.way.run(&Request::Inputs(plan.clone()))
+    }
+
+    fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
+        self.way.run(&Request::Workload(plan.clone()))
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -48,22 +64,26 @@ impl Hosts for Service {
     }
 }
 
+fn described(describe: impl Fn(&mut System), variant: String) -> System {
+    let mut system = System { variant, ..System::default() };
+    describe(&mut system);
+    system
+}
+
 /// Makes a run in a new thread of this process, and watches it.
-fn run_here(
-    describe: impl Fn(&mut System) + Send + 'static,
-    plan: HostsPlan,
+fn run_here<T: RunResult>(
+    seed: u64,
     patience_s: u64,
-) -> Result<Seen, NoRun> {
+    run: impl FnOnce(&Progress) -> Result<T, NoRun> + Send + 'static,
+) -> Result<T, NoRun> {
     panics::listen();
     let progress = Arc::new(Progress::default());
     let (tell, told) = channel();
     let of_run = Arc::clone(&progress);
     let run = move || {
         // First of all: the thread draws the keys of its hash tables once.
-        aftermath_still::begin(plan.seed);
-        let mut system = System { variant: plan.variant.clone(), ..System::default() };
-        describe(&mut system);
-        let seen = run::run(system, plan, &of_run);
+        aftermath_still::begin(seed);
+        let seen = run(&of_run);
         // Nobody listens any more if it took too long.
         let _ = tell.send(seen);
     };
@@ -71,7 +91,7 @@ fn run_here(
     let run = match builder.spawn(run) {
         Ok(run) => run,
         Err(error) => {
-            return Ok(Seen::impossible(format!("cannot spawn the thread of a run: {error}")));
+            return Ok(T::impossible(format!("cannot spawn the thread of a run: {error}")));
         }
     };
     let mut turns = 0;
@@ -119,7 +139,8 @@ mod tests {
             default_drain: false,
             longest_ns: 1_000_000_000,
         };
-        let told = run_here(describe, plan, 1).expect_err("the run never ends");
+        let run = move |progress: &_| run::run(described(describe, String::new()), plan, progress);
+        let told = run_here(7, 1, run).expect_err("the run never ends");
         assert!(
             told.to_string().starts_with("host `a` has run for 1 s without yielding, at 3"),
             "{told}"

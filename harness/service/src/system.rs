@@ -1,6 +1,8 @@
-//! The description of a system: hosts, a client and a sink.
+//! The description of a system: hosts, and either a client and a sink, or the clients of a workload.
 
+use crate::client::{ClientError, Group};
 use crate::log::{Input, Inputs, Log, Sink};
+use aftermath_core::check::{Call, Value};
 use std::any::{Any, TypeId};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -15,7 +17,7 @@ pub(crate) type Main = Box<dyn Fn(Host) -> Task>;
 pub(crate) type Client = Box<dyn FnOnce(Inputs) -> Task>;
 pub(crate) type Watch = Box<dyn FnOnce(Sink) -> Task>;
 
-/// The hosts, client and sink of one run. The closure that describes them is called once per run,
+/// The hosts, clients and sink of one run. The closure that describes them is called once per run,
 /// so a value created in the closure belongs to that run alone.
 #[derive(Default)]
 pub struct System {
@@ -23,6 +25,7 @@ pub struct System {
     pub(crate) hosts: Vec<(String, Main)>,
     pub(crate) source: Option<(String, Client)>,
     pub(crate) sink: Option<(String, Watch)>,
+    pub(crate) clients: Vec<Group>,
 }
 
 impl System {
@@ -118,6 +121,43 @@ impl System {
         self.sink = Some((name.to_string(), Box::new(move |sink| boxed(watch(sink)))));
         self
     }
+
+    /// Adds `count` clients that perform the calls of a workload, in place of a source and a sink.
+    /// Each has its own host, named `name` with a number from 1, and one call in flight at a time.
+    ///
+    /// `create` gets the client's index, from 0, and returns its function, which may own a
+    /// connection. After a timeout or another unknown outcome, that function is dropped and
+    /// `create` is called again, so a late response is never taken for that of the next call.
+    ///
+    /// ```
+    /// # use aftermath_core::check::Value;
+    /// # use aftermath_service::{ClientError, System, net::TcpStream};
+    /// # use tokio::io::AsyncReadExt;
+    /// # fn describe(system: &mut System) {
+    /// system.clients("client", 3, |index| {
+    ///     let (node, mut connection) = (["a:7000", "b:7000"][index % 2], None);
+    ///     async move |_generate| {
+    ///         let stream = match &mut connection {
+    ///             Some(stream) => stream,
+    ///             none => none.insert(TcpStream::connect(node).await.map_err(ClientError::fail)?),
+    ///         };
+    ///         Ok(Value::from(stream.read_u64().await?))
+    ///     }
+    /// });
+    /// # }
+    /// ```
+    pub fn clients<C>(
+        &mut self,
+        name: &str,
+        count: usize,
+        create: impl Fn(usize) -> C + 'static,
+    ) -> &mut System
+    where
+        C: AsyncFnMut(Call) -> Result<Value, ClientError> + 'static,
+    {
+        self.clients.push(Group::new(name, count, create));
+        self
+    }
 }
 
 fn boxed<E: Debug>(task: impl Future<Output = Result<(), E>> + 'static) -> Task {
@@ -126,11 +166,18 @@ fn boxed<E: Debug>(task: impl Future<Output = Result<(), E>> + 'static) -> Task 
 
 pub(crate) type Kept = Arc<Mutex<BTreeMap<TypeId, Box<dyn Any + Send>>>>;
 
+/// Whether a process leads; `None` until it says so.
+pub(crate) type Leads = Arc<Mutex<Option<bool>>>;
+
+/// The name of the current leader in faults, and of the mark that a new leader sets.
+pub(crate) const LEADER: &str = "leader";
+
 /// The machine on which a process runs.
 #[derive(Clone)]
 pub struct Host {
     pub(crate) name: Arc<str>,
     pub(crate) kept: Kept,
+    pub(crate) leads: Leads,
     pub(crate) log: Log,
 }
 
@@ -162,5 +209,17 @@ impl Host {
     /// the host that set a mark last, or begin when a mark is set.
     pub fn mark(&self, name: &str) {
         self.log.mark(&self.name, name);
+    }
+
+    /// Reports whether this process leads. Faults can then target `"leader"` and `"follower"`, and
+    /// a workload with `single_leader` checks that no two hosts lead at the same time.
+    ///
+    /// Leadership ends with the process, and does not count while the process is paused. Becoming
+    /// the leader also sets the [mark](Self::mark) `"leader"`.
+    pub fn set_leader(&self, leads: bool) {
+        let led = self.leads.lock().expect("no panic while it was locked").replace(leads);
+        if leads && led != Some(true) {
+            self.mark(LEADER);
+        }
     }
 }

@@ -7,6 +7,8 @@
 //! - If the scenario sets `drain_within`, the run ends when it is quiet. The late phase only looks
 //!   ahead, to report missing outputs that would still have come as pending instead of lost.
 //!
+//! A workload decides itself when its run ends, and has late phases while it waits between calls.
+//!
 //! The last late phase is cut from the result, so idle heartbeats do not count as overhead.
 
 use super::fault::Fault;
@@ -18,7 +20,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// How long the world waits for a duplicate: a back-off of one minute, and a margin.
-const DUPLICATE_WAIT_MS: u64 = 65_000;
+pub(super) const DUPLICATE_WAIT_MS: u64 = 65_000;
 /// How long it waits for a missing output: the two minutes of a TCP timeout, and a margin.
 const MISSING_WAIT_MS: u64 = 130_000;
 /// In the late phase timers fire up to this late, so that an idle host needs fewer turns.
@@ -54,6 +56,22 @@ impl Drain {
         self.late.is_some()
     }
 
+    /// Counts the quiet time from this ms.
+    pub fn wait_from(&mut self, now: u64) {
+        self.active_at = now;
+    }
+
+    /// Ends the late phase, so that timers fire on time.
+    pub fn be_exact(&mut self) {
+        self.late = None;
+    }
+
+    fn begin_late(&mut self, now: u64, wait_ms: u64, packets: &[Packet], hosts: usize) {
+        self.late = Some(LatePhase { from_ms: now, wait_ms });
+        let quiet = self.active_at..now;
+        self.slack_ms = (0..hosts).map(|host| timer_slack(packets, host, &quiet)).collect();
+    }
+
     /// How many more ms a host can go without a turn.
     pub fn may_skip(&self, host: usize, machine: &Machine) -> u64 {
         if self.is_late() && !machine.has_packets {
@@ -85,14 +103,29 @@ impl World<'_> {
         self.drain.is_late() && !self.plan.default_drain
     }
 
-    pub(super) fn is_over(&mut self) -> bool {
-        let looks_ahead = self.looks_ahead();
-        let (mut log, drain) = (self.log.lock(), &mut self.drain);
-        let awaited = !log.all_answered()
-            || self.faults.iter().any(Fault::is_on)
+    /// Whether a fault, a restart or a retransmission is not over yet.
+    fn is_recovering(&self) -> bool {
+        self.faults.iter().any(Fault::is_on)
             || self.machines.iter().any(|machine| machine.restart_at.is_some())
             || self.now < self.repaired_at.max(self.wire.late_until)
-            || strike::awaited(&self.faults);
+            || strike::awaited(&self.faults)
+    }
+
+    /// Begins a late phase of a workload, once the world has been quiet for long enough.
+    pub(super) fn relax(&mut self) {
+        if self.is_recovering() {
+            self.drain.wait_from(self.now);
+            self.drain.be_exact();
+        } else if !self.drain.is_late() && self.now - self.drain.active_at >= ms(self.plan.quiet_ns)
+        {
+            self.drain.begin_late(self.now, 0, &self.packets, self.machines.len());
+        }
+    }
+
+    pub(super) fn is_over(&mut self) -> bool {
+        let (looks_ahead, is_recovering) = (self.looks_ahead(), self.is_recovering());
+        let (mut log, drain) = (self.log.lock(), &mut self.drain);
+        let awaited = !log.all_answered() || is_recovering;
         for output in &log.outputs[drain.outputs..] {
             if let Some(has_output @ false) = drain.has_output.get_mut(output.input as usize) {
                 (*has_output, drain.progress_at) = (true, self.now);
@@ -116,10 +149,7 @@ impl World<'_> {
                 }
                 (false, false) => 0,
             };
-            drain.late = Some(LatePhase { from_ms: self.now, wait_ms });
-            let hosts = 0..self.machines.len();
-            let quiet = drain.active_at..self.now;
-            drain.slack_ms = hosts.map(|host| timer_slack(&self.packets, host, &quiet)).collect();
+            drain.begin_late(self.now, wait_ms, &self.packets, self.machines.len());
         }
         // Only a system that repeats outputs for ever gets this far.
         let limit = ms(self.plan.longest_ns).max(drain.progress_at + quiet) + MISSING_WAIT_MS;

@@ -1,6 +1,8 @@
 //! A fault during a run: when it is on, the hosts and links that it hits, and its effects.
 
+use super::machine::Role;
 use super::ms;
+use super::targets::Targets;
 use aftermath_core::faults::{self, Effect, LinkEffect, Place};
 use aftermath_core::hosts::{
     Capabilities, Feature, HostAt, HostFault, HostMark, HostPlace, Struck,
@@ -33,7 +35,7 @@ enum State {
 impl Fault {
     /// # Errors
     /// When a service cannot have this fault, or its place is not in the system.
-    pub fn new(fault: &HostFault, hosts: &[String]) -> Result<Fault, String> {
+    pub(super) fn new(fault: &HostFault, targets: &Targets) -> Result<Fault, String> {
         let (effect, entry) = (fault.settings.effect(), faults::of(fault.settings.kind()));
         let name = entry.name;
         let feature = Feature::fault(&fault.settings);
@@ -43,40 +45,47 @@ impl Fault {
             let place = if is_link { "a host" } else { "the link between hosts" };
             return Err(format!("`{name}` applies to {place}: change its target"));
         }
-        let number = |host: &String| {
-            let found = hosts.iter().position(|known| known == host);
-            let hosts = hosts.join(", ");
-            found.ok_or_else(|| format!("`{name}` targets `{host}`, but the hosts are {hosts}"))
+        let unknown = |host: &str| {
+            let hosts: Vec<&str> = targets.machines.iter().map(|machine| &*machine.name).collect();
+            format!("`{name}` targets `{host}`, but the hosts are {}", hosts.join(", "))
         };
-        let numbers = |hosts: &[String]| hosts.iter().map(number).collect::<Result<Vec<_>, _>>();
         let place = match &fault.place {
-            HostPlace::Host(host) => Some(Hit::Host(number(host)?)),
+            HostPlace::Host(host) => {
+                let found = targets.machines.iter().position(|machine| *machine.name == **host);
+                Some(Hit::Host(found.ok_or_else(|| unknown(host))?))
+            }
             HostPlace::Marked(_) => None,
-            HostPlace::Link { from, to, both_ways } => {
-                Some(Hit::Link { from: numbers(from)?, to: numbers(to)?, both_ways: *both_ways })
+            HostPlace::Link { from, to, .. } => {
+                if let Some(end) = from.iter().chain(to).find(|end| !targets.is_link_end(end)) {
+                    return Err(unknown(end));
+                }
+                if [from, to].iter().all(|side| side.iter().any(|end| targets.means_others(end))) {
+                    return Err(format!("`{name}` has `others` on both sides: name hosts on one"));
+                }
+                resolve(&fault.place, targets)
             }
         };
-        if let (Some(Hit::Host(host)), Effect::Crash { .. }) = (&place, effect)
-            && *host + 2 >= hosts.len()
-        {
-            return Err(format!(
-                "`{name}` targets `{}`, which sends the inputs or records the outputs, so nothing \
-                 could be judged; target a host of the service",
-                hosts[*host]
-            ));
+        if let (Some(Hit::Host(host)), Effect::Crash { .. }) = (&place, effect) {
+            let machine = &targets.machines[*host];
+            let job = match machine.role {
+                Role::Node => None,
+                Role::Source | Role::Sink => Some("sends the inputs or records the outputs"),
+                Role::Client(_) => Some("records the history"),
+            };
+            if let Some(job) = job {
+                return Err(format!(
+                    "`{name}` targets `{}`, which {job}, so nothing could be judged; target a host \
+                     of the service",
+                    machine.name
+                ));
+            }
         }
         let (written, state, effects) = (fault.clone(), State::Waiting, Vec::new());
         Ok(Fault { effect, written, place, state, effects })
     }
 
     /// Whether it begins at this ms. `before` is the start of the fault before it.
-    pub fn begins(
-        &mut self,
-        now: u64,
-        before: Option<u64>,
-        marks: &[HostMark],
-        hosts: &[String],
-    ) -> bool {
+    pub(super) fn begins(&mut self, now: u64, before: Option<u64>, targets: &Targets) -> bool {
         if self.state != State::Waiting {
             return false;
         }
@@ -87,13 +96,11 @@ impl Fault {
                 let counts = |mark: &&HostMark| {
                     mark.name == *name && host.as_ref().is_none_or(|host| *host == mark.host)
                 };
-                marks.iter().filter(counts).count() as u64 >= *nth
+                targets.marks.iter().filter(counts).count() as u64 >= *nth
             }
         };
-        if let (true, HostPlace::Marked(name)) = (due, &self.written.place) {
-            let last = marks.iter().rfind(|mark| mark.name == *name);
-            let host = last.and_then(|mark| hosts.iter().position(|host| *host == mark.host));
-            self.place = host.map(Hit::Host);
+        if due && self.place.is_none() {
+            self.place = resolve(&self.written.place, targets);
         }
         let begins = due && self.place.is_some();
         if begins {
@@ -132,6 +139,29 @@ impl Fault {
             HostAt::Mark { .. } => false,
         };
         self.state != State::Waiting || due && self.place.is_some()
+    }
+
+    /// When it began, or is expected to. `before` is the same for the fault before it.
+    pub fn expected_start(&self, before: Option<u64>) -> Option<u64> {
+        self.started().or(match self.written.at {
+            HostAt::Instant(at) => Some(ms(at)),
+            HostAt::After(wait) => before.map(|before| before + ms(wait)),
+            HostAt::Mark { .. } => None,
+        })
+    }
+
+    /// When it ended or will end, if that is known.
+    pub fn known_end(&self) -> Option<u64> {
+        match self.state {
+            State::Waiting => None,
+            State::On(_, until) => until,
+            State::Over(_, until) => Some(until),
+        }
+    }
+
+    /// Whether it has begun, on this host or one of its links.
+    pub fn has_hit(&self, host: usize) -> bool {
+        self.started().is_some() && self.hosts().contains(&host)
     }
 
     /// Whether it is on and has an end of its own.
@@ -194,11 +224,18 @@ impl Fault {
     }
 
     pub fn struck(&self, hosts: &[String]) -> Struck {
+        let names = |side: &[usize]| side.iter().map(|host| hosts[*host].clone()).collect();
+        let link = |from: Vec<String>, to: Vec<String>, both_ways: bool| {
+            let arrow = if both_ways { "<->" } else { "->" };
+            format!("{} {arrow} {}", from.join(", "), to.join(", "))
+        };
         let place = match (&self.place, &self.written.place) {
             (Some(Hit::Host(host)), _) => hosts[*host].clone(),
+            (Some(Hit::Link { from, to, both_ways }), _) => {
+                link(names(from), names(to), *both_ways)
+            }
             (_, HostPlace::Link { from, to, both_ways }) => {
-                let arrow = if *both_ways { "<->" } else { "->" };
-                format!("{} {arrow} {}", from.join(", "), to.join(", "))
+                link(from.clone(), to.clone(), *both_ways)
             }
             (_, HostPlace::Marked(place) | HostPlace::Host(place)) => place.clone(),
         };
@@ -216,6 +253,18 @@ impl Fault {
             until: until * MILLISECOND,
             place,
             effects: self.effects.iter().map(told).collect(),
+        }
+    }
+}
+
+/// The hosts that a place stands for now, if there are any.
+fn resolve(place: &HostPlace, targets: &Targets) -> Option<Hit> {
+    match place {
+        HostPlace::Host(name) => targets.named(name).first().copied().map(Hit::Host),
+        HostPlace::Marked(name) => targets.marked(name).map(Hit::Host),
+        HostPlace::Link { from, to, both_ways } => {
+            let [from, to] = targets.link(from, to)?;
+            Some(Hit::Link { from, to, both_ways: *both_ways })
         }
     }
 }

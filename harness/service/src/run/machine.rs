@@ -4,7 +4,7 @@ use crate::disk::Disk;
 use crate::kernel::Kernel;
 use crate::log::Log;
 use crate::panics;
-use crate::system::{Host, Kept, Main, Task};
+use crate::system::{Host, Kept, Leads, Main, Task};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
@@ -16,13 +16,26 @@ const MILLISECOND: Duration = Duration::from_millis(1);
 /// The result of `main`, or its panic.
 pub(crate) type End = Result<Result<(), String>, JoinError>;
 
+/// What a host is for.
+#[derive(PartialEq, Eq)]
+pub(crate) enum Role {
+    /// A host of the service.
+    Node,
+    Source,
+    Sink,
+    /// A client of a workload, with the name of its group.
+    Client(String),
+}
+
 pub(crate) struct Machine {
     pub name: Arc<str>,
+    pub role: Role,
     pub kernel: Kernel,
     pub disk: Disk,
     main: Main,
     process: Option<Process>,
     kept: Kept,
+    leads: Leads,
     /// Milliseconds that its process has missed.
     pub missed: u64,
     /// Whether a packet has arrived since the last turn of its process.
@@ -38,14 +51,16 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    pub fn new(name: &str, kernel: Kernel, main: Main, seed: u64) -> Machine {
+    pub fn new(name: &str, role: Role, kernel: Kernel, main: Main, seed: u64) -> Machine {
         Machine {
             name: name.into(),
+            role,
             kernel,
             disk: Disk::new(seed, name),
             main,
             process: None,
             kept: Kept::default(),
+            leads: Leads::default(),
             missed: 0,
             has_packets: false,
             silent: false,
@@ -59,11 +74,17 @@ impl Machine {
         self.process.is_some()
     }
 
+    /// Whether its process leads; `None` if it has not said so.
+    pub fn leads(&self) -> Option<bool> {
+        *self.leads.lock().expect("no panic while it was locked")
+    }
+
     /// Starts its process.
     pub fn start(&mut self, log: &Log, now: Duration) {
         let _here = (self.kernel.enter(), self.disk.enter(now));
         let (name, kept) = (Arc::clone(&self.name), Arc::clone(&self.kept));
-        let host = Host { name, kept, log: log.clone() };
+        self.leads = Leads::default();
+        let host = Host { name, kept, leads: Arc::clone(&self.leads), log: log.clone() };
         (self.missed, self.silent) = (0, false);
         self.process = Some(Process::start(|| (self.main)(host)));
     }

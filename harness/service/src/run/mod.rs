@@ -5,13 +5,19 @@
 //! and the packets that it has sent go on their way. So a process can be dropped or left out, and a
 //! packet can be late, while the sockets behave as those of any TCP.
 
+mod clients;
 mod drain;
 mod fault;
+mod leaders;
 mod machine;
 mod order;
 mod strike;
 mod supervisor;
+mod targets;
 mod wire;
+mod workload;
+
+pub(crate) use workload::record;
 
 use crate::kernel::{Kernel, Names};
 use crate::log::{Inputs, Log};
@@ -20,14 +26,17 @@ use crate::watch::Progress;
 use crate::{Sink, System, panics};
 use aftermath_core::hosts::{HostEnd, HostsPlan, NoRun, Packet, Seen, Sent};
 use aftermath_core::seed::Seed;
+use aftermath_core::workload::Event;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use drain::Drain;
 use fault::Fault;
-use machine::Machine;
+use leaders::Leaders;
+use machine::{Machine, Role};
 use std::cell::Cell;
 use std::mem::ManuallyDrop;
 use std::sync::Arc;
 use std::time::Duration;
+use targets::Targets;
 use wire::Wire;
 
 /// Whole milliseconds, rounded up: the world knows no shorter time.
@@ -41,8 +50,19 @@ fn ms(time: Nanos) -> u64 {
 /// When the system or the plan cannot be run, or the run tells nothing of the service: what is
 /// wrong, and the hint.
 pub(crate) fn run(system: System, plan: HostsPlan, progress: &Progress) -> Result<Seen, NoRun> {
+    if !system.clients.is_empty() {
+        return Err("the system has clients, but the scenario has no workload for them: call \
+                    `.workload(Model::Set)`, or add `[workload]` to the file"
+            .into());
+    }
+    let missing = |what| format!("the system has no {what}: call `system.{what}(…)`");
+    let (source, client): (_, Client) = system.source.ok_or_else(|| missing("source"))?;
+    let (sink, watch): (_, Watch) = system.sink.ok_or_else(|| missing("sink"))?;
+    let mut hosts = nodes(system.hosts);
+    hosts.push((source, Role::Source, once(|log| client(Inputs::new(log.clone())))));
+    hosts.push((sink, Role::Sink, once(|log| watch(Sink(log.clone())))));
     // The process ends with the run, so nothing has to be taken down.
-    let mut world = ManuallyDrop::new(World::new(system, plan, progress)?);
+    let mut world = ManuallyDrop::new(World::new(hosts, plan, progress)?);
     while !world.is_over() {
         world.skip_idle_time();
         world.step()?;
@@ -54,20 +74,33 @@ struct World<'p> {
     plan: Arc<HostsPlan>,
     progress: &'p Progress,
     log: Log,
-    /// Hosts of the service, then its client, then its sink.
+    /// Hosts of the service, then its source and its sink, or its clients.
     machines: Vec<Machine>,
     names: Vec<String>,
     addresses: Arc<Names>,
     wire: Wire,
     faults: Vec<Fault>,
     packets: Vec<Packet>,
+    /// Faults without a duration last at least until this ms.
+    load_until: u64,
+    /// Whether faults may still begin.
+    starts_faults: bool,
     ended: Vec<HostEnd>,
+    /// The exits after which the supervisor started a host again.
+    restarts: Vec<Event>,
+    leaders: Leaders,
     now: u64,
     drain: Drain,
     /// By then TCP has repeated or probed for all packets that the faults so far have taken away.
     repaired_at: u64,
     /// When and how the sink returned, if it did after a fault.
     sink_exit: Option<(Nanos, String)>,
+}
+
+type HostSpec = (String, Role, Main);
+
+fn nodes(hosts: Vec<(String, Main)>) -> Vec<HostSpec> {
+    hosts.into_iter().map(|(name, main)| (name, Role::Node, main)).collect()
 }
 
 /// `main` of a host that never starts again.
@@ -77,23 +110,21 @@ fn once(main: impl FnOnce(&Log) -> crate::system::Task + 'static) -> Main {
 }
 
 impl<'p> World<'p> {
-    fn new(system: System, plan: HostsPlan, progress: &'p Progress) -> Result<World<'p>, String> {
-        let missing = |what| format!("the system has no {what}: call `system.{what}(…)`");
-        let (source, client): (_, Client) = system.source.ok_or_else(|| missing("source"))?;
-        let (sink, watch): (_, Watch) = system.sink.ok_or_else(|| missing("sink"))?;
-        let mut hosts = system.hosts;
-        hosts.push((source, once(|log| client(Inputs::new(log.clone())))));
-        hosts.push((sink, once(|log| watch(Sink(log.clone())))));
-        let names: Vec<String> = hosts.iter().map(|(name, _)| name.clone()).collect();
+    fn new(
+        hosts: Vec<HostSpec>,
+        plan: HostsPlan,
+        progress: &'p Progress,
+    ) -> Result<World<'p>, String> {
+        let names: Vec<String> = hosts.iter().map(|(name, ..)| name.clone()).collect();
         let addresses = Arc::new(Names::new(&names)?);
         progress.begin(names.clone());
-        let faults = plan.faults.iter().map(|fault| Fault::new(fault, &names));
-        let faults = faults.collect::<Result<Vec<_>, _>>()?;
-
-        let machines = hosts.into_iter().enumerate().map(|(host, (name, main))| {
-            Machine::new(&name, Kernel::new(host, Arc::clone(&addresses)), main, plan.seed)
+        let machines = hosts.into_iter().enumerate().map(|(host, (name, role, main))| {
+            Machine::new(&name, role, Kernel::new(host, Arc::clone(&addresses)), main, plan.seed)
         });
-        let machines = machines.collect();
+        let (machines, leaders): (Vec<_>, _) = (machines.collect(), Leaders::default());
+        let targets = Targets { machines: &machines, marks: &[], leaders: &leaders };
+        let faults = plan.faults.iter().map(|fault| Fault::new(fault, &targets));
+        let faults = faults.collect::<Result<Vec<_>, _>>()?;
         let (seed, inputs) = (Seed(plan.seed), plan.inputs.len());
         let plan = Arc::new(plan);
         let mut world = World {
@@ -106,7 +137,11 @@ impl<'p> World<'p> {
             faults,
             // About as many as a connection for each input makes.
             packets: Vec::with_capacity(10 * inputs),
+            load_until: plan.inputs.last().map_or(0, |input| ms(input.due)),
+            starts_faults: true,
             ended: Vec::new(),
+            restarts: Vec::new(),
+            leaders,
             now: 0,
             drain: Drain::new(inputs),
             repaired_at: 0,
@@ -167,6 +202,9 @@ impl<'p> World<'p> {
             return Ok(());
         }
         let ended = machine.turn(now);
+        if let Some(leads) = machine.leads() {
+            self.leaders.observe(host, &machine.name, leads, self.now);
+        }
         let mut panics = panics::take();
         self.check_calls(host, &panics)?;
         let end = match ended {
@@ -218,7 +256,7 @@ impl<'p> World<'p> {
     }
 
     fn finish(&mut self) -> Seen {
-        (0..self.faults.len()).for_each(|fault| self.collect_effects(fault));
+        let faults = self.injected_faults();
         let mut log = self.log.lock();
         let drained = log.all_answered();
         let sent = std::mem::take(&mut log.sent).into_iter();
@@ -227,7 +265,7 @@ impl<'p> World<'p> {
             computer: None,
             sent: sent.map(|sent| sent.unwrap_or(Sent::Unanswered)).collect(),
             outputs: std::mem::take(&mut log.outputs),
-            faults: self.faults.iter().map(|fault| fault.struck(&self.names)).collect(),
+            faults,
             ended: std::mem::take(&mut self.ended),
             marks: std::mem::take(&mut log.marks),
             packets: std::mem::take(&mut self.packets),

@@ -2,10 +2,12 @@
 
 use super::World;
 use super::fault::Fault;
-use super::ms;
+use super::machine::Role;
+use super::targets::Targets;
 use crate::kernel::{PROBE_AFTER, Packet};
 use crate::log::Again;
 use aftermath_core::faults::{Effect, Left, LinkEffect};
+use aftermath_core::hosts::Struck;
 use std::collections::BTreeSet;
 
 /// Whether a fault is sure to begin or to end, so that the run has to wait for it.
@@ -20,19 +22,42 @@ pub(super) fn awaited(faults: &[Fault]) -> bool {
 impl World<'_> {
     pub(super) fn begin_and_end_faults(&mut self) {
         for number in 0..self.faults.len() {
-            let last_due = self.plan.inputs.last().map_or(0, |input| ms(input.due));
-            let rest_is_over = last_due <= self.now && !awaited(&self.faults);
+            let rest_is_over = self.load_until <= self.now && !awaited(&self.faults);
             if self.faults[number].ends(self.now, rest_is_over) {
                 self.end(number);
             }
             let before = number.checked_sub(1).and_then(|before| self.faults[before].started());
             let log = self.log.lock();
-            let begins = self.faults[number].begins(self.now, before, &log.marks, &self.names);
+            let targets =
+                Targets { machines: &self.machines, marks: &log.marks, leaders: &self.leaders };
+            let begins =
+                self.starts_faults && self.faults[number].begins(self.now, before, &targets);
             drop(log);
             if begins {
                 self.begin(number);
             }
         }
+    }
+
+    /// The last ms in which a fault began or ended, or is expected to.
+    pub(super) fn last_fault_event(&self) -> Option<u64> {
+        let mut start = None;
+        let events = self.faults.iter().filter_map(|fault| {
+            start = fault.expected_start(start);
+            fault.known_end().or(start)
+        });
+        events.max()
+    }
+
+    /// Ends the faults that have no duration in the next step, and starts no more.
+    pub(super) fn end_faults(&mut self) {
+        (self.load_until, self.starts_faults) = (self.now, false);
+    }
+
+    /// All faults as they were injected, with their effects.
+    pub(super) fn injected_faults(&mut self) -> Vec<Struck> {
+        (0..self.faults.len()).for_each(|fault| self.collect_effects(fault));
+        self.faults.iter().map(|fault| fault.struck(&self.names)).collect()
     }
 
     fn begin(&mut self, number: usize) {
@@ -48,6 +73,7 @@ impl World<'_> {
                     fault.did("stopped a running process");
                 }
                 machine.kill(now);
+                self.leaders.end(host);
                 if !closes_connections {
                     machine.silent = true;
                     machine.kernel.lose_power();
@@ -64,6 +90,7 @@ impl World<'_> {
                     Left::Nothing => machine.lose(),
                 }
             }
+            (Effect::Pause { .. }, Some(host)) => self.leaders.end(host),
             (Effect::Storage(effect), Some(host)) => self.machines[host].disk.begin(number, effect),
             (Effect::Link(LinkEffect::Cut | LinkEffect::Hold), _) => {
                 self.wire.cut(self.now, number, &mut self.faults);
@@ -74,8 +101,7 @@ impl World<'_> {
             }
             (Effect::Link(LinkEffect::Again { millionths, within_ns }), _) => {
                 // Below TCP nothing comes twice, so the client sends its inputs again.
-                let client = self.names.len() - 2;
-                if fault.hosts().contains(&client) {
+                if fault.hosts().iter().any(|host| self.machines[*host].role == Role::Source) {
                     self.log.lock().again = Some(Again { millionths, within_ns, inputs: 0 });
                 }
             }
@@ -125,7 +151,7 @@ impl World<'_> {
     }
 
     /// Asks disk and client how often a fault has had an effect there.
-    pub(super) fn collect_effects(&mut self, number: usize) {
+    fn collect_effects(&mut self, number: usize) {
         let fault = &mut self.faults[number];
         match (fault.effect, fault.host()) {
             (Effect::Storage(_), Some(host)) => {

@@ -6,7 +6,9 @@
 
 use super::World;
 use super::fault::Fault;
-use aftermath_core::hosts::{CLIENT_EXITED, HostEnd, OUTSIDE, Seen};
+use super::machine::Role;
+use aftermath_core::hosts::{CLIENT_EXITED, HostEnd, Seen};
+use aftermath_core::workload::Event;
 use aftermath_systems::protocol::MILLISECOND;
 
 const RESTART_DELAY_MS: u64 = 100;
@@ -16,13 +18,12 @@ const DEPENDENT_RESTARTS: u32 = 9;
 impl World<'_> {
     /// `main` of a host has ended, and with it the process.
     pub(super) fn end_process(&mut self, host: usize, why: String) {
-        let (now, client) = (self.time(), self.machines.len() - OUTSIDE);
+        let (now, role) = (self.time(), &self.machines[host].role);
         let last_fault = self.faults.iter().rposition(|fault| fault.started().is_some());
         let after_fault = last_fault.is_some();
-        if host < client {
-            let hits = |fault: &Fault| fault.started().is_some() && fault.hosts().contains(&host);
-            let is_dependent =
-                after_fault && !self.faults.iter().any(hits) && !self.drain.is_late();
+        if *role == Role::Node {
+            let was_hit = self.faults.iter().any(|fault| fault.has_hit(host));
+            let is_dependent = after_fault && !was_hit && !self.drain.is_late();
             let machine = &mut self.machines[host];
             if machine.hit_by.is_some() {
                 machine.restart_at = Some(self.now + RESTART_DELAY_MS);
@@ -33,17 +34,22 @@ impl World<'_> {
                 machine.restart_at = Some(self.now + (RESTART_DELAY_MS << machine.exits));
                 (machine.hit_by, machine.exits) = (last_fault, machine.exits + 1);
             }
+            if machine.restart_at.is_some() {
+                let (at_ns, node) = (self.now * MILLISECOND, self.names[host].clone());
+                self.restarts.push(Event { at_ns, node, what: format!("{why} and was restarted") });
+            }
             self.record_end(host, why);
-        } else if host == client {
+        } else if *role == Role::Source {
             self.log.lock().refuse_rest(&format!("{CLIENT_EXITED}{why}"));
-        } else if after_fault && why.starts_with("returned") {
+        } else if *role == Role::Sink && after_fault && why.starts_with("returned") {
             self.sink_exit = (!self.looks_ahead()).then_some((self.now * MILLISECOND, why));
         } else if why != "returned" {
-            // Nothing restarts a sink, and its panic may be an assertion of the test.
+            // Nothing restarts a sink or a client, and its panic may be an assertion of the test.
             self.machines[host].hit_by = None;
             self.record_end(host, why);
         }
         self.machines[host].stop(now);
+        self.leaders.end(host);
     }
 
     /// Records that a process or one of its tasks has ended.
