@@ -1,16 +1,24 @@
 //! Rows in words: the cells of tables, and the notes below them.
 
-use crate::cost;
 use crate::outcome::Outcome;
 use crate::quantity::Quantity;
 use crate::record::{Checker, Claimed, Guarantee, Record, Status, ValueClass, WORLDS_DIFFER};
 use crate::row::{Row, worse};
 use crate::summary::Report;
 use crate::words::{guarantee, in_unit, percent, plural, status, time};
+use crate::{cost, history_summary};
 
 /// The claim of a row; "not covered" when no run was covered.
 pub fn claimed(row: &Row) -> String {
+    if let Some(runs) = &row.history {
+        return runs.checked.join(", ");
+    }
     row.claimed.as_ref().map_or_else(|| "not covered".to_owned(), guarantee)
+}
+
+/// The outcome of a row of any kind: "at most once, wrong values", "28 stale reads".
+pub fn outcome(row: &Row) -> String {
+    if row.history.is_some() { history_summary::outcome(row) } else { row.outcome().words() }
 }
 
 /// The statuses of a row's runs, worst first: "broken 3, held 17". No line breaks before numbers.
@@ -36,6 +44,9 @@ pub const COLUMNS: [(Quantity, &str); 5] = [
 /// The columns of these rows. Latency is among them as soon as a sink commits outputs: it is the
 /// price of *exactly once*.
 pub fn columns(rows: &[Row]) -> Vec<(Quantity, &'static str)> {
+    if rows.iter().any(|row| row.history.is_some()) {
+        return history_summary::columns(rows);
+    }
     let cost = cost::of(rows);
     let latency = rows.iter().any(Row::commits).then_some((Quantity::LagMean, "latency"));
     COLUMNS.into_iter().chain([(cost.quantity, cost.title)]).chain(latency).collect()
@@ -54,6 +65,9 @@ pub const NEVER: &str = "never";
 /// A number of a row as a cell of a table: the mean over its runs, or over those with any harm. A
 /// star says that some runs ended before the time was known; they are left out.
 pub fn cell(row: &Row, quantity: Quantity) -> String {
+    if row.history.is_some() {
+        return history_summary::cell(row, quantity);
+    }
     let spread = &row[quantity];
     if row.is_unproven() && spread.total == 0 && spread.beyond == 0 {
         // A zero would read as a result.
@@ -89,6 +103,9 @@ pub fn range(row: &Row, quantity: Quantity) -> String {
 
 /// Whether a row's guarantee held, in a few words, with the share of rejected inputs.
 pub fn promise(verdict: Status, row: &Row) -> String {
+    if row.history.is_some() {
+        return history_summary::verdict(row);
+    }
     let rejected = row.rejected_share().map(|share| format!("; {share} of inputs rejected"));
     kept(verdict, row) + &rejected.unwrap_or_default()
 }
@@ -146,6 +163,9 @@ pub fn cross_checked(report: &Report) -> Option<String> {
 
 /// Notes without which the numbers of a row would mislead.
 pub fn notes(row: &Row) -> Vec<String> {
+    if row.history.is_some() {
+        return history_summary::notes(row);
+    }
     let mut notes = Vec::new();
     let late = &row[Quantity::NormalAgain];
     if late.beyond > 0 {
@@ -225,6 +245,9 @@ pub(crate) fn violated_only_an_invariant(record: &Record) -> bool {
 
 /// Whether a broken run broke a guarantee, and not only an expectation of the scenario.
 pub fn broke_promise(record: &Record) -> bool {
+    if let Some(history) = &record.history {
+        return history.violations().next().is_some();
+    }
     let unkept = match &record.claimed {
         Claimed::Guarantee(promise) => {
             let memory_bounded = promise.memory_bounded.and(record.observed.memory_bounded);

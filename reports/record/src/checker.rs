@@ -22,6 +22,12 @@ pub enum Checker {
     ConfirmedBeforeDurable,
     Pair,
     Leader,
+    Stale,
+    Reordered,
+    NotLinearizable,
+    SplitBrain,
+    /// The user's checker of histories.
+    Custom,
 }
 
 impl Checker {
@@ -51,6 +57,11 @@ impl Checker {
             Checker::ConfirmedBeforeDurable => "confirmed-before-durable",
             Checker::Pair => "pair",
             Checker::Leader => "leader",
+            Checker::Stale => "stale",
+            Checker::Reordered => "reordered",
+            Checker::NotLinearizable => "not-linearizable",
+            Checker::SplitBrain => "split-brain",
+            Checker::Custom => "custom",
         }
     }
 }

@@ -42,6 +42,11 @@ fn full() -> Vec<Record> {
         observed: text(),
         at_ns: Some(1),
     });
+    let mut history = sample::stale_reads("s", "c", 1).history.expect("a history");
+    history.expected_status = Some(text());
+    history.unchecked.push(text());
+    history.events.push(crate::history::Event { at_ns: 1, node: text(), what: text() });
+    record.history = Some(history);
     let not_covered = Record { claimed: Claimed::NotCovered(text()), ..record.clone() };
     vec![record, not_covered]
 }

@@ -21,6 +21,8 @@ pub enum Unproven {
     NoInput,
     /// No output arrived.
     NoOutput,
+    /// The checker of a history reached no verdict, or something that it needs was not observed.
+    Undecided,
 }
 
 impl Unproven {

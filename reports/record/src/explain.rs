@@ -1,6 +1,8 @@
 //! Explains a run in words. The terminal, the page, Markdown, JUnit and shrunk scenarios lay out
 //! the sentences that are made here.
 
+mod history;
+
 use crate::cells::violated_only_an_invariant;
 use crate::grid::clean;
 use crate::outcome::Outcome;
@@ -28,6 +30,9 @@ pub struct Explanation {
 
 /// Explains a run.
 pub fn explain(record: &Record) -> Explanation {
+    if let Some(own) = &record.history {
+        return history::explain(record, own);
+    }
     let faults = record.faults.iter().map(fault);
     Explanation {
         name: run_name(&record.run),
@@ -90,6 +95,9 @@ pub fn schedule(record: &Record, indent: usize) -> String {
 /// Everything about a run, for a terminal: what arrived, what happened step by step, and why it is
 /// broken, if it is.
 pub fn in_full(record: &Record, story: &Story) -> String {
+    if let Some(own) = &record.history {
+        return history::in_full(record, own);
+    }
     let told = explain(record);
     let mut text = format!("{}\n{}", full_run_name(&record.run), schedule(record, 2));
     let mut line = |indent: usize, words: &str| text += &format!("{:indent$}{words}\n", "");

@@ -1,18 +1,37 @@
 //! The part of a record that describes a run which is judged by its history. It has all that the
 //! report draws, so that no real run has to be repeated.
 
-use crate::record::Time;
+use crate::time::Time;
 use serde::{Deserialize, Serialize};
 
+/// The values of [`Anomaly::kind`].
+pub mod kind {
+    pub const LOST: &str = "lost";
+    pub const STALE: &str = "stale";
+    pub const UNEXPECTED: &str = "unexpected";
+    pub const DUPLICATED: &str = "duplicated";
+    pub const REORDERED: &str = "reordered";
+    pub const NOT_LINEARIZABLE: &str = "not-linearizable";
+    pub const SPLIT_BRAIN: &str = "split-brain";
+    pub const CUSTOM: &str = "custom";
+}
+
 /// The findings and measurements of a history. Times count from the start of the run, in ns.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct History {
     /// The workload's name in scenarios, such as `cas-register`.
     pub workload: String,
-    /// What was checked, as short phrases: "no lost writes", "linearizable", "at most one leader".
+    /// What was checked, as short phrases: "no stale reads", "linearizable", "at most one leader".
     pub checked: Vec<String>,
     /// The anomalies, those that the claimed guarantee allows included.
     pub anomalies: Vec<Anomaly>,
+    /// The kinds of anomaly that the run had the evidence to count. Any other kind that is not in
+    /// `anomalies` is unknown, not zero.
+    pub counted: Vec<String>,
+    /// The status that the scenario's `expect` names, if any.
+    pub expected_status: Option<String>,
+    /// The quantities that `expect` bounds and that the run did not measure.
+    pub unchecked: Vec<String>,
     /// The nodes, in the order of the scenario.
     pub nodes: Vec<String>,
     /// Operations that succeeded.
@@ -29,14 +48,18 @@ pub struct History {
     pub leaders: Option<Vec<Tenure>>,
     /// The total time with more than one leader; `None` if nothing observed leaders.
     pub split_brain_ns: Option<u64>,
-    /// The longest time without an acknowledged write that starts during a fault, for the clients
-    /// whose nodes no fault hit, or for all if there are no such clients.
+    /// The longest time without an acknowledged write that overlaps a fault, from the start of the
+    /// fault on, for the clients whose nodes no fault hit, or for all if there are no such clients.
     pub downtime: Time,
-    /// The same for gaps that start after the last fault has healed.
+    /// The same for each of the record's faults.
+    pub downtimes: Vec<Time>,
+    /// The longest such time from the healing of the last fault on.
     pub downtime_after_healing: Time,
     /// The time from the start of the last fault until throughput stays at the steady share of its
-    /// level before the first fault.
+    /// level before the first fault; 0 if it never fell below that share.
     pub throughput_recovery: Time,
+    /// That share, ppm.
+    pub steady_ppm: u32,
     /// Successful operations per second before the first fault.
     pub steady_per_s: Option<u64>,
     /// The median latency of successful operations before the first fault.
@@ -45,6 +68,8 @@ pub struct History {
     pub latency_p99_ns: Option<u64>,
     /// Bytes between nodes per acknowledged write before the first fault, heartbeats included.
     pub bytes_per_write: Option<u64>,
+    /// When the load ended. The final read follows it.
+    pub load_end_ns: u64,
     /// The length of each of `intervals`.
     pub interval_ns: u64,
     /// The operations of the load by the time of their completion, from time 0 on.
@@ -57,6 +82,29 @@ pub struct History {
     pub harness_ns: u64,
     /// The folder with the history and the logs, relative to the report; `None` if none is kept.
     pub folder: Option<String>,
+}
+
+impl History {
+    /// The number of anomalies of one [`kind`]; `None` if the run could not count them.
+    pub fn count(&self, kind: &str) -> Option<u64> {
+        let found = self.anomalies.iter().filter(|anomaly| anomaly.kind == kind);
+        let found = found.map(|anomaly| anomaly.count).reduce(u64::saturating_add);
+        found.or_else(|| self.counted.iter().any(|counted| counted == kind).then_some(0))
+    }
+
+    /// The anomalies that the claimed guarantee does not allow.
+    pub fn violations(&self) -> impl Iterator<Item = &Anomaly> {
+        self.anomalies.iter().filter(|anomaly| !anomaly.allowed)
+    }
+
+    /// The size of one of the anomalies: its count, or for split brain its duration in ns.
+    pub fn size_of(&self, anomaly: &Anomaly) -> u64 {
+        if anomaly.kind == kind::SPLIT_BRAIN {
+            self.split_brain_ns.unwrap_or(0)
+        } else {
+            anomaly.count
+        }
+    }
 }
 
 /// All cases of one kind of anomaly.

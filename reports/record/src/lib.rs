@@ -9,6 +9,7 @@
 //! | the observed guarantee | [`outcome`] |
 //! | the headline and the rows under it | [`overview`] |
 //! | formatting guarantees, times, percentages and rows | [`words`], [`cells`] |
+//! | runs that are judged by their history; their words and cells | [`history`], [`history_summary`] |
 //! | the overhead beside an outcome: network or CPU time | [`cost`] |
 //! | the explanation of one run | [`explain`](mod@explain) |
 //! | tables for the terminal | [`table`], laid out by [`grid`] |
@@ -26,6 +27,8 @@ pub mod files;
 pub mod grid;
 pub mod harm;
 pub mod history;
+mod history_runs;
+pub mod history_summary;
 pub mod load;
 pub mod outcome;
 pub mod overview;
@@ -38,6 +41,7 @@ pub mod steps;
 pub mod story;
 pub mod summary;
 pub mod table;
+mod time;
 pub mod words;
 
 #[cfg(test)]

@@ -119,6 +119,9 @@ impl Line<'_> {
 
 /// One sentence about all runs of a scenario, and more about the worst line and rejected inputs.
 pub fn headline(rows: &[Row]) -> (String, Option<String>) {
+    if rows.iter().any(|row| row.history.is_some()) {
+        return crate::history_summary::headline(rows);
+    }
     let (first, worst) = outcome_sentences(rows);
     let most = rows.iter().max_by_key(|row| row[Quantity::Refused].total);
     let rejected = most.and_then(|row| {

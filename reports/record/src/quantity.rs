@@ -1,6 +1,7 @@
 //! Every number of a run, one entry each. Expectations, budgets, baselines, searches, tables and
 //! `summary.csv` read this table, so a new number is a new entry here and nothing else.
 
+use crate::history::{History, kind};
 use crate::record::{Record, Recovery, Time};
 use serde::{Deserialize, Serialize};
 
@@ -127,6 +128,7 @@ enum Read {
     Run(fn(&Record) -> Option<Number>),
     /// From one recovery; a run has the number of its last one.
     Recovery(fn(&Recovery) -> Option<Number>),
+    History(fn(&History) -> Option<Number>),
 }
 
 use Columns::{All, Max, Mean, No};
@@ -246,6 +248,36 @@ quantities! {
     Length "length", Nanoseconds, No, Run r => r.length_ns;
     /// Outputs that the system still had when the run ended: late, and not counted as lost.
     Pending "pending", Count, All("pending"), Run r => r.counts.pending;
+
+    /// Writes of a workload that were acknowledged.
+    Acknowledged "acknowledged", Count, All("acknowledged"),
+        History h => (h.ok + h.failed + h.unknown > 0).then_some(h.acknowledged_writes);
+    /// Reads of a workload that missed a write which had been acknowledged before they began.
+    Stale "stale", Count, All("stale"), History h => h.stale;
+    /// Keys of a workload whose history is not linearizable.
+    Nonlinearizable "nonlinearizable", Count, All("nonlinearizable"),
+        History h => h.count(kind::NOT_LINEARIZABLE);
+    /// The total time for which two nodes led at once.
+    SplitBrain "split_brain", Nanoseconds, All("split_brain"), History h => h.split_brain_ns;
+    /// The longest time without an acknowledged write after the last fault has healed.
+    DowntimeAfterHealing "downtime.after_healing", Nanoseconds, All("downtime_after_healing"),
+        History h => h.downtime_after_healing;
+    /// Time from the start of the last fault until throughput stays at `workload.steady` of its
+    /// level before the first fault.
+    ThroughputRecovery "throughput.recovery", Nanoseconds, All("throughput_recovery"),
+        History h => h.throughput_recovery;
+    /// Successful operations of a workload per second, before the first fault.
+    ThroughputPerS "throughput.per_s", Count, Mean("throughput_per_s_mean"),
+        History h => h.steady_per_s;
+    /// Median latency of successful operations before the first fault.
+    LatencyP50 "latency.p50", Nanoseconds, Mean("latency_p50_mean_ms"),
+        History h => h.latency_p50_ns;
+    /// 99th percentile of the latency of successful operations before the first fault.
+    LatencyP99 "latency.p99", Nanoseconds, Mean("latency_p99_mean_ms"),
+        History h => h.latency_p99_ns;
+    /// Bytes between nodes per acknowledged write before the first fault, heartbeats included.
+    BytesPerWrite "overhead.bytes_per_write", Count, Mean("bytes_per_write_mean"),
+        History h => h.bytes_per_write;
 }
 
 impl Quantity {
@@ -281,9 +313,41 @@ impl Quantity {
 
     /// The quantity's value in a run; `None` if the run has none.
     pub fn read(self, record: &Record) -> Option<Number> {
-        match self.entry().read {
-            Read::Run(read) => read(record),
-            Read::Recovery(_) => self.of_recovery(&record.last_recovery()?),
+        match (self.entry().read, record.history.as_deref()) {
+            (Read::History(read), history) => read(history?),
+            (Read::Run(read), Some(history)) => self.of_history_run(record, history, read),
+            (Read::Run(read), None) => read(record),
+            (Read::Recovery(_), _) => self.of_recovery(&record.last_recovery()?),
+        }
+    }
+
+    /// Whether only runs that are judged by their history have the quantity. Files about other runs
+    /// do not mention it.
+    pub fn is_history_only(self) -> bool {
+        matches!(self.entry().read, Read::History(_))
+    }
+
+    /// A quantity of streams in a run that has a history instead of a reference run.
+    fn of_history_run(
+        self,
+        record: &Record,
+        history: &History,
+        read: fn(&Record) -> Option<Number>,
+    ) -> Option<Number> {
+        match self {
+            Quantity::Lost => history.count(kind::LOST).number(),
+            Quantity::Duplicates => history.count(kind::DUPLICATED).number(),
+            Quantity::Unexpected => history.count(kind::UNEXPECTED).number(),
+            Quantity::Reordered => history.count(kind::REORDERED).number(),
+            Quantity::Pending if record.counts.pending > 0 => read(record),
+            Quantity::Pending => history.count(kind::LOST).and_then(|_| read(record)),
+            Quantity::Stopped => history.downtime.number(),
+            Quantity::NormalAgain => history.throughput_recovery.number(),
+            Quantity::FaultsStruck
+            | Quantity::FaultsMet
+            | Quantity::FaultsUnreached
+            | Quantity::Length => read(record),
+            _ => None,
         }
     }
 
@@ -291,7 +355,7 @@ impl Quantity {
     /// whole run.
     pub fn of_recovery(self, recovery: &Recovery) -> Option<Number> {
         match self.entry().read {
-            Read::Run(_) => None,
+            Read::Run(_) | Read::History(_) => None,
             Read::Recovery(read) => read(recovery),
         }
     }

@@ -5,6 +5,7 @@
 pub use crate::checker::Checker;
 use crate::evidence::Unproven;
 use crate::history::History;
+pub use crate::time::Time;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -110,28 +111,6 @@ pub struct Counts {
     /// not read as a table.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outdated_ns: Option<u64>,
-}
-
-/// A measured duration, which may be unknown or absent.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Time {
-    /// The duration, ns.
-    Ns(u64),
-    /// The stream ended first, so the duration exceeds this bound, ns. Left out of means.
-    MoreThanNs(u64),
-    /// The duration does not apply to this run, for example without a failover.
-    None,
-}
-
-impl Time {
-    /// The duration in ns, if it is known exactly.
-    pub fn ns(self) -> Option<u64> {
-        match self {
-            Time::Ns(ns) => Some(ns),
-            Time::MoreThanNs(_) | Time::None => None,
-        }
-    }
 }
 
 /// Recovery from one fault, measured at the sink from the start of the fault.

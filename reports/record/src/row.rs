@@ -1,5 +1,6 @@
 //! The runs of one case and strategy together: one line of every table.
 
+use crate::history_runs::HistoryRuns;
 use crate::outcome::{NO_GUARANTEE, Outcome};
 use crate::quantity::Quantity;
 use crate::record::{
@@ -7,7 +8,7 @@ use crate::record::{
     Traffic, WORLDS_DIFFER,
 };
 use crate::spread::Spread;
-use crate::words::{guarantee, options_label};
+use crate::words::{self, guarantee, options_label};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Index;
 
@@ -57,6 +58,9 @@ pub struct Row {
     pub observed: Guarantee,
     /// The faults of all runs, as nouns in a sentence: "a lost machine".
     pub faults: Vec<String>,
+    /// Set if the runs are judged by their histories. Then [`crate::history_summary`] has the words
+    /// for the row, and [`Row::outcome`] and [`Row::harms`] do not apply.
+    pub history: Option<Box<HistoryRuns>>,
     /// The identity of the first run.
     first: RunIdentity,
     /// The first runs, with the numbers by which the most typical one is chosen.
@@ -155,6 +159,11 @@ impl Row {
 
     /// The observed guarantee in words, if the runs show one.
     pub fn observed_words(&self) -> String {
+        if let Some(runs) = &self.history {
+            let kinds: Vec<&str> = runs.anomalies.iter().map(|total| &*total.kind).collect();
+            let (workload, checked) = (&runs.workload, &runs.checked);
+            return words::history::observed_kinds(&kinds, self.is_unproven(), workload, checked);
+        }
         if self.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&self.observed) }
     }
 
@@ -229,6 +238,7 @@ impl Row {
             cross_checked: 0,
             observed: record.observed,
             faults: Vec::new(),
+            history: None,
             first: record.run.clone(),
             candidates: Vec::new(),
             traffic: BTreeMap::new(),
@@ -239,6 +249,9 @@ impl Row {
     pub(crate) fn add(&mut self, r: &Record) {
         self.runs += 1;
         *self.by_status.entry(r.status).or_default() += 1;
+        if let Some(history) = &r.history {
+            self.history.get_or_insert_default().add(r, history);
+        }
         self.setting.take_if(|setting| *setting != r.setting);
         self.observed = worse(self.observed, r.observed);
         match &r.claimed {

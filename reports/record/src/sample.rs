@@ -1,5 +1,6 @@
 //! Hand-made records, for tests.
 
+use crate::history::{self, Anomaly, History, Interval, Tenure, kind};
 use crate::record::*;
 use crate::story::*;
 use crate::summary::Report;
@@ -374,4 +375,179 @@ pub fn crowded() -> Vec<Record> {
         }
     }
     records
+}
+
+/// A run of a cluster of three that holds: the leader is cut off from 2 s to 7 s, and another node
+/// takes over after about a second.
+pub fn cluster(scenario: &str, case: &str, seed: u64) -> Record {
+    let downtime = Time::Ns((1_100 + 100 * (seed % 5)) * MS);
+    let interval = |nth: u64| match nth * 100 {
+        2_000..3_100 => {
+            Interval { errors: u32::from(nth.is_multiple_of(5)), ..Interval::default() }
+        }
+        3_100..7_000 => Interval { ok: 4, errors: 1, p50_ns: 3 * MS, max_ns: (4 + nth % 7) * MS },
+        _ => Interval { ok: 6, errors: 0, p50_ns: 2 * MS, max_ns: (3 + nth % 3) * MS },
+    };
+    let tenure = |node: &str, from: u64, until: u64| Tenure {
+        node: node.to_owned(),
+        from_ns: from * MS,
+        until_ns: until * MS,
+    };
+    let texts = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect();
+    let history = History {
+        workload: "set".to_owned(),
+        checked: texts(&[
+            "no acknowledged write lost",
+            "no stale reads",
+            "no duplicates",
+            "no unexpected values",
+        ]),
+        counted: texts(&[kind::LOST, kind::STALE, kind::DUPLICATED, kind::UNEXPECTED]),
+        nodes: texts(&["n1", "n2", "n3"]),
+        ok: 456,
+        failed: 30,
+        unknown: 12,
+        acknowledged_writes: 228 + seed,
+        stale: Some(0),
+        leaders: Some(vec![tenure("n1", 0, 2_900), tenure("n2", 3_100, 10_400)]),
+        split_brain_ns: Some(0),
+        downtime,
+        downtimes: vec![downtime],
+        downtime_after_healing: Time::Ns(50 * MS),
+        throughput_recovery: Time::Ns(5_050 * MS),
+        steady_ppm: 800_000,
+        steady_per_s: Some(60),
+        latency_p50_ns: Some(2 * MS),
+        latency_p99_ns: Some(5 * MS),
+        bytes_per_write: Some(1_500 + 10 * seed),
+        load_end_ns: 10_000 * MS,
+        interval_ns: 100 * MS,
+        intervals: (0..100).map(interval).collect(),
+        startup_ns: 700 * MS,
+        harness_ns: 150 * MS,
+        folder: Some(format!("runs/{scenario}/{}/{seed}", case.replace(' ', "-"))),
+        ..History::default()
+    };
+    let partition = Fault {
+        kind: "partition".to_owned(),
+        node: "n1 <-> n2, n3".to_owned(),
+        at_ns: 2_000 * MS,
+        healed_ns: 7_000 * MS,
+        met: vec!["dropped 310 frames".to_owned()],
+        rate: None,
+        recovery: None,
+        noun: "a partition".to_owned(),
+        point: None,
+    };
+    let mut record = record(scenario, case, "cluster", seed);
+    record.run.world = REAL.to_owned();
+    let engine = String::new();
+    Record {
+        setting: BTreeMap::from([("workload".to_owned(), texts(&["kind = \"set\""]))]),
+        counts: Counts { expected: 228 + seed, delivered: 456, ..Counts::default() },
+        faults: vec![partition],
+        overhead: Overhead::default(),
+        computer: Some(Computer { engine, cores: 2, late_ns: MS, cpu_ns: 0, outputs_per_s: 0 }),
+        history: Some(Box::new(history)),
+        length_ns: 10_400 * MS,
+        replay: format!("aftermath replay {scenario}.toml --case '{case}' --seed {seed}"),
+        ..record
+    }
+}
+
+/// Breaks a run of a cluster with an anomaly. Each step of its witness is (client, text, start in ms).
+fn violate(record: &mut Record, kind: &str, count: u64, text: &str, steps: &[(&str, &str, u64)]) {
+    let operation = |(client, text, at): &(&str, &str, u64)| history::Operation {
+        client: (*client).to_owned(),
+        text: (*text).to_owned(),
+        invoked_ns: at * MS,
+        completed_ns: Some((at + 4) * MS),
+    };
+    let (kind, text) = (kind.to_owned(), text.to_owned());
+    let witness = steps.iter().map(operation).collect();
+    record.status = Status::Broken;
+    record.reasons.push(text.clone());
+    let history = record.history.as_mut().expect("a run of a cluster");
+    history.anomalies.push(Anomaly { kind, count, text, allowed: false, witness });
+}
+
+/// A run of a cluster whose old leader serves stale reads.
+pub fn stale_reads(scenario: &str, case: &str, seed: u64) -> Record {
+    let mut record = cluster(scenario, case, seed);
+    let count = 28 + seed;
+    let steps = [("c2", "add(117) → ok", 3_150), ("c1", "has(117) → false", 3_200)];
+    violate(&mut record, kind::STALE, count, &format!("{count} reads were stale"), &steps);
+    record.history.iter_mut().for_each(|history| history.stale = Some(count));
+    record
+}
+
+/// A run of a cluster with two leaders for 5 s, of which one loses the writes that it acknowledged.
+pub fn lost_writes(scenario: &str, case: &str, seed: u64) -> Record {
+    let mut record = cluster(scenario, case, seed);
+    let count = 62 + 8 * seed;
+    let text = format!("{count} acknowledged writes were lost: 61, 64, 67, …");
+    let steps = [("c1", "add(61) → ok", 2_050), ("c2", "final → [0, 1, 2, …]", 10_300)];
+    violate(&mut record, kind::LOST, count, &text, &steps);
+    (record.counts.lost, record.observed.gap) = (count, true);
+    let history = record.history.as_mut().expect("a run of a cluster");
+    history.leaders.iter_mut().for_each(|tenures| tenures[0].until_ns = 8_100 * MS);
+    history.split_brain_ns = Some(5_000 * MS);
+    history.anomalies.push(Anomaly {
+        kind: kind::SPLIT_BRAIN.to_owned(),
+        count: 1,
+        text: "n1 and n2 both led for 5.0 s".to_owned(),
+        allowed: true,
+        witness: Vec::new(),
+    });
+    let (node, what) = ("n1".to_owned(), "was fenced".to_owned());
+    history.events.push(history::Event { at_ns: 8_100 * MS, node, what });
+    record
+}
+
+/// A run of a cluster that never started.
+pub fn never_ready(scenario: &str, case: &str, seed: u64) -> Record {
+    let record = cluster(scenario, case, seed);
+    let History { workload, checked, nodes, folder, .. } =
+        *record.history.clone().expect("a run of a cluster");
+    let why = "n2 was not ready within 60s; the end of its log:\nbind: address <in> use\nexiting";
+    Record {
+        status: Status::Inconclusive,
+        reasons: vec![why.to_owned()],
+        unproven: Some(crate::evidence::Unproven::Failed),
+        counts: Counts::default(),
+        faults: Vec::new(),
+        history: Some(Box::new(History { workload, checked, nodes, folder, ..History::default() })),
+        ..record
+    }
+}
+
+/// One scenario with three seeds of four cases, and their verdicts: one holds, one is broken as
+/// expected, one is broken, and one never starts.
+pub fn clusters() -> (Vec<Record>, Vec<CaseResult>) {
+    type Make = fn(&str, &str, u64) -> Record;
+    let cases: [(&str, Make, Status); 4] = [
+        ("linearizable reads", cluster, Status::Held),
+        ("serializable reads", stale_reads, Status::Held),
+        ("asynchronous", lost_writes, Status::Broken),
+        ("wrong port", never_ready, Status::Inconclusive),
+    ];
+    let (mut records, mut results) = (Vec::new(), Vec::new());
+    for (case, make, status) in cases {
+        let mut runs: Vec<Record> = (0..3).map(|seed| make("store", case, seed)).collect();
+        if runs[0].status != status {
+            let histories = runs.iter_mut().flat_map(|run| &mut run.history);
+            histories.for_each(|history| history.expected_status = Some("broken".to_owned()));
+        }
+        results.push(CaseResult {
+            format_version: FORMAT_VERSION,
+            scenario: "store".to_owned(),
+            case: case.to_owned(),
+            strategy: "cluster".to_owned(),
+            status,
+            runs: BTreeMap::from([(crate::words::status(runs[0].status).to_owned(), 3)]),
+            checks: Vec::new(),
+        });
+        records.extend(runs);
+    }
+    (records, results)
 }

@@ -106,6 +106,8 @@ impl Summary {
         for row in &mut self.rows {
             let checks = cases.iter().filter(|case| row.is_of(case)).flat_map(|case| &case.checks);
             row.checks_broken = checks.filter(|check| !check.held).count() as u64;
+            let verdict = cases.iter().find(|case| row.is_of(case)).map(|case| case.status);
+            row.history.iter_mut().for_each(|runs| runs.verdict = verdict);
         }
         self.order.sort_unstable();
         let mut rows: Vec<Option<Row>> = self.rows.into_iter().map(Some).collect();
@@ -135,7 +137,9 @@ impl Report {
         let mut wanted = BTreeSet::new();
         for rows in by_scenario(&self.rows) {
             let lines = Overview::of(rows, LINES_MAX).lines;
-            wanted.extend(lines.iter().flat_map(|line| &line.rows).map(|row| typical(row)));
+            // The record of a history has all that its pictures show.
+            let shown = lines.iter().flat_map(|line| &line.rows);
+            wanted.extend(shown.filter(|row| row.history.is_none()).map(|row| typical(row)));
             wanted.extend(self.told_broken(rows));
         }
         wanted.into_iter().collect()
@@ -154,7 +158,8 @@ impl Report {
 
     /// The broken runs of a scenario that pictures show.
     fn told_broken(&self, rows: &[Row]) -> impl Iterator<Item = RunIdentity> {
-        self.broken_runs(&rows[0].scenario).take(TOLD_MAX).map(|record| record.run.clone())
+        let broken = self.broken_runs(&rows[0].scenario).filter(|record| record.history.is_none());
+        broken.take(TOLD_MAX).map(|record| record.run.clone())
     }
 
     /// The typical run of a row that shows best how a strategy recovers: one with duplicates, but

@@ -1,6 +1,8 @@
 //! The report for the terminal: for each scenario a sentence, the dataflow, and outcomes beside
 //! their cost; then expectations, and broken runs with the command that repeats each.
 
+mod history;
+
 use crate::explain::{explain, schedule};
 use crate::grid::{BOLD, Cell, Column, DIM, WIDTH, clean, layout, paint, wrap};
 use crate::overview::{Overview, headline};
@@ -11,6 +13,7 @@ use crate::summary::{Report, Row, by_scenario};
 use crate::words::{self, full_run_name, plural};
 use crate::{cells, cost};
 use std::collections::BTreeSet;
+use std::path::Path;
 
 /// Reasons and pieces of evidence that are shown of each, of each kind.
 const EVIDENCE: usize = 3;
@@ -23,13 +26,21 @@ const RED: &str = "1;31";
 
 /// Everything as text of at most 120 columns, painted with ANSI colours or not.
 pub fn render(report: &Report, colour: bool) -> String {
+    render_in(report, Path::new(""), colour)
+}
+
+/// As [`render`], for a report that is stored in `folder`, so that the paths of logs can be opened.
+pub fn render_in(report: &Report, folder: &Path, colour: bool) -> String {
     let mut text = String::new();
     for rows in by_scenario(&report.rows) {
-        text.push_str(&scenario(report, rows, colour));
+        let (histories, streams): (Vec<Row>, Vec<Row>) =
+            rows.iter().cloned().partition(|row| row.history.is_some());
+        text.push_str(&scenario(report, &streams, colour));
+        text.push_str(&history::scenario(&histories, folder, colour));
         text.push('\n');
     }
     text.push_str(&checks(&report.cases, colour));
-    text.push_str(&failures(report, colour));
+    text.push_str(&failures(report, folder, colour));
     if report.runs == 0 {
         text.push_str("no runs\n");
     }
@@ -181,10 +192,14 @@ fn checks(cases: &[CaseResult], colour: bool) -> String {
 }
 
 /// The rows that broke a guarantee, each with its first broken run.
-fn failures(report: &Report, colour: bool) -> String {
+fn failures(report: &Report, folder: &Path, colour: bool) -> String {
     let rows: Vec<&Row> = report.rows.iter().filter(|row| row.status == Status::Broken).collect();
     let mut text = String::new();
     for row in rows.iter().take(BROKEN_MAX) {
+        if row.history.is_some() {
+            text += &history::failure(row, folder, colour);
+            continue;
+        }
         let Some(record) = report.broken_in(row).next() else { continue };
         let told = explain(record);
         let runs = row.count(Status::Broken);

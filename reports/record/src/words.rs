@@ -1,5 +1,7 @@
 //! Formats guarantees, times, percentages and counts.
 
+pub(crate) mod history;
+
 use crate::outcome::{NO_GUARANTEE, Outcome};
 use crate::quantity::Unit;
 use crate::record::{
@@ -53,6 +55,9 @@ pub fn status(status: Status) -> &'static str {
 
 /// "of 2,000 outputs, 49 were lost and 3 were duplicates".
 pub fn happened(record: &Record) -> String {
+    if let Some(own) = &record.history {
+        return history::happened(record, own);
+    }
     let c = &record.counts;
     let parts = [
         (c.lost, if c.lost == 1 { "was lost" } else { "were lost" }),
@@ -94,6 +99,9 @@ pub(crate) fn rejected_share(rejected: u64, inputs: u64) -> Option<String> {
 
 /// The observed guarantee of a run, if it shows one.
 pub fn observed(record: &Record) -> String {
+    if let Some(own) = &record.history {
+        return history::observed(record, own);
+    }
     if record.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&record.observed) }
 }
 

@@ -1,0 +1,298 @@
+//! The words and table cells for rows whose runs are judged by their histories. The terminal, the
+//! page, Markdown and JUnit all use them. A row is such a row if [`Row::history`] is set.
+
+use crate::harm::most_broken;
+use crate::history::kind;
+pub use crate::history_runs::{AnomalyTotal, HistoryRuns, ListedRun};
+use crate::outcome::NO_GUARANTEE;
+use crate::quantity::{Quantity, Unit};
+use crate::record::Status;
+use crate::row::Row;
+pub use crate::words::history::{
+    SERVES_AGAIN, anomaly_phrase, claimed, duration, failure, guarantee_against, is_as_expected,
+    operation, witness_meaning,
+};
+use crate::words::history::{counted, main_guarantees};
+use crate::words::{self, capital, distinct, in_unit, list, plural, time};
+use serde::Serialize;
+use std::fmt;
+
+/// The cases that a headline describes one by one.
+const NAMED_MAX: usize = 3;
+
+const COLUMNS: [(Quantity, &str); 6] = [
+    (Quantity::Acknowledged, "acknowledged writes"),
+    (Quantity::Lost, "lost"),
+    (Quantity::Stopped, "downtime"),
+    (Quantity::DowntimeAfterHealing, "downtime after healing"),
+    (Quantity::ThroughputRecovery, "recovery time"),
+    (Quantity::BytesPerWrite, "bytes per write"),
+];
+
+/// One part of the outcome of a row. The sign carries the meaning; a colour only repeats it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct Finding {
+    pub sign: char,
+    /// "no acknowledged write lost", "28 stale reads, in 3 of 5 runs".
+    pub words: String,
+    /// As [`crate::outcome::Badge::class`]: `same`, `more`, `fewer`, `wrong` or `none`.
+    pub class: &'static str,
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.sign, self.words)
+    }
+}
+
+/// The outcome of a row: its violations or else the guarantees that it showed, and then the
+/// anomalies that are allowed. Sizes are means over the runs that had the anomaly.
+pub fn findings(row: &Row) -> Vec<Finding> {
+    let Some(runs) = &row.history else { return Vec::new() };
+    let finding = |sign, words: String, class| Finding { sign, words, class };
+    let phrase = |total: &AnomalyTotal| {
+        anomaly_phrase(&total.kind, total.size.mean().unwrap_or_default().round())
+    };
+    let mut found = Vec::new();
+    for total in runs.anomalies.iter().filter(|total| !total.allowed) {
+        let class = if total.kind == kind::LOST { "fewer" } else { "wrong" };
+        found.push(finding('✕', phrase(total) + &share(total.size.n, row), class));
+    }
+    for (failure, count) in &runs.failures {
+        found.push(finding('✕', format!("{failure}{}", share(*count, row)), "wrong"));
+    }
+    if found.is_empty() {
+        if row.is_unproven() {
+            found.push(finding('?', NO_GUARANTEE.to_owned(), "none"));
+        } else if row.status == Status::Inconclusive {
+            let had_effect = row[Quantity::FaultsMet].total > 0;
+            let why =
+                if had_effect { "a fault was not injected" } else { "no fault had an effect" };
+            found.push(finding('○', why.to_owned(), "none"));
+        } else {
+            let shown = main_guarantees(&runs.workload, &runs.checked).into_iter();
+            found.extend(shown.map(|words| finding('=', words, "same")));
+        }
+    }
+    for total in runs.anomalies.iter().filter(|total| total.allowed) {
+        let words = format!("{} (allowed){}", phrase(total), share(total.size.n, row));
+        found.push(finding('+', words, "more"));
+    }
+    let pending = &row[Quantity::Pending];
+    if pending.above_zero > 0 {
+        let writes = counted((pending.total as f64 / pending.above_zero as f64).round(), "write");
+        let words = format!("{writes} still pending{}", share(pending.above_zero, row));
+        found.push(finding('?', words, "more"));
+    }
+    found
+}
+
+/// The findings without their signs: "28 stale reads and two leaders for 5 s (allowed)".
+pub fn outcome(row: &Row) -> String {
+    list(findings(row).into_iter().map(|finding| finding.words).collect())
+}
+
+/// ", in 3 of 5 runs"; nothing if it is all of them.
+fn share(count: u64, row: &Row) -> String {
+    if count == row.runs { String::new() } else { format!(", in {}", of_runs(count, row)) }
+}
+
+fn of_runs(count: u64, row: &Row) -> String {
+    format!("{count} of {}", plural(row.runs, "run"))
+}
+
+/// Whether the runs of a row are broken, and its scenario expects exactly that.
+pub fn is_broken_as_expected(row: &Row) -> bool {
+    let verdict = row.history.as_ref().and_then(|runs| runs.verdict);
+    row.count(Status::Broken) > 0 && verdict == Some(Status::Held)
+}
+
+/// The verdict on a row: "5 of 5 broken, as expected", "0 of 5 runs broken (< 46 %)".
+pub fn verdict(row: &Row) -> String {
+    let Some(runs) = &row.history else { return String::new() };
+    let (broken, held) = (row.count(Status::Broken), row.count(Status::Held));
+    let inconclusive = row.count(Status::Inconclusive);
+    let expected =
+        runs.expected_status.as_deref().filter(|own| *own != words::status(Status::Held));
+    let as_expected = expected.is_some() && runs.verdict == Some(Status::Held);
+    let as_expected = if as_expected { ", as expected" } else { "" };
+    match expected {
+        _ if runs.unmet > 0 => format!("an expectation failed in {}", of_runs(runs.unmet, row)),
+        Some(expected) if held > 0 => {
+            format!("expected {expected}, but held in {}", of_runs(held, row))
+        }
+        _ if row.checks_broken > 0 => "an expectation over all runs failed".to_owned(),
+        _ if broken > 0 && runs.verdict == Some(Status::Inconclusive) => {
+            format!("broken in {}, but the expectations lack evidence", of_runs(broken, row))
+        }
+        _ if is_broken_as_expected(row) => format!("{broken} of {} broken, as expected", row.runs),
+        _ if broken > 0 => format!("{} broken", of_runs(broken, row)),
+        _ if row.status == Status::Inconclusive => {
+            format!("inconclusive in {}{as_expected}", of_runs(inconclusive, row))
+        }
+        _ if runs.verdict == Some(Status::Inconclusive) => {
+            "inconclusive: an expectation lacks its quantity in some runs".to_owned()
+        }
+        _ => confidence(row).unwrap_or_else(|| format!("held in {}", of_runs(held, row))),
+    }
+}
+
+/// "0 of 5 runs broken (< 46 %)": the share of runs that may still break, with 95 % confidence.
+/// `None` unless the runs were real and held.
+pub fn confidence(row: &Row) -> Option<String> {
+    let held = row.count(Status::Held);
+    (row.is_real() && row.status == Status::Held && !row.is_unproven())
+        .then(|| format!("0 of {} broken (<\u{a0}{})", plural(held, "run"), most_broken(held)))
+        .map(|text| text.replace(" %", "\u{a0}%"))
+}
+
+/// The quantities that a table of these rows shows, with their titles: those that any row has.
+pub fn columns(rows: &[Row]) -> Vec<(Quantity, &'static str)> {
+    let is_measured = |quantity| rows.iter().any(|row| row[quantity].n + row[quantity].beyond > 0);
+    COLUMNS.into_iter().filter(|(quantity, _)| is_measured(*quantity)).collect()
+}
+
+/// The mean of a quantity over the runs that measured it. If the load of any run ended before a time
+/// was known, the cell is a lower bound of the mean: "> 8 s".
+pub fn cell(row: &Row, quantity: Quantity) -> String {
+    let spread = &row[quantity];
+    let total = spread.total as f64 + spread.beyond as f64 * spread.beyond_bound as f64;
+    let mean = total / (spread.n + spread.beyond).max(1) as f64;
+    match (spread.n, spread.beyond) {
+        (0, 0) => "-".to_owned(),
+        (_, 0) => in_unit(quantity.unit(), mean),
+        _ => format!("> {}", in_unit(quantity.unit(), mean)),
+    }
+}
+
+/// The smallest and the largest value of any run, if they differ: "162–178", "1.04–1.7 s".
+pub fn spread(row: &Row, quantity: Quantity) -> Option<String> {
+    let spread = &row[quantity];
+    let [min, max] = [spread.min, spread.max].map(|end| in_unit(quantity.unit(), end as f64));
+    if min == max || spread.beyond > 0 {
+        return None;
+    }
+    if quantity.unit() != Unit::Nanoseconds {
+        return Some(format!("{min}–{max}"));
+    }
+    let min = match (min.split_once(' '), max.split_once(' ')) {
+        (Some((number, unit)), Some((_, other))) if unit == other => number.to_owned(),
+        (_, Some((_, "s"))) => words::decimals(spread.min as f64 / 1e9, 2),
+        _ => min,
+    };
+    Some(format!("{min}–{max}"))
+}
+
+/// The name of a row among those of its scenario: its case, its variant, or both.
+pub fn name(row: &Row, rows: &[Row]) -> String {
+    let has_cases = rows.iter().any(|other| other.case != row.case);
+    let has_variants = rows.iter().any(|other| other.label() != row.label());
+    match (has_cases, has_variants) {
+        (true, true) => format!("{} / {}", row.case, row.label()),
+        (false, true) => row.label(),
+        (_, false) => row.case.clone(),
+    }
+}
+
+/// One sentence about all rows of a scenario, and one about those that are broken.
+pub fn headline(rows: &[Row]) -> (String, Option<String>) {
+    let faults = distinct(rows.iter().flat_map(|row| row.faults.iter().cloned()));
+    let with = match &faults[..] {
+        [] if rows.iter().any(|row| row.is_unproven() || row.unreached > 0) => String::new(),
+        [] => "without a fault: ".to_owned(),
+        [noun] => format!("with {noun}: "),
+        _ => "with faults: ".to_owned(),
+    };
+    if let [row] = rows {
+        let expected = if is_broken_as_expected(row) { ", as the scenario expects" } else { "" };
+        let unexpected = is_unexpected(row).then(|| capital(&format!("{}.", verdict(row))));
+        return (capital(&format!("{with}{}{expected}.", outcome(row))), unexpected);
+    }
+    let mut parts = Vec::new();
+    for ending in ["held", "broken as expected", "broken", "not as expected", "inconclusive"] {
+        let count = rows.iter().filter(|row| ending_of(row) == ending).count() as u64;
+        match count {
+            0 => {}
+            _ if parts.is_empty() => {
+                parts.push(format!("{count} of {} {ending}", plural(rows.len() as u64, "case")));
+            }
+            _ => parts.push(format!("{count} {ending}")),
+        }
+    }
+    let mut named: Vec<&Row> =
+        rows.iter().filter(|row| row.status == Status::Broken || is_unexpected(row)).collect();
+    named.sort_by_key(|row| is_broken_as_expected(row));
+    let sentences = named.into_iter().take(NAMED_MAX).map(|row| {
+        let what = if is_unexpected(row) { verdict(row) } else { outcome(row) };
+        format!("{}: {what}.", name(row, rows))
+    });
+    let details = sentences.reduce(|a, b| format!("{a} {b}"));
+    (capital(&format!("{with}{}.", parts.join(", "))), details)
+}
+
+/// Whether a row fails because of its expectations, which its findings do not show.
+fn is_unexpected(row: &Row) -> bool {
+    row.history.as_ref().is_some_and(|runs| {
+        let held_anyway = runs.verdict == Some(Status::Broken)
+            && runs
+                .expected_status
+                .as_deref()
+                .is_some_and(|own| own != words::status(Status::Held))
+            && row.count(Status::Held) > 0;
+        runs.unmet > 0 || row.checks_broken > 0 || held_anyway
+    })
+}
+
+fn ending_of(row: &Row) -> &'static str {
+    let verdict = row.history.as_ref().and_then(|runs| runs.verdict);
+    match row.status {
+        _ if is_unexpected(row) => "not as expected",
+        _ if verdict == Some(Status::Inconclusive) => "inconclusive",
+        Status::Broken if is_broken_as_expected(row) => "broken as expected",
+        Status::Broken => "broken",
+        Status::Inconclusive => "inconclusive",
+        Status::Held | Status::NotCovered => "held",
+    }
+}
+
+/// Notes without which the numbers of a row would mislead. A note may have several lines.
+pub fn notes(row: &Row) -> Vec<String> {
+    let Some(runs) = &row.history else { return Vec::new() };
+    let mut notes = Vec::new();
+    let (down, slow) = (&row[Quantity::Stopped], &row[Quantity::ThroughputRecovery]);
+    let down_again = &row[Quantity::DowntimeAfterHealing];
+    let hint = "to measure it, heal the fault with `for` or raise `workload.after`";
+    if down.beyond + down_again.beyond > 0 {
+        let count = of_runs(down.beyond.max(down_again.beyond), row);
+        notes.push(format!("the load ended during the downtime in {count}; {hint}"));
+    } else if slow.beyond > 0 {
+        notes.push(format!(
+            "throughput had not recovered when the load ended in {}, after at least {}; {hint}",
+            of_runs(slow.beyond, row),
+            time(slow.beyond_bound as f64)
+        ));
+    }
+    if row.untimed > 0 {
+        let count = of_runs(row.untimed, row);
+        notes.push(format!("the machine was too busy to measure times in {count}"));
+    }
+    if row.is_real() && runs.anomalies.iter().any(|own| own.kind == kind::LOST && !own.allowed) {
+        let waits_in_full = row.setting.iter().flat_map(|setting| setting.values().flatten());
+        let waits_in_full = waits_in_full.into_iter().any(|key| key.starts_with("drain_within"));
+        if !waits_in_full && !is_broken_as_expected(row) {
+            notes.push("if the lost writes may only be late, set a longer `drain_within`".into());
+        }
+    }
+    if let Some(why) = &row.inconclusive {
+        let count = row.count(Status::Inconclusive);
+        let because = if count > 1 { ", for example because " } else { ": " };
+        notes.push(format!("inconclusive in {}{because}{why}", of_runs(count, row)));
+    } else if !runs.unchecked.is_empty() {
+        let names = list(runs.unchecked.iter().map(|name| format!("`{name}`")).collect());
+        notes.push(format!("expected, but not measured in every run: {names}"));
+    }
+    if row.setting.is_none() {
+        notes.push("the settings differ between these runs".to_owned());
+    }
+    notes
+}

@@ -1,0 +1,178 @@
+//! The words for one run that is judged by its history.
+
+use super::{amount, list, seconds, time};
+use crate::evidence::Unproven;
+use crate::history::{Anomaly, History, Operation, kind};
+use crate::outcome::NO_GUARANTEE;
+use crate::record::{Record, Status, Time};
+
+/// What every workload checks, and all that `ping` does.
+pub const SERVES_AGAIN: &str = "serves after healing";
+
+/// The guarantee that rules out a kind of anomaly: "no stale reads".
+pub fn guarantee_against(anomaly: &str) -> &'static str {
+    match anomaly {
+        kind::LOST => "no acknowledged write lost",
+        kind::STALE => "no stale reads",
+        kind::UNEXPECTED => "no unexpected values",
+        kind::DUPLICATED => "no duplicates",
+        kind::REORDERED => "delivered in order",
+        kind::NOT_LINEARIZABLE => "linearizable",
+        kind::SPLIT_BRAIN => "at most one leader",
+        _ => "valid by the custom checker",
+    }
+}
+
+/// A kind of anomaly with its size: "28 stale reads", "two leaders for 5 s". `size` is a count or a
+/// mean of counts, and ns for split brain.
+pub fn anomaly_phrase(anomaly: &str, size: f64) -> String {
+    match anomaly {
+        kind::LOST => format!("{} lost", counted(size, "acknowledged write")),
+        kind::STALE => counted(size, "stale read"),
+        kind::UNEXPECTED => counted(size, "unexpected value"),
+        kind::DUPLICATED => counted(size, "duplicate"),
+        kind::REORDERED => format!("{} out of order", counted(size, "value")),
+        kind::NOT_LINEARIZABLE => "not linearizable".to_owned(),
+        kind::SPLIT_BRAIN if size > 0.0 => format!("two leaders for {}", time(size)),
+        kind::SPLIT_BRAIN => "two leaders".to_owned(),
+        _ => format!("{} of the custom checker", counted(size, "finding")),
+    }
+}
+
+/// "1 stale read", "1,200 stale reads".
+pub(crate) fn counted(number: f64, noun: &str) -> String {
+    let number = amount(number);
+    format!("{number} {noun}{}", if number == "1" { "" } else { "s" })
+}
+
+/// The checked guarantees that a summary names. Nobody expects a set to invent or repeat values, so
+/// those checks are named only if they fail.
+pub(crate) fn main_guarantees(workload: &str, checked: &[String]) -> Vec<String> {
+    let is_minor = |phrase: &str| {
+        phrase == guarantee_against(kind::UNEXPECTED)
+            || (workload == "set" && phrase == guarantee_against(kind::DUPLICATED))
+    };
+    let main: Vec<String> = checked.iter().filter(|phrase| !is_minor(phrase)).cloned().collect();
+    if main.is_empty() { checked.to_vec() } else { main }
+}
+
+/// Everything that the run was checked for: "no acknowledged write lost, no stale reads".
+pub fn claimed(history: &History) -> String {
+    history.checked.join(", ")
+}
+
+/// The failure of a broken run that is no anomaly of its history.
+pub fn failure(record: &Record) -> Option<&'static str> {
+    let has_violation = record.history.as_ref().is_some_and(|own| own.violations().count() > 0);
+    let has_unmet = record.checks.iter().any(|check| !check.held);
+    let is_only_unmet = has_unmet
+        && record.reasons.len() == record.checks.iter().filter(|check| !check.held).count();
+    match record.unproven {
+        _ if record.status != Status::Broken => None,
+        Some(Unproven::Failed) => Some("a node failed"),
+        Some(Unproven::NoRecovery) if !has_violation && !is_only_unmet => Some("never recovered"),
+        _ => None,
+    }
+}
+
+/// The anomalies of a run, or the guarantees that it showed, without numbers. Equal outcomes have
+/// equal words, so baselines can store them.
+pub(crate) fn observed(record: &Record, history: &History) -> String {
+    let kinds: Vec<&str> = history.anomalies.iter().map(|anomaly| &*anomaly.kind).collect();
+    observed_kinds(&kinds, record.is_unproven(), &history.workload, &history.checked)
+}
+
+/// As [`observed`], for the anomalies of one run or of several.
+pub(crate) fn observed_kinds(
+    kinds: &[&str],
+    is_unproven: bool,
+    workload: &str,
+    checked: &[String],
+) -> String {
+    let name = |anomaly: &&str| match *anomaly {
+        kind::LOST => "acknowledged writes lost",
+        kind::STALE => "stale reads",
+        kind::UNEXPECTED => "unexpected values",
+        kind::DUPLICATED => "duplicates",
+        kind::REORDERED => "values out of order",
+        kind::NOT_LINEARIZABLE => "not linearizable",
+        kind::SPLIT_BRAIN => "two leaders",
+        _ => "invalid by the custom checker",
+    };
+    if !kinds.is_empty() {
+        kinds.iter().map(name).collect::<Vec<_>>().join(", ")
+    } else if is_unproven {
+        NO_GUARANTEE.to_owned()
+    } else {
+        main_guarantees(workload, checked).join(", ")
+    }
+}
+
+/// "28 stale reads; 612 writes were acknowledged".
+pub(crate) fn happened(record: &Record, history: &History) -> String {
+    if history.ok + history.failed + history.unknown == 0 {
+        return "no operation was recorded".to_owned();
+    }
+    let mut found: Vec<String> = Vec::new();
+    for anomaly in &history.anomalies {
+        let phrase = anomaly_phrase(&anomaly.kind, history.size_of(anomaly) as f64);
+        found.push(if anomaly.allowed { format!("{phrase} (allowed)") } else { phrase });
+    }
+    found.extend(failure(record).map(str::to_owned));
+    if record.counts.pending > 0 {
+        found.push(format!("{} still pending", counted(record.counts.pending as f64, "write")));
+    }
+    let found = if found.is_empty() { observed(record, history) } else { list(found) };
+    format!("{found}; {} acknowledged", counted(history.acknowledged_writes as f64, "write"))
+}
+
+/// "1.2 s", or "> 8 s" if the load ended first.
+pub fn duration(measured: Time) -> Option<String> {
+    match measured {
+        Time::Ns(ns) => Some(time(ns as f64)),
+        Time::MoreThanNs(ns) => Some(format!("> {}", time(ns as f64))),
+        Time::None => None,
+    }
+}
+
+/// "c2 at 3.120 s to 3.125 s: has(17) → false".
+pub fn operation(operation: &Operation) -> String {
+    let Operation { client, text, invoked_ns, completed_ns } = operation;
+    match completed_ns {
+        Some(end) => format!("{client}, {} to {}: {text}", seconds(*invoked_ns), seconds(*end)),
+        None => format!("{client}, from {}: {text}", seconds(*invoked_ns)),
+    }
+}
+
+/// Why the operations of a witness prove its anomaly, in one sentence.
+pub fn witness_meaning(anomaly: &Anomaly) -> &'static str {
+    match &*anomaly.kind {
+        kind::LOST => "The write was acknowledged, and the final read does not have it.",
+        kind::STALE => "The write was acknowledged before the read began, and the read missed it.",
+        kind::UNEXPECTED => "No write that may have taken effect explains the last result.",
+        kind::DUPLICATED => "The same value appears more than once.",
+        kind::REORDERED => "A value was delivered after one that was enqueued later.",
+        kind::NOT_LINEARIZABLE => {
+            "No order of these operations that respects their times explains the last result."
+        }
+        kind::SPLIT_BRAIN => "Two nodes were observed to lead at the same time.",
+        _ => "The custom checker rejects these operations.",
+    }
+}
+
+/// The witnesses of a run's violations: for each its meaning, and then its operations.
+pub(crate) fn evidence(history: &History) -> Vec<String> {
+    let mut lines = Vec::new();
+    for anomaly in history.violations().filter(|anomaly| !anomaly.witness.is_empty()) {
+        lines.push(witness_meaning(anomaly).to_owned());
+        lines.extend(anomaly.witness.iter().map(operation));
+    }
+    lines
+}
+
+/// Whether a run ended as its scenario expects: with the expected status and no unmet expectation.
+pub fn is_as_expected(record: &Record) -> bool {
+    let expected = record.history.as_ref().and_then(|own| own.expected_status.as_deref());
+    expected.unwrap_or(super::status(Status::Held)) == super::status(record.status)
+        && record.checks.iter().all(|check| check.held)
+}
