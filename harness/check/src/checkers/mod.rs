@@ -1,21 +1,100 @@
 //! One checker for each model.
 
+mod counter;
+mod findings;
 mod leaders;
+mod linearizable;
+mod part;
+mod queue;
+mod set;
+mod unique_ids;
 
 pub use leaders::{check_leaders, split_brain_ns};
 
 use crate::history::Operation;
 use crate::model::{Budget, Model, Rules};
-use crate::verdict::{Report, Verdict};
+use crate::order::Order;
+use crate::value::Value;
+use crate::verdict::{AnomalyKind, Report};
+use findings::Findings;
+use part::Part;
 
-/// Checks a history against a model.
-pub fn check(model: Model, _: Rules, _: Budget, history: &[Operation]) -> Report {
-    let writes = history.iter().filter(|operation| model.is_acknowledged_write(operation));
-    let verdict = Verdict::Undecided(format!("{} has no checker yet", model.name()));
-    Report { verdict, allowed: Vec::new(), acknowledged_writes: writes.count() as u64 }
+/// Checks a history against a model. Operations with different keys are independent.
+///
+/// The verdict is `Valid` only if the history has the operations that could have shown a violation.
+pub fn check(model: Model, rules: Rules, budget: Budget, history: &[Operation]) -> Report {
+    let writes = history.iter().filter(|operation| model.is_acknowledged_write(operation)).count();
+    // Only sets, queues and counters have weaker guarantees.
+    let rules = if model.has_final() { rules } else { Rules::default() };
+    let (verdict, allowed) = examine(model, rules, budget, history).conclude(rules);
+    Report { verdict, allowed, acknowledged_writes: writes as u64 }
 }
 
-/// Whether the final reads so far account for every acknowledged write.
-pub fn is_complete(model: Model, _: &[Operation]) -> bool {
-    !model.has_final()
+/// Whether the final reads so far account for every acknowledged write, so that reading again
+/// cannot help. It is always true for models without `final`, where a late write is a violation.
+pub fn is_complete(model: Model, history: &[Operation]) -> bool {
+    if !model.has_final() {
+        return true;
+    }
+    let findings = examine(model, Rules::default(), Budget::default(), history);
+    !findings.is_incomplete() && !findings.has(AnomalyKind::Lost)
+}
+
+fn examine(model: Model, rules: Rules, budget: Budget, history: &[Operation]) -> Findings {
+    let mut findings = Findings::default();
+    // An operation whose effect is not understood could explain any result, so nothing is proven.
+    if let Some(reason) = history.iter().find_map(|operation| misfit(model, operation)) {
+        findings.doubt(reason);
+        return findings;
+    }
+    if !history.iter().any(|operation| model.is_acknowledged_write(operation)) {
+        findings.doubt(match model {
+            _ if history.is_empty() => "the history is empty".to_owned(),
+            Model::Ping | Model::UniqueIds => format!("no {} succeeded", model.functions()[0]),
+            _ => "no write was acknowledged".to_owned(),
+        });
+    }
+    let order = Order::new(history);
+    let parts = Part::by_key(model, history, &order);
+    if parts.is_empty() {
+        findings.incomplete("no final read succeeded".to_owned());
+    }
+    if model.has_keys() {
+        linearizable::check(&parts, budget, &mut findings);
+    }
+    for part in &parts {
+        match model {
+            Model::Set => set::check(part, rules, &mut findings),
+            Model::Queue => queue::check(part, rules, &mut findings),
+            Model::Counter => counter::check(part, rules, &mut findings),
+            Model::UniqueIds => unique_ids::check(part, &mut findings),
+            Model::CasRegister | Model::Kv | Model::Ping => {}
+        }
+    }
+    findings
+}
+
+/// Why the model cannot interpret the call of `operation`.
+fn misfit(model: Model, operation: &Operation) -> Option<String> {
+    let call = &operation.call;
+    if operation.is_fail() {
+        return None;
+    }
+    if !model.functions().contains(&call.f.as_str()) {
+        let (name, functions) = (model.name(), model.functions().join(", "));
+        return Some(format!(
+            "{call} is not a function of the model {name}, which has {functions}"
+        ));
+    }
+    let needed = match (model, call.f.as_str(), &call.value) {
+        (Model::Counter, "add", amount) if amount.as_int().is_none() => "an integer",
+        (_, "cas", pair) if !matches!(pair.as_list(), Some([_, _])) => "[from, to]",
+        (_, "put" | "append", text) if text.as_text().is_none() => "a string",
+        (_, "add" | "has" | "enqueue", Value::Null) => "a value",
+        (_, _, value) if value.is_rounded() || call.key.is_rounded() => {
+            "a string in place of a number beyond 64 bits"
+        }
+        _ => return None,
+    };
+    Some(format!("{call} needs {needed} as its argument"))
 }

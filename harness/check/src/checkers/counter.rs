@@ -1,0 +1,155 @@
+//! A counter: a read includes every add that was acknowledged before it began, and none that
+//! failed or that was invoked after it ended.
+
+use super::findings::{Findings, STALE, Violation};
+use super::part::Part;
+use crate::model::Rules;
+use crate::order::Moment;
+use crate::value::Value;
+use crate::verdict::AnomalyKind;
+
+const TOO_LOW: Violation = Violation {
+    kind: AnomalyKind::Lost,
+    one: "is missing from the final sum",
+    many: "are missing from the final sum",
+};
+
+const TOO_HIGH: Violation = Violation {
+    kind: AnomalyKind::Duplicated,
+    one: "too many was counted",
+    many: "too many were counted",
+};
+
+/// Running sums of adds over time.
+struct Sums(Vec<(Moment, Sum)>);
+
+#[derive(Clone, Copy, Default)]
+struct Sum {
+    positive: i128,
+    negative: i128,
+    /// The last add in the sum.
+    last: Option<usize>,
+}
+
+impl Sums {
+    fn new(adds: impl Iterator<Item = (Moment, usize, i64)>) -> Sums {
+        let mut adds: Vec<_> = adds.collect();
+        adds.sort_unstable();
+        let mut sum = Sum::default();
+        let sums = adds.into_iter().map(|(moment, index, amount)| {
+            sum.positive += i128::from(amount.max(0));
+            sum.negative += i128::from(amount.min(0));
+            sum.last = Some(index);
+            (moment, sum)
+        });
+        Sums(sums.collect())
+    }
+
+    fn before(&self, moment: Moment) -> Sum {
+        let count = self.0.partition_point(|(at, _)| *at < moment);
+        self.0[..count].last().map(|(_, sum)| *sum).unwrap_or_default()
+    }
+}
+
+/// A successful read, with the bounds of its result and the operations that set them.
+#[derive(Clone, Copy)]
+struct Read {
+    index: usize,
+    sum: i128,
+    least: (i128, Option<usize>),
+    most: (i128, Option<usize>),
+}
+
+impl Read {
+    fn shortfall(&self) -> i128 {
+        self.least.0 - self.sum
+    }
+
+    fn report(&self, violation: Violation, count: i128, findings: &mut Findings) {
+        let is_low = self.shortfall() > 0;
+        let (word, (bound, cause)) =
+            if is_low { ("least", self.least) } else { ("most", self.most) };
+        let example = format_args!("{} instead of at {word} {bound}", self.sum);
+        let witness: Vec<usize> = cause.into_iter().chain([self.index]).collect();
+        findings.add(violation, count.try_into().unwrap_or(u64::MAX), example, &witness);
+    }
+}
+
+pub(super) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
+    let order = part.order;
+    let adds = part.operations().filter(|(_, it)| it.call.f == "add" && !it.is_fail());
+    let adds: Vec<_> = adds.filter_map(|(at, it)| Some((at, it.call.value.as_int()?))).collect();
+    let acknowledged = adds.iter().copied().filter(|(index, _)| part.history[*index].is_ok());
+    let certain = Sums::new(acknowledged.clone().map(|(at, add)| (order.completed(at), at, add)));
+    let possible = Sums::new(adds.iter().map(|(at, add)| (order.invoked(*at), *at, *add)));
+
+    let mut reads = Vec::new();
+    let mut last = None;
+    for (index, operation) in part.operations().filter(|(_, it)| it.call.f != "add") {
+        let Some(result) = operation.result() else { continue };
+        if operation.call.f == "final" {
+            last = result.as_int().map(|_| index);
+        }
+        let Value::Int(sum) = result else {
+            part.wrong_type(index, "an integer", findings);
+            continue;
+        };
+        let certain = certain.before(order.invoked(index));
+        let possible = possible.before(order.completed(index));
+        let least = (certain.positive + possible.negative, certain.last);
+        let most = (certain.negative + possible.positive, possible.last);
+        reads.push(Read { index, sum: (*sum).into(), least, most });
+    }
+    part.require_final(last, findings);
+    if adds.iter().all(|(_, amount)| *amount >= 0) {
+        let due = acknowledged.filter(|(at, _)| last.is_some_and(|last| order.precedes(*at, last)));
+        let due = Sums::new(due.map(|(at, amount)| (order.invoked(at), at, amount)));
+        raise_by_earlier_reads(part, &mut reads, last, &due);
+    }
+
+    if let Some(worst) = reads.iter().max_by_key(|read| read.sum - read.most.0)
+        && worst.sum > worst.most.0
+    {
+        worst.report(TOO_HIGH, worst.sum - worst.most.0, findings);
+    }
+    let lost = reads.iter().find(|read| Some(read.index) == last).filter(|it| it.shortfall() > 0);
+    if let Some(read) = lost {
+        read.report(TOO_LOW, read.shortfall(), findings);
+    }
+    // A read is not stale for missing what was lost. Earlier final reads may be merely late.
+    let explained = match lost {
+        Some(read) => read.shortfall(),
+        None if rules.may_lose && last.is_none() => i128::MAX,
+        None => 0,
+    };
+    for read in reads.iter().filter(|read| part.history[read.index].call.f == "read") {
+        if read.shortfall() > explained {
+            read.report(STALE, 1, findings);
+        }
+    }
+}
+
+/// A counter that only grows is at least what an earlier read saw, unknown adds included. At the
+/// final read `last`, it also has the adds among `due` that were invoked after that read.
+fn raise_by_earlier_reads(part: &Part, reads: &mut [Read], last: Option<usize>, due: &Sums) {
+    let order = part.order;
+    let mut by_end = reads.to_vec();
+    by_end.sort_by_key(|read| order.completed(read.index));
+    let mut by_end = by_end.into_iter().peekable();
+    let total = due.before(Moment::NEVER).positive;
+    let (mut floor, mut final_floor) = ((0, None), (0, None));
+    for read in reads {
+        while let Some(done) = by_end.next_if(|done| order.precedes(done.index, read.index)) {
+            // A sum that is too high is reported by itself, and proves nothing about later ones.
+            if done.sum <= done.most.0 {
+                let later = total - due.before(order.completed(done.index)).positive;
+                floor = floor.max((done.sum, Some(done.index)));
+                final_floor = final_floor.max((done.sum + later, Some(done.index)));
+            }
+        }
+        let floor = if Some(read.index) == last { final_floor } else { floor };
+        if floor.0 > read.least.0 {
+            read.least = floor;
+        }
+    }
+}

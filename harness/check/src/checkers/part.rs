@@ -1,0 +1,132 @@
+//! The operations on one key, and the tests for evidence that the checkers share.
+
+use super::findings::Findings;
+use crate::history::Operation;
+use crate::model::Model;
+use crate::order::Order;
+use crate::value::Value;
+use std::collections::BTreeMap;
+use std::mem::{Discriminant, discriminant};
+
+/// The operations on one key. In models without keys, that is the whole history.
+pub(super) struct Part<'a> {
+    pub model: Model,
+    pub key: &'a Value,
+    pub history: &'a [Operation],
+    pub order: &'a Order,
+    /// Indices in `history`, in the order of invocation.
+    indices: Vec<usize>,
+    /// The types of the values that were written.
+    types: Vec<Discriminant<Value>>,
+}
+
+impl<'a> Part<'a> {
+    pub fn by_key(model: Model, history: &'a [Operation], order: &'a Order) -> Vec<Part<'a>> {
+        let mut parts: BTreeMap<&Value, Part> = BTreeMap::new();
+        for (index, Operation { call, .. }) in history.iter().enumerate() {
+            let key = &call.key;
+            let part = parts.entry(key).or_insert_with(|| Part {
+                model,
+                key,
+                history,
+                order,
+                indices: Vec::new(),
+                types: Vec::new(),
+            });
+            part.indices.push(index);
+            let written = match (call.f.as_str(), call.value.as_list()) {
+                ("cas", Some([_, to])) => discriminant(to),
+                _ => discriminant(&call.value),
+            };
+            if !part.types.contains(&written) && model.is_write(&call.f) {
+                part.types.push(written);
+            }
+        }
+        let mut parts: Vec<Part> = parts.into_values().collect();
+        for part in &mut parts {
+            part.indices.sort_by_key(|index| order.invoked(*index));
+        }
+        parts
+    }
+
+    /// The operations with their indices, in the order of invocation.
+    pub fn operations(&self) -> impl Iterator<Item = (usize, &'a Operation)> {
+        self.indices.iter().map(|index| (*index, &self.history[*index]))
+    }
+
+    /// Whether `value` has a type that was written. If not, the client probably forgot to convert
+    /// it, as with "17" for 17, and the system is not to blame.
+    pub fn has_written_type(&self, value: &Value) -> bool {
+        self.types.is_empty() || self.types.contains(&discriminant(value))
+    }
+
+    /// The values that a final read returned, unless they have the wrong type.
+    pub fn final_values(&self, index: usize, findings: &mut Findings) -> Option<&'a [Value]> {
+        let values = self.history[index].result()?.as_list();
+        let values = values.filter(|values| values.iter().all(|it| self.has_written_type(it)));
+        if values.is_none() {
+            self.wrong_type(index, "a list of values of the type that was written", findings);
+        }
+        values
+    }
+
+    pub fn wrong_type(&self, index: usize, expected: &str, findings: &mut Findings) {
+        let operation = &self.history[index];
+        let (call, result) = (&operation.call, operation.result().unwrap_or(&Value::Null));
+        findings.doubt(format!("{call} returned {result}, but must return {expected}"));
+    }
+
+    /// Records a doubt unless the final read `last` began after every acknowledged write.
+    pub fn require_final(&self, last: Option<usize>, findings: &mut Findings) {
+        let Some(last) = last else {
+            let place = if self.key.is_null() { "" } else { &format!(" of key {}", self.key) };
+            return findings.incomplete(format!("no final read{place} succeeded"));
+        };
+        let late = self.operations().find(|(index, operation)| {
+            self.model.is_acknowledged_write(operation) && !self.order.precedes(*index, last)
+        });
+        if let Some((_, Operation { call, .. })) = late {
+            findings.incomplete(format!("the final read began before {call} was acknowledged"));
+        }
+    }
+
+    /// Keeps in `earliest` the operation that completed first.
+    pub fn keep_earliest(&self, earliest: &mut Option<usize>, index: usize) {
+        if earliest.is_none_or(|old| self.order.completed(index) < self.order.completed(old)) {
+            *earliest = Some(index);
+        }
+    }
+}
+
+/// The attempts to write one value to a set or a queue.
+#[derive(Default)]
+pub(super) struct Writes {
+    /// The number of those that did not fail.
+    pub possible: u64,
+    /// The first of those to be invoked.
+    pub first: Option<usize>,
+    /// The first to be acknowledged.
+    pub acknowledged: Option<usize>,
+    pub failed: Option<usize>,
+}
+
+impl Writes {
+    pub fn push(&mut self, part: &Part, index: usize) {
+        let operation = &part.history[index];
+        if operation.is_fail() {
+            self.failed.get_or_insert(index);
+            return;
+        }
+        self.possible += 1;
+        self.first.get_or_insert(index);
+        if operation.is_ok() {
+            part.keep_earliest(&mut self.acknowledged, index);
+        }
+    }
+
+    /// The witness, if no write can have caused `read` to see the value.
+    pub fn unexpected(&self, part: &Part, read: usize) -> Option<Vec<usize>> {
+        let is_explained = self.first.is_some_and(|write| !part.order.precedes(read, write));
+        (!is_explained).then(|| self.first.or(self.failed).into_iter().chain([read]).collect())
+    }
+}

@@ -1,0 +1,205 @@
+//! A FIFO queue: every acknowledged value is delivered once, in the order of the enqueues.
+//!
+//! A dequeue with an unknown outcome may have consumed one value, and such a final read any number.
+//! Missing values that they could account for are not called lost, but they leave the history
+//! undecided, because a queue that lost them would look the same.
+
+use super::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, Violation};
+use super::part::{Part, Writes};
+use crate::model::Rules;
+use crate::value::Value;
+use crate::verdict::AnomalyKind;
+use std::collections::BTreeMap;
+
+const LOST_AMONG: Violation = Violation {
+    kind: AnomalyKind::Lost,
+    one: "more acknowledged write is missing than dequeues with an unknown outcome can explain",
+    many: "more acknowledged writes are missing than dequeues with an unknown outcome can explain",
+};
+
+const REORDERED: Violation = Violation {
+    kind: AnomalyKind::Reordered,
+    one: "value was delivered after a value that was enqueued later",
+    many: "values were delivered after a value that was enqueued later",
+};
+
+/// What is known about one value.
+#[derive(Default)]
+struct Message {
+    writes: Writes,
+    /// The acknowledged enqueues that precede the last final read.
+    due: u64,
+    deliveries: u64,
+    /// The delivery that was invoked first: its operation, and its position in the result.
+    first: Option<(usize, usize)>,
+    /// The delivery that completed first.
+    earliest: Option<usize>,
+    /// The delivery that was invoked last.
+    latest: usize,
+}
+
+/// The first delivery of a value that was enqueued once.
+#[derive(Clone, Copy)]
+struct Delivery {
+    enqueue: usize,
+    dequeue: usize,
+    position: usize,
+}
+
+/// The reads that may have consumed values without reporting them, in the order of invocation.
+struct Blind(Vec<usize>);
+
+impl Blind {
+    /// How many values they may have consumed by the end of the operation `by`.
+    fn capacity(&self, part: &Part, by: usize) -> u64 {
+        let in_time = self.0.iter().take_while(|read| !part.order.precedes(by, **read));
+        let sizes =
+            in_time.map(|at| if part.history[*at].call.f == "final" { u64::MAX } else { 1 });
+        sizes.fold(0, u64::saturating_add)
+    }
+}
+
+pub(super) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
+    let finals = part.operations().filter(|(_, it)| it.call.f == "final" && it.is_ok());
+    let last = finals.last().map(|(index, _)| index);
+    let mut messages: BTreeMap<&Value, Message> = BTreeMap::new();
+    let mut blind = Blind(Vec::new());
+    for (index, operation) in part.operations() {
+        let values = match (operation.call.f.as_str(), operation.result()) {
+            ("enqueue", result) => {
+                let message = messages.entry(&operation.call.value).or_default();
+                message.writes.push(part, index);
+                let is_due = last.is_some_and(|last| part.order.precedes(index, last));
+                message.due += u64::from(result.is_some() && is_due);
+                continue;
+            }
+            _ if operation.is_fail() => continue,
+            (_, None) => None,
+            ("final", _) => part.final_values(index, findings),
+            (_, Some(Value::Null)) => continue,
+            (_, Some(value)) if part.has_written_type(value) => Some(std::slice::from_ref(value)),
+            _ => {
+                part.wrong_type(index, "null or a value of the type that was written", findings);
+                None
+            }
+        };
+        blind.0.extend(values.is_none().then_some(index));
+        for (position, value) in values.unwrap_or_default().iter().enumerate() {
+            let message = messages.entry(value).or_default();
+            message.deliveries += 1;
+            message.first.get_or_insert((index, position));
+            part.keep_earliest(&mut message.earliest, index);
+            message.latest = index;
+        }
+    }
+    part.require_final(last, findings);
+    let deliveries = check_deliveries(part, &messages, findings);
+    if let Some(last) = last {
+        check_losses(part, rules, &messages, &blind, last, findings);
+    }
+    check_order(part, rules, deliveries, &blind, findings);
+}
+
+/// Finds unexpected and duplicated values, and returns the deliveries whose order can be judged.
+fn check_deliveries(
+    part: &Part,
+    messages: &BTreeMap<&Value, Message>,
+    findings: &mut Findings,
+) -> Vec<Delivery> {
+    let mut ordered = Vec::new();
+    for (value, Message { writes, deliveries, first, earliest, latest, .. }) in messages {
+        if let Some(witness) = earliest.and_then(|read| writes.unexpected(part, read)) {
+            findings.add(UNEXPECTED, 1, value, &witness);
+        } else if let (Some(enqueue), Some((dequeue, position))) = (writes.first, *first) {
+            if *deliveries > writes.possible {
+                let mut witness = vec![enqueue, dequeue, *latest];
+                witness.dedup();
+                findings.add(DUPLICATED, deliveries - writes.possible, value, &witness);
+            }
+            if writes.possible == 1 {
+                ordered.push(Delivery { enqueue, dequeue, position });
+            }
+        }
+    }
+    ordered
+}
+
+fn check_losses(
+    part: &Part,
+    rules: Rules,
+    messages: &BTreeMap<&Value, Message>,
+    blind: &Blind,
+    last: usize,
+    findings: &mut Findings,
+) {
+    let missing = messages.iter().filter(|(_, message)| message.due > message.deliveries);
+    let count: u64 = missing.clone().map(|(_, message)| message.due - message.deliveries).sum();
+    let Some((example, _)) = missing.clone().next() else { return };
+    let mut capacity = blind.capacity(part, last);
+    if count <= capacity {
+        if !rules.may_lose {
+            findings.incomplete(format!(
+                "{count} of the acknowledged values never came out, such as {example}, but a \
+                 dequeue or final read with an unknown outcome may have consumed them"
+            ));
+        }
+        return;
+    }
+    let violation = if capacity == 0 { LOST } else { LOST_AMONG };
+    for (value, Message { writes, due, deliveries, .. }) in missing {
+        let excused = capacity.min(due - deliveries);
+        capacity -= excused;
+        let witness: Vec<usize> = writes.acknowledged.into_iter().chain([last]).collect();
+        if due - deliveries > excused {
+            findings.add(violation, due - deliveries - excused, value, &witness);
+        }
+    }
+}
+
+fn check_order(
+    part: &Part,
+    rules: Rules,
+    mut deliveries: Vec<Delivery>,
+    blind: &Blind,
+    findings: &mut Findings,
+) {
+    let order = part.order;
+    let newer = |a: Option<Delivery>, b: Option<Delivery>| {
+        a.into_iter().chain(b).max_by_key(|delivery| order.invoked(delivery.enqueue))
+    };
+    deliveries.sort_by_key(|delivery| (order.invoked(delivery.dequeue), delivery.position));
+    let mut by_end = deliveries.clone();
+    by_end.sort_by_key(|delivery| order.completed(delivery.dequeue));
+    let mut by_end = by_end.into_iter().peekable();
+    // Each late delivery, with the one that overtook it.
+    let mut late = Vec::new();
+    let mut newest_done = None;
+    for batch in deliveries.chunk_by(|a, b| a.dequeue == b.dequeue) {
+        while let Some(done) = by_end.next_if(|it| order.precedes(it.dequeue, batch[0].dequeue)) {
+            newest_done = newer(newest_done, Some(done));
+        }
+        let mut newest = newest_done;
+        for delivery in batch {
+            let overtaker = newest.filter(|it| order.precedes(delivery.enqueue, it.enqueue));
+            if part.history[delivery.enqueue].is_ok() {
+                late.extend(overtaker.map(|overtaker| (*delivery, overtaker)));
+            }
+            newest = newer(newest, Some(*delivery));
+        }
+    }
+    // Where duplicates are allowed, a late value may be the redelivery of one that came out in time.
+    let overtakers = late.iter().map(|(_, overtaker)| overtaker.dequeue);
+    let Some(by) = overtakers.max_by_key(|dequeue| order.completed(*dequeue)) else { return };
+    if rules.may_duplicate && !rules.may_reorder && late.len() as u64 <= blind.capacity(part, by) {
+        let example = &part.history[late[0].0.enqueue].call.value;
+        return findings.doubt(format!(
+            "{example} came out late, but may be a redelivery after a dequeue with an unknown outcome"
+        ));
+    }
+    for (delivery, overtaker) in late {
+        let mut witness =
+            vec![delivery.enqueue, overtaker.enqueue, overtaker.dequeue, delivery.dequeue];
+        witness.dedup();
+        findings.add(REORDERED, 1, &part.history[delivery.enqueue].call.value, &witness);
+    }
+}
