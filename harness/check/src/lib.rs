@@ -13,7 +13,7 @@ mod value;
 mod verdict;
 
 pub use checkers::{check, check_leaders, is_complete, split_brain_ns};
-pub use formats::write_json_lines;
+pub use formats::{HistoryFile, ReadError, read_history, write_json_lines};
 pub use generator::Generator;
 pub use history::{Call, Operation, Outcome, Tenure};
 pub use model::{Budget, Model, Rules};
