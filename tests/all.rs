@@ -23,6 +23,7 @@ mod foreign_strategy;
 mod forking;
 mod golden;
 mod handshake;
+mod history;
 mod honest;
 mod hunt;
 mod init;

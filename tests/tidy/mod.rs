@@ -28,7 +28,8 @@ fn sources(folders: &[&str]) -> Vec<Source> {
         if path.is_dir() {
             let entries = std::fs::read_dir(&path).expect("the folder can be read");
             let kept = entries.map(|entry| entry.expect("an entry").path());
-            open.extend(kept.filter(|path| !path.ends_with("target") && !is_frozen(path)));
+            let is_ours = |path: &PathBuf| !path.ends_with("target") && !path.ends_with(".tools");
+            open.extend(kept.filter(|path| is_ours(path) && !is_frozen(path)));
         } else if path.extension().is_some_and(|ending| ending == "rs") {
             let text = std::fs::read_to_string(&path).expect("the file can be read");
             let path = path.strip_prefix(root()).expect("the file is in the repository");
@@ -303,8 +304,9 @@ fn every_file_has_a_header() {
 #[test]
 fn every_file_of_tests_is_run() {
     let all = text_of("tests/all.rs");
-    // `schema` is a crate of its own.
-    for name in modules("tests").into_iter().filter(|name| name != "all" && name != "schema") {
+    // `porcupine` and `schema` are crates of their own.
+    let others = ["all", "porcupine", "schema"];
+    for name in modules("tests").into_iter().filter(|name| !others.contains(&name.as_str())) {
         assert!(all.contains(&format!("mod {name};")), "tests/all.rs does not name `{name}`");
     }
 }

@@ -7,6 +7,7 @@ use crate::explore::search::Until;
 use crate::scenario::claims::Claims;
 use crate::scenario::config::Worlds;
 use crate::scenario::parameter::Amount;
+use aftermath_core::check::{Budget, Model};
 use aftermath_systems::options::{parse_duration, parse_percent};
 use aftermath_systems::protocol::Nanos;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
@@ -51,6 +52,8 @@ pub enum Command {
     Sweep(SweepArgs),
     /// Compare the output file of any system with the expected outputs
     Compare(CompareArgs),
+    /// Check a history of client operations, such as one from Jepsen, against a model
+    History(HistoryArgs),
     /// Regenerate a report from stored records
     Report(ReportArgs),
     /// List strategies, services, engines, pipelines, faults, points, quantities, formulas, planted
@@ -337,6 +340,35 @@ pub struct CompareArgs {
 }
 
 #[derive(ClapArgs, Debug)]
+#[command(after_help = help::HISTORY)]
+pub struct HistoryArgs {
+    /// The history: JSON lines, Jepsen's EDN, or Jepsen's log
+    #[arg(value_name = "FILE")]
+    pub file: PathBuf,
+    /// What the system claims to be
+    #[arg(long, value_name = "MODEL", value_parser = models())]
+    pub model: Model,
+    /// The guarantee of a set, queue or counter; default: exactly-once
+    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
+    pub claims: Option<Claims>,
+    /// Allow a queue to deliver values out of order
+    #[arg(long)]
+    pub unordered: bool,
+    /// The most steps of the search for a linearization
+    #[arg(long, value_name = "N", default_value_t = Budget::default().steps)]
+    pub steps: u64,
+    /// The most memory for the states that the search has visited, in MiB
+    #[arg(long, value_name = "MIB", default_value_t = Budget::default().memory_bytes >> 20)]
+    pub memory: u64,
+    /// Give up after this time: 90s, 10m; default: only the steps and the memory are limited
+    #[arg(long, value_name = "TIME", value_parser = time_limit)]
+    pub timeout: Option<Duration>,
+    /// Print text, or one JSON object
+    #[arg(long, value_enum, default_value_t = Format::Human)]
+    pub format: Format,
+}
+
+#[derive(ClapArgs, Debug)]
 #[command(after_help = help::REPORT)]
 pub struct ReportArgs {
     /// Record files from `run` or `campaign`, or parts of such files
@@ -401,6 +433,10 @@ fn one_of<T: Copy + Send + Sync + 'static>(
 
 fn guarantees() -> impl TypedValueParser<Value = Claims> {
     one_of(Claims::ALL.map(|claims| (claims.name(), claims)).to_vec())
+}
+
+fn models() -> impl TypedValueParser<Value = Model> {
+    one_of(Model::ALL.map(|model| (model.name(), model)).to_vec())
 }
 
 fn worlds() -> impl TypedValueParser<Value = Worlds> {

@@ -14,6 +14,7 @@ Examples:
   aftermath init consumer                        a queue consumer that runs as a real process
   aftermath shrink broken.toml --seed 7          a minimal scenario with the same violation
   aftermath compare expected.csv observed.csv    check the outputs of any system; no simulation
+  aftermath history history.edn --model kv       check a history, such as one from Jepsen
   aftermath list faults                          the faults that a scenario can inject
   aftermath list keys timing                     scenario keys, with limits and defaults
 
@@ -232,6 +233,30 @@ Examples:
 
 Exit codes: 0 the guarantee held, or none was claimed; 1 broken; 2 wrong usage, an error in a
 file, or a write error.";
+
+/// Below `aftermath history --help`.
+pub const HISTORY: &str = "\
+A history has one event for the invocation of each operation, and one for its completion: ok,
+fail (certainly no effect) or unknown. The format is recognised by the content:
+  {\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"key\":7,\"value\":1,\"time\":1500}
+  {:process 0, :type :invoke, :f :write, :value [7 1]}
+  INFO  jepsen.util - 0 :invoke :write 1
+
+Models and their functions:
+  set            add, has, final
+  queue          enqueue, dequeue, final
+  counter        add, read, final
+  unique-ids     generate
+  cas-register   read, write, cas; must be linearizable
+  kv             get, put, append; must be linearizable
+  ping           ping
+
+Examples:
+  aftermath history history.edn --model cas-register
+  aftermath history history.jsonl --model queue --claims at-least-once --unordered
+
+Exit codes: 0 valid; 1 invalid; 2 wrong usage, an error in the file, or a write error;
+3 undecided: evidence such as the final read is missing, or the budget is spent.";
 
 /// Below `aftermath report --help`.
 pub const REPORT: &str = "\

@@ -12,6 +12,7 @@ mod exit;
 mod failures;
 mod folder;
 mod help;
+mod history;
 mod init;
 mod interrupt;
 mod list;
@@ -65,6 +66,7 @@ pub fn main_with_templates(registry: &Registry, templates: &Templates) -> ExitCo
         Command::Sweep(args) => sweep::sweep(&args, registry),
         Command::Shrink(args) => shrink::shrink(&args, registry),
         Command::Compare(args) => compare::compare(&args),
+        Command::History(args) => history::history(&args),
         Command::Report(args) => report::report(&args),
         Command::List(args) => list::list(&args, registry),
         Command::Schema(SchemaArgs {}) => Ok(schema::schema(registry)),

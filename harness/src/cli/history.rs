@@ -1,0 +1,159 @@
+//! `aftermath history`: checks a history that was recorded elsewhere, or kept from a run.
+
+use super::args::{Format, HistoryArgs};
+use super::exit::Exit;
+use super::output::{Output, UsageError, wrong};
+use crate::judge::observed::read;
+use crate::scenario::claims::Claims;
+use crate::scenario::diagnostic::{Diagnostic, Source};
+use aftermath_core::check::{
+    Anomaly, Budget, HistoryFile, Model, Operation, ReadError, Report, Rules, Verdict, check,
+    read_history,
+};
+use aftermath_reports::words::plural;
+use serde_json::json;
+use std::sync::Arc;
+use std::sync::mpsc::{self, RecvTimeoutError};
+
+/// Checks the file and prints the verdict.
+pub fn history(args: &HistoryArgs) -> Result<Exit, UsageError> {
+    let rules = rules(args)?;
+    let file = Arc::new(load(args).map_err(|error| UsageError(error.to_string()))?);
+    let report = check_in_time(args, rules, &file);
+    let mut output = Output::default();
+    output.print(&match args.format {
+        Format::Human => text(args.model, &file, &report),
+        Format::Json => json_line(args.model, &file, &report),
+    });
+    Ok(output.exit(match report.verdict {
+        Verdict::Valid => Exit::Held,
+        Verdict::Invalid(_) => Exit::Broken,
+        Verdict::Undecided(_) => Exit::Inconclusive,
+    }))
+}
+
+fn rules(args: &HistoryArgs) -> Result<Rules, UsageError> {
+    let model = args.model.name();
+    if args.claims.is_some() && !args.model.has_final() {
+        return Err(wrong(format!("--claims applies to set, queue and counter, not to {model}")));
+    }
+    if args.unordered && args.model != Model::Queue {
+        return Err(wrong(format!("--unordered applies to queue, not to {model}")));
+    }
+    Ok(Rules {
+        may_lose: args.claims == Some(Claims::AtMostOnce),
+        may_duplicate: args.claims == Some(Claims::AtLeastOnce),
+        may_reorder: args.unordered,
+    })
+}
+
+fn load(args: &HistoryArgs) -> Result<HistoryFile, Diagnostic> {
+    let text = read(&args.file).map_err(|error| {
+        // The usual hint about the encoding is for spreadsheets.
+        Diagnostic { help: error.help.map(|_| "save the file as UTF-8".to_owned()), ..error }
+    })?;
+    read_history(&text, args.model).map_err(|ReadError { line, message, help }| {
+        let start: usize = text.split_inclusive('\n').take(line - 1).map(str::len).sum();
+        let source = Source { file: &args.file.display().to_string(), text: &text };
+        Diagnostic { help: Some(help.to_owned()), ..source.at(start..text.len(), message) }
+    })
+}
+
+/// The checkers count steps and have no clock. After the timeout, their thread is left behind, and
+/// ends with the process.
+fn check_in_time(args: &HistoryArgs, rules: Rules, file: &Arc<HistoryFile>) -> Report {
+    let budget = Budget { steps: args.steps, memory_bytes: args.memory.saturating_mul(1 << 20) };
+    let model = args.model;
+    let Some(timeout) = args.timeout else { return check(model, rules, budget, &file.operations) };
+    let (sender, receiver) = mpsc::channel();
+    let shared = Arc::clone(file);
+    std::thread::spawn(move || sender.send(check(model, rules, budget, &shared.operations)).ok());
+    receiver.recv_timeout(timeout).unwrap_or_else(|error| {
+        assert_eq!(error, RecvTimeoutError::Timeout, "the checker panicked");
+        Report {
+            verdict: Verdict::Undecided(format!("the check needs more than --timeout {timeout:?}")),
+            allowed: Vec::new(),
+            acknowledged_writes: count(file, |operation| model.is_acknowledged_write(operation)),
+        }
+    })
+}
+
+fn count(file: &HistoryFile, is_counted: impl Fn(&Operation) -> bool) -> u64 {
+    file.operations.iter().filter(|operation| is_counted(operation)).count() as u64
+}
+
+/// The name of the verdict, and the reason if it is undecided.
+fn verdict(report: &Report) -> (&'static str, Option<&str>) {
+    match &report.verdict {
+        Verdict::Valid => ("valid", None),
+        Verdict::Invalid(_) => ("invalid", None),
+        Verdict::Undecided(reason) => ("undecided", Some(reason)),
+    }
+}
+
+/// Every anomaly, and whether the claimed guarantee allows it.
+fn anomalies(report: &Report) -> impl Iterator<Item = (&Anomaly, bool)> {
+    let forbidden = if let Verdict::Invalid(found) = &report.verdict { &found[..] } else { &[] };
+    let allowed = report.allowed.iter().map(|anomaly| (anomaly, true));
+    forbidden.iter().map(|anomaly| (anomaly, false)).chain(allowed)
+}
+
+fn text(model: Model, file: &HistoryFile, report: &Report) -> String {
+    let (name, reason) = verdict(report);
+    let mut text = format!(
+        "{name}{}\n{}, {}: {} ok, {} failed, {} unknown\n",
+        reason.map(|reason| format!(": {reason}")).unwrap_or_default(),
+        model.name(),
+        plural(file.operations.len() as u64, "operation"),
+        count(file, Operation::is_ok),
+        count(file, Operation::is_fail),
+        count(file, Operation::is_unknown),
+    );
+    for (anomaly, is_allowed) in anomalies(report) {
+        let note = if is_allowed { " (allowed)" } else { "" };
+        text += &format!("\n{}{note}: {}\n", anomaly.kind.name(), anomaly.text);
+        let places = anomaly.witness.iter().map(|index| match file.lines[*index] {
+            (invoked, Some(completed)) => format!("lines {invoked}-{completed}"),
+            (invoked, None) => format!("line {invoked}"),
+        });
+        let width = places.clone().map(|place| place.len()).max().unwrap_or(0);
+        for (place, index) in places.zip(&anomaly.witness) {
+            let operation = &file.operations[*index];
+            text += &format!("  {place:width$}  process {}  {operation}\n", operation.client);
+        }
+    }
+    text
+}
+
+fn json_line(model: Model, file: &HistoryFile, report: &Report) -> String {
+    let anomalies = anomalies(report).map(|(anomaly, is_allowed)| {
+        let witness = anomaly.witness.iter().map(|index| {
+            let (operation, (invoked, completed)) = (&file.operations[*index], file.lines[*index]);
+            json!({
+                "process": operation.client,
+                "text": operation.to_string(),
+                "invocation_line": invoked,
+                "completion_line": completed,
+            })
+        });
+        json!({
+            "kind": anomaly.kind.name(),
+            "count": anomaly.count,
+            "text": anomaly.text,
+            "allowed": is_allowed,
+            "witness": witness.collect::<Vec<_>>(),
+        })
+    });
+    let (name, reason) = verdict(report);
+    let line = json!({
+        "verdict": name,
+        "reason": reason,
+        "model": model.name(),
+        "ok": count(file, Operation::is_ok),
+        "failed": count(file, Operation::is_fail),
+        "unknown": count(file, Operation::is_unknown),
+        "acknowledged_writes": report.acknowledged_writes,
+        "anomalies": anomalies.collect::<Vec<_>>(),
+    });
+    format!("{line}\n")
+}

@@ -1,0 +1,115 @@
+//! `aftermath history`: verdicts, exit codes, options and errors.
+
+use crate::support::{Ran, Scratch, aftermath, text_of};
+
+/// Checks a file with this text. `options` starts with the model.
+fn check(text: impl AsRef<[u8]>, options: &str) -> Ran {
+    let scratch = Scratch::new("history");
+    let file = scratch.write("history.txt", text);
+    aftermath(&[vec!["history", &file, "--model"], options.split(' ').collect()].concat())
+}
+
+/// A log of operations that run one after another, each as its function, argument and result.
+fn log(operations: &[(&str, &str, &str)]) -> String {
+    let lines = operations
+        .iter()
+        .map(|(f, argument, result)| format!("0 :invoke :{f} {argument}\n0 :ok :{f} {result}\n"));
+    lines.collect()
+}
+
+/// The first code block of the manual in this language.
+fn example(language: &str) -> String {
+    let page = text_of("docs/histories.md");
+    let (_, rest) = page.split_once(&format!("```{language}\n")).expect("the page has the block");
+    rest.split_once("```").expect("the block ends").0.to_owned()
+}
+
+#[test]
+fn the_example_of_the_manual_prints_what_the_manual_shows() {
+    let ran = check(example("json"), "cas-register").exits(1);
+    assert_eq!(ran.stdout, example("console").split_once('\n').expect("a command").1);
+}
+
+#[test]
+fn a_correct_history_of_each_model_is_valid() {
+    for (model, operations) in [
+        ("set", [("add", "1", "1"), ("read", "nil", "#{1}")]),
+        ("queue", [("enqueue", "1", "1"), ("drain", "nil", "[1]")]),
+        ("counter", [("add", "2", "2"), ("read", "nil", "2")]),
+        ("unique-ids", [("generate", "nil", "1"), ("generate", "nil", "2")]),
+        ("cas-register", [("write", "1", "1"), ("read", "nil", "1")]),
+        ("kv", [("append", "\"a\"", "nil"), ("get", "nil", "\"a\"")]),
+        ("ping", [("ping", "nil", "nil"), ("ping", "nil", "nil")]),
+    ] {
+        let ran = check(log(&operations), model).exits(0);
+        assert_eq!(
+            ran.stdout,
+            format!("valid\n{model}, 2 operations: 2 ok, 0 failed, 0 unknown\n")
+        );
+    }
+}
+
+#[test]
+fn options_name_what_is_allowed() {
+    let text = log(&[("enqueue", "1", "1"), ("enqueue", "2", "2"), ("drain", "nil", "[2 1 1]")]);
+    check(&text, "queue --unordered").exits(1);
+    check(&text, "queue --claims at-least-once").exits(1);
+    let ran = check(&text, "queue --claims at-least-once --unordered").exits(0);
+    assert!(ran.stdout.contains("duplicated (allowed): 1 duplicate appeared: 1"), "{}", ran.stdout);
+    check(&text, "kv --claims at-least-once").exits(2).complains("applies to set, queue");
+    check(&text, "set --unordered").exits(2).complains("applies to queue");
+}
+
+#[test]
+fn missing_evidence_and_a_spent_budget_are_undecided() {
+    let register = log(&[("write", "1", "1"), ("read", "nil", "1")]);
+    for (text, options, reason) in [
+        ("", "set", "the history is empty"),
+        (&log(&[("add", "1", "1")]), "set", "no final read succeeded"),
+        (&register, "queue", "write(1) is not a function of the model queue"),
+        (&register, "cas-register --steps 1", "needs more than 1 steps"),
+        (&register, "cas-register --memory 0", "needs more than 0 bytes"),
+    ] {
+        let ran = check(text, options).exits(3);
+        assert!(ran.stdout.contains(reason), "{}", ran.stdout);
+    }
+}
+
+#[test]
+fn the_timeout_ends_a_search_that_the_budget_would_not() {
+    // Sixty concurrent appends have 2^60 subsets, and none explains the result.
+    let events = ["invoke", "ok"].iter().flat_map(|kind| {
+        (1..=60).map(move |process| format!("{process} :{kind} :append \"({process})\"\n"))
+    });
+    let text = events.collect::<String>() + &log(&[("get", "nil", "\"x\"")]);
+    let ran = check(text, "kv --steps 1000000000000 --timeout 1ms").exits(3);
+    assert!(ran.stdout.contains("more than --timeout 1ms"), "{}", ran.stdout);
+    check(example("json"), "cas-register --timeout 1h").exits(1);
+}
+
+#[test]
+fn json_output_has_the_witness_with_its_lines() {
+    let ran = check(example("json"), "cas-register --format json").exits(1);
+    let json: serde_json::Value = serde_json::from_str(&ran.stdout).expect("one JSON value");
+    assert_eq!(json["verdict"], "invalid");
+    assert_eq!(json["acknowledged_writes"], 2);
+    assert_eq!(json["anomalies"][0]["kind"], "not-linearizable");
+    assert_eq!(json["anomalies"][0]["witness"][2]["completion_line"], 6);
+}
+
+#[test]
+fn bad_files_are_errors_with_the_line_and_a_hint() {
+    let ran = check(example("json") + "{\"process\":\n", "cas-register").exits(2);
+    ran.complains("invalid JSON").complains("history.txt:7").complains("help: write one JSON");
+    assert_eq!(ran.stdout, "");
+    check(b"\xff\xfe{\0", "set").exits(2).complains("save the file as UTF-8");
+    aftermath(&["history", "missing.jsonl", "--model", "set"]).exits(2).complains("missing.jsonl");
+    check("", "register").exits(2).complains("cas-register");
+}
+
+#[test]
+fn a_file_cannot_steer_the_terminal() {
+    let text = log(&[("add", "\"\\u001b[2J\"", "nil"), ("read", "nil", "[]")]);
+    let ran = check(text, "set").exits(1);
+    assert!(ran.stdout.contains("\\u{1b}[2J") && !ran.stdout.contains('\u{1b}'), "{}", ran.stdout);
+}
