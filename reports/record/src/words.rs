@@ -263,6 +263,21 @@ pub fn unreached(fault: &Unreached) -> String {
     format!("{} of {}: its point was never reached ({})", fault.kind, fault.node, fault.point)
 }
 
+/// The same in a run that has a history, where faults also wait for a leader.
+pub fn not_injected(fault: &Unreached) -> String {
+    let Unreached { kind, node, point } = fault;
+    let is_role = ["leader", "follower"].iter().any(|role| node.contains(role));
+    let why = if is_role && point == NO_MARKED_HOST {
+        "no node had that role at the time; check `leads`, or inject it later".to_owned()
+    } else {
+        format!("it waited for {point}")
+    };
+    format!("{kind} of {node} was never injected: {why}")
+}
+
+/// The trigger point of a fault whose target is a mark that no host had set.
+pub const NO_MARKED_HOST: &str = "a host with this mark";
+
 /// A client's error for a sentence. The errors of a service need only implement `Debug`, so they
 /// arrive in that form. Strings and I/O errors are reduced to their message; others stay.
 pub fn client_error(debug: &str) -> String {

@@ -1,12 +1,16 @@
 //! Checks the expectations of a scenario about single runs.
 
-use crate::judge::limit::resolve;
+use crate::judge::limit::{Limit, resolve};
 use crate::scenario::config::{AnyCase, Observed};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::{Check, Claimed, Record, Status};
+use std::collections::BTreeSet;
 
 /// Checks a single run, which would have this status without expectations.
 pub fn check_run(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
+    if record.history.is_some() {
+        return check_history(case, record, status);
+    }
     // Without an effective fault there is no recovery to measure.
     let idle = status == Status::Inconclusive;
     // While outputs are pending, no other count is final.
@@ -23,19 +27,90 @@ pub fn check_run(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
             limit.check(quantity.name(), *quantity, &expected, measured)
         })
         .collect();
-    if case.expect().observed == Some(Observed::Exactly) && !is_open {
-        let words = |g| aftermath_record::words::guarantee(g);
-        let (expected, held) = match &record.claimed {
-            Claimed::Guarantee(claimed) => {
-                // Memory that was not judged is neither better nor worse.
-                let mut observed = record.observed;
-                observed.memory_bounded = observed.memory_bounded.or(claimed.memory_bounded);
-                (words(claimed), observed == *claimed)
-            }
-            Claimed::NotCovered(why) => (format!("not covered: {why}"), false),
-        };
-        let measured = words(&record.observed);
-        checks.push(Check { what: "observed".into(), expected, measured, held });
-    }
+    checks.extend(check_observed(case, record).filter(|_| !is_open));
     checks
+}
+
+fn check_observed(case: AnyCase, record: &Record) -> Option<Check> {
+    if case.expect().observed != Some(Observed::Exactly) {
+        return None;
+    }
+    let words = |g| aftermath_record::words::guarantee(g);
+    let (expected, held) = match &record.claimed {
+        Claimed::Guarantee(claimed) => {
+            // Memory that was not judged is neither better nor worse.
+            let mut observed = record.observed;
+            observed.memory_bounded = observed.memory_bounded.or(claimed.memory_bounded);
+            (words(claimed), observed == *claimed)
+        }
+        Claimed::NotCovered(why) => (format!("not covered: {why}"), false),
+    };
+    Some(Check { what: "observed".into(), expected, measured: words(&record.observed), held })
+}
+
+/// Checks a run that has a history. A quantity that it lacks neither meets a bound nor misses it:
+/// see [`unmeasured`].
+fn check_history(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
+    // What an inconclusive run saw is a lower bound, which can only exceed a maximum.
+    let is_partial = status == Status::Inconclusive && case.expect().status != Some(status);
+    let mut checks = Vec::new();
+    for (quantity, bound) in &case.expect().run {
+        let (expected, limit) = resolve(case, *quantity, bound);
+        let Some(number) = decisive(*quantity, &limit, record) else { continue };
+        let exceeds = matches!(limit, Limit::Range(_, Some(max)) if number.at_least() > max);
+        if exceeds || !is_partial {
+            checks.push(limit.check_number(*quantity, &expected, number));
+        }
+    }
+    checks.extend(check_observed(case, record).filter(|_| !is_partial));
+    checks
+}
+
+/// The value of a quantity, unless it is missing or too vague to compare with a minimum.
+fn decisive(quantity: Quantity, limit: &Limit, record: &Record) -> Option<Number> {
+    quantity.read(record).filter(|number| {
+        let is_minimum = matches!(limit, Limit::Range(_, None));
+        number.exact().is_some() || !is_minimum || limit.admits_number(*number)
+    })
+}
+
+/// The quantities that a case bounds and that a run with a history did not measure.
+pub(super) fn unmeasured(case: AnyCase, record: &Record) -> Vec<Quantity> {
+    if record.history.is_none() {
+        return Vec::new();
+    }
+    let expect = case.expect();
+    let of_run = expect.run.iter().filter(|(quantity, bound)| {
+        decisive(*quantity, &resolve(case, *quantity, bound).1, record).is_none()
+    });
+    let of_case = expect.mean.iter().chain(&expect.min).chain(&expect.max);
+    let of_case = of_case.filter(|(quantity, _)| quantity.read(record).is_none());
+    let quantities: BTreeSet<Quantity> = of_run.chain(of_case).map(|(own, _)| *own).collect();
+    quantities.into_iter().collect()
+}
+
+/// The reason that such a quantity gives a run, with a hint.
+pub(super) fn why_unmeasured(quantity: Quantity) -> String {
+    let needs = match quantity {
+        Quantity::Lost | Quantity::Unexpected | Quantity::Pending => {
+            "the final read of a set, queue or counter"
+        }
+        Quantity::Duplicates => "a set, queue, counter or unique-ids workload",
+        Quantity::Reordered => "a queue",
+        Quantity::Stale => "a set or counter with `workload.reads = true`",
+        Quantity::Nonlinearizable => "a cas-register or kv workload",
+        Quantity::SplitBrain => "nodes that report that they lead (`leads`)",
+        Quantity::Stopped | Quantity::DowntimeAfterHealing => {
+            "a fault with `for`, and a `workload.after` that outlasts the downtime"
+        }
+        Quantity::ThroughputRecovery | Quantity::NormalAgain => {
+            "load before the first fault, and enough `workload.after` the last"
+        }
+        Quantity::ThroughputPerS
+        | Quantity::LatencyP50
+        | Quantity::LatencyP99
+        | Quantity::BytesPerWrite => "load before the first fault, so inject it later",
+        _ => "an `[input]` instead of a workload",
+    };
+    format!("`expect` bounds `{}`, which was not measured; it needs {needs}", quantity.name())
 }

@@ -78,6 +78,10 @@ impl Expected {
         if record.reasons.iter().any(|reason| reason == WORLDS_DIFFER) {
             return false;
         }
+        // A run that misses a bound is broken too, but not in the way that `status` asks for.
+        if record.history.is_some() && record.checks.iter().any(|check| !check.held) {
+            return false;
+        }
         match self.status {
             Some(expected) => record.status == expected,
             None => matches!(record.status, Status::Held | Status::NotCovered),
@@ -99,6 +103,8 @@ pub struct CaseVerdict {
     in_doubt: bool,
     /// Whether a run could not be made. No expectation makes that a pass.
     incomplete: bool,
+    /// Whether the runs are judged by their histories.
+    has_histories: bool,
     gap: bool,
     duplicates: bool,
     value: Option<ValueClass>,
@@ -114,6 +120,12 @@ impl CaseVerdict {
         if record.status == Status::Inconclusive {
             self.in_doubt |= record.casts_doubt();
             self.incomplete |= record.unproven == Some(Unproven::Failed);
+        }
+        if let Some(history) = &record.history {
+            self.has_histories = true;
+            let lacks_number =
+                expected.numbers.iter().any(|own| own.quantity.read(record).is_none());
+            self.in_doubt |= lacks_number || !history.unchecked.is_empty();
         }
         let seen = &record.observed;
         self.gap |= seen.gap;
@@ -136,12 +148,12 @@ impl CaseVerdict {
     /// inconclusive if no run was conclusive, or if one may hide a violation.
     pub fn result(&self, expected: &Expected, name: CaseName) -> CaseResult {
         let is_unexpected = expected.status != Some(Status::Inconclusive) || self.incomplete;
-        // Numbers over all runs mean nothing while one of them is in doubt.
-        let checks =
-            if self.in_doubt && is_unexpected { Vec::new() } else { self.checks(expected) };
-        let failed = checks.iter().any(|check| !check.held);
         let has = |status: Status| self.by_status.contains_key(&status);
         let conclusive = has(Status::Held) || has(Status::NotCovered) || has(Status::Broken);
+        // Numbers over all runs mean nothing while one of them is in doubt.
+        let is_open = self.in_doubt || (self.has_histories && !conclusive);
+        let checks = if is_open && is_unexpected { Vec::new() } else { self.checks(expected) };
+        let failed = checks.iter().any(|check| !check.held);
         let status = if failed || self.fails {
             Status::Broken
         } else if (!conclusive || self.in_doubt) && is_unexpected {

@@ -4,6 +4,7 @@ use crate::scenario::config::{AnyCase, Bound, Quantity};
 use crate::scenario::formulas;
 use aftermath_record::quantity::{Number, Unit};
 use aftermath_record::record::Check;
+use aftermath_record::words;
 use aftermath_systems::options::{format_duration, parse_duration, parse_percent};
 use aftermath_systems::protocol::SECOND;
 use serde::{Deserialize, Serialize};
@@ -95,6 +96,18 @@ impl Limit {
                 bound >= min.saturating_sub(1)
             }
             (Number::MoreThan(_), _) => false,
+        }
+    }
+
+    /// The check of a number of a run, which may be only a lower bound.
+    pub fn check_number(&self, quantity: Quantity, expected: &str, number: Number) -> Check {
+        let value = number.at_least() as f64;
+        let value = if quantity.is_time() { words::time(value) } else { show(quantity, value) };
+        Check {
+            what: quantity.name().to_string(),
+            expected: expected.to_string(),
+            measured: if number.exact().is_some() { value } else { format!("more than {value}") },
+            held: self.admits_number(number),
         }
     }
 

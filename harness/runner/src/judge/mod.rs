@@ -1,4 +1,4 @@
-//! Compares a run with its reference run, and decides its status.
+//! Compares a run with its reference run, or checks its history, and decides its status.
 //!
 //! | question | file |
 //! |---|---|
@@ -11,12 +11,14 @@
 //! | Was a guarantee broken? | [`checkers`] |
 //! | Is the run held, broken, not covered or inconclusive? | [`status`] |
 //! | Were the outputs of a service lost, duplicated or wrong? | [`service`] |
+//! | Is the history of a workload valid? | [`history`] |
 //! | Were the outputs of another system lost, duplicated or wrong? | [`observed`] |
 //! | Is a case as its scenario expects? | [`expect`] for one run, [`judgement`] for all |
 
 pub mod checkers;
 pub mod expect;
 pub mod failovers;
+pub mod history;
 pub mod impact;
 pub mod judgement;
 pub mod ledger;

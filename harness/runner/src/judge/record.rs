@@ -94,7 +94,7 @@ pub(super) struct Measurements {
 
 /// Decides the status of a run, checks its expectations and builds its record. Every judge ends
 /// here.
-pub(super) fn build(run: RunDescription, measured: Measurements, findings: Findings) -> Record {
+pub(super) fn build(run: RunDescription, measured: Measurements, mut findings: Findings) -> Record {
     let mut record = Record {
         format_version: FORMAT_VERSION,
         run: RunIdentity {
@@ -137,6 +137,13 @@ pub(super) fn build(run: RunDescription, measured: Measurements, findings: Findi
         replay: run.replay,
         schedule: run.schedule,
     };
+    // A schedule that tested nothing has nothing to measure, and is inconclusive as it is.
+    let unmeasured = run.expectations.filter(|_| findings.idle.is_empty());
+    let unmeasured = unmeasured.map_or_else(Vec::new, |case| expect::unmeasured(case, &record));
+    if let Some(history) = &mut record.history {
+        history.unchecked = unmeasured.iter().map(|own| own.name().to_string()).collect();
+        findings.evidence.undecided.extend(unmeasured.into_iter().map(expect::why_unmeasured));
+    }
     let Decision { status, reasons, unproven, checks } = findings.decide(|status| {
         run.expectations.map_or_else(Vec::new, |case| expect::check_run(case, &record, status))
     });

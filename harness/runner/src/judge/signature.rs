@@ -43,6 +43,8 @@ impl Signature {
             let broken = broken_promises(claimed, &record.observed).into_iter();
             kinds.extend(broken.map(str::to_string));
         }
+        let violations = record.history.iter().flat_map(|history| history.violations());
+        kinds.extend(violations.map(|anomaly| anomaly.kind.clone()));
         for reason in &record.reasons {
             let rest = reason.strip_prefix(UNEXPLAINED).and_then(|rest| rest.split_once(':'));
             let respect = rest.map(|(respect, _)| respect.trim().to_string());

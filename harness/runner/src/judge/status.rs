@@ -6,6 +6,7 @@
 use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{Check, Claimed, Counts, Guarantee, Record, Status, WORLDS_DIFFER};
 use aftermath_record::words;
+use aftermath_systems::protocol::{Nanos, SECOND};
 
 /// The findings that decide the status of a run, as sentences.
 pub struct Findings {
@@ -32,6 +33,8 @@ pub struct Evidence {
     pub system_failures: Vec<String>,
     /// Why the reference run does not say which outputs are right.
     pub reference_problem: Option<String>,
+    /// Whether the run has a history. Then its inputs are writes and its outputs are responses.
+    pub is_history: bool,
     /// The number of accepted inputs.
     pub accepted: u64,
     /// Why the first rejected input was rejected.
@@ -41,6 +44,8 @@ pub struct Evidence {
     pub after_healing: AfterHealing,
     /// The work that was left at the end, as a clause.
     pub pending: Option<String>,
+    /// Why a checker of the history or an expectation reached no verdict.
+    pub undecided: Vec<String>,
 }
 
 /// Whether the system served again after its faults had healed. The texts are reasons.
@@ -56,6 +61,12 @@ pub enum AfterHealing {
     Never(String),
 }
 
+impl AfterHealing {
+    /// The least virtual time that a system gets before it has [never](AfterHealing::Never)
+    /// recovered.
+    pub const AMPLE_NS: Nanos = 130 * SECOND;
+}
+
 impl Evidence {
     /// The evidence of a finished stream whose source rejects nothing.
     pub fn of_stream(counts: &Counts) -> Evidence {
@@ -63,11 +74,13 @@ impl Evidence {
             harness_failure: None,
             system_failures: Vec::new(),
             reference_problem: None,
+            is_history: false,
             accepted: counts.expected,
             rejection: None,
             delivered: counts.delivered,
             after_healing: AfterHealing::Served,
             pending: None,
+            undecided: Vec::new(),
         }
     }
 
@@ -84,6 +97,10 @@ impl Evidence {
         let mut missing: Vec<_> = failures.map(|why| (Unproven::Failed, why)).collect();
         if self.accepted == 0 {
             let why = match self.rejection {
+                Some(first) if self.is_history => {
+                    format!("no write was acknowledged; the first was {first}")
+                }
+                None if self.is_history => "no client tried to write".to_string(),
                 Some(why) => format!("no input was accepted; the first was rejected with: {why}"),
                 None => "no accepted input has an output to check".to_string(),
             };
@@ -104,6 +121,7 @@ impl Evidence {
         if self.accepted > 0 && self.delivered == 0 {
             missing.push((Unproven::NoOutput, "no output was observed".to_string()));
         }
+        missing.extend(self.undecided.into_iter().map(|why| (Unproven::Undecided, why)));
         missing
     }
 }

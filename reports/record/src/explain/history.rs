@@ -15,7 +15,7 @@ pub fn explain(record: &Record, own: &History) -> Explanation {
     let faults = record.faults.iter().zip(downtimes).map(|(one, downtime)| fault(one, downtime));
     Explanation {
         name: run_name(&record.run),
-        faults: faults.chain(record.unreached.iter().map(not_injected)).collect(),
+        faults: faults.chain(record.unreached.iter().map(words::not_injected)).collect(),
         claimed: history::claimed(own),
         observed: words::observed(record),
         reasons: record.reasons.clone(),
@@ -29,10 +29,6 @@ fn fault(fault: &Fault, downtime: Time) -> String {
     let downtime = duration(downtime).map_or_else(String::new, |own| format!("; downtime {own}"));
     let (from, until) = (seconds(fault.at_ns), seconds(fault.healed_ns));
     format!("{} of {} from {from} to {until}: {}{downtime}", fault.kind, fault.node, effects(fault))
-}
-
-fn not_injected(fault: &crate::record::Unreached) -> String {
-    format!("{} of {} was never injected: it waited for {}", fault.kind, fault.node, fault.point)
 }
 
 /// Everything about a run, for a terminal.

@@ -63,15 +63,10 @@ pub fn claimed(history: &History) -> String {
 
 /// The failure of a broken run that is no anomaly of its history.
 pub fn failure(record: &Record) -> Option<&'static str> {
-    let has_violation = record.history.as_ref().is_some_and(|own| own.violations().count() > 0);
-    let has_unmet = record.checks.iter().any(|check| !check.held);
-    let is_only_unmet = has_unmet
-        && record.reasons.len() == record.checks.iter().filter(|check| !check.held).count();
     match record.unproven {
         _ if record.status != Status::Broken => None,
         Some(Unproven::Failed) => Some("a node failed"),
-        Some(Unproven::NoRecovery) if !has_violation && !is_only_unmet => Some("never recovered"),
-        _ => None,
+        _ => (!record.observed.settles).then_some("never recovered"),
     }
 }
 

@@ -10,7 +10,7 @@ use crate::judge::metrics::recovery::Window;
 use crate::plan::awaited;
 use crate::world::machine::Delivery;
 use aftermath_record::record::{Fault, Recovery, Unreached};
-use aftermath_record::words::seconds;
+use aftermath_record::words::{NO_MARKED_HOST, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 
 /// An output may come so much later than the latest one without faults, and is not late, ns. A
@@ -37,7 +37,7 @@ fn effects<'r>(run: &'r Seen, fault: &'r Struck) -> &'r [String] {
 
 /// Why the schedule was not tested: no fault had an effect, or one was never injected.
 pub fn idle(plan: &HostsPlan, run: &Seen, faults: &[Fault]) -> Vec<String> {
-    let unreached = unreached(plan, run);
+    let unreached = unreached(&plan.faults, &run.faults);
     let unreached = unreached.iter().map(aftermath_record::words::unreached);
     if plan.faults.is_empty() || faults.iter().any(|fault| !fault.met.is_empty()) {
         return unreached.collect();
@@ -53,15 +53,31 @@ pub fn idle(plan: &HostsPlan, run: &Seen, faults: &[Fault]) -> Vec<String> {
 }
 
 /// The faults that waited for a mark that was never set.
-pub fn unreached(plan: &HostsPlan, run: &Seen) -> Vec<Unreached> {
-    let planned = plan.faults.iter().zip(&run.faults);
+pub fn unreached(planned: &[HostFault], injected: &[Struck]) -> Vec<Unreached> {
+    let planned = planned.iter().zip(injected);
     let missing = planned.filter(|(_, struck)| struck.at.is_none());
     let unreached = missing.map(|(fault, _)| Unreached {
         kind: of(fault.settings.kind()).name.to_string(),
         node: place(&fault.place),
-        point: awaited(fault).unwrap_or_else(|| "a host with this mark".to_string()),
+        point: awaited(fault).unwrap_or_else(|| NO_MARKED_HOST.to_string()),
     });
     unreached.collect()
+}
+
+/// The record of a fault, without its recovery; `None` if it was never injected.
+pub fn injected(plan: &HostFault, hit: &Struck) -> Option<Fault> {
+    let entry = of(plan.settings.kind());
+    Some(Fault {
+        kind: entry.name.into(),
+        node: hit.place.clone(),
+        at_ns: hit.at?,
+        healed_ns: hit.until,
+        met: hit.effects.clone(),
+        rate: None,
+        recovery: None,
+        noun: entry.noun.into(),
+        point: awaited(plan),
+    })
 }
 
 fn place(place: &HostPlace) -> String {
@@ -120,18 +136,8 @@ pub fn faults(
         Recovery { late: Some(late), ..recovery }
     };
     let fault = |(at, plan, hit): &(Nanos, &HostFault, &Struck)| {
-        let entry = of(plan.settings.kind());
-        Fault {
-            kind: entry.name.into(),
-            node: hit.place.clone(),
-            at_ns: *at,
-            healed_ns: hit.until,
-            met: met(hit),
-            rate: None,
-            recovery: (!met(hit).is_empty()).then(|| recovery(*at)),
-            noun: entry.noun.into(),
-            point: awaited(plan),
-        }
+        let recovery = (!met(hit).is_empty()).then(|| recovery(*at));
+        Some(Fault { met: met(hit), recovery, ..injected(plan, hit)? })
     };
-    struck.iter().map(fault).collect()
+    struck.iter().filter_map(fault).collect()
 }

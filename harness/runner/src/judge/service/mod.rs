@@ -11,6 +11,7 @@ mod outputs;
 mod story;
 
 pub use evidence::ended;
+pub(super) use faults::{injected, unreached};
 pub use story::story;
 
 use crate::hash::TraceHash;
@@ -92,7 +93,7 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     witnesses.truncate(10);
     let mut violations = ledger.broken_identities();
     violations.extend(reference_violations(judged, &outputs));
-    let unreached = faults::unreached(plan, run);
+    let unreached = unreached(&plan.faults, &run.faults);
     let faults = faults::faults(judged, run, (&outputs, calm), &ledger);
     let findings = Findings {
         violations,

@@ -1,0 +1,242 @@
+//! Runs the checkers on a history.
+
+use super::load::Load;
+use aftermath_core::check::{
+    self, AnomalyKind, Budget, Checker, Model, Operation, Verdict, check_leaders, split_brain_ns,
+};
+use aftermath_core::workload::{Recorded, Workload};
+use aftermath_record::history::{self, Anomaly, kind};
+use aftermath_record::history_summary::{SERVES_AGAIN, guarantee_against};
+use aftermath_record::record::{self, Witness};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// The operations of a witness that a record keeps: the last ones.
+const WITNESS_MAX: usize = 50;
+/// The characters of an operation that a record keeps.
+const TEXT_MAX: usize = 160;
+
+/// What the checkers found.
+#[derive(Default)]
+pub struct Checked {
+    /// The guarantees that were checked, as phrases.
+    pub guarantees: Vec<String>,
+    pub anomalies: Vec<Anomaly>,
+    /// The kinds of anomaly that the history had the evidence to count.
+    pub counted: Vec<String>,
+    /// Missing values that the system may still have had. They are not among the anomalies.
+    pub pending: u64,
+    pub split_brain_ns: Option<u64>,
+    /// Why there is no verdict on the history, or none on a part of it.
+    pub undecided: Vec<String>,
+}
+
+impl Checked {
+    pub fn new(load: &Load, custom: Option<&Checker>) -> Checked {
+        let (workload, recorded) = (&load.plan.workload, load.recorded);
+        let kinds = if custom.is_some() { vec![kind::CUSTOM] } else { detectable(workload) };
+        let mut checked =
+            Checked { guarantees: guarantees(workload, &kinds), ..Checked::default() };
+        if !recorded.history.is_empty() {
+            checked.check_operations(load, custom, kinds);
+        }
+        checked.check_leaders(workload, recorded);
+        checked
+    }
+
+    fn check_operations(&mut self, load: &Load, custom: Option<&Checker>, mut kinds: Vec<&str>) {
+        let (workload, recorded) = (&load.plan.workload, load.recorded);
+        let (model, history) = (workload.model, &recorded.history[..]);
+        let (verdict, allowed) = match custom {
+            Some(checker) => (run_custom(checker, history), Vec::new()),
+            None => {
+                let report = check::check(model, workload.rules, Budget::default(), history);
+                (report.verdict, report.allowed)
+            }
+        };
+        let violations = match verdict {
+            Verdict::Valid => Vec::new(),
+            Verdict::Invalid(violations) => violations,
+            Verdict::Undecided(why) => {
+                self.undecided.push(format!("the checker reached no verdict: {why}"));
+                kinds.clear();
+                Vec::new()
+            }
+        };
+        // One violation decides the verdict, even if other kinds could not be looked for.
+        let has_lost = violations.iter().chain(&allowed).any(|own| own.kind == AnomalyKind::Lost);
+        let is_partial = !violations.is_empty() && !has_lost && !check::is_complete(model, history);
+        if !has_final_read(load) {
+            self.undecided.insert(0, missing_final_read(load));
+            kinds.retain(|own| *own == kind::STALE);
+        } else if is_partial {
+            kinds.retain(|own| *own == kind::STALE);
+        }
+        let is_read = |own: &Operation| own.is_ok() && ["has", "read"].contains(&&*own.call.f);
+        if kinds.contains(&kind::STALE) && !history.iter().any(is_read) {
+            kinds.retain(|own| *own != kind::STALE);
+            let f = model.functions()[1];
+            self.undecided.push(format!(
+                "no `{f}` succeeded, so a stale read could not show; implement it in the client, or \
+                 remove `workload.reads`"
+            ));
+        }
+        let violations = violations.into_iter().map(|own| (own, false));
+        for (anomaly, allowed) in violations.chain(allowed.into_iter().map(|own| (own, true))) {
+            if anomaly.kind == AnomalyKind::Lost && recorded.pending.is_some() {
+                self.pending += anomaly.count;
+                kinds.retain(|own| *own != kind::LOST);
+            } else {
+                self.anomalies.push(describe(anomaly, allowed, recorded));
+            }
+        }
+        self.counted.extend(kinds.into_iter().map(str::to_string));
+    }
+
+    fn check_leaders(&mut self, workload: &Workload, recorded: &Recorded) {
+        match recorded.leaders.as_deref() {
+            Some(tenures @ [_, ..]) => {
+                self.split_brain_ns = Some(split_brain_ns(tenures));
+                self.counted.push(kind::SPLIT_BRAIN.to_string());
+                let allowed = !workload.single_leader;
+                let found = check_leaders(tenures).map(|own| describe(own, allowed, recorded));
+                self.anomalies.extend(found);
+            }
+            _ if workload.single_leader => self.undecided.push(
+                "no node was ever seen to lead, so two leaders could not show; check how nodes \
+                 report that they lead (`leads`), or remove `workload.single_leader`"
+                    .to_string(),
+            ),
+            _ => {}
+        }
+    }
+
+    /// One witness for each violation, in the form that all records share.
+    pub fn witnesses(&self) -> Vec<Witness> {
+        self.anomalies.iter().filter(|anomaly| !anomaly.allowed).take(10).map(witness).collect()
+    }
+}
+
+/// The kinds of anomaly that the checker of a workload looks for.
+fn detectable(workload: &Workload) -> Vec<&'static str> {
+    let stale = workload.reads.then_some(kind::STALE);
+    let (lost, unexpected) = (Some(kind::LOST), Some(kind::UNEXPECTED));
+    let duplicated = Some(kind::DUPLICATED);
+    let kinds = match workload.model {
+        Model::Set | Model::Counter => vec![lost, stale, duplicated, unexpected],
+        Model::Queue => vec![lost, duplicated, Some(kind::REORDERED), unexpected],
+        Model::UniqueIds => vec![duplicated],
+        Model::CasRegister | Model::Kv => vec![Some(kind::NOT_LINEARIZABLE)],
+        _ => Vec::new(),
+    };
+    kinds.into_iter().flatten().collect()
+}
+
+fn guarantees(workload: &Workload, kinds: &[&str]) -> Vec<String> {
+    let rules = workload.rules;
+    let is_allowed = |own: &str| match own {
+        _ if !workload.model.has_final() => false,
+        kind::LOST => rules.may_lose,
+        kind::DUPLICATED => rules.may_duplicate,
+        kind::REORDERED => rules.may_reorder,
+        _ => false,
+    };
+    let claimed = kinds.iter().copied().filter(|own| !is_allowed(own));
+    let claimed = claimed.chain(workload.single_leader.then_some(kind::SPLIT_BRAIN));
+    let phrases: Vec<String> = claimed.map(|own| guarantee_against(own).to_string()).collect();
+    if phrases.is_empty() { vec![SERVES_AGAIN.to_string()] } else { phrases }
+}
+
+fn run_custom(checker: &Checker, history: &[Operation]) -> Verdict {
+    match catch_unwind(AssertUnwindSafe(|| checker(history))) {
+        Ok(Verdict::Invalid(found)) if found.is_empty() => {
+            Verdict::invalid("the custom checker rejects the history", Vec::new())
+        }
+        Ok(verdict) => verdict,
+        Err(panic) => {
+            let text = panic.downcast_ref::<String>().map(String::as_str);
+            let text = text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("no message");
+            Verdict::Undecided(format!("the custom checker panicked: {text}"))
+        }
+    }
+}
+
+/// The function that reads what is stored at the end; `None` if the model stores nothing.
+fn final_function(model: Model) -> Option<&'static str> {
+    let mut functions = model.functions().iter().copied();
+    if model.has_final() { Some("final") } else { functions.find(|f| !model.is_write(f)) }
+}
+
+fn final_reads<'a>(load: &Load<'a>, f: &str) -> impl DoubleEndedIterator<Item = &'a Operation> {
+    let from = load.recorded.load_end_ns.max(load.healed_ns.unwrap_or(0));
+    load.recorded.history.iter().filter(move |own| own.call.f == f && own.invoked_ns >= from)
+}
+
+/// Whether every key that the final phase tried to read was read.
+fn has_final_read(load: &Load) -> bool {
+    final_function(load.plan.workload.model).is_none_or(|f| {
+        let Some(last) = final_reads(load, f).next_back() else { return false };
+        final_reads(load, f).any(|read| read.is_ok() && read.call.key == last.call.key)
+    })
+}
+
+fn missing_final_read(load: &Load) -> String {
+    let f = final_function(load.plan.workload.model).unwrap_or("final");
+    match final_reads(load, f).next_back() {
+        Some(last) => format!(
+            "the final read did not succeed, so a lost write could not show; the last attempt was \
+             {}; fix `{f}` in the client, or raise `drain_within`",
+            shorten(last.to_string())
+        ),
+        None => "there was no final read, so a lost write could not show".to_string(),
+    }
+}
+
+fn describe(anomaly: check::Anomaly, allowed: bool, recorded: &Recorded) -> Anomaly {
+    let kept = &anomaly.witness[anomaly.witness.len().saturating_sub(WITNESS_MAX)..];
+    let operations = kept.iter().filter_map(|at| recorded.history.get(*at));
+    let witness = operations.map(|operation| history::Operation {
+        client: match recorded.clients.get(operation.client as usize) {
+            Some(client) => client.name.clone(),
+            None => format!("client {}", operation.client),
+        },
+        text: shorten(operation.to_string()),
+        invoked_ns: operation.invoked_ns,
+        completed_ns: (!operation.is_unknown()).then_some(operation.completed_ns),
+    });
+    Anomaly {
+        kind: anomaly.kind.name().to_string(),
+        count: anomaly.count,
+        witness: witness.collect(),
+        text: anomaly.text,
+        allowed,
+    }
+}
+
+/// Cuts a long text.
+pub fn shorten(text: String) -> String {
+    match text.char_indices().nth(TEXT_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
+}
+
+fn witness(anomaly: &Anomaly) -> Witness {
+    let checker = match &*anomaly.kind {
+        kind::LOST => record::Checker::Lost,
+        kind::STALE => record::Checker::Stale,
+        kind::UNEXPECTED => record::Checker::Unexpected,
+        kind::DUPLICATED => record::Checker::Duplicate,
+        kind::REORDERED => record::Checker::Reordered,
+        kind::NOT_LINEARIZABLE => record::Checker::NotLinearizable,
+        kind::SPLIT_BRAIN => record::Checker::SplitBrain,
+        _ => record::Checker::Custom,
+    };
+    let last = anomaly.witness.last();
+    Witness {
+        checker,
+        subject: last.map_or("the run".to_string(), |own| format!("{}, {}", own.client, own.text)),
+        expected: guarantee_against(&anomaly.kind).to_string(),
+        observed: anomaly.text.clone(),
+        at_ns: last.map(|own| own.completed_ns.unwrap_or(own.invoked_ns)),
+    }
+}

@@ -1,0 +1,89 @@
+//! Downtime: the longest time without an acknowledged write.
+//!
+//! Only clients whose nodes no fault hit count, if there are any. An isolated leader may go on
+//! acknowledging its own client's writes while the cluster is down for everybody else.
+
+use super::load::Load;
+use aftermath_record::record::Time;
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
+
+/// A gap at the end of the load is no outage unless it is longer than this.
+const NORMAL_GAP_MIN: Nanos = 250 * MILLISECOND;
+
+/// The gaps between the acknowledged writes of the load.
+pub struct Gaps {
+    /// When writes were acknowledged, in ascending order.
+    acknowledged: Vec<Nanos>,
+    /// Whether any client had a write acknowledged before the first fault.
+    was_up: bool,
+    /// The longest gap that needs no fault to explain it.
+    normal_ns: Nanos,
+    period_ns: Nanos,
+    healed_ns: Option<Nanos>,
+    end_ns: Nanos,
+}
+
+impl Gaps {
+    pub fn new(load: &Load) -> Gaps {
+        let (clients, model) = (&load.recorded.clients, load.plan.workload.model);
+        let are_all_affected = clients.iter().all(|client| client.is_affected);
+        let counts = |client: u64| {
+            are_all_affected || clients.get(client as usize).is_none_or(|own| !own.is_affected)
+        };
+        let writes = load.operations().filter(|own| model.is_acknowledged_write(own));
+        let mut acknowledged: Vec<Nanos> =
+            writes.filter(|write| counts(write.client)).map(|write| write.completed_ns).collect();
+        acknowledged.sort_unstable();
+        let calm = acknowledged.windows(2).filter(|pair| pair[1] < load.calm.end);
+        let usual = calm.map(|pair| pair[1] - pair[0]).fold(load.period_ns(), Nanos::max);
+        Gaps {
+            was_up: !load.calm.is_empty() || !acknowledged.is_empty(),
+            acknowledged,
+            normal_ns: (3 * usual).max(NORMAL_GAP_MIN),
+            period_ns: load.period_ns(),
+            healed_ns: load.healed_ns,
+            end_ns: load.recorded.load_end_ns,
+        }
+    }
+
+    /// The longest gap that overlaps the time from `from` to `until`. It counts from `from` at the
+    /// earliest, and to its own end.
+    pub fn during(&self, from: Nanos, until: Nanos) -> Time {
+        if !self.was_up || from >= self.end_ns {
+            return Time::None;
+        }
+        let (mut start, mut longest) = (from, 0);
+        for at in self.acknowledged.iter().filter(|at| **at > from) {
+            longest = longest.max(at - start);
+            start = *at;
+            if start > until {
+                return Time::Ns(longest);
+            }
+        }
+        // The load ended in this gap. The write of the final phase does not close it, because that
+        // waits for restarted nodes first.
+        let open = self.end_ns.saturating_sub(start);
+        if open > self.normal_ns || start == from {
+            Time::MoreThanNs(longest.max(open))
+        } else {
+            Time::Ns(longest.max(open))
+        }
+    }
+
+    /// The longest gap from the healing of the last fault on; none if the load ended then.
+    pub fn after_healing(&self) -> Time {
+        let healed =
+            self.healed_ns.filter(|at| at.saturating_add(2 * self.period_ns) <= self.end_ns);
+        healed.map_or(Time::None, |healed| self.during(healed, Nanos::MAX))
+    }
+}
+
+/// The longest of several times. It is only a bound if any of them is.
+pub fn longest(times: &[Time]) -> Time {
+    let is_bound = times.iter().any(|time| matches!(time, Time::MoreThanNs(_)));
+    match times.iter().filter_map(|time| time.at_least_ns()).max() {
+        Some(ns) if is_bound => Time::MoreThanNs(ns),
+        Some(ns) => Time::Ns(ns),
+        None => Time::None,
+    }
+}

@@ -1,0 +1,99 @@
+//! Collects the evidence that a run of a workload needs in order to be held.
+
+use super::anomalies::{Checked, shorten};
+use super::load::Load;
+use crate::hosts::{Capabilities, HostEnd, NoRun};
+use crate::judge::status::{AfterHealing, Evidence};
+use aftermath_core::check::Operation;
+use aftermath_core::workload::Recorded;
+use aftermath_record::words::{list, seconds, time};
+
+pub fn collect(
+    load: &Load,
+    result: &Result<Recorded, NoRun>,
+    backend: Capabilities,
+    checked: &Checked,
+) -> Evidence {
+    let recorded = load.recorded;
+    let mut evidence = Evidence {
+        harness_failure: None,
+        system_failures: recorded.ended.iter().map(|end| ended(recorded, end)).collect(),
+        reference_problem: None,
+        is_history: true,
+        accepted: load.acknowledged_writes().count() as u64,
+        rejection: writes(load).next().map(|write| shorten(write.to_string())),
+        delivered: recorded.history.iter().filter(|operation| operation.is_ok()).count() as u64,
+        after_healing: after_healing(load, backend),
+        pending: recorded.pending.clone(),
+        undecided: checked.undecided.clone(),
+    };
+    match result {
+        Ok(recorded) => evidence.harness_failure.clone_from(&recorded.impossible),
+        // A supervisor outlives the system, and reports the system's failures in `ended`.
+        Err(why) if backend.supervises => {
+            evidence.harness_failure = Some(format!("the run has no result: {why}"));
+        }
+        Err(why) => evidence.system_failures.push(format!("the run has no result: {why}")),
+    }
+    evidence
+}
+
+/// Every attempt to write.
+fn writes<'a>(load: &Load<'a>) -> impl Iterator<Item = &'a Operation> + use<'a> {
+    let model = load.plan.workload.model;
+    load.recorded.history.iter().filter(move |operation| model.is_write(&operation.call.f))
+}
+
+fn ended(recorded: &Recorded, end: &HostEnd) -> String {
+    let HostEnd { at, host, why } = end;
+    let mut earlier = recorded.faults.iter().filter(|own| own.at.is_some_and(|start| start <= *at));
+    if earlier.any(|fault| fault.place.split([' ', ',']).any(|name| name == host)) {
+        format!("node {host} failed to recover, at {}: {why}", seconds(*at))
+    } else {
+        format!("node {host} ended at {} although no fault had targeted it: {why}", seconds(*at))
+    }
+}
+
+/// Whether the system served at the end. An earlier write after healing is not enough, because
+/// healing itself can bring a system down.
+fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
+    let (recorded, plan) = (load.recorded, load.plan);
+    let healed = load.healed_ns.unwrap_or(0);
+    let is_late = |write: &&Operation| {
+        write.invoked_ns >= healed && write.completed_ns >= recorded.load_end_ns
+    };
+    let last = writes(load).filter(is_late).last();
+    let is_served = last.is_some_and(|write| plan.workload.model.is_acknowledged_write(write));
+    if is_served && recorded.not_ready.is_empty() {
+        return AfterHealing::Served;
+    }
+    if is_served {
+        return AfterHealing::NotSeen(format!(
+            "{} did not get ready again after a restart; see the log, or raise `drain_within`",
+            list(recorded.not_ready.clone())
+        ));
+    }
+    let since = match load.healed_ns {
+        Some(at) => format!("the faults healed at {}", seconds(at)),
+        None => format!("the load ended at {}", seconds(recorded.load_end_ns)),
+    };
+    let Some(last) = last else {
+        return AfterHealing::NotSeen(format!("{since}, and no write was tried at the end"));
+    };
+    let acknowledged = load.acknowledged_writes().map(|write| write.completed_ns).max();
+    let down_from = acknowledged.unwrap_or(0).max(healed);
+    let waited = last.completed_ns.saturating_sub(down_from);
+    let symptom = format!(
+        "{since}, and no write was acknowledged in the last {} of the run; the last was {}",
+        time(waited as f64),
+        shorten(last.to_string())
+    );
+    // Real time is too short to tell a slow recovery from none. The write that is in flight when the
+    // load ends may be the last to succeed, hence the margin.
+    let is_ample = waited.saturating_add(plan.timeout_ns) >= AfterHealing::AMPLE_NS;
+    if backend.virtual_time && is_ample && acknowledged.is_some() && load.healed_ns.is_some() {
+        AfterHealing::Never(format!("the service never recovered: {symptom}"))
+    } else {
+        AfterHealing::NotSeen(format!("{symptom}; if recovery is only slow, raise `drain_within`"))
+    }
+}

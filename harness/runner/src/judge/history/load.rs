@@ -1,0 +1,123 @@
+//! The operations of a run in time: throughput, latency and traffic.
+
+use aftermath_core::check::Operation;
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_record::history::Interval;
+use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
+use std::ops::Range;
+
+/// The most intervals that a record keeps.
+const INTERVALS_MAX: u64 = 150;
+/// Fewer successful operations before the first fault give no level of throughput.
+const CALM_OPERATIONS_MIN: usize = 5;
+
+/// A run with its plan.
+pub struct Load<'a> {
+    pub plan: &'a WorkloadPlan,
+    pub recorded: &'a Recorded,
+    /// From the first acknowledged write to the first fault, or to the end of the load.
+    pub calm: Range<Nanos>,
+    /// When the last fault healed; `None` if none was injected.
+    pub healed_ns: Option<Nanos>,
+}
+
+impl<'a> Load<'a> {
+    pub fn new(plan: &'a WorkloadPlan, recorded: &'a Recorded) -> Load<'a> {
+        let injected = recorded.faults.iter().filter(|fault| fault.at.is_some());
+        let starts = injected.clone().filter_map(|fault| fault.at);
+        let end = starts.fold(recorded.load_end_ns, Nanos::min);
+        let healed_ns = injected.map(|fault| fault.until).max();
+        let load = Load { plan, recorded, calm: end..end, healed_ns };
+        let first = load.acknowledged_writes().map(|write| write.completed_ns).min();
+        Load { calm: first.map_or(end, |first| first.min(end))..end, ..load }
+    }
+
+    /// The operations of the load, without those of the final phase.
+    pub fn operations(&self) -> impl Iterator<Item = &'a Operation> + use<'a> {
+        let end = self.recorded.load_end_ns;
+        self.recorded.history.iter().filter(move |operation| operation.invoked_ns < end)
+    }
+
+    /// The acknowledged writes of the whole run.
+    pub fn acknowledged_writes(&self) -> impl Iterator<Item = &'a Operation> + use<'a> {
+        let model = self.plan.workload.model;
+        self.recorded.history.iter().filter(move |operation| model.is_acknowledged_write(operation))
+    }
+
+    /// The least time between two operations of a client.
+    pub fn period_ns(&self) -> Nanos {
+        SECOND / u64::from(self.plan.workload.rate_per_s.max(1))
+    }
+
+    fn calm_successes(&self) -> impl Iterator<Item = &'a Operation> {
+        self.operations().filter(|own| own.is_ok() && self.calm.contains(&own.completed_ns))
+    }
+
+    /// The latencies of successful operations before the first fault, in ascending order.
+    pub fn calm_latencies(&self) -> Vec<Nanos> {
+        let mut latencies: Vec<Nanos> = self.calm_successes().map(latency).collect();
+        latencies.sort_unstable();
+        latencies
+    }
+
+    /// Whether the time before the first fault has enough operations to give a level of throughput.
+    pub fn has_level(&self) -> bool {
+        self.calm_successes().count() >= CALM_OPERATIONS_MIN
+    }
+
+    /// Successful operations per second before the first fault.
+    pub fn steady_per_s(&self) -> Option<u64> {
+        let seconds = (self.calm.end - self.calm.start) as f64 / SECOND as f64;
+        self.has_level().then(|| (self.calm_successes().count() as f64 / seconds).round() as u64)
+    }
+
+    /// Bytes between nodes per acknowledged write before the first fault.
+    pub fn bytes_per_write(&self) -> Option<u64> {
+        let ((from, before), later) = self.recorded.peer_bytes.split_first()?;
+        let (until, after) = later.iter().min_by_key(|(at, _)| at.abs_diff(self.calm.end))?;
+        let writes = self.acknowledged_writes();
+        let writes = writes.filter(|write| (from..until).contains(&&write.completed_ns)).count();
+        after.saturating_sub(*before).checked_div(writes as u64)
+    }
+
+    /// The length of an interval, and the operations of the load by the time of their completion.
+    /// An incomplete last interval is left out, because it would look like a dip.
+    pub fn intervals(&self) -> (Nanos, Vec<Interval>) {
+        let end = self.recorded.load_end_ns;
+        let length = round_up(end.div_ceil(INTERVALS_MAX).max(4 * self.period_ns()));
+        let mut latencies = vec![Vec::new(); (end / length) as usize];
+        let mut intervals = vec![Interval::default(); latencies.len()];
+        for operation in self.operations() {
+            let at = (operation.completed_ns / length) as usize;
+            let Some(interval) = intervals.get_mut(at) else { continue };
+            if operation.is_ok() {
+                interval.ok += 1;
+                latencies[at].push(latency(operation));
+            } else {
+                interval.errors += 1;
+            }
+        }
+        for (interval, mut latencies) in intervals.iter_mut().zip(latencies) {
+            latencies.sort_unstable();
+            interval.p50_ns = percentile(&latencies, 50).unwrap_or(0);
+            interval.max_ns = latencies.last().copied().unwrap_or(0);
+        }
+        (length, intervals)
+    }
+}
+
+fn latency(operation: &Operation) -> Nanos {
+    operation.completed_ns.saturating_sub(operation.invoked_ns)
+}
+
+/// The nearest-rank percentile of values in ascending order.
+pub fn percentile(sorted: &[Nanos], percent: usize) -> Option<Nanos> {
+    sorted.get((sorted.len() * percent).div_ceil(100).checked_sub(1)?).copied()
+}
+
+/// The next of 1 ms, 2 ms, 5 ms, 10 ms and so on.
+fn round_up(ns: Nanos) -> Nanos {
+    let decades = std::iter::successors(Some(MILLISECOND), |decade| decade.checked_mul(10));
+    let mut steps = decades.flat_map(|decade| [1, 2, 5].map(|step| decade.saturating_mul(step)));
+    steps.find(|step| *step >= ns).unwrap_or(ns)
+}

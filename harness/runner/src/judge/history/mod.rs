@@ -1,0 +1,209 @@
+//! Judges a run by its history. There is no reference run: the workload's checker says what is
+//! right.
+//!
+//! | question | file |
+//! |---|---|
+//! | Which anomalies does the history have? | `anomalies` |
+//! | What is missing for the run to hold? | `evidence` |
+//! | What were throughput and latency? | `load` |
+//! | How long was the downtime? | `downtime` |
+//! | When did throughput recover? | `recovery` |
+
+mod anomalies;
+mod downtime;
+mod evidence;
+mod load;
+mod recovery;
+#[cfg(test)]
+mod tests;
+
+use crate::hash::TraceHash;
+use crate::hosts::{Capabilities, NoRun};
+use crate::judge::record::{Measurements, RunDescription, RunId, build};
+use crate::judge::service::{injected, unreached};
+use crate::judge::status::{AfterHealing, Findings};
+use crate::scenario::config::{Scenario, ServiceCase};
+use crate::scenario::service_setting;
+use aftermath_core::check::{Checker, Operation, Rules};
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_record::history::{Event, History, Tenure, kind};
+use aftermath_record::record::{
+    Claimed, Counts, Fault, Guarantee, REAL, Record, SERVICE, Unreached, ValueClass,
+};
+use aftermath_record::words;
+use anomalies::Checked;
+use downtime::Gaps;
+use load::Load;
+use std::hash::{Hash, Hasher};
+
+/// A run of a workload.
+pub struct HistoryRun<'a> {
+    pub scenario: &'a Scenario,
+    pub case: &'a ServiceCase,
+    pub plan: &'a WorkloadPlan,
+    /// What the backend observed, or why the run has no result.
+    pub result: &'a Result<Recorded, NoRun>,
+    /// The folder with the history and the logs, relative to the report; `None` if none is kept.
+    pub folder: Option<String>,
+}
+
+/// Judges a run and writes its record.
+pub fn record(run: &HistoryRun, id: RunId) -> Record {
+    let hosts = &run.case.config.service.hosts;
+    judge(run, id, hosts.capabilities(), hosts.checker())
+}
+
+fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Checker>) -> Record {
+    let HistoryRun { scenario, case, plan, result, .. } = *run;
+    let nothing = Recorded::default();
+    let recorded = result.as_ref().ok().filter(|own| own.impossible.is_none()).unwrap_or(&nothing);
+    let load = Load::new(plan, recorded);
+    let checked = Checked::new(&load, custom.as_ref());
+    let evidence = evidence::collect(&load, result, backend, &checked);
+    let faults = faults(plan, recorded);
+    let unreached = unreached(&plan.faults, &recorded.faults);
+    let witnesses = checked.witnesses();
+    let history = History {
+        workload: plan.workload.model.name().to_string(),
+        checked: checked.guarantees,
+        anomalies: checked.anomalies,
+        counted: checked.counted,
+        split_brain_ns: checked.split_brain_ns,
+        expected_status: case.expect.status.map(|status| words::status(status).to_string()),
+        nodes: result.as_ref().map(|own| own.nodes.clone()).unwrap_or_default(),
+        folder: run.folder.clone(),
+        ..measure(&load, &faults, backend.virtual_time)
+    };
+    let history = History { stale: history.count(kind::STALE), ..history };
+    let count = |kind| history.count(kind).unwrap_or(0);
+    let counts = Counts {
+        expected: history.acknowledged_writes,
+        delivered: history.ok,
+        lost: count(kind::LOST),
+        pending: checked.pending,
+        duplicates: count(kind::DUPLICATED),
+        unexpected: count(kind::UNEXPECTED),
+        reordered: count(kind::REORDERED),
+        ..Counts::default()
+    };
+    let has_wrong_results =
+        [kind::STALE, kind::UNEXPECTED, kind::NOT_LINEARIZABLE, kind::CUSTOM].map(count) != [0; 4];
+    let claimed = claimed(plan.workload.rules);
+    let observed = Guarantee {
+        gap: counts.lost > 0,
+        duplicates: counts.duplicates > 0,
+        value: if has_wrong_results { ValueClass::Diverges } else { ValueClass::Same },
+        settles: !matches!(evidence.after_healing, AfterHealing::Never(_)),
+        ..claimed
+    };
+    let findings = Findings {
+        violations: history.violations().map(|anomaly| anomaly.text.clone()).collect(),
+        broken_promises: Vec::new(),
+        beyond_claims: false,
+        idle: idle(plan, &faults, &unreached),
+        unfinished: None,
+        evidence,
+        claimed: Claimed::Guarantee(claimed),
+        observed,
+    };
+    let description = RunDescription {
+        options: case.config.options.clone(),
+        world: if backend.virtual_time { SERVICE } else { REAL },
+        setting: service_setting(&case.config, scenario.folder()),
+        ..RunDescription::of_case(scenario, case.into(), id)
+    };
+    let measured = Measurements {
+        counts,
+        faults,
+        unreached,
+        computer: recorded.computer.clone(),
+        history: Some(Box::new(history)),
+        witnesses,
+        length_ns: recorded.length_ns,
+        trace_hash: hash(&recorded.history),
+        ..Measurements::default()
+    };
+    build(description, measured, findings)
+}
+
+fn claimed(rules: Rules) -> Guarantee {
+    Guarantee {
+        gap: rules.may_lose,
+        duplicates: rules.may_duplicate,
+        value: ValueClass::Same,
+        state_same: true,
+        memory_bounded: None,
+        settles: true,
+    }
+}
+
+/// The parts of a history section that need no checker.
+fn measure(load: &Load, faults: &[Fault], is_exact: bool) -> History {
+    let recorded = load.recorded;
+    let count = |is: fn(&Operation) -> bool| recorded.history.iter().filter(|op| is(op)).count();
+    let gaps = Gaps::new(load);
+    let downtimes: Vec<_> =
+        faults.iter().map(|own| gaps.during(own.at_ns, own.healed_ns)).collect();
+    let latencies = load.calm_latencies();
+    let (interval_ns, intervals) = load.intervals();
+    let leaders = recorded.leaders.as_ref().map(|tenures| {
+        let tenures = tenures.iter().cloned();
+        tenures.map(|own| Tenure { node: own.node, from_ns: own.from_ns, until_ns: own.until_ns })
+    });
+    let events = recorded.events.iter().cloned();
+    History {
+        ok: count(Operation::is_ok) as u64,
+        failed: count(Operation::is_fail) as u64,
+        unknown: count(Operation::is_unknown) as u64,
+        acknowledged_writes: load.acknowledged_writes().count() as u64,
+        leaders: leaders.map(Iterator::collect),
+        downtime: downtime::longest(&downtimes),
+        downtimes,
+        downtime_after_healing: gaps.after_healing(),
+        throughput_recovery: recovery::throughput_recovery(load, is_exact),
+        steady_ppm: load.plan.workload.steady_ppm,
+        steady_per_s: load.steady_per_s(),
+        latency_p50_ns: load::percentile(&latencies, 50),
+        latency_p99_ns: load::percentile(&latencies, 99),
+        bytes_per_write: load.bytes_per_write(),
+        load_end_ns: recorded.load_end_ns,
+        interval_ns,
+        intervals,
+        events: events
+            .map(|own| Event { at_ns: own.at_ns, node: own.node, what: own.what })
+            .collect(),
+        startup_ns: recorded.startup_ns,
+        harness_ns: recorded.harness_ns,
+        ..History::default()
+    }
+}
+
+/// The faults that were injected, in the order of their start.
+fn faults(plan: &WorkloadPlan, recorded: &Recorded) -> Vec<Fault> {
+    let planned = plan.faults.iter().zip(&recorded.faults);
+    let mut faults: Vec<Fault> = planned.filter_map(|(plan, hit)| injected(plan, hit)).collect();
+    faults.sort_by_key(|fault| fault.at_ns);
+    faults
+}
+
+/// Why the schedule was not tested: a fault was never injected, or none had an effect.
+fn idle(plan: &WorkloadPlan, faults: &[Fault], unreached: &[Unreached]) -> Vec<String> {
+    let mut reasons: Vec<String> = unreached.iter().map(words::not_injected).collect();
+    if faults.len() + unreached.len() < plan.faults.len() {
+        reasons.push("the run ended before every fault was injected".to_string());
+    }
+    if !faults.is_empty() && faults.iter().all(|fault| fault.met.is_empty()) {
+        reasons.push("no fault had an effect; aim it at a node or a link in use".to_string());
+    }
+    reasons
+}
+
+fn hash(history: &[Operation]) -> String {
+    let mut hash = TraceHash::default();
+    for operation in history {
+        let Operation { client, call, invoked_ns, completed_ns, .. } = operation;
+        (client, &call.f, &call.key, &call.value, invoked_ns, completed_ns).hash(&mut hash);
+        (operation.result(), operation.is_fail()).hash(&mut hash);
+    }
+    format!("{:016x}", hash.finish())
+}

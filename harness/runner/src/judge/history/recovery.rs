@@ -1,0 +1,105 @@
+//! When throughput is back at a share of its earlier level.
+//!
+//! At 20 operations a second, counts per interval are too noisy to compare with a threshold. So this
+//! follows the *deficit*, the number of operations by which the system has fallen behind the target
+//! rate (a CUSUM test). A deficit beyond a tolerance is a dip, and the dip ends at its peak.
+
+use super::load::Load;
+use aftermath_record::record::Time;
+use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
+use std::collections::BTreeSet;
+
+/// A dip is over once its deficit has not grown for this long.
+const SETTLED: Nanos = SECOND;
+/// Real processes may stall for this long on a busy machine. Such a stall is a dip only if it
+/// starts within [`SETTLED`] of the fault.
+const REAL_STALL: Nanos = 500 * MILLISECOND;
+/// From this length on, the mean throughput after the last dip must reach the target too.
+const LONG_TAIL: Nanos = 5 * REAL_STALL;
+
+/// The time from the start of the last fault until throughput stays at the steady share of its level
+/// before the first fault. `is_exact`: the clock is simulated.
+pub fn throughput_recovery(load: &Load, is_exact: bool) -> Time {
+    let Some(from) = load.recorded.faults.iter().filter_map(|fault| fault.at).max() else {
+        return Time::None;
+    };
+    let (workload, end) = (&load.plan.workload, load.recorded.load_end_ns);
+    // Throughput must be seen to stay up for this long.
+    let confirm_ns = SETTLED.min(workload.after_ns / 2).max(2 * load.period_ns());
+    if !load.has_level() || end < from.saturating_add(confirm_ns) {
+        return Time::None;
+    }
+    let served = served(load);
+    let calm = served.iter().filter(|at| load.calm.contains(at)).count() as f64;
+    let clients = load.recorded.clients.len().max(1) as f64;
+    // Each client may have had one operation more in that time than its rate gives.
+    let level = (calm - clients).max(calm / 2.0) / (load.calm.end - load.calm.start) as f64;
+    let target = Target {
+        per_ns: level * f64::from(workload.steady_ppm) / 1e6,
+        tolerance: clients + 2.0,
+        stall_ns: if is_exact { 0 } else { REAL_STALL },
+    };
+    let served: Vec<Nanos> = served.into_iter().filter(|at| (from..end).contains(at)).collect();
+    let recovered = target.end_of_last_dip(&served, from, end).unwrap_or(from);
+    let tail_ns = end - recovered;
+    let in_tail = served.iter().filter(|at| **at >= recovered).count() as f64;
+    let is_low = in_tail + clients < target.per_ns * tail_ns as f64;
+    if is_low && (tail_ns >= LONG_TAIL || in_tail == 0.0) {
+        Time::MoreThanNs(end - from)
+    } else if tail_ns < confirm_ns {
+        Time::MoreThanNs(recovered - from)
+    } else {
+        Time::Ns(recovered - from)
+    }
+}
+
+/// When the system served an operation of the load, in ascending order. A `cas` fails at random, on
+/// a mismatch, so its failure counts as served if the client's last other operation succeeded.
+fn served(load: &Load) -> Vec<Nanos> {
+    let (mut served, mut connected) = (Vec::new(), BTreeSet::new());
+    for operation in load.operations() {
+        if operation.is_ok() {
+            connected.insert(operation.client);
+        } else if !(operation.is_fail() && operation.call.f == "cas") {
+            connected.remove(&operation.client);
+        }
+        if connected.contains(&operation.client) {
+            served.push(operation.completed_ns);
+        }
+    }
+    served.sort_unstable();
+    served
+}
+
+struct Target {
+    /// Operations per nanosecond.
+    per_ns: f64,
+    /// The deficit that clients cause by starting their operations together.
+    tolerance: f64,
+    /// A later stall of this length is noise.
+    stall_ns: Nanos,
+}
+
+impl Target {
+    fn end_of_last_dip(&self, served: &[Nanos], from: Nanos, end: Nanos) -> Option<Nanos> {
+        let (mut deficit, mut peak) = (0.0, 0.0);
+        let (mut started_ns, mut peak_ns, mut previous_ns) = (from, from, from);
+        let mut dip_end = None;
+        for at in served.iter().copied().chain([end]) {
+            deficit += self.per_ns * (at - previous_ns) as f64;
+            previous_ns = at;
+            if deficit > peak {
+                (peak, peak_ns) = (deficit, at);
+                let stall_ns = if started_ns - from < SETTLED { 0 } else { self.stall_ns };
+                if peak > self.tolerance.max(self.per_ns * stall_ns as f64) {
+                    dip_end = Some(at);
+                }
+            }
+            deficit -= 1.0;
+            if deficit <= 0.0 || at - peak_ns >= SETTLED {
+                (deficit, peak, started_ns) = (0.0, 0.0, at);
+            }
+        }
+        dip_end
+    }
+}
