@@ -26,11 +26,15 @@
 //!     .assert_held();
 //! ```
 //!
+//! A store, a counter or a lock is judged by the [`history`] of its clients instead.
+//!
 //! Services run on Linux and macOS. The package `aftermath-test` has the same API, and adds
 //! recovery strategies, HTML reports and the command line.
 
 #![warn(missing_docs)]
 
+#[cfg(unix)]
+mod checker;
 mod results;
 mod scenario;
 
@@ -44,12 +48,24 @@ pub use scenario::Scenario;
 #[cfg(unix)]
 pub use scenario::{ServiceScenario, service};
 
-/// The typed arguments of [`ServiceScenario`]: faults and expectations.
+/// The typed arguments of [`ServiceScenario`]: faults, workloads and expectations.
 #[cfg(unix)]
 pub mod builder {
     pub use crate::scenario::expect::{Amount, Expect};
     pub use crate::scenario::fault::{At, Fault, Link, Target};
+    pub use crate::scenario::workload::Workload;
     pub use aftermath_record::quantity::Quantity;
     pub use aftermath_record::record::ValueClass;
     pub use aftermath_runner::scenario::config::DeliveryWord as Delivery;
+}
+
+/// Testing by history: the calls that [`System::clients`] perform, and checkers of their outcomes.
+#[cfg(unix)]
+pub mod history {
+    pub use crate::checker::with_checker;
+    pub use aftermath_core::check::{
+        Anomaly, AnomalyKind, Budget, Call, Model, Operation, Outcome, Report, Rules, Value,
+        Verdict, check,
+    };
+    pub use aftermath_service::ClientError;
 }

@@ -8,6 +8,8 @@ pub mod fault;
 mod service;
 #[cfg(unix)]
 mod values;
+#[cfg(unix)]
+pub mod workload;
 
 #[cfg(unix)]
 pub use service::{ServiceScenario, service};

@@ -1,8 +1,8 @@
 //! Every fault on a service that writes a journal and passes its inputs on.
 
 use super::{MS, accepted, between, fault, on, plan};
-use aftermath_core::faults::{self, Place};
-use aftermath_core::hosts::{HostFault, HostPlace, Hosts, NoRun, Seen};
+use aftermath_core::faults::Place;
+use aftermath_core::hosts::{Capabilities, HostFault, HostPlace, Hosts, NoRun, Seen};
 use aftermath_service::fs::OpenOptions;
 use aftermath_service::net::{TcpListener, TcpStream, UdpSocket};
 use aftermath_service::{Input, Inputs, Service, Sink, System};
@@ -72,7 +72,7 @@ fn every_fault_has_its_effect_and_no_confirmed_input_is_lost() {
         system.host("relay", |_| relay()).source("client", send).sink("printer", print);
     });
     let mut told = Vec::new();
-    for entry in faults::ALL {
+    for entry in Capabilities::SERVICES.faults() {
         let place =
             if entry.place == Place::Node { on("relay") } else { between("client", "relay") };
         let mut plan = plan(200);

@@ -1,6 +1,6 @@
 //! Typed faults for [`ServiceScenario::inject`](crate::ServiceScenario::inject).
 
-use super::values::{Keys, duration, list, string};
+use super::values::{Keys, duration, list, percent, string, strings};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -59,12 +59,18 @@ impl Fault {
 
     /// Makes writes to the disk fail.
     pub fn storage_refuse(host: impl Into<Target>, probability: f64) -> Fault {
-        Fault::new("storage-refuse", host.into().0.with("probability", percent(probability)))
+        Fault::new(
+            "storage-refuse",
+            host.into().0.with("probability", percent("probability", probability)),
+        )
     }
 
     /// Loses writes although fsync reports success.
     pub fn storage_lose(host: impl Into<Target>, probability: f64) -> Fault {
-        Fault::new("storage-lose", host.into().0.with("probability", percent(probability)))
+        Fault::new(
+            "storage-lose",
+            host.into().0.with("probability", percent("probability", probability)),
+        )
     }
 
     /// Tears writes to the disk.
@@ -89,14 +95,14 @@ impl Fault {
 
     /// Drops each packet with the given probability.
     pub fn message_loss(link: Link, probability: f64) -> Fault {
-        Fault::new("message-loss", link.0.with("probability", percent(probability)))
+        Fault::new("message-loss", link.0.with("probability", percent("probability", probability)))
     }
 
     /// Drops each packet from or to `port` with the given probability.
     pub fn heartbeat_loss(link: Link, port: u16, probability: f64) -> Fault {
         Fault::new(
             "heartbeat-loss",
-            link.0.with("port", port).with("probability", percent(probability)),
+            link.0.with("port", port).with("probability", percent("probability", probability)),
         )
     }
 
@@ -104,7 +110,9 @@ impl Fault {
     pub fn duplicate(link: Link, probability: f64, after: Duration) -> Fault {
         Fault::new(
             "duplicate",
-            link.0.with("probability", percent(probability)).with("after", duration(after)),
+            link.0
+                .with("probability", percent("probability", probability))
+                .with("after", duration(after)),
         )
     }
 
@@ -112,7 +120,9 @@ impl Fault {
     pub fn reorder(link: Link, probability: f64, by: Duration) -> Fault {
         Fault::new(
             "reorder",
-            link.0.with("probability", percent(probability)).with("by", duration(by)),
+            link.0
+                .with("probability", percent("probability", probability))
+                .with("by", duration(by)),
         )
     }
 
@@ -120,7 +130,9 @@ impl Fault {
     pub fn redelivery(link: Link, probability: f64, within: Duration) -> Fault {
         Fault::new(
             "redelivery",
-            link.0.with("probability", percent(probability)).with("within", duration(within)),
+            link.0
+                .with("probability", percent("probability", probability))
+                .with("within", duration(within)),
         )
     }
 
@@ -162,11 +174,6 @@ impl Fault {
     }
 }
 
-fn percent(probability: f64) -> String {
-    assert!((0.0..=1.0).contains(&probability), "probability {probability} is not from 0.0 to 1.0");
-    string(&format!("{}%", (probability * 1e6).round() / 1e4))
-}
-
 /// The hosts that a fault targets: `"a"` or `["a", "b"]`. The name of a mark stands for the host
 /// that set it last.
 #[derive(Clone, Debug)]
@@ -184,7 +191,8 @@ impl<const N: usize> From<[&str; N]> for Target {
     }
 }
 
-/// The link that a fault targets.
+/// The link that a fault targets. An end is a host, a group of clients, `"leader"`, `"follower"`,
+/// or `"others"` for the service's hosts that are not at the other end.
 #[derive(Clone, Debug)]
 pub struct Link(Keys);
 
@@ -197,6 +205,16 @@ impl Link {
     /// One direction.
     pub fn one_way(from: &str, to: &str) -> Link {
         Link(Keys::default().with("from", string(from)).with("to", string(to)))
+    }
+
+    /// Both directions between each host of one group and each of another.
+    pub fn between_groups(a: &[&str], b: &[&str]) -> Link {
+        Link(Keys::default().with("between", list([a, b].map(strings))))
+    }
+
+    /// One direction, from each host of one group to each of another.
+    pub fn one_way_groups(from: &[&str], to: &[&str]) -> Link {
+        Link(Keys::default().with("from", strings(from)).with("to", strings(to)))
     }
 }
 

@@ -6,9 +6,12 @@ mod input;
 use super::Scenario;
 use super::expect::Expect;
 use super::fault::{At, Fault};
-use super::values::{Keys, duration, list, string};
+use super::values::{Keys, duration, string, strings};
+use super::workload::Workload;
+use crate::checker::with_checker;
 use crate::{Guarantee, Results, System};
 use aftermath_core::ServiceEntry;
+use aftermath_core::check::{Operation, Verdict};
 use aftermath_core::faults::{self, Place};
 use aftermath_service::Service;
 use std::ops::Range;
@@ -70,6 +73,9 @@ pub struct ServiceScenario {
     /// The keys of `[service]`.
     settings: Keys,
     input: Keys,
+    /// Whether `input` has more than its defaults.
+    sets_input: bool,
+    workload: Option<Workload>,
     /// The numbers of generated inputs and of their keys.
     generated: (u64, u32),
     /// The keys of each `[[fault]]`.
@@ -86,6 +92,8 @@ impl ServiceScenario {
             run: Keys::default(),
             settings: Keys::default().with("name", string(service.name)),
             input: Keys::default(),
+            sets_input: false,
+            workload: None,
             generated: (0, 1),
             faults: Vec::new(),
             expect: None,
@@ -93,14 +101,47 @@ impl ServiceScenario {
             seeds: 0..10,
             service,
         };
-        empty.claims(Guarantee::default()).inputs(1000, 500)
+        let scenario = empty.claims(Guarantee::default()).inputs(1000, 500);
+        ServiceScenario { sets_input: false, ..scenario }
     }
 
-    /// The guarantee that the service claims for each accepted input; exactly once by default.
+    /// The guarantee that the service claims for each accepted input or acknowledged write; exactly
+    /// once by default.
     #[must_use]
     pub fn claims(mut self, claims: Guarantee) -> ServiceScenario {
         self.settings.set("claims", string(claims.name()));
         self
+    }
+
+    /// Has the system's [clients](System::clients) run a workload instead of sending inputs. Each
+    /// run is then judged by its history, and there is no reference run.
+    #[must_use]
+    pub fn workload(self, workload: impl Into<Workload>) -> ServiceScenario {
+        ServiceScenario { workload: Some(workload.into()), ..self }
+    }
+
+    /// Judges each history with this function instead of the checker of the workload's model.
+    /// Recovery and `single_leader` are still checked.
+    ///
+    /// ```
+    /// # use aftermath_sim as aftermath;
+    /// use aftermath::history::{Operation, Verdict};
+    ///
+    /// fn never_negative(history: &[Operation]) -> Verdict {
+    ///     let balance = |operation: &Operation| operation.result()?.as_int();
+    ///     match history.iter().position(|operation| balance(operation).is_some_and(|n| n < 0)) {
+    ///         Some(index) => Verdict::invalid("a balance was negative", vec![index]),
+    ///         None => Verdict::Valid,
+    ///     }
+    /// }
+    /// # let _ = |scenario: aftermath::ServiceScenario| scenario.checker(never_negative);
+    /// ```
+    #[must_use]
+    pub fn checker(
+        self,
+        checker: impl Fn(&[Operation]) -> Verdict + Send + Sync + 'static,
+    ) -> ServiceScenario {
+        ServiceScenario { service: with_checker(self.service, checker), ..self }
     }
 
     /// The scenario's name in tables and records; by default that of the service.
@@ -120,7 +161,7 @@ impl ServiceScenario {
     /// Runs only these variants of the service.
     #[must_use]
     pub fn variants(mut self, variants: &[&str]) -> ServiceScenario {
-        self.settings.set("variants", list(variants.iter().copied().map(string)));
+        self.settings.set("variants", strings(variants));
         self
     }
 
@@ -140,14 +181,15 @@ impl ServiceScenario {
         self
     }
 
-    /// The time from the start of the hosts to the first input; 500 ms by default.
+    /// The time from the start of the hosts to the first input or call; 500 ms by default.
     #[must_use]
     pub fn warm_up(mut self, time: Duration) -> ServiceScenario {
         self.settings.set("warm_up", duration(time));
         self
     }
 
-    /// The timeout after which an unanswered input counts as rejected; 10 s by default.
+    /// The timeout after which an unanswered input counts as rejected; 10 s by default. In a
+    /// workload, the timeout after which the outcome of a call is unknown; 1 s by default.
     #[must_use]
     pub fn patience(mut self, timeout: Duration) -> ServiceScenario {
         self.settings.set("patience", duration(timeout));
@@ -155,7 +197,8 @@ impl ServiceScenario {
     }
 
     /// Ends a run when no output has arrived for `time`. By default that is 65 s of virtual time,
-    /// or 130 s while an accepted input has no output.
+    /// or 130 s while an accepted input has no output. In a workload, this limits the time for the
+    /// final read, which is 130 s by default.
     #[must_use]
     pub fn drain_within(mut self, time: Duration) -> ServiceScenario {
         self.run.set("drain_within", duration(time));
@@ -188,7 +231,7 @@ impl ServiceScenario {
     /// start and its duration. [`inject`](Self::inject) is the typed form.
     ///
     /// - `place`: a host, a mark (then the host that has set it last), or the links between two
-    ///   hosts: `"a <-> b"`, or one way `"a -> b"`.
+    ///   hosts: `"a <-> b"`, or one way `"a -> b"`. An end can be a group: `"a, b <-> c"`.
     /// - `at`: an instant such as `"1s"`; `"500ms..1500ms"`, a range from which each seed picks an
     ///   instant; or a mark, to start when a host sets it.
     ///
@@ -224,10 +267,10 @@ impl ServiceScenario {
             Some(Place::Node) if is_link => panic!("`{kind}` targets a host: name one, not a link"),
             _ => {}
         }
-        let ends = |(from, to): (&str, &str)| (from.trim().to_string(), to.trim().to_string());
+        let ends = |(from, to)| (link_end(from), link_end(to));
         let place = match (place.split_once("<->").map(ends), place.split_once("->").map(ends)) {
-            (Some((a, b)), _) => format!("between = [{a:?}, {b:?}]"),
-            (None, Some((from, to))) => format!("from = {from:?}, to = {to:?}"),
+            (Some((a, b)), _) => format!("between = [{a}, {b}]"),
+            (None, Some((from, to))) => format!("from = {from}, to = {to}"),
             (None, None) => format!("node = {place:?}"),
         };
         let at = match at.split_once("..") {
@@ -254,9 +297,17 @@ impl ServiceScenario {
     /// The scenario as the text of a TOML file.
     pub fn text(&self) -> String {
         let top = self.header.lines() + &self.run.lines() + &self.expect_line();
-        let (service, input) = (self.settings.lines(), self.input.lines());
-        let (faults, cases) = (self.fault_tables("fault"), self.case_tables(""));
-        format!("{top}[service]\n{service}\n[input]\n{input}{faults}{cases}")
+        let tables = self.tables().map(|(name, keys)| format!("[{name}]\n{}", keys.lines()));
+        let tables = tables.collect::<Vec<_>>().join("\n");
+        format!("{top}{tables}{}{}", self.fault_tables("fault"), self.case_tables(""))
+    }
+
+    /// The tables that a case replaces. An input that was set stays beside a workload, so that it
+    /// is rejected instead of ignored.
+    fn tables(&self) -> impl Iterator<Item = (&'static str, &Keys)> {
+        let input = (self.workload.is_none() || self.sets_input).then_some(("input", &self.input));
+        let workload = self.workload.as_ref().map(|workload| ("workload", &workload.0));
+        [("service", &self.settings)].into_iter().chain(input).chain(workload)
     }
 
     fn expect_line(&self) -> String {
@@ -267,7 +318,7 @@ impl ServiceScenario {
         self.faults.iter().map(|fault| format!("\n[[{name}]]\n{fault}")).collect()
     }
 
-    /// Executes all runs, on all cores, and compares each with its reference run without faults.
+    /// Executes all runs, on all cores, and judges each by its reference run or by its history.
     /// The environment variable `AFTERMATH_SEED` selects a single seed instead.
     ///
     /// # Panics
@@ -277,5 +328,13 @@ impl ServiceScenario {
     pub fn run(&self) -> Results {
         let scenario = Scenario { text: Some(self.text()), ..Scenario::load(self.service.name) };
         scenario.with_service(self.service.clone()).seeds(self.seeds.clone()).run()
+    }
+}
+
+/// One end of a link as TOML: a name, or a list if there are commas.
+fn link_end(end: &str) -> String {
+    match end.split(',').map(str::trim).collect::<Vec<_>>()[..] {
+        [name] => string(name),
+        ref names => strings(names),
     }
 }

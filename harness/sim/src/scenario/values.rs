@@ -11,6 +11,15 @@ pub fn duration(duration: Duration) -> String {
     string(&format_duration(u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)))
 }
 
+pub fn percent(what: &str, share: f64) -> String {
+    assert!((0.0..=1.0).contains(&share), "{what} {share} is not from 0.0 to 1.0");
+    string(&format!("{}%", (share * 1e6).round() / 1e4))
+}
+
+pub fn strings(texts: &[&str]) -> String {
+    list(texts.iter().copied().map(string))
+}
+
 pub fn list(values: impl IntoIterator<Item = String>) -> String {
     format!("[{}]", values.into_iter().collect::<Vec<_>>().join(", "))
 }

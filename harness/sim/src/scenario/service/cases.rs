@@ -19,8 +19,8 @@ impl Debug for Case {
 
 impl ServiceScenario {
     /// Adds a case: this scenario as `change` returns it. Once there are cases, only they run.
-    /// Cases that `change` adds are combined with this one. Name and seeds are those of the whole
-    /// scenario.
+    /// Cases that `change` adds are combined with this one. Name, seeds and checker are those of
+    /// the whole scenario.
     #[must_use]
     pub fn case(
         mut self,
@@ -60,12 +60,19 @@ impl ServiceScenario {
                 case.seeds, self.seeds,
                 "case `{name}` sets seeds; set them on the scenario"
             );
+            assert!(
+                Arc::ptr_eq(&case.service.hosts, &self.service.hosts)
+                    || case.service.hosts.checker().is_none(),
+                "case `{name}` sets a checker; set it on the scenario"
+            );
             if !case.cases.is_empty() {
                 text += &case.case_tables(&format!("{prefix}{name}, "));
                 continue;
             }
-            let set = case.run.clone().with("service", case.settings.inline());
-            let set = set.with("input", case.input.inline()).inline();
+            let set = case
+                .tables()
+                .fold(case.run.clone(), |set, (name, keys)| set.with(name, keys.inline()));
+            let set = set.inline();
             let keys = Keys::default().with("name", string(&format!("{prefix}{name}")));
             text += &format!("\n[[case]]\n{}", keys.with("set", set).lines());
             text += &(case.expect_line() + &case.fault_tables("case.fault"));

@@ -1,6 +1,6 @@
 //! The builder's methods for the keys of `[input]`.
 
-use super::super::values::{duration, list, string};
+use super::super::values::{Keys, duration, list, string};
 use super::ServiceScenario;
 use std::ops::Range;
 use std::path::Path;
@@ -44,36 +44,36 @@ impl ServiceScenario {
     #[must_use]
     pub fn recorded(mut self, file: impl AsRef<Path>, key: &str) -> ServiceScenario {
         self.input.remove(&["generated"]);
-        self.input.set("recorded", string(&file.as_ref().to_string_lossy()));
-        self.input.set("key", string(key));
+        self.input().set("recorded", string(&file.as_ref().to_string_lossy()));
+        self.input().set("key", string(key));
         self
     }
 
     /// The column with the values of recorded inputs.
     #[must_use]
     pub fn value_column(mut self, column: &str) -> ServiceScenario {
-        self.input.set("value", string(column));
+        self.input().set("value", string(column));
         self
     }
 
     /// The column with the timestamps of recorded inputs.
     #[must_use]
     pub fn time_column(mut self, column: &str) -> ServiceScenario {
-        self.input.set("time", string(column));
+        self.input().set("time", string(column));
         self
     }
 
     /// Skips and counts recorded rows that cannot be read, instead of failing.
     #[must_use]
     pub fn skip_malformed(mut self) -> ServiceScenario {
-        self.input.set("malformed", string("skip"));
+        self.input().set("malformed", string("skip"));
         self
     }
 
     /// Uses only the first rows of a recorded file.
     #[must_use]
     pub fn take(mut self, rows: u64) -> ServiceScenario {
-        self.input.set("take", rows);
+        self.input().set("take", rows);
         self
     }
 
@@ -81,19 +81,24 @@ impl ServiceScenario {
     #[must_use]
     pub fn only(mut self, ranges: impl IntoIterator<Item = Range<u64>>) -> ServiceScenario {
         let ranges = ranges.into_iter().map(|range| string(&format!("{range:?}")));
-        self.input.set("only", list(ranges));
+        self.input().set("only", list(ranges));
         self
+    }
+
+    fn input(&mut self) -> &mut Keys {
+        self.sets_input = true;
+        &mut self.input
     }
 
     fn generate(mut self, number: u64, keys: u32) -> ServiceScenario {
         self.generated = (number, keys);
-        self.input.set("generated", format!("{{ tuples = {number}, keys = {keys} }}"));
+        self.input().set("generated", format!("{{ tuples = {number}, keys = {keys} }}"));
         self
     }
 
     fn pace(mut self, key: &str, value: impl ToString) -> ServiceScenario {
         self.input.remove(&["rate_per_s", "every", "speed"]);
-        self.input.set(key, value);
+        self.input().set(key, value);
         self
     }
 }

@@ -1,0 +1,52 @@
+//! Attaches a custom checker to a service.
+
+use aftermath_core::ServiceEntry;
+use aftermath_core::check::{Checker, Operation, Verdict};
+use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen};
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use std::sync::Arc;
+
+/// Returns the service with a checker that replaces that of the workload's model. Use this for
+/// scenario files; the builder has [`checker`](crate::ServiceScenario::checker).
+pub fn with_checker(
+    service: ServiceEntry,
+    checker: impl Fn(&[Operation]) -> Verdict + Send + Sync + 'static,
+) -> ServiceEntry {
+    let hosts = Arc::new(Checked { hosts: service.hosts, checker: Arc::new(checker) });
+    ServiceEntry { hosts, ..service }
+}
+
+struct Checked {
+    hosts: Arc<dyn Hosts>,
+    checker: Checker,
+}
+
+/// Without a history the checker would never be called, and its test would pass.
+const NO_WORKLOAD: &str = "the service has a checker, but the scenario has no workload to record a \
+                           history: call `.workload(…)`, or add `[workload]` to the file";
+
+impl Hosts for Checked {
+    fn run(&self, _: &HostsPlan) -> Result<Seen, NoRun> {
+        Err(NO_WORKLOAD.into())
+    }
+
+    fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
+        self.hosts.record(plan)
+    }
+
+    fn check_workload(&self, plan: &WorkloadPlan) -> Result<(), NoRun> {
+        self.hosts.check_workload(plan)
+    }
+
+    fn checker(&self) -> Option<Checker> {
+        Some(Arc::clone(&self.checker))
+    }
+
+    fn is_real(&self) -> bool {
+        self.hosts.is_real()
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        self.hosts.capabilities()
+    }
+}

@@ -1,0 +1,76 @@
+//! Typed workloads for [`ServiceScenario::workload`](crate::ServiceScenario::workload).
+
+use super::values::{Keys, duration, percent, string};
+use aftermath_core::check::Model;
+use std::time::Duration;
+
+/// The operations of the clients, and what the service claims about them. A [`Model`] converts to
+/// its workload with the default settings.
+///
+/// ```
+/// # use aftermath_sim as aftermath;
+/// use aftermath::builder::Workload;
+/// use aftermath::history::Model;
+///
+/// let workload = Workload::of(Model::Set).reads().rate_per_s(50).single_leader();
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Workload(pub(super) Keys);
+
+impl Workload {
+    /// The workload of a model, which decides the calls and the checker.
+    pub fn of(model: Model) -> Workload {
+        Workload(Keys::default().with("kind", string(model.name())))
+    }
+
+    /// The most operations that each client starts per second; 20 by default.
+    pub fn rate_per_s(self, per_s: u32) -> Workload {
+        Workload(self.0.with("rate_per_s", per_s))
+    }
+
+    /// For a set or a counter: clients also read during the load, which reveals stale reads.
+    pub fn reads(self) -> Workload {
+        Workload(self.0.with("reads", true))
+    }
+
+    /// For registers and key-value stores: the number of keys in use at a time; 1 by default.
+    pub fn keys(self, keys: u32) -> Workload {
+        Workload(self.0.with("keys", keys))
+    }
+
+    /// For a queue: values may be delivered in any order (`ordered = false`).
+    pub fn unordered(self) -> Workload {
+        Workload(self.0.with("ordered", false))
+    }
+
+    /// Claims that two hosts never [lead](crate::Host::set_leader) at the same time.
+    pub fn single_leader(self) -> Workload {
+        Workload(self.0.with("single_leader", true))
+    }
+
+    /// The minimum duration of the load; 5 s by default.
+    pub fn length(self, length: Duration) -> Workload {
+        Workload(self.0.with("length", duration(length)))
+    }
+
+    /// How long the load continues after the last fault has healed; 3 s by default.
+    pub fn after(self, time: Duration) -> Workload {
+        Workload(self.0.with("after", duration(time)))
+    }
+
+    /// The share of its level before the first fault at which throughput counts as recovered; 0.8
+    /// by default.
+    ///
+    /// # Panics
+    /// If the share is not from 0.0 to 1.0.
+    pub fn steady(self, share: f64) -> Workload {
+        Workload(self.0.with("steady", percent("share", share)))
+    }
+}
+
+impl From<Model> for Workload {
+    fn from(model: Model) -> Workload {
+        Workload::of(model)
+    }
+}
