@@ -122,7 +122,8 @@ fn detectable(workload: &Workload) -> Vec<&'static str> {
     let (lost, unexpected) = (Some(kind::LOST), Some(kind::UNEXPECTED));
     let duplicated = Some(kind::DUPLICATED);
     let kinds = match workload.model {
-        Model::Set | Model::Counter => vec![lost, stale, duplicated, unexpected],
+        Model::Set => vec![lost, stale, duplicated, unexpected],
+        Model::Counter => vec![lost, stale, duplicated],
         Model::Queue => vec![lost, duplicated, Some(kind::REORDERED), unexpected],
         Model::UniqueIds => vec![duplicated],
         Model::CasRegister | Model::Kv => vec![Some(kind::NOT_LINEARIZABLE)],

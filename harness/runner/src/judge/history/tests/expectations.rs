@@ -1,0 +1,79 @@
+use super::*;
+use crate::judge::judgement::{CaseVerdict, Expected};
+
+const READS: &str = "kind = 'set', reads = true";
+
+/// The verdict on a case with these runs.
+fn case(workload: &str, expect: &str, runs: Vec<Recorded>) -> Status {
+    let test = Test::new(workload, expect);
+    let expected = Expected::of(&test.scenario.services[0]);
+    let records: Vec<Record> = runs.into_iter().map(|run| test.judge(run)).collect();
+    let mut verdict = CaseVerdict::default();
+    records.iter().for_each(|record| verdict.add(&expected, record));
+    verdict.result(&expected, records[0].run.case_name()).status
+}
+
+#[test]
+fn an_expected_break_must_meet_its_bounds() {
+    let expect = "status = 'broken', lost = 0, stale = { min = 1 }";
+    let verdict = |run| case(READS, expect, vec![run]);
+    assert_eq!(verdict(with_read(failover(), false)), Status::Held);
+    assert_eq!(verdict(with_read(failover(), true)), Status::Broken);
+    assert_eq!(verdict(with_read(losing(3), true)), Status::Broken);
+    assert_eq!(verdict(with_read(without_final_read(), false)), Status::Inconclusive);
+}
+
+#[test]
+fn no_expectation_turns_a_run_without_evidence_into_a_pass_or_an_alarm() {
+    let mut idle = with_read(failover(), true);
+    idle.faults[0].effects.clear();
+    let runs = [
+        Recorded { impossible: Some("n2 was not ready".into()), ..Recorded::default() },
+        with_read(without_final_read(), true),
+        run(|_, _| false),
+        idle,
+    ];
+    for expect in [
+        "lost = 0",
+        "lost = { min = 1 }",
+        "stale = { min = 1 }",
+        "acknowledged = { min = 9999 }",
+        "status = 'broken'",
+        "status = 'broken', lost = { min = 1 }",
+        "delivery = 'gap'",
+        "mean = { lost = { min = 1 } }",
+    ] {
+        for (nth, run) in runs.iter().enumerate() {
+            let verdict = case(READS, expect, vec![run.clone()]);
+            assert_eq!(verdict, Status::Inconclusive, "{expect}, run {nth}");
+        }
+    }
+}
+
+#[test]
+fn one_run_without_a_final_read_makes_its_case_inconclusive() {
+    assert_eq!(case(SET, "", vec![failover(), without_final_read()]), Status::Inconclusive);
+}
+
+#[test]
+fn a_bound_on_a_quantity_that_the_workload_lacks_is_inconclusive() {
+    for expect in ["stale = 0", "max = { stale = 0 }"] {
+        let record = Test::new(SET, expect).judge(failover());
+        assert_inconclusive(&record, Some(Unproven::Undecided), "`workload.reads = true`");
+    }
+}
+
+#[test]
+fn a_time_that_outlasts_the_load_fails_a_maximum_and_meets_a_smaller_minimum() {
+    let slow = || run(|_, at| !(2_000..LOAD_END_MS).contains(&at));
+    let judge = |expect: &str, run| Test::new(SET, expect).judge(run);
+    let at_most = "'throughput.recovery' = { max = '2s' }";
+    assert_held(&judge(at_most, run(|_, _| true)));
+    assert_held(&judge(at_most, failover()));
+    assert_broken(&judge(at_most, slow()), "throughput.recovery is more than 6 s");
+    assert_broken(&judge(at_most, down_until(38)), "throughput.recovery is more than 6 s");
+    assert_broken(&judge("'throughput.recovery' = { max = '60s' }", slow()), "more than 6 s");
+    assert_held(&judge("'output.stopped' = { min = '2s' }", slow()));
+    let record = judge("'output.stopped' = { min = '20s' }", slow());
+    assert_inconclusive(&record, Some(Unproven::Undecided), "`output.stopped`");
+}
