@@ -132,7 +132,7 @@ fn every_fault_has_a_constructor() {
         (Fault::reorder(link(), 0.1, t), "reorder", "probability = '10%', by = '7ms'"),
         (Fault::redelivery(link(), 0.1, t), "redelivery", "probability = '10%', within = '7ms'"),
     ];
-    for known in faults::ALL {
+    for known in aftermath_harness::hosts::Capabilities::SERVICES.faults() {
         let (fault, kind, settings) = all.iter().find(|own| own.1 == known.name).expect(known.name);
         let place = if known.place == faults::Place::Link { "a -> b" } else { "a" };
         let untyped = Scenario::of(entry()).fault_with(kind, place, "7ms", "7ms", settings);

@@ -126,6 +126,26 @@ const EFFECTS: &[Effects] = &[
         services: "A crash during the fault loses the writes without fsync. There is no effect without a crash.",
         real: None,
     },
+    Effects { fault: "process-stop", strategies: NO, services: NO, real: None },
+    Effects { fault: "command", strategies: NO, services: NO, real: None },
+];
+
+/// What each fault that clusters support does to them.
+const ON_CLUSTERS: &[(&str, &str)] = &[
+    (
+        "process-crash",
+        "`kill -9` of all processes of the node; peers get resets. It restarts when the fault heals.",
+    ),
+    (
+        "machine-loss",
+        "The node goes silent, and restarts with `$DIR` and its private folders empty.",
+    ),
+    ("pause", "SIGSTOP to all processes of the node, and SIGCONT when the fault heals."),
+    ("partition", "The switch drops every packet. A client stays on the side of its node."),
+    ("slow-link", "The switch delays every packet likewise."),
+    ("message-loss", "The switch drops packets at random."),
+    ("process-stop", "SIGTERM, and SIGKILL after `grace`. The node restarts when the fault heals."),
+    ("command", "The script `run` runs inside the node. If it fails, the run is inconclusive."),
 ];
 
 /// The scenario keys of the command table.
@@ -169,8 +189,11 @@ fn fault_table() -> String {
         assert_eq!(fault.name, effects.fault);
         let is_real = Capabilities::REAL_ENGINES.injects(fault.kind);
         assert_eq!(effects.real.is_some(), is_real, "{} on real engines", fault.name);
-        let texts =
-            [effects.strategies, effects.services, "as services", effects.real.unwrap_or(NO)];
+        let cluster = ON_CLUSTERS.iter().find(|(name, _)| *name == fault.name);
+        let is_of_clusters = Capabilities::CLUSTERS.injects(fault.kind);
+        assert_eq!(cluster.is_some(), is_of_clusters, "{} on clusters", fault.name);
+        let (real, cluster) = (effects.real.unwrap_or(NO), cluster.map_or(NO, |(_, text)| text));
+        let texts = [effects.strategies, effects.services, "as services", real, cluster];
         let cells = Capabilities::BUILT_IN.iter().zip(texts);
         let cells =
             cells.map(|(backend, text)| if backend.injects(fault.kind) { text } else { NO });
@@ -217,14 +240,20 @@ fn engine(name: &str) -> String {
     format!("engine = {{ name = \"{name}\", promises = [\"at-least-once\"] }}\n{INPUT}")
 }
 
-/// The engines that this build of the program has, with a scenario for each.
+/// A cluster whose only role is called `engine`, so that the faults of engines have their target.
+const CLUSTER: &str = "nodes = [{ role = \"engine\", start = \"sleep 9\" }]\n\
+                       client.run = \"true\"\nworkload.kind = \"set\"\n";
+
+/// The engines and clusters that this build of the program has, with a scenario for each.
 fn engines() -> Vec<(Capabilities, String)> {
     let all = [
         (cfg!(unix), Capabilities::SIMULATED_QUEUE, "simulated"),
         (cfg!(target_os = "linux"), Capabilities::REAL_ENGINES, "embedded"),
     ];
     let built = all.into_iter().filter(|(is_built, ..)| *is_built && cfg!(feature = "real"));
-    built.map(|(_, backend, name)| (backend, engine(name))).collect()
+    let cluster = cfg!(all(target_os = "linux", feature = "real"))
+        .then(|| (Capabilities::CLUSTERS, CLUSTER.to_string()));
+    built.map(|(_, backend, name)| (backend, engine(name))).chain(cluster).collect()
 }
 
 /// Runs a command on a scenario for one seed.

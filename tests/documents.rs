@@ -79,7 +79,9 @@ fn sources() -> Vec<String> {
         if path.is_dir() {
             let entries = std::fs::read_dir(&path).expect("the folder can be read");
             let paths = entries.map(|entry| entry.expect("an entry").path());
-            open.extend(paths.filter(|path| !path.ends_with("target")));
+            open.extend(
+                paths.filter(|path| !path.ends_with("target") && !path.ends_with(".tools")),
+            );
         } else if path.extension().is_some_and(|ending| ending == "rs") {
             found.push(code_of(&std::fs::read_to_string(&path).expect("an entry")));
         }
@@ -193,7 +195,7 @@ fn the_table_of_faults_of_services_has_every_fault() {
     let text = text_of("docs/results.md");
     let table = text.lines().skip_while(|line| !line.starts_with("| fault |"));
     let table: Vec<&str> = table.take_while(|line| line.starts_with('|')).collect();
-    for fault in faults::ALL {
+    for fault in aftermath_harness::hosts::Capabilities::STRATEGIES.faults() {
         let row = format!("| `{}` |", fault.name);
         assert!(table.iter().any(|line| line.starts_with(&row)), "{} is missing", fault.name);
     }

@@ -200,7 +200,8 @@ fn every_scenario_of_faults_meets_its_expectations() {
     let names = folder.map(|entry| entry.expect("an entry").file_name().into_string());
     let mut names: Vec<String> = names.map(|name| name.expect("the name is UTF-8")).collect();
     names.sort();
-    for fault in aftermath_harness::faults::ALL.iter().filter(|fault| !fault.kind.kills()) {
+    let supported = aftermath_harness::hosts::Capabilities::STRATEGIES.faults();
+    for fault in supported.filter(|fault| !fault.kind.kills()) {
         assert!(names.contains(&format!("{}.toml", fault.name)), "{} has no scenario", fault.name);
     }
     for name in names {

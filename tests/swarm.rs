@@ -3,7 +3,8 @@
 //! planted bugs.
 
 use crate::support::{Scratch, aftermath, campaign, load, parse, plan, run_one};
-use aftermath_harness::faults::{ALL, Place, of};
+use aftermath_harness::faults::{Place, of};
+use aftermath_harness::hosts::Capabilities;
 use aftermath_harness::scenario::config::{
     Case, FaultAt, FaultConfig, FaultPlace, LinkEnd, Scenario, Target,
 };
@@ -98,7 +99,7 @@ fn every_kind_is_drawn_by_some_seed_and_most_seeds_lack_some() {
             }
         }
     }
-    for entry in ALL {
+    for entry in Capabilities::STRATEGIES.faults() {
         let times = drawn.get(entry.name).copied().unwrap_or(0);
         // Storage can fail only under strategies that save state.
         assert!(times > schedules / 100 && times < schedules / 2, "{}: {times}", entry.name);
@@ -263,17 +264,19 @@ fn at() -> impl Strategy<Value = FaultAt> {
 
 fn any_fault() -> impl Strategy<Value = FaultConfig> {
     let lasting = (prop::option::of(1..900_000_000u64), prop::option::of(0..1_000u64));
-    (0..ALL.len(), any::<u64>(), lasting).prop_flat_map(|(kind, seed, (for_ns, draws))| {
-        let entry = &ALL[kind];
-        let settings = (entry.draw)(&mut Seed(seed).stream("options"));
-        (place(entry.place == Place::Link), at()).prop_map(move |(place, at)| FaultConfig {
-            settings: settings.clone(),
-            place,
-            at,
-            for_ns,
-            draws,
-        })
-    })
+    (0..Capabilities::STRATEGIES.faults().count(), any::<u64>(), lasting).prop_flat_map(
+        |(kind, seed, (for_ns, draws))| {
+            let entry = Capabilities::STRATEGIES.faults().nth(kind).expect("it is in the range");
+            let settings = (entry.draw)(&mut Seed(seed).stream("options"));
+            (place(entry.place == Place::Link), at()).prop_map(move |(place, at)| FaultConfig {
+                settings: settings.clone(),
+                place,
+                at,
+                for_ns,
+                draws,
+            })
+        },
+    )
 }
 
 #[test]

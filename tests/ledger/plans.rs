@@ -363,7 +363,8 @@ fn the_plans_cover_every_strategy_pipeline_and_fault() {
     let seen_things = ["gap: true", "gap: false", "duplicates: true", "duplicates: false"];
     let flows = FLOWS.iter().map(|flow| flow.0);
     let strategies = STRATEGIES.iter().map(|strategy| strategy.0);
-    let faults = faults::ALL.iter().map(|fault| fault.name);
+    let faults =
+        aftermath_harness::hosts::Capabilities::STRATEGIES.faults().map(|fault| fault.name);
     let needed = statuses
         .into_iter()
         .chain(ways)

@@ -87,4 +87,11 @@ impl ClusterSpec {
             .iter()
             .flat_map(|role| (1..=role.count).map(move |i| (format!("{}{i}", role.name), role)))
     }
+
+    /// The nodes of the role `name`; for any other name, that name alone.
+    pub fn expand(&self, name: &str) -> Vec<String> {
+        let of_role = self.nodes().filter(|(_, role)| role.name == name);
+        let nodes: Vec<String> = of_role.map(|(node, _)| node).collect();
+        if nodes.is_empty() { vec![name.to_string()] } else { nodes }
+    }
 }

@@ -88,7 +88,7 @@ pub struct Selection {
     /// Seeds from A up to but not including B; default: the scenario's
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     pub seeds: Option<Range<u64>>,
-    /// Parallel runs; default: the number of cores
+    /// Parallel runs; default: the number of cores, or 1 for clusters
     #[arg(long, value_name = "N", value_parser = jobs)]
     pub jobs: Option<u16>,
     #[arg(long, value_name = "WORLD", value_parser = worlds(), help = help::WORLD)]
@@ -101,13 +101,16 @@ pub struct RunArgs {
     /// Scenario files (TOML)
     #[arg(required = true, value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
+    /// Only this case, or all cases of its matrix; repeatable
+    #[arg(long, value_name = "NAME")]
+    pub case: Vec<String>,
     #[command(flatten)]
     pub selection: Selection,
     /// Use this engine instead of the scenario's; several with commas: redis,nats
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub engine: Vec<String>,
-    /// Folder for records.jsonl, cases.jsonl, summary.csv, summary.md, junit.xml, report.html and
-    /// plots
+    /// Folder for records.jsonl, cases.jsonl, summary.csv, summary.md, junit.xml, report.html,
+    /// plots, and the history and logs of each run of a cluster
     #[arg(long, value_name = "DIR", default_value = "aftermath-out")]
     pub out: PathBuf,
     /// Also print the fault schedule that a swarm generated for the first seed of each case
@@ -241,6 +244,9 @@ pub struct ReplayArgs {
     /// The time range of the diagram and the listed steps; default: around the last fault
     #[arg(long, value_name = "FROM..UNTIL", value_parser = instants)]
     pub stretch: Option<Range<Nanos>>,
+    /// Folder for the record, history and logs of a run of a cluster
+    #[arg(long, value_name = "DIR", default_value = "aftermath-replay")]
+    pub out: PathBuf,
     /// Print the timeline, or the record as JSON
     #[arg(long, value_enum, default_value_t = Format::Human)]
     pub format: Format,

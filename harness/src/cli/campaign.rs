@@ -1,15 +1,17 @@
 //! `aftermath campaign`.
 
 use super::args::CampaignArgs;
+use super::engines;
 use super::exit::Exit;
 use super::failures::{self, ShrinkLimits, Unwritten};
 use super::interrupt;
-use super::output::{Output, UsageError, colour, complain, disagree, wrong};
+use super::output::{Output, UsageError, check_real_runs, colour, complain, disagree, wrong};
 use super::progress::Progress;
 use super::run::verdict;
 use super::selection::{describe, known, load, require};
 use crate::Registry;
-use crate::explore::campaign::{Block, Disagreement, Unit, run_units, units_by_seed};
+use crate::explore::campaign::{Block, Disagreement, Unit, run_units_with, units_by_seed};
+use crate::explore::real_runs::RealRuns;
 use crate::explore::records::{
     CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Shard, pictured_runs,
 };
@@ -17,8 +19,10 @@ use crate::explore::subject::JudgedRun;
 use crate::explore::tell::stories;
 use crate::hosts::Feature;
 use crate::judge::judgement::Expected;
+use aftermath_reports::story::ToldRun;
 use aftermath_reports::words::plural;
 use aftermath_reports::{table, write};
+use std::mem;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -37,6 +41,10 @@ pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageE
             "{runs} runs, at most {RUNS_MAX} in one folder; select fewer seeds with --seeds"
         )));
     }
+    if let Some(missing) = engines::missing(campaign.blocks().iter().map(|b| b.case), registry) {
+        complain(&missing);
+        return Ok(Exit::NothingRan);
+    }
     campaign.check().map_err(wrong)?;
     let blocks = campaign.blocks();
     let shard = args.shard.unwrap_or(Shard::WHOLE);
@@ -52,7 +60,8 @@ pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageE
         for scenario in &scenarios {
             output.print(&describe(scenario, &campaign));
         }
-        let session = Session { args, blocks: &blocks, plan: &plan, shard, folder, stop };
+        let real = RealRuns::in_folder(&args.out);
+        let session = Session { args, blocks: &blocks, plan: &plan, shard, folder, real, stop };
         session.work(campaign.jobs, &mut output)
     });
     worked.map_err(wrong)?
@@ -65,6 +74,7 @@ struct Session<'a> {
     plan: &'a CampaignPlan,
     shard: Shard,
     folder: &'a CampaignFolder,
+    real: RealRuns,
     stop: &'a AtomicBool,
 }
 
@@ -77,25 +87,38 @@ struct Ended {
     /// Runs and runs a second, if the session made any.
     rate: Option<String>,
     disagreement: Option<Disagreement>,
+    /// The timelines that came with real runs.
+    stories: Vec<ToldRun>,
 }
 
 impl Session<'_> {
     fn work(&self, jobs: usize, output: &mut Output) -> Result<Exit, UsageError> {
-        let ended = self.run(jobs, output);
+        let mut ended = self.run(jobs, output);
         if let Some(failure) = self.folder.failure() {
             return Err(wrong(failure));
         }
         let merged = MergedRecords::read(&[self.folder.records().to_path_buf()]).map_err(wrong)?;
+        if merged.runs() == 0 {
+            self.check_real_runs()?;
+        }
         let mut summary = merged.summary().map_err(wrong)?;
         let mut pictured = pictured_runs(&summary.report);
         if self.shard != Shard::WHOLE && summary.report.runs == ended.planned {
             pictured.extend(summary.candidates.iter().cloned());
         }
-        summary.report.stories = stories(&Vec::from_iter(pictured), self.blocks, jobs);
+        // Real runs cannot be repeated: their timelines come from this session or the folder.
+        let mut recorded = mem::take(&mut summary.report.stories);
+        recorded.append(&mut ended.stories);
+        let pictured = Vec::from_iter(pictured);
+        let mut all = stories(&pictured, self.blocks, jobs);
+        all.extend(recorded.into_iter().filter(|told| pictured.contains(&told.run)));
+        all.sort_by(|a, b| a.run.cmp(&b.run));
+        all.dedup_by(|a, b| a.run == b.run);
+        summary.report.stories = all;
         let out = &self.args.out;
         let page = write::write_report(out, &summary.report, |file| merged.write(file));
         let page = page.map_err(wrong)?;
-        output.print(&format!("\n{}", table::render(&summary.report, colour())));
+        output.print(&format!("\n{}", table::render_in(&summary.report, out, colour())));
         // After the report: it takes time, and it may fail.
         let limits = ShrinkLimits { budget: self.args.shrink, stop: self.stop };
         let smaller = match failures::write(out, &summary.failures, self.blocks, limits) {
@@ -111,7 +134,13 @@ impl Session<'_> {
         if let Some(rate) = &ended.rate {
             output.print(&format!("{rate}\n"));
         }
+        self.check_real_runs()?;
         Ok(self.exit(&summary, ended, smaller.interrupted, output))
+    }
+
+    /// Ctrl-C may end a real run during its set-up, which is then no error.
+    fn check_real_runs(&self) -> Result<(), UsageError> {
+        if self.stop.load(Ordering::Relaxed) { Ok(()) } else { check_real_runs(&self.real) }
     }
 
     fn exit(
@@ -170,6 +199,7 @@ impl Session<'_> {
         let expected: Vec<&Expected> = self.plan.cases().map(|(_, case)| &case.expected).collect();
         let progress = Progress::new(to_do);
         let disagreement: Mutex<Option<Disagreement>> = Mutex::new(None);
+        let stories = Mutex::new(Vec::new());
         let (broken, unwritten) = (AtomicBool::new(false), AtomicBool::new(false));
         let late = || self.args.time_limit.is_some_and(|limit| progress.elapsed() >= limit);
         let finished = |unit: &Unit, runs: Vec<JudgedRun>| {
@@ -185,10 +215,14 @@ impl Session<'_> {
             if let Some(first) = runs.iter().find_map(Disagreement::of) {
                 disagreement.lock().expect("no run panicked").get_or_insert(first);
             }
+            let told = runs
+                .into_iter()
+                .filter_map(|run| Some(ToldRun { story: run.story?, run: run.record.run }));
+            stories.lock().expect("no run panicked").extend(told);
         };
         let set = |flag: &AtomicBool| flag.load(Ordering::Relaxed);
         let stopped = || set(self.stop) || set(&broken) || set(&unwritten) || late();
-        run_units(missing(), jobs, &finished, &stopped);
+        run_units_with(Some(&self.real), missing(), jobs, &finished, &stopped);
         progress.clear();
         let reason = if set(self.stop) {
             "interrupted"
@@ -201,6 +235,7 @@ impl Session<'_> {
         let rate = format!("{runs} in this session, {:.0} per second", progress.rate());
         let rate = (progress.done() > 0).then_some(rate);
         let disagreement = disagreement.into_inner().expect("no run panicked");
-        Ended { planned, reason, rate, disagreement }
+        let stories = stories.into_inner().expect("no run panicked");
+        Ended { planned, reason, rate, disagreement, stories }
     }
 }

@@ -5,10 +5,12 @@
 use crate::explore::campaign::Block;
 use crate::explore::records::{FailureGroup, SHOWN_MAX};
 use crate::explore::shrink::{Limits, shrink};
+use crate::hosts::Feature;
 use crate::judge::record::{RunId, line_about};
 use aftermath_reports::explain::in_full;
 use aftermath_reports::files::{torn_of, write_whole};
 use aftermath_reports::record::{CaseName, Record};
+use aftermath_reports::story::Story;
 use aftermath_reports::words::plural;
 use std::fs;
 use std::io;
@@ -83,8 +85,11 @@ pub fn write(
             }
             let few = smaller.told.len() < SHRUNK_MAX && limits.budget > 0;
             let stopped = limits.stop.load(Ordering::Relaxed);
-            smaller.interrupted |= few && stopped;
-            smaller.told.push(if few && !stopped {
+            let can_shrink = block.case.capabilities().supports(Feature::Shrink);
+            smaller.interrupted |= can_shrink && few && stopped;
+            smaller.told.push(if !can_shrink {
+                format!("details: {}", folder.join(format!("{number}.txt")).display())
+            } else if few && !stopped {
                 let path = folder.join(format!("{number}.toml"));
                 let (told, is_tried) = shrunk(&path, record, block, limits).map_err(failed)?;
                 smaller.interrupted |= !is_tried;
@@ -141,6 +146,23 @@ fn text(
     record: &Record,
     block: &Block,
 ) -> Result<String, Unwritten> {
+    let (story, events) = repeat(record, block)?;
+    Ok(format!(
+        "{}\nfailure {} of {} with this signature ({}); at most {SHOWN_MAX} are written\n\n{}\n{}",
+        record.replay,
+        nth + 1,
+        group.count,
+        group.kind.respects(),
+        in_full(record, &story),
+        events
+    ))
+}
+
+/// The timeline and the trace of a run. Both are empty for a real run, which would differ.
+fn repeat(record: &Record, block: &Block) -> Result<(Story, String), Unwritten> {
+    if !block.case.capabilities().deterministic {
+        return Ok(Default::default());
+    }
     let id = RunId { seed: record.run.seed, stratum: record.run.stratum };
     let events = match block.trace(id) {
         Ok((hash, events)) if hash == record.trace_hash => events,
@@ -152,16 +174,7 @@ fn text(
         }
         Err(why) => format!("the run produced no trace: {why}\n"),
     };
-    let story = block.tell(id);
-    Ok(format!(
-        "{}\nfailure {} of {} with this signature ({}); at most {SHOWN_MAX} are written\n\n{}\n{}",
-        record.replay,
-        nth + 1,
-        group.count,
-        group.kind.respects(),
-        in_full(record, &story),
-        events
-    ))
+    Ok((block.tell(id), events))
 }
 
 /// Removes `1.txt`, `1.toml` and so on, also those that are not whole.

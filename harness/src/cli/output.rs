@@ -2,6 +2,7 @@
 
 use super::exit::Exit;
 use crate::explore::campaign::Disagreement;
+use crate::explore::real_runs::RealRuns;
 use aftermath_reports::words::plural;
 use std::fmt::Display;
 use std::io::{self, ErrorKind, Write};
@@ -70,6 +71,12 @@ pub struct UsageError(pub String);
 /// A mistake whose error has no `error: ` in front yet.
 pub fn wrong(error: impl Display) -> UsageError {
     UsageError(format!("error: {error}\n"))
+}
+
+/// Fails if a real run could not be set up or written.
+pub fn check_real_runs(real: &RealRuns) -> Result<(), UsageError> {
+    let errors: String = real.errors().iter().map(|error| wrong(harmless(error)).0).collect();
+    if errors.is_empty() { Ok(()) } else { Err(UsageError(errors)) }
 }
 
 /// Whether stdout is to be coloured: it is a terminal, and `NO_COLOR`, `CLICOLOR` and

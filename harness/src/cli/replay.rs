@@ -5,11 +5,14 @@ use super::choose::choose;
 use super::debug_log::with_debug_log;
 use super::engines;
 use super::exit::Exit;
-use super::output::{Output, UsageError, complain, disagree, wrong};
+use super::folder::Folder;
+use super::output::{Output, UsageError, check_real_runs, complain, disagree, harmless, wrong};
 use crate::Registry;
 use crate::explore::campaign::{Disagreement, check_size, require_world};
+use crate::explore::real_runs::RealRuns;
 use crate::explore::service::ServiceSubject;
 use crate::explore::subject::{StrategySubject, Subject};
+use crate::explore::workload::WorkloadSubject;
 use crate::judge::record::{Context, RunId, record};
 use crate::judge::status::mark_different;
 use crate::plan::RunPlan;
@@ -41,7 +44,15 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     }
     let case = match case {
         AnyCase::Strategy(case) => case.of_seed(id.seed),
-        AnyCase::Service(case) => return service(args, &ServiceSubject { scenario, case }, id),
+        AnyCase::Service(case) => {
+            if args.world.is_some() {
+                require_world(scenario, case).map_err(wrong)?;
+            }
+            return match WorkloadSubject::of(scenario, case) {
+                Some(subject) => workload(args, &subject, id),
+                None => service(args, &ServiceSubject { scenario, case }, id),
+            };
+        }
     };
     let case = &*case;
     let worlds = args.world.unwrap_or(scenario.worlds).of_seed(id.seed);
@@ -86,9 +97,6 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
 
 /// The same for a run of a service.
 fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exit, UsageError> {
-    if args.world.is_some() {
-        require_world(subject.scenario, subject.case).map_err(wrong)?;
-    }
     let shown = args.trace.clone().unwrap_or(trace::WHOLE);
     let told = subject.replay(id, args.stretch.as_ref(), &shown).map_err(wrong)?;
     check_stretch(args, &told.record)?;
@@ -97,6 +105,29 @@ fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exi
     }
     let events = args.trace.as_ref().map(|_| told.trace);
     Ok(print(args, &told.record, &told.story, events).exit(exit(&told.record)))
+}
+
+/// The same for a run under a workload. A real run gets the same faults, but may end differently.
+fn workload(args: &ReplayArgs, subject: &WorkloadSubject, id: RunId) -> Result<Exit, UsageError> {
+    if args.diagram.is_some() || args.stretch.is_some() {
+        return Err(wrong(
+            "--diagram and --stretch are not supported for workloads, whose messages are not \
+             traced; `--trace` prints the history, and the report of `aftermath run` draws it",
+        ));
+    }
+    subject.rehearse(id).map_err(wrong)?;
+    let real = RealRuns::in_folder(&args.out);
+    let folder = real.folder(subject, id);
+    let _out = folder.as_ref().map(|_| Folder::of_report(&args.out)).transpose()?;
+    let run = real.run(subject, id);
+    check_real_runs(&real)?;
+    let run = run.expect("a run is missing only after an error");
+    let events = args.trace.as_ref().map(|range| harmless(&run.trace(range)));
+    let mut output = print(args, &run.record, &Story::default(), events);
+    if let Some(folder) = folder.filter(|_| args.format == Format::Human) {
+        output.print(&format!("\nhistory and logs: {}\n", folder.display()));
+    }
+    Ok(output.exit(exit(&run.record)))
 }
 
 /// # Errors

@@ -42,7 +42,7 @@ fn write_report(args: &ReportArgs) -> Result<Exit, UsageError> {
         complain(&harmless(&format!("warning: {warning}\n")));
     }
     let mut output = Output::default();
-    output.print(&table::render(&summary.report, colour()));
+    output.print(&table::render_in(&summary.report, &args.out, colour()));
     let page = write::write_report(&args.out, &summary.report, |file| merged.write(file));
     output.print(&format!("\nreport: {}\n", page.map_err(wrong)?.display()));
     Ok(output.exit(Exit::Held))

@@ -5,12 +5,13 @@ use super::engines;
 use super::exit::Exit;
 use super::folder::Folder;
 use super::interrupt;
-use super::output::{Output, UsageError, colour, complain, disagree, wrong};
+use super::output::{Output, UsageError, check_real_runs, colour, complain, disagree, wrong};
 use super::progress;
-use super::selection::{describe, known};
+use super::selection::{describe, keep_cases, known};
 use crate::Registry;
 use crate::explore::campaign::KEPT_MAX;
-use crate::explore::tell::tell;
+use crate::explore::real_runs::RealRuns;
+use crate::explore::tell::{add_recorded, tell};
 use aftermath_reports::files::jsonl;
 use aftermath_reports::record::{CaseResult, Status};
 use aftermath_reports::summary::Report;
@@ -20,7 +21,8 @@ use std::sync::atomic::Ordering;
 
 /// Runs scenarios, prints the tables and writes the report.
 pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
-    let scenarios = engines::load(&args.scenarios, &args.engine, registry)?;
+    let mut scenarios = engines::load(&args.scenarios, &args.engine, registry)?;
+    keep_cases(&mut scenarios, &args.case)?;
     known(&args.selection.strategy, &scenarios, registry)?;
     let campaign = args.selection.campaign(&scenarios);
     let runs = campaign.runs();
@@ -45,7 +47,8 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
         }
     }
     let bar = progress::bar(runs);
-    let outcome = campaign.run_until(&|_| bar.inc(1), stop);
+    let real = RealRuns::in_folder(&args.out);
+    let outcome = campaign.run_with(Some(&real), &|_| bar.inc(1), stop);
     bar.finish_and_clear();
     let done = outcome.records.len() as u64;
     let interrupted = stop.load(Ordering::Relaxed) && done < runs;
@@ -54,15 +57,17 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
             complain("interrupted before the first run finished; nothing was written\n");
             return Ok(Exit::Interrupted);
         }
+        check_real_runs(&real)?;
         complain("nothing ran: no case matches the selected seeds and strategies\n");
         return Ok(Exit::NothingRan);
     }
     let mut report = Report::of(&outcome.records, &outcome.cases);
     report.planned = Some(runs);
     tell(&mut report, &campaign.blocks(), campaign.jobs);
+    add_recorded(&mut report, &outcome.stories);
     match args.format {
         Format::Human => {
-            output.print(&format!("\n{}", table::render(&report, colour())));
+            output.print(&format!("\n{}", table::render_in(&report, &args.out, colour())));
             if args.schedules {
                 output.print(&format!("\n{}", table::schedules(&outcome.records)));
             }
@@ -85,6 +90,7 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
         ));
         return Ok(Exit::Interrupted);
     }
+    check_real_runs(&real)?;
     Ok(output.exit(verdict(&outcome.cases)))
 }
 

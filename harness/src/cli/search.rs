@@ -4,8 +4,8 @@ use super::args::{Format, SearchArgs};
 use super::exit::Exit;
 use super::folder::Folder;
 use super::interrupt;
-use super::output::{Output, UsageError, complain, disagree, wrong};
-use super::selection::{jobs, known};
+use super::output::{Output, UsageError, complain, disagree, harmless, wrong};
+use super::selection::known;
 use crate::Registry;
 use crate::explore::search::{Curve, Found, Search, Seen};
 use crate::scenario::parameter::Amount;
@@ -36,7 +36,7 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         seeds: selection.seeds.clone(),
         strategies: selection.strategy.clone(),
         case: args.case.clone(),
-        jobs: jobs(selection.jobs),
+        jobs: selection.campaign(scenario.as_slice()).jobs,
         worlds: selection.world,
     };
     if let Some(scenario) = &scenario {
@@ -44,7 +44,8 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
     }
     let stop = interrupt::listen();
     let _folder = Folder::make(&args.out)?;
-    let Found { curves, interrupted, disagreements } = search.run(stop).map_err(wrong)?;
+    let Found { curves, interrupted, disagreements } =
+        search.run(stop).map_err(|error| wrong(harmless(&error.to_string())))?;
     let ran = |curve: &Curve| curve.seen.values().any(|seen| seen.runs > 0);
     if !curves.iter().any(ran) {
         if interrupted {

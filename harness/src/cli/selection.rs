@@ -4,7 +4,8 @@ use super::args::Selection;
 use super::output::{UsageError, complain, wrong};
 use crate::Registry;
 use crate::explore::campaign::{Block, Campaign};
-use crate::hosts::{Capabilities, Feature};
+use crate::hosts::Feature;
+use crate::judge::record::quote;
 use crate::scenario;
 use crate::scenario::config::{AnyCase, InputConfig, Scenario, Worlds};
 use crate::scenario::diagnostic::nearest;
@@ -18,7 +19,7 @@ impl Selection {
             scenarios,
             seeds: self.seeds.clone(),
             strategies: self.strategy.clone(),
-            jobs: jobs(self.jobs),
+            jobs: self.jobs.map_or_else(|| Campaign::of(scenarios).jobs, usize::from),
             worlds: self.world,
         }
     }
@@ -46,15 +47,42 @@ pub fn load(paths: &[PathBuf], registry: &Registry) -> Result<Vec<Scenario>, Usa
     if mistakes.is_empty() { Ok(scenarios) } else { Err(UsageError(mistakes)) }
 }
 
+/// Keeps only the cases with these names, or all if there are none. A name that no case has as a
+/// whole selects the cases of the matrix with that name.
+pub fn keep_cases(scenarios: &mut Vec<Scenario>, names: &[String]) -> Result<(), UsageError> {
+    if names.is_empty() {
+        return Ok(());
+    }
+    let cases = scenarios.iter().flat_map(Scenario::every_case);
+    let all = distinct(cases.map(|case| case.name().to_string()));
+    let mut kept = BTreeSet::new();
+    for name in names {
+        let matrix = format!("{name}, ");
+        let mut found: Vec<&String> = all.iter().filter(|case| *case == name).collect();
+        if found.is_empty() {
+            found.extend(all.iter().filter(|case| case.starts_with(&matrix)));
+        }
+        if found.is_empty() {
+            let choices: String =
+                all.iter().map(|case| format!("\n  --case {}", quote(case))).collect();
+            let name = name.escape_debug();
+            return Err(wrong(format!("there is no case `{name}`; choose from:{choices}")));
+        }
+        kept.extend(found);
+    }
+    for scenario in scenarios.iter_mut() {
+        scenario.cases.retain(|case| kept.contains(&case.name));
+        scenario.services.retain(|case| kept.contains(&case.name));
+    }
+    scenarios.retain(|scenario| scenario.every_case().next().is_some());
+    Ok(())
+}
+
 /// Rejects a command that the backend of some case does not support.
 pub fn require(scenarios: &[Scenario], command: Feature) -> Result<(), UsageError> {
     for scenario in scenarios {
         for case in scenario.every_case() {
-            let backend = match case {
-                AnyCase::Strategy(_) => Capabilities::STRATEGIES,
-                AnyCase::Service(case) => case.config.service.hosts.capabilities(),
-            };
-            backend
+            case.capabilities()
                 .require(command)
                 .map_err(|error| wrong(format!("{}: {error}", scenario.path)))?;
         }
@@ -69,7 +97,9 @@ pub fn known(
     scenarios: &[Scenario],
     registry: &Registry,
 ) -> Result<(), UsageError> {
-    let names: Vec<&str> = registry.labels().collect();
+    let of_cases = scenarios.iter().flat_map(|scenario| &scenario.services);
+    let names: Vec<&str> =
+        registry.labels().chain(of_cases.map(|case| case.config.label())).collect();
     let is_known = |name: &&String| names.contains(&&***name) || registry.service(name).is_some();
     let Some(unknown) = strategies.iter().find(|name| !is_known(name)) else {
         return Ok(());
@@ -102,6 +132,9 @@ pub fn describe(scenario: &Scenario, campaign: &Campaign) -> String {
     let strategies = match (strategies, scenario.services.is_empty()) {
         (1, true) => "1 strategy".to_string(),
         (several, true) => format!("{several} strategies"),
+        (workloads, false) if scenario.services[0].config.cluster.is_some() => {
+            plural(workloads, "workload")
+        }
         (variants, false) => plural(variants, "variant"),
     };
     let seeds = campaign.seeds.as_ref().unwrap_or(&scenario.seeds);

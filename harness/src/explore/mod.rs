@@ -6,5 +6,5 @@ pub mod search;
 pub mod shrink;
 pub mod sweep;
 
-pub use aftermath_runner::explore::{campaign, service, subject, tell};
+pub use aftermath_runner::explore::{campaign, real_runs, service, subject, tell, workload};
 use aftermath_runner::explore::{threads, twins};

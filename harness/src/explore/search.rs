@@ -4,6 +4,7 @@
 
 use crate::Registry;
 use crate::explore::campaign::{Campaign, Disagreement, KEPT_MAX};
+use crate::explore::real_runs::RealRuns;
 use crate::judge::judgement::Expected;
 use crate::judge::limit::{Limit, LimitError};
 use crate::scenario;
@@ -250,10 +251,15 @@ impl Search<'_> {
     ) -> Result<Option<Vec<(Name, Seen)>>, String> {
         let scenario = self.scenario(units, only)?;
         let campaign = self.campaign(&scenario);
-        let outcome = campaign.run_until(&|_| (), stop);
+        let real = RealRuns::default();
+        let outcome = campaign.run_with(Some(&real), &|_| (), stop);
         disagreements.extend(outcome.disagreements);
         if stop.load(Ordering::Relaxed) && (outcome.records.len() as u64) < campaign.runs() {
             return Ok(None);
+        }
+        if let Some(error) = real.errors().first() {
+            let (parameter, value) = (&self.parameter, self.from.with(units));
+            return Err(format!("with {parameter} = {value}: {error}"));
         }
         let mut list = Vec::new();
         for case in scenario.every_case() {

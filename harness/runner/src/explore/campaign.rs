@@ -3,10 +3,12 @@
 //!
 //! A campaign keeps hashes and outputs, but no traces. `replay` runs one run again with its trace.
 
+use crate::explore::real_runs::RealRuns;
 use crate::explore::service::ServiceSubject;
 use crate::explore::subject::{JudgedRun, StrategySubject, Subject};
 use crate::explore::threads::at_once;
 use crate::explore::twins::Twins;
+use crate::explore::workload::WorkloadSubject;
 use crate::hosts::{Feature, NoRun};
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
@@ -15,7 +17,7 @@ use crate::scenario::config::{AnyCase, Case, Scenario, ServiceCase, Worlds};
 use crate::seed::Seed;
 use crate::world::{HOSTS_MAX, agreement, trace};
 use aftermath_record::record::{CaseName, CaseResult, Record};
-use aftermath_record::story::Story;
+use aftermath_record::story::{Story, ToldRun};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
@@ -45,6 +47,8 @@ pub struct Outcome {
     pub cases: Vec<CaseResult>,
     /// Runs in which two worlds differ: bugs of aftermath. Their records are broken.
     pub disagreements: Vec<Disagreement>,
+    /// The timelines of real runs, for [`add_recorded`](super::tell::add_recorded).
+    pub stories: Vec<ToldRun>,
 }
 
 /// A run in which two worlds differ.
@@ -119,9 +123,13 @@ pub struct TooLarge {
 }
 
 impl<'a> Campaign<'a> {
-    /// All runs of these scenarios, on all cores.
+    /// All runs of these scenarios, on all cores. If one has a cluster, runs are made one at a
+    /// time, because they would change each other's timing.
     pub fn of(scenarios: &'a [Scenario]) -> Campaign<'a> {
-        let jobs = std::thread::available_parallelism().map_or(1, usize::from);
+        let mut cases = scenarios.iter().flat_map(|scenario| &scenario.services);
+        let has_cluster = cases.any(|case| case.config.cluster.is_some());
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let jobs = if has_cluster { 1 } else { cores };
         Campaign { scenarios, seeds: None, strategies: Vec::new(), jobs, worlds: None }
     }
 }
@@ -166,6 +174,11 @@ impl Campaign<'_> {
                     if self.worlds.is_some() {
                         require_world(scenario, case)?;
                     }
+                    if let Some(subject) = block.workload() {
+                        let id = RunId { seed: seeds.start, stratum: None };
+                        subject.rehearse(id).map_err(Refused::Service)?;
+                        continue;
+                    }
                     let (subject, seed) = (ServiceSubject { scenario, case }, seeds.start);
                     let rehearsed = twins.with(&subject, seed, |twin| subject.rehearse(seed, twin));
                     rehearsed.map_err(Refused::Service)?;
@@ -187,6 +200,17 @@ impl Campaign<'_> {
 
     /// The same, but starts no run after `stop` is set. Runs that have begun are finished.
     pub fn run_until(&self, done: &(dyn Fn(&Record) + Sync), stop: &AtomicBool) -> Outcome {
+        self.run_with(None, done, stop)
+    }
+
+    /// The same, with real runs of workloads made by `real`. The caller must report its
+    /// [`errors`](RealRuns::errors): the cases that they name have no records and no verdict.
+    pub fn run_with(
+        &self,
+        real: Option<&RealRuns>,
+        done: &(dyn Fn(&Record) + Sync),
+        stop: &AtomicBool,
+    ) -> Outcome {
         let blocks = self.blocks();
         let finished: Mutex<BTreeMap<u64, Vec<JudgedRun>>> = Mutex::default();
         let keep = |unit: &Unit, runs: Vec<JudgedRun>| {
@@ -199,7 +223,7 @@ impl Campaign<'_> {
             true => Box::new(units_by_seed(&blocks)),
             false => Box::new(blocks.iter().enumerate().flat_map(|(at, block)| block.units(at))),
         };
-        run_units(units, self.jobs, &keep, &|| stop.load(Ordering::Relaxed));
+        run_units_with(real, units, self.jobs, &keep, &|| stop.load(Ordering::Relaxed));
         let mut finished = finished.into_inner().expect("no run panicked");
         let mut outcome = Outcome::default();
         for block in &blocks {
@@ -209,6 +233,10 @@ impl Campaign<'_> {
             for run in units.filter_map(|unit| finished.remove(&unit)).flatten() {
                 verdict.add(&expected, &run.record);
                 outcome.disagreements.extend(Disagreement::of(&run));
+                let identity = &run.record.run;
+                outcome
+                    .stories
+                    .extend(run.story.map(|story| ToldRun { run: identity.clone(), story }));
                 outcome.records.push(run.record);
             }
             // A case that an interrupted campaign has not finished gets no verdict.
@@ -236,8 +264,18 @@ impl Block<'_> {
         }
     }
 
-    /// Runs one run again, in the event world, and tells what went between its machines.
+    /// Its subject, if its runs are judged by their history.
+    pub fn workload(&self) -> Option<WorkloadSubject<'_>> {
+        let AnyCase::Service(case) = self.case else { return None };
+        WorkloadSubject::of(self.scenario, case)
+    }
+
+    /// Runs one run again, in the event world, and tells what went between its machines. Under a
+    /// workload the timeline is empty, since the record has all that reports draw.
     pub fn tell(&self, id: RunId) -> Story {
+        if self.workload().is_some() {
+            return Story::default();
+        }
         let (scenario, worlds) = (self.scenario, Worlds::Events);
         match self.case {
             AnyCase::Strategy(case) => {
@@ -256,6 +294,11 @@ impl Block<'_> {
     /// # Errors
     /// When a service told nothing.
     pub fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
+        if let Some(subject) = self.workload() {
+            let run = subject.run(id, None);
+            let events = run.trace(&trace::WHOLE);
+            return run.result.map(|_| (run.record.trace_hash, events));
+        }
         match self.case {
             AnyCase::Strategy(case) => {
                 let (config, seed) = (&case.of_seed(id.seed).config, Seed(id.seed));
@@ -307,21 +350,43 @@ pub fn run_units<'a>(
     finished: &(dyn Fn(&Unit, Vec<JudgedRun>) + Sync),
     stopped: &(dyn Fn() -> bool + Sync),
 ) {
+    run_units_with(None, units, jobs, finished, stopped);
+}
+
+/// The same, with real runs of workloads made by `real`. A unit whose case cannot be set up is not
+/// passed to `finished`.
+pub fn run_units_with<'a>(
+    real: Option<&RealRuns>,
+    units: impl Iterator<Item = Unit<'a>> + Send,
+    jobs: usize,
+    finished: &(dyn Fn(&Unit, Vec<JudgedRun>) + Sync),
+    stopped: &(dyn Fn() -> bool + Sync),
+) {
     let (units, twins) = (Mutex::new(units), Twins::default());
     let next = || units.lock().expect("no run panicked").next();
     at_once(jobs, &|| {
         while !stopped()
+            && !real.is_some_and(RealRuns::cannot_write)
             && let Some(unit) = next()
         {
-            finished(&unit, unit.run(&twins));
+            if let Some(runs) = unit.run(&twins, real) {
+                finished(&unit, runs);
+            }
         }
     });
 }
 
 impl Unit<'_> {
-    fn run(&self, twins: &Twins) -> Vec<JudgedRun> {
+    fn run(&self, twins: &Twins, real: Option<&RealRuns>) -> Option<Vec<JudgedRun>> {
         let &Block { scenario, case, worlds, .. } = self.of;
-        match case {
+        if let Some(subject) = self.of.workload() {
+            let runs = self.ids().map(|id| match real {
+                Some(real) => real.run(&subject, id),
+                None => Some(subject.run(id, None)),
+            });
+            return runs.map(|run| Some(JudgedRun::of(run?.record))).collect();
+        }
+        Some(match case {
             AnyCase::Strategy(case) => {
                 let case = &case.of_seed(self.seed);
                 let subject = StrategySubject { scenario, case, worlds };
@@ -331,13 +396,16 @@ impl Unit<'_> {
                 let subject = ServiceSubject { scenario, case };
                 twins.with(&subject, self.seed, |twin| self.compared(&subject, twin))
             }
-        }
+        })
     }
 
     fn compared<S: Subject>(&self, subject: &S, expected: &S::Expected) -> Vec<JudgedRun> {
+        self.ids().map(|id| subject.run(id, expected)).collect()
+    }
+
+    fn ids(&self) -> impl Iterator<Item = RunId> {
         let (seed, strata) = (self.seed, self.of.strata);
-        let run = |stratum| RunId { seed, stratum: strata.map(|_| stratum) };
-        (0..strata.unwrap_or(1)).map(|stratum| subject.run(run(stratum), expected)).collect()
+        (0..strata.unwrap_or(1)).map(move |nth| RunId { seed, stratum: strata.map(|_| nth) })
     }
 }
 

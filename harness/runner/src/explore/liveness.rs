@@ -14,8 +14,6 @@ const PROBES: usize = 20;
 /// So many of the last inputs or probes must be served, so that a dead shard shows.
 const TAIL: usize = 10;
 const PROBE_INTERVAL: Nanos = 50 * MILLISECOND;
-/// The least time that a service gets to recover.
-const RECOVERY_TIMEOUT: Nanos = 130 * SECOND;
 /// The source of a real engine may still be reconnecting for so long after healing.
 const RECONNECT: Nanos = 2 * SECOND;
 const NEVER: &str = "the service never recovered";
@@ -96,7 +94,7 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &Seen, healed: Nanos) -> Afte
     if hosts.run(&soon).is_ok_and(|seen| Response::of(&seen) == Response::FULL) {
         return AfterHealing::Served;
     }
-    let at = end.saturating_add(RECOVERY_TIMEOUT.max(plan.quiet_ns));
+    let at = end.saturating_add(AfterHealing::AMPLE_NS.max(plan.quiet_ns));
     let late = with_probes(plan, run, at);
     let seen = match hosts.run(&late) {
         Ok(seen) => seen,

@@ -1,10 +1,13 @@
-//! Campaigns: runs of every case, strategy and seed, each beside its reference run.
+//! Campaigns: runs of every case, strategy and seed, each judged by its reference run or its
+//! history.
 
 pub mod campaign;
 mod liveness;
+pub mod real_runs;
 pub mod service;
 mod service_trace;
 pub mod subject;
 pub mod tell;
 pub mod threads;
 pub mod twins;
+pub mod workload;

@@ -46,8 +46,10 @@ impl Subject for ServiceSubject<'_> {
     fn run(&self, id: RunId, twin: &Twin) -> JudgedRun {
         let plan = &self.plan(id, twin);
         let run = &self.make(plan);
-        let record = record(&self.judged(plan, run, twin), id);
-        JudgedRun { record, difference: None }
+        let judged = self.judged(plan, run, twin);
+        let record = record(&judged, id);
+        let story = (!self.is_deterministic()).then(|| story(&judged, &record, None));
+        JudgedRun { story, ..JudgedRun::of(record) }
     }
 
     fn tell(&self, id: RunId, twin: &Twin, stretch: Option<&Range<Nanos>>) -> Story {
@@ -59,6 +61,10 @@ impl Subject for ServiceSubject<'_> {
 }
 
 impl ServiceSubject<'_> {
+    fn is_deterministic(&self) -> bool {
+        self.case.config.service.hosts.capabilities().deterministic
+    }
+
     fn make(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
         self.case.config.service.hosts.run(plan)
     }
@@ -119,8 +125,11 @@ impl ServiceSubject<'_> {
         Ok(ToldService { record, story, trace })
     }
 
-    /// Makes a run twice, which must be the same.
+    /// Makes a run twice, which must be the same. A real run is made once.
     fn twice(&self, plan: &HostsPlan) -> Result<Result<Seen, NoRun>, NoRun> {
+        if !self.is_deterministic() {
+            return Ok(self.make(plan));
+        }
         let (first, second) = (self.make(plan), self.make(plan));
         let difference = match (&first, &second) {
             (Ok(first), Ok(second)) => self.case.config.service.hosts.difference(first, second),
@@ -192,8 +201,9 @@ impl ServiceSubject<'_> {
                     let names = node.as_slice().iter().map(|target| &*target.operator);
                     (names.collect(), &hosts_and_marks)
                 }
-                FaultPlace::BothWays { between: [from, to] } | FaultPlace::OneWay { from, to } => {
-                    (vec![&from.operator, &to.operator], &hosts)
+                link => {
+                    let ends = link.ends().into_iter().flatten();
+                    (ends.map(|end| &*end.operator).collect(), &hosts)
                 }
             };
             if let Some(name) = names.iter().find(|name| !known.contains(name)) {

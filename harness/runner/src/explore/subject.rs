@@ -35,6 +35,15 @@ pub struct JudgedRun {
     pub record: Record,
     /// How the two worlds differ, if both ran it and do.
     pub difference: Option<String>,
+    /// The timeline of a real run, which cannot be repeated to draw it.
+    pub story: Option<Story>,
+}
+
+impl JudgedRun {
+    /// A run of which only the record is kept.
+    pub fn of(record: Record) -> JudgedRun {
+        JudgedRun { record, difference: None, story: None }
+    }
 }
 
 /// A case under one strategy.
@@ -88,6 +97,6 @@ impl StrategySubject<'_> {
         if difference.is_some() {
             mark_different(&mut record);
         }
-        (JudgedRun { record, difference }, log)
+        (JudgedRun { difference, ..JudgedRun::of(record) }, log)
     }
 }

@@ -9,12 +9,21 @@ use aftermath_record::summary::Report;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Adds the runs to a report that its pictures show, as far as they are of these blocks.
+/// Adds the runs to a report that its pictures show, as far as they are of these blocks and can be
+/// repeated. [`add_recorded`] adds those of real runs.
 pub fn tell(report: &mut Report, blocks: &[Block], jobs: usize) {
     report.stories = stories(&report.wanted(), blocks, jobs);
 }
 
+/// Adds the timelines that a report shows from those that came with their runs.
+pub fn add_recorded(report: &mut Report, recorded: &[ToldRun]) {
+    let wanted = report.wanted();
+    report.stories.extend(recorded.iter().filter(|told| wanted.contains(&told.run)).cloned());
+    report.stories.sort_by(|a, b| a.run.cmp(&b.run));
+}
+
 /// Repeats those of the runs that belong to these blocks, and returns their timelines in order.
+/// Real runs would differ the second time, and workloads have no timelines, so both are left out.
 pub fn stories(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<ToldRun> {
     let next = AtomicUsize::new(0);
     let told = Mutex::new(Vec::new());
@@ -22,6 +31,9 @@ pub fn stories(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<Tol
         while let Some(run) = wanted.get(next.fetch_add(1, Ordering::Relaxed)) {
             let name = run.case_name();
             let Some(block) = blocks.iter().find(|block| block.name() == name) else { continue };
+            if !block.case.capabilities().deterministic || block.workload().is_some() {
+                continue;
+            }
             let story = block.tell(RunId { seed: run.seed, stratum: run.stratum });
             let run = run.clone();
             told.lock().expect("no run panicked").push(ToldRun { run, story });

@@ -7,7 +7,7 @@
 //! | `workload`, `nexmark` | the inputs and their instants |
 //! | `schedule`, `swarm` | the faults: written in the scenario, or drawn as a whole from the seed |
 //! | `link_faults` | the effect of a fault on each frame of a link |
-//! | `service` | a run of a service, which has hosts in the place of machines |
+//! | `service` | a run of a service or a cluster, which has hosts in the place of machines |
 //! | `reach` | the operators that a fault concerns, for the claims of their strategies |
 
 mod contracts;
@@ -24,7 +24,7 @@ mod workload;
 pub use link_faults::{Fate, LinkFault, LinkImpact, Transmission};
 pub use schedule::{Awaited, PlannedFault, PlannedPlace, Trigger, settled, strata};
 pub(crate) use schedule::{at_instant, still_bound};
-pub use service::{awaited, service_run, service_twin, settled_service};
+pub use service::{awaited, service_run, service_twin, settled_service, workload_run};
 
 use crate::faults::{Effect, LinkEffect, StorageEffect};
 use crate::scenario::config::RunConfig;

@@ -251,6 +251,9 @@ fn places(plan: &Plan, place: &FaultPlace) -> Vec<PlannedPlace> {
     let (from, to, both) = match place {
         FaultPlace::BothWays { between: [from, to] } => (from, to, true),
         FaultPlace::OneWay { from, to } => (from, to, false),
+        FaultPlace::GroupsBothWays { .. } | FaultPlace::GroupsOneWay { .. } => {
+            unreachable!("the reader rejects lists at the ends of links for strategies")
+        }
         FaultPlace::Nodes { node } => {
             let planned = |Target { operator, instance, replica }: &Target| PlannedPlace::Node {
                 instance: instances(plan, operator)[usize::from(*instance)],

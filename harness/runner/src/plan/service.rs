@@ -1,14 +1,22 @@
-//! Plans a run of a service: its inputs with their instants, and its faults.
+//! Plans a run of a service or a cluster: its inputs or its workload, and its faults.
 
 use super::schedule::{Instants, Ordinal, with_instants};
 use super::workload::{instants, payloads};
 use crate::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input};
 use crate::scenario::config::{FaultAt, FaultConfig, FaultPlace, ServiceConfig};
 use crate::seed::Seed;
+use aftermath_core::cluster::{FOLLOWER, LEADER};
+use aftermath_core::workload::{Workload, WorkloadPlan};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, Payload, SECOND};
 
 /// A run may last so long after everything should be over, ns.
 const OVERTIME: Nanos = 60 * SECOND;
+
+/// The default time for a cluster to recover and complete the final read, ns.
+const CLUSTER_DRAIN: Nanos = 30 * SECOND;
+
+/// The same for a simulated service, where waiting costs little, ns.
+const SERVICE_DRAIN: Nanos = 130 * SECOND;
 
 /// The run without faults.
 pub fn service_twin(config: &ServiceConfig, seed: Seed) -> HostsPlan {
@@ -38,20 +46,67 @@ pub fn service_run(
     hosts: &[String],
 ) -> HostsPlan {
     let mut plan = service_twin(config, seed);
+    plan.faults = faults(config, seed, stratum, |name| {
+        let is_host = hosts.iter().any(|host| host == name);
+        vec![if is_host { HostPlace::Host(name.into()) } else { HostPlace::Marked(name.into()) }]
+    });
     let mut instants = instants_of(config, seed, stratum);
     for fault in &config.faults {
         let instant = instants.next(fault);
-        for (nth, place) in places(&fault.place, hosts).into_iter().enumerate() {
-            // Hosts of one fault are hit at the same instant.
-            let at = if nth > 0 { HostAt::After(0) } else { at(&fault.at, instant) };
-            let (settings, for_ns) = (fault.settings.clone(), fault.for_ns);
-            plan.faults.push(HostFault { settings, place, at, for_ns });
-        }
         let ends = if instant == Nanos::MAX { 0 } else { instant };
         let ends = ends.saturating_add(fault.for_ns.unwrap_or(0));
         plan.longest_ns = plan.longest_ns.saturating_add(ends);
     }
     plan
+}
+
+/// A run under a workload. A role as the target of a fault becomes its nodes; the backend resolves
+/// the ends of links, `leader` and `follower` when the fault starts.
+pub fn workload_run(
+    config: &ServiceConfig,
+    workload: &Workload,
+    seed: Seed,
+    stratum: u32,
+) -> WorkloadPlan {
+    let faults = faults(config, seed, stratum, |name| match &config.cluster {
+        _ if [LEADER, FOLLOWER].contains(&name) => vec![HostPlace::Marked(name.into())],
+        Some(cluster) => cluster.expand(name).into_iter().map(HostPlace::Host).collect(),
+        None => vec![HostPlace::Host(name.into())],
+    });
+    let default_drain_ns = if config.cluster.is_some() { CLUSTER_DRAIN } else { SERVICE_DRAIN };
+    WorkloadPlan {
+        variant: config.variant.unwrap_or_default().to_string(),
+        seed: seed.0,
+        workload: workload.clone(),
+        start_ns: config.warm_up_ns,
+        latency_ns: config.latency_ns,
+        faults,
+        timeout_ns: config.patience_ns,
+        drain_ns: config.drain_within_ns.unwrap_or(default_drain_ns),
+        default_drain: config.drain_within_ns.is_none(),
+    }
+}
+
+/// The faults of a run, one for each host or link. `hosts` resolves the name of a target.
+fn faults(
+    config: &ServiceConfig,
+    seed: Seed,
+    stratum: u32,
+    hosts: impl Fn(&str) -> Vec<HostPlace>,
+) -> Vec<HostFault> {
+    let mut instants = instants_of(config, seed, stratum);
+    let mut faults = Vec::new();
+    for fault in &config.faults {
+        let instant = instants.next(fault);
+        for (nth, place) in places(&fault.place, &hosts).into_iter().enumerate() {
+            // Hosts of one fault are hit at the same instant, which a cluster always knows.
+            let follows = nth > 0 && config.cluster.is_none();
+            let at = if follows { HostAt::After(0) } else { at(&fault.at, instant) };
+            let (settings, for_ns) = (fault.settings.clone(), fault.for_ns);
+            faults.push(HostFault { settings, place, at, for_ns });
+        }
+    }
+    faults
 }
 
 /// The same faults without anything that the seed decides.
@@ -96,21 +151,10 @@ fn at(at: &FaultAt, instant: Nanos) -> HostAt {
     }
 }
 
-fn places(place: &FaultPlace, hosts: &[String]) -> Vec<HostPlace> {
-    let link = |from: &String, to: &String, both_ways| {
-        let (from, to) = (vec![from.clone()], vec![to.clone()]);
-        vec![HostPlace::Link { from, to, both_ways }]
-    };
-    match place {
-        FaultPlace::Nodes { node } => {
-            let names = node.as_slice().iter().map(|target| target.operator.clone());
-            let place = |name| match hosts.contains(&name) {
-                true => HostPlace::Host(name),
-                false => HostPlace::Marked(name),
-            };
-            names.map(place).collect()
-        }
-        FaultPlace::BothWays { between: [a, b] } => link(&a.operator, &b.operator, true),
-        FaultPlace::OneWay { from, to } => link(&from.operator, &to.operator, false),
+fn places(place: &FaultPlace, hosts: impl Fn(&str) -> Vec<HostPlace>) -> Vec<HostPlace> {
+    if let FaultPlace::Nodes { node } = place {
+        return node.as_slice().iter().flat_map(|target| hosts(&target.operator)).collect();
     }
+    let [from, to] = place.ends().map(|end| end.iter().map(|end| end.operator.clone()).collect());
+    vec![HostPlace::Link { from, to, both_ways: place.is_both_ways() }]
 }

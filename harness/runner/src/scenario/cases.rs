@@ -39,14 +39,14 @@ struct Draft {
 pub struct Contents {
     pub header: Header,
     pub cases: Vec<Case>,
-    /// The cases of a file that is about a service or an engine.
+    /// The cases of a file that is about a service, an engine or a cluster.
     pub services: Vec<ServiceCase>,
 }
 
 /// Reads the keys that are about the file as a whole, and all cases.
 pub fn read(reader: &Reader, document: &Document) -> Contents {
     let Value::Object(table) = &document.value else { return Contents::default() };
-    let is_service = ["service", "engine"].iter().any(|key| table.contains_key(*key));
+    let is_service = ["service", "engine", "nodes"].iter().any(|key| table.contains_key(*key));
     let of_file = reader.schema.header_keys();
     let (mut header, mut run) = (Map::new(), Map::new());
     for (key, value) in table {
@@ -254,7 +254,7 @@ impl<'a> Multiplier<'a> {
             warnings.extend(sink::warning(&settings));
             let Some(config) = reader.run(settings, *entry) else { continue };
             let expect = draft.expect.under(strategy);
-            if let Some(wrong) = formulas::mistake(&expect, &config) {
+            if let Some(wrong) = formulas::mistake(&expect, &config).or(expect.needs_history()) {
                 let path = if draft.path.is_empty() { "expect" } else { &draft.path };
                 reader.errors.note(&self.document.place(path).key, wrong);
             }

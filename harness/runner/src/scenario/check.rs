@@ -54,8 +54,10 @@ impl<'a> Checker<'a> {
             Value::String(text) => self.text(name, form, text, path),
             Value::Number(number) => limits(form, number.as_u64(), path),
             Value::Array(values) => self.list(form, values, path, !example.is_null()),
-            // The pipeline or the engine knows them.
-            Value::Object(_) if ["PipelineOptions", "EngineOptions"].contains(&name) => None,
+            // Their own readers check them.
+            Value::Object(_) if ["PipelineOptions", "EngineOptions", "Vars"].contains(&name) => {
+                None
+            }
             Value::Object(table) => {
                 let forms: Vec<_> = forms.iter().map(|(_, form)| *form).collect();
                 self.table(&forms, table, path);

@@ -75,6 +75,14 @@ impl Expect {
         }
         all
     }
+
+    /// The error for a quantity that only a history has, in a case without a workload.
+    pub(super) fn needs_history(&self) -> Option<Mistake> {
+        let mut bounds = [&self.run, &self.mean, &self.min, &self.max].into_iter().flatten();
+        let (quantity, _) = bounds.find(|(quantity, _)| quantity.is_history_only())?;
+        let message = format!("`{}` is measured only under a [workload]", quantity.name());
+        Some(Mistake::new(message).help("remove it from `expect`"))
+    }
 }
 
 /// How the observed guarantee of a run compares with the claimed one.

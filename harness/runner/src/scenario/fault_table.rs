@@ -62,18 +62,25 @@ pub enum FaultPlace {
     },
     BothWays {
         /// The two ends of the target links, in both directions. An end is all machines of an
-        /// operator, source or sink ("count"), all of an instance ("count/0"), or one machine.
-        #[schemars(example = ENDS)]
+        /// operator, source or sink ("count"), all of an instance ("count/0"), or one machine. For
+        /// services and clusters it is a name or a list of names.
+        #[schemars(with = "[OneOrMore<LinkEnd>; 2]", example = ENDS)]
         between: [LinkEnd; 2],
     },
     OneWay {
         /// The senders, for a one-way fault.
-        #[schemars(example = &"source")]
+        #[schemars(with = "OneOrMore<LinkEnd>", example = &"source")]
         from: LinkEnd,
         /// The receivers, for a one-way fault.
-        #[schemars(example = &"count")]
+        #[schemars(with = "OneOrMore<LinkEnd>", example = &"count")]
         to: LinkEnd,
     },
+    /// As `BothWays`, with a list at one end or both.
+    #[schemars(skip)]
+    GroupsBothWays { between: [OneOrMore<LinkEnd>; 2] },
+    /// As `OneWay`, with a list at one end or both.
+    #[schemars(skip)]
+    GroupsOneWay { from: OneOrMore<LinkEnd>, to: OneOrMore<LinkEnd> },
 }
 
 impl FaultPlace {
@@ -90,8 +97,25 @@ impl FaultPlace {
     pub fn targets(&self) -> &[Target] {
         match self {
             FaultPlace::Nodes { node } => node.as_slice(),
-            FaultPlace::BothWays { .. } | FaultPlace::OneWay { .. } => &[],
+            _ => &[],
         }
+    }
+
+    /// The senders and the receivers of a link fault; both are empty for a fault of machines.
+    pub fn ends(&self) -> [&[LinkEnd]; 2] {
+        match self {
+            FaultPlace::Nodes { .. } => [&[], &[]],
+            FaultPlace::BothWays { between: [from, to] } | FaultPlace::OneWay { from, to } => {
+                [from, to].map(std::slice::from_ref)
+            }
+            FaultPlace::GroupsBothWays { between: [from, to] }
+            | FaultPlace::GroupsOneWay { from, to } => [from, to].map(OneOrMore::as_slice),
+        }
+    }
+
+    /// Whether it is a link fault in both directions.
+    pub fn is_both_ways(&self) -> bool {
+        matches!(self, FaultPlace::BothWays { .. } | FaultPlace::GroupsBothWays { .. })
     }
 }
 

@@ -237,6 +237,9 @@ pub fn table_of_keys(schema: &Schema) -> String {
                 format!("| `[strategy]` | {} | see `aftermath list strategies` |\n", table.doc)
             }
             "mixture" => format!("| `[mixture]` | {} | OPERATOR = a strategy |\n", table.doc),
+            "vars" => format!("| `[vars]` | {} | NAME = a value |\n", table.doc),
+            "needs" => format!("| `[needs]` | {} | PROGRAM = a hint |\n", table.doc),
+            "nodes" => row("[[nodes]]", &table.doc, "nodes.N"),
             "faults" => row("[faults.swarm]", &table.doc, "faults.swarm"),
             "case" => row("[[case]]", &table.doc, "case.N"),
             path => row(&format!("[{path}]"), &table.doc, path),

@@ -53,6 +53,7 @@ pub mod table;
 mod tests;
 pub mod values;
 mod version;
+pub mod workload_sections;
 mod worlds;
 mod write;
 

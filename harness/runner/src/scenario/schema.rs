@@ -48,8 +48,9 @@ fn tidy(schema: &mut Value) {
                     schema.get("default").is_some_and(Value::is_null) && !may_be_null(schema)
                 };
                 let required: Vec<_> = keys.iter().filter(|(_, key)| must(key)).collect();
-                let required: Vec<Value> =
-                    required.into_iter().map(|(name, _)| Value::from(name.as_str())).collect();
+                let required = required.into_iter().map(|(name, _)| Value::from(name.as_str()));
+                let listed = all.get("required").and_then(Value::as_array).cloned();
+                let required: Vec<Value> = listed.into_iter().flatten().chain(required).collect();
                 if !required.is_empty() {
                     all.insert("required".into(), Value::Array(required));
                 }
@@ -206,12 +207,20 @@ impl Schema {
             })
         });
         all["Run"]["properties"]["pipeline"]["allOf"] = known.collect();
-        // A dataflow, a service or an engine.
-        let subject = ["pipeline", "service", "engine"].map(|key| json!({ "required": [key] }));
-        if let Some(pipeline) = all["Run"]["properties"]["pipeline"].as_object_mut() {
-            pipeline.shift_remove("x-instead");
+        for key in ["pipeline", "input"] {
+            if let Some(table) = all["Run"]["properties"][key].as_object_mut() {
+                table.shift_remove("x-instead");
+            }
         }
-        let mut required = json!({ "required": ["input"], "anyOf": subject, "properties": {} });
+        let subjects: [&[&str]; 5] = [
+            &["pipeline", "input"],
+            &["service", "input"],
+            &["service", "workload"],
+            &["engine", "input"],
+            &["nodes", "client", "workload"],
+        ];
+        let subjects = subjects.map(|keys| json!({ "required": keys }));
+        let mut required = json!({ "anyOf": subjects, "properties": {} });
         for key in ["pipeline", "input"] {
             let own = all["Run"]["properties"][key]["required"].take();
             required["properties"][key] = json!({ "required": own });
@@ -223,9 +232,17 @@ impl Schema {
         let rate = json!({ "required": required["properties"]["input"]["required"] });
         required["properties"]["input"] =
             json!({ "anyOf": Value::from_iter(once(rate).chain(ways)) });
-        for (key, name) in [("service", "Service"), ("engine", "Engine")] {
+        let tables = [
+            ("service", "Service"),
+            ("engine", "Engine"),
+            ("client", "Client"),
+            ("workload", "Workload"),
+        ];
+        for (key, name) in tables {
             required["properties"][key] = json!({ "required": all[name]["required"].take() });
         }
+        required["properties"]["nodes"] =
+            json!({ "items": { "required": all["Nodes"]["required"].take() } });
         for (key, name) in [("generated", "Generated"), ("nexmark", "Nexmark")] {
             let own = json!({ "required": all[name]["required"].take() });
             required["properties"]["input"]["properties"][key] = own;
@@ -307,9 +324,10 @@ fn settings(all: &Value, run: &Map<String, Value>, lists: bool) -> Value {
     let mut properties = Map::new();
     for (key, schema) in run {
         enter(all, &format!("^{key}"), &format!("#/properties/{key}"), schema, &mut patterns);
-        let is_list = schema["type"] == "array";
+        // The list of faults cannot be set as a whole.
+        let is_faults = key == "fault";
         let below =
-            if is_list { json!({}) } else { json!({ "$ref": format!("#/properties/{key}") }) };
+            if is_faults { json!({}) } else { json!({ "$ref": format!("#/properties/{key}") }) };
         let tables = json!({ "type": "object" });
         properties.insert(
             key.clone(),
@@ -317,7 +335,8 @@ fn settings(all: &Value, run: &Map<String, Value>, lists: bool) -> Value {
                 true => {
                     json!({ "anyOf": [tables, { "type": "array", "items": below, "minItems": 1 }] })
                 }
-                false if is_list => tables,
+                false if is_faults => tables,
+                false if schema["type"] == "array" => json!({ "anyOf": [tables, below] }),
                 false => below,
             },
         );

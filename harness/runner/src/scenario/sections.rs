@@ -11,6 +11,7 @@ use super::values::{
     Time, TupleRange,
 };
 use super::version::FORMAT_VERSION;
+use super::workload_sections::{Client, Nodes, Vars, Workload};
 use super::worlds::Worlds;
 use aftermath_systems::plan::Dedup;
 use aftermath_systems::protocol::Nanos;
@@ -101,21 +102,34 @@ pub struct Run {
     /// The progress timeout: a run is stuck if it makes no progress for this long after all faults
     /// have healed. Default: 10 s plus ten times the time for failure detection, recovery queries
     /// and trimming. A run of a service or an engine ends after this long without output;
-    /// docs/services.md and docs/real-systems.md give their defaults.
+    /// docs/services.md and docs/real-systems.md give their defaults. Under a workload it is the
+    /// time for recovery and the final read; default: 30 s for a cluster, 130 s for a service.
     pub drain_within: Option<Positive>,
     /// The planted bug to enable: a deliberately incorrect variant that the checks must detect.
     pub plant: Option<BugName>,
     /// The dataflow.
-    #[schemars(required, extend("x-instead" = ["service", "engine"]))]
+    #[schemars(required, extend("x-instead" = ["service", "engine", "nodes"]))]
     pub pipeline: Option<Pipeline>,
     /// Your service, tested instead of a dataflow and its strategies.
     pub service: Option<Service>,
     /// A message queue and its consumer, tested instead of a dataflow: real processes on this
     /// machine, or simulated.
     pub engine: Option<Engine>,
+    /// The nodes of a cluster of real processes, tested instead of a dataflow: one table for each
+    /// role.
+    pub nodes: Vec<Nodes>,
+    /// The client program of a cluster.
+    pub client: Option<Client>,
+    /// Environment variables for all scripts of a cluster.
+    pub vars: Vars,
+    /// The programs or files that a cluster needs, each with how to install it.
+    pub needs: BTreeMap<String, String>,
     /// The input that the source emits.
-    #[schemars(required)]
+    #[schemars(required, extend("x-instead" = ["workload", "nodes"]))]
     pub input: Option<Input>,
+    /// The operations that the clients of a cluster or a service issue, instead of an input. Runs
+    /// are judged by their history.
+    pub workload: Option<Workload>,
     #[serde(flatten)]
     pub cluster: Cluster,
     /// Options for every strategy that supports them. A sub-table named after a strategy applies to
@@ -209,7 +223,8 @@ pub struct Service {
     /// The delay from starting the hosts to the first input.
     #[default(Span::ms(500))]
     pub warm_up: Span,
-    /// The request timeout: how long to wait for the response to an input.
+    /// The request timeout: how long to wait for the response to an input. Under a workload it is
+    /// the timeout of an operation, and 1 s unless it is written.
     #[default(Positive::ms(10_000))]
     pub patience: Positive,
     /// Whether the service drops some inputs on purpose. If false, each accepted input must have an

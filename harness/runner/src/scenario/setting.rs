@@ -30,8 +30,11 @@ pub fn setting(config: &RunConfig, folder: &Path) -> BTreeMap<String, Vec<String
     by_section(keys(config, |file| named(file, folder), &TOLD), &config.faults)
 }
 
-/// The same of a service or an engine. Its variant is told elsewhere.
+/// The same of a service, an engine or a cluster. Its variant is told elsewhere.
 pub fn service_setting(config: &ServiceConfig, folder: &Path) -> BTreeMap<String, Vec<String>> {
+    if config.cluster.is_some() {
+        return cluster_setting(config);
+    }
     let told: &[&str] = match config.engine {
         Some(_) => &[],
         None => &["network.latency", "service.claims"],
@@ -54,6 +57,42 @@ pub fn service_setting(config: &ServiceConfig, folder: &Path) -> BTreeMap<String
         }
     }
     by_section(all, &config.faults)
+}
+
+/// The settings of a cluster without its scripts, which are long and name paths of one machine.
+fn cluster_setting(config: &ServiceConfig) -> BTreeMap<String, Vec<String>> {
+    let told = ["client.timeout", "workload.rate_per_s"];
+    let mut run = service_keys(config, Path::to_path_buf, &told);
+    run.shift_remove("needs");
+    if let Some(Value::Object(client)) = run.get_mut("client") {
+        client.shift_remove("run");
+    }
+    let mut nodes = run.shift_remove("nodes").unwrap_or_default();
+    let mut roles = Vec::new();
+    for role in nodes.as_array_mut().into_iter().flatten() {
+        if let Value::Object(keys) = role {
+            keys.retain(|key, _| ["role", "count", "restart"].contains(&key.as_str()));
+        }
+        roles.push(lines(role).join(", "));
+    }
+    let mut all = by_section(run, &config.faults);
+    all.insert("nodes".to_string(), roles);
+    all.values_mut().flatten().for_each(|line| *line = without_folders(line));
+    all
+}
+
+/// Shortens each absolute path in a text to its last component. URLs stay.
+fn without_folders(text: &str) -> String {
+    let is_separator = |c: char| c.is_whitespace() || "\"'`=:,;()<>|&".contains(c);
+    // TOML may write a line break within a string as an escape.
+    let words = text.split_inclusive("\\n").flat_map(|line| line.split_inclusive(is_separator));
+    let mut short = String::new();
+    for word in words {
+        let path = word.trim_end_matches(is_separator).trim_end_matches('/');
+        let is_path = word.starts_with('/') && !word.starts_with("//");
+        short += &word[path.rfind('/').filter(|_| is_path).map_or(0, |slash| slash + 1)..];
+    }
+    short
 }
 
 fn named(file: &Path, folder: &Path) -> PathBuf {

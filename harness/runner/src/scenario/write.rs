@@ -11,6 +11,7 @@ use super::sections::{
 use super::settings::sound;
 use super::swarm::{Drawn, Swarm};
 use super::values::{BugName, PipelineName, StrategyName, Time, TupleRange};
+use super::workload_sections::{Client, Nodes, Workload};
 use aftermath_systems::options::{OptionDoc, OptionKind, format_duration};
 use aftermath_systems::pipelines::{self, VertexRole};
 use aftermath_systems::plan::Dedup;
@@ -131,8 +132,6 @@ pub(super) fn keys(
             .find(|bug| Some(bug.bug) == config.plant)
             .map(|bug| BugName(bug.name.to_string())),
         pipeline: Some(pipeline(config)),
-        service: None,
-        engine: None,
         input: Some(input(&config.input, &config.kept, config.pace, named)),
         cluster: config.cluster.clone(),
         strategy: options_given(config),
@@ -143,11 +142,12 @@ pub(super) fn keys(
             .collect(),
         fault: config.faults.clone(),
         faults: config.swarm.as_ref().map(|swarm| Drawn { swarm: Some(swarm.clone()) }),
+        ..Run::default()
     };
     without_defaults(&run, told)
 }
 
-/// The same of a service or an engine.
+/// The same of a service, an engine or a cluster.
 pub(super) fn service_keys(
     config: &ServiceConfig,
     named: impl Fn(&Path) -> PathBuf,
@@ -165,16 +165,26 @@ pub(super) fn service_keys(
         aggregates: config.aggregates,
     };
     let engine = config.engine.clone();
-    let run = Run {
+    let mut run = Run {
         drain_within: config.drain_within_ns.map(Time),
-        service: engine.is_none().then(service),
+        service: (engine.is_none() && config.cluster.is_none()).then(service),
         engine: engine.map(|own| Engine { promises: Some(vec![config.claims]), ..own }),
         input: Some(input(&config.input, &config.kept, config.pace, named)),
         cluster,
         fault: config.faults.clone(),
         ..Run::default()
     };
-    without_defaults(&run, told)
+    let Some(workload) = &config.workload else { return without_defaults(&run, told) };
+    run.input = None;
+    run.workload = Some(Workload::of(workload, config.claims));
+    if let Some(spec) = &config.cluster {
+        run.nodes = spec.roles.iter().map(Nodes::of).collect();
+        run.client = Some(Client::of(&spec.client, config.patience_ns));
+        run.vars.0.extend(spec.vars.iter().map(|(name, text)| (name.clone(), (**text).into())));
+        run.needs = spec.needs.clone();
+    }
+    // Under a workload, the default of `service.patience` is not that of its table.
+    without_defaults(&run, &[told, &["service.patience"]].concat())
 }
 
 fn without_defaults(run: &Run, told: &[&str]) -> Map<String, Value> {
@@ -183,6 +193,8 @@ fn without_defaults(run: &Run, told: &[&str]) -> Map<String, Value> {
         service: Some(Service::default()),
         engine: Some(Engine::default()),
         input: Some(Input::default()),
+        client: Some(Client::default()),
+        workload: Some(Workload::default()),
         faults: Some(Drawn { swarm: Some(Swarm::default()) }),
         ..Run::default()
     };

@@ -8,6 +8,7 @@ use super::{Limits, Shrunk, Size, Unshrunk, expect};
 use crate::explore::service::ServiceSubject;
 use crate::explore::subject::Subject;
 use crate::explore::twins::Twins;
+use crate::explore::workload::{WorkloadRun, WorkloadSubject};
 use crate::judge::record::RunId;
 use crate::judge::signature::Signature;
 use crate::plan::settled_service;
@@ -70,6 +71,19 @@ pub fn shrink(
 
 /// Makes one run and judges it.
 fn judge(scenario: &Scenario, case: &ServiceCase, id: RunId, twins: &Twins) -> (Record, Size) {
+    if let Some(subject) = WorkloadSubject::of(scenario, case) {
+        let WorkloadRun { record, result } = subject.run(id, None);
+        let run = result.unwrap_or_default();
+        let size = Size {
+            faults: case.config.faults.len() as u64,
+            tuples: run.history.len() as u64,
+            keys: None,
+            operators: 0,
+            machines: (run.nodes.len() + run.clients.len()) as u64,
+            length_ns: record.length_ns,
+        };
+        return (record, size);
+    }
     let subject = ServiceSubject { scenario, case };
     let (record, machines) = twins.with(&subject, id.seed, |twin| {
         let hosts = twin.as_ref().map_or(0, |twin| twin.hosts.len() as u64);

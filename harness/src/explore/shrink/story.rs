@@ -46,7 +46,8 @@ pub fn story(found: &Origin, case: &Case, record: &Record, log: &RunLog) -> Stri
 pub fn service_story(found: &Origin, case: &ServiceCase, record: &Record) -> String {
     let Explanation { claimed, observed, faults, .. } = explain(record);
     let (service, label) = (case.config.service.name, case.config.label());
-    let inputs = plural(found.after.tuples, "input");
+    let noun = if case.config.workload.is_some() { "operation" } else { "input" };
+    let inputs = plural(found.after.tuples, noun);
     let setting = vec![
         format!("The service is {service}, run as {label}, with {inputs}."),
         format!("Claimed: {claimed}. Observed: {observed}."),

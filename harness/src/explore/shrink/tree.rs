@@ -12,10 +12,13 @@ const WITH_SIZES: [&str; 4] = ["protection", "pipeline", "fault", "input"];
 const RATES: [&str; 3] = ["rate_per_s", "every", "speed"];
 /// Keys that set the pace of a run. With their defaults it would last longer, and a fault would
 /// need more tuples before it. And what a service is, and promises.
-const KEPT: [[&str; 2]; 8] = [
+const KEPT: [[&str; 2]; 11] = [
     ["service", "name"],
     ["service", "variants"],
     ["service", "claims"],
+    ["workload", "kind"],
+    ["workload", "claims"],
+    ["workload", "ordered"],
     ["timing", "heartbeat"],
     ["timing", "misses"],
     ["timing", "redirect"],

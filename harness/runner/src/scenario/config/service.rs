@@ -4,6 +4,7 @@ use super::{Case, Engine, Expect, FaultConfig, InputConfig, Kept, Pace};
 use crate::scenario::claims::Claims;
 use aftermath_core::ServiceEntry;
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::hosts::Capabilities;
 use aftermath_core::workload::Workload;
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeMap;
@@ -87,6 +88,14 @@ impl<'a> AnyCase<'a> {
             AnyCase::Service(case) => {
                 [case.config.label(), case.config.service.name].contains(&name)
             }
+        }
+    }
+
+    /// What its backend can do.
+    pub fn capabilities(self) -> Capabilities {
+        match self {
+            AnyCase::Strategy(_) => Capabilities::STRATEGIES,
+            AnyCase::Service(case) => case.config.service.hosts.capabilities(),
         }
     }
 

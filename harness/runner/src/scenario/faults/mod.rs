@@ -7,6 +7,7 @@ mod swarm;
 mod when;
 
 pub use context::FaultContext;
+pub use place::reject_groups;
 pub use when::instant;
 
 use super::config::{FaultAt, FaultConfig};
@@ -74,7 +75,8 @@ fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<F
     let entry = ALL.iter().find(|fault| {
         settings.get(&format!("{path}.{}", fault.name)).is_some_and(Value::is_object)
     });
-    let place = entry.and_then(|fault| {
+    let place = entry.filter(|fault| Capabilities::STRATEGIES.injects(fault.kind));
+    let place = place.and_then(|fault| {
         place::read(settings, &format!("{path}.{}", fault.name), fault.place, context)
     });
     let at = when::read(settings, number, place.as_ref(), context);

@@ -34,12 +34,28 @@ pub fn read(
             let ends = (end("from"), end("to"));
             links(settings, &at("to"), ends, context)
         }
+        FaultPlace::GroupsBothWays { .. } | FaultPlace::GroupsOneWay { .. } => {
+            reject_groups(settings, path, "strategies");
+            false
+        }
     };
     is_right.then(|| match place {
         // A list of one is one.
         FaultPlace::Nodes { node } => FaultPlace::nodes(node.as_slice().to_vec()),
         place => place,
     })
+}
+
+/// Rejects the lists at the ends of the link fault whose table is at this path.
+pub fn reject_groups(settings: &Settings, path: &str, backend: &str) {
+    for key in ["between.0", "between.1", "from", "to"] {
+        let path = format!("{path}.{key}");
+        if settings.get(&path).is_some_and(|end| end.is_array()) {
+            let message = format!("a list as the end of a link is not supported for {backend}");
+            let help = "write one name here, and a separate fault for each other link";
+            settings.error(&path, Mistake::new(message).help(help));
+        }
+    }
 }
 
 /// Whether several machines can fail at once: each is named once.

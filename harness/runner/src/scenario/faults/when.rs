@@ -102,8 +102,9 @@ fn operators(place: &FaultPlace) -> Vec<LinkEnd> {
             let names: BTreeSet<_> = place.targets().iter().map(|t| &t.operator).collect();
             names.into_iter().collect()
         }
-        FaultPlace::BothWays { between: [from, to] } | FaultPlace::OneWay { from, to } => {
-            let mut names = vec![&from.operator, &to.operator];
+        link => {
+            let ends = link.ends().into_iter().flatten();
+            let mut names: Vec<_> = ends.map(|end| &end.operator).collect();
             names.dedup();
             names
         }

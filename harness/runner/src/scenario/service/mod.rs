@@ -1,13 +1,16 @@
-//! Reads scenarios with `[service]` or `[engine]` instead of a dataflow. Keys that do not apply to
-//! them are rejected with the reason.
+//! Reads scenarios with `[service]`, `[engine]` or `[[nodes]]` instead of a dataflow. Keys that do
+//! not apply to them are rejected with the reason.
 
 mod engine;
 mod faults;
+mod nodes;
+mod targets;
+mod workload;
 
 pub use engine::unknown_engine;
 
 use super::claims::Claims;
-use super::config::{Bound, Engine, Expect, ServiceCase, ServiceConfig};
+use super::config::{Bound, Engine, Expect, InputConfig, Kept, Pace, ServiceCase, ServiceConfig};
 use super::diagnostic::{Mistake, suggest};
 use super::input::{self, Consumer};
 use super::pipeline::given;
@@ -15,28 +18,42 @@ use super::run::Reader;
 use super::sections::{Network, Service};
 use super::settings::Settings;
 use super::values::{Positive, Ticks, Time};
+use super::workload_sections::Client;
 use aftermath_core::hosts::{Capabilities, Feature, Unsupported};
 use aftermath_core::{Registry, ServiceEntry};
 use aftermath_systems::pipelines::InputSchema;
+use aftermath_systems::protocol::{Nanos, SECOND};
 use serde_json::Value;
 use std::fmt;
 use std::ops::Range;
 
 /// The keys of a run that services have, too.
-const KEYS: &[&str] = &["service", "input", "network", "fault", "drain_within"];
+const KEYS: &[&str] = &["service", "input", "workload", "network", "fault", "drain_within"];
+
+/// The default timeout of a service under a workload, ns. With that of inputs, a client would make
+/// one attempt per fault.
+const OPERATION_TIMEOUT: Nanos = SECOND;
+
+/// The input of a case that has a workload.
+const NO_INPUT: InputConfig = InputConfig::Generated { tuples: 0, keys: 1 };
 
 /// What a file is about in the place of strategies.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Subject {
     Service,
     Engine,
+    Cluster,
 }
 
 impl Subject {
     fn of(settings: &Settings) -> Subject {
-        match settings.document.value.get("engine") {
-            Some(_) => Subject::Engine,
-            None => Subject::Service,
+        let has = |key| settings.document.value.get(key).is_some();
+        if has("engine") {
+            Subject::Engine
+        } else if has("service") {
+            Subject::Service
+        } else {
+            Subject::Cluster
         }
     }
 
@@ -46,6 +63,7 @@ impl Subject {
         match self {
             Subject::Service => Capabilities::SERVICES,
             Subject::Engine => Capabilities::ANY_ENGINE,
+            Subject::Cluster => Capabilities::CLUSTERS,
         }
     }
 
@@ -68,7 +86,11 @@ impl From<Unsupported> for Mistake {
 
 impl fmt::Display for Subject {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(if *self == Subject::Engine { "an engine" } else { "a service" })
+        f.write_str(match self {
+            Subject::Service => "a service",
+            Subject::Engine => "an engine",
+            Subject::Cluster => "a cluster",
+        })
     }
 }
 
@@ -80,6 +102,7 @@ pub fn refuse_header(header: &Settings) {
             "an engine has guarantees: write promises = [\"exactly-once\"] in [engine]"
         }
         Subject::Service => "a service has variants: write variants = [\"NAME\"] in [service]",
+        Subject::Cluster => "a cluster has cases: write [[case]] with `set`",
     };
     let errors = [
         ("strategies", Some(subject.unknown_key("strategies", variants))),
@@ -98,6 +121,26 @@ pub fn refuse_header(header: &Settings) {
     }
 }
 
+/// Rejects the keys of clusters and workloads in a file about strategies.
+pub fn reject_workload(settings: &Settings) {
+    for key in nodes::OWN_KEYS.iter().chain(&["workload"]) {
+        if let Some(error) = settings.get(key).and_then(|_| misplaced(key, "a dataflow")) {
+            settings.key_error(key, error);
+        }
+    }
+}
+
+/// The error for a key of clusters or workloads in a file about `subject`; `None` for other keys.
+fn misplaced(key: &str, subject: impl fmt::Display) -> Option<Mistake> {
+    let (users, help) = match key {
+        "workload" => ("clusters and services", "write [input], or test [[nodes]] or a [service]"),
+        "nodes" => ("clusters", "put [[nodes]] in a separate scenario file"),
+        _ if nodes::OWN_KEYS.contains(&key) => ("clusters", "remove it, or add [[nodes]]"),
+        _ => return None,
+    };
+    Some(Mistake::new(format!("`{key}` is for {users}, and this is {subject}")).help(help))
+}
+
 /// Reads a case under each variant; `expect`: its expectations, and their place.
 pub fn cases(
     reader: &Reader,
@@ -109,7 +152,10 @@ pub fn cases(
     let subject = Subject::of(&settings);
     let case = |config: ServiceConfig| {
         let expect = expect.under(config.label());
-        formula(&expect, subject).into_iter().for_each(|wrong| reader.errors.note(place, wrong));
+        let unmeasured = expect.needs_history().filter(|_| config.workload.is_none());
+        for error in formula(&expect, subject).into_iter().chain(unmeasured) {
+            reader.errors.note(place, error);
+        }
         ServiceCase { name: name.to_string(), config, expect }
     };
     read(reader, settings).into_iter().map(case).collect()
@@ -132,6 +178,9 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     settings.check(&reader.schema, reader.schema.named("Run"), "");
     engine::check_options(&mut settings, reader);
     let settings = &settings;
+    if Subject::of(settings) == Subject::Cluster {
+        return Vec::from_iter(cluster(reader, settings));
+    }
     let mut said: Service = settings.read("service").unwrap_or_default();
     let engine: Option<Engine> = settings.get("engine").and_then(|_| settings.read("engine"));
     let (kind, service) = match &engine {
@@ -150,10 +199,23 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         name: own.name,
         input: InputSchema::Generated,
     });
-    let (input, kept, pace) = input::read(settings, consumer, &reader.recordings);
-    let ends = input.as_ref().map(|input| said.warm_up.ns().saturating_add(input.length_ns(pace)));
+    let workload = workload::read(settings, said.claims, 1);
+    let (input, kept, pace) = match &workload {
+        Some((workload, claims)) => {
+            said.claims = *claims;
+            if settings.get("service.patience").is_none() {
+                said.patience = Time(OPERATION_TIMEOUT);
+            }
+            (Some(NO_INPUT), Kept::default(), Pace::per_s(workload.rate_per_s.into()))
+        }
+        None if settings.get("workload").is_some() => (None, Kept::default(), Pace::per_s(1)),
+        None => input::read(settings, consumer, &reader.recordings),
+    };
+    // A workload continues until its last fault has healed.
+    let ends = input.as_ref().filter(|_| workload.is_none());
+    let ends = ends.map(|input| said.warm_up.ns().saturating_add(input.length_ns(pace)));
     let backend = service.as_ref().map(|own| own.hosts.capabilities());
-    let faults = faults::read(settings, backend, ends);
+    let faults = faults::read(settings, backend, None, ends);
     let (Some(service), Some(input)) = (service, input) else { return Vec::new() };
     let latency = settings.read::<Ticks>("network.latency");
     let drain_within = settings.read::<Positive>("drain_within");
@@ -173,7 +235,7 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         kept: kept.clone(),
         pace,
         faults: faults.clone(),
-        workload: None,
+        workload: workload.clone().map(|(workload, _)| workload),
         cluster: None,
     };
     let variants = match &engine {
@@ -186,20 +248,75 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     variants.into_iter().map(config).collect()
 }
 
-/// Rejects the keys that are for strategies, and removes them. Keys that are unknown anywhere are
+/// The configuration of a cluster; `None` if something is wrong.
+fn cluster(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
+    let spec = nodes::read(settings, reader);
+    let clients = spec.as_ref().map_or(1, |spec| spec.client.count);
+    let workload = workload::read(settings, Claims::default(), clients);
+    let faults = faults::read(settings, None, spec.as_ref(), None);
+    let (spec, (workload, claims)) = (spec?, workload?);
+    let client: Client = settings.read("client").unwrap_or_default();
+    Some(ServiceConfig {
+        service: nodes::entry(settings, reader, &spec, &workload)?,
+        engine: None,
+        options: Default::default(),
+        variant: None,
+        claims,
+        filters: false,
+        aggregates: false,
+        warm_up_ns: 0,
+        patience_ns: client.timeout.ns(),
+        drain_within_ns: settings.read("drain_within").map(Positive::ns),
+        latency_ns: Network::default().latency.ns(),
+        input: NO_INPUT,
+        kept: Kept::default(),
+        pace: Pace::per_s(workload.rate_per_s.into()),
+        faults,
+        workload: Some(workload),
+        cluster: Some(spec),
+    })
+}
+
+/// Rejects the keys about inputs in a file that has a workload, and removes them.
+fn reject_input(settings: &mut Settings) {
+    for path in ["input", "service.filters", "service.aggregates"] {
+        if settings.get(path).is_some_and(|value| *value != false) {
+            let error = Mistake::new(format!("`{path}` does not apply under a workload"));
+            let help =
+                "the clients issue the operations of [workload] instead of inputs: remove it";
+            settings.key_error(path, error.help(help));
+            settings.remove(path);
+        }
+    }
+}
+
+/// Rejects the keys that do not apply to the subject, and removes them. Keys that are unknown anywhere are
 /// left to the schema.
 fn refuse_keys(reader: &Reader, settings: &mut Settings) {
     let subject = Subject::of(settings);
-    let known = if subject == Subject::Engine { engine::KEYS } else { KEYS };
+    let (known, has_workload) = match subject {
+        Subject::Service => (KEYS, settings.get("workload").is_some()),
+        Subject::Engine => (engine::KEYS, false),
+        Subject::Cluster => (nodes::KEYS, true),
+    };
+    if has_workload {
+        reject_input(settings);
+    }
     let of_run = reader.schema.run_keys();
     let tables = settings.keys("").into_iter();
     let tables = tables.filter(|key| of_run.contains(&&**key) && !known.contains(&&**key));
     let of_network = settings.keys("network").into_iter();
     let of_network = of_network
+        .filter(|_| subject != Subject::Cluster)
         .filter(|key| key != "latency" && reader.schema.is_in_section("network", key))
         .map(|key| format!("network.{key}"));
     for path in tables.chain(of_network).collect::<Vec<_>>() {
         let help = match &*path {
+            "pipeline" | "service" | "engine" if subject == Subject::Cluster => {
+                "a file has [pipeline], [service], [engine] or [[nodes]]: remove the others"
+            }
+            "network" if subject == Subject::Cluster => "add latency with the fault `slow-link`",
+            _ if subject == Subject::Cluster => "it does not apply to a cluster: remove it",
             "pipeline" | "service" | "engine" => {
                 "a file has [pipeline], [service] or [engine]: remove the others"
             }
@@ -213,7 +330,8 @@ fn refuse_keys(reader: &Reader, settings: &mut Settings) {
             _ => "the service's own code decides this: remove it",
         };
         let swarm = subject.rejects(Feature::Swarm).filter(|_| path == "faults");
-        settings.key_error(&path, swarm.unwrap_or_else(|| subject.unknown_key(&path, help)));
+        let error = swarm.or_else(|| misplaced(&path, subject));
+        settings.key_error(&path, error.unwrap_or_else(|| subject.unknown_key(&path, help)));
         settings.remove(&path);
     }
 }

@@ -6,6 +6,7 @@ use crate::scenario::config::{FaultConfig, Scenario, Target};
 use std::path::{Path, PathBuf};
 
 mod cases;
+mod clusters;
 mod draw;
 mod events;
 mod faults;

@@ -14,7 +14,8 @@ fn drawn(scenario: Scenario) -> Swarm {
 
 #[test]
 fn what_a_swarm_does_not_say_has_its_default() {
-    let all: Vec<FaultKind> = crate::hosts::Capabilities::STRATEGIES.faults().map(|entry| entry.kind).collect();
+    let all: Vec<FaultKind> =
+        crate::hosts::Capabilities::STRATEGIES.faults().map(|entry| entry.kind).collect();
     let expected = Swarm {
         kinds: None,
         most: 4,

@@ -1,0 +1,215 @@
+//! Real runs of workloads. They cannot be repeated, so each is written to its own folder as soon as
+//! it ends. They are slow, so a set-up that fails is not tried again for every seed.
+
+use super::workload::{WorkloadRun, WorkloadSubject};
+use crate::hash::TraceHash;
+use crate::judge::record::RunId;
+use aftermath_core::check::write_json_lines;
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_record::files::{jsonl, write_whole};
+use std::collections::BTreeSet;
+use std::hash::Hasher;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard};
+use std::{fs, io, slice};
+
+/// The most characters of a user's text in the name of a folder.
+const NAME_MAX: usize = 60;
+
+/// The real runs of one command. The default writes no files.
+#[derive(Default)]
+pub struct RealRuns {
+    out: Option<PathBuf>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// The folders of the cases that have been set up at least once.
+    working: BTreeSet<String>,
+    failures: Vec<Failure>,
+    /// The first error in writing a run.
+    unwritten: Option<String>,
+}
+
+/// A case whose first run could not be set up or observed.
+struct Failure {
+    /// The folder of the case.
+    case: String,
+    /// Set if the cluster never got to its load, which then fails in other cases too.
+    cluster: Option<ClusterSpec>,
+    message: String,
+    /// The names of other cases with this cluster, which were skipped.
+    skipped: BTreeSet<String>,
+}
+
+impl RealRuns {
+    /// Writes each run below `out/runs`.
+    pub fn in_folder(out: &Path) -> RealRuns {
+        RealRuns { out: Some(out.to_path_buf()), state: Mutex::default() }
+    }
+
+    /// The folder of a run, if it is written.
+    pub fn folder(&self, subject: &WorkloadSubject, id: RunId) -> Option<PathBuf> {
+        let out = self.out.as_ref().filter(|_| !subject.capabilities().deterministic)?;
+        Some(out.join(run_folder(subject, id)))
+    }
+
+    /// Makes a run and writes its files. Returns `None` if its case cannot be set up, which gets no
+    /// verdict but an entry in [`RealRuns::errors`]. A simulated run is only made.
+    pub fn run(&self, subject: &WorkloadSubject, id: RunId) -> Option<WorkloadRun> {
+        if subject.capabilities().deterministic {
+            return Some(subject.run(id, None));
+        }
+        let case = case_folder(subject);
+        if self.state().skips(&case, subject) {
+            return None;
+        }
+        let run = subject.run(id, self.out.as_ref().map(|_| run_folder(subject, id)));
+        let folder = self.folder(subject, id);
+        if let Some(folder) = &folder
+            && let Err(error) = write(folder, &run)
+        {
+            let message = format!("cannot write to {}: {error}", folder.display());
+            self.state().unwritten.get_or_insert(message);
+        }
+        let mut state = self.state();
+        let Some(why) = run.obstacle().filter(|_| !state.working.contains(&case)) else {
+            state.working.insert(case);
+            return Some(run);
+        };
+        let has_logs = run.result.as_ref().is_ok_and(|run| !run.logs.is_empty());
+        let logs = folder.filter(|_| has_logs);
+        let logs = logs.map_or(String::new(), |logs| format!("\nlogs: {}", logs.display()));
+        let (path, name) = (&subject.scenario.path, &subject.case.name);
+        let never_started = run.result.as_ref().is_ok_and(|run| run.history.is_empty());
+        state.failures.push(Failure {
+            case,
+            cluster: subject.case.config.cluster.clone().filter(|_| never_started),
+            message: format!("{path}: case \"{name}\" could not be run: {}{logs}", why.trim_end()),
+            skipped: BTreeSet::new(),
+        });
+        None
+    }
+
+    /// Whether a run could not be written, so that further runs would be lost too.
+    pub fn cannot_write(&self) -> bool {
+        self.state().unwritten.is_some()
+    }
+
+    /// The cases that could not be set up, and the files that could not be written.
+    pub fn errors(&self) -> Vec<String> {
+        let state = self.state();
+        let failures = state.failures.iter().map(|Failure { message, skipped, .. }| {
+            let names: Vec<String> = skipped.iter().map(|name| format!("\"{name}\"")).collect();
+            if names.is_empty() {
+                return message.clone();
+            }
+            format!("{message}\nskipped, because they start the same cluster: {}", names.join(", "))
+        });
+        failures.chain(state.unwritten.clone()).collect()
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().expect("no run panicked")
+    }
+}
+
+impl State {
+    /// Whether a case is given up, because its set-up or the same one of another case has failed.
+    fn skips(&mut self, case: &str, subject: &WorkloadSubject) -> bool {
+        if self.failures.iter().any(|failure| failure.case == case) {
+            return true;
+        }
+        let cluster = &subject.case.config.cluster;
+        if cluster.is_none() || self.working.contains(case) {
+            return false;
+        }
+        let same = self.failures.iter_mut().find(|failure| failure.cluster == *cluster);
+        same.map(|failure| failure.skipped.insert(subject.case.name.clone())).is_some()
+    }
+}
+
+/// Replaces the files of a run. The record comes last, so a folder that has one is complete.
+fn write(folder: &Path, run: &WorkloadRun) -> io::Result<()> {
+    let record = folder.join("record.json");
+    for removed in [fs::remove_file(&record), fs::remove_dir_all(folder)] {
+        match removed {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            _ => {}
+        }
+    }
+    fs::create_dir_all(folder)?;
+    if let Ok(recorded) = &run.result {
+        for (name, log) in &recorded.logs {
+            fs::write(folder.join(file_name(name)), log)?;
+        }
+        fs::write(folder.join("history.jsonl"), write_json_lines(&recorded.history))?;
+    }
+    write_whole(&record, &jsonl(slice::from_ref(&run.record)))
+}
+
+/// `runs/SCENARIO/CASE`.
+fn case_folder(subject: &WorkloadSubject) -> String {
+    let (scenario, case) = (file_name(&subject.scenario.name), file_name(&subject.case.name));
+    match subject.case.config.variant {
+        Some(variant) => format!("runs/{scenario}/{case}+{}", file_name(variant)),
+        None => format!("runs/{scenario}/{case}"),
+    }
+}
+
+/// `runs/SCENARIO/CASE/SEED`, with `-STRATUM` in a stratified case.
+fn run_folder(subject: &WorkloadSubject, id: RunId) -> String {
+    let stratum = id.stratum.map_or(String::new(), |stratum| format!("-{stratum}"));
+    format!("{}/{}{stratum}", case_folder(subject), id.seed)
+}
+
+/// A user's text as one component of a path that needs no quoting. Spaces become underscores. If
+/// anything else has to change, a hash of the text keeps different texts apart.
+fn file_name(text: &str) -> String {
+    let is_kept = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.');
+    if text.len() <= NAME_MAX
+        && text.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && text.chars().all(|c| is_kept(c) || c == ' ')
+    {
+        return text.replace(' ', "_");
+    }
+    let words: Vec<&str> = text.split(|c| !is_kept(c)).filter(|word| !word.is_empty()).collect();
+    let words = words.join("_");
+    let words = words.trim_start_matches(['-', '.', '_']);
+    let mut hash = TraceHash::default();
+    hash.write(text.as_bytes());
+    format!("{}@{:08x}", &words[..words.len().min(NAME_MAX)], hash.finish() >> 32)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plain_names_stay_readable() {
+        assert_eq!(file_name("etcd"), "etcd");
+        assert_eq!(file_name("serializable reads"), "serializable_reads");
+        assert_eq!(file_name("n1.log"), "n1.log");
+        assert!(file_name("base, vars.READS=serializable").starts_with("base_vars.READS_serial"));
+    }
+
+    #[test]
+    fn any_text_becomes_a_distinct_and_harmless_name() {
+        let long = "x".repeat(300);
+        let longer = format!("{long}y");
+        let texts = [
+            "a b", "a_b", "a-b", "a/b", "a\\b", "a, b", "..", ".", "../..", "/", "-rf", "ü", "ö",
+            "$(x)", "", &long, &longer,
+        ];
+        let names: BTreeSet<String> = texts.into_iter().map(file_name).collect();
+        assert_eq!(names.len(), texts.len());
+        for name in names {
+            assert!(name.len() < 100 && !name.starts_with(['.', '-']), "{name}");
+            assert!(
+                name.chars().all(|c| c.is_ascii_alphanumeric() || "-._@".contains(c)),
+                "{name}"
+            );
+        }
+    }
+}
