@@ -1,5 +1,7 @@
 //! The page: one file, nothing loaded from elsewhere, no script.
 
+mod history;
+
 use crate::cells;
 use crate::cost::{self, Cost};
 use crate::explain::explain;
@@ -9,10 +11,11 @@ use crate::outcome::Outcome;
 use crate::overview::{Line, Overview, headline};
 use crate::quantity::Quantity;
 use crate::record::{CaseResult, Record, RunIdentity, Status};
+use crate::sections::{has_histories, only_histories, sections};
 use crate::setting::Setting;
 use crate::steps::steps;
 use crate::story::Story;
-use crate::summary::{Failures, LINES_MAX, Report, Row, TOLD_MAX, by_scenario, causes};
+use crate::summary::{Failures, LINES_MAX, Report, Row, TOLD_MAX, causes};
 use crate::words::{self, plural};
 use minijinja::value::{Serde, Value};
 use minijinja::{Environment, context};
@@ -24,7 +27,13 @@ use minijinja::{Environment, context};
 /// When the template or a plot cannot be made; the text says why.
 pub fn render(report: &Report) -> Result<String, RenderError> {
     let (rows, cases) = (&report.rows, &report.cases);
-    let scenarios = by_scenario(rows).into_iter().map(|rows| scenario(rows, report));
+    let scenarios = sections(rows).into_iter().map(|rows| {
+        if has_histories(&rows) {
+            history::scenario(&rows, report)
+        } else {
+            scenario(&rows, report)
+        }
+    });
     let scenarios: Vec<Value> = scenarios.collect::<Result<_, _>>()?;
     // Cases without a single run belong to no scenario above, and must not vanish.
     let silent: Vec<Value> = cases
@@ -41,6 +50,9 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
         cross_checked => cells::cross_checked(report),
         warnings => report.warnings.clone(),
         real => rows.iter().any(Row::is_real),
+        any_history => rows.iter().any(|row| row.history.is_some()),
+        only_histories => only_histories(rows),
+        only_clusters => only_histories(rows) && rows.iter().all(Row::is_real),
     };
     fill("report.html", page)
 }
@@ -53,6 +65,8 @@ pub(crate) fn fill(template: &str, values: Value) -> Result<String, RenderError>
     let templates = [
         ("report.html", include_str!("../templates/report.html")),
         ("comparison.html", include_str!("../templates/comparison.html")),
+        ("history.html", include_str!("../templates/history.html")),
+        ("history.css", include_str!("../templates/history.css")),
     ];
     for (name, text) in templates {
         environment.add_template(name, text).map_err(|e| e.to_string())?;
@@ -68,6 +82,7 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     let (causes, columns) = (causes(rows), cells::columns(rows));
     let told: Vec<Value> = report
         .broken_runs(name)
+        .filter(|record| record.history.is_none())
         .enumerate()
         .map(|(nth, record)| failure(report, record, nth))
         .collect::<Result<_, _>>()?;

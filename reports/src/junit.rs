@@ -1,9 +1,12 @@
 //! The verdicts as JUnit XML, for CI test viewers: one suite per scenario, one test per case and
 //! strategy. It says nothing of wall time or host, so the same runs give the same bytes.
 
+mod history;
+
 use crate::cells::{self, claimed, statuses};
 use crate::explain::explain;
 use crate::files::RenderError;
+use crate::history_summary;
 use crate::quantity::Quantity;
 use crate::record::{CaseResult, Record, Status};
 use crate::summary::{Report, Row};
@@ -104,8 +107,12 @@ fn status(report: &Report, row: &Row) -> TestCaseStatus {
             said(TestCaseStatus::skipped(), &message, "not-covered", "")
         }
         Status::Inconclusive => {
-            let why = row.inconclusive.as_deref().unwrap_or("no run was conclusive");
-            said(TestCaseStatus::skipped(), &format!("inconclusive: {why}"), "inconclusive", "")
+            let (fallback, text) = match &row.history {
+                Some(runs) => (history_summary::verdict(row), history::evidence(report, row, runs)),
+                None => ("no run was conclusive".to_owned(), String::new()),
+            };
+            let why = row.inconclusive.as_ref().unwrap_or(&fallback);
+            said(TestCaseStatus::skipped(), &format!("inconclusive: {why}"), "inconclusive", &text)
         }
         Status::Held | Status::NotCovered => TestCaseStatus::success(),
     }
@@ -125,6 +132,9 @@ fn said(mut status: TestCaseStatus, message: &str, kind: &str, text: &str) -> Te
 
 /// Why a test has failed, in one line.
 fn reason(report: &Report, row: &Row) -> String {
+    if let Some(runs) = &row.history {
+        return history::reason(report, row, runs);
+    }
     let of_run = report.broken_in(row).next().map(|record| {
         let reason = record.reasons.first().map_or("broken", |reason| reason);
         format!("{}: {reason}", seed_name((record.run.seed, record.run.stratum)))
@@ -141,6 +151,9 @@ fn reason(report: &Report, row: &Row) -> String {
 /// The claimed and the observed guarantee, the checks that failed, and the first broken runs with
 /// their replay commands.
 fn evidence(report: &Report, row: &Row) -> String {
+    if let Some(runs) = &row.history {
+        return history::evidence(report, row, runs);
+    }
     let mut text = format!(
         "{}\nclaimed: {}\nobserved: {}\n",
         statuses(row),
@@ -174,19 +187,22 @@ fn run(record: &Record) -> String {
 /// Numbers of the runs. Times are virtual, so they are no `time` of a test.
 fn properties(row: &Row) -> Vec<Property> {
     let mut list = vec![Property::new("runs", row.runs.to_string())];
-    list.push(Property::new("outcome", row.outcome().words()));
+    list.push(Property::new("outcome", plain(&cells::outcome(row))));
     for (status, runs) in &row.by_status {
         list.push(Property::new(format!("runs {}", words::status(*status)), runs.to_string()));
     }
     for quantity in [Quantity::Lost, Quantity::Duplicates] {
-        if row[quantity].total > 0 || !row.is_unproven() {
+        if row[quantity].total > 0 || (row[quantity].n > 0 && !row.is_unproven()) {
             list.push(Property::new(quantity.name(), row[quantity].total.to_string()));
         }
     }
     let pending = row[Quantity::Pending].total;
     list.extend((pending > 0).then(|| Property::new("pending", pending.to_string())));
     list.extend(row.rejected_share().map(|share| Property::new("inputs rejected", share)));
-    if row[Quantity::Stopped].n > 0 {
+    if row.history.is_some() {
+        let numbers = history::properties(row).into_iter();
+        list.extend(numbers.map(|(name, value)| Property::new(name, plain(&value))));
+    } else if row[Quantity::Stopped].n > 0 {
         let mean = cells::cell(row, Quantity::Stopped);
         let clock = if row.is_real() { "" } else { "virtual time, " };
         list.push(Property::new(format!("downtime ({clock}mean)"), mean));

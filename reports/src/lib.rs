@@ -3,7 +3,7 @@
 //! | task | module |
 //! |---|---|
 //! | all files of a report | [`write`](mod@write) |
-//! | the page | [`html`] and `templates/report.html` |
+//! | the page | [`html`] and `templates/` |
 //! | figures | [`figures`], with scales from `axis` and colours from `style` |
 //! | painting a figure as SVG or PNG | `scene`, `paint`, `font` |
 //! | CSV, JUnit XML and Markdown | [`summary_csv`], [`junit`], [`markdown`] |
@@ -21,6 +21,7 @@ pub mod markdown;
 mod paint;
 mod scene;
 pub mod search;
+mod sections;
 mod style;
 pub mod summary_csv;
 pub mod sweep;
@@ -28,10 +29,12 @@ pub mod write;
 
 use aftermath_record::{cells, cost, grid, row};
 pub use aftermath_record::{
-    evidence, explain, files, harm, load, outcome, overview, quantity, record, setting, steps,
-    story, summary, table, words,
+    evidence, explain, files, harm, history, history_summary, load, outcome, overview, quantity,
+    record, setting, steps, story, summary, table, words,
 };
 
+#[cfg(test)]
+mod history_tests;
 #[cfg(test)]
 #[path = "../record/src/sample.rs"]
 #[allow(dead_code, reason = "the tests of aftermath-record use the rest")]

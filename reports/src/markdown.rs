@@ -1,20 +1,24 @@
 //! The report as Markdown, for the summary of a step on GitHub and for issues.
 
+mod history;
+mod text;
+
 use crate::cells;
 use crate::explain::explain;
-use crate::grid::clean;
+use crate::history_summary::is_broken_as_expected;
 use crate::overview;
 use crate::record::{Record, Status};
+use crate::sections::{has_histories, only_histories, sections};
 use crate::setting::Setting;
 use crate::summary::{BaselineCheck, Report, Row, by_scenario};
 use crate::words::{self, plural};
+use text::{ROWS_MAX, fenced, item, other_rows};
+pub(crate) use text::{escaped, line};
 
 /// GitHub refuses a summary of more than 1 MiB for a step, and several commands of a step may write
 /// into it.
 const BYTES_MAX: usize = 900_000;
 
-/// Rows of a table.
-const ROWS_MAX: usize = 500;
 /// Reasons and pieces of evidence that are shown of each run, of each kind.
 const EVIDENCE: usize = 3;
 
@@ -34,9 +38,14 @@ pub fn render(report: &Report) -> String {
     if let Some(check) = &report.baseline {
         page.add(&against(check));
     }
-    for rows in by_scenario(&report.rows) {
+    let sections = sections(&report.rows);
+    for rows in &sections {
         page.add(&title(rows));
-        page.add(&table(report, rows));
+        page.add(&if has_histories(rows) {
+            history::table(report, rows)
+        } else {
+            table(report, rows)
+        });
     }
     let checks = checks(report);
     if !checks.is_empty() {
@@ -44,11 +53,22 @@ pub fn render(report: &Report) -> String {
         checks.iter().for_each(|check| page.add(check));
         page.add("\n");
     }
-    if report.broken.count() > 0 {
-        page.add(&format!("### {}\n\n", plural(report.broken.count(), "broken run")));
-        report.broken.shown().for_each(|record| page.add(&broken(record)));
-        if report.broken.left_out() > 0 {
-            page.add(&format!("and {} more, see records.jsonl\n\n", report.broken.left_out()));
+    let streams = report.rows.iter().filter(|row| row.history.is_none());
+    let count: u64 = streams.map(|row| row.count(Status::Broken)).sum();
+    if count > 0 {
+        page.add(&format!("### {}\n\n", plural(count, "broken run")));
+        let shown: Vec<_> = report.broken.shown().filter(|run| run.history.is_none()).collect();
+        shown.iter().for_each(|record| page.add(&broken(record)));
+        let left_out = count.saturating_sub(shown.len() as u64);
+        if left_out > 0 {
+            page.add(&format!("and {left_out} more, see records.jsonl\n\n"));
+        }
+    }
+    for rows in &sections {
+        let parts = history::broken(rows);
+        if !parts.is_empty() {
+            page.add(&format!("### Broken cases of {}\n\n", escaped(&rows[0].scenario)));
+            parts.iter().for_each(|part| page.add(part));
         }
     }
     // Last, for it may be long.
@@ -104,18 +124,19 @@ fn headline(report: &Report) -> String {
         return "no runs".to_owned();
     }
     let verdicts = [Status::Broken, Status::Inconclusive, Status::NotCovered, Status::Held];
-    let count =
-        |status| report.rows.iter().filter(|row| report.verdict_of(row) == status).count() as u64;
-    let said = verdicts.into_iter().map(|status| (status, count(status)));
+    let rows = || report.rows.iter().filter(|row| !is_broken_as_expected(row));
+    let count = |status| rows().filter(|row| report.verdict_of(row) == status).count();
+    let said = verdicts.into_iter().map(|status| (words::status(status), count(status)));
+    let said = said.chain([("broken as expected", report.rows.len() - rows().count())]);
     let said = said.filter(|(_, count)| *count > 0);
-    let said: Vec<_> =
-        said.map(|(status, count)| format!("{count} {}", words::status(status))).collect();
+    let said: Vec<_> = said.map(|(verdict, count)| format!("{count} {verdict}")).collect();
     format!("{} of {}: {}", plural(report.runs, "run"), strategies(report), said.join(", "))
 }
 
 /// "3 cases and strategies": rows of the tables.
 fn strategies(report: &Report) -> String {
     match report.rows.len() {
+        n if only_histories(&report.rows) => plural(n as u64, "case"),
         1 => "1 case and strategy".to_owned(),
         n => format!("{n} cases and strategies"),
     }
@@ -148,11 +169,7 @@ fn table(report: &Report, rows: &[Row]) -> String {
         text += &line(cells.chain(numbers).chain([promise]).map(|cell| escaped(&cell)));
     }
     text += "\n";
-    if rows.len() == ROWS_MAX + 1 {
-        text += "The other row is in `report.html`.\n\n";
-    } else if rows.len() > ROWS_MAX {
-        text += &format!("The other {} rows are in `report.html`.\n\n", rows.len() - ROWS_MAX);
-    }
+    text += &other_rows(rows.len());
     for row in rows.iter().take(ROWS_MAX) {
         for note in cells::notes(row) {
             text += &item(&format!("{} / {}: {note}", row.case, row.label()));
@@ -184,11 +201,6 @@ fn setting(rows: &[Row]) -> String {
     text + "\n"
 }
 
-/// A line of a table.
-pub(crate) fn line(cells: impl Iterator<Item = String>) -> String {
-    format!("| {} |\n", cells.collect::<Vec<_>>().join(" | "))
-}
-
 /// The expectations over all runs of a case that did not hold, one line each.
 fn checks(report: &Report) -> Vec<String> {
     let each = report.cases.iter().flat_map(|case| case.checks.iter().map(move |c| (case, c)));
@@ -210,30 +222,7 @@ fn broken(record: &Record) -> String {
     for sentence in told.reasons.iter().take(EVIDENCE).chain(evidence) {
         text += &item(sentence);
     }
-    let replay = clean(&told.replay);
-    // A fence must be longer than any fence in its text.
-    let mut fence = "```".to_owned();
-    while replay.contains(&fence) {
-        fence.push('`');
-    }
-    text + &format!("\n{fence}sh\n{replay}\n{fence}\n\n")
-}
-
-/// An item of a list.
-fn item(text: &str) -> String {
-    format!("- {}\n", escaped(text))
-}
-
-/// A text in which nothing means anything to Markdown or HTML, in one line.
-pub(crate) fn escaped(text: &str) -> String {
-    let mut escaped = String::new();
-    for c in clean(text).replace('\u{a0}', " ").chars() {
-        if "\\`*_{}[]<>|#~&$@".contains(c) {
-            escaped.push('\\');
-        }
-        escaped.push(c);
-    }
-    escaped
+    text + &format!("\n{}\n", fenced("sh", &[told.replay]))
 }
 
 #[cfg(test)]

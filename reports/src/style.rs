@@ -32,9 +32,13 @@ pub(crate) const LATE: Colour = (69, 141, 136);
 pub(crate) const AGAIN: Colour = (185, 119, 10);
 pub(crate) const GONE: Colour = (208, 74, 55);
 pub(crate) const WRONG: Colour = (142, 79, 191);
+/// Backgrounds: the time of a fault, and the possible and impossible operations of a witness.
+pub(crate) const FAULT: Colour = (250, 235, 204);
+pub(crate) const POSSIBLE: Colour = (226, 241, 239);
+pub(crate) const IMPOSSIBLE: Colour = (251, 227, 222);
 
 /// The names of these colours in the style sheet of the page, which has others for dark screens.
-const VARIABLES: [(Colour, &str); 16] = [
+const VARIABLES: [(Colour, &str); 19] = [
     (PAPER, "paper"),
     (INK, "ink"),
     (SOFT, "soft"),
@@ -51,12 +55,16 @@ const VARIABLES: [(Colour, &str); 16] = [
     (AGAIN, "again"),
     (GONE, "gone"),
     (WRONG, "wrong"),
+    (FAULT, "ochre-ground"),
+    (POSSIBLE, "teal-ground"),
+    (IMPOSSIBLE, "red-ground"),
 ];
 
 /// A picture whose colours are those of the page that it stands in.
 pub(crate) fn for_page(svg: &str) -> String {
     VARIABLES.iter().fold(svg.to_owned(), |svg, ((r, g, b), name)| {
-        svg.replace(&format!("#{r:02X}{g:02X}{b:02X}"), &format!("var(--{name})"))
+        // With the quotes, it is the value of an attribute and no part of a name.
+        svg.replace(&format!("=\"#{r:02X}{g:02X}{b:02X}\""), &format!("=\"var(--{name})\""))
     })
 }
 

@@ -1,16 +1,40 @@
 //! `summary.csv`: one line a [`Row`], numbers in plain units, named in the header.
 
-use crate::cells::claimed;
+use crate::cells::{claimed, outcome};
 use crate::files::{csv, csv_text as text};
 use crate::quantity::{Columns, Quantity, Unit};
 use crate::record::Status;
+use crate::sections::only_histories;
 use crate::summary::{Row, Spread, causes};
-use crate::words::decimals;
+use crate::words::{decimals, status};
 
-/// The rows as CSV. An empty field means that there was no such value.
+/// The quantities that runs with a reference run and runs with a history both have.
+const SHARED: [Quantity; 7] = [
+    Quantity::Lost,
+    Quantity::Duplicates,
+    Quantity::Unexpected,
+    Quantity::Reordered,
+    Quantity::Pending,
+    Quantity::Stopped,
+    Quantity::NormalAgain,
+];
+
+/// The rows as CSV. An empty field means that there was no such value. Columns that only one kind of
+/// run has, with or without a history, are there if the report has such runs.
 pub fn render(rows: &[Row]) -> String {
     let causes = causes(rows);
-    let lines: Vec<_> = rows.iter().map(|row| fields(row, &causes)).collect();
+    let has_histories = rows.iter().any(|row| row.history.is_some());
+    let has_streams = !only_histories(rows);
+    let is_shown = |quantity: &Quantity| {
+        if quantity.is_history_only() {
+            has_histories
+        } else {
+            has_streams || SHARED.contains(quantity)
+        }
+    };
+    let quantities: Vec<Quantity> = Quantity::ALL.iter().copied().filter(is_shown).collect();
+    let lines: Vec<_> =
+        rows.iter().map(|row| fields(row, &quantities, &causes, has_histories)).collect();
     let Some(first) = lines.first() else { return String::new() };
     let values = |line: &Vec<(String, String)>| -> Vec<String> {
         line.iter().map(|(_, value)| value.clone()).collect()
@@ -18,7 +42,12 @@ pub fn render(rows: &[Row]) -> String {
     csv(first.iter().map(|(name, _)| name), lines.iter().map(values))
 }
 
-fn fields(row: &Row, causes: &[&str]) -> Vec<(String, String)> {
+fn fields(
+    row: &Row,
+    quantities: &[Quantity],
+    causes: &[&str],
+    has_histories: bool,
+) -> Vec<(String, String)> {
     let mut list: Vec<(String, String)> = Vec::new();
     let mut put = |name: &str, value: String| list.push((name.to_owned(), value));
     put("scenario", text(&row.scenario));
@@ -26,7 +55,12 @@ fn fields(row: &Row, causes: &[&str]) -> Vec<(String, String)> {
     put("strategy", text(&row.strategy));
     put("options", text(&row.options));
     put("planted", text(row.planted.as_deref().unwrap_or_default()));
-    put("status", crate::words::status(row.verdict()).to_owned());
+    // Runs that held are no pass if the case expects something else, or lacks evidence for it.
+    let of_case = row.history.as_ref().and_then(|runs| runs.verdict);
+    put("status", status(row.verdict().max(of_case.unwrap_or(Status::Held))).to_owned());
+    if has_histories {
+        put("case_verdict", of_case.map(status).unwrap_or_default().to_owned());
+    }
     put("runs", row.runs.to_string());
     for (name, status) in [
         ("runs_held", Status::Held),
@@ -37,15 +71,22 @@ fn fields(row: &Row, causes: &[&str]) -> Vec<(String, String)> {
         put(name, row.count(status).to_string());
     }
     put("checks_broken", row.checks_broken.to_string());
-    put("claimed", claimed(row));
-    put("observed", row.observed_words());
-    put("outcome", row.outcome().words());
-    for quantity in Quantity::ALL {
-        numbers(&mut put, *quantity, &row[*quantity]);
+    put("claimed", text(&claimed(row)));
+    put("observed", text(&row.observed_words()));
+    put("outcome", text(&outcome(row)));
+    for quantity in quantities {
+        let spread = &row[*quantity];
+        // A total of 0 would say that something was counted.
+        let may_be_unknown = row.history.is_some() || quantity.is_history_only();
+        let is_unknown = may_be_unknown && spread.n + spread.beyond == 0;
+        let mut put_known =
+            |name: &str, value| put(name, if is_unknown { String::new() } else { value });
+        numbers(&mut put_known, *quantity, spread);
         // The causes of this sum follow it.
         if *quantity == Quantity::BytesPpm {
             for cause in causes {
-                let none = if row.traffic.contains_key(*cause) { None } else { Some(0.0) };
+                let none =
+                    (!row.traffic.contains_key(*cause) && row.history.is_none()).then_some(0.0);
                 let share = row.cause_ppm(cause).or(none).map(|ppm| Unit::Millionths.shown(ppm));
                 put(&format!("overhead_{cause}_percent"), number(share));
             }

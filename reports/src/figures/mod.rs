@@ -9,11 +9,13 @@
 //! | the result of a failure at each protocol point | `heat_map` |
 //! | a search over one setting | `search` |
 //! | numbers of several sources side by side | `points` |
+//! | runs with a history: over time, a witness, downtime by case | `history` |
 
 mod curve;
 mod dataflow;
 mod diagram;
 mod heat_map;
+pub(crate) mod history;
 mod labels;
 mod outcome;
 mod panel;
@@ -27,15 +29,26 @@ use crate::record::RunIdentity;
 use crate::row::Row;
 use crate::scene::{Rect, Scene};
 use crate::search::Search;
+use crate::sections::{has_histories, sections};
 use crate::story::Story;
 use crate::style;
-use crate::summary::{Report, by_scenario};
+use crate::summary::Report;
 use crate::sweep::SweepCell;
 use crate::words::full_run_name;
 
 /// The kinds of figures, as in the names of their files; the last four are of earlier versions.
-const KINDS: [&str; 7] =
-    ["outcome", "tradeoff", "told-run", "recovery", "timeline", "outputs", "tradeoff-r3"];
+const KINDS: [&str; 10] = [
+    "outcome",
+    "tradeoff",
+    "told-run",
+    "downtime",
+    "history",
+    "witness",
+    "recovery",
+    "timeline",
+    "outputs",
+    "tradeoff-r3",
+];
 
 pub struct Figure {
     /// Its kind, with a number from the second one on.
@@ -64,7 +77,7 @@ impl Figure {
     ///
     /// When it cannot be painted; the text says why.
     pub fn svg_for_page(&self) -> Result<String, RenderError> {
-        self.svg().map(|svg| style::for_page(&svg))
+        svg_for_page(&self.scene)
     }
 
     /// As PNG, twice as large in pixels.
@@ -77,18 +90,35 @@ impl Figure {
     }
 }
 
-/// The figures that a report has as files: two for each scenario, and one for each traced run that
-/// the page shows.
+/// A scene as SVG in the colours of the page.
+pub(crate) fn svg_for_page(scene: &Scene) -> Result<String, RenderError> {
+    paint::svg(scene).map(|svg| style::for_page(&svg)).map_err(RenderError)
+}
+
+/// The figures that a report has as files: two for each scenario with reference runs, one for each
+/// traced run that the page shows, and those of the scenarios with histories.
 pub fn figures(report: &Report) -> Vec<Figure> {
+    let (histories, streams): (Vec<_>, Vec<_>) =
+        sections(&report.rows).into_iter().partition(|rows| has_histories(rows));
     let mut list = Vec::new();
-    for (nth, rows) in by_scenario(&report.rows).into_iter().enumerate() {
+    for (nth, rows) in streams.iter().enumerate() {
         list.push(figure("outcome", nth, outcome::outcome(report, rows)));
         list.push(figure("tradeoff", nth, tradeoff::tradeoff(rows)));
     }
     let runs = report.shown_runs().into_iter();
     let runs = runs.filter_map(|run| diagram::diagram(report.story(&run)?, &full_run_name(&run)));
-    list.extend(runs.enumerate().map(|(nth, scene)| figure("told-run", nth, scene)));
+    list.extend(numbered("told-run", runs));
+    list.extend(numbered("downtime", histories.iter().filter_map(|rows| history::downtimes(rows))));
+    let cases = histories.iter().flat_map(|rows| history::cases(rows));
+    let (timelines, witnesses): (Vec<_>, Vec<_>) =
+        cases.map(|case| (case.timeline, case.witnesses)).unzip();
+    list.extend(numbered("history", timelines.into_iter().flatten()));
+    list.extend(numbered("witness", witnesses.into_iter().flatten()));
     list
+}
+
+fn numbered(kind: &str, scenes: impl Iterator<Item = Scene>) -> impl Iterator<Item = Figure> {
+    scenes.enumerate().map(move |(nth, scene)| figure(kind, nth, scene))
 }
 
 fn figure(kind: &str, nth: usize, scene: Scene) -> Figure {

@@ -1,0 +1,78 @@
+//! The figures of runs that are judged by their history. They need nothing but records.
+
+mod downtime;
+mod frame;
+mod leaders;
+mod timeline;
+mod witness;
+
+use crate::history_summary::{self, witness_meaning};
+use crate::record::{Record, Status};
+use crate::scene::Scene;
+use crate::summary::{LINES_MAX, Row};
+use crate::words::{self, capital, seed_name};
+use std::cmp::Reverse;
+
+/// The most witnesses of one run that get a picture.
+const WITNESSES_MAX: usize = 2;
+/// The most cases whose downtime one figure compares.
+const COMPARED_MAX: usize = 40;
+
+/// The figures of one case.
+pub(crate) struct CaseScenes<'a> {
+    pub row: &'a Row,
+    /// The run that they show.
+    pub record: &'a Record,
+    /// `None`: the run has no operations.
+    pub timeline: Option<Scene>,
+    pub witnesses: Vec<Scene>,
+}
+
+/// The figures of the cases of a scenario, or of the worst [`LINES_MAX`] cases.
+pub(crate) fn cases(rows: &[Row]) -> Vec<CaseScenes<'_>> {
+    worst(rows, LINES_MAX).into_iter().filter_map(|row| case(row, rows)).collect()
+}
+
+/// The downtime of each run of a scenario; `None` if there is nothing to compare.
+pub(crate) fn downtimes(rows: &[Row]) -> Option<Scene> {
+    let runs: u64 = rows.iter().map(|row| row.runs).sum();
+    (runs > 1).then(|| downtime::downtime(&worst(rows, COMPARED_MAX), rows)).flatten()
+}
+
+fn case<'a>(row: &'a Row, rows: &[Row]) -> Option<CaseScenes<'a>> {
+    let record = row.history.as_ref()?.example()?;
+    let history = record.history.as_deref()?;
+    let seed = seed_name((record.run.seed, record.run.stratum));
+    let title = format!("{}: {}, {seed}", row.scenario, history_summary::name(row, rows));
+    let has_operations = history.intervals.iter().any(|own| own.ok > 0 || own.errors > 0);
+    let timeline = has_operations.then(|| {
+        let downtime = history_summary::duration(history.downtime);
+        let downtime = downtime.map_or_else(String::new, |time| format!("; downtime {time}"));
+        let text = format!("{}{downtime}.", capital(&words::happened(record)));
+        timeline::timeline(record, history, &title, &text)
+    });
+    let proven = history.violations().filter(|anomaly| !anomaly.witness.is_empty());
+    let witnesses = proven.take(WITNESSES_MAX).map(|anomaly| {
+        let found = history_summary::anomaly_phrase(&anomaly.kind, anomaly.count as f64);
+        let title = format!("{title}: {found}");
+        witness::witness(&anomaly.witness, &title, witness_meaning(anomaly))
+    });
+    Some(CaseScenes { row, record, timeline, witnesses: witnesses.collect() })
+}
+
+/// At most `most` rows, in their order. Those that fail are chosen first, then inconclusive ones,
+/// then those that are broken as expected.
+fn worst(rows: &[Row], most: usize) -> Vec<&Row> {
+    let rank = |row: &Row| -> (Status, Status) {
+        let verdict = row.history.as_ref().and_then(|runs| runs.verdict);
+        (verdict.unwrap_or(row.verdict()), row.status)
+    };
+    let mut chosen: Vec<usize> = (0..rows.len()).collect();
+    chosen.sort_by_key(|at| Reverse(rank(&rows[*at])));
+    chosen.truncate(most);
+    chosen.sort_unstable();
+    chosen.into_iter().map(|at| &rows[at]).collect()
+}
+
+#[cfg(test)]
+mod tests;

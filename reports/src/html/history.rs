@@ -1,0 +1,212 @@
+//! The values of `templates/history.html`, the section of a scenario whose runs are judged by their
+//! histories.
+
+use crate::explain::explain;
+use crate::figures::history::{self as scenes, CaseScenes};
+use crate::figures::svg_for_page;
+use crate::files::RenderError;
+use crate::history_summary::{self as summary, ListedRun};
+use crate::quantity::Quantity;
+use crate::record::{Record, Status};
+use crate::scene::Scene;
+use crate::setting::Setting;
+use crate::summary::{Report, Row};
+use crate::words::{self, capital, plural, seed_name};
+use minijinja::context;
+use minijinja::value::{Serde, Value};
+
+/// The most runs of a scenario that are listed with their links, if every case has one.
+const LISTED_MAX: usize = 2_000;
+/// The failing cases that are named above the headline.
+const ALERTS_MAX: usize = 3;
+
+pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
+    let (said, worst) = summary::headline(rows);
+    let columns = summary::columns(rows);
+    let pictured = scenes::cases(rows);
+    let names: Vec<String> = rows.iter().map(|row| summary::name(row, rows)).collect();
+    let named = || rows.iter().zip(&names);
+    let place = |row: &Row| pictured.iter().position(|case| std::ptr::eq(case.row, row));
+    let failing: Vec<Value> = named()
+        .filter(|(row, _)| report.verdict_of(row) == Status::Broken)
+        .map(|(row, name)| context! { name => name.clone(), verdict => summary::verdict(row) })
+        .collect();
+    let lines = named().map(|(row, name)| line(report, row, name, &columns, place(row)));
+    let notes = named().flat_map(|(row, name)| {
+        summary::notes(row).into_iter().map(|note| context! { name => name.clone(), note })
+    });
+    let cases = pictured.iter().map(|own| case(report, own, rows));
+    let listed = (LISTED_MAX / rows.len()).max(1);
+    Ok(context! {
+        history => true,
+        name => rows[0].scenario.clone(),
+        said,
+        worst,
+        runs => plural(rows.iter().map(|row| row.runs).sum(), "run"),
+        more_alerts => failing.len().saturating_sub(ALERTS_MAX),
+        alerts => failing.into_iter().take(ALERTS_MAX).collect::<Vec<_>>(),
+        columns => columns.iter().map(|(_, title)| capital(title)).collect::<Vec<_>>(),
+        lines => lines.collect::<Vec<_>>(),
+        several => rows.iter().any(|row| row.runs > 1),
+        has_bound => rows.iter().any(|row| summary::confidence(row).is_some()),
+        notes => notes.collect::<Vec<_>>(),
+        downtimes => scenes::downtimes(rows).as_ref().map(svg).transpose()?,
+        cases => cases.collect::<Result<Vec<_>, _>>()?,
+        left_out => rows.len() - pictured.len(),
+        run_lists => named().map(|(row, name)| run_list(row, name, listed)).collect::<Vec<_>>(),
+        setting => Serde(Setting::of(rows)),
+    })
+}
+
+fn svg(scene: &Scene) -> Result<Value, RenderError> {
+    svg_for_page(scene).map(Value::from_safe_string)
+}
+
+/// A row of the table. `place` is the position of its figures among those of the scenario.
+fn line(
+    report: &Report,
+    row: &Row,
+    name: &str,
+    columns: &[(Quantity, &str)],
+    place: Option<usize>,
+) -> Value {
+    let numbers = columns.iter().map(|(quantity, title)| {
+        context! {
+            title => capital(title),
+            mean => summary::cell(row, *quantity),
+            range => summary::spread(row, *quantity),
+        }
+    });
+    context! {
+        name => name.to_owned(),
+        place => place.map(|at| at + 1),
+        badge => badge(report, row),
+        verdict => summary::verdict(row),
+        findings => Serde(summary::findings(row)),
+        numbers => numbers.collect::<Vec<_>>(),
+        runs => row.runs,
+    }
+}
+
+fn badge(report: &Report, row: &Row) -> Value {
+    let (sign, words, class) = match (report.verdict_of(row), row.status) {
+        (Status::Broken, _) => ("✕", "broken", "fewer"),
+        (_, Status::Broken) if summary::is_broken_as_expected(row) => {
+            ("✕", "broken, as expected", "more")
+        }
+        (Status::Inconclusive, _) | (_, Status::Inconclusive | Status::Broken) => {
+            ("?", "inconclusive", "none")
+        }
+        (Status::NotCovered, _) => ("○", "not covered", "none"),
+        (Status::Held, _) => ("=", "held", "same"),
+    };
+    context! { sign, words, class }
+}
+
+/// The run that stands for a case, with its figures.
+fn case(report: &Report, scenes: &CaseScenes, rows: &[Row]) -> Result<Value, RenderError> {
+    let CaseScenes { row, record, .. } = *scenes;
+    let history = record.history.as_deref();
+    let allowed = history.iter().flat_map(|own| &own.anomalies).filter(|anomaly| anomaly.allowed);
+    let events = history
+        .iter()
+        .flat_map(|own| &own.events)
+        .map(|event| format!("{} {} at {}", event.node, event.what, words::seconds(event.at_ns)));
+    let over_all_runs = report.case_of(row).into_iter().flat_map(|case| &case.checks);
+    let of_run = record.checks.iter().map(|check| (check, "this run"));
+    let checks = of_run.chain(over_all_runs.map(|check| (check, "all runs")));
+    let checks = checks.map(|(check, of)| context! { check => Serde(check), of });
+    Ok(context! {
+        name => summary::name(row, rows),
+        badge => badge(report, row),
+        which => which(row, record),
+        told => Serde(explain(record)),
+        happened => capital(&words::happened(record)),
+        timeline => scenes.timeline.as_ref().map(svg).transpose()?,
+        witnesses => scenes.witnesses.iter().map(svg).collect::<Result<Vec<_>, _>>()?,
+        allowed => allowed.map(|anomaly| anomaly.text.clone()).collect::<Vec<_>>(),
+        events => events.collect::<Vec<_>>(),
+        checks => checks.collect::<Vec<_>>(),
+        expected_status => history.and_then(|own| own.expected_status.clone()),
+        links => history.map(|own| links(own.folder.as_deref(), &own.nodes)),
+    })
+}
+
+/// Why this run stands for its case.
+fn which(row: &Row, record: &Record) -> String {
+    let seed = capital(&seed_name((record.run.seed, record.run.stratum)));
+    let reason = match (record.status, row.count(record.status)) {
+        _ if row.runs == 1 => "the only run".to_owned(),
+        (Status::Broken, 1) => "the only broken run".to_owned(),
+        (Status::Broken, broken) => format!("the worst of {broken} broken runs"),
+        (Status::Inconclusive, _) => "an inconclusive run".to_owned(),
+        _ if row[Quantity::Stopped].n > 0 => "the run with the median downtime".to_owned(),
+        _ => format!("one of {} runs", row.runs),
+    };
+    format!("{seed}, {reason}.")
+}
+
+/// The first `most` runs of a case, each with its links.
+fn run_list(row: &Row, name: &str, most: usize) -> Value {
+    let runs = row.history.as_deref();
+    let example = runs.and_then(|runs| runs.example()?.history.as_deref());
+    let nodes = example.map_or(&[][..], |history| &history.nodes);
+    let run = |run: &ListedRun| {
+        context! {
+            name => seed_name((run.seed, run.stratum)),
+            status => words::status(run.status),
+            downtime => summary::duration(run.downtime),
+            links => links(run.folder.as_deref(), nodes),
+        }
+    };
+    let listed: Vec<Value> = runs.iter().flat_map(|own| &own.runs).take(most).map(run).collect();
+    context! { name => name.to_owned(), left_out => row.runs - listed.len() as u64, runs => listed }
+}
+
+/// Links to a run's history, to the logs of its nodes, and to its folder.
+fn links(folder: Option<&str>, nodes: &[String]) -> Vec<Value> {
+    let Some(folder) = folder.and_then(relative_url) else { return Vec::new() };
+    let logs = nodes.iter().map(|node| format!("{node}.log"));
+    let files = ["history.jsonl".to_owned()].into_iter().chain(logs);
+    let files = files.map(|file| (encoded(&file), file));
+    let all = files.chain([(String::new(), "all files".to_owned())]);
+    // Percent-encoding has left nothing that HTML would have to escape.
+    let link = |(file, name)| {
+        context! { url => Value::from_safe_string(format!("{folder}/{file}")), name }
+    };
+    all.map(link).collect()
+}
+
+/// A folder below that of the report as a URL; `None` for any other path, since a record may come
+/// from anywhere.
+fn relative_url(folder: &str) -> Option<String> {
+    let parts = folder.trim_end_matches('/').split('/');
+    let parts = parts.map(|part| (!matches!(part, "" | "..")).then(|| encoded(part)));
+    parts.collect::<Option<Vec<_>>>().map(|parts| parts.join("/"))
+}
+
+/// A name as one segment of a URL's path.
+fn encoded(name: &str) -> String {
+    let byte = |byte: u8| {
+        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
+            char::from(byte).to_string()
+        } else {
+            format!("%{byte:02X}")
+        }
+    };
+    name.bytes().map(byte).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn links_stay_below_the_folder_of_the_report() {
+        assert_eq!(relative_url("runs/a b/50%#?é/0/").unwrap(), "runs/a%20b/50%25%23%3F%C3%A9/0");
+        assert_eq!(relative_url("javascript:x\"\\").unwrap(), "javascript%3Ax%22%5C");
+        for outside in ["", "/etc", "//host/share", "runs/../..", "file:///x"] {
+            assert_eq!(relative_url(outside), None, "{outside}");
+        }
+    }
+}

@@ -1,0 +1,30 @@
+//! Splits the rows of a report into the parts that are shown together.
+
+use crate::summary::{Row, by_scenario};
+use std::borrow::Cow;
+
+/// The rows of each scenario. A scenario that has runs with a reference run and runs with a history
+/// gives two sections, because their tables and figures differ.
+pub(crate) fn sections(rows: &[Row]) -> Vec<Cow<'_, [Row]>> {
+    let mut sections = Vec::new();
+    for rows in by_scenario(rows) {
+        if rows.iter().all(|row| row.history.is_some() == has_histories(rows)) {
+            sections.push(Cow::Borrowed(rows));
+        } else {
+            let (streams, histories): (Vec<Row>, Vec<Row>) =
+                rows.iter().cloned().partition(|row| row.history.is_none());
+            sections.extend([Cow::Owned(streams), Cow::Owned(histories)]);
+        }
+    }
+    sections
+}
+
+/// Whether the runs of a section are judged by their histories.
+pub(crate) fn has_histories(section: &[Row]) -> bool {
+    section.first().is_some_and(|row| row.history.is_some())
+}
+
+/// Whether there are runs, and all of them are judged by their histories.
+pub(crate) fn only_histories(rows: &[Row]) -> bool {
+    !rows.is_empty() && rows.iter().all(|row| row.history.is_some())
+}
