@@ -14,6 +14,8 @@ use std::collections::BTreeMap;
 struct Row<'a> {
     expected: &'a Delivery,
     first: Option<&'a Delivery>,
+    /// The first duplicate.
+    second: Option<&'a Delivery>,
     copies: u64,
     wrong: Option<&'a Delivery>,
 }
@@ -38,7 +40,7 @@ pub struct Ledger<'a> {
 impl<'a> Ledger<'a> {
     /// Compares outputs with those of the run without faults.
     pub fn new(run: Outputs<'a>, twin: &'a [Delivery]) -> Ledger<'a> {
-        let row = |expected| Row { expected, first: None, copies: 0, wrong: None };
+        let row = |expected| Row { expected, first: None, second: None, copies: 0, wrong: None };
         let expected = twin.iter();
         let mut rows: Vec<_> = expected.map(|output| (output.semantic, row(output))).collect();
         rows.sort_by_key(|(id, _)| *id);
@@ -78,6 +80,7 @@ impl<'a> Ledger<'a> {
                 row.first = Some(delivery);
                 ledger.new.push(delivery);
             } else {
+                row.second = row.second.or(Some(delivery));
                 ledger.duplicates.push(delivery);
             }
         }
@@ -187,7 +190,7 @@ impl<'a> Ledger<'a> {
         let mut rows: Vec<_> = self.rows.iter().map(|(_, row)| row).collect();
         rows.sort_by_key(|row| row.expected.at);
         let lost = rows.iter().filter(|row| self.is_lost(row)).map(|row| row.expected);
-        let repeated = rows.iter().filter(|row| row.copies > 1).filter_map(|row| row.first);
+        let repeated = rows.iter().filter_map(|row| row.second);
         let wrong = rows.iter().filter_map(|row| row.wrong);
         let unexpected = self.unexpected.iter();
         let mut all = Vec::new();
@@ -265,5 +268,37 @@ pub fn show(payload: &Payload, symbols: &[String]) -> String {
             format!("({})", fields.iter().map(field).collect::<Vec<_>>().join(", "))
         }
         Payload::End => "end of stream".into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::judge::outputs::Names;
+
+    struct Indices;
+
+    impl Names for Indices {
+        fn output(&self, id: &SemanticId) -> String {
+            id.index.to_string()
+        }
+
+        fn value(&self, _: &Payload) -> String {
+            String::new()
+        }
+    }
+
+    #[test]
+    fn the_witness_of_a_duplicate_has_the_time_of_the_second_copy() {
+        let copies = [10, 70, 90].map(|at| Delivery {
+            at,
+            semantic: SemanticId { kind: 0, key: 0, index: 0 },
+            scheduled: 0,
+            lineage: 0,
+            payload: Payload::Pair { key: 0, value: 0 },
+        });
+        let ledger = Ledger::new(Outputs { list: &copies, names: &Indices }, &copies[..1]);
+        let witness = ledger.witnesses(1).remove(0);
+        assert_eq!((&*witness.observed, witness.at_ns), ("3 times", Some(70)));
     }
 }
