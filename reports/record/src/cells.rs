@@ -73,8 +73,10 @@ pub fn cell(row: &Row, quantity: Quantity) -> String {
         // A zero would read as a result.
         return "-".to_owned();
     }
-    // Quick outputs are no recovery while their values stay wrong.
-    if quantity == Quantity::NormalAgain && row.observed.value == ValueClass::Diverges {
+    // Quick outputs are no recovery while their values stay wrong. Only the judge of strategies
+    // knows that they stay so; that of services reports any wrong value as diverging.
+    let stays_wrong = row.observed.value == ValueClass::Diverges && !row.is_of_service();
+    if quantity == Quantity::NormalAgain && stays_wrong {
         return NEVER.to_owned();
     }
     if matches!(quantity, Quantity::Lost | Quantity::Duplicates | Quantity::Wrong)
@@ -276,6 +278,19 @@ mod tests {
         assert_eq!(failure_title(&record), "Invariant violated");
         record.claimed = sample::record("s", "c", "a", 1).claimed;
         assert_eq!(failure_title(&record), "Guarantee broken");
+    }
+
+    #[test]
+    fn wrong_values_of_a_service_do_not_hide_its_recovery_time() {
+        let mut record = sample::record("s", "c", "a", 1);
+        record.faults.push(sample::crash(300, Some(400)));
+        (record.counts.wrong, record.observed.value) = (2, ValueClass::Diverges);
+        let recovery = |record: &Record| {
+            cell(&Report::of(std::slice::from_ref(record), &[]).rows[0], Quantity::NormalAgain)
+        };
+        assert_eq!(recovery(&record), NEVER);
+        record.run.world = crate::record::SERVICE.to_owned();
+        assert_eq!(recovery(&record), "400 ms");
     }
 
     #[test]
