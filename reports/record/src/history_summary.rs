@@ -186,7 +186,7 @@ pub fn spread(row: &Row, quantity: Quantity) -> Option<String> {
 /// The name of a row among those of its scenario: its case, its variant, or both.
 pub fn name(row: &Row, rows: &[Row]) -> String {
     let has_cases = rows.iter().any(|other| other.case != row.case);
-    let has_variants = rows.iter().any(|other| other.label() != row.label());
+    let has_variants = !row.is_real() && rows.iter().any(|other| other.label() != row.label());
     match (has_cases, has_variants) {
         (true, true) => format!("{} / {}", row.case, row.label()),
         (false, true) => row.label(),
