@@ -67,7 +67,7 @@ fn missing_evidence_and_a_spent_budget_are_undecided() {
         ("", "set", "the history is empty"),
         (&log(&[("add", "1", "1")]), "set", "no final read succeeded"),
         (&register, "queue", "write(1) is not a function of the model queue"),
-        (&register, "cas-register --steps 1", "needs more than 1 steps"),
+        (&register, "cas-register --steps 0", "needs more than 0 steps"),
         (&register, "cas-register --memory 0", "needs more than 0 bytes"),
     ] {
         let ran = check(text, options).exits(3);

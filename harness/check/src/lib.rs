@@ -1,4 +1,15 @@
 //! Histories of client operations, the workloads that generate them, and their checkers.
+//!
+//! ```
+//! use aftermath_check::{Budget, Model, Rules, Verdict, check, read_history};
+//!
+//! let log = "0 :invoke :add 17\n0 :ok :add 17\n1 :invoke :read nil\n1 :ok :read #{}";
+//! let history = read_history(log, Model::Set)?.operations;
+//! let report = check(Model::Set, Rules::default(), Budget::default(), &history);
+//! let Verdict::Invalid(anomalies) = report.verdict else { panic!("17 is missing") };
+//! assert_eq!(anomalies[0].text, "1 acknowledged write was lost: 17");
+//! # Ok::<(), aftermath_check::ReadError>(())
+//! ```
 
 #![warn(missing_docs)]
 
@@ -11,6 +22,9 @@ mod model;
 mod order;
 mod value;
 mod verdict;
+
+#[cfg(test)]
+mod tests;
 
 pub use checkers::{check, check_leaders, is_complete, split_brain_ns};
 pub use formats::{HistoryFile, ReadError, read_history, write_json_lines};

@@ -50,7 +50,7 @@ impl<'a> Part<'a> {
     }
 
     /// The operations with their indices, in the order of invocation.
-    pub fn operations(&self) -> impl Iterator<Item = (usize, &'a Operation)> {
+    pub fn operations(&self) -> impl ExactSizeIterator<Item = (usize, &'a Operation)> {
         self.indices.iter().map(|index| (*index, &self.history[*index]))
     }
 

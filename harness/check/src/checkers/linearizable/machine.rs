@@ -72,14 +72,16 @@ pub(super) struct Machine<'a> {
 
 impl<'a> Machine<'a> {
     pub fn new(part: &Part<'a>, findings: &mut Findings) -> Machine<'a> {
-        let mut machine = Machine { steps: Vec::new(), prefixes: vec![Prefix::default()] };
+        let length = part.operations().len();
+        let mut machine =
+            Machine { steps: Vec::with_capacity(length), prefixes: vec![Prefix::default()] };
         let mut states = BTreeMap::from([(&Value::Null, INITIAL)]);
         let mut observe = |value: &'a Value| {
             let next = states.len() as State;
             *states.entry(value).or_insert(next)
         };
         // Written values get their states below, when all observations are known.
-        let mut written = Vec::new();
+        let mut written = Vec::with_capacity(length);
         for (index, operation) in part.operations().filter(|(_, it)| !it.is_fail()) {
             let (argument, result) = (&operation.call.value, operation.result());
             let (action, value) = match (operation.call.f.as_str(), argument.as_list(), result) {

@@ -15,6 +15,9 @@ use crate::model::Budget;
 use crate::order::Moment;
 use std::collections::BTreeMap;
 
+/// So few optional operations are cheaper to try than to prune.
+const FEW: usize = 8;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Answer {
     Linearizable,
@@ -112,10 +115,16 @@ struct Search<'a> {
 
 impl<'a> Search<'a> {
     fn new(machine: &'a Machine<'a>, steps: &'a [Step<'a>]) -> Search<'a> {
-        let (required, mut optional): (Vec<&Step>, Vec<&Step>) =
-            steps.iter().partition(|it| it.is_required);
+        let [mut required, mut optional] =
+            [(); 2].map(|()| Vec::<&Step>::with_capacity(steps.len()));
+        for step in steps {
+            if step.is_required { required.push(step) } else { optional.push(step) }
+        }
         let has_mismatch = required.iter().any(|it| matches!(it.action, Action::Mismatch(_)));
-        if !has_mismatch && !steps.iter().any(|it| matches!(it.action, Action::Append(_))) {
+        if optional.len() > FEW
+            && !has_mismatch
+            && !steps.iter().any(|it| matches!(it.action, Action::Append(_)))
+        {
             optional = needed(&required, &optional);
         }
         let mut latest = BTreeMap::new();
@@ -142,7 +151,7 @@ impl<'a> Search<'a> {
     }
 
     fn run(&mut self, budget: Budget) -> Answer {
-        let mut path: Vec<Frame> = Vec::with_capacity(self.required.len());
+        let mut path: Vec<Frame> = Vec::with_capacity(self.required.len() + FEW);
         let mut frame = Frame { state: INITIAL, arrival: None, now: None, cursor: None };
         let mut furthest = None;
         // `due` is the open operation that completes first. Only those invoked before can be next.
@@ -193,6 +202,8 @@ impl<'a> Search<'a> {
                 change(&mut self.by_completion, position);
                 self.taken.flip(position);
             }
+            // One that expires may be repeated until then, which saves tracking their subsets.
+            Move::Optional(position) if self.optional[position].completed != Moment::NEVER => {}
             Move::Optional(position) => {
                 change(&mut self.unused, position);
                 self.used.flip(position);
@@ -244,14 +255,14 @@ impl<'a> Search<'a> {
                 continue;
             };
             frame.cursor = Some(following);
-            if frame.follows_optional() && matches!(step.action, Action::Write(_)) {
+            let has_expired = !step.is_required && Some(step.completed) < frame.now;
+            if has_expired || frame.follows_optional() && matches!(step.action, Action::Write(_)) {
                 continue;
             }
             let Some(state) = self.machine.apply(frame.state, step.action) else { continue };
             let Move::Optional(at) = candidate else { return Some((candidate, state)) };
             if state != frame.state
                 && (state != UNOBSERVED || self.has_mismatch)
-                && Some(step.completed) > frame.now
                 && self.twins[at].is_none_or(|twin| self.used.contains(twin))
             {
                 return Some((candidate, state));
@@ -262,13 +273,10 @@ impl<'a> Search<'a> {
 
 /// The optional writes whose values a required operation needs, directly or through a `cas`.
 fn needed<'a>(required: &[&Step], optional: &[&'a Step<'a>]) -> Vec<&'a Step<'a>> {
-    if optional.is_empty() {
-        return Vec::new();
-    }
     let mut by_value = optional.to_vec();
     by_value.sort_unstable_by_key(|step| step.action.writes());
     let mut is_kept = vec![false; by_value.len()];
-    let mut kept = Vec::new();
+    let mut kept = Vec::with_capacity(optional.len());
     let mut wanted: Vec<State> = required.iter().filter_map(|step| step.action.needs()).collect();
     while let Some(state) = wanted.pop() {
         let mut at = by_value.partition_point(|step| step.action.writes() < Some(state));

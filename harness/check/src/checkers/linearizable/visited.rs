@@ -64,7 +64,8 @@ pub(super) struct Visited {
 
 impl Visited {
     pub fn new() -> Visited {
-        Visited { heads: vec![NONE; 32], entries: Vec::new(), words: Vec::new() }
+        let (entries, words) = (Vec::with_capacity(24), Vec::with_capacity(120));
+        Visited { heads: vec![NONE; 32], entries, words }
     }
 
     pub fn bytes(&self) -> u64 {

@@ -1,8 +1,9 @@
 //! Shrinks a history that is not linearizable to the few operations that prove it.
 //!
 //! Deleting a write could make a valid history invalid. So a write outside the witness stays, but
-//! becomes optional: it takes effect within its own interval, or never. Reads outside the witness
-//! are deleted. Both only add linearizations, so if there is still none, the history has none.
+//! becomes optional: it takes effect any number of times within its own interval. Reads outside the
+//! witness are deleted. Both only add linearizations, so if there is still none, the history has
+//! none.
 
 use super::machine::{Machine, Step};
 use super::search::{Answer, search};
@@ -21,6 +22,8 @@ struct Trials<'a> {
     steps: &'a [Step<'a>],
     culprit: usize,
     left: Budget,
+    /// The history of the current trial.
+    weakened: Vec<Step<'a>>,
 }
 
 impl Trials<'_> {
@@ -37,8 +40,9 @@ impl Trials<'_> {
         });
         let steps =
             self.left.steps.min(TRIAL_STEPS + STEPS_PER_OPERATION * self.steps.len() as u64);
-        let weakened: Vec<Step> = weakened.collect();
-        let (answer, spent) = search(self.machine, &weakened, Budget { steps, ..self.left });
+        self.weakened.clear();
+        self.weakened.extend(weakened);
+        let (answer, spent) = search(self.machine, &self.weakened, Budget { steps, ..self.left });
         self.left.steps = self.left.steps.saturating_sub(spent + self.steps.len() as u64);
         matches!(answer, Answer::Stuck(_))
     }
@@ -51,7 +55,8 @@ pub(super) fn shrink(machine: &Machine, culprit: usize, budget: Budget) -> (Vec<
     };
     let steps = &machine.steps[..machine.steps.partition_point(|it| it.invoked < last.completed)];
     let left = Budget { steps: TOTAL_STEPS, ..budget };
-    let mut trials = Trials { machine, steps, culprit, left };
+    let mut trials =
+        Trials { machine, steps, culprit, left, weakened: Vec::with_capacity(steps.len()) };
     let earlier = |at: &usize| steps[*at].is_required && steps[*at].completed < last.completed;
     let mut kept: Vec<usize> = (0..steps.len()).filter(earlier).collect();
 

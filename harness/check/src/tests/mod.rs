@@ -1,0 +1,30 @@
+//! Tests of the checkers, the generator and the file formats.
+
+mod examples;
+mod formats;
+mod leaders;
+mod properties;
+mod system;
+
+use crate::{Budget, Model, Operation, Report, Rules, Verdict, check};
+
+const AT_MOST_ONCE: Rules = Rules { may_lose: true, may_duplicate: false, may_reorder: false };
+const AT_LEAST_ONCE: Rules = Rules { may_lose: false, may_duplicate: true, may_reorder: false };
+
+fn report(model: Model, history: &[Operation]) -> Report {
+    check(model, Rules::default(), Budget::default(), history)
+}
+
+/// "valid", "undecided: REASON", or each anomaly as "KIND COUNT [WITNESS]".
+fn summary(report: Report) -> String {
+    match report.verdict {
+        Verdict::Valid => "valid".to_owned(),
+        Verdict::Undecided(reason) => format!("undecided: {reason}"),
+        Verdict::Invalid(anomalies) => {
+            let each = anomalies
+                .iter()
+                .map(|it| format!("{} {} {:?}", it.kind.name(), it.count, it.witness));
+            each.collect::<Vec<_>>().join(", ")
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! Benchmarks: our checker beside porcupine-rs, and the growth of the set and queue checks. The
+//! exit code is 1 if ours is slower, or if a check grows much faster than its history.
+
+#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "benchmarks need a clock")]
+
+use aftermath_check::{Call, Generator, Model, Operation, Outcome, Value, Verdict};
+use aftermath_porcupine_test::random::{Random, Shape, history};
+use aftermath_porcupine_test::reference::{self, Converted};
+use aftermath_porcupine_test::verdict;
+use std::collections::VecDeque;
+use std::hint::black_box;
+use std::process::ExitCode;
+use std::time::Instant;
+
+/// Ten times the operations may take this many times as long. Quadratic growth would give 100.
+const MOST_GROWTH: f64 = 30.0;
+
+fn main() -> ExitCode {
+    let mut random = Random(2);
+    let mut many = |count, shape: &dyn Fn(&mut Random) -> Shape| -> Vec<_> {
+        (0..count).map(|_| history(shape(&mut random), &mut random)).collect()
+    };
+    let model = Model::CasRegister;
+    let jepsen = Shape {
+        model,
+        clients: 5,
+        operations: 100,
+        values: 5,
+        unknown_percent: 5,
+        buggy_percent: 3,
+    };
+    let long = Shape {
+        operations: 10_000,
+        values: 1 << 30,
+        unknown_percent: 0,
+        buggy_percent: 0,
+        ..jepsen
+    };
+    let small = many(2_000, &|random| Shape::small(model, random));
+    let strings = many(2_000, &|random| Shape::small(Model::Kv, random));
+    println!("{:44}{:>12}{:>14}{:>8}", "histories", "aftermath", "porcupine-rs", "ratio");
+    let results = [
+        race("2,000 registers, 5 to 49 operations", model, &small, reference::register),
+        race("200 registers, 100 operations", model, &many(200, &|_| jepsen), reference::register),
+        race("5 registers, 10,000 operations", model, &many(5, &|_| long), reference::register),
+        race("2,000 strings, 5 to 24 operations", Model::Kv, &strings, reference::kv),
+        growth(Model::Set),
+        growth(Model::Queue),
+    ];
+    if results.contains(&false) { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+}
+
+/// The best of several rounds, in ms.
+fn time<T>(rounds: u32, work: impl Fn() -> T) -> f64 {
+    let times = (0..rounds).map(|_| {
+        let start = Instant::now();
+        black_box(work());
+        start.elapsed().as_secs_f64() * 1e3
+    });
+    times.fold(f64::INFINITY, f64::min)
+}
+
+/// Our time includes the witnesses. That of porcupine-rs excludes converting the histories.
+fn race<M: porcupine_rs::Model>(
+    name: &str,
+    model: Model,
+    histories: &[Vec<Operation>],
+    convert: fn(&[Operation]) -> Converted<M>,
+) -> bool {
+    let converted: Vec<_> = histories.iter().map(|history| convert(history)).collect();
+    let ours =
+        time(9, || histories.iter().filter(|it| verdict(model, it) == Verdict::Valid).count());
+    let theirs = time(9, || converted.iter().filter(|it| it.is_linearizable()).count());
+    println!("{name:44}{ours:9.1} ms{theirs:11.1} ms{:8.1}", theirs / ours);
+    ours <= theirs
+}
+
+fn growth(model: Model) -> bool {
+    let [small, large] = [100_000, 1_000_000].map(|length| {
+        let history = correct(model, length);
+        time(2, || assert_eq!(verdict(model, &history), Verdict::Valid))
+    });
+    let (name, ratio) = (model.name(), large / small);
+    println!(
+        "{name}: {small:.0} ms for 100,000 operations, {large:.0} ms for 1,000,000: {ratio:.1}"
+    );
+    ratio <= MOST_GROWTH
+}
+
+/// A history of a correct set or queue, with five operations in flight.
+fn correct(model: Model, length: u64) -> Vec<Operation> {
+    let mut generator = Generator::new(model, 1, true, 1);
+    let mut stored = VecDeque::new();
+    let mut history = Vec::new();
+    for number in 0..length {
+        let (client, is_last) = (number % 5, number == length - 1);
+        let call = if is_last { Call::new("final", ()) } else { generator.next(client) };
+        let result = match call.f.as_str() {
+            "has" => Value::Bool(true),
+            "dequeue" => stored.pop_front().into(),
+            "final" => stored.drain(..).collect(),
+            _ => {
+                stored.push_back(call.value.clone());
+                Value::Null
+            }
+        };
+        let invoked_ns = 10 * number + 100 * u64::from(is_last);
+        let (completed_ns, outcome) = (invoked_ns + 45, Outcome::Ok(result));
+        let operation = Operation { client, call, invoked_ns, completed_ns, outcome };
+        generator.observe(&operation);
+        history.push(operation);
+    }
+    history
+}
