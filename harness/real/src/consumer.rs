@@ -8,8 +8,8 @@
 //! | exactly once | writes each id once, then acknowledges |
 
 use crate::engine::{Client, Engine, connect, in_time};
+use crate::os::spawn::subprocess;
 use crate::sink::Sink;
-use crate::spawn::subprocess;
 use aftermath_core::Options;
 use aftermath_core::claims::Claims;
 use std::collections::BTreeMap;

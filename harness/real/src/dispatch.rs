@@ -1,7 +1,11 @@
-//! The entry point of the subprocesses that `spawn.rs` starts. The first argument names the part.
+//! The entry point of the subprocesses that `os/spawn.rs` starts. The first argument names the
+//! part.
 
+use crate::cluster::{agent, controller, fence, protocol, sandbox};
+use crate::consumer;
 use crate::engines::{consume_from, embedded};
-use crate::{consumer, guard, process};
+use crate::os::{guard, process};
+use crate::pair;
 
 /// If this process was started as a part of a run, runs that part and exits.
 pub fn run_part() {
@@ -12,6 +16,11 @@ pub fn run_part() {
         Some(process::PART) => process::main(arguments),
         Some(consumer::PART) => consumer::main(arguments, consume_from),
         Some(embedded::PART) => embedded::main(arguments),
+        Some(pair::PART) => pair::main(arguments),
+        Some(sandbox::PART) => sandbox::main(),
+        Some(controller::PART) => controller::main(),
+        Some(protocol::AGENT) => agent::main(),
+        Some(fence::PART) => fence::main(arguments),
         _ => return,
     };
     if let Err(error) = &done {

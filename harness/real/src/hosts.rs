@@ -1,7 +1,7 @@
 //! The runs of an engine, as scenarios and the judge see them.
 
 use crate::engine::Engine;
-use crate::installed;
+use crate::os::installed;
 use crate::run::fault::action;
 use crate::run::{Baseline, HOSTS, run};
 use crate::source::leaves;

@@ -1,4 +1,4 @@
-//! Runs message queues as real processes on this machine, and injects faults into them.
+//! Runs message queues and clusters as real processes on this machine, and injects faults.
 //!
 //! ```text
 //!  source ──▶ proxy ──▶ engine ──▶ proxy ──▶ consumer ──▶ sink
@@ -10,48 +10,49 @@
 //!
 //! | file | contents |
 //! |---|---|
+//! | `cluster/` | clusters, which share only `os/` with the engines |
 //! | `engine.rs` | the contract of an engine; `engines/` has a folder for each |
-//! | `installed.rs` | finds installed programs |
 //! | `left_out.rs` | stands in for the clients that need the feature `engines` |
 //! | `consumer.rs` | the built-in consumer, with one mode for each guarantee |
 //! | `source.rs`, `sink.rs`, `proxy.rs` | the other parts |
 //! | `run/` | one run: its processes, its faults and its end |
+//! | `pair/` | a primary and its backup, for the cluster that needs no installation |
 //! | `values.rs` | output values that differ from run to run |
-//! | `power.rs`, `mount.rs` | a disk that can lose power |
-//! | `spawn.rs`, `dispatch.rs` | this program as a subprocess: starting it, and its entry point |
-//! | `process.rs`, `identity.rs`, `guard.rs` | cleanup that touches only the run's own processes |
+//! | `throughput.rs` | peak throughput |
+//! | `power.rs` | a disk that can lose power |
+//! | `dispatch.rs` | the entry point of this program as a subprocess |
+//! | `os/` | process supervision, and cleanup that touches only the run's own processes |
 
 #![cfg(target_os = "linux")]
 #![warn(missing_docs)]
 
+mod cluster;
 mod consumer;
 mod dispatch;
 mod engine;
 mod engines;
-mod guard;
 mod hosts;
-mod identity;
-mod installed;
 #[cfg(not(feature = "engines"))]
 mod left_out;
-mod mount;
+mod os;
+mod pair;
 mod power;
-mod process;
 mod proxy;
 mod run;
 mod sink;
 mod source;
-mod spawn;
+mod throughput;
 mod values;
 
 use aftermath_core::Registry;
 
-/// Adds all engines to a registry.
+/// Adds all engines and the backend for clusters to a registry.
 ///
 /// Call it first in `main`. A run starts this program again for its subprocesses, and in those the
 /// function does not return.
 #[must_use]
 pub fn with_engines(registry: Registry) -> Registry {
     dispatch::run_part();
+    let registry = registry.with_clusters(cluster::backend);
     engines::ALL.iter().fold(registry, |registry, entry| registry.with_engine(*entry))
 }

@@ -2,10 +2,10 @@
 //! After it is shut down, nothing more is written to it, and writes that were not synced are gone.
 //! Only root may do that.
 
-use crate::guard::Guard;
-use crate::installed::find;
-use crate::mount::unmount;
-use crate::process::Process;
+use crate::os::guard::Guard;
+use crate::os::installed::find;
+use crate::os::mount::unmount;
+use crate::os::process::Process;
 use rustix::fs::{major, minor, syncfs};
 use std::fs::File;
 use std::io::{self, ErrorKind};

@@ -1,6 +1,6 @@
 //! Faults of real processes: the action and the target of each.
 
-use crate::identity::Identity;
+use crate::os::identity::Identity;
 use crate::proxy::{ANSWERS, REQUESTS};
 use aftermath_core::faults::{Effect, Left, LinkEffect};
 use aftermath_core::hosts::{Capabilities, Feature, HostAt, HostFault, HostPlace, Struck};

@@ -1,7 +1,6 @@
 //! One run: its processes are started, faults begin and end, and outputs are read until everything
 //! is over.
 
-mod delays;
 mod drain;
 pub mod fault;
 mod inject;
@@ -10,12 +9,13 @@ mod processes;
 mod supervisor;
 
 use crate::engine::{ConsumerData, Count, Engine};
+use crate::os::delays::Delays;
 use crate::sink::Sink;
 use crate::source::Source;
+use crate::throughput::most_per_s;
 use aftermath_core::claims::Claims;
 use aftermath_core::hosts::{Computer, HostEnd, HostsPlan, Output, Seen, Sent};
 use aftermath_core::{Options, Program};
-use delays::Delays;
 use drain::{Drain, Timeouts};
 use fault::{Action, Fault, Link, Part, State};
 use processes::{Processes, TICK};
@@ -104,7 +104,7 @@ pub fn run<E: Engine>(
             cores: available_parallelism().map_or(1, |cores| cores.get() as u32),
             late_ns: delays.longest(),
             cpu_ns: world.processes.cpu_ns().saturating_sub(cpu_before_ns),
-            outputs_per_s: most_per_s(&world.outputs),
+            outputs_per_s: most_per_s(&world.outputs.iter().map(|own| own.at).collect::<Vec<_>>()),
         };
         let mut pending = world.pending(&source).await;
         if world.drain.is_livelocked() && pending.is_none() {
@@ -126,12 +126,6 @@ pub fn run<E: Engine>(
         }
         made => made,
     }
-}
-
-/// The outputs of the second that had the most.
-fn most_per_s(outputs: &[Output]) -> u64 {
-    let until = |first: &Output| outputs.partition_point(|own| own.at < first.at + 1_000_000_000);
-    outputs.iter().enumerate().map(|(nth, first)| until(first) - nth).max().unwrap_or(0) as u64
 }
 
 struct World<'p, E: Engine> {

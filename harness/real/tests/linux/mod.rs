@@ -26,6 +26,9 @@ macro_rules! run { ($($test:path,)*) => { $(
     }
 )* } }
 
+// It uses the macro.
+mod clusters;
+
 /// Applies the name filters of `cargo test`. With any flag, all tests run.
 fn is_selected(test: &str) -> bool {
     let mut filters = std::env::args().skip(1);
@@ -40,6 +43,8 @@ pub fn main() -> ExitCode {
     if std::env::args().nth(1).is_some_and(|argument| argument == consumers::COMMAND) {
         consumers::main();
     }
+    clusters::run_part();
+    clusters::run_tests();
     run! {
         each_promise_is_kept_when_processes_die,
         a_queue_that_syncs_loses_nothing_with_its_power,

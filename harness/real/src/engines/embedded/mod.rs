@@ -7,7 +7,7 @@ mod queue;
 pub use broker::main;
 
 use crate::engine::{Client, Count, Delivery, Engine, Message, Site};
-use crate::spawn::subprocess;
+use crate::os::spawn::subprocess;
 use aftermath_core::Options;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

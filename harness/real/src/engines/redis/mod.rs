@@ -6,7 +6,7 @@ mod client;
 use crate::left_out as client;
 
 use crate::engine::{Engine, Site};
-use crate::installed::{find, version};
+use crate::os::installed::{find, version};
 use aftermath_core::{OptionDoc, OptionKind};
 use std::io;
 use std::process::Command;

@@ -1,6 +1,6 @@
 //! Unmounts the disk of a run, after a power loss and when the guard cleans up.
 
-use crate::installed::find;
+use crate::os::installed::find;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::process::Command;
@@ -32,7 +32,7 @@ pub fn unmount_soon(folder: &Path) {
 
 fn is_mounted(folder: &Path) -> bool {
     let device = |path: &Path| std::fs::metadata(path).map(|metadata| metadata.dev()).ok();
-    device(folder) != folder.parent().and_then(device)
+    folder.exists() && device(folder) != folder.parent().and_then(device)
 }
 
 fn umount(folder: &Path, options: &[&str]) -> bool {

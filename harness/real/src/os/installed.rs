@@ -9,8 +9,12 @@ const SERVERS: &str = "/usr/sbin";
 
 /// Where the program of this name is.
 pub fn find(program: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders = std::env::split_paths(&path).chain([SERVERS.into()]);
+    find_in(program, &std::env::var_os("PATH").unwrap_or_default())
+}
+
+/// As [`find`], with this value of `PATH`.
+pub fn find_in(program: &str, path: &OsStr) -> Option<PathBuf> {
+    let folders = std::env::split_paths(path).chain([SERVERS.into()]);
     folders.map(|folder| folder.join(program)).find(|file| file.is_file())
 }
 

@@ -1,9 +1,9 @@
 //! A process of a run. It does not start before the guard knows it: until then it is this program,
 //! which waits for a line and ends if the command is dead.
 
-use crate::guard::Guard;
-use crate::identity::Identity;
-use crate::spawn::subprocess;
+use crate::os::guard::Guard;
+use crate::os::identity::Identity;
+use crate::os::spawn::subprocess;
 use std::ffi::OsString;
 use std::fs::OpenOptions;
 use std::io::{self, Write};
@@ -59,10 +59,15 @@ impl Process {
     ///
     /// # Errors
     /// How it has ended, if it has failed.
-    pub async fn finish(mut self) -> Result<(), String> {
+    pub async fn finish(self) -> Result<(), String> {
         while !self.has_ended() {
             sleep(Duration::from_millis(1)).await;
         }
+        self.wait()
+    }
+
+    /// As [`Process::finish`], but blocks the thread.
+    pub fn wait(mut self) -> Result<(), String> {
         match self.child.wait() {
             Ok(status) if status.success() => Ok(()),
             _ => Err(self.end()),

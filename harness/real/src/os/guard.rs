@@ -3,17 +3,22 @@
 //! it kills the processes that still run, unmounts their disk and removes the folder. That is the
 //! end of every run; if the command is killed, or interrupted, it is the same.
 
-use crate::identity::Identity;
-use crate::mount::unmount_soon;
-use crate::spawn::subprocess;
+use crate::os::identity::Identity;
+use crate::os::mount::unmount_soon;
+use crate::os::spawn::subprocess;
+use std::fs::Permissions;
 use std::io::{self, BufRead, BufReader, Write};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Stdio};
+use std::time::Duration;
 
 pub const PART: &str = "real-guard";
 
 /// The engine has its data in this part of the folder, which may be a disk of its own.
 pub const DATA: &str = "engine";
+
+const REMOVAL_RETRIES: u32 = 50;
 
 /// The guard of a run, as the run sees it.
 pub struct Guard {
@@ -67,7 +72,29 @@ pub fn main() -> io::Result<()> {
     let _ = writeln!(io::stdout(), "{}", folder.display());
     guard(io::stdin().lock());
     unmount_soon(&folder.join(DATA));
+    remove_folder(&folder)
+}
+
+/// Removes a folder, even if a server has made some of its subfolders read-only.
+pub fn remove_folder(folder: &Path) -> io::Result<()> {
+    for _ in 0..REMOVAL_RETRIES {
+        if std::fs::remove_dir_all(folder).is_ok() || !folder.exists() {
+            return Ok(());
+        }
+        make_writable(folder);
+        // A process that is being killed may still create files.
+        std::thread::sleep(Duration::from_millis(20));
+    }
     std::fs::remove_dir_all(folder)
+}
+
+fn make_writable(folder: &Path) {
+    let _ = std::fs::set_permissions(folder, Permissions::from_mode(0o700));
+    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            make_writable(&entry.path());
+        }
+    }
 }
 
 fn new_folder() -> io::Result<PathBuf> {

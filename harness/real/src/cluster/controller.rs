@@ -1,0 +1,184 @@
+//! The controller is process 1 of the sandbox. It builds the cluster, takes it through the phases
+//! of a run, and writes the result. When it exits, the kernel kills all nodes and clients.
+
+use super::client::Client;
+use super::exchange::{self, Request, Response};
+use super::network::Network;
+use super::node::Node;
+use super::run::{ClientSlot, Progress, Run};
+use super::switch::Switch;
+use super::sync::{Lock, exit_on_panic, in_parallel};
+use super::topology::{Topology, client_name, node_address};
+use super::{faults, fence, finish, load, mounts, schedule, startup, supervisor};
+use crate::os::delays::Delays;
+use crate::throughput::most_per_s;
+use aftermath_core::check::{Generator, Operation, Tenure};
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::hosts::{Computer, Struck};
+use aftermath_core::workload::{self, Recorded, WorkloadPlan};
+use std::io;
+use std::sync::Arc;
+use std::thread::{self, available_parallelism};
+use std::time::Instant;
+
+pub const PART: &str = "cluster-controller";
+
+pub fn main() -> io::Result<()> {
+    // Anywhere else, it would change the machine's mounts and network.
+    if std::process::id() != 1 {
+        return Err(io::Error::other("only aftermath itself can start a controller"));
+    }
+    exit_on_panic();
+    thread::spawn(|| {
+        // The pipe closes when the parent dies.
+        let _ = io::copy(&mut io::stdin(), &mut io::sink());
+        std::process::exit(1);
+    });
+    mounts::prepare_sandbox()?;
+    let Request::Run(spec, plan) = exchange::read_request()? else {
+        let network = Network::start(Switch::new(vec![0], 0));
+        return network.plug(0, node_address(0)).map(drop).map_err(no_network);
+    };
+    // The threads of a run are never joined: they end with the process.
+    let run: &'static Run = Box::leak(Box::new(build(&spec, *plan)?));
+    let listener = fence::listen()?;
+    let delays = Arc::new(Delays::default());
+    let (runtime, timer) =
+        (tokio::runtime::Builder::new_current_thread().enable_time().build()?, Arc::clone(&delays));
+    let begun = Instant::now();
+    thread::spawn(move || fence::serve(run, &listener));
+    thread::spawn(|| supervisor::supervise(run));
+    thread::spawn(move || {
+        runtime.block_on(async {
+            run.load_start.wait();
+            timer.measure().await
+        })
+    });
+    thread::spawn(move || run.ending.set(execute(run, begun).err()));
+    let impossible = run.ending.wait().clone();
+    let busy = begun.elapsed();
+    let mut recorded = collect(run, &delays);
+    // Records name no path of the machine.
+    let here = format!("{}/", spec.folder.display());
+    recorded.impossible = impossible.map(|why| why.replace(&here, "$HERE/"));
+    exchange::write_response(Response { recorded, busy })
+}
+
+fn no_network(error: io::Error) -> io::Error {
+    io::Error::other(if error.kind() == io::ErrorKind::Unsupported {
+        "the kernel has no veth links; run `sudo modprobe veth`".to_string()
+    } else {
+        format!("cannot create a network namespace with a veth pair: {error}")
+    })
+}
+
+fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
+    let topology = Topology::new(spec, plan.seed);
+    topology.create_files(spec, fence::PART)?;
+    let network = Network::start(Switch::new(topology.sides(), plan.seed));
+    // Most of the time is spent waiting for the kernel.
+    let nodes =
+        in_parallel(topology.nodes, |(host, role)| Node::new(host, role, Arc::clone(&network)));
+    let clients = in_parallel(topology.clients, |(host, node)| {
+        let (namespace, log) = (network.plug(host.number, host.address)?, host.log.clone());
+        Ok(ClientSlot { client: Lock::new(Client::new(host, namespace)), node, log })
+    });
+    let nodes: Vec<Node> = nodes.into_iter().collect::<io::Result<_>>().map_err(no_network)?;
+    let clients: Vec<_> = clients.into_iter().collect::<io::Result<_>>().map_err(no_network)?;
+    let recorded = Recorded {
+        nodes: nodes.iter().map(|node| node.name().to_string()).collect(),
+        clients: (0..clients.len())
+            .map(|client| workload::Client { name: client_name(client), is_affected: false })
+            .collect(),
+        faults: (plan.faults.iter())
+            .map(|fault| Struck { place: faults::planned_place(&fault.place), ..Struck::default() })
+            .collect(),
+        ..Recorded::default()
+    };
+    let workload = &plan.workload;
+    let generator = Generator::new(workload.model, plan.seed, workload.reads, workload.keys);
+    Ok(Run {
+        plan,
+        network,
+        nodes,
+        clients,
+        leaders: Default::default(),
+        workload: Lock::new(Progress { generator, history: Vec::new() }),
+        recorded: Lock::new(recorded),
+        load_start: Default::default(),
+        is_load_over: Default::default(),
+        cpu_before_load_ns: Default::default(),
+        ending: Default::default(),
+    })
+}
+
+fn execute(run: &'static Run, begun: Instant) -> Result<(), String> {
+    startup::start_nodes(run)?;
+    for node in &run.nodes {
+        if let Some(probe) = &node.role.leads {
+            thread::spawn(move || {
+                run.leaders
+                    .watch(node, probe, || run.report(node, "did not answer its leader probe"))
+            });
+        }
+    }
+    startup::wait_for_leader(run)?;
+    startup::warm_up(run)?;
+    run.recorded.lock().startup_ns = begun.elapsed().as_nanos() as u64;
+    run.cpu_before_load_ns.get_or_init(|| cpu_ns(run));
+    run.sample_peer_bytes();
+    load::start_clock(run);
+    thread::scope(|scope| {
+        for client in 0..run.clients.len() {
+            scope.spawn(move || load::drive(run, client).map_err(|why| run.abort(why)));
+        }
+        schedule::inject_all(run)
+    })?;
+    finish::finish(run)
+}
+
+fn cpu_ns(run: &Run) -> u64 {
+    run.nodes.iter().map(Node::cpu_ns).sum()
+}
+
+fn collect(run: &Run, delays: &Delays) -> Recorded {
+    let mut recorded = run.recorded.lock().clone();
+    recorded.history = run.workload.lock().history.clone();
+    recorded.leaders = run.candidates().next().map(|_| tenures(run));
+    recorded.length_ns = run.now_ns();
+    recorded.computer = Some(Computer {
+        engine: format!("a cluster of {}", recorded.nodes.join(", ")),
+        cores: available_parallelism().map_or(1, |cores| cores.get() as u32),
+        late_ns: delays.longest(),
+        cpu_ns: run
+            .cpu_before_load_ns
+            .get()
+            .map_or(0, |before| cpu_ns(run).saturating_sub(*before)),
+        outputs_per_s: peak_per_s(&recorded.history),
+    });
+    let nodes = run.nodes.iter().map(|node| (node.name().to_string(), &node.host.log));
+    let clients = run.clients.iter().enumerate().map(|(n, slot)| (client_name(n), &slot.log));
+    recorded.logs =
+        nodes.chain(clients).map(|(host, log)| (format!("{host}.log"), log.contents())).collect();
+    recorded
+}
+
+fn tenures(run: &Run) -> Vec<Tenure> {
+    let Some(start) = run.load_start.get() else { return Vec::new() };
+    (run.leaders.terms().iter())
+        .filter(|term| term.until >= *start)
+        .map(|term| Tenure {
+            node: run.nodes[term.node].name().to_string(),
+            from_ns: run.ns(term.from),
+            until_ns: run.ns(term.until),
+        })
+        .collect()
+}
+
+/// The most operations that succeeded within one second.
+fn peak_per_s(history: &[Operation]) -> u64 {
+    let mut times: Vec<u64> =
+        history.iter().filter(|op| op.is_ok()).map(|op| op.completed_ns).collect();
+    times.sort_unstable();
+    most_per_s(&times)
+}

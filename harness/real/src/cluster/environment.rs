@@ -1,0 +1,86 @@
+//! The environment variables of all commands, and the user's files that they name.
+
+use super::layout;
+use aftermath_core::cluster::ClusterSpec;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+pub type Variables = BTreeMap<String, String>;
+
+/// The folder next to a scenario that has the programs which were installed for it.
+const TOOLS: &str = ".tools/bin";
+const DEFAULT_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
+const SBIN: &str = "/usr/local/sbin:/usr/sbin:/sbin";
+
+/// Variables that point to folders and services of the machine that hosts cannot reach.
+const REMOVED: &[&str] = &[
+    "DBUS_SESSION_BUS_ADDRESS",
+    "NOTIFY_SOCKET",
+    "OLDPWD",
+    "PWD",
+    "SSH_AUTH_SOCK",
+    "TEMP",
+    "TMP",
+    "TMPDIR",
+    "XDG_RUNTIME_DIR",
+];
+
+/// The variables that all hosts have in common.
+pub fn common(spec: &ClusterSpec, seed: u64) -> Variables {
+    let here =
+        if needs_alias(spec) { layout::inside(layout::HERE).into() } else { spec.folder.clone() };
+    let nodes: Vec<String> = spec.nodes().map(|(name, _)| name).collect();
+    let mut variables = inherited();
+    variables.extend(spec.vars.clone());
+    let own = [
+        ("AFTERMATH", layout::inside(layout::PROGRAM)),
+        ("HERE", here.display().to_string()),
+        ("NODES", nodes.join(" ")),
+        ("PATH", format!("{}:{}", path(spec, &here), layout::inside(layout::BIN))),
+        ("RUN", layout::inside(layout::SHARED)),
+        ("SEED", seed.to_string()),
+    ];
+    variables.extend(own.map(|(name, value)| (name.to_string(), value)));
+    variables
+}
+
+/// Whether the scenario's folder is one of which each host has its own, such as /tmp.
+pub fn needs_alias(spec: &ClusterSpec) -> bool {
+    layout::FRESH.iter().any(|folder| spec.folder == Path::new(folder))
+}
+
+/// The folders in which commands find programs, if the scenario is in the folder `here`.
+pub fn path(spec: &ClusterSpec, here: &Path) -> String {
+    let user = spec.vars.get("PATH").cloned().or_else(|| std::env::var("PATH").ok());
+    format!("{}:{}:{SBIN}", here.join(TOOLS).display(), user.as_deref().unwrap_or(DEFAULT_PATH))
+}
+
+fn inherited() -> Variables {
+    std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+        .filter(|(name, _)| {
+            !REMOVED.contains(&name.as_str()) && !name.to_ascii_lowercase().ends_with("_proxy")
+        })
+        .collect()
+}
+
+/// The user's files and folders that hosts need, and that their fresh folders would hide.
+pub fn kept_paths(spec: &ClusterSpec) -> BTreeSet<PathBuf> {
+    let mut variables = inherited();
+    variables.retain(|name, _| ["PATH", "HOME", "PREFIX"].iter().any(|end| name.ends_with(end)));
+    let values = variables.values().chain(spec.vars.values()).chain(spec.needs.keys());
+    let named = values.flat_map(|value| value.split(':')).map(PathBuf::from);
+    let paths = named.chain([spec.folder.clone(), spec.folder.join(TOOLS)]);
+    let paths = paths.filter(|path| path.is_absolute() && (path.is_dir() || path.is_file()));
+    let with_targets = paths.flat_map(|path| [path.canonicalize().ok(), Some(path)]).flatten();
+    let kept: BTreeSet<PathBuf> = with_targets.filter_map(|path| part_to_keep(&path)).collect();
+    let is_outermost = |path: &&PathBuf| !path.ancestors().skip(1).any(|up| kept.contains(up));
+    kept.iter().filter(is_outermost).cloned().collect()
+}
+
+fn part_to_keep(path: &Path) -> Option<PathBuf> {
+    let fresh = layout::FRESH.iter().find(|folder| path.starts_with(folder))?;
+    let first = path.strip_prefix(fresh).ok()?.iter().next()?;
+    // Programs need the folders next to their own, but those in /run have the machine's sockets.
+    Some(if *fresh == "/run" { path.to_path_buf() } else { Path::new(fresh).join(first) })
+}

@@ -1,0 +1,50 @@
+//! The files through which aftermath and the controller of a run talk. They are in the folder of
+//! the run, which is the controller's working directory.
+
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use serde::{Deserialize, Serialize};
+use std::path::Path;
+use std::time::Duration;
+use std::{fs, io};
+
+const REQUEST: &str = "request.json";
+const RESPONSE: &str = "response.json";
+
+#[derive(Serialize, Deserialize)]
+pub enum Request {
+    /// Only try whether this machine allows the namespaces.
+    Probe,
+    Run(Box<ClusterSpec>, Box<WorkloadPlan>),
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Response {
+    pub recorded: Recorded,
+    /// The time from the start of the nodes until the end of the run.
+    pub busy: Duration,
+}
+
+pub fn write_request(folder: &Path, request: &Request) -> io::Result<()> {
+    fs::write(folder.join(REQUEST), serde_json::to_vec(request)?)
+}
+
+pub fn read_request() -> io::Result<Request> {
+    Ok(serde_json::from_slice(&fs::read(REQUEST)?)?)
+}
+
+/// Logs get files of their own, because JSON is slow for bytes.
+pub fn write_response(mut response: Response) -> io::Result<()> {
+    for (name, contents) in &mut response.recorded.logs {
+        fs::write(name, std::mem::take(contents))?;
+    }
+    fs::write(RESPONSE, serde_json::to_vec(&response)?)
+}
+
+pub fn read_response(folder: &Path) -> io::Result<Response> {
+    let mut response: Response = serde_json::from_slice(&fs::read(folder.join(RESPONSE))?)?;
+    for (name, contents) in &mut response.recorded.logs {
+        *contents = fs::read(folder.join(name))?;
+    }
+    Ok(response)
+}

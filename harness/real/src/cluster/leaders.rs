@@ -1,0 +1,115 @@
+//! Who leads when. A thread for each node runs its leader probe about ten times a second.
+
+use super::instance::Instance;
+use super::node::Node;
+use super::protocol::{Exit, ScriptResult};
+use super::sync::{Lock, sleep_until};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+const PERIOD: Duration = Duration::from_millis(100);
+
+/// A time in which all probes of a node succeeded: from the end of the first to the start of the
+/// last.
+#[derive(Clone, Copy)]
+pub struct Term {
+    pub node: usize,
+    pub from: Instant,
+    pub until: Instant,
+}
+
+#[derive(Default)]
+pub struct Leaders(Lock<State>);
+
+#[derive(Default)]
+struct State {
+    terms: Vec<Term>,
+    /// The last probe of each node.
+    latest: BTreeMap<usize, Reading>,
+}
+
+struct Reading {
+    instance: Arc<Instance>,
+    resumes: u64,
+    started: Instant,
+    result: ScriptResult,
+    /// The index of its term, if the node leads.
+    term: Option<usize>,
+    /// When it began to lead. A leader that wakes from a pause starts a term, but is no new leader.
+    leads_since: Option<Instant>,
+}
+
+impl Leaders {
+    /// Probes a node for the rest of the run. Calls `on_timeout` when it stops answering although
+    /// it is not paused: it may then lead unobserved.
+    pub fn watch(&self, node: &Node, probe: &str, on_timeout: impl Fn()) -> ! {
+        let mut previous = Exit::SUCCESS;
+        loop {
+            let started = Instant::now();
+            if let Some(instance) = node.running().filter(|instance| instance.has_started()) {
+                let result = instance.probe(probe);
+                if result.exit == Exit::TimedOut && previous != result.exit && !instance.is_paused()
+                {
+                    on_timeout();
+                }
+                previous = result.exit;
+                self.record(node.host.number, instance, started, result);
+            }
+            sleep_until(started + PERIOD);
+        }
+    }
+
+    fn record(&self, node: usize, instance: Arc<Instance>, started: Instant, result: ScriptResult) {
+        let (now, resumes) = (Instant::now(), instance.resumes());
+        let mut state = self.0.lock();
+        let previous =
+            state.latest.get(&node).filter(|last| Arc::ptr_eq(&last.instance, &instance));
+        let since = previous.and_then(|last| last.leads_since);
+        let leads_since = match result.exit {
+            Exit::SUCCESS => since.or(Some(now)),
+            Exit::TimedOut => since,
+            _ => None,
+        };
+        // A probe that waited for the end of a pause says nothing about the time in between.
+        let continued = previous.filter(|last| last.resumes == resumes).and_then(|last| last.term);
+        let term = (result.exit == Exit::SUCCESS).then(|| match continued {
+            Some(term) => {
+                state.terms[term].until = started;
+                term
+            }
+            None => {
+                state.terms.push(Term { node, from: now, until: now });
+                state.terms.len() - 1
+            }
+        });
+        state
+            .latest
+            .insert(node, Reading { instance, resumes, started, result, term, leads_since });
+    }
+
+    /// The running nodes whose last probe succeeded. The one that began to lead last comes last.
+    pub fn current(&self) -> Vec<usize> {
+        let state = self.0.lock();
+        let running = state.latest.iter().filter(|(_, last)| last.instance.end().is_none());
+        let mut leaders: Vec<(Instant, usize)> = running
+            .filter_map(|(node, last)| Some((last.term.and(last.leads_since)?, *node)))
+            .collect();
+        leaders.sort();
+        leaders.into_iter().map(|(_, node)| node).collect()
+    }
+
+    /// Whether a probe of this node has finished that started after this time.
+    pub fn is_probed_since(&self, node: usize, time: Instant) -> bool {
+        self.0.lock().latest.get(&node).is_some_and(|last| last.started >= time)
+    }
+
+    pub fn last_result(&self, node: usize) -> Option<ScriptResult> {
+        self.0.lock().latest.get(&node).map(|last| last.result.clone())
+    }
+
+    /// In the order of their start.
+    pub fn terms(&self) -> Vec<Term> {
+        self.0.lock().terms.clone()
+    }
+}

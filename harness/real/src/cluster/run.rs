@@ -1,0 +1,87 @@
+//! The state that the threads of a run share.
+
+use super::client::Client;
+use super::leaders::Leaders;
+use super::log::Log;
+use super::network::Network;
+use super::node::Node;
+use super::sync::Lock;
+use aftermath_core::check::{Generator, Operation};
+use aftermath_core::workload::{Event, Recorded, WorkloadPlan};
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+pub struct Run {
+    pub plan: WorkloadPlan,
+    pub network: Arc<Network>,
+    pub nodes: Vec<Node>,
+    pub clients: Vec<ClientSlot>,
+    pub leaders: Leaders,
+    pub workload: Lock<Progress>,
+    /// The result so far, without the history and the leaders.
+    pub recorded: Lock<Recorded>,
+    /// Time 0, once the load has started.
+    pub load_start: OnceLock<Instant>,
+    pub is_load_over: AtomicBool,
+    pub cpu_before_load_ns: OnceLock<u64>,
+    /// The first reason why the run cannot go on; `None` if it has finished.
+    pub ending: OnceLock<Option<String>>,
+}
+
+pub struct ClientSlot {
+    pub client: Lock<Client>,
+    /// The number of its node.
+    pub node: usize,
+    pub log: Log,
+}
+
+pub struct Progress {
+    pub generator: Generator,
+    /// In the order of invocation.
+    pub history: Vec<Operation>,
+}
+
+impl Run {
+    /// A time on the clock of the plan, which stands at 0 until the load starts.
+    pub fn ns(&self, time: Instant) -> u64 {
+        self.load_start.get().map_or(0, |start| time.duration_since(*start).as_nanos() as u64)
+    }
+
+    pub fn now_ns(&self) -> u64 {
+        self.ns(Instant::now())
+    }
+
+    /// The inverse of [`Run::ns`].
+    pub fn instant(&self, ns: u64) -> Instant {
+        *self.load_start.wait() + Duration::from_nanos(ns)
+    }
+
+    /// Records something that has just happened to a node.
+    pub fn report(&self, node: &Node, what: &str) {
+        let mut recorded = self.recorded.lock();
+        let (node, what) = (node.name().to_string(), what.to_string());
+        recorded.events.push(Event { at_ns: self.now_ns(), node, what });
+    }
+
+    /// Ends the run without a verdict.
+    pub fn abort(&self, why: String) {
+        let _ = self.ending.set(Some(why));
+    }
+
+    /// The longest time that a node may take to get ready.
+    pub fn ready_within(&self) -> Duration {
+        self.nodes.iter().map(Node::ready_within).max().unwrap_or_default()
+    }
+
+    /// The nodes that have a leader probe.
+    pub fn candidates(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| node.role.leads.is_some())
+    }
+
+    pub fn sample_peer_bytes(&self) {
+        let mut recorded = self.recorded.lock();
+        let bytes = self.network.with_switch(|switch| switch.peer_bytes());
+        recorded.peer_bytes.push((self.now_ns(), bytes));
+    }
+}

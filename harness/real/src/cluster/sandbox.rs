@@ -1,0 +1,88 @@
+//! The sandbox of a run: new user, network, PID and mount namespaces, with no link to the outside.
+//! The guard removes it, with its folder, however aftermath ends.
+
+use super::exchange::{self, Request, Response};
+use super::{controller, user};
+use crate::os::guard::Guard;
+use crate::os::process::Process;
+use crate::os::spawn::subprocess;
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use nix::sched::CloneFlags;
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use std::io;
+use std::process::Stdio;
+use std::time::Instant;
+
+pub const PART: &str = "cluster-sandbox";
+
+const LOG: &str = "sandbox.txt";
+
+/// The soft limit on open files, if the hard limit allows it.
+const OPEN_FILES: u64 = 65_536;
+
+/// Starts the errors of a sandbox that the machine does not allow.
+const CANNOT: &str = "cannot ";
+
+const REMEDIES: &str = "
+  Ubuntu 24.04 and later: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+  other systems: user.max_user_namespaces and user.max_net_namespaces must be above 0, and \
+kernel.unprivileged_userns_clone must be 1 where it exists
+  in a container: allow `unshare` and `mount`, such as with `docker run --security-opt \
+seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined`";
+
+/// Tries whether this machine allows sandboxes.
+///
+/// # Errors
+/// Returns why it does not, with the remedies.
+pub fn probe() -> Result<(), String> {
+    launch(&Request::Probe).map(drop)
+}
+
+/// Makes one run.
+pub fn run(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Recorded, String> {
+    let begun = Instant::now();
+    let guard = launch(&Request::Run(Box::new(spec.clone()), Box::new(plan.clone())))?;
+    let response = exchange::read_response(guard.folder());
+    let Response { recorded, busy } =
+        response.map_err(|error| format!("cannot read the result of the run: {error}"))?;
+    drop(guard);
+    Ok(Recorded { harness_ns: begun.elapsed().saturating_sub(busy).as_nanos() as u64, ..recorded })
+}
+
+/// Runs a sandbox to its end, and returns the guard of its folder.
+fn launch(request: &Request) -> Result<Guard, String> {
+    let cannot_start = |error| format!("cannot start the sandbox of the run: {error}");
+    let mut guard = Guard::start(&std::env::temp_dir()).map_err(cannot_start)?;
+    exchange::write_request(guard.folder(), request).map_err(cannot_start)?;
+    let mut command = subprocess(PART);
+    command.current_dir(guard.folder());
+    let log = guard.folder().join(LOG);
+    let Err(end) = Process::start(&command, &log, &mut guard).map_err(cannot_start)?.wait() else {
+        return Ok(guard);
+    };
+    let output = std::fs::read_to_string(log).unwrap_or_default();
+    match output.lines().next() {
+        Some(why) if matches!(request, Request::Probe) && why.starts_with(CANNOT) => Err(format!(
+            "clusters need user namespaces, which are restricted on this machine ({why}). To \
+             allow them:{REMEDIES}"
+        )),
+        _ => Err(format!("the sandbox of the run failed ({end})")),
+    }
+}
+
+/// Creates the namespaces, and starts the controller as their first process.
+pub fn main() -> io::Result<()> {
+    // Each host costs the controller some files, and servers want many.
+    let (_, most_files) = getrlimit(Resource::RLIMIT_NOFILE)?;
+    setrlimit(Resource::RLIMIT_NOFILE, most_files.min(OPEN_FILES), most_files)?;
+    let others = CloneFlags::CLONE_NEWNET | CloneFlags::CLONE_NEWPID | CloneFlags::CLONE_NEWNS;
+    user::enter_namespace(0, others)?;
+    let mut controller = subprocess(controller::PART).stdin(Stdio::piped()).spawn()?;
+    // `wait` would close it, which tells the controller that this process has died.
+    let _lifeline = controller.stdin.take();
+    match controller.wait()?.code() {
+        Some(code) => std::process::exit(code),
+        None => Err(io::Error::other("the controller was killed")),
+    }
+}

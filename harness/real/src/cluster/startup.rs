@@ -1,0 +1,152 @@
+//! From the start of the nodes until the load can start.
+
+use super::load;
+use super::node::Node;
+use super::protocol::{Exit, ScriptResult};
+use super::run::Run;
+use super::sync::{in_parallel, poll_until, sleep_until};
+use aftermath_core::check::Outcome;
+use std::time::{Duration, Instant};
+
+const RETRY: Duration = Duration::from_millis(50);
+const WARM_UP_RETRY: Duration = Duration::from_millis(100);
+
+/// A probe may run a program that `start` has yet to create, but not for longer than this.
+const MISSING_FOR: Duration = Duration::from_secs(2);
+
+/// The longest wait for the first greeting of a client.
+const GREETS_WITHIN: Duration = Duration::from_secs(20);
+
+/// Starts the nodes, waits until they are ready, and runs `setup`.
+pub fn start_nodes(run: &Run) -> Result<(), String> {
+    for node in &run.nodes {
+        node.start().map_err(|error| format!("cannot start {}: {error}", node.name()))?;
+    }
+    in_parallel(&run.nodes, |node| {
+        if let Err(probe) = wait_until_ready(node, Instant::now() + node.ready_within()) {
+            // The other nodes may be waiting for this one.
+            run.abort(not_ready(node, probe));
+        }
+    });
+    run.nodes.iter().try_for_each(set_up)
+}
+
+/// Waits until a node is ready, or is down for good.
+///
+/// # Errors
+/// Returns the result of the last probe, if there was one.
+pub fn wait_until_ready(node: &Node, deadline: Instant) -> Result<(), Option<ScriptResult>> {
+    let (begun, mut last) = (Instant::now(), None);
+    while node.is_expected_up() {
+        let Err(probe) = node.check_ready() else { break };
+        let is_missing = probe.as_ref().is_some_and(|probe| probe.exit.is_missing_program());
+        let pause = if probe.is_some() { RETRY } else { RETRY / 10 };
+        last = probe.or(last);
+        if Instant::now() >= deadline || is_missing && begun.elapsed() > MISSING_FOR {
+            return Err(last);
+        }
+        std::thread::sleep(pause);
+    }
+    Ok(())
+}
+
+fn not_ready(node: &Node, probe: Option<ScriptResult>) -> String {
+    let (name, within, log) = (node.name(), node.ready_within(), node.host.log_ending());
+    match probe {
+        Some(ScriptResult { exit, errors }) if exit.is_missing_program() => {
+            format!("`ready` of the node {name} {exit}{errors}")
+        }
+        Some(ScriptResult { exit, errors }) => format!(
+            "the node {name} was not ready within {within:?} (`ready_within`); {log}\n  \
+             `ready` {exit}{errors}"
+        ),
+        None => format!("the node {name} did not start within {within:?} (`ready_within`); {log}"),
+    }
+}
+
+fn set_up(node: &Node) -> Result<(), String> {
+    let Some(setup) = &node.role.setup else { return Ok(()) };
+    let exit = node.running().map_or(Exit::NodeDown, |up| up.run(setup, node.ready_within()));
+    if exit == Exit::SUCCESS {
+        return Ok(());
+    }
+    let limit = format!(" after {:?} (`ready_within`)", node.ready_within());
+    let limit = if exit == Exit::TimedOut { limit.as_str() } else { "" };
+    Err(format!(
+        "`setup` of the node {} {exit}{limit}; {}",
+        node.name(),
+        node.host.settled_log_ending()
+    ))
+}
+
+/// Waits until exactly one node leads, if any has a leader probe.
+pub fn wait_for_leader(run: &Run) -> Result<(), String> {
+    let Some(first) = run.candidates().next() else { return Ok(()) };
+    let begun = Instant::now();
+    let results = || {
+        run.candidates().filter_map(|node| Some((node, run.leaders.last_result(node.host.number)?)))
+    };
+    let missing = || results().find(|(_, result)| result.exit.is_missing_program());
+    poll_until(begun + run.ready_within(), || {
+        let is_known = results().count() == run.candidates().count();
+        let is_hopeless = begun.elapsed() > MISSING_FOR && missing().is_some();
+        (is_known && run.leaders.current().len() == 1 || is_hopeless).then_some(())
+    });
+    let mut leaders: Vec<&str> =
+        run.leaders.current().iter().map(|n| run.nodes[*n].name()).collect();
+    leaders.sort_unstable();
+    let within = run.ready_within();
+    match (leaders.as_slice(), missing().or_else(|| results().next())) {
+        ([_], _) => Ok(()),
+        ([], Some((node, ScriptResult { exit, errors }))) if exit.is_missing_program() => {
+            Err(format!("`leads` of the node {} {exit}{errors}", node.name()))
+        }
+        ([], probe) => {
+            let probe = probe.map(|(node, ScriptResult { exit, errors })| {
+                format!("\n  `leads` of {} {exit}{errors}", node.name())
+            });
+            Err(format!(
+                "no node became the leader within {within:?} (`ready_within`); {}{}",
+                first.host.log_ending(),
+                probe.unwrap_or_default()
+            ))
+        }
+        _ => Err(format!(
+            "`leads` still succeeded on several nodes ({}) after {within:?}, before any fault; it \
+             must fail on followers",
+            leaders.join(", ")
+        )),
+    }
+}
+
+/// Starts the clients, and writes with one after the other until a write is acknowledged.
+pub fn warm_up(run: &Run) -> Result<(), String> {
+    let within = run.ready_within();
+    in_parallel(&run.clients, |slot| slot.client.lock().connect(within.min(GREETS_WITHIN)))
+        .into_iter()
+        .collect::<Result<(), String>>()?;
+    let deadline = Instant::now() + within;
+    let leader = run.leaders.current().pop();
+    let first = run.clients.iter().position(|slot| Some(slot.node) == leader).unwrap_or(0);
+    for client in (0..run.clients.len()).cycle().skip(first) {
+        let begun = Instant::now();
+        let call = run.workload.lock().generator.next_write(client as u64);
+        let (operation, _) = load::perform(run, client, call)?;
+        let (what, error) = match &operation.outcome {
+            Outcome::Ok(_) => break,
+            Outcome::Fail(error) => ("failed", error),
+            Outcome::Unknown(error) => ("had an unknown outcome", error),
+        };
+        if Instant::now() >= deadline {
+            let client = run.clients[client].client.lock();
+            return Err(format!(
+                "no write was acknowledged within {within:?} (`ready_within`), before any fault; \
+                 the last `{}` {what}: {error}; {}",
+                operation.call.f,
+                client.host.settled_log_ending()
+            ));
+        }
+        sleep_until(begun + WARM_UP_RETRY);
+    }
+    Ok(())
+}

@@ -1,0 +1,44 @@
+//! Notices nodes that exit by themselves, and restarts those whose role has `restart`.
+
+use super::node::Node;
+use super::protocol::{End, Exit};
+use super::run::Run;
+use aftermath_core::hosts::HostEnd;
+use std::time::Duration;
+
+const PERIOD: Duration = Duration::from_millis(10);
+
+pub fn supervise(run: &Run) -> ! {
+    loop {
+        for node in &run.nodes {
+            match node.supervise() {
+                Ok(Some(end)) => report(run, node, &end),
+                Ok(None) => {}
+                Err(error) => run.abort(format!("cannot restart {}: {error}", node.name())),
+            }
+        }
+        std::thread::sleep(PERIOD);
+    }
+}
+
+fn report(run: &Run, node: &Node, end: &End) {
+    let name = node.name().to_string();
+    node.host.log.note(&end.to_string());
+    let (has_load, restarts) = (run.load_start.get().is_some(), node.role.restart_ns.is_some());
+    let is_bad_setup = match end {
+        End::Start(exit) => exit.is_missing_program() || !(has_load || restarts),
+        End::Prepare(_) | End::Broken(_) => true,
+    };
+    if is_bad_setup {
+        let hint = match end {
+            End::Start(Exit::SUCCESS) => "; `start` must stay in the foreground",
+            _ => "",
+        };
+        run.abort(format!("the node {name} {end}{hint}; {}", node.host.log_ending()));
+    } else if has_load && restarts {
+        run.report(node, &format!("{end} and was restarted"));
+    } else if has_load {
+        let ended = HostEnd { at: run.now_ns(), host: name, why: end.to_string() };
+        run.recorded.lock().ended.push(ended);
+    }
+}

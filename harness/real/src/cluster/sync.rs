@@ -1,0 +1,53 @@
+//! Locks and waiting, for processes that exit when one of their threads panics.
+
+use std::sync::{Mutex, MutexGuard};
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+/// A mutex that is never seen poisoned.
+#[derive(Default)]
+pub struct Lock<T>(Mutex<T>);
+
+impl<T> Lock<T> {
+    pub fn new(value: T) -> Lock<T> {
+        Lock(Mutex::new(value))
+    }
+
+    pub fn lock(&self) -> MutexGuard<'_, T> {
+        self.0.lock().expect("a panic ends the process")
+    }
+}
+
+/// Makes a panic in any thread end the process, so that no other thread waits for it.
+pub fn exit_on_panic() {
+    std::panic::set_hook(Box::new(|panic| {
+        eprintln!("{}", panic.to_string().replace('\n', " "));
+        std::process::exit(101);
+    }));
+}
+
+pub fn sleep_until(time: Instant) {
+    sleep(time.duration_since(Instant::now()));
+}
+
+/// Polls until there is a value or the deadline has passed.
+pub fn poll_until<T>(deadline: Instant, mut poll: impl FnMut() -> Option<T>) -> Option<T> {
+    loop {
+        let value = poll();
+        if value.is_some() || Instant::now() >= deadline {
+            return value;
+        }
+        sleep(Duration::from_millis(5));
+    }
+}
+
+/// Does something for each item, in a thread each, and returns the results in order.
+pub fn in_parallel<T: Send, R: Send>(
+    items: impl IntoIterator<Item = T>,
+    work: impl Fn(T) -> R + Sync,
+) -> Vec<R> {
+    std::thread::scope(|scope| {
+        let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(|| work(item))).collect();
+        threads.into_iter().map(|thread| thread.join().expect("no panic")).collect()
+    })
+}

@@ -1,0 +1,110 @@
+//! What can be checked about a cluster and its plan without a run.
+
+use super::{environment, layout, topology};
+use crate::os::installed::find_in;
+use aftermath_core::cluster::{ClusterSpec, FOLLOWER, HOSTS_MAX, LEADER, OTHERS};
+use aftermath_core::faults::Effect;
+use aftermath_core::hosts::{Capabilities, Feature, HostAt, HostFault, HostPlace};
+use aftermath_core::workload::WorkloadPlan;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+pub fn validate(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<(), String> {
+    check_hosts(spec)?;
+    plan.faults.iter().try_for_each(|fault| check_fault(spec, fault))?;
+    check_needs(spec)?;
+    check_private(spec)
+}
+
+fn check_hosts(spec: &ClusterSpec) -> Result<(), String> {
+    let nodes: u64 = spec.roles.iter().map(|role| u64::from(role.count)).sum();
+    let counts =
+        [spec.roles.first().map_or(0, |role| role.count.into()), nodes, spec.client.count.into()];
+    if counts.iter().any(|count| !(1..=HOSTS_MAX.into()).contains(count)) {
+        return Err(format!(
+            "a cluster has 1 to {HOSTS_MAX} nodes and as many clients; change `count`"
+        ));
+    }
+    let clients = (0..spec.client.count as usize).map(topology::client_name);
+    let mut names = BTreeSet::new();
+    match spec.nodes().map(|(name, _)| name).chain(clients).find(|name| !names.insert(name.clone()))
+    {
+        Some(name) => Err(format!(
+            "two hosts are called {name}; rename the role (clients are called c1, c2, ...)"
+        )),
+        None => Ok(()),
+    }
+}
+
+fn check_fault(spec: &ClusterSpec, fault: &HostFault) -> Result<(), String> {
+    let feature = Feature::fault(&fault.settings);
+    let at_mark = matches!(fault.at, HostAt::Mark { .. }).then_some(Feature::AtMark);
+    for feature in [feature].into_iter().chain(at_mark) {
+        Capabilities::CLUSTERS.require(feature).map_err(|error| error.to_string())?;
+    }
+    let is_link = matches!(fault.settings.effect(), Effect::Link(_));
+    let names: Vec<&String> = match &fault.place {
+        HostPlace::Host(name) | HostPlace::Marked(name) if !is_link => vec![name],
+        HostPlace::Link { from, to, .. } if is_link => from.iter().chain(to).collect(),
+        _ if is_link => {
+            return Err(format!("`{}` needs `between`, or `from` and `to`", feature.name()));
+        }
+        _ => return Err(format!("`{}` needs `node`", feature.name())),
+    };
+    names.into_iter().try_for_each(|name| check_name(spec, name, is_link))
+}
+
+fn check_name(spec: &ClusterSpec, name: &str, is_link: bool) -> Result<(), String> {
+    if [LEADER, FOLLOWER].contains(&name) {
+        let has_probe = spec.roles.iter().any(|role| role.leads.is_some());
+        let error =
+            format!("a fault targets `{name}`, but no role has a leader probe; add `leads`");
+        return if has_probe { Ok(()) } else { Err(error) };
+    }
+    if is_link && name == OTHERS
+        || spec.nodes().any(|(node, role)| node == name || role.name == name)
+    {
+        return Ok(());
+    }
+    let nodes: Vec<String> = spec.nodes().map(|(node, _)| node).collect();
+    Err(format!(
+        "a fault targets `{name}`, which is no node or role; the nodes are {}",
+        nodes.join(", ")
+    ))
+}
+
+fn check_needs(spec: &ClusterSpec) -> Result<(), String> {
+    let path = environment::path(spec, &spec.folder);
+    let is_installed = |name: &str| {
+        if name.contains('/') {
+            spec.folder.join(name).exists()
+        } else {
+            find_in(name, path.as_ref()).is_some()
+        }
+    };
+    let missing: Vec<String> = (spec.needs.iter())
+        .filter(|(name, _)| !is_installed(name))
+        .map(|(name, remedy)| format!("`{name}` is not installed: {remedy}"))
+        .collect();
+    if missing.is_empty() { Ok(()) } else { Err(missing.join("\n")) }
+}
+
+fn check_private(spec: &ClusterSpec) -> Result<(), String> {
+    for folder in spec.roles.iter().flat_map(|role| &role.private) {
+        let path = Path::new(folder);
+        let is_plain = path.is_absolute() && !path.iter().any(|part| part == "..");
+        if !is_plain || Path::new(layout::ROOT).starts_with(path) || path.starts_with(layout::ROOT)
+        {
+            return Err(format!(
+                "`private` cannot have {folder}; name the absolute path of a data folder"
+            ));
+        }
+        if !path.is_dir() && !layout::FRESH.iter().any(|fresh| path.starts_with(fresh)) {
+            return Err(format!(
+                "the `private` folder {folder} does not exist on this machine; create it, or name \
+                 a parent that exists"
+            ));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,16 @@
+//! Process supervision and other services of the operating system, for engines and clusters.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `spawn.rs` | starts this program as a subprocess |
+//! | `process.rs`, `identity.rs`, `guard.rs`, `mount.rs` | cleanup of the run's own processes |
+//! | `installed.rs` | finds installed programs |
+//! | `delays.rs` | measures how busy the machine is |
+
+pub mod delays;
+pub mod guard;
+pub mod identity;
+pub mod installed;
+pub mod mount;
+pub mod process;
+pub mod spawn;
