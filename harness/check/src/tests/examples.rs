@@ -165,8 +165,8 @@ fn registers_and_strings() {
     expect(Model::CasRegister, Rules::default(), &cases);
     let cases = [
         (r#"get; get = ""; append "a" & append "b"; get = "ba""#, "valid"),
-        (r#"append "a"; append "b"; get = "ba""#, "not-linearizable 1 [0, 2]"),
-        (r#"append "a"; get = "aa""#, "not-linearizable 1 [1]"),
+        (r#"append "a"; append "b"; get = "ba""#, "not-linearizable 1 [1, 2]"),
+        (r#"append "a"; get = "aa""#, "not-linearizable 1 [0, 1]"),
         (r#"put "a"; get = 1"#, "undecided: get() returned 1"),
     ];
     expect(Model::Kv, Rules::default(), &cases);
