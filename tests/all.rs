@@ -11,6 +11,8 @@ mod capabilities;
 mod check;
 mod cli;
 mod cli_page;
+#[cfg(all(feature = "real", target_os = "linux"))]
+mod clusters;
 mod compare;
 mod dependencies;
 mod determinism;
@@ -61,4 +63,6 @@ mod sweep;
 mod symbols;
 mod tidy;
 mod verdicts;
+#[cfg(unix)]
+mod workloads;
 mod worlds;
