@@ -13,7 +13,7 @@ pub use crate::words::history::{
     operation, witness_meaning,
 };
 use crate::words::history::{counted, main_guarantees};
-use crate::words::{self, capital, distinct, in_unit, list, plural, time};
+use crate::words::{self, capital, distinct, in_unit, list, plural};
 use serde::Serialize;
 use std::fmt;
 
@@ -158,6 +158,7 @@ pub fn cell(row: &Row, quantity: Quantity) -> String {
     let spread = &row[quantity];
     let total = spread.total as f64 + spread.beyond as f64 * spread.beyond_bound as f64;
     let mean = total / (spread.n + spread.beyond).max(1) as f64;
+    let mean = if quantity.unit() == Unit::Count && mean >= 10.0 { mean.round() } else { mean };
     match (spread.n, spread.beyond) {
         (0, 0) => "-".to_owned(),
         (_, 0) => in_unit(quantity.unit(), mean),
@@ -257,24 +258,32 @@ fn ending_of(row: &Row) -> &'static str {
 
 /// Notes without which the numbers of a row would mislead. A note may have several lines.
 pub fn notes(row: &Row) -> Vec<String> {
+    notes_on_results(row).into_iter().chain(busy_note(std::slice::from_ref(row))).collect()
+}
+
+/// The note on runs whose times are unreliable, if these rows have any.
+pub(crate) fn busy_note(rows: &[Row]) -> Option<String> {
+    let busy: u64 = rows.iter().map(|row| row.untimed).sum();
+    let runs = plural(rows.iter().map(|row| row.runs).sum(), "run");
+    (busy > 0).then(|| format!("the machine was too busy to measure times in {busy} of {runs}"))
+}
+
+/// The notes of a row without [`busy_note`].
+pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
     let Some(runs) = &row.history else { return Vec::new() };
     let mut notes = Vec::new();
     let (down, slow) = (&row[Quantity::Stopped], &row[Quantity::ThroughputRecovery]);
     let down_again = &row[Quantity::DowntimeAfterHealing];
-    let hint = "to measure it, heal the fault with `for` or raise `workload.after`";
+    let hint = "to measure it, raise `workload.after` or heal the fault with `for`";
     if down.beyond + down_again.beyond > 0 {
         let count = of_runs(down.beyond.max(down_again.beyond), row);
         notes.push(format!("the load ended during the downtime in {count}; {hint}"));
     } else if slow.beyond > 0 {
         notes.push(format!(
-            "throughput had not recovered when the load ended in {}, after at least {}; {hint}",
-            of_runs(slow.beyond, row),
-            time(slow.beyond_bound as f64)
+            "throughput had not recovered by the end of the load in {}; raise `workload.after`, \
+             or lower `workload.steady` if a node and its client stay off",
+            of_runs(slow.beyond, row)
         ));
-    }
-    if row.untimed > 0 {
-        let count = of_runs(row.untimed, row);
-        notes.push(format!("the machine was too busy to measure times in {count}"));
     }
     if row.is_real() && runs.anomalies.iter().any(|own| own.kind == kind::LOST && !own.allowed) {
         let waits_in_full = row.setting.iter().flat_map(|setting| setting.values().flatten());

@@ -49,7 +49,6 @@ pub fn in_full(record: &Record, own: &History) -> String {
     }
     let allowed = own.anomalies.iter().filter(|anomaly| anomaly.allowed);
     lines.extend(allowed.map(|anomaly| (4, format!("allowed: {}", anomaly.text))));
-    lines.extend(own.folder.iter().map(|folder| (2, format!("history and logs: {folder}"))));
     let length = time(record.length_ns as f64);
     let end = if record.run.world == REAL {
         format!("real processes, {length}; the next run of this seed may end differently")

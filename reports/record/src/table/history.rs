@@ -3,7 +3,7 @@
 use super::{RED, paragraph, style};
 use crate::cells::failure_title;
 use crate::explain::explain;
-use crate::grid::{BOLD, Cell, Column, DIM, clean, layout, paint};
+use crate::grid::{BOLD, Cell, Column, DIM, clean, layout, paint, wrap};
 use crate::history_summary::{self as summary, is_broken_as_expected};
 use crate::record::{Record, Status};
 use crate::row::Row;
@@ -14,6 +14,8 @@ use std::path::Path;
 const WITNESS_MAX: usize = 12;
 /// The lines of one reason that are printed. A reason may end with the tail of a log.
 const REASON_LINES_MAX: usize = 25;
+/// The widths to try for the names of rows, the preferred one first.
+const NAME_WIDTHS: [usize; 5] = [usize::MAX, 30, 22, 17, 13];
 const YELLOW: &str = "1;33";
 
 /// The headline, the table and the notes of one scenario. Each case is a row.
@@ -27,19 +29,22 @@ pub fn scenario(rows: &[Row], folder: &Path, colour: bool) -> String {
     let (headline, details) = summary::headline(rows);
     text += &paragraph(&clean(&headline), 2, BOLD, colour);
     text.extend(details.map(|details| paragraph(&clean(&details), 2, "", colour)));
-    text += &format!("\n{}", table(rows, colour));
+    // A name that the layout wraps would tear the lines of its outcome apart.
+    let tables = NAME_WIDTHS.iter().map(|width| table(rows, *width, colour));
+    text += &format!("\n{}", tables.min_by_key(|own| own.lines().count()).unwrap_or_default());
     for row in rows {
-        for note in summary::notes(row) {
+        for note in summary::notes_on_results(row) {
             text += &lines(&format!("* {}: {note}", summary::name(row, rows)), 2, DIM, colour);
         }
         let inconclusive = row.history.as_ref().and_then(|runs| runs.inconclusive());
         let logs = inconclusive.and_then(|record| logs(record, folder));
         text.extend(logs.map(|path| format!("    history and logs: {path}\n")));
     }
+    text.extend(summary::busy_note(rows).map(|note| lines(&format!("* {note}"), 2, DIM, colour)));
     text
 }
 
-fn table(rows: &[Row], colour: bool) -> String {
+fn table(rows: &[Row], name_width: usize, colour: bool) -> String {
     let quantities = summary::columns(rows);
     let mut columns = vec![("case", Column::Text), ("outcome", Column::Text)];
     columns.extend(quantities.iter().map(|(_, title)| (*title, Column::Number)));
@@ -51,8 +56,10 @@ fn table(rows: &[Row], colour: bool) -> String {
         let fails = row.history.as_ref().is_some_and(|runs| runs.verdict == Some(Status::Broken));
         let verdict = format!("\u{a0}\u{a0}{}", summary::verdict(row));
         outcome.push(Cell { text: verdict, style: if fails { RED } else { "" } });
+        let name = wrap(&summary::name(row, rows), name_width);
+        outcome.resize(outcome.len().max(name.len()), Cell::default());
         for (nth, outcome) in outcome.into_iter().enumerate() {
-            let name = if nth == 0 { summary::name(row, rows) } else { String::new() };
+            let name = name.get(nth).cloned().unwrap_or_default();
             let mut cells = vec![Cell::from(name), outcome];
             cells.extend(quantities.iter().map(|(quantity, _)| match nth {
                 0 => Cell::from(summary::cell(row, *quantity)),

@@ -92,7 +92,6 @@ fn one_run_is_explained_with_its_timeline_and_witness() {
         "3.100 s  n2 leads, until 10.400 s",
         "8.100 s  n1 was fenced",
         "c1, 2.050 s to 2.054 s: add(61) → ok",
-        "history and logs: runs/store/async/0",
     ];
     assert_has(&text, &parts);
 }
@@ -113,4 +112,17 @@ fn a_quantity_that_a_run_lacks_is_not_zero() {
         assert_eq!(quantity.read(&held), None, "{quantity:?}");
     }
     assert_eq!(Quantity::Lost.read(&held).and_then(|lost| lost.exact()), Some(0));
+}
+
+#[test]
+fn a_long_name_continues_beside_the_outcome_and_a_busy_machine_is_noted_once() {
+    let names = ["short", "synchronous replication, disk of the leader lost"];
+    let mut records: Vec<Record> =
+        names.iter().flat_map(|name| [0, 1].map(|seed| sample::cluster("s", name, seed))).collect();
+    records.iter_mut().flat_map(|own| &mut own.computer).for_each(|own| own.late_ns = u64::MAX);
+    let text = render(&Report::of(&records, &[]), false);
+    let rows = text.lines().skip_while(|line| !line.contains("synchronous"));
+    assert!(rows.take(2).all(|line| line.contains("= no ")), "{text}");
+    assert_eq!(text.matches("too busy").count(), 1, "{text}");
+    assert_has(&text, &["in 4 of 4 runs"]);
 }
