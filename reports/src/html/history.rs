@@ -32,9 +32,6 @@ pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderErr
         .map(|(row, name)| context! { name => name.clone(), verdict => summary::verdict(row) })
         .collect();
     let lines = named().map(|(row, name)| line(report, row, name, &columns, place(row)));
-    let notes = named().flat_map(|(row, name)| {
-        summary::notes(row).into_iter().map(|note| context! { name => name.clone(), note })
-    });
     let cases = pictured.iter().map(|own| case(report, own, rows));
     let listed = (LISTED_MAX / rows.len()).max(1);
     Ok(context! {
@@ -49,7 +46,7 @@ pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderErr
         lines => lines.collect::<Vec<_>>(),
         several => rows.iter().any(|row| row.runs > 1),
         has_bound => rows.iter().any(|row| summary::confidence(row).is_some()),
-        notes => notes.collect::<Vec<_>>(),
+        notes => notes(named()),
         downtimes => scenes::downtimes(rows).as_ref().map(svg).transpose()?,
         cases => cases.collect::<Result<Vec<_>, _>>()?,
         left_out => rows.len() - pictured.len(),
@@ -60,6 +57,20 @@ pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderErr
 
 fn svg(scene: &Scene) -> Result<Value, RenderError> {
     svg_for_page(scene).map(Value::from_safe_string)
+}
+
+/// Each distinct note once, with the names of the cases that have it.
+fn notes<'a>(named: impl Iterator<Item = (&'a Row, &'a String)>) -> Vec<Value> {
+    let mut notes: Vec<(String, Vec<&str>)> = Vec::new();
+    for (row, name) in named {
+        for note in summary::notes(row) {
+            match notes.iter_mut().find(|(known, _)| *known == note) {
+                Some((_, names)) => names.push(name),
+                None => notes.push((note, vec![name])),
+            }
+        }
+    }
+    notes.into_iter().map(|(note, names)| context! { name => names.join("; "), note }).collect()
 }
 
 /// A row of the table. `place` is the position of its figures among those of the scenario.

@@ -28,6 +28,9 @@ pub(super) fn downtime(shown: &[&Row], all: &[Row]) -> Option<Scene> {
     if let Some(row) = shown.iter().find(|row| (listed(row).len() as u64) < row.runs) {
         text += &format!(" The first {} of a case are shown.", listed(row).len());
     }
+    if shown.iter().any(|row| row.untimed > 0) {
+        text += " The machine was busy in some runs, so their times are unreliable.";
+    }
     if shown.len() < all.len() {
         text += &format!(" {} not shown.", plural((all.len() - shown.len()) as u64, "more case"));
     }

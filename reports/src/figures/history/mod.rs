@@ -7,7 +7,7 @@ mod timeline;
 mod witness;
 
 use crate::history_summary::{self, witness_meaning};
-use crate::record::{Record, Status};
+use crate::record::{Computer, Record, Status};
 use crate::scene::Scene;
 use crate::summary::{LINES_MAX, Row};
 use crate::words::{self, capital, seed_name};
@@ -48,7 +48,10 @@ fn case<'a>(row: &'a Row, rows: &[Row]) -> Option<CaseScenes<'a>> {
     let timeline = has_operations.then(|| {
         let downtime = history_summary::duration(history.downtime);
         let downtime = downtime.map_or_else(String::new, |time| format!("; downtime {time}"));
-        let text = format!("{}{downtime}.", capital(&words::happened(record)));
+        let mut text = format!("{}{downtime}.", capital(&words::happened(record)));
+        if record.computer.as_ref().is_some_and(Computer::is_busy) {
+            text += " The machine was busy, so times are unreliable.";
+        }
         timeline::timeline(record, history, &title, &text)
     });
     let proven = history.violations().filter(|anomaly| !anomaly.witness.is_empty());

@@ -176,3 +176,24 @@ fn a_large_campaign_has_figures_of_its_worst_cases_only() {
     assert_eq!(texts(&figures[LINES_MAX])[0], "s: case 99, seed 0");
     assert!(texts(&figures[0]).contains(&"case 99"));
 }
+
+#[test]
+fn an_operation_from_before_time_0_does_not_stretch_the_latency_scale() {
+    let mut record = sample::cluster("s", "c", 0);
+    history(&mut record).intervals[0].p50_ns = 1;
+    assert!(texts(&legible(&[record])[0]).contains(&"Latency of successful operations, ms"));
+}
+
+#[test]
+fn figures_say_when_the_machine_was_busy() {
+    let mut records = [0, 1].map(|seed| sample::cluster("s", "c", seed));
+    let warned = |records: &[Record]| -> Vec<bool> {
+        legible(records).iter().map(|figure| figure.scene.about.contains("was busy")).collect()
+    };
+    assert_eq!(warned(&records), [false, false]);
+    records
+        .iter_mut()
+        .flat_map(|record| &mut record.computer)
+        .for_each(|own| own.late_ns = 50 * MS);
+    assert_eq!(warned(&records), [true, true]);
+}

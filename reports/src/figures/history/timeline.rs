@@ -18,6 +18,9 @@ const THROUGHPUT: i32 = 120;
 const LATENCY: i32 = 84;
 /// The space above a panel, for its title.
 const GAP: i32 = 32;
+/// Shorter latencies are drawn at the bottom of the scale instead of stretching it. Operations from
+/// before time 0 have them, because their times are clamped.
+const LATENCY_MIN_NS: u64 = 1_000;
 const FAULT_ROW: i32 = 24;
 /// The most rows of fault labels. Faults without a label are still shaded.
 const FAULT_ROWS_MAX: usize = 5;
@@ -144,7 +147,10 @@ fn throughput(scene: &mut Scene, clock: &Clock, history: &History, area: Rect) {
 /// The median and the largest latency. The lines break where no operation succeeded.
 fn latency(scene: &mut Scene, clock: &Clock, history: &History, area: Rect) {
     let served = history.intervals.iter().filter(|interval| interval.ok > 0);
-    let values: Vec<f64> = served.flat_map(|i| [i.p50_ns, i.max_ns]).map(ms).collect();
+    let measured: Vec<u64> = served.flat_map(|own| [own.p50_ns, own.max_ns]).collect();
+    let floor = measured.iter().copied().filter(|ns| *ns >= LATENCY_MIN_NS).min().unwrap_or(0);
+    let ms = |ns: u64| ns.max(floor) as f64 / 1e6;
+    let values: Vec<f64> = measured.into_iter().map(ms).collect();
     let panel = Panel { area, x: clock.axis.clone(), y: Axis::from_zero(&values) };
     panel.draw(scene, false);
     let title = format!("Latency of successful operations, ms{}", panel.y.remark());
@@ -170,10 +176,6 @@ fn steps(
     let mut points: Vec<_> = ends.collect();
     points.dedup();
     points
-}
-
-fn ms(ns: u64) -> f64 {
-    ns as f64 / 1e6
 }
 
 fn legend(record: &Record, history: &History, lanes: &Lanes) -> Vec<LegendEntry<'static>> {

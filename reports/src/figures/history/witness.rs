@@ -163,11 +163,19 @@ fn rows(operations: &[Operation], client: &str, scale: &Scale) -> Vec<Vec<Bar>> 
 /// Labels the instants that have room, and dashes the steps in which nothing is in flight.
 fn time_axis(scene: &mut Scene, scale: &Scale, operations: &[Operation], y: i32) {
     let is_fine = scale.0.windows(2).any(|pair| pair[0].0 / 1_000_000 == pair[1].0 / 1_000_000);
-    let decimals = if is_fine { 6 } else { 3 };
+    // Cut off, not rounded, so that the times equal those in the text of the witness.
+    let seconds = |ns: u64| {
+        let (whole, micros) = (ns / 1_000_000_000, ns / 1_000 % 1_000_000);
+        if is_fine {
+            format!("{whole}.{micros:06}")
+        } else {
+            format!("{whole}.{:03}", micros / 1_000)
+        }
+    };
     scene.text((EDGE, y + 18), "time, s", SMALL, SOFT, Anchor::Start);
     let mut free = EDGE + font::width("time, s", SMALL) + 8;
     for (ns, x) in &scale.0 {
-        let text = format!("{:.decimals$}", *ns as f64 / 1e9);
+        let text = seconds(*ns);
         let half = font::width(&text, SMALL) / 2 + 1;
         if x - half >= free && x + half <= WIDTH {
             scene.text((*x, y + 18), &text, SMALL, SOFT, Anchor::Middle);
@@ -182,7 +190,7 @@ fn time_axis(scene: &mut Scene, scale: &Scale, operations: &[Operation], y: i32)
         }
         scene.dashed((left, y), (right, y), 3, SOFT);
         let text = format!("{} later", words::time((until - from) as f64));
-        let label = font::width(&format!("{:.decimals$}", until as f64 / 1e9), SMALL);
+        let label = font::width(&seconds(until), SMALL);
         if font::width(&text, SMALL) + label + 20 <= right - left {
             scene.text(((left + right) / 2, y + 18), &text, SMALL, INK, Anchor::Middle);
         }
