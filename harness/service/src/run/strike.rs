@@ -99,11 +99,11 @@ impl World<'_> {
                 self.wire.cut(self.now, number, &mut self.faults);
                 self.break_connections(number, told);
             }
-            (Effect::Link(LinkEffect::Again { millionths, within_ns }), _) => {
-                // Below TCP nothing comes twice, so the client sends its inputs again.
-                if fault.hosts().iter().any(|host| self.machines[*host].role == Role::Source) {
-                    self.log.lock().again = Some(Again { millionths, within_ns, inputs: 0 });
-                }
+            // Below TCP nothing comes twice, so the client sends its inputs again.
+            (Effect::Link(LinkEffect::Again { millionths, within_ns }), _)
+                if fault.hosts().iter().any(|host| self.machines[*host].role == Role::Source) =>
+            {
+                self.log.lock().again = Some(Again { millionths, within_ns, inputs: 0 });
             }
             _ => {}
         }
