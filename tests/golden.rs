@@ -170,3 +170,17 @@ fn an_expected_loss_that_does_not_happen_fails_and_so_does_a_formula_without_tol
     assert!(broken.contains(&"mean recovery.r3"), "{broken:?}");
     assert_eq!(outcome.cases[0].status, Status::Broken);
 }
+
+#[test]
+fn a_run_that_only_misses_a_bound_is_not_broken_as_expected() {
+    let verdict = |plant: &str, bound: &str| {
+        let path = "scenarios/planted/delta-skipped.toml";
+        let expect = format!("{plant}\nexpect = {{ status = \"broken\", {bound} }}");
+        let text = text_of(path).replace("plant = \"delta-skipped\"", &expect);
+        campaign(&parse(&text.replace("0..5", "0..1"), path)).cases[0].status
+    };
+    let plant = "plant = \"delta-skipped\"";
+    assert_eq!(verdict(plant, "wrong = { min = 1 }"), Status::Held);
+    assert_eq!(verdict(plant, "wrong = 0"), Status::Broken);
+    assert_eq!(verdict("", "wrong = { min = 1 }"), Status::Broken);
+}

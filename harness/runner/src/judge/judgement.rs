@@ -79,7 +79,7 @@ impl Expected {
             return false;
         }
         // A run that misses a bound is broken too, but not in the way that `status` asks for.
-        if record.history.is_some() && record.checks.iter().any(|check| !check.held) {
+        if record.checks.iter().any(|check| !check.held) {
             return false;
         }
         match self.status {
