@@ -10,13 +10,10 @@ use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, Input, NoRun, Output
 use aftermath_core::{Options, Program};
 use std::marker::PhantomData;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
-/// A report traces some of the first runs by repeating them, and a real run would differ the second
-/// time. So this many results are cached.
-const REMEMBERED: usize = 500;
-
-type Made = Vec<(HostsPlan, Result<Seen, NoRun>)>;
+/// The most reference runs that are kept.
+const REMEMBERED: usize = 1000;
 
 type Reference = Result<(Seen, Baseline), NoRun>;
 type References = Vec<(HostsPlan, Arc<OnceLock<Reference>>)>;
@@ -25,20 +22,13 @@ pub struct Runs<E> {
     options: Options,
     /// The consumer, if it is not our own.
     consumer: Option<Program>,
-    made: Mutex<Made>,
     references: Mutex<References>,
     engine: PhantomData<fn() -> E>,
 }
 
 impl<E: Engine> Runs<E> {
     pub fn new(options: Options, consumer: Option<Program>) -> Runs<E> {
-        Runs {
-            options,
-            consumer,
-            made: Mutex::default(),
-            references: Mutex::default(),
-            engine: PhantomData,
-        }
+        Runs { options, consumer, references: Mutex::default(), engine: PhantomData }
     }
 
     fn execute(&self, plan: &HostsPlan, baseline: Option<Baseline>) -> Reference {
@@ -53,8 +43,8 @@ impl<E: Engine> Runs<E> {
         let known = references.iter().find(|(known, _)| *known == plan);
         let reference = known.map(|(_, reference)| Arc::clone(reference)).unwrap_or_else(|| {
             // The first ones stay for the report, and the latest ones for runs in progress.
-            if references.len() >= 2 * REMEMBERED {
-                references.remove(REMEMBERED);
+            if references.len() >= REMEMBERED {
+                references.remove(REMEMBERED / 2);
             }
             let reference = Arc::default();
             references.push((plan.clone(), Arc::clone(&reference)));
@@ -63,8 +53,10 @@ impl<E: Engine> Runs<E> {
         drop(references);
         reference.get_or_init(|| self.execute(&plan, None)).clone()
     }
+}
 
-    fn run_anew(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+impl<E: Engine> Hosts for Runs<E> {
+    fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
         if self.consumer.is_none() {
             return Ok(self.execute(plan, Some(Baseline::default()))?.0);
         }
@@ -76,24 +68,6 @@ impl<E: Engine> Runs<E> {
                 values::unstable(&reference.outputs, &seen.outputs, &second.outputs);
         }
         Ok(seen)
-    }
-
-    fn made(&self) -> MutexGuard<'_, Made> {
-        self.made.lock().expect("no run panics with it")
-    }
-}
-
-impl<E: Engine> Hosts for Runs<E> {
-    fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
-        if let Some((_, seen)) = self.made().iter().find(|(known, _)| known == plan) {
-            return seen.clone();
-        }
-        let seen = self.run_anew(plan);
-        let mut made = self.made();
-        if made.len() < REMEMBERED {
-            made.push((plan.clone(), seen.clone()));
-        }
-        seen
     }
 
     fn is_real(&self) -> bool {
