@@ -19,6 +19,7 @@ pub const PART: &str = "real-guard";
 pub const DATA: &str = "engine";
 
 const REMOVAL_RETRIES: u32 = 50;
+const REMOVAL_THREADS: usize = 32;
 
 /// The guard of a run, as the run sees it.
 pub struct Guard {
@@ -78,22 +79,31 @@ pub fn main() -> io::Result<()> {
 /// Removes a folder, even if a server has made some of its subfolders read-only.
 pub fn remove_folder(folder: &Path) -> io::Result<()> {
     for _ in 0..REMOVAL_RETRIES {
+        let mut files = Vec::new();
+        unlock_and_list(folder, &mut files);
+        // A database has thousands of files, and removing each may wait for the disk.
+        std::thread::scope(|scope| {
+            for share in files.chunks(files.len().div_ceil(REMOVAL_THREADS).max(1)) {
+                scope.spawn(|| share.iter().for_each(|file| _ = std::fs::remove_file(file)));
+            }
+        });
         if std::fs::remove_dir_all(folder).is_ok() || !folder.exists() {
             return Ok(());
         }
-        make_writable(folder);
         // A process that is being killed may still create files.
         std::thread::sleep(Duration::from_millis(20));
     }
     std::fs::remove_dir_all(folder)
 }
 
-fn make_writable(folder: &Path) {
+/// Makes a folder and its subfolders writable, and lists their files. It follows no links.
+fn unlock_and_list(folder: &Path, files: &mut Vec<PathBuf>) {
+    if !folder.symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) {
+        return files.push(folder.to_path_buf());
+    }
     let _ = std::fs::set_permissions(folder, Permissions::from_mode(0o700));
     for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
-        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            make_writable(&entry.path());
-        }
+        unlock_and_list(&entry.path(), files);
     }
 }
 
@@ -123,6 +133,21 @@ fn guard(pipe: impl BufRead) {
 mod tests {
     use super::*;
     use std::process::Command;
+
+    #[test]
+    fn removal_enters_read_only_folders_and_follows_no_links() {
+        let top = new_folder().expect("there is a temporary folder");
+        let (removed, kept) = (top.join("removed"), top.join("kept"));
+        for folder in [&removed, &kept] {
+            std::fs::create_dir(folder).expect("it is new");
+            std::fs::write(folder.join("file"), "").expect("it is writable");
+        }
+        std::os::unix::fs::symlink(&kept, removed.join("link")).expect("it is writable");
+        std::fs::set_permissions(&removed, Permissions::from_mode(0o500)).expect("it is ours");
+        remove_folder(&removed).expect("it is ours");
+        assert!(!removed.exists() && kept.join("file").exists());
+        remove_folder(&top).expect("it is ours");
+    }
 
     #[test]
     fn it_kills_the_processes_that_it_was_told_and_no_other() {
