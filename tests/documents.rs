@@ -3,7 +3,6 @@
 
 use crate::support;
 use crate::support::{command, finish, root, text_of};
-use aftermath_harness::faults;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

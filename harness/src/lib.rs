@@ -9,8 +9,8 @@ pub mod cli;
 pub mod explore;
 
 pub use aftermath_core::{
-    EngineEntry, OptionDoc, OptionKind, Options, Program, Registry, ServiceEntry, faults, hosts,
-    seed, units,
+    EngineEntry, OptionDoc, OptionKind, Options, Program, Registry, ServiceEntry, check, cluster,
+    faults, hosts, seed, units, workload,
 };
 pub use aftermath_runner::{judge, plan, scenario, world};
 // The path under which programs written for release ab02119 import it.

@@ -4,6 +4,7 @@
 mod report;
 
 use aftermath_record::record::{CaseResult, Record, Status};
+use aftermath_record::story::ToldRun;
 use aftermath_record::summary::Report;
 use aftermath_record::table;
 use aftermath_runner::explore::campaign::Outcome;
@@ -16,6 +17,9 @@ pub struct Results {
     cases: Vec<CaseResult>,
     #[cfg_attr(not(feature = "full"), expect(dead_code, reason = "only reports need it"))]
     scenario: config::Scenario,
+    /// The timelines of real runs, which cannot be repeated for a report.
+    #[cfg_attr(not(feature = "full"), expect(dead_code, reason = "only reports need it"))]
+    stories: Vec<ToldRun>,
 }
 
 impl Results {
@@ -33,7 +37,7 @@ impl Results {
             let line = format!("AFTERMATH_SEED={} cargo test {test}", record.run.seed);
             record.replay = line.trim_end().to_string();
         }
-        Results { records, cases: outcome.cases, scenario }
+        Results { records, cases: outcome.cases, scenario, stories: outcome.stories }
     }
 
     /// One record for each run, in the order of cases, strategies and seeds.

@@ -62,12 +62,17 @@ Columns of the table:
   > x or *          some runs ended before the time was known; means are over the others
 Simulated rows are sorted by network overhead: the first is the cheapest, not the best.
 
+Under a [workload], runs are judged by their history instead. Each run of a cluster is written at
+once to runs/SCENARIO/CASE/SEED/ in --out, with its history and logs. If the first run of a case
+cannot be set up, the case gets no verdict and the exit code is 2.
+
 Examples:
   aftermath run scenarios/flights.toml --strategy passive-standby --seeds 0..200
   aftermath run scenarios/split-brain.toml                    with and without fencing
   aftermath run scenarios/planted/*.toml --out planted        finds planted bugs; exit code 1
   aftermath run scenarios/flights.toml --format json | jq .counts
   aftermath run scenarios/real/engines.toml --engine redis,nats
+  aftermath run scenarios/clusters/embedded.toml --case asynchronous --seeds 0
 
 Ctrl-C finishes the runs in progress and writes their records and report. A second Ctrl-C exits
 at once.
@@ -108,15 +113,17 @@ written.";
 /// Below `aftermath campaign --help`.
 pub const CAMPAIGN: &str = "\
 Finished runs are written to disk at once and are not kept in memory. After a kill, a time limit
-or Ctrl-C, the same command resumes in the same folder and produces the same bytes. A folder is
-rejected if it belongs to another campaign or another build, or if another process is using it.
+or Ctrl-C, the same command resumes in the same folder; simulations then produce the same bytes. A
+folder is rejected if it belongs to another campaign or another build, or if another process is
+using it.
 
 Files in the folder:
   records.jsonl    the plan, and one line per finished run; next to it, everything that `run`
                    writes: cases.jsonl, report.html, summary.csv, junit.xml and so on
   campaign.lock    locked by the running process; names the shard and the build
   failures/        the first three runs of each kind of failure with their traces, and a shrunk
-                   scenario for each of the first five kinds
+                   scenario for each of the first five kinds; real runs are neither traced nor shrunk
+  runs/            the record, history and logs of each run of a cluster
 
 `aftermath report` merges shards, in any order, into the records and numbers of the whole
 campaign; its figures may show other runs. A shard judges its runs, but no case as a whole. A

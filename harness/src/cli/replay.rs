@@ -121,13 +121,13 @@ fn workload(args: &ReplayArgs, subject: &WorkloadSubject, id: RunId) -> Result<E
     let _out = folder.as_ref().map(|_| Folder::of_report(&args.out)).transpose()?;
     let run = real.run(subject, id);
     check_real_runs(&real)?;
-    let run = run.expect("a run is missing only after an error");
+    let mut run = run.expect("a run is missing only after an error");
     let events = args.trace.as_ref().map(|range| harmless(&run.trace(range)));
-    let mut output = print(args, &run.record, &Story::default(), events);
-    if let Some(folder) = folder.filter(|_| args.format == Format::Human) {
-        output.print(&format!("\nhistory and logs: {}\n", folder.display()));
+    if let (Some(history), Format::Human) = (&mut run.record.history, args.format) {
+        // The record names the folder from `--out`, and the reader opens it from here.
+        history.folder = folder.map(|folder| folder.display().to_string());
     }
-    Ok(output.exit(exit(&run.record)))
+    Ok(print(args, &run.record, &Story::default(), events).exit(exit(&run.record)))
 }
 
 /// # Errors

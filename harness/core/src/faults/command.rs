@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 /// An operator's script runs inside the node; if it fails, the run is inconclusive.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
+#[schemars(extend("required" = ["run"]))]
 pub struct Command {
     /// The script, for `sh -e`.
     #[schemars(required, example = &"pg_ctl promote")]

@@ -106,7 +106,8 @@ impl<'a> Checker<'a> {
         }
         if least.is_some_and(|least| length < least) {
             let wrong = Mistake::new(format!("`{path}` needs at least one element"));
-            return Some(if is_required {
+            let is_element = path.ends_with(|c: char| c.is_ascii_digit());
+            return Some(if is_required || is_element {
                 wrong
             } else {
                 wrong.help("omit the key to use its default")

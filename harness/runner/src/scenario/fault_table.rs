@@ -390,6 +390,9 @@ impl JsonSchema for FaultConfig {
                 for (key, schema) in settings["properties"].as_object().into_iter().flatten() {
                     table["properties"][key] = schema.clone();
                 }
+                if let Some(required) = table["required"].as_array_mut() {
+                    required.extend(settings["required"].as_array().into_iter().flatten().cloned());
+                }
                 table
             });
             let mut properties = Map::new();

@@ -48,9 +48,8 @@ fn tidy(schema: &mut Value) {
                     schema.get("default").is_some_and(Value::is_null) && !may_be_null(schema)
                 };
                 let required: Vec<_> = keys.iter().filter(|(_, key)| must(key)).collect();
-                let required = required.into_iter().map(|(name, _)| Value::from(name.as_str()));
-                let listed = all.get("required").and_then(Value::as_array).cloned();
-                let required: Vec<Value> = listed.into_iter().flatten().chain(required).collect();
+                let required: Vec<Value> =
+                    required.into_iter().map(|(name, _)| Value::from(name.as_str())).collect();
                 if !required.is_empty() {
                     all.insert("required".into(), Value::Array(required));
                 }
