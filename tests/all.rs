@@ -11,6 +11,7 @@ mod capabilities;
 mod check;
 mod cli;
 mod cli_page;
+mod cluster_scenarios;
 #[cfg(all(feature = "real", target_os = "linux"))]
 mod clusters;
 mod compare;
