@@ -187,16 +187,15 @@ fn fault_table() -> String {
     let mut table = head(&["fault", "target and defaults"]);
     for (fault, effects) in faults::ALL.iter().zip(EFFECTS) {
         assert_eq!(fault.name, effects.fault);
-        let is_real = Capabilities::REAL_ENGINES.injects(fault.kind);
+        let is_real = Capabilities::REAL_ENGINES.injects(fault);
         assert_eq!(effects.real.is_some(), is_real, "{} on real engines", fault.name);
         let cluster = ON_CLUSTERS.iter().find(|(name, _)| *name == fault.name);
-        let is_of_clusters = Capabilities::CLUSTERS.injects(fault.kind);
+        let is_of_clusters = Capabilities::CLUSTERS.injects(fault);
         assert_eq!(cluster.is_some(), is_of_clusters, "{} on clusters", fault.name);
         let (real, cluster) = (effects.real.unwrap_or(NO), cluster.map_or(NO, |(_, text)| text));
         let texts = [effects.strategies, effects.services, "as services", real, cluster];
         let cells = Capabilities::BUILT_IN.iter().zip(texts);
-        let cells =
-            cells.map(|(backend, text)| if backend.injects(fault.kind) { text } else { NO });
+        let cells = cells.map(|(backend, text)| if backend.injects(fault) { text } else { NO });
         let first = [format!("`{}`", fault.name), settings(fault)];
         table += &row(first.into_iter().chain(cells.map(str::to_string)));
     }
@@ -325,7 +324,7 @@ fn unsupported_keys_are_rejected() {
 #[test]
 fn unsupported_faults_are_rejected() {
     for (backend, scenario) in engines() {
-        for fault in faults::ALL.iter().filter(|fault| !backend.injects(fault.kind)) {
+        for fault in faults::ALL.iter().filter(|fault| !backend.injects(fault)) {
             let target = match fault.place {
                 Place::Node => "node = \"engine\"",
                 Place::Link => "between = [\"engine\", \"consumer\"]",

@@ -165,17 +165,12 @@ pub enum FaultKind {
     /// A kill destroyed the version that a save was overwriting. The strategy is asked for its
     /// claim only after a replica has read the store and missed that version.
     StorageTear,
-    /// The process got SIGTERM, and SIGKILL after a grace period. Never injected into strategies.
-    ProcessStop,
-    /// An operator's script ran on the node. Never injected into strategies.
-    Command,
 }
 
 impl FaultKind {
     /// Whether the fault kills a process, which loses its memory.
     pub fn kills(self) -> bool {
-        use FaultKind::{MachineLoss, PowerLoss, ProcessCrash, ProcessStop};
-        matches!(self, ProcessCrash | MachineLoss | PowerLoss | ProcessStop)
+        matches!(self, FaultKind::ProcessCrash | FaultKind::MachineLoss | FaultKind::PowerLoss)
     }
 
     /// Whether the fault targets a storage device.

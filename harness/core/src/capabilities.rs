@@ -2,7 +2,6 @@
 //! declarations, and so do the support tables in docs/faults.md.
 
 use crate::faults::{self, Effect, FaultEntry, FaultSettings, Left, LinkEffect};
-use aftermath_systems::claim::FaultKind;
 
 /// What a backend can do. To declare your own, copy one of the constants and change its fields.
 #[derive(Clone, Copy, Debug)]
@@ -74,7 +73,8 @@ pub enum Feature {
     AtMark,
     /// `engine.consumer`.
     Consumer,
-    Fault(FaultKind, Effect),
+    /// A fault, by its name.
+    Fault(&'static str, Effect),
 }
 
 impl Feature {
@@ -91,7 +91,7 @@ impl Feature {
 
     /// A fault with these settings.
     pub fn fault(settings: &FaultSettings) -> Feature {
-        Feature::Fault(settings.kind(), settings.effect())
+        Feature::Fault(settings.entry().name, settings.effect())
     }
 
     /// Its name on the command line or in a scenario.
@@ -111,7 +111,7 @@ impl Feature {
             Feature::AtAddress => "at.incarnation",
             Feature::AtMark => "at.mark",
             Feature::Consumer => "engine.consumer",
-            Feature::Fault(kind, _) => faults::of(kind).name,
+            Feature::Fault(name, _) => name,
         }
     }
 }
@@ -203,14 +203,14 @@ impl Capabilities {
     }
 
     /// Whether the backend can inject this kind of fault, at least with some settings.
-    pub fn injects(&self, kind: FaultKind) -> bool {
-        let effect = (faults::of(kind).default)().effect();
+    pub fn injects(&self, fault: &FaultEntry) -> bool {
+        let effect = (fault.default)().effect();
         !matches!((self.fault_limit)(effect), Some(FaultLimit::Kind { .. }))
     }
 
     /// The kinds of fault that the backend can inject, in the order of [`faults::ALL`].
     pub fn faults(self) -> impl Iterator<Item = &'static FaultEntry> + Clone {
-        faults::ALL.iter().filter(move |entry| self.injects(entry.kind))
+        faults::ALL.iter().filter(move |entry| self.injects(entry))
     }
 
     /// Rejects a feature that the backend lacks.
@@ -427,6 +427,7 @@ fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use aftermath_systems::claim::FaultKind;
 
     fn error(backend: Capabilities, feature: Feature) -> String {
         backend.require(feature).expect_err("it is not supported").to_string()
@@ -457,9 +458,9 @@ mod tests {
     #[test]
     fn a_kind_that_needs_a_setting_counts_as_supported() {
         let without_port = Feature::fault(&(faults::of(FaultKind::HeartbeatLoss).default)());
-        assert!(Capabilities::SERVICES.injects(FaultKind::HeartbeatLoss));
+        assert!(Capabilities::SERVICES.injects(faults::of(FaultKind::HeartbeatLoss)));
         let message = error(Capabilities::SERVICES, without_port);
         assert!(message.starts_with("`heartbeat-loss` without `port` is not"), "{message}");
-        assert!(!Capabilities::SIMULATED_QUEUE.injects(FaultKind::HeartbeatLoss));
+        assert!(!Capabilities::SIMULATED_QUEUE.injects(faults::of(FaultKind::HeartbeatLoss)));
     }
 }

@@ -24,6 +24,8 @@ trait Fault: Default + JsonSchema {
 /// A registered kind of fault.
 pub struct FaultEntry {
     pub name: &'static str,
+    /// Its class in the claims of strategies. Users match on `FaultKind`, which therefore cannot
+    /// grow: a fault that strategies never see borrows a class, to say whether it kills.
     pub kind: FaultKind,
     pub place: Place,
     pub noun: &'static str,
@@ -34,7 +36,17 @@ pub struct FaultEntry {
     pub schema: fn(&mut SchemaGenerator) -> Schema,
 }
 
-macro_rules! faults { ($($file:ident::$Fault:ident)*) => {
+/// The class of a fault: that of its own name, unless its line gives one with `as`.
+macro_rules! kind {
+    ($Fault:ident) => {
+        FaultKind::$Fault
+    };
+    ($Fault:ident $Kind:ident) => {
+        FaultKind::$Kind
+    };
+}
+
+macro_rules! faults { ($($file:ident::$Fault:ident $(as $Kind:ident)?,)*) => {
     $(mod $file;)*
 
     /// A fault with its settings.
@@ -43,8 +55,14 @@ macro_rules! faults { ($($file:ident::$Fault:ident)*) => {
     pub enum FaultSettings { $($Fault($file::$Fault)),* }
 
     impl FaultSettings {
+        /// Its line in [`ALL`].
+        pub fn entry(&self) -> &'static FaultEntry {
+            let name = match self { $(FaultSettings::$Fault(_) => $file::$Fault::NAME),* };
+            ALL.iter().find(|entry| entry.name == name).expect("both come from one list")
+        }
+
         pub fn kind(&self) -> FaultKind {
-            match self { $(FaultSettings::$Fault(_) => FaultKind::$Fault),* }
+            match self { $(FaultSettings::$Fault(_) => kind!($Fault $($Kind)?)),* }
         }
 
         pub fn effect(&self) -> Effect {
@@ -54,7 +72,7 @@ macro_rules! faults { ($($file:ident::$Fault:ident)*) => {
 
     pub const ALL: &[FaultEntry] = &[$(FaultEntry {
         name: $file::$Fault::NAME,
-        kind: FaultKind::$Fault,
+        kind: kind!($Fault $($Kind)?),
         place: $file::$Fault::PLACE,
         noun: $file::$Fault::NOUN,
         default: || FaultSettings::$Fault(Default::default()),
@@ -64,25 +82,25 @@ macro_rules! faults { ($($file:ident::$Fault:ident)*) => {
 } }
 
 faults! {
-    process_crash::ProcessCrash
-    machine_loss::MachineLoss
-    power_loss::PowerLoss
-    pause::Pause
-    slow_node::SlowNode
-    partition::Partition
-    slow_link::SlowLink
-    message_loss::MessageLoss
-    heartbeat_loss::HeartbeatLoss
-    connection_reset::ConnectionReset
-    duplicate::Duplicate
-    reorder::Reorder
-    redelivery::Redelivery
-    storage_slow::StorageSlow
-    storage_refuse::StorageRefuse
-    storage_lose::StorageLose
-    storage_tear::StorageTear
-    process_stop::ProcessStop
-    command::Command
+    process_crash::ProcessCrash,
+    machine_loss::MachineLoss,
+    power_loss::PowerLoss,
+    pause::Pause,
+    slow_node::SlowNode,
+    partition::Partition,
+    slow_link::SlowLink,
+    message_loss::MessageLoss,
+    heartbeat_loss::HeartbeatLoss,
+    connection_reset::ConnectionReset,
+    duplicate::Duplicate,
+    reorder::Reorder,
+    redelivery::Redelivery,
+    storage_slow::StorageSlow,
+    storage_refuse::StorageRefuse,
+    storage_lose::StorageLose,
+    storage_tear::StorageTear,
+    process_stop::ProcessStop as ProcessCrash,
+    command::Command as SlowNode,
 }
 
 impl FaultSettings {
@@ -250,7 +268,7 @@ pub enum StorageEffect {
     Tear,
 }
 
-/// The entry of a kind.
+/// The entry of a kind of fault that strategies support.
 ///
 /// # Panics
 /// When the kind has no line in the list: our own bug.
@@ -265,7 +283,7 @@ mod tests {
 
     #[test]
     fn drawn_settings_do_something_and_not_always_the_same() {
-        for entry in ALL.iter().filter(|entry| entry.kind != FaultKind::Command) {
+        for entry in ALL.iter().filter(|entry| entry.name != "command") {
             let mut draw = Seed(1).stream("test");
             let drawn: Vec<_> = (0..100).map(|_| (entry.draw)(&mut draw)).collect();
             for settings in &drawn {

@@ -1,6 +1,5 @@
 //! The trace of a service: its faults, marks, answers, outputs and packets, one a line.
 
-use crate::faults::of;
 use crate::hosts::{HostsPlan, Output, PacketKind, Seen, Sent};
 use aftermath_record::words::plural;
 use aftermath_systems::protocol::Nanos;
@@ -19,7 +18,7 @@ fn faults(plan: &HostsPlan, run: &Seen) -> Vec<(Nanos, String)> {
     let mut events = Vec::new();
     for (fault, struck) in plan.faults.iter().zip(&run.faults) {
         let Some(at) = struck.at else { continue };
-        let name = format!("{} of {}", of(fault.settings.kind()).name, struck.place);
+        let name = format!("{} of {}", fault.settings.entry().name, struck.place);
         events.extend([(at, format!("{name} begins")), (struck.until, format!("{name} ends"))]);
     }
     events

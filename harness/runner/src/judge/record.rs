@@ -236,7 +236,11 @@ pub fn line_about(command: &str, (scenario, case): (&Scenario, AnyCase), id: Run
     let mut line =
         format!("{} {command} {}", scenario.registry.program(), path_word(&scenario.path));
     line += &scenario.engine.as_ref().map_or_else(String::new, |name| option("engine", name));
-    line += &format!("{}{}", option("case", case.name()), option("strategy", case.label()));
+    line += &option("case", case.name());
+    // A case of a cluster has one variant.
+    if !matches!(case, AnyCase::Service(case) if case.config.cluster.is_some()) {
+        line += &option("strategy", case.label());
+    }
     line += &format!(" --seed {}", id.seed);
     if let Some(stratum) = id.stratum {
         line += &format!(" --stratum {stratum}");

@@ -350,7 +350,7 @@ impl TryFrom<FaultKeys> for FaultConfig {
 
 impl From<FaultConfig> for FaultKeys {
     fn from(fault: FaultConfig) -> FaultKeys {
-        let entry = faults::of(fault.settings.kind());
+        let entry = fault.settings.entry();
         let table = |value: Value| match value {
             Value::Object(table) => table,
             _ => Map::new(),

@@ -3,7 +3,7 @@
 
 use super::config::{Pace, RunConfig};
 use super::diagnostic::Mistake;
-use crate::faults::{Effect, StorageEffect, of};
+use crate::faults::{Effect, StorageEffect};
 use crate::units::round_up;
 use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::{Nanos, SECOND};
@@ -77,7 +77,7 @@ fn waits(config: &RunConfig) -> Vec<(String, Nanos)> {
             Effect::Storage(StorageEffect::Slow { by_ns }) => by_ns,
             effect => effect.late_ns(),
         };
-        (format!("`fault.{number}.{}`", of(fault.kind()).name), late)
+        (format!("`fault.{number}.{}`", fault.settings.entry().name), late)
     });
     of_sections.into_iter().map(|(name, ns)| (name.to_string(), ns)).chain(of_faults).collect()
 }

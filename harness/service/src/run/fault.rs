@@ -3,7 +3,7 @@
 use super::machine::Role;
 use super::ms;
 use super::targets::Targets;
-use aftermath_core::faults::{self, Effect, LinkEffect, Place};
+use aftermath_core::faults::{Effect, LinkEffect, Place};
 use aftermath_core::hosts::{
     Capabilities, Feature, HostAt, HostFault, HostMark, HostPlace, Struck,
 };
@@ -36,7 +36,7 @@ impl Fault {
     /// # Errors
     /// When a service cannot have this fault, or its place is not in the system.
     pub(super) fn new(fault: &HostFault, targets: &Targets) -> Result<Fault, String> {
-        let (effect, entry) = (fault.settings.effect(), faults::of(fault.settings.kind()));
+        let (effect, entry) = (fault.settings.effect(), fault.settings.entry());
         let name = entry.name;
         let feature = Feature::fault(&fault.settings);
         Capabilities::SERVICES.require(feature).map_err(|error| error.to_string())?;

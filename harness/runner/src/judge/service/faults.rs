@@ -2,7 +2,6 @@
 
 use super::ServiceRun;
 use super::outputs::ServiceOutputs;
-use crate::faults::of;
 use crate::hosts::{HostFault, HostPlace, HostsPlan, Seen, Sent, Struck};
 use crate::judge::ledger::Ledger;
 use crate::judge::metrics::normal::NormalLag;
@@ -45,7 +44,7 @@ pub fn idle(plan: &HostsPlan, run: &Seen, faults: &[Fault]) -> Vec<String> {
     let struck = plan.faults.iter().zip(&run.faults);
     let mut late = struck.filter_map(|(fault, hit)| Some((fault, hit.at?)));
     let late = late.find(|(_, at)| *at > over_at(run)).map(|(fault, at)| {
-        let (over, name) = (seconds(over_at(run)), of(fault.settings.kind()).name);
+        let (over, name) = (seconds(over_at(run)), fault.settings.entry().name);
         format!(": the stream ended at {over}, and {name} was injected at {}", seconds(at))
     });
     let reason = format!("no fault had an effect{}", late.unwrap_or_default());
@@ -57,7 +56,7 @@ pub fn unreached(planned: &[HostFault], injected: &[Struck]) -> Vec<Unreached> {
     let planned = planned.iter().zip(injected);
     let missing = planned.filter(|(_, struck)| struck.at.is_none());
     let unreached = missing.map(|(fault, _)| Unreached {
-        kind: of(fault.settings.kind()).name.to_string(),
+        kind: fault.settings.entry().name.to_string(),
         node: place(&fault.place),
         point: awaited(fault).unwrap_or_else(|| NO_MARKED_HOST.to_string()),
     });
@@ -66,7 +65,7 @@ pub fn unreached(planned: &[HostFault], injected: &[Struck]) -> Vec<Unreached> {
 
 /// The record of a fault, without its recovery; `None` if it was never injected.
 pub fn injected(plan: &HostFault, hit: &Struck) -> Option<Fault> {
-    let entry = of(plan.settings.kind());
+    let entry = plan.settings.entry();
     Some(Fault {
         kind: entry.name.into(),
         node: hit.place.clone(),

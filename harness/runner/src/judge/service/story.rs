@@ -2,7 +2,6 @@
 
 use super::ServiceRun;
 use super::outputs::ServiceOutputs;
-use crate::faults::of;
 use crate::hosts::{HostFault, OUTSIDE, Packet, Seen, Struck};
 use crate::judge::story::surplus;
 use crate::units::round_up;
@@ -58,7 +57,7 @@ pub fn story(judged: &ServiceRun, record: &Record, stretch: Option<&Range<Nanos>
     let moment = |(at, plan, hit): &(Nanos, &HostFault, &Struck)| {
         let host = run.hosts.iter().position(|host| hit.place.split(' ').next() == Some(host))?;
         let lane = lane(run, host);
-        let noun = of(plan.settings.kind()).noun;
+        let noun = plan.settings.entry().noun;
         let what = What::Fault(noun.strip_prefix("a ").unwrap_or(noun).to_string());
         shown.contains(at).then(|| Moment { at: micros(*at), lane, what, to: None })
     };

@@ -14,7 +14,7 @@ use super::config::{FaultAt, FaultConfig};
 use super::diagnostic::Mistake;
 use super::settings::Settings;
 use super::swarm::Swarm;
-use crate::faults::{ALL, of};
+use crate::faults::ALL;
 use crate::hosts::{Capabilities, FaultLimit, Feature};
 use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::{Nanos, SECOND};
@@ -58,7 +58,7 @@ pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, O
                 format!("conflicting faults: `{target}` already has a fault at that time");
             let help = format!(
                 "the other is `{}` at {at}; end it earlier with `for`, or name another machine",
-                of(other.kind()).name
+                other.settings.entry().name
             );
             settings.key_error(&path, Mistake::new(message).help(help));
         }
@@ -75,7 +75,7 @@ fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<F
     let entry = ALL.iter().find(|fault| {
         settings.get(&format!("{path}.{}", fault.name)).is_some_and(Value::is_object)
     });
-    let place = entry.filter(|fault| Capabilities::STRATEGIES.injects(fault.kind));
+    let place = entry.filter(|fault| Capabilities::STRATEGIES.injects(fault));
     let place = place.and_then(|fault| {
         place::read(settings, &format!("{path}.{}", fault.name), fault.place, context)
     });

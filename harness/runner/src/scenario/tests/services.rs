@@ -57,9 +57,7 @@ fn a_backend_that_only_says_that_it_is_real_gets_the_capabilities_of_real_proces
         let own = Nothing { is_real }.capabilities();
         assert_eq!([own.deterministic, own.virtual_time], [!is_real; 2]);
         assert_eq!([own.supervises, own.custom_consumer], [is_real; 2]);
-        assert!(
-            crate::hosts::Capabilities::STRATEGIES.faults().all(|fault| own.injects(fault.kind))
-        );
+        assert!(crate::hosts::Capabilities::STRATEGIES.faults().all(|fault| own.injects(fault)));
     }
 }
 
