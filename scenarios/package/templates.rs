@@ -53,4 +53,16 @@ const ALL: &[Template] = &[
         command: "aftermath run consumer.toml",
         next_step: "Then edit consumer.py, or set `consumer` in consumer.toml to your own command.",
     },
+    #[cfg(all(feature = "real", target_os = "linux"))]
+    Template {
+        name: "cluster",
+        summary: "a cluster of real processes and its Python client, under a partition",
+        files: &[
+            ("cluster.toml", include_str!("../templates/cluster/cluster.toml")),
+            ("client.py", include_str!("../templates/cluster/client.py")),
+            ("aftermath_client.py", include_str!("../clusters/aftermath_client.py")),
+        ],
+        command: "aftermath run cluster.toml",
+        next_step: "Then put your system's commands into cluster.toml, and its calls into client.py.",
+    },
 ];

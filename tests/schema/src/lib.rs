@@ -28,8 +28,8 @@ fn scenarios(folder: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut open = vec![root().join(folder)];
     while let Some(path) = open.pop() {
-        // Baselines of `aftermath check` are no scenarios.
-        if path.ends_with("baselines") {
+        // Baselines of `aftermath check` are no scenarios, nor are files of installed programs.
+        if path.ends_with("baselines") || path.ends_with(".tools") {
             continue;
         }
         if path.is_dir() {
