@@ -30,19 +30,24 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUST" --profile minimal --component clippy,rustfmt --no-self-update
       - run: rustup default "$RUST"
+      # Clusters run in user namespaces, which Ubuntu restricts through AppArmor.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run
 
   wide:
     name: wide checks
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
         # One step installs from this clone, which must not be shallow.
         with: { fetch-depth: 0 }
       - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
       - run: rustup default "$RUST"
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      # For the recipes of MySQL and OpenSearch.
+      - uses: mamba-org/setup-micromamba@v2
       # Power loss of real engines needs root, for loop devices.
       - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/wide
 
