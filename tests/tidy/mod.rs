@@ -227,6 +227,8 @@ fn only_campaigns_and_sweeps_start_threads() {
             // The first writes to a process while it reads from it, the second watches a run.
             "harness/service/src/apart.rs",
             "harness/service/src/service.rs",
+            // It makes no run: it gives up on the check of a file after `--timeout`.
+            "harness/src/cli/history.rs",
         ];
         // A real broker has a thread for each client.
         let is_real = source.path.starts_with("harness/real/");

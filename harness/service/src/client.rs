@@ -1,6 +1,6 @@
 //! The clients of a workload. Each runs on its own host and performs one call at a time.
 
-use crate::system::Task;
+use crate::task::Task;
 use aftermath_core::check::{Call, Outcome, Value};
 use std::fmt::Display;
 use std::rc::Rc;

@@ -55,6 +55,7 @@ mod panics;
 mod run;
 mod service;
 mod system;
+mod task;
 mod watch;
 
 pub use client::ClientError;

@@ -2,17 +2,16 @@
 
 use crate::client::{ClientError, Group};
 use crate::log::{Input, Inputs, Log, Sink};
+use crate::task::Task;
 use aftermath_core::check::{Call, Value};
 use std::any::{Any, TypeId};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
-use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-pub(crate) type Task = Pin<Box<dyn Future<Output = Result<(), String>>>>;
 pub(crate) type Main = Box<dyn Fn(Host) -> Task>;
 pub(crate) type Client = Box<dyn FnOnce(Inputs) -> Task>;
 pub(crate) type Watch = Box<dyn FnOnce(Sink) -> Task>;

@@ -32,6 +32,7 @@ pub mod formulas;
 pub mod help;
 mod input;
 mod length;
+mod misplaced;
 mod overrides;
 mod pace;
 pub mod parameter;

@@ -11,7 +11,7 @@ use super::pipeline::{self, Dataflow};
 use super::schema::Schema;
 use super::settings::Settings;
 use super::values::Positive;
-use super::{cluster, input, length, rescale, service, sink, strategy};
+use super::{cluster, input, length, misplaced, rescale, sink, strategy};
 use crate::Registry;
 use aftermath_systems::options::Options;
 use aftermath_systems::planted_bugs;
@@ -35,7 +35,7 @@ impl Reader<'_> {
     pub fn run(&self, mut settings: Settings, entry: Option<StrategyEntry>) -> Option<RunConfig> {
         let registry = self.registry;
         settings.check(&self.schema, self.schema.named("Run"), "");
-        service::reject_workload(&settings);
+        misplaced::reject_workload(&settings);
         let flow = pipeline::read(&mut settings, &self.schema);
         let settings = &settings;
         let flow = flow.as_ref();

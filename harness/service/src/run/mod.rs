@@ -104,7 +104,7 @@ fn nodes(hosts: Vec<(String, Main)>) -> Vec<HostSpec> {
 }
 
 /// `main` of a host that never starts again.
-fn once(main: impl FnOnce(&Log) -> crate::system::Task + 'static) -> Main {
+fn once(main: impl FnOnce(&Log) -> crate::task::Task + 'static) -> Main {
     let main = Cell::new(Some(main));
     Box::new(move |host| main.take().expect("client and sink start once")(&host.log))
 }

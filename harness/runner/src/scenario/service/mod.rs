@@ -13,6 +13,7 @@ use super::claims::Claims;
 use super::config::{Bound, Engine, Expect, InputConfig, Kept, Pace, ServiceCase, ServiceConfig};
 use super::diagnostic::{Mistake, suggest};
 use super::input::{self, Consumer};
+use super::misplaced::misplaced;
 use super::pipeline::given;
 use super::run::Reader;
 use super::sections::{Network, Service};
@@ -119,26 +120,6 @@ pub fn refuse_header(header: &Settings) {
             }
         }
     }
-}
-
-/// Rejects the keys of clusters and workloads in a file about strategies.
-pub fn reject_workload(settings: &Settings) {
-    for key in nodes::OWN_KEYS.iter().chain(&["workload"]) {
-        if let Some(error) = settings.get(key).and_then(|_| misplaced(key, "a dataflow")) {
-            settings.key_error(key, error);
-        }
-    }
-}
-
-/// The error for a key of clusters or workloads in a file about `subject`; `None` for other keys.
-fn misplaced(key: &str, subject: impl fmt::Display) -> Option<Mistake> {
-    let (users, help) = match key {
-        "workload" => ("clusters and services", "write [input], or test [[nodes]] or a [service]"),
-        "nodes" => ("clusters", "put [[nodes]] in a separate scenario file"),
-        _ if nodes::OWN_KEYS.contains(&key) => ("clusters", "remove it, or add [[nodes]]"),
-        _ => return None,
-    };
-    Some(Mistake::new(format!("`{key}` is for {users}, and this is {subject}")).help(help))
 }
 
 /// Reads a case under each variant; `expect`: its expectations, and their place.

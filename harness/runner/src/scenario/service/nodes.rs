@@ -14,9 +14,6 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Component, Path};
 
-/// The keys of a run that only clusters have.
-pub const OWN_KEYS: &[&str] = &["nodes", "client", "vars", "needs"];
-
 /// The keys of a run that clusters have.
 pub const KEYS: &[&str] =
     &["nodes", "client", "vars", "needs", "workload", "fault", "drain_within"];

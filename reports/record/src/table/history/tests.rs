@@ -1,3 +1,5 @@
+//! The terminal output for runs that are judged by their history.
+
 use crate::explain::in_full;
 use crate::grid::WIDTH;
 use crate::quantity::Quantity;
