@@ -36,7 +36,7 @@ pub fn main() -> io::Result<()> {
     });
     mounts::prepare_sandbox()?;
     let Request::Run(spec, plan) = exchange::read_request()? else {
-        let network = Network::start(Switch::new(vec![0], 0));
+        let network = Network::start(Switch::new(vec![(0, node_address(0))], 0));
         return network.plug(0, node_address(0)).map(drop).map_err(no_network);
     };
     // The threads of a run are never joined: they end with the process.

@@ -23,6 +23,13 @@ pub struct Active<'r> {
     pub started: Instant,
 }
 
+/// What the start of a fault did to one node.
+struct Hit<'r> {
+    node: &'r Node,
+    instance: Option<Arc<Instance>>,
+    effects: Vec<&'static str>,
+}
+
 /// The place of a fault as the scenario names it.
 pub fn planned_place(place: &HostPlace) -> String {
     match place {
@@ -56,7 +63,13 @@ impl<'r> Active<'r> {
                 // An operator's command usually repairs, so its node's clients count as usual.
                 let affected = if effect == Effect::Command { &Nodes::new() } else { &nodes };
                 active.begin(targets::describe(run, &nodes), affected);
-                nodes.iter().try_for_each(|node| active.hit(&run.nodes[*node]))?;
+                // All at once: a node that outlived the others could still save their data.
+                let hits = in_parallel(&nodes, |node| active.hit(&run.nodes[*node]));
+                for hit in hits {
+                    let Hit { node, instance, effects } = hit?;
+                    effects.into_iter().for_each(|what| active.report(node, what));
+                    active.nodes.push((node, instance));
+                }
             }
             (HostPlace::Link { .. }, _) => unreachable!("the plan has been validated"),
         }
@@ -75,31 +88,31 @@ impl<'r> Active<'r> {
         (struck.at, struck.until, struck.place) = (Some(at), at, place);
     }
 
-    fn hit(&mut self, node: &'r Node) -> Result<(), String> {
+    fn hit(&self, node: &'r Node) -> Result<Hit<'r>, String> {
         let effect = self.fault.settings.effect();
         let instance = if keeps_down(effect) { node.hold() } else { node.running() };
+        let mut effects = Vec::new();
         match (effect, &instance) {
             (Effect::Crash { closes_connections, leaves, .. }, _) => {
                 if closes_connections && node.kill() {
-                    self.report(node, "was killed");
+                    effects.push("was killed");
                 } else if !closes_connections && node.power_off() {
-                    self.report(node, "was powered off");
+                    effects.push("was powered off");
                 }
                 let cannot_wipe =
                     |error| format!("cannot wipe the disk of {}: {error}", node.name());
                 if leaves == Left::Nothing && node.wipe().map_err(cannot_wipe)? {
-                    self.report(node, "lost its disk");
+                    effects.push("lost its disk");
                 }
             }
             (Effect::Terminate { .. }, Some(instance)) => instance.terminate(),
             (Effect::Pause { .. }, Some(instance)) => {
                 instance.pause();
-                self.report(node, "was paused");
+                effects.push("was paused");
             }
             _ => {}
         }
-        self.nodes.push((node, instance));
-        Ok(())
+        Ok(Hit { node, instance, effects })
     }
 
     /// Does the part of the fault that takes time: a graceful stop, or an operator's command.

@@ -1,5 +1,7 @@
 //! What the switch needs to know about Ethernet frames.
 
+use std::net::Ipv4Addr;
+
 pub const HEADER_LEN: usize = 14;
 
 const IPV4: [u8; 2] = [0x08, 0x00];
@@ -18,9 +20,11 @@ pub fn destination(frame: &[u8]) -> Option<usize> {
     frame.starts_with(&mac(host)).then_some(host)
 }
 
-/// Whether a frame asks for an address or answers such a request. Gratuitous ARP does neither.
-pub fn is_address_lookup(frame: &[u8]) -> bool {
-    frame.len() >= 42 && frame[12..14] == ARP && frame[28..32] != frame[38..42]
+/// The target of a frame that asks for an address or answers such a request. Gratuitous ARP does
+/// neither.
+pub fn lookup_target(frame: &[u8]) -> Option<Ipv4Addr> {
+    let target: [u8; 4] = *frame.get(38..)?.first_chunk()?;
+    (frame[12..14] == ARP && frame[28..32] != target).then(|| target.into())
 }
 
 /// Computes the TCP or UDP checksum, which the sender leaves to the network card.

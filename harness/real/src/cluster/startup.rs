@@ -87,13 +87,15 @@ pub fn wait_for_leader(run: &Run) -> Result<(), String> {
         run.candidates().filter_map(|node| Some((node, run.leaders.last_result(node.host.number)?)))
     };
     let missing = || results().find(|(_, result)| result.exit.is_missing_program());
+    // The next probe may change the answer, so what ended the wait is what counts.
+    let mut leaders = Vec::new();
     poll_until(begun + run.ready_within(), || {
         let is_known = results().count() == run.candidates().count();
+        leaders = run.leaders.current();
         let is_hopeless = begun.elapsed() > MISSING_FOR && missing().is_some();
-        (is_known && run.leaders.current().len() == 1 || is_hopeless).then_some(())
+        (is_known && leaders.len() == 1 || is_hopeless).then_some(())
     });
-    let mut leaders: Vec<&str> =
-        run.leaders.current().iter().map(|n| run.nodes[*n].name()).collect();
+    let mut leaders: Vec<&str> = leaders.iter().map(|n| run.nodes[*n].name()).collect();
     leaders.sort_unstable();
     let within = run.ready_within();
     match (leaders.as_slice(), missing().or_else(|| results().next())) {

@@ -4,6 +4,7 @@ use super::frame;
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::seed::{Draw, Seed};
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
 /// The most frames that are delayed at a time. Like a full buffer, the switch drops further ones.
@@ -24,7 +25,7 @@ impl Rule {
             is_forward || self.from.contains(&to) && self.to.contains(&from)
         } else {
             // Without ARP, the other direction would fail too.
-            is_forward && !frame::is_address_lookup(frame)
+            is_forward && frame::lookup_target(frame).is_none()
         }
     }
 }
@@ -40,6 +41,7 @@ pub struct Delayed {
 pub struct Switch {
     /// For each host, the node on whose side it is. A node is on its own side.
     sides: Vec<usize>,
+    addresses: Vec<Ipv4Addr>,
     /// By the number of the fault, each with the frames that it has dropped or delayed.
     rules: BTreeMap<usize, (Rule, u64)>,
     /// By due time and order of arrival.
@@ -52,9 +54,12 @@ pub struct Switch {
 }
 
 impl Switch {
-    pub fn new(sides: Vec<usize>, seed: u64) -> Switch {
+    /// Takes the side and the address of each host.
+    pub fn new(hosts: Vec<(usize, Ipv4Addr)>, seed: u64) -> Switch {
+        let (sides, addresses) = hosts.into_iter().unzip();
         Switch {
             sides,
+            addresses,
             rules: BTreeMap::new(),
             delayed: BTreeMap::new(),
             arrivals: 0,
@@ -116,6 +121,9 @@ impl Switch {
         frame: &[u8],
         only_cuts: bool,
     ) -> Option<Duration> {
+        // A host ignores lookups of other hosts, so dropping one is no effect of a fault.
+        let is_ignored = frame::lookup_target(frame)
+            .is_some_and(|target| target != self.addresses[to] && self.addresses.contains(&target));
         let (from, to) = (self.sides[from], self.sides[to]);
         let (mut delay_ns, mut is_dropped) = (0u64, false);
         for (rule, frames) in self.rules.values_mut() {
@@ -135,7 +143,7 @@ impl Switch {
                 }
                 _ => continue,
             }
-            *frames += 1;
+            *frames += u64::from(!is_ignored);
         }
         (!is_dropped).then_some(Duration::from_nanos(delay_ns))
     }
@@ -169,7 +177,7 @@ mod tests {
 
     /// Three nodes, and a client of each.
     fn switch() -> Switch {
-        Switch::new(vec![0, 1, 2, 0, 1, 2], 1)
+        Switch::new((0..6).map(|host| (host % 3, Ipv4Addr::from(host as u32 + 1))).collect(), 1)
     }
 
     fn rule(from: &[usize], to: &[usize], both_ways: bool, effect: LinkEffect) -> Rule {

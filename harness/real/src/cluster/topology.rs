@@ -69,9 +69,10 @@ impl Topology {
         Topology { nodes, clients }
     }
 
-    /// For each host, the node on whose side of a link fault it is.
-    pub fn sides(&self) -> Vec<usize> {
-        (0..self.nodes.len()).chain(self.clients.iter().map(|(_, node)| *node)).collect()
+    /// For each host, the node on whose side of a link fault it is, and its address.
+    pub fn sides(&self) -> Vec<(usize, Ipv4Addr)> {
+        let nodes = self.nodes.iter().map(|(host, _)| (host.number, host.address));
+        nodes.chain(self.clients.iter().map(|(host, node)| (*node, host.address))).collect()
     }
 
     /// Creates the folders of the hosts, and the files that they all see.

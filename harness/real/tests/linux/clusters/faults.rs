@@ -72,6 +72,8 @@ pub fn delays_add_up_and_loss_drops_packets() {
     fixture.fault(json!({ "partition": {} }), link("n2", "n3", true));
     // The handshake and the echo are two round trips.
     fixture.script("n1", r#"[ "$(peer echo n2 1)" -ge 160 ]; [ "$(peer echo n3 1)" = silent ]"#);
+    // Its ARP request is broadcast, but does not concern n3.
+    fixture.script("n2", "fails peer echo c1 1");
     let faults = fixture.record().faults;
     assert!(faults[0].effects[0].starts_with("packets delayed: "), "{faults:?}");
     assert!(faults[2].effects[0].starts_with("packets dropped: "), "{faults:?}");
@@ -103,6 +105,14 @@ pub fn a_crash_resets_and_a_lost_machine_is_silent_and_empty() {
     assert!(recorded.ended.is_empty() && recorded.not_ready.is_empty());
     assert!(recorded.history.last().is_some_and(|last| last.is_ok()), "n3 is reachable again");
     assert_eq!(affected(&recorded), [false, true, true]);
+}
+
+pub fn a_fault_hits_every_node_of_a_role() {
+    let mut fixture = Fixture::new();
+    fixture.fault(json!({ "process-crash": {} }), node("n")).for_ns = Some(MS);
+    let recorded = fixture.record();
+    assert_eq!(recorded.faults[0].effects, ["n1 was killed", "n2 was killed", "n3 was killed"]);
+    assert!(recorded.ended.is_empty() && recorded.not_ready.is_empty());
 }
 
 pub fn a_stop_waits_for_all_processes_until_the_grace_period_ends() {

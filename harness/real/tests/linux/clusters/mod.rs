@@ -35,6 +35,7 @@ pub fn run_tests() {
         faults::a_one_way_partition_lets_the_other_way_pass,
         faults::delays_add_up_and_loss_drops_packets,
         faults::a_crash_resets_and_a_lost_machine_is_silent_and_empty,
+        faults::a_fault_hits_every_node_of_a_role,
         faults::a_stop_waits_for_all_processes_until_the_grace_period_ends,
         faults::a_paused_leader_is_still_probed,
         faults::a_fault_without_a_target_does_not_start,
