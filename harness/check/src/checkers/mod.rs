@@ -71,7 +71,23 @@ fn examine(model: Model, rules: Rules, budget: Budget, history: &[Operation]) ->
             Model::CasRegister | Model::Kv | Model::Ping => {}
         }
     }
+    // Otherwise a system that acknowledges everything and stores nothing would be valid.
+    if rules.may_lose && !history.iter().any(|operation| shows_a_write(model, operation)) {
+        findings.doubt("loss is allowed, but no written value was ever read".to_owned());
+    }
     findings
+}
+
+/// Whether `operation` is a read that found something in a set, a queue or a counter.
+fn shows_a_write(model: Model, operation: &Operation) -> bool {
+    let f = operation.call.f.as_str();
+    !model.is_write(f)
+        && operation.result().is_some_and(|result| match (model, f) {
+            (Model::Counter, _) => result.as_int() != Some(0),
+            (_, "final") => result.as_list().is_some_and(|values| !values.is_empty()),
+            (_, "has") => result.as_bool() == Some(true),
+            _ => !result.is_null(),
+        })
 }
 
 /// Why the model cannot interpret the call of `operation`.

@@ -78,11 +78,26 @@ fn sets() {
     ];
     expect(Model::Set, Rules::default(), &cases);
     let cases = [
-        ("add 1; has 1 = false; final = []", "valid"),
+        ("add 1; add 2; has 1 = false; final = [2]", "valid"),
         ("add 1; has 1 = false", "undecided: no final read"),
         ("add 1; has 1 = false; final = [1]", "stale 1 [0, 1]"),
     ];
     expect(Model::Set, AT_MOST_ONCE, &cases);
+}
+
+#[test]
+fn a_system_that_may_lose_must_still_store_something() {
+    let nothing = "undecided: loss is allowed, but no written value";
+    for (model, text, expected) in [
+        (Model::Set, "add 1; has 1 = false; final = []", nothing),
+        (Model::Set, "add 1; has 1 = true; final = []", "valid"),
+        (Model::Queue, "enqueue 1; dequeue; dequeue = ?; final = []", nothing),
+        (Model::Queue, "enqueue 0; enqueue 1; dequeue = 0; final = []", "valid"),
+        (Model::Counter, "add 1; final = 0", nothing),
+        (Model::Counter, "add 1; add 1; final = 1", "valid"),
+    ] {
+        expect(model, AT_MOST_ONCE, &[(text, expected)]);
+    }
 }
 
 #[test]
@@ -109,7 +124,8 @@ fn queues() {
         ("enqueue 1; dequeue = 1", "undecided: no final read"),
     ];
     expect(Model::Queue, Rules::default(), &cases);
-    expect(Model::Queue, AT_MOST_ONCE, &[("enqueue 1; dequeue = ?; final = []", "valid")]);
+    let cases = [("enqueue 1; enqueue 2; dequeue = ?; final = [2]", "valid")];
+    expect(Model::Queue, AT_MOST_ONCE, &cases);
     let cases =
         [("enqueue 1; enqueue 2; final = [1,2,1]", "valid"), (late, "undecided: 1 came out late")];
     expect(Model::Queue, AT_LEAST_ONCE, &cases);
