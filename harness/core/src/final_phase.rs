@@ -2,7 +2,7 @@
 //! again, and then the final reads. This decides what to do next; a backend performs the calls.
 //!
 //! Late is not lost, so the reads are repeated while an acknowledged write is missing or the client
-//! reports pending work.
+//! reports pending work. A write counts as lost only if successful reads missed it for some time.
 
 use crate::workload::WorkloadPlan;
 use aftermath_check::{Call, Generator, Model, Operation, Outcome, Value, is_complete};
@@ -30,6 +30,8 @@ pub struct FinalPhase {
     deadline_ns: Nanos,
     /// Incomplete reads end once their result has not changed for this long.
     stable_after_ns: Option<Nanos>,
+    /// An incomplete result proves a loss once reads this far apart have returned it.
+    settled_after_ns: Nanos,
     /// A complete read is repeated once, this much later.
     confirm_after_ns: Option<Nanos>,
     pause_ns: Nanos,
@@ -39,8 +41,8 @@ pub struct FinalPhase {
     /// The results of the last finished round of reads.
     previous: Option<Vec<Value>>,
     changed_at_ns: Nanos,
-    /// Whether the last round was incomplete, and differed from the round before it.
-    is_changing: bool,
+    /// Why the last round proves no loss, although it was incomplete.
+    unsettled: Option<&'static str>,
     pending: u64,
 }
 
@@ -63,6 +65,7 @@ impl FinalPhase {
             model: plan.workload.model,
             deadline_ns: start_ns.saturating_add(plan.drain_ns),
             stable_after_ns: plan.default_drain.then_some(plan.drain_ns / 3),
+            settled_after_ns: plan.drain_ns / 6,
             confirm_after_ns: None,
             pause_ns: FIRST_PAUSE_NS,
             longest_pause_ns: (plan.drain_ns / PAUSES).max(FIRST_PAUSE_NS),
@@ -70,7 +73,7 @@ impl FinalPhase {
             stage: Stage::Write,
             previous: None,
             changed_at_ns: start_ns,
-            is_changing: false,
+            unsettled: None,
             pending: 0,
         }
     }
@@ -83,6 +86,7 @@ impl FinalPhase {
     }
 
     /// No attempt is repeated after this time. The first write and the first reads are always made.
+    /// If those reads come late and are incomplete, it moves by up to a sixth of the whole time.
     pub fn deadline_ns(&self) -> Nanos {
         self.deadline_ns
     }
@@ -140,8 +144,7 @@ impl FinalPhase {
     /// The evidence that missing writes may still have come, for `Recorded::pending`.
     pub fn pending(&self) -> Option<String> {
         match self.pending {
-            0 if self.is_changing => Some("the final read was still changing".to_string()),
-            0 => None,
+            0 => self.unsettled.map(str::to_string),
             1 => Some("the client reported 1 pending item".to_string()),
             items => Some(format!("the client reported {items} pending items")),
         }
@@ -159,10 +162,20 @@ impl FinalPhase {
         if has_changed || self.previous.is_none() {
             self.changed_at_ns = now_ns;
         }
-        (self.previous, self.is_changing) = (Some(results), has_changed && !is_complete);
-        self.stage = Stage::BeforeRound;
-        let is_stable =
-            self.stable_after_ns.is_some_and(|after| now_ns - self.changed_at_ns >= after);
+        if self.previous.is_none() && !is_complete {
+            self.deadline_ns = self.deadline_ns.max(now_ns.saturating_add(self.settled_after_ns));
+        }
+        let unchanged_ns = now_ns - self.changed_at_ns;
+        self.unsettled = if is_complete || unchanged_ns >= self.settled_after_ns {
+            None
+        } else if has_changed || now_ns >= self.deadline_ns {
+            Some("the final read was still changing")
+        } else {
+            // This remains only if no later round succeeds.
+            Some("the final read lacked values, and failed when it was repeated")
+        };
+        (self.previous, self.stage) = (Some(results), Stage::BeforeRound);
+        let is_stable = self.stable_after_ns.is_some_and(|after| unchanged_ns >= after);
         if self.pending > 0 || !(is_complete || is_stable) {
             self.retry(now_ns);
         } else if let Some(after) = self.confirm_after_ns.take() {
@@ -226,6 +239,15 @@ mod tests {
         up_s: u64,
         read: impl Fn(Nanos, &[Value]) -> (Vec<Value>, u64),
     ) -> Vec<Operation> {
+        drive_within(phase, up_s..60, read)
+    }
+
+    /// The same for a set that is up only within `up_s`.
+    fn drive_within(
+        phase: &mut FinalPhase,
+        up_s: std::ops::Range<u64>,
+        read: impl Fn(Nanos, &[Value]) -> (Vec<Value>, u64),
+    ) -> Vec<Operation> {
         let mut generator = Generator::new(Model::Set, 0, false, 1);
         let (mut now, mut history, mut added) = (0, Vec::new(), Vec::new());
         loop {
@@ -237,7 +259,7 @@ mod tests {
                 }
                 Step::Call(call) => call,
             };
-            let (outcome, pending) = if now < up_s * SECOND {
+            let (outcome, pending) = if !up_s.contains(&(now / SECOND)) {
                 (Outcome::Fail("down".to_string()), 0)
             } else if call.f == "add" {
                 added.push(call.value.clone());
@@ -294,6 +316,29 @@ mod tests {
         let history = drive(&mut changing, 0, |now, _| (vec![Value::Int(-(now as i64))], 0));
         assert_eq!(seconds(&history), 30);
         assert_eq!(changing.pending().as_deref(), Some("the final read was still changing"));
+    }
+
+    #[test]
+    fn a_short_look_at_an_incomplete_result_proves_no_loss() {
+        for (down_s, is_proven) in [(1, false), (7, true)] {
+            let mut phase = phase(true);
+            drive_within(&mut phase, 0..down_s, |_, _| (Vec::new(), 0));
+            assert_eq!(phase.pending().is_none(), is_proven, "down from {down_s} s");
+        }
+        let mut slow = phase(true);
+        drive(&mut slow, 0, |now, _| (vec![Value::Int(-((now / (4 * SECOND)) as i64))], 0));
+        assert_eq!(slow.pending().as_deref(), Some("the final read was still changing"));
+    }
+
+    #[test]
+    fn a_system_that_recovers_at_the_deadline_gets_time_to_catch_up() {
+        for (complete_s, end_s) in [(32, 32), (99, 35)] {
+            let mut phase = phase(true);
+            let history = drive(&mut phase, 30, |now, added| {
+                (if now < complete_s * SECOND { Vec::new() } else { added.to_vec() }, 0)
+            });
+            assert_eq!((seconds(&history), phase.pending()), (end_s, None));
+        }
     }
 
     #[test]
