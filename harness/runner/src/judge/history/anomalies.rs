@@ -64,12 +64,16 @@ impl Checked {
         };
         // One violation decides the verdict, even if other kinds could not be looked for.
         let has_lost = violations.iter().chain(&allowed).any(|own| own.kind == AnomalyKind::Lost);
-        let is_partial = !violations.is_empty() && !has_lost && !check::is_complete(model, history);
+        let may_be_open = !violations.is_empty() || workload.rules.may_lose;
+        let is_open = may_be_open && !has_lost && !check::is_complete(model, history);
         if !has_final_read(load) {
             self.undecided.insert(0, missing_final_read(load));
             kinds.retain(|own| *own == kind::STALE);
-        } else if is_partial {
+        } else if is_open && !violations.is_empty() {
             kinds.retain(|own| *own == kind::STALE);
+        } else if is_open {
+            // A queue that may lose is valid even if nobody knows where its missing values went.
+            kinds.retain(|own| *own != kind::LOST);
         }
         let is_read = |own: &Operation| own.is_ok() && ["has", "read"].contains(&&*own.call.f);
         if kinds.contains(&kind::STALE) && !history.iter().any(is_read) {

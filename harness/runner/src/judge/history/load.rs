@@ -32,10 +32,13 @@ impl<'a> Load<'a> {
         Load { calm: first.map_or(end, |first| first.min(end))..end, ..load }
     }
 
-    /// The operations of the load, without those of the final phase.
+    /// The operations of the load, without those of the warm-up and of the final phase.
     pub fn operations(&self) -> impl Iterator<Item = &'a Operation> + use<'a> {
         let end = self.recorded.load_end_ns;
-        self.recorded.history.iter().filter(move |operation| operation.invoked_ns < end)
+        // A cluster packs its warm-up into the first nanoseconds, one for each event.
+        let all = (0..).step_by(2).zip(&self.recorded.history);
+        let load = all.skip_while(|(at, own)| (own.invoked_ns, own.completed_ns) == (*at, at + 1));
+        load.map(|(_, operation)| operation).filter(move |operation| operation.invoked_ns < end)
     }
 
     /// The acknowledged writes of the whole run.
@@ -75,7 +78,8 @@ impl<'a> Load<'a> {
     pub fn bytes_per_write(&self) -> Option<u64> {
         let ((from, before), later) = self.recorded.peer_bytes.split_first()?;
         let (until, after) = later.iter().min_by_key(|(at, _)| at.abs_diff(self.calm.end))?;
-        let writes = self.acknowledged_writes();
+        let model = self.plan.workload.model;
+        let writes = self.operations().filter(|own| model.is_acknowledged_write(own));
         let writes = writes.filter(|write| (from..until).contains(&&write.completed_ns)).count();
         after.saturating_sub(*before).checked_div(writes as u64)
     }

@@ -96,11 +96,15 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         settles: !matches!(evidence.after_healing, AfterHealing::Never(_)),
         ..claimed
     };
+    let violations: Vec<String> = history.violations().map(|own| own.text.clone()).collect();
+    // An idle run is excused from measuring what `expect` bounds. A broken one must not be.
+    let is_broken = !violations.is_empty() || !evidence.system_failures.is_empty();
+    let is_broken = is_broken || !observed.settles;
     let findings = Findings {
-        violations: history.violations().map(|anomaly| anomaly.text.clone()).collect(),
+        violations,
         broken_promises: Vec::new(),
         beyond_claims: false,
-        idle: idle(plan, &faults, &unreached),
+        idle: if is_broken { Vec::new() } else { idle(plan, &faults, &unreached) },
         unfinished: None,
         evidence,
         claimed: Claimed::Guarantee(claimed),

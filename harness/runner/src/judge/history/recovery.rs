@@ -44,7 +44,7 @@ pub fn throughput_recovery(load: &Load, is_exact: bool) -> Time {
     let tail_ns = end - recovered;
     let in_tail = served.iter().filter(|at| **at >= recovered).count() as f64;
     let is_low = in_tail + clients < target.per_ns * tail_ns as f64;
-    if is_low && (tail_ns >= LONG_TAIL || in_tail == 0.0) {
+    if in_tail == 0.0 || (is_low && tail_ns >= LONG_TAIL) {
         Time::MoreThanNs(end - from)
     } else if tail_ns < confirm_ns {
         Time::MoreThanNs(recovered - from)

@@ -77,3 +77,28 @@ fn a_time_that_outlasts_the_load_fails_a_maximum_and_meets_a_smaller_minimum() {
     let record = judge("'output.stopped' = { min = '20s' }", slow());
     assert_inconclusive(&record, Some(Unproven::Undecided), "`output.stopped`");
 }
+
+#[test]
+fn a_node_that_exits_before_the_fault_does_not_stand_in_for_an_expected_loss() {
+    let mut recorded = without_final_read();
+    recorded.faults[0].at = None;
+    let (host, why) = ("n1".to_string(), "exited with status 1".to_string());
+    recorded.ended.push(crate::hosts::HostEnd { at: 1_000 * MS, host, why });
+    let expect = "status = 'broken', lost = { min = 1 }";
+    assert_eq!(case(SET, expect, vec![recorded]), Status::Inconclusive);
+}
+
+#[test]
+fn values_that_an_unknown_dequeue_may_have_taken_do_not_count_as_kept() {
+    let ok = || Outcome::Ok(Value::Null);
+    let history = vec![
+        operation(1, 100, Call::new("enqueue", 1), ok()),
+        operation(1, 200, Call::new("dequeue", ()), Outcome::Unknown("timeout".into())),
+        operation(1, 8_100, Call::new("enqueue", 2), ok()),
+        operation(1, 8_200, Call::new("final", ()), Outcome::Ok(vec![2].into())),
+    ];
+    let (queue, run) =
+        ("kind = 'queue', claims = 'at-most-once'", Recorded { history, ..failover() });
+    assert_eq!(case(queue, "", vec![run.clone()]), Status::Held);
+    assert_eq!(case(queue, "lost = 0", vec![run]), Status::Inconclusive);
+}

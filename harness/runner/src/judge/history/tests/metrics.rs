@@ -124,3 +124,35 @@ fn intervals_cover_the_load_and_are_few() {
     let long = measured(Recorded { load_end_ns: 3_600_000 * MS, ..failover() });
     assert_eq!((long.interval_ns, long.intervals.len()), (50_000 * MS, 72));
 }
+
+#[test]
+fn the_warm_up_is_no_part_of_the_load() {
+    let mut recorded = failover();
+    recorded.history.iter_mut().for_each(|own| own.invoked_ns += 4);
+    let without = measured(recorded.clone());
+    for (at, outcome) in
+        [Outcome::Fail("down".into()), Outcome::Ok(Value::Null)].into_iter().enumerate()
+    {
+        let (call, invoked_ns) = (Call::new("add", -1), 2 * at as u64);
+        let write =
+            Operation { client: 0, call, invoked_ns, completed_ns: invoked_ns + 1, outcome };
+        recorded.history.insert(at, write);
+    }
+    let with = measured(recorded.clone());
+    assert_eq!(
+        (with.intervals, with.bytes_per_write),
+        (without.intervals, without.bytes_per_write)
+    );
+    recorded.faults[0].at = Some(MS);
+    assert_eq!(measured(recorded).latency_p50_ns, None);
+}
+
+#[test]
+fn a_slow_load_that_is_never_served_again_has_not_recovered() {
+    let mut recorded = run(|_, at| at < 6_000);
+    recorded.history.retain(|own| own.invoked_ns % (1_000 * MS) == 0);
+    (recorded.faults[0].at, recorded.faults[0].until) = (Some(6_000 * MS), 7_000 * MS);
+    let test = Test::new("kind = 'set', rate_per_s = 1, steady = '50%'", "");
+    let history = test.judge(recorded).history.unwrap();
+    assert_eq!(history.throughput_recovery, Time::MoreThanNs(2_000 * MS));
+}
