@@ -85,7 +85,12 @@ impl Client {
             None => {
                 self.stop();
                 self.host.log.note(&format!("killed, because {request} timed out"));
-                (Outcome::Unknown(format!("the client did not answer within {timeout:?}")), 0)
+                (
+                    Outcome::Unknown(format!(
+                        "no answer within {timeout:?} (`client.timeout`); does the client flush stdout?"
+                    )),
+                    0,
+                )
             }
         };
         Ok(Answer { invoked, completed, outcome, pending })

@@ -61,7 +61,7 @@ impl Log {
     /// A sentence with the last lines, for the end of an error message.
     pub fn ending(&self, host: &str) -> String {
         match self.excerpt().as_str() {
-            "" => format!("{host} printed nothing"),
+            "" => format!("{host}.log is empty"),
             lines => format!("{host}.log ends with:{lines}"),
         }
     }

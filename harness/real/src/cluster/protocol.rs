@@ -79,8 +79,8 @@ impl fmt::Display for Exit {
                 "exited with status 126 (a program is not executable; check its permissions)",
             ),
             Exit::Status(127) => f.write_str(
-                "exited with status 127 (a program was not found; install it, and list it in \
-                 [needs])",
+                "exited with status 127 (a program was not found; check the spelling, or install it \
+                 and list it in [needs])",
             ),
             Exit::Status(status) => write!(f, "exited with status {status}"),
             Exit::Signal(signal) => write!(f, "was killed by signal {signal}"),

@@ -57,8 +57,8 @@ fn not_ready(node: &Node, probe: Option<ScriptResult>) -> String {
             format!("`ready` of the node {name} {exit}{errors}")
         }
         Some(ScriptResult { exit, errors }) => format!(
-            "the node {name} was not ready within {within:?} (`ready_within`); {log}\n  \
-             `ready` {exit}{errors}"
+            "the node {name} was not ready within {within:?} (`ready_within`): `ready` \
+             {exit}{errors}\n  {log}"
         ),
         None => format!("the node {name} did not start within {within:?} (`ready_within`); {log}"),
     }
@@ -108,9 +108,10 @@ pub fn wait_for_leader(run: &Run) -> Result<(), String> {
                 format!("\n  `leads` of {} {exit}{errors}", node.name())
             });
             Err(format!(
-                "no node became the leader within {within:?} (`ready_within`); {}{}",
-                first.host.log_ending(),
-                probe.unwrap_or_default()
+                "no node became the leader within {within:?} (`ready_within`), or `leads` is \
+                 wrong{}\n  {}",
+                probe.unwrap_or_default(),
+                first.host.log_ending()
             ))
         }
         _ => Err(format!(

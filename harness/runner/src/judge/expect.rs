@@ -66,11 +66,11 @@ fn check_history(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
     checks
 }
 
-/// The value of a quantity, unless it is missing or too vague to compare with a minimum.
+/// The value of a quantity, unless it is missing or a lower bound that leaves the limit open.
 fn decisive(quantity: Quantity, limit: &Limit, record: &Record) -> Option<Number> {
     quantity.read(record).filter(|number| {
-        let is_minimum = matches!(limit, Limit::Range(_, None));
-        number.exact().is_some() || !is_minimum || limit.admits_number(*number)
+        let exceeds = matches!(limit, Limit::Range(_, Some(max)) if number.at_least() >= *max);
+        number.exact().is_some() || exceeds || limit.admits_number(*number)
     })
 }
 
@@ -84,7 +84,8 @@ pub(super) fn unmeasured(case: AnyCase, record: &Record) -> Vec<Quantity> {
         decisive(*quantity, &resolve(case, *quantity, bound).1, record).is_none()
     });
     let of_case = expect.mean.iter().chain(&expect.min).chain(&expect.max);
-    let of_case = of_case.filter(|(quantity, _)| quantity.read(record).is_none());
+    let of_case =
+        of_case.filter(|(quantity, _)| quantity.read(record).and_then(Number::exact).is_none());
     let quantities: BTreeSet<Quantity> = of_run.chain(of_case).map(|(own, _)| *own).collect();
     quantities.into_iter().collect()
 }

@@ -101,7 +101,7 @@ pub struct CaseVerdict {
     fails: bool,
     /// Whether an inconclusive run may hide a violation.
     in_doubt: bool,
-    /// Whether a run could not be made. No expectation makes that a pass.
+    /// Whether a run could not be made, or a bound not checked. No expectation makes that a pass.
     incomplete: bool,
     /// Whether the runs are judged by their histories.
     has_histories: bool,
@@ -125,7 +125,9 @@ impl CaseVerdict {
             self.has_histories = true;
             let lacks_number =
                 expected.numbers.iter().any(|own| own.quantity.read(record).is_none());
-            self.in_doubt |= lacks_number || !history.unchecked.is_empty();
+            let is_unchecked = lacks_number || !history.unchecked.is_empty();
+            self.in_doubt |= is_unchecked;
+            self.incomplete |= is_unchecked;
         }
         let seen = &record.observed;
         self.gap |= seen.gap;

@@ -189,7 +189,8 @@ fn missing_final_read(load: &Load) -> String {
     match final_reads(load, f).next_back() {
         Some(last) => format!(
             "the final read did not succeed, so a lost write could not show; the last attempt was \
-             {}; fix `{f}` in the client, or raise `drain_within`",
+             {}; fix `{f}` in the client, or raise `drain_within`; if it is only slow, raise the \
+             operation timeout (`client.timeout`, or `service.patience`)",
             shorten(last.to_string())
         ),
         None => "there was no final read, so a lost write could not show".to_string(),

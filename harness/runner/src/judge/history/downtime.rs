@@ -4,7 +4,7 @@
 //! acknowledging its own client's writes while the cluster is down for everybody else.
 
 use super::load::Load;
-use aftermath_record::record::Time;
+use aftermath_record::record::{Fault, Time};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 
 /// A gap at the end of the load is no outage unless it is longer than this.
@@ -76,6 +76,16 @@ impl Gaps {
             self.healed_ns.filter(|at| at.saturating_add(2 * self.period_ns) <= self.end_ns);
         healed.map_or(Time::None, |healed| self.during(healed, Nanos::MAX))
     }
+}
+
+/// Until when an outage is put down to a fault. What a command started goes on after the script has
+/// returned, so a command counts until another fault starts or heals.
+pub fn window_end(fault: &Fault, all: &[Fault]) -> Nanos {
+    if fault.kind != "command" {
+        return fault.healed_ns;
+    }
+    let changes = all.iter().flat_map(|other| [other.at_ns, other.healed_ns]);
+    changes.filter(|at| *at > fault.healed_ns).min().unwrap_or(Nanos::MAX)
 }
 
 /// The longest of several times. It is only a bound if any of them is.

@@ -146,8 +146,10 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool) -> History {
     let recorded = load.recorded;
     let count = |is: fn(&Operation) -> bool| recorded.history.iter().filter(|op| is(op)).count();
     let gaps = Gaps::new(load);
-    let downtimes: Vec<_> =
-        faults.iter().map(|own| gaps.during(own.at_ns, own.healed_ns)).collect();
+    let downtimes: Vec<_> = faults
+        .iter()
+        .map(|own| gaps.during(own.at_ns, downtime::window_end(own, faults)))
+        .collect();
     let latencies = load.calm_latencies();
     let (interval_ns, intervals) = load.intervals();
     let leaders = recorded.leaders.as_ref().map(|tenures| {

@@ -64,7 +64,7 @@ fn a_bound_on_a_quantity_that_the_workload_lacks_is_inconclusive() {
 }
 
 #[test]
-fn a_time_that_outlasts_the_load_fails_a_maximum_and_meets_a_smaller_minimum() {
+fn a_time_that_outlasts_the_load_decides_only_smaller_bounds() {
     let slow = || run(|_, at| !(2_000..LOAD_END_MS).contains(&at));
     let judge = |expect: &str, run| Test::new(SET, expect).judge(run);
     let at_most = "'throughput.recovery' = { max = '2s' }";
@@ -72,7 +72,8 @@ fn a_time_that_outlasts_the_load_fails_a_maximum_and_meets_a_smaller_minimum() {
     assert_held(&judge(at_most, failover()));
     assert_broken(&judge(at_most, slow()), "throughput.recovery is more than 6 s");
     assert_broken(&judge(at_most, down_until(38)), "throughput.recovery is more than 6 s");
-    assert_broken(&judge("'throughput.recovery' = { max = '60s' }", slow()), "more than 6 s");
+    let record = judge("'throughput.recovery' = { max = '60s' }", slow());
+    assert_inconclusive(&record, Some(Unproven::Undecided), "`throughput.recovery`");
     assert_held(&judge("'output.stopped' = { min = '2s' }", slow()));
     let record = judge("'output.stopped' = { min = '20s' }", slow());
     assert_inconclusive(&record, Some(Unproven::Undecided), "`output.stopped`");
@@ -101,4 +102,11 @@ fn values_that_an_unknown_dequeue_may_have_taken_do_not_count_as_kept() {
         ("kind = 'queue', claims = 'at-most-once'", Recorded { history, ..failover() });
     assert_eq!(case(queue, "", vec![run.clone()]), Status::Held);
     assert_eq!(case(queue, "lost = 0", vec![run]), Status::Inconclusive);
+}
+
+#[test]
+fn expecting_no_verdict_does_not_excuse_a_bound_that_was_not_checked() {
+    let verdict = |expect| case(SET, expect, vec![without_final_read()]);
+    assert_eq!(verdict("status = 'inconclusive'"), Status::Held);
+    assert_eq!(verdict("status = 'inconclusive', lost = 0"), Status::Inconclusive);
 }

@@ -156,3 +156,12 @@ fn a_slow_load_that_is_never_served_again_has_not_recovered() {
     let history = test.judge(recorded).history.unwrap();
     assert_eq!(history.throughput_recovery, Time::MoreThanNs(2_000 * MS));
 }
+
+#[test]
+fn an_outage_that_begins_after_a_command_has_returned_is_its_downtime() {
+    let fault = "fault = [{ command = { node = 'n1', run = 'upgrade &' }, at = '2s' }]";
+    let test = Test::of(&format!("{fault}\nworkload = {{ {SET} }}"));
+    let mut recorded = run(|_, at| !(2_300..3_800).contains(&at));
+    recorded.faults[0].until = 2_010 * MS;
+    assert_eq!(test.judge(recorded).history.unwrap().downtime, ms(1_550));
+}
