@@ -122,7 +122,7 @@ Files in the folder:
                    writes: cases.jsonl, report.html, summary.csv, junit.xml and so on
   campaign.lock    locked by the running process; names the shard and the build
   failures/        the first three runs of each kind of failure with their traces, and a shrunk
-                   scenario for each of the first five kinds; real runs are neither traced nor shrunk
+                   scenario for each of the first five kinds; neither for real runs
   runs/            the record, history and logs of each run of a cluster
 
 `aftermath report` merges shards, in any order, into the records and numbers of the whole
