@@ -56,6 +56,11 @@ impl Client {
         greeted.map_err(|problem| self.explain(problem))
     }
 
+    /// Whether the program is running; after a timeout it is not.
+    pub fn is_connected(&self) -> bool {
+        self.session.is_some()
+    }
+
     /// Performs a call on a connected client. After a timeout, the client must connect again.
     pub fn call(
         &mut self,

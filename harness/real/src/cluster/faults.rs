@@ -142,7 +142,7 @@ impl<'r> Active<'r> {
 
     fn run_command(&self, node: &Node, instance: &Instance) -> Result<(), String> {
         let script = self.fault.settings.command().unwrap_or_default();
-        match instance.run(script, node.ready_within()) {
+        match instance.run_command(self.number, script, node.ready_within()) {
             Exit::SUCCESS => self.report(node, "ran the command"),
             // The command may well have stopped the node.
             Exit::NodeDown => self.report(node, "went down while it ran the command"),

@@ -12,12 +12,15 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::sync::{Arc, OnceLock};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The agent enforces timeouts. The controller gives up this much later.
 const REPLY_WITHIN: Duration = Duration::from_secs(10);
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// An exit this soon after an operator's command is its effect: `kill` does not wait for one.
+const COMMAND_ACTS_FOR: Duration = Duration::from_secs(1);
 
 pub struct Instance {
     process: Lock<AgentProcess>,
@@ -28,6 +31,9 @@ pub struct Instance {
     next_id: AtomicU64,
     has_started: AtomicBool,
     end: OnceLock<End>,
+    /// Operators' commands by the number of their fault, each with its end unless it still runs.
+    commands: Lock<BTreeMap<usize, Option<Instant>>>,
+    ended_by: OnceLock<usize>,
     /// The number of faults that keep it paused.
     pauses: Lock<u32>,
     resumes: AtomicU64,
@@ -46,6 +52,8 @@ impl Instance {
             next_id: AtomicU64::new(0),
             has_started: AtomicBool::new(false),
             end: OnceLock::new(),
+            commands: Lock::default(),
+            ended_by: OnceLock::new(),
             pauses: Lock::default(),
             resumes: AtomicU64::new(0),
         });
@@ -67,12 +75,22 @@ impl Instance {
                 Reply::Ended(reported) => end = reported,
             }
         }
+        if let Some(fault) = self.acting_command() {
+            let _ = self.ended_by.set(fault);
+        }
         let status = self.process.lock().wait();
         if let Some(code @ 1..) = status.and_then(|status| status.code()) {
             end = End::Broken(format!("aftermath's agent exited with status {code}"));
         }
         let _ = self.end.set(end);
         self.waiting.lock().take();
+    }
+
+    /// The fault whose command is running, or else has just ended.
+    fn acting_command(&self) -> Option<usize> {
+        let age = |end: &Option<Instant>| end.map_or(Duration::ZERO, |end| end.elapsed());
+        let latest = self.commands.lock().iter().map(|(fault, end)| (age(end), *fault)).min();
+        latest.filter(|(age, _)| *age <= COMMAND_ACTS_FOR).map(|(_, fault)| fault)
     }
 
     /// Whether `prepare` has finished and `start` has begun.
@@ -83,6 +101,19 @@ impl Instance {
     /// How it ended, once all its processes are gone.
     pub fn end(&self) -> Option<&End> {
         self.end.get()
+    }
+
+    /// The number of the fault whose command ended it.
+    pub fn ended_by(&self) -> Option<usize> {
+        self.ended_by.get().copied()
+    }
+
+    /// Runs the operator's command of a fault, which may stop the node.
+    pub fn run_command(&self, fault: usize, script: &str, timeout: Duration) -> Exit {
+        self.commands.lock().insert(fault, None);
+        let exit = self.run(script, timeout);
+        self.commands.lock().insert(fault, Some(Instant::now()));
+        exit
     }
 
     /// Runs a probe, whose output stays out of the log.

@@ -149,8 +149,9 @@ impl Node {
         Ok(had_files)
     }
 
-    /// Restarts it if that is due. Returns how it ended if it has just exited by itself.
-    pub fn supervise(&self) -> io::Result<Option<End>> {
+    /// Restarts it if that is due. If it has just exited, returns how, and the number of the fault
+    /// whose command caused that.
+    pub fn supervise(&self) -> io::Result<Option<(End, Option<usize>)>> {
         let mut state = self.state.lock();
         if state.holds > 0 || state.is_fenced {
             return Ok(None);
@@ -158,7 +159,8 @@ impl Node {
         if state.restart_at.is_some_and(|due| due <= Instant::now()) {
             self.start_locked(&mut state)?;
         }
-        let end = state.instance.as_ref().and_then(|instance| instance.end()).cloned();
+        let end =
+            state.instance.as_ref().and_then(|last| Some((last.end()?.clone(), last.ended_by())));
         if end.is_some() {
             state.instance = None;
             let delay = self.role.restart_ns.map(Duration::from_nanos);

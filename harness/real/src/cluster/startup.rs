@@ -17,6 +17,9 @@ const MISSING_FOR: Duration = Duration::from_secs(2);
 /// The longest wait for the first greeting of a client.
 const GREETS_WITHIN: Duration = Duration::from_secs(20);
 
+/// After this many client timeouts in a row, the warm-up gives up.
+const TIMEOUTS_MAX: u32 = 3;
+
 /// Starts the nodes, waits until they are ready, and runs `setup`.
 pub fn start_nodes(run: &Run) -> Result<(), String> {
     for node in &run.nodes {
@@ -131,6 +134,7 @@ pub fn warm_up(run: &Run) -> Result<(), String> {
     let deadline = Instant::now() + within;
     let leader = run.leaders.current().pop();
     let first = run.clients.iter().position(|slot| Some(slot.node) == leader).unwrap_or(0);
+    let mut timeouts = 0;
     for client in (0..run.clients.len()).cycle().skip(first) {
         let begun = Instant::now();
         let call = run.workload.lock().generator.next_write(client as u64);
@@ -140,8 +144,19 @@ pub fn warm_up(run: &Run) -> Result<(), String> {
             Outcome::Fail(error) => ("failed", error),
             Outcome::Unknown(error) => ("had an unknown outcome", error),
         };
+        let client = run.clients[client].client.lock();
+        timeouts = if client.is_connected() { 0 } else { timeouts + 1 };
+        if timeouts == TIMEOUTS_MAX {
+            return Err(format!(
+                "the client did not answer `{}` within {:?} (`client.timeout`), {TIMEOUTS_MAX} \
+                 times in a row and before any fault; end each response with a newline and flush \
+                 stdout, give the client's requests a shorter timeout, or raise `client.timeout`; {}",
+                operation.call.f,
+                Duration::from_nanos(run.plan.timeout_ns),
+                client.host.settled_log_ending()
+            ));
+        }
         if Instant::now() >= deadline {
-            let client = run.clients[client].client.lock();
             return Err(format!(
                 "no write was acknowledged within {within:?} (`ready_within`), before any fault; \
                  the last `{}` {what}: {error}; {}",
@@ -149,6 +164,7 @@ pub fn warm_up(run: &Run) -> Result<(), String> {
                 client.host.settled_log_ending()
             ));
         }
+        drop(client);
         sleep_until(begun + WARM_UP_RETRY);
     }
     Ok(())

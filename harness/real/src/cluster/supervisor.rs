@@ -12,7 +12,7 @@ pub fn supervise(run: &Run) -> ! {
     loop {
         for node in &run.nodes {
             match node.supervise() {
-                Ok(Some(end)) => report(run, node, &end),
+                Ok(Some((end, command))) => report(run, node, &end, command),
                 Ok(None) => {}
                 Err(error) => run.abort(format!("cannot restart {}: {error}", node.name())),
             }
@@ -21,7 +21,7 @@ pub fn supervise(run: &Run) -> ! {
     }
 }
 
-fn report(run: &Run, node: &Node, end: &End) {
+fn report(run: &Run, node: &Node, end: &End, command: Option<usize>) {
     let name = node.name().to_string();
     node.host.log.note(&end.to_string());
     let (has_load, restarts) = (run.load_start.get().is_some(), node.role.restart_ns.is_some());
@@ -29,6 +29,9 @@ fn report(run: &Run, node: &Node, end: &End) {
         End::Start(exit) => exit.is_missing_program() || !(has_load || restarts),
         End::Prepare(_) | End::Broken(_) => true,
     };
+    if let Some(fault) = command {
+        run.recorded.lock().faults[fault].effects.push(format!("{name} {end}"));
+    }
     if is_bad_setup {
         let hint = match end {
             End::Start(Exit::SUCCESS) => "; `start` must stay in the foreground",
@@ -37,7 +40,7 @@ fn report(run: &Run, node: &Node, end: &End) {
         run.abort(format!("the node {name} {end}{hint}; {}", node.host.log_ending()));
     } else if has_load && restarts {
         run.report(node, &format!("{end} and was restarted"));
-    } else if has_load {
+    } else if has_load && command.is_none() {
         let ended = HostEnd { at: run.now_ns(), host: name, why: end.to_string() };
         run.recorded.lock().ended.push(ended);
     }

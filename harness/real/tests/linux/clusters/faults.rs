@@ -195,6 +195,24 @@ pub fn exits_are_reported_and_only_a_supervisor_restarts() {
     assert_eq!(events, ["worker1 exited with status 3 and was restarted"]);
 }
 
+pub fn an_exit_is_the_effect_of_a_command_only_until_a_second_after_it() {
+    let mut fixture = Fixture::new();
+    fixture.role().start = "until [ -e quit ]; do sleep 0.02; done; exit 3".into();
+    (fixture.role().ready, fixture.role().count) = (None, 4);
+    fixture.script("n2", "sleep 1.5; touch quit; sleep 600");
+    fixture.script("n3", "(sleep 0.1; touch quit) &");
+    fixture.script("n4", "(sleep 3; touch quit) &");
+    fixture.script("n1", "await test -e ../n4/quit; sleep 1");
+    let mut recorded = fixture.record();
+    recorded.faults.iter_mut().for_each(|fault| fault.effects.sort());
+    let during = ["n2 exited with status 3", "n2 went down while it ran the command"];
+    assert_eq!(recorded.faults[0].effects, during);
+    assert_eq!(recorded.faults[1].effects, ["n3 exited with status 3", "n3 ran the command"]);
+    assert_eq!(recorded.faults[2].effects, ["n4 ran the command"]);
+    let ended: Vec<_> = recorded.ended.iter().map(|e| format!("{} {}", e.host, e.why)).collect();
+    assert_eq!(ended, ["n4 exited with status 3"]);
+}
+
 pub fn a_node_that_does_not_come_back_is_reported() {
     let mut fixture = Fixture::new();
     fixture.role().ready = Some(r#"test ! -e "$RUN/$NAME""#.into());

@@ -41,6 +41,7 @@ pub fn run_tests() {
         faults::a_fault_without_a_target_does_not_start,
         faults::a_fenced_node_stays_off,
         faults::exits_are_reported_and_only_a_supervisor_restarts,
+        faults::an_exit_is_the_effect_of_a_command_only_until_a_second_after_it,
         faults::a_node_that_does_not_come_back_is_reported,
         faults::a_client_that_hangs_is_replaced,
         isolation::nodes_have_no_route_out_and_no_access_to_the_kernel,
@@ -48,6 +49,7 @@ pub fn run_tests() {
         setups::a_node_that_does_not_start_is_reported_with_its_log,
         setups::failed_scripts_and_a_missing_leader_are_reported,
         setups::a_client_that_breaks_the_protocol_is_reported,
+        setups::a_client_that_never_answers_is_reported_after_three_timeouts,
         setups::restricted_namespaces_are_reported_with_the_remedies,
         isolation::a_finished_or_killed_run_leaves_nothing,
     }

@@ -91,6 +91,17 @@ pub fn a_client_that_breaks_the_protocol_is_reported() {
     fixture.fails_with(&["did not print", "flush stdout"]);
 }
 
+pub fn a_client_that_never_answers_is_reported_after_three_timeouts() {
+    let mut fixture = Fixture::new();
+    (fixture.plan.timeout_ns, fixture.spec.client.count) = (1000 * MS, 1);
+    let count = r#"echo >> "$RUN/tries"; n=$(wc -l < "$RUN/tries"); echo "try $n" >&2"#;
+    // An answer starts the count again.
+    let fail = r#"[ "$n" != 3 ] || { echo '{"type":"fail"}'; continue; }"#;
+    fixture.on_request(&format!(r#"{count}; {fail}; [ "$n" = 7 ] || sleep 600"#));
+    let error = "did not answer `add` within 1s (`client.timeout`), 3 times in a row";
+    fixture.fails_with(&[error, "flush stdout", "try 6"]);
+}
+
 /// A node is such a machine: as in a container, parts of its /proc are covered, so that a sandbox
 /// inside it may not mount another.
 pub fn restricted_namespaces_are_reported_with_the_remedies() {
