@@ -162,6 +162,41 @@ fn each_run_is_made_once_judged_and_written_to_its_folder() {
 }
 
 #[test]
+fn a_report_in_another_folder_links_only_to_its_own_copies_of_the_runs() {
+    let (scratch, other) = (Scratch::new("cluster-killed"), Scratch::new("cluster-rebuilt"));
+    let report = |from: &str, to: &str| aftermath(&["report", from, "--out", &other.at(to)]);
+    let text = |file: &str| fs::read_to_string(other.at(file)).expect("it is there");
+    let is_linked = |out: &str, seed: u64| {
+        text(&format!("{out}/report.html")).contains(&format!("runs/pair/loses/{seed}/n1.log"))
+    };
+    report(&scratch.at(""), "none").exits(2).complains("has no records.jsonl");
+    run(&scratch, &in_modes(&scratch, &["loses"]));
+    assert_eq!(report(&scratch.at(""), "first").exits(0).stderr, "");
+    assert_eq!(text("first/records.jsonl").lines().count(), 3);
+    assert_eq!(text("first/runs/pair/loses/2/n1.log"), "seed 2");
+    assert_eq!(report(&other.at("first"), "first").exits(0).stderr, "");
+
+    fs::create_dir_all(other.at("second/runs/pair/loses/0")).expect("it can be made");
+    other.write("second/runs/pair/loses/0/n1.log", "mine");
+    fs::remove_dir_all(other.at("first/runs/pair/loses/1")).expect("it can be removed");
+    #[cfg(unix)]
+    for (target, link) in [("runs/pair/loses/1", "1"), ("calls", "2/n9.log")] {
+        let link = other.at(&format!("first/runs/pair/loses/{link}"));
+        std::os::unix::fs::symlink(scratch.at(target), link).expect("it can be made");
+    }
+    report(&other.at("first"), "second").exits(0).complains("of 2 of 3 runs");
+    assert_eq!([0, 1, 2].map(|seed| is_linked("second", seed)), [false, false, true]);
+    assert_eq!(text("second/runs/pair/loses/0/n1.log"), "mine");
+    let copied = files_of(&other.at("second/runs/pair/loses/2"));
+    assert_eq!(copied, files_of(&scratch.at("runs/pair/loses/2")));
+    assert_eq!(text("second/records.jsonl"), text("first/records.jsonl"));
+
+    let outside = text("first/records.jsonl").replace("\"runs/", "\"runs/../../first/runs/");
+    other.write("second/outside.jsonl", &outside);
+    report(&other.at("second/outside.jsonl"), "third").exits(0).complains("of 3 of 3 runs");
+}
+
+#[test]
 fn strata_and_odd_names_get_their_own_folders_inside_the_output() {
     let scratch = Scratch::new("cluster-names");
     let text =

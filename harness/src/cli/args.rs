@@ -377,7 +377,7 @@ pub struct HistoryArgs {
 #[derive(ClapArgs, Debug)]
 #[command(after_help = help::REPORT)]
 pub struct ReportArgs {
-    /// Record files from `run` or `campaign`, or parts of such files
+    /// Output folders or record files from `run` or `campaign`, or parts of such files
     #[arg(required = true, value_name = "RECORDS")]
     pub records: Vec<PathBuf>,
     /// Folder for the report

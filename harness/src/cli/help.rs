@@ -272,6 +272,9 @@ stories.jsonl next to the records. The records of a campaign may be split into a
 order: they contain the plan, so cases are judged again. For other records, the verdicts of whole
 cases come from the cases.jsonl next to each file. A run that appears twice counts once.
 
+A folder stands for its records.jsonl or, if a killed command left none, for the record.json of
+each run in its runs/. The history and logs of real runs are copied to --out.
+
 Examples:
   aftermath report aftermath-out/records.jsonl --out again
   aftermath report monday/records.jsonl tuesday/records.jsonl --out both

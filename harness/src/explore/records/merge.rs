@@ -154,6 +154,17 @@ impl MergedRecords {
     /// # Errors
     /// When a file cannot be read any more.
     pub fn summary(&self) -> Result<MergedSummary, RecordsError> {
+        self.summary_with(|_, _| Ok(()))
+    }
+
+    /// As [`MergedRecords::summary`], but `prepare` first gets each record with its file.
+    ///
+    /// # Errors
+    /// When a file cannot be read any more, and those of `prepare`.
+    pub fn summary_with(
+        &self,
+        mut prepare: impl FnMut(&Path, &mut Record) -> Result<(), RecordsError>,
+    ) -> Result<MergedSummary, RecordsError> {
         let cases: Vec<_> = self.plans.iter().flat_map(CampaignPlan::cases).collect();
         let mut verdicts = vec![CaseVerdict::default(); cases.len()];
         let mut summary = Summary::default();
@@ -162,7 +173,8 @@ impl MergedRecords {
         let (mut disagreements, mut first_disagreement) = (0, None);
         let mut lines = Lines::of(self);
         for (_, at) in &self.runs {
-            let record = lines.record(*at)?;
+            let mut record = lines.record(*at)?;
+            prepare(&self.files[lines.find(*at).0], &mut record)?;
             summary.add(&record);
             if record.reasons.iter().any(|reason| reason == WORLDS_DIFFER) {
                 disagreements += 1;

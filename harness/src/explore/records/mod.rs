@@ -9,12 +9,14 @@ mod folder;
 mod merge;
 mod pictured;
 mod plan;
+mod run_folders;
 
 pub use failures::{FailureGroup, FailureKind, SHOWN_MAX};
 pub use folder::{CampaignFolder, Shard, is_of_campaign, without_campaign};
 pub use merge::{MergedRecords, MergedSummary};
 pub use pictured::pictured_runs;
 pub use plan::CampaignPlan;
+pub use run_folders::{copy_run_folder, record_files};
 
 use aftermath_reports::load::LoadError;
 use std::fmt;
