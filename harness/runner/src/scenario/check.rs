@@ -5,9 +5,11 @@
 use super::diagnostic::{Mistake, list, nearest, suggest};
 use super::document::join;
 use super::schema::Schema;
+use super::service::capabilities;
 use super::settings::Settings;
 use super::values;
 use super::write::inline;
+use crate::faults;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
@@ -162,6 +164,7 @@ impl<'a> Checker<'a> {
             let mut first: Vec<&str> =
                 forms.iter().filter_map(|form| required(form).next()).collect();
             first.dedup();
+            first.retain(|key| self.is_supported(key, path));
             if !all.iter().any(|key| misspelt(key)) {
                 let message = format!("`{path}` needs one of {}", list(&first));
                 let help = write_forms(path, &Value::Null, forms.iter().copied());
@@ -238,6 +241,12 @@ impl<'a> Checker<'a> {
         self.settings.key_error(path, missing);
     }
 
+    /// Whether a key is anything but a fault that the subject of the file cannot have.
+    fn is_supported(&self, key: &str, path: &str) -> bool {
+        let fault = faults::ALL.iter().find(|fault| is_fault(path) && fault.name == key);
+        fault.is_none_or(|fault| capabilities(self.settings).injects(fault))
+    }
+
     fn unknown(&self, known: &[&str], key: &str, path: &str) -> Mistake {
         let whole = join(path, key);
         let sections = self.schema.run_keys();
@@ -263,6 +272,8 @@ impl<'a> Checker<'a> {
                 Some(section) => Some(format!("did you mean `{section}.{key}`?")),
                 None => suggest(key, top.copied(), "known keys"),
             }
+        } else if is_fault(path) && ["duration", "length", "lasts"].contains(&key) {
+            Some("did you mean `for`?".to_string())
         } else if nearest(key, known.iter().copied()).is_none()
             && top.clone().any(|top| *top == key)
         {
@@ -274,10 +285,16 @@ impl<'a> Checker<'a> {
             let all = suggest(key, known.iter().copied(), "known keys").unwrap_or_default();
             Some(format!("{all}; other settings go in `options = {{ ... }}`"))
         } else {
-            suggest(key, known.iter().copied(), "known keys")
+            let supported = known.iter().copied().filter(|key| self.is_supported(key, path));
+            suggest(key, supported, "known keys")
         };
         Mistake { message, help }
     }
+}
+
+/// Whether a path is that of a table `[[fault]]`.
+fn is_fault(path: &str) -> bool {
+    path.strip_prefix("fault.").is_some_and(|number| !number.contains('.'))
 }
 
 fn write_example(path: &str, example: &Value) -> String {

@@ -85,7 +85,7 @@ impl<'t> Document<'t> {
         match node.get_ref() {
             DeValue::String(text) => {
                 text.hash(&mut self.hash);
-                return Value::from(text.as_ref());
+                return Value::from(with_line_feeds(written).as_deref().unwrap_or(text));
             }
             DeValue::Array(values) => {
                 values.len().hash(&mut self.hash);
@@ -159,6 +159,13 @@ impl<'t> Document<'t> {
     pub fn hash(&self) -> TraceHash {
         self.hash
     }
+}
+
+/// The value of a multi-line string with CRLF as if it had LF, because a shell takes CR for part of
+/// a word. It is parsed again so that an escaped `\r` stays. `None` if it has no CRLF.
+fn with_line_feeds(written: &str) -> Option<String> {
+    let written = written.contains("\r\n").then(|| written.replace("\r\n", "\n"))?;
+    DeValue::parse(&written).ok()?.get_ref().as_str().map(str::to_string)
 }
 
 /// Whether keys in the table at this path may be paths: in expectations, and in what a case sets.

@@ -79,6 +79,16 @@ impl Subject {
     }
 }
 
+/// The most that this file can ask for, whatever its subject.
+pub fn capabilities(settings: &Settings) -> Capabilities {
+    match Subject::of(settings) {
+        Subject::Cluster if settings.document.value.get("nodes").is_none() => {
+            Capabilities::STRATEGIES
+        }
+        subject => subject.capabilities(),
+    }
+}
+
 impl From<Unsupported> for Mistake {
     fn from(error: Unsupported) -> Mistake {
         Mistake::new(error.message).help(error.hint)

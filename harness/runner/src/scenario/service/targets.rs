@@ -1,7 +1,7 @@
 //! The names in the target of a fault. The nodes of a cluster are known from the file; the hosts of
 //! a service only when it has run.
 
-use super::super::diagnostic::{Mistake, suggest};
+use super::super::diagnostic::{Mistake, list, suggest};
 use super::super::settings::Settings;
 use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER, OTHERS};
 use serde_json::Value;
@@ -98,13 +98,24 @@ fn unknown(spec: &ClusterSpec, name: &str, is_link: bool) -> Option<Mistake> {
             if known.iter().any(|known| known == name) {
                 return None;
             }
+            let help = nodes_of_role(spec, name);
             known.extend([LEADER, FOLLOWER].map(String::from));
             known.extend(is_link.then(|| OTHERS.to_string()));
-            let help = suggest(name, known.iter().map(String::as_str), "targets");
+            let help = help.or_else(|| suggest(name, known.iter().map(String::as_str), "targets"));
             (format!("the cluster has no node or role `{name}`"), help)
         }
     };
     Some(Mistake { message, help })
+}
+
+/// Lists the nodes of a role if `name` is that role with a number. They are all equally near to it.
+fn nodes_of_role(spec: &ClusterSpec, name: &str) -> Option<String> {
+    let is_number = |text: &str| text.parse::<u64>().is_ok();
+    let mut roles = spec.roles.iter().map(|role| role.name.as_str());
+    let role = roles.find(|role| name.strip_prefix(role).is_some_and(is_number))?;
+    let nodes = spec.expand(role);
+    let nodes: Vec<&str> = nodes.iter().map(String::as_str).collect();
+    Some(format!("the nodes of the role `{role}` are {}", list(&nodes)))
 }
 
 fn link(spec: &ClusterSpec, table: &str, from: &[Name], to: &[Name]) -> Result<(), Located> {

@@ -172,6 +172,32 @@ fn faults_that_a_cluster_cannot_have_are_rejected() {
 }
 
 #[test]
+fn hints_for_a_fault_name_only_what_the_cluster_has() {
+    let pause = |more: &str| with_fault(&format!("pause = {{ node = \"n1\" }}\n{more}"));
+    rejects(&pause("duration = \"5s\""), "did you mean `for`?");
+    for text in [pause("severity = 1"), with_fault("")] {
+        let errors = wrong(read(&text), &["`process-stop`", "`partition`", "`command`"]);
+        assert!(!errors.contains("power-loss") && !errors.contains("storage-"), "{errors}");
+    }
+    let errors = wrong(minimal("[[fault]]\nat = \"1s\"\n"), &["`storage-tear`"]);
+    assert!(!errors.contains("`command`"), "{errors}");
+    let nodes = "the nodes of the role `n` are `n1`, `n2`, `n3`\n";
+    rejects(&with_fault("pause = { node = \"n4\" }"), nodes);
+    rejects(&with_fault("pause = { node = \"worker0\" }"), "are `worker1`, `worker2`\n");
+    rejects(&with_fault("pause = { node = \"wroker2\" }"), "did you mean `worker2`?");
+}
+
+#[test]
+fn scripts_of_a_file_with_crlf_get_line_feeds() {
+    let text = CLUSTER
+        .replace("\"serve\"", "'''\nserve \\\n  --fast\n'''")
+        .replace("\"linearizable\"", "\"\"\"\nPING\\r\\n\nQUIT\"\"\"");
+    let spec = config(&text.replace('\n', "\r\n")).cluster.unwrap();
+    assert_eq!(spec.roles[0].start, "serve \\\n  --fast\n");
+    assert_eq!(spec.vars["READS"], "PING\r\n\nQUIT");
+}
+
+#[test]
 fn a_plan_expands_roles_and_leaves_the_ends_of_links_to_the_backend() {
     let text = with_fault("process-stop = { node = [\"worker\", \"leader\"] }")
         + "[[fault]]\npartition = { from = [\"n1\", \"worker\"], to = \"others\" }\n\

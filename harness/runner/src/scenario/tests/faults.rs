@@ -52,7 +52,8 @@ fn each_mistake_has_its_message() {
         &["write for example process-crash = { node = \"count\" }"],
     );
     for entry in crate::faults::ALL {
-        assert!(text.contains(entry.name), "{text}");
+        let is_supported = crate::hosts::Capabilities::STRATEGIES.injects(entry);
+        assert_eq!(text.contains(entry.name), is_supported, "{text}");
     }
     wrong(
         fault(crash, "machine-loss = { node = \"count\" }\nat = \"1s\""),
