@@ -24,6 +24,10 @@ enum Format {
 /// Reads a history of `model`. The format is recognised by the start of the text.
 pub fn read_history(text: &str, model: Model) -> Result<HistoryFile, ReadError> {
     let text = text.trim_start_matches('\u{feff}');
+    if text.trim().contains('\r') && !text.trim().contains('\n') {
+        let help = "save the file with LF or CRLF line endings";
+        return Err(ReadError::new(1, "the lines end with CR alone", help));
+    }
     let format = format_of(text);
     let mut events = match format {
         Format::Json => json::events(text)?,

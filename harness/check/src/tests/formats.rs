@@ -54,6 +54,14 @@ fn all_formats_give_the_same_history_also_from_windows() {
 }
 
 #[test]
+fn lines_that_end_with_cr_alone_are_not_read_as_one() {
+    for text in [JSON, EDN, LOG] {
+        let error = read_history(&text.replace('\n', "\r"), Model::CasRegister).unwrap_err();
+        assert_eq!(error.message, "the lines end with CR alone");
+    }
+}
+
+#[test]
 fn an_operation_without_completion_is_unknown() {
     let file = read_history("0 :invoke :cas [1 2]", Model::CasRegister).unwrap();
     let texts: Vec<String> = file.operations.iter().map(Operation::to_string).collect();
