@@ -3,7 +3,7 @@
 use crate::judge::limit::{Limit, resolve};
 use crate::scenario::config::{AnyCase, Observed};
 use aftermath_record::quantity::{Number, Quantity};
-use aftermath_record::record::{Check, Claimed, Record, Status};
+use aftermath_record::record::{Check, Claimed, Computer, Record, Status};
 use std::collections::BTreeSet;
 
 /// Checks a single run, which would have this status without expectations.
@@ -66,12 +66,23 @@ fn check_history(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
     checks
 }
 
-/// The value of a quantity, unless it is missing or a lower bound that leaves the limit open.
+/// The value of a quantity, unless it is missing, a lower bound that leaves the limit open, or too
+/// slow on a busy machine.
 fn decisive(quantity: Quantity, limit: &Limit, record: &Record) -> Option<Number> {
     quantity.read(record).filter(|number| {
         let exceeds = matches!(limit, Limit::Range(_, Some(max)) if number.at_least() >= *max);
-        number.exact().is_some() || exceeds || limit.admits_number(*number)
+        let is_excused = is_distorted(quantity, record)
+            && !limit.admits_number(*number)
+            && exceeds != (quantity == Quantity::ThroughputPerS);
+        !is_excused && (number.exact().is_some() || exceeds || limit.admits_number(*number))
     })
+}
+
+/// Whether the load of the machine may have made a quantity worse. Two leaders are never its fault.
+fn is_distorted(quantity: Quantity, record: &Record) -> bool {
+    let is_speed = quantity.is_time() && quantity != Quantity::SplitBrain
+        || matches!(quantity, Quantity::ThroughputPerS | Quantity::BytesPerWrite);
+    is_speed && record.computer.as_ref().is_some_and(Computer::is_busy)
 }
 
 /// The quantities that a case bounds and that a run with a history did not measure.
@@ -91,7 +102,14 @@ pub(super) fn unmeasured(case: AnyCase, record: &Record) -> Vec<Quantity> {
 }
 
 /// The reason that such a quantity gives a run, with a hint.
-pub(super) fn why_unmeasured(quantity: Quantity) -> String {
+pub(super) fn why_unmeasured(quantity: Quantity, record: &Record) -> String {
+    if is_distorted(quantity, record) && quantity.read(record).is_some() {
+        return format!(
+            "`expect` bounds `{}`, and the machine was too busy to measure it; lower `--jobs`, or \
+             stop other work",
+            quantity.name()
+        );
+    }
     let needs = match quantity {
         Quantity::Lost | Quantity::Unexpected | Quantity::Pending => {
             "the final read of a set, queue or counter"

@@ -140,9 +140,10 @@ pub(super) fn build(run: RunDescription, measured: Measurements, mut findings: F
     // A schedule that tested nothing has nothing to measure, and is inconclusive as it is.
     let unmeasured = run.expectations.filter(|_| findings.idle.is_empty());
     let unmeasured = unmeasured.map_or_else(Vec::new, |case| expect::unmeasured(case, &record));
+    let reasons = unmeasured.iter().map(|own| expect::why_unmeasured(*own, &record));
+    findings.evidence.undecided.extend(reasons);
     if let Some(history) = &mut record.history {
         history.unchecked = unmeasured.iter().map(|own| own.name().to_string()).collect();
-        findings.evidence.undecided.extend(unmeasured.into_iter().map(expect::why_unmeasured));
     }
     let Decision { status, reasons, unproven, checks } = findings.decide(|status| {
         run.expectations.map_or_else(Vec::new, |case| expect::check_run(case, &record, status))

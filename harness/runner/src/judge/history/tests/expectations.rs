@@ -110,3 +110,26 @@ fn expecting_no_verdict_does_not_excuse_a_bound_that_was_not_checked() {
     assert_eq!(verdict("status = 'inconclusive'"), Status::Held);
     assert_eq!(verdict("status = 'inconclusive', lost = 0"), Status::Inconclusive);
 }
+
+#[test]
+fn a_busy_machine_leaves_a_missed_time_open_and_excuses_no_count() {
+    let judge = |expect: &str, late_ns, run| {
+        let (engine, cores) = (String::new(), 2);
+        let computer =
+            crate::hosts::Computer { engine, cores, late_ns, cpu_ns: 0, outputs_per_s: 0 };
+        Test::new(SET, expect).judge(Recorded { computer: Some(computer), ..run })
+    };
+    let (quiet, busy) = (MS, 30 * MS);
+    for expect in ["'output.stopped' = { max = '1ms' }", "'throughput.per_s' = { min = 9999 }"] {
+        assert_broken(&judge(expect, quiet, failover()), "expected");
+        assert_inconclusive(
+            &judge(expect, busy, failover()),
+            Some(Unproven::Undecided),
+            "too busy",
+        );
+    }
+    assert_held(&judge("'output.stopped' = { max = '60s' }", busy, failover()));
+    assert_broken(&judge("'output.stopped' = { min = '60s' }", busy, failover()), "output.stopped");
+    assert_broken(&judge("acknowledged = { max = 1 }", busy, failover()), "acknowledged");
+    assert_broken(&judge("'output.stopped' = { max = '1ms' }", busy, losing(3)), "lost");
+}
