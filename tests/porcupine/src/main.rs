@@ -68,9 +68,13 @@ fn race<M: porcupine_rs::Model>(
     convert: fn(&[Operation]) -> Converted<M>,
 ) -> bool {
     let converted: Vec<_> = histories.iter().map(|history| convert(history)).collect();
-    let ours =
-        time(9, || histories.iter().filter(|it| verdict(model, it) == Verdict::Valid).count());
-    let theirs = time(9, || converted.iter().filter(|it| it.is_linearizable()).count());
+    let valid = || histories.iter().filter(|it| verdict(model, it) == Verdict::Valid).count();
+    let linearizable = || converted.iter().filter(|it| it.is_linearizable()).count();
+    // They alternate, so that a slow phase of the machine hits both.
+    let (mut ours, mut theirs) = (f64::INFINITY, f64::INFINITY);
+    for _ in 0..25 {
+        (ours, theirs) = (ours.min(time(1, valid)), theirs.min(time(1, linearizable)));
+    }
     println!("{name:44}{ours:9.1} ms{theirs:11.1} ms{:8.1}", theirs / ours);
     ours <= theirs
 }
