@@ -13,3 +13,13 @@ pub fn set_now(_ns: u64) {}
 pub fn refused() -> Option<&'static str> {
     None
 }
+
+/// Always `None` here.
+pub fn refusal() -> Option<crate::Refusal> {
+    None
+}
+
+/// Runs `work`. No system call is simulated here.
+pub fn unsimulated<T>(work: impl FnOnce() -> T) -> T {
+    work()
+}

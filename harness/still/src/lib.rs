@@ -25,6 +25,7 @@
     target_os = "linux",
     target_env = "gnu",
     target_pointer_width = "64",
+    any(target_arch = "x86_64", target_arch = "aarch64"),
     not(aftermath_no_still)
 ))]
 #[path = "linux/mod.rs"]
@@ -34,9 +35,19 @@ mod system;
     target_os = "linux",
     target_env = "gnu",
     target_pointer_width = "64",
+    any(target_arch = "x86_64", target_arch = "aarch64"),
     not(aftermath_no_still)
 )))]
 #[path = "empty.rs"]
 mod system;
 
-pub use system::{REPLACES, begin, refused, set_now};
+pub use system::{REPLACES, begin, refusal, refused, set_now, unsimulated};
+
+/// A call that the simulation does not support. It fails the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Refusal {
+    /// What was called, to follow "host `a` used".
+    pub what: &'static str,
+    /// What to do instead.
+    pub hint: &'static str,
+}

@@ -1,13 +1,17 @@
 //! The functions that answer in place of those of libc.
 
+mod dispatch;
+mod gate;
+mod random;
 mod table;
 
-use libc::{c_char, c_int, c_long, c_uint, c_void, clockid_t, size_t, ssize_t, timespec};
+pub use gate::{refusal, unsimulated};
+
+use libc::{c_char, c_int, c_void, clockid_t, timespec};
 use std::cell::Cell;
 use std::ffi::CStr;
 use std::mem::transmute_copy;
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Whether this crate replaces functions of the system here.
 pub const REPLACES: bool = true;
@@ -19,23 +23,13 @@ const FIRST_DAY_S: i64 = 1_767_225_600;
 const UP_S: i64 = 1;
 
 thread_local! {
-    // Constant and without a destructor, so any code can read them at any time in a thread's life.
-    /// State of the random numbers; 0 in a thread that has not called `begin`.
-    static DRAWS: Cell<u64> = const { Cell::new(0) };
+    // Constant and without a destructor, so any code can read it at any time in a thread's life.
     static NOW_NS: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Calls that a simulated run must not make, by number; 0 is none.
-const REFUSED: [&str; 4] =
-    ["", "std::thread::sleep", "a socket of the operating system", "a DNS lookup"];
-
-static LAST_REFUSED: AtomicUsize = AtomicUsize::new(0);
-
 /// The functions of libc for threads that have not called `begin`.
 struct Libc {
-    getrandom: unsafe extern "C" fn(*mut c_void, size_t, c_uint) -> ssize_t,
     clock_gettime: unsafe extern "C" fn(clockid_t, *mut timespec) -> c_int,
-    syscall: unsafe extern "C" fn(c_long, ...) -> c_long,
     dlsym: unsafe extern "C" fn(*mut c_void, *const c_char) -> *mut c_void,
 }
 
@@ -68,25 +62,30 @@ pub fn begin(seed: u64) {
     // SAFETY: the fields have the signatures that libc documents.
     LIBC.get_or_init(|| unsafe {
         Libc {
-            getrandom: find(c"getrandom"),
             clock_gettime: find(c"clock_gettime"),
-            syscall: find(c"syscall"),
             dlsym: find(c"dlsym"),
         }
     });
-    let ours = [
-        (c"getrandom", getrandom as *const c_void),
+    gate::DISPATCH.get_or_init(|| dispatch::syscall);
+    let mut ours = dispatch::wrappers();
+    ours.extend([
+        (c"getrandom", GETRANDOM),
         (c"clock_gettime", clock_gettime as *const c_void),
-        (c"syscall", syscall as *const c_void),
         (c"dlsym", dlsym as *const c_void),
         (c"nanosleep", nanosleep as *const c_void),
         (c"clock_nanosleep", clock_nanosleep as *const c_void),
         (c"socket", socket as *const c_void),
         (c"getaddrinfo", getaddrinfo as *const c_void),
-    ];
+    ]);
     // SAFETY: each function takes and returns the same as the one that it replaces.
     unsafe { table::replace(&ours) };
-    DRAWS.set(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1);
+    adopt(seed);
+}
+
+/// Makes this thread part of the run, with random numbers from `seed`.
+fn adopt(seed: u64) {
+    gate::join_run();
+    random::seed(seed);
     NOW_NS.set(0);
 }
 
@@ -97,39 +96,13 @@ pub fn set_now(ns: u64) {
 
 /// The last call that a simulated run must not make, if there was one since the last question.
 pub fn refused() -> Option<&'static str> {
-    match LAST_REFUSED.load(Ordering::Relaxed) {
-        0 => None,
-        _ => Some(REFUSED[LAST_REFUSED.swap(0, Ordering::Relaxed)]),
-    }
+    refusal().map(|refusal| refusal.what)
 }
 
-fn is_still() -> bool {
-    DRAWS.get() != 0
-}
-
-/// SplitMix64.
-fn draw() -> u64 {
-    let state = DRAWS.get().wrapping_add(0x9e37_79b9_7f4a_7c15);
-    DRAWS.set(state.max(1));
-    let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    mixed ^ (mixed >> 31)
-}
-
-unsafe extern "C" fn getrandom(to: *mut c_void, bytes: size_t, flags: c_uint) -> ssize_t {
-    if !is_still() {
-        // SAFETY: the caller keeps the promises of `getrandom`.
-        return unsafe { (real().getrandom)(to, bytes, flags) };
-    }
-    for at in 0..bytes {
-        // SAFETY: the caller gives a buffer of this length.
-        unsafe { to.cast::<u8>().add(at).write(draw() as u8) };
-    }
-    bytes as ssize_t
-}
+const GETRANDOM: *const c_void = gate::thin::<{ libc::SYS_getrandom }, 3> as *const c_void;
 
 unsafe extern "C" fn clock_gettime(clock: clockid_t, to: *mut timespec) -> c_int {
-    if !is_still() {
+    if !gate::is_in_run() {
         // SAFETY: the caller keeps the promises of `clock_gettime`.
         return unsafe { (real().clock_gettime)(clock, to) };
     }
@@ -141,44 +114,22 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, to: *mut timespec) -> c_int
     0
 }
 
-/// The real one takes as many arguments as the system call needs. On these platforms the first six
-/// come in registers, whether a function has a fixed number of them or not.
-unsafe extern "C" fn syscall(
-    number: c_long,
-    a: usize,
-    b: usize,
-    c: usize,
-    d: usize,
-    e: usize,
-    f: usize,
-) -> c_long {
-    // SAFETY: the caller keeps the promises of this system call.
-    unsafe {
-        if number == libc::SYS_getrandom && is_still() {
-            // `getrandom` 0.2, and with it `rand` 0.8, asks this way.
-            return getrandom(a as *mut c_void, b, c as c_uint) as c_long;
-        }
-        (real().syscall)(number, a, b, c, d, e, f)
-    }
-}
-
 /// Later versions of the crate `getrandom` look the function up by its name.
 unsafe extern "C" fn dlsym(library: *mut c_void, name: *const c_char) -> *mut c_void {
     // SAFETY: the caller gives a name that ends with a zero.
     unsafe {
         if CStr::from_ptr(name) == c"getrandom" {
-            return getrandom as *mut c_void;
+            return GETRANDOM.cast_mut();
         }
         (real().dlsym)(library, name)
     }
 }
 
-fn refuse(number: usize) {
-    LAST_REFUSED.store(number, Ordering::Relaxed);
-}
+const SLEEP_HINT: &str = "It would block the whole simulation. Await `tokio::time::sleep`";
+const NETWORK_HINT: &str = "Simulated hosts reach each other through `aftermath::net`";
 
 unsafe extern "C" fn nanosleep(_: *const timespec, _: *mut timespec) -> c_int {
-    refuse(1);
+    gate::refuse("std::thread::sleep", SLEEP_HINT);
     0
 }
 
@@ -188,12 +139,12 @@ unsafe extern "C" fn clock_nanosleep(
     _: *const timespec,
     _: *mut timespec,
 ) -> c_int {
-    refuse(1);
+    gate::refuse("std::thread::sleep", SLEEP_HINT);
     0
 }
 
 unsafe extern "C" fn socket(_: c_int, _: c_int, _: c_int) -> c_int {
-    refuse(2);
+    gate::refuse("a socket of the operating system", NETWORK_HINT);
     // SAFETY: every thread has this place for the number of its last error.
     unsafe { *libc::__errno_location() = libc::EACCES };
     -1
@@ -205,7 +156,7 @@ unsafe extern "C" fn getaddrinfo(
     _: *const libc::addrinfo,
     _: *mut *mut libc::addrinfo,
 ) -> c_int {
-    refuse(3);
+    gate::refuse("a DNS lookup", NETWORK_HINT);
     libc::EAI_FAIL
 }
 

@@ -1,0 +1,29 @@
+//! The list of modules that simulate system calls.
+
+use super::gate::{self, Simulate};
+use libc::{c_long, c_void};
+use std::ffi::CStr;
+
+/// In this order: threads, signals, sockets, files.
+#[rustfmt::skip]
+const MODULES: &[Simulate] = &[
+    super::random::syscall,
+];
+
+/// The libc functions to replace, with their replacements. The first entry of a name counts.
+#[rustfmt::skip]
+pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
+    [
+        vec![(c"syscall", gate::syscall as *const c_void)],
+    ]
+    .concat()
+}
+
+/// Offers a system call to each module.
+///
+/// # Safety
+/// The arguments must be valid for this system call.
+pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> {
+    // SAFETY: the caller's promise.
+    MODULES.iter().find_map(|module| unsafe { module(number, args) })
+}
