@@ -18,6 +18,11 @@ pub struct Capabilities {
     pub supervises: bool,
     /// Whether hosts set marks that faults can wait for.
     pub marks: bool,
+    /// Whether the harness sees the sends and file operations of hosts, so that a fault can start
+    /// right after one.
+    pub points: bool,
+    /// Whether the seed can draw the fault schedule and the settings of a run.
+    pub random_schedules: bool,
     /// Whether a scenario can supply the consumer program.
     pub custom_consumer: bool,
     /// Whether the harness steps the system's state machines itself. Then it sees protocol points,
@@ -71,6 +76,10 @@ pub enum Feature {
     AtAddress,
     /// A fault that starts at a mark.
     AtMark,
+    /// A fault that starts after a host's nth send.
+    AtSend,
+    /// A fault that starts after a host's nth file operation.
+    AtFileOperation,
     /// `engine.consumer`.
     Consumer,
     /// A fault, by its name.
@@ -110,6 +119,8 @@ impl Feature {
             Feature::AtPoint => "at.point",
             Feature::AtAddress => "at.incarnation",
             Feature::AtMark => "at.mark",
+            Feature::AtSend => "at.send",
+            Feature::AtFileOperation => "at.file_operation",
             Feature::Consumer => "engine.consumer",
             Feature::Fault(name, _) => name,
         }
@@ -134,6 +145,8 @@ impl Capabilities {
         virtual_time: true,
         supervises: false,
         marks: false,
+        points: false,
+        random_schedules: true,
         custom_consumer: false,
         state_machines: true,
         fault_limit: strategy_limit,
@@ -143,6 +156,7 @@ impl Capabilities {
     pub const SERVICES: Capabilities = Capabilities {
         name: "services",
         marks: true,
+        points: true,
         state_machines: false,
         fault_limit: service_limit,
         ..Capabilities::STRATEGIES
@@ -152,6 +166,8 @@ impl Capabilities {
     pub const SIMULATED_QUEUE: Capabilities = Capabilities {
         name: "the simulated queue",
         marks: false,
+        points: false,
+        random_schedules: false,
         fault_limit: engine_limit,
         ..Capabilities::SERVICES
     };
@@ -189,7 +205,10 @@ impl Capabilities {
         deterministic: false,
         virtual_time: false,
         supervises: true,
+        points: false,
+        random_schedules: false,
         custom_consumer: true,
+        fault_limit: process_limit,
         ..Capabilities::SERVICES
     };
 
@@ -244,18 +263,18 @@ impl Capabilities {
                 "use `aftermath run`, and write limits as `expect`",
             ),
             Feature::Sweep => (
-                self.state_machines,
-                "it forks a run at protocol points",
+                self.state_machines || self.points,
+                "it needs protocol points, or the sends and file operations of hosts",
                 "spread a fault with `strata` instead",
             ),
             Feature::Swarm => (
-                self.state_machines,
-                "a swarm needs the fault model of a strategy",
+                self.random_schedules,
+                "it has no fault model to draw schedules from",
                 "write the faults as [[fault]]",
             ),
             Feature::Draw => (
-                self.state_machines,
-                "it draws the settings of a dataflow",
+                self.random_schedules,
+                "its settings cannot change from seed to seed",
                 "write `matrix`, which runs a case for each value",
             ),
             Feature::World => {
@@ -265,6 +284,9 @@ impl Capabilities {
                 (self.state_machines, "the harness sees no protocol points", use_an_instant)
             }
             Feature::AtMark => (self.marks, "no host sets marks", use_an_instant),
+            Feature::AtSend | Feature::AtFileOperation => {
+                (self.points, "only the hosts of a service count these steps", use_an_instant)
+            }
             Feature::Consumer => (
                 self.custom_consumer,
                 "the consumer is built in",
@@ -309,10 +331,13 @@ impl From<FaultLimit> for Obstacle {
 
 const HEARTBEATS_ARE_OPAQUE: &str = "a packet does not show whether it is a heartbeat";
 
-/// The limit of every backend but clusters.
-fn needs_a_cluster(effect: Effect) -> Option<FaultLimit> {
+const CLOCKS_ARE_SHARED: &str = "only the hosts of a service have clocks of their own";
+
+/// The faults that only services or clusters have.
+fn needs_hosts(effect: Effect) -> Option<FaultLimit> {
     let why = match effect {
-        Effect::Terminate { .. } => "only the nodes of a cluster get SIGTERM",
+        Effect::Terminate { .. } => "only services and the nodes of a cluster get SIGTERM",
+        Effect::Clock(_) => CLOCKS_ARE_SHARED,
         Effect::Command => "only the nodes of a cluster run scripts",
         _ => return None,
     };
@@ -329,11 +354,19 @@ fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
                 hint: "remove `port`: it applies only to services",
             })
         }
-        _ => needs_a_cluster(effect),
+        _ => needs_hosts(effect),
     }
 }
 
 fn service_limit(effect: Effect) -> Option<FaultLimit> {
+    match effect {
+        Effect::Terminate { .. } | Effect::Clock(_) => None,
+        _ => process_limit(effect),
+    }
+}
+
+/// The limits of every backend whose processes the harness cannot look into.
+fn process_limit(effect: Effect) -> Option<FaultLimit> {
     match effect {
         Effect::Link(LinkEffect::LoseHeartbeats { port: None, .. }) => Some(FaultLimit::Setting {
             key: "port",
@@ -348,7 +381,7 @@ fn service_limit(effect: Effect) -> Option<FaultLimit> {
             why: "a process decides for itself when it reads its connections",
             hint: "remove `reads_late`",
         }),
-        _ => needs_a_cluster(effect),
+        _ => needs_hosts(effect),
     }
 }
 
@@ -357,7 +390,7 @@ fn engine_limit(effect: Effect) -> Option<FaultLimit> {
         Effect::Link(LinkEffect::LoseHeartbeats { .. }) => {
             Some(FaultLimit::Kind { why: HEARTBEATS_ARE_OPAQUE })
         }
-        _ => service_limit(effect),
+        _ => process_limit(effect),
     }
 }
 
@@ -367,6 +400,7 @@ fn real_engine_limit(effect: Effect) -> Option<FaultLimit> {
         | Effect::Pause { .. }
         | Effect::Terminate { .. }
         | Effect::Command
+        | Effect::Clock(_)
         | Effect::Link(
             LinkEffect::Cut
             | LinkEffect::Hold
@@ -410,7 +444,7 @@ fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
                 hint: "remove `in_flight`",
             });
         }
-        Effect::Pause { .. } => return service_limit(effect),
+        Effect::Pause { .. } => return process_limit(effect),
         Effect::Crash { .. }
         | Effect::Terminate { .. }
         | Effect::Command
@@ -418,6 +452,7 @@ fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
             return None;
         }
         Effect::Link(LinkEffect::LoseHeartbeats { .. }) => HEARTBEATS_ARE_OPAQUE,
+        Effect::Clock(_) => CLOCKS_ARE_SHARED,
         Effect::Link(_) => "the switch only drops and delays packets",
         Effect::Storage(_) | Effect::SlowServices { .. } => return real_engine_limit(effect),
     };
@@ -449,9 +484,9 @@ mod tests {
              `pause`, `partition`, `connection-reset`"
         );
         assert_eq!(
-            error(Capabilities::SERVICES, Feature::Swarm),
-            "`faults.swarm` is not supported for services: a swarm needs the fault model of a \
-             strategy; write the faults as [[fault]]; supported backends: strategies"
+            error(Capabilities::CLUSTERS, Feature::Swarm),
+            "`faults.swarm` is not supported for clusters: it has no fault model to draw schedules \
+             from; write the faults as [[fault]]; supported backends: strategies, services"
         );
     }
 

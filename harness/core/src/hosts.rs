@@ -3,7 +3,7 @@
 //! happen in another process.
 
 pub use crate::capabilities::{Capabilities, FaultLimit, Feature, Unsupported};
-pub use crate::injection::{HostAt, HostEnd, HostFault, HostPlace, Struck};
+pub use crate::injection::{HostAt, HostEnd, HostFault, HostPlace, HostPoint, PointKind, Struck};
 use crate::workload::{Recorded, WorkloadPlan};
 use aftermath_check::Checker;
 pub use aftermath_record::record::Computer;
@@ -65,6 +65,23 @@ pub trait Hosts: Send + Sync {
         Ok(())
     }
 
+    /// Repeats the run of a plan, with or without faults, and lists what its hosts did. Ordinary
+    /// runs only count their points.
+    ///
+    /// # Errors
+    /// As [`Hosts::run`], or if the backend sees no points.
+    fn survey(&self, _plan: &HostsPlan) -> Result<Survey, NoRun> {
+        Err(NO_POINTS.into())
+    }
+
+    /// As [`Hosts::survey`], for a workload.
+    ///
+    /// # Errors
+    /// As [`Hosts::record`], or if the backend sees no points.
+    fn survey_workload(&self, _plan: &WorkloadPlan) -> Result<Survey, NoRun> {
+        Err(NO_POINTS.into())
+    }
+
     /// The user's checker, which replaces that of the workload's model.
     fn checker(&self) -> Option<Checker> {
         None
@@ -88,6 +105,9 @@ pub trait Hosts: Send + Sync {
         (first != second).then(|| "two runs of one seed differ".to_string())
     }
 }
+
+const NO_POINTS: &str =
+    "this system reports no sends or file operations; spread a fault with `strata` instead";
 
 /// The number of hosts that are not part of the system: the client and the sink, which come last.
 pub const OUTSIDE: usize = 2;
@@ -176,6 +196,19 @@ impl Seen {
             _ => None,
         })
     }
+}
+
+/// What the hosts of a run did, for choosing the time and the target of faults.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Survey {
+    /// All hosts; packets refer to them by their index here.
+    pub hosts: Vec<String>,
+    /// The points of the system's own hosts, in order.
+    pub points: Vec<HostPoint>,
+    /// All packets between hosts, in the order in which they were sent.
+    pub packets: Vec<Packet>,
+    /// The hosts that keep state across restarts with `Host::kept`.
+    pub kept: Vec<String>,
 }
 
 /// The reason of an input that was never offered, because the client had exited, starts with this.

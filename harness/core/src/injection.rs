@@ -1,5 +1,6 @@
 //! Faults of named hosts: as planned, as injected, and the exits that no fault explains.
 
+use crate::capabilities::Feature;
 use crate::faults::FaultSettings;
 use aftermath_systems::protocol::Nanos;
 use serde::{Deserialize, Serialize};
@@ -38,6 +39,60 @@ pub enum HostAt {
     },
     /// This long after the start of the previous fault.
     After(Nanos),
+    /// Right after the nth point of this kind on the fault's host, counted from 1 over all its
+    /// incarnations. The fault must target one host by name.
+    Point {
+        kind: PointKind,
+        nth: u64,
+    },
+}
+
+impl HostAt {
+    /// The capability that this trigger needs, if any.
+    pub fn feature(&self) -> Option<Feature> {
+        match self {
+            HostAt::Instant(_) | HostAt::After(_) => None,
+            HostAt::Mark { .. } | HostAt::Point { kind: PointKind::Mark, .. } => {
+                Some(Feature::AtMark)
+            }
+            HostAt::Point { kind: PointKind::Send, .. } => Some(Feature::AtSend),
+            HostAt::Point { kind: PointKind::File, .. } => Some(Feature::AtFileOperation),
+        }
+    }
+}
+
+/// A kind of step after which a fault can start, in the middle of a host's turn.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum PointKind {
+    /// A write to a socket.
+    Send,
+    /// A file operation that changes or syncs something.
+    File,
+    /// A mark. Scenarios address it by its name, with [`HostAt::Mark`].
+    Mark,
+}
+
+impl PointKind {
+    /// Its name in a sentence: "the 3rd file operation".
+    pub fn noun(self) -> &'static str {
+        match self {
+            PointKind::Send => "send",
+            PointKind::File => "file operation",
+            PointKind::Mark => "mark",
+        }
+    }
+}
+
+/// A point that a host passed in a run.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct HostPoint {
+    pub at: Nanos,
+    pub host: String,
+    pub kind: PointKind,
+    /// Its number among the points of this kind and host, as in [`HostAt::Point`].
+    pub nth: u64,
+    /// What the host did, such as "fsync wal"; for a mark, exactly its name.
+    pub description: String,
 }
 
 /// A fault as it was injected.

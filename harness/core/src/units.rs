@@ -114,3 +114,110 @@ impl JsonSchema for Share {
         json_schema!({ "title": title, "type": "string", "pattern": pattern })
     }
 }
+
+/// Splits a leading sign off a text: whether it is a minus, and the rest.
+fn split_sign(text: &str) -> (bool, &str) {
+    match text.strip_prefix('-') {
+        Some(rest) => (true, rest),
+        None => (false, text.strip_prefix('+').unwrap_or(text)),
+    }
+}
+
+/// A duration with a sign, in ns, written as `"-250ms"`. It is never 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct SignedSpan(pub i64);
+
+impl SignedSpan {
+    /// 50 years, in s: a clock that is set back by this much still shows a date after 1970.
+    const LONGEST_S: u64 = 1_576_800_000;
+
+    pub const fn ms(number: i64) -> SignedSpan {
+        SignedSpan(number * MILLISECOND as i64)
+    }
+}
+
+impl TryFrom<String> for SignedSpan {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<SignedSpan, String> {
+        let (is_negative, size) = split_sign(&text);
+        let ns = parse_duration(size)?;
+        if ns == 0 || ns > SignedSpan::LONGEST_S * 1_000 * MILLISECOND {
+            let most = SignedSpan::LONGEST_S;
+            return Err(format!("\"{text}\" must be from -{most}s to {most}s, and not 0"));
+        }
+        Ok(SignedSpan(if is_negative { -(ns as i64) } else { ns as i64 }))
+    }
+}
+
+impl From<SignedSpan> for String {
+    fn from(SignedSpan(ns): SignedSpan) -> String {
+        format!("{}{}", if ns < 0 { "-" } else { "" }, format_duration(ns.unsigned_abs()))
+    }
+}
+
+impl JsonSchema for SignedSpan {
+    fn schema_name() -> Cow<'static, str> {
+        "SignedSpan".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        let pattern = r"^[+-]?[0-9]+(ns|(\.[0-9]{1,3})?us|(\.[0-9]{1,6})?ms|(\.[0-9]{1,9})?s)$";
+        json_schema!({
+            "title": "a duration, not 0, negative with a minus",
+            "type": "string",
+            "pattern": pattern,
+            "not": { "pattern": r"^[+-]?0+(\.0+)?[a-z]+$" },
+        })
+    }
+}
+
+/// A change of a rate in ppm, written as `"-2.5%"`. It is above -100%, at most 100%, and never 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct SignedShare(pub i32);
+
+impl SignedShare {
+    pub const fn percent(number: i32) -> SignedShare {
+        SignedShare(number * 10_000)
+    }
+}
+
+impl TryFrom<String> for SignedShare {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<SignedShare, String> {
+        let (is_negative, size) = split_sign(&text);
+        let ppm = parse_percent(size).map(|ppm| ppm as i32);
+        match ppm {
+            Ok(ppm @ 1..1_000_000) if is_negative => Ok(SignedShare(-ppm)),
+            Ok(ppm @ 1..) if !is_negative => Ok(SignedShare(ppm)),
+            _ => Err(format!(
+                "\"{text}\" must be a percentage such as \"-2.5%\": above -100%, at most 100%, not \
+                 0, with at most 4 decimals"
+            )),
+        }
+    }
+}
+
+impl From<SignedShare> for String {
+    fn from(SignedShare(ppm): SignedShare) -> String {
+        format!("{}{}", if ppm < 0 { "-" } else { "" }, String::from(Share(ppm.unsigned_abs())))
+    }
+}
+
+impl JsonSchema for SignedShare {
+    fn schema_name() -> Cow<'static, str> {
+        "SignedShare".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({
+            "title": "a percentage such as \"-2.5%\", not 0",
+            "type": "string",
+            "pattern": r"^(\+?0*100(\.0{1,4})?|[+-]?0*[0-9]{1,2}(\.[0-9]{1,4})?)%$",
+            "not": { "pattern": r"^[+-]?0+(\.0+)?%$" },
+        })
+    }
+}

@@ -101,6 +101,9 @@ faults! {
     storage_tear::StorageTear,
     process_stop::ProcessStop as ProcessCrash,
     command::Command as SlowNode,
+    clock_offset::ClockOffset as SlowNode,
+    clock_jump::ClockJump as SlowNode,
+    clock_drift::ClockDrift as SlowNode,
 }
 
 impl FaultSettings {
@@ -156,6 +159,7 @@ pub enum Effect {
     },
     /// The script of [`FaultSettings::command`] runs on the node at the start.
     Command,
+    Clock(ClockEffect),
 }
 
 impl Effect {
@@ -170,8 +174,13 @@ impl Effect {
             ) => millionths < CERTAIN,
             Effect::Storage(_) | Effect::Crash { .. } => false,
             Effect::Pause { .. } | Effect::SlowServices { .. } => false,
-            Effect::Terminate { .. } | Effect::Command => false,
+            Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) => false,
         }
+    }
+
+    /// Whether the fault is on from the start of the run, and therefore has no `at`.
+    pub fn starts_with_run(self) -> bool {
+        matches!(self, Effect::Clock(ClockEffect::Offset { .. }))
     }
 
     /// How much later a message may come, ns.
@@ -266,6 +275,17 @@ pub enum StorageEffect {
     Lose { millionths: u32 },
     /// A kill during the fault that interrupts a save to the local disk destroys the old version.
     Tear,
+}
+
+/// The effect of a fault on the clocks of a host.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ClockEffect {
+    /// As [`ClockEffect::Jump`], but before the host's first process starts.
+    Offset { by_ns: i64 },
+    /// The wall clock is ahead by this much during the fault; behind if negative.
+    Jump { by_ns: i64 },
+    /// All clocks and timers run faster by this rate during the fault; slower if negative.
+    Drift { ppm: i32 },
 }
 
 /// The entry of a kind of fault that strategies support.

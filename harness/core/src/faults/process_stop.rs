@@ -1,5 +1,4 @@
-//! A graceful shutdown, as by `systemctl stop` or the eviction of a pod. Only real processes have
-//! signals, so no simulator injects it.
+//! A graceful shutdown, as by `systemctl stop` or the eviction of a pod.
 
 use super::{Effect, Fault, Place, pick};
 use crate::seed::Draw;

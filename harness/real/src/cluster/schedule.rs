@@ -44,7 +44,7 @@ fn inject<'r>(
             let previous = number.checked_sub(1).map_or(run.instant(0), |n| *starts[n].wait());
             previous + Duration::from_nanos(ns)
         }
-        HostAt::Mark { .. } => unreachable!("the plan has been validated"),
+        HostAt::Mark { .. } | HostAt::Point { .. } => unreachable!("the plan has been validated"),
     };
     sleep_until(due);
     let active = Active::start(run, number)?;

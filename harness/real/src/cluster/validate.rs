@@ -4,7 +4,7 @@ use super::{environment, layout, topology};
 use crate::os::installed::find_in;
 use aftermath_core::cluster::{ClusterSpec, FOLLOWER, HOSTS_MAX, LEADER, OTHERS};
 use aftermath_core::faults::Effect;
-use aftermath_core::hosts::{Capabilities, Feature, HostAt, HostFault, HostPlace};
+use aftermath_core::hosts::{Capabilities, Feature, HostFault, HostPlace};
 use aftermath_core::workload::WorkloadPlan;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -38,8 +38,7 @@ fn check_hosts(spec: &ClusterSpec) -> Result<(), String> {
 
 fn check_fault(spec: &ClusterSpec, fault: &HostFault) -> Result<(), String> {
     let feature = Feature::fault(&fault.settings);
-    let at_mark = matches!(fault.at, HostAt::Mark { .. }).then_some(Feature::AtMark);
-    for feature in [feature].into_iter().chain(at_mark) {
+    for feature in [feature].into_iter().chain(fault.at.feature()) {
         Capabilities::CLUSTERS.require(feature).map_err(|error| error.to_string())?;
     }
     let is_link = matches!(fault.settings.effect(), Effect::Link(_));

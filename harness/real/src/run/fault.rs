@@ -183,7 +183,7 @@ impl Fault {
             HostAt::Instant(at) => at <= now,
             HostAt::After(wait) => before.is_some_and(|before| before + wait <= now),
             // Real processes set none.
-            HostAt::Mark { .. } => false,
+            HostAt::Mark { .. } | HostAt::Point { .. } => false,
         };
         self.state == State::Waiting && due
     }

@@ -3,7 +3,7 @@
 use super::liveness::after_healing;
 use super::service_trace::trace;
 use super::subject::{JudgedRun, Subject};
-use crate::hosts::{Feature, HostAt, HostsPlan, NoRun, OUTSIDE, Seen, Sent};
+use crate::hosts::{Feature, HostsPlan, NoRun, OUTSIDE, Seen, Sent};
 use crate::judge::record::RunId;
 use crate::judge::service::{ServiceRun, ended, hash, record, story};
 use crate::judge::status::AfterHealing;
@@ -166,8 +166,7 @@ impl ServiceSubject<'_> {
         }
         let plan = self.plan(RunId { seed, stratum: None }, twin);
         for fault in &plan.faults {
-            let at_mark = matches!(fault.at, HostAt::Mark { .. }).then_some(Feature::AtMark);
-            for feature in [Feature::fault(&fault.settings)].into_iter().chain(at_mark) {
+            for feature in [Feature::fault(&fault.settings)].into_iter().chain(fault.at.feature()) {
                 capabilities.require(feature).map_err(|error| wrong(error.to_string().into()))?;
             }
         }

@@ -1,7 +1,7 @@
 //! The third kind of subject: a cluster or a service under a workload. A run is judged by its
 //! history, so there is no reference run.
 
-use crate::hosts::{Capabilities, Feature, HostAt, NoRun};
+use crate::hosts::{Capabilities, Feature, NoRun};
 use crate::judge::history::{HistoryRun, record};
 use crate::judge::record::RunId;
 use crate::plan::workload_run;
@@ -66,8 +66,7 @@ impl<'a> WorkloadSubject<'a> {
     fn try_plan(&self, plan: &WorkloadPlan) -> Result<(), NoRun> {
         let (hosts, capabilities) = (&self.case.config.service.hosts, self.capabilities());
         for fault in &plan.faults {
-            let at_mark = matches!(fault.at, HostAt::Mark { .. }).then_some(Feature::AtMark);
-            for feature in [Feature::fault(&fault.settings)].into_iter().chain(at_mark) {
+            for feature in [Feature::fault(&fault.settings)].into_iter().chain(fault.at.feature()) {
                 capabilities.require(feature).map_err(|error| error.to_string())?;
             }
         }

@@ -157,7 +157,11 @@ impl Instants {
                 self.stratum_at(strata, start.ns(), span.ns())
             }
             FaultAt::After { after } => self.previous.saturating_add(after.ns()),
-            FaultAt::Point { .. } | FaultAt::Mark { .. } | FaultAt::Address { .. } => Nanos::MAX,
+            FaultAt::Point { .. }
+            | FaultAt::Mark { .. }
+            | FaultAt::Send { .. }
+            | FaultAt::FileOperation { .. }
+            | FaultAt::Address { .. } => Nanos::MAX,
         };
         self.previous
     }

@@ -2,7 +2,7 @@
 
 use super::schedule::{Instants, Ordinal, with_instants};
 use super::workload::{instants, payloads};
-use crate::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input};
+use crate::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, PointKind};
 use crate::scenario::config::{FaultAt, FaultConfig, FaultPlace, ServiceConfig};
 use crate::seed::Seed;
 use aftermath_core::cluster::{FOLLOWER, LEADER};
@@ -114,8 +114,11 @@ pub fn settled_service(config: &ServiceConfig, seed: Seed, stratum: u32) -> Vec<
     with_instants(&config.faults, instants_of(config, seed, stratum))
 }
 
-/// The mark that a fault waits for, for people: `2nd leads of a`.
+/// The mark or point that a fault waits for, for people: `2nd leads of a`.
 pub fn awaited(fault: &HostFault) -> Option<String> {
+    if let (HostAt::Point { kind, nth }, HostPlace::Host(host)) = (&fault.at, &fault.place) {
+        return Some(format!("{} {} of {host}", Ordinal(*nth), kind.noun()));
+    }
     let HostAt::Mark { name, host, nth } = &fault.at else { return None };
     let host = host.as_ref().map_or(String::new(), |host| format!(" of {host}"));
     Some(format!("{} {name}{host}", Ordinal(*nth)))
@@ -145,6 +148,10 @@ fn at(at: &FaultAt, instant: Nanos) -> HostAt {
             host: node.0.first().map(|host| host.operator.clone()),
             nth: nth.unwrap_or(1),
         },
+        FaultAt::Send { send } => HostAt::Point { kind: PointKind::Send, nth: *send },
+        FaultAt::FileOperation { file_operation } => {
+            HostAt::Point { kind: PointKind::File, nth: *file_operation }
+        }
         // The fault before waits for a mark.
         FaultAt::After { after } if instant == Nanos::MAX => HostAt::After(after.ns()),
         _ => HostAt::Instant(instant),

@@ -31,7 +31,7 @@ impl Settings<'_> {
 }
 
 /// A message shows an example of each form of a value if there are no more forms.
-const FORMS_MAX: usize = 7;
+const FORMS_MAX: usize = 9;
 
 struct Checker<'a> {
     schema: &'a Schema,

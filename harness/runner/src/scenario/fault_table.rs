@@ -2,6 +2,7 @@
 
 use super::values::{Machine, OneOrMore, PointName, Positive, Span, Ticks, Time};
 use crate::faults::{self, FaultSettings, Place};
+use crate::hosts::Feature;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::Nanos;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -36,8 +37,8 @@ struct FaultKeys {
     #[serde(flatten)]
     what: Map<String, Value>,
     /// When the fault is injected: at a virtual time, at a random time, or on a trigger.
-    #[schemars(example = &"2s")]
-    at: FaultAt,
+    #[schemars(required, example = &"2s")]
+    at: Option<FaultAt>,
     /// How long the fault lasts. Default: until all faults heal; for a link fault, until the last
     /// tuple is due at the source.
     #[serde(rename = "for")]
@@ -242,6 +243,18 @@ pub enum FaultAt {
         #[schemars(range(min = 1))]
         nth: Option<u64>,
     },
+    Send {
+        /// Injects the fault right after the nth write to a socket by the host that it targets,
+        /// counted over all restarts. Services only.
+        #[schemars(range(min = 1), example = 12)]
+        send: u64,
+    },
+    FileOperation {
+        /// Injects the fault right after the nth file operation that changes or syncs something on
+        /// the host that it targets, counted over all restarts. Services only.
+        #[schemars(range(min = 1), example = 7)]
+        file_operation: u64,
+    },
     Address {
         /// The machine in the address of an effect; `aftermath replay --trace` shows addresses.
         #[schemars(example = &"count/0/0")]
@@ -263,7 +276,22 @@ pub enum FaultAt {
 impl FaultAt {
     /// Whether it waits for a machine, and so has no instant before the run.
     pub fn is_awaited(&self) -> bool {
-        matches!(self, FaultAt::Point { .. } | FaultAt::Mark { .. } | FaultAt::Address { .. })
+        self.feature().is_some()
+    }
+
+    /// The capability that its trigger needs; `None` if it has no trigger.
+    pub fn feature(&self) -> Option<Feature> {
+        match self {
+            FaultAt::Instant(_)
+            | FaultAt::Between { .. }
+            | FaultAt::After { .. }
+            | FaultAt::Strata { .. } => None,
+            FaultAt::Point { .. } => Some(Feature::AtPoint),
+            FaultAt::Mark { .. } => Some(Feature::AtMark),
+            FaultAt::Send { .. } => Some(Feature::AtSend),
+            FaultAt::FileOperation { .. } => Some(Feature::AtFileOperation),
+            FaultAt::Address { .. } => Some(Feature::AtAddress),
+        }
     }
 }
 
@@ -342,9 +370,11 @@ impl TryFrom<FaultKeys> for FaultConfig {
     fn try_from(keys: FaultKeys) -> Result<FaultConfig, serde_json::Error> {
         let place = keys.what.values().next().cloned().unwrap_or_default();
         let (place, settings) = (serde_json::from_value(place)?, Value::Object(keys.what));
-        let settings = serde_json::from_value(settings)?;
+        let settings: FaultSettings = serde_json::from_value(settings)?;
+        let at = settings.effect().starts_with_run().then_some(FaultAt::Instant(Time(0)));
+        let at = at.or(keys.at).ok_or_else(|| serde::de::Error::missing_field("at"))?;
         let for_ns = keys.lasts.map(Positive::ns);
-        Ok(FaultConfig { settings, place, at: keys.at, for_ns, draws: keys.draws })
+        Ok(FaultConfig { settings, place, at, for_ns, draws: keys.draws })
     }
 }
 
@@ -367,7 +397,8 @@ impl From<FaultConfig> for FaultKeys {
         own.values_mut().filter(|value| **value == "0ns").for_each(|value| *value = "0ms".into());
         let what: Map<_, _> = table(place).into_iter().chain(own).collect();
         let what = Map::from_iter([(entry.name.to_string(), Value::Object(what))]);
-        FaultKeys { what, at: fault.at, lasts: fault.for_ns.map(Time), draws: fault.draws }
+        let at = Some(fault.at).filter(|_| !fault.settings.effect().starts_with_run());
+        FaultKeys { what, at, lasts: fault.for_ns.map(Time), draws: fault.draws }
     }
 }
 
@@ -405,7 +436,12 @@ impl JsonSchema for FaultConfig {
             let own = json!({ "description": doc, "examples": [example], "anyOf": tables });
             properties.insert(fault.name.to_string(), own);
             properties.extend(shared["properties"].as_object().cloned().unwrap_or_default());
-            json!({ "type": "object", "properties": properties, "required": [fault.name, "at"] })
+            let mut required = vec![fault.name, "at"];
+            if (fault.default)().effect().starts_with_run() {
+                properties.shift_remove("at");
+                required.pop();
+            }
+            json!({ "type": "object", "properties": properties, "required": required })
         });
         json_schema!({ "anyOf": forms.collect::<Vec<_>>() })
     }

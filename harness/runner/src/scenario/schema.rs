@@ -246,7 +246,11 @@ impl Schema {
             let own = json!({ "required": all[name]["required"].take() });
             required["properties"]["input"]["properties"][key] = own;
         }
-        required["properties"]["fault"] = json!({ "items": { "required": ["at"] } });
+        let faults = crate::faults::ALL.iter();
+        let without_at = faults.filter(|fault| (fault.default)().effect().starts_with_run());
+        let with_start = once("at").chain(without_at.map(|fault| fault.name));
+        let with_start = Value::from_iter(with_start.map(|key| json!({ "required": [key] })));
+        required["properties"]["fault"] = json!({ "items": { "anyOf": with_start } });
         for form in all["Fault"]["anyOf"].as_array_mut().into_iter().flatten() {
             form["required"] = json!([form["required"][0]]);
         }

@@ -4,6 +4,7 @@
 use super::diagnostic::Mistake;
 use crate::hosts::Capabilities;
 pub use crate::units::{Milliseconds, Positive, Share, Span, TIMES, Ticks, Time};
+use crate::units::{SignedShare, SignedSpan};
 use aftermath_systems::options::{format_duration, parse_duration, parse_percent};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 use aftermath_systems::{pipelines, planted_bugs, strategies};
@@ -91,6 +92,8 @@ impl<T> OneOrMore<T> {
 pub fn mistake(name: &str, text: &str, path: &str, tick: Nanos) -> Option<Mistake> {
     match name {
         "Share" => parse_percent(text).err().map(Mistake::new),
+        "SignedSpan" => SignedSpan::try_from(text.to_string()).err().map(Mistake::new),
+        "SignedShare" => SignedShare::try_from(text.to_string()).err().map(Mistake::new),
         "SeedRange" => seeds(text).err(),
         "TupleRange" => tuples(text).err(),
         "Tolerance" => tolerance(text).is_none().then(|| {

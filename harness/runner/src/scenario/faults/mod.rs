@@ -107,7 +107,7 @@ pub fn far_away(fault: &FaultConfig, number: usize, stream_ns: Option<Nanos>) ->
         FaultAt::Instant(at) | FaultAt::Between { between: [_, at] } => at.ns(),
         FaultAt::Strata { start, span, .. } => start.ns().saturating_add(span.ns()),
         FaultAt::After { after } => after.ns(),
-        FaultAt::Point { .. } | FaultAt::Mark { .. } | FaultAt::Address { .. } => 0,
+        _ => 0,
     };
     let last = start.saturating_add(fault.for_ns.unwrap_or(0));
     let message = format!(

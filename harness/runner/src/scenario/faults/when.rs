@@ -4,7 +4,7 @@ use super::super::config::{FaultAt, FaultPlace, LinkEnd, PointNodes};
 use super::super::diagnostic::{Mistake, list, suggest};
 use super::super::settings::Settings;
 use super::{FaultContext, awaits, place};
-use crate::hosts::{Capabilities, Feature};
+use crate::hosts::Capabilities;
 use aftermath_systems::points::Point;
 use std::collections::BTreeSet;
 
@@ -44,11 +44,13 @@ pub fn read(
             return Some(FaultAt::Point { point: name.clone(), node, nth: nth.or(Some(1)) });
         }
         FaultAt::Address { .. } => drop(node?),
-        FaultAt::Mark { .. } => {
-            if let Err(error) = Capabilities::STRATEGIES.require(Feature::AtMark) {
+        FaultAt::Mark { .. } | FaultAt::Send { .. } | FaultAt::FileOperation { .. } => {
+            let feature = said.feature()?;
+            if let Err(error) = Capabilities::STRATEGIES.require(feature) {
                 let point = "use a protocol point, such as { point = \"took-over\" }";
                 let help = format!("{point}, or {}", error.hint);
-                settings.key_error(&at("mark"), Mistake::new(error.message).help(help));
+                let key = format!("fault.{number}.{}", feature.name());
+                settings.key_error(&key, Mistake::new(error.message).help(help));
                 return None;
             }
         }

@@ -1,13 +1,13 @@
 //! Faults of a service, an engine or a cluster.
 
-use super::super::config::{FaultAt, FaultConfig, FaultPlace};
+use super::super::config::{FaultConfig, FaultPlace};
 use super::super::diagnostic::Mistake;
 use super::super::faults::{far_away, instant, reject_groups};
 use super::super::settings::Settings;
 use super::{Subject, nodes, targets};
 use crate::faults::ALL;
 use crate::hosts::{Capabilities, FaultLimit, Feature};
-use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER};
 use aftermath_systems::protocol::Nanos;
 use serde_json::Value;
 
@@ -63,20 +63,29 @@ fn fault(
         reject_groups(settings, &names?, "engines");
         return None;
     }
-    let trigger = match &said.at {
-        FaultAt::Point { .. } => Some(Feature::AtPoint),
-        FaultAt::Address { .. } => Some(Feature::AtAddress),
-        FaultAt::Mark { .. } => Some(Feature::AtMark),
-        _ => None,
-    };
-    if let Some(feature) = trigger
+    if let Some(feature) = said.at.feature()
         && let Some(error) = rejection(settings, backend, feature)
     {
         settings.key_error(&format!("{path}.{}", feature.name()), error);
         return None;
     }
+    if let Some(feature @ (Feature::AtSend | Feature::AtFileOperation)) = said.at.feature()
+        && !names_hosts(&said.place)
+    {
+        let key = feature.name();
+        let wrong = Mistake::new(format!("`{key}` counts the steps of the host that is targeted"));
+        let help = "name that host with node = \"NAME\"; for a link, `leader` or `follower`, write \
+                    at = { mark = \"NAME\" } or a time";
+        settings.key_error(&format!("{path}.{key}"), wrong.help(help));
+        return None;
+    }
     let at = instant(settings, number, said.at.clone(), true)?;
     are_hosts.then_some(FaultConfig { at, ..said })
+}
+
+/// Whether a fault targets hosts that are known before the run. The first of them triggers it.
+fn names_hosts(place: &FaultPlace) -> bool {
+    place.targets().first().is_some_and(|host| ![LEADER, FOLLOWER].contains(&&*host.operator))
 }
 
 /// The error for a feature that no file of this kind can use. It is worded for the backend if that

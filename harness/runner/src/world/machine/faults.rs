@@ -73,8 +73,8 @@ impl Machine {
             Effect::SlowServices { times } => self.faults.slow.push((fault, times)),
             Effect::Storage(_) => self.storage.faults.push(fault),
             Effect::Pause { .. } | Effect::Link(_) => {}
-            Effect::Terminate { .. } | Effect::Command => {
-                unreachable!("the reader rejects the faults of clusters for strategies")
+            Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) => {
+                unreachable!("the reader rejects these faults for strategies")
             }
         }
         if let Some(at) = healed {
