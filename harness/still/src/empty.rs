@@ -23,3 +23,21 @@ pub fn refusal() -> Option<crate::Refusal> {
 pub fn unsimulated<T>(work: impl FnOnce() -> T) -> T {
     work()
 }
+
+pub(crate) mod signals {
+    use crate::signals::{Disposition, Statics};
+
+    /// Does nothing here.
+    pub fn isolate(_group: Statics) {}
+
+    /// Does nothing here.
+    pub fn switch_to(_process: u64) {}
+
+    /// No simulated process has a signal handler here.
+    pub fn terminate() -> Disposition {
+        Disposition::Default
+    }
+}
+
+/// Does nothing here.
+pub fn install_files(_files: &'static dyn crate::files::Files) {}
