@@ -1,26 +1,25 @@
 //! A file: simulated within a run, and one of the operating system elsewhere.
 
-use super::{Metadata, simulated, within_run};
-use crate::disk::Disk;
-use std::io::{Read, Result, Seek, SeekFrom, Write};
-use std::path::{Path, PathBuf};
+use super::Metadata;
+use super::open::OpenFile;
+use super::simulated::after_tick;
+use crate::disk::Open;
+use crate::process::Process;
+use std::io::{Error, Result, SeekFrom};
+use std::path::Path;
 use std::pin::Pin;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 use tokio::fs as real;
 use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 
-/// As [`tokio::fs::File`].
+/// As [`tokio::fs::File`]. As there, a write returns before it has reached the page cache, and only
+/// `flush` or the next write reports its error.
 #[derive(Debug)]
 pub struct File(Kind);
 
 #[derive(Debug)]
 enum Kind {
-    Simulated {
-        file: simulated::File,
-        path: PathBuf,
-    },
-    /// A simulated folder, which can be synced and nothing else.
-    Folder(PathBuf),
+    Simulated(OpenFile),
     Real(real::File),
 }
 
@@ -44,17 +43,7 @@ impl File {
     pub async fn sync_all(&self) -> Result<()> {
         match &self.0 {
             Kind::Real(file) => file.sync_all().await,
-            Kind::Simulated { path, .. } | Kind::Folder(path) => {
-                let sync = here().sync(path)?;
-                if !sync.slower.is_zero() {
-                    tokio::time::sleep(sync.slower).await;
-                }
-                match &self.0 {
-                    Kind::Simulated { file, .. } if !sync.lies => file.sync_all(),
-                    Kind::Folder(path) if !sync.lies => simulated::sync_dir(path),
-                    _ => Ok(()),
-                }
-            }
+            Kind::Simulated(file) => file.sync().await,
         }
     }
 
@@ -62,7 +51,7 @@ impl File {
     pub async fn sync_data(&self) -> Result<()> {
         match &self.0 {
             Kind::Real(file) => file.sync_data().await,
-            _ => self.sync_all().await,
+            Kind::Simulated(file) => file.sync().await,
         }
     }
 
@@ -70,52 +59,28 @@ impl File {
     pub async fn set_len(&self, len: u64) -> Result<()> {
         match &self.0 {
             Kind::Real(file) => file.set_len(len).await,
-            Kind::Simulated { file, path } => change(path).and_then(|()| file.set_len(len)),
-            Kind::Folder(path) => is_folder(path),
+            Kind::Simulated(file) => file.set_len(len).await,
         }
     }
 
     /// The size and kind of the file or directory.
     pub async fn metadata(&self) -> Result<Metadata> {
         match &self.0 {
-            Kind::Real(file) => {
-                let found = file.metadata().await?;
-                Ok(Metadata { len: found.len(), is_dir: found.is_dir() })
-            }
-            Kind::Simulated { file, .. } => {
-                Ok(Metadata { len: file.metadata()?.len(), is_dir: false })
-            }
-            Kind::Folder(_) => Ok(Metadata { len: 0, is_dir: true }),
+            Kind::Real(file) => file.metadata().await.map(Metadata::real),
+            Kind::Simulated(file) => file.stat().map(Metadata::simulated),
         }
     }
-}
-
-fn here() -> Disk {
-    Disk::here().expect("a simulated file is used within its run")
-}
-
-/// Notes that the content of this file changes.
-fn change(path: &Path) -> Result<()> {
-    here().write(path)
-}
-
-fn is_folder<T>(path: &Path) -> Result<T> {
-    Err(std::io::Error::new(
-        std::io::ErrorKind::IsADirectory,
-        format!("{} is a directory", path.display()),
-    ))
 }
 
 impl AsyncRead for File {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context, to: &mut ReadBuf) -> Poll<Result<()>> {
         match &mut self.0 {
             Kind::Real(file) => Pin::new(file).poll_read(cx, to),
-            Kind::Simulated { file, .. } => {
+            Kind::Simulated(file) => {
                 let read = file.read(to.initialize_unfilled())?;
                 to.advance(read);
                 Poll::Ready(Ok(()))
             }
-            Kind::Folder(path) => Poll::Ready(is_folder(path)),
         }
     }
 }
@@ -124,24 +89,21 @@ impl AsyncWrite for File {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context, bytes: &[u8]) -> Poll<Result<usize>> {
         match &mut self.0 {
             Kind::Real(file) => Pin::new(file).poll_write(cx, bytes),
-            Kind::Simulated { file, path } => {
-                Poll::Ready(change(path).and_then(|()| file.write(bytes)))
-            }
-            Kind::Folder(path) => Poll::Ready(is_folder(path)),
+            Kind::Simulated(file) => file.poll_write(cx, bytes),
         }
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context) -> Poll<Result<()>> {
         match &mut self.0 {
             Kind::Real(file) => Pin::new(file).poll_flush(cx),
-            _ => Poll::Ready(Ok(())),
+            Kind::Simulated(file) => file.poll_flush(cx),
         }
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context) -> Poll<Result<()>> {
         match &mut self.0 {
             Kind::Real(file) => Pin::new(file).poll_shutdown(cx),
-            _ => Poll::Ready(Ok(())),
+            Kind::Simulated(file) => file.poll_flush(cx),
         }
     }
 }
@@ -150,17 +112,15 @@ impl AsyncSeek for File {
     fn start_seek(mut self: Pin<&mut Self>, to: SeekFrom) -> Result<()> {
         match &mut self.0 {
             Kind::Real(file) => Pin::new(file).start_seek(to),
-            Kind::Simulated { file, .. } => file.seek(to).map(drop),
-            Kind::Folder(path) => is_folder(path),
+            Kind::Simulated(file) => file.seek(to).map(drop),
         }
     }
 
     fn poll_complete(mut self: Pin<&mut Self>, cx: &mut Context) -> Poll<Result<u64>> {
-        Poll::Ready(match &mut self.0 {
-            Kind::Real(file) => ready!(Pin::new(file).poll_complete(cx)),
-            Kind::Simulated { file, .. } => file.stream_position(),
-            Kind::Folder(path) => is_folder(path),
-        })
+        match &mut self.0 {
+            Kind::Real(file) => Pin::new(file).poll_complete(cx),
+            Kind::Simulated(file) => Poll::Ready(file.seek(SeekFrom::Current(0))),
+        }
     }
 }
 
@@ -168,8 +128,32 @@ impl AsyncSeek for File {
 #[derive(Clone, Debug)]
 pub struct OpenOptions {
     real: real::OpenOptions,
-    simulated: simulated::OpenOptions,
-    changes: bool,
+    flags: Flags,
+}
+
+#[derive(Clone, Copy, Default, Debug)]
+struct Flags {
+    read: bool,
+    write: bool,
+    append: bool,
+    truncate: bool,
+    create: bool,
+    create_new: bool,
+}
+
+impl Flags {
+    /// The flags of `open`. Rejects the combinations that the standard library rejects.
+    fn checked(self) -> Result<Open> {
+        let Flags { read, append, truncate, create_new: exclusive, .. } = self;
+        let (write, create) = (self.write || append, self.create || exclusive);
+        let is_valid =
+            if write { !(append && truncate) || exclusive } else { read && !truncate && !create };
+        if !is_valid {
+            return Err(Error::from_raw_os_error(libc::EINVAL));
+        }
+        let mode = 0o666;
+        Ok(Open { read, write, append, truncate, create, exclusive, mode, ..Open::default() })
+    }
 }
 
 impl Default for OpenOptions {
@@ -184,8 +168,7 @@ macro_rules! options {
         $(#[$doc])*
         pub fn $name(&mut self, yes: bool) -> &mut OpenOptions {
             self.real.$name(yes);
-            self.simulated.$name(yes);
-            self.changes |= yes && stringify!($name) != "read";
+            self.flags.$name = yes;
             self
         }
     )*};
@@ -194,8 +177,7 @@ macro_rules! options {
 impl OpenOptions {
     /// Creates options with every flag off.
     pub fn new() -> OpenOptions {
-        let (real, simulated) = (real::OpenOptions::new(), simulated::OpenOptions::new());
-        OpenOptions { real, simulated, changes: false }
+        OpenOptions { real: real::OpenOptions::new(), flags: Flags::default() }
     }
 
     options! {
@@ -215,18 +197,12 @@ impl OpenOptions {
 
     /// Opens the file.
     pub async fn open(&self, path: impl AsRef<Path>) -> Result<File> {
-        if !Disk::is_here() {
+        let Some(process) = Process::here() else {
             return Ok(File(Kind::Real(self.real.open(path).await?)));
-        }
-        let path = within_run(path);
-        if simulated::metadata(&path).is_ok_and(|found| found.is_dir()) {
-            return if self.changes { is_folder(&path) } else { Ok(File(Kind::Folder(path))) };
-        }
-        let is_new = self.changes && !simulated::exists(&path);
-        let file = self.simulated.open(&path)?;
-        if is_new {
-            super::change(&path)?;
-        }
-        Ok(File(Kind::Simulated { file, path }))
+        };
+        let options = self.flags.checked()?;
+        let file = OpenFile::open(process, path.as_ref(), options);
+        let file = if options.create || options.truncate { after_tick(file).await } else { file };
+        Ok(File(Kind::Simulated(file?)))
     }
 }

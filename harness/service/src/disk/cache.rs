@@ -1,0 +1,147 @@
+//! The page cache of one file: what readers see, what the device holds, and the changes between.
+//!
+//! After a power loss, the file's size is one that it had since its last fsync, or a sector
+//! boundary within a write that extended it. Each sector holds a version that it had since then.
+//! Bytes that a surviving truncation removed never come back.
+
+use super::content::{Content, pieces};
+use super::survival::Survival;
+use aftermath_core::seed::Draw;
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+
+/// The unit that the device writes atomically, in bytes.
+pub(super) const SECTOR: u64 = 512;
+
+/// How many bytes of unsynced changes a file may remember beyond twice its size.
+const HISTORY: u64 = 16 << 20;
+
+#[derive(Clone, Default)]
+pub(super) struct Cache {
+    current: Content,
+    durable: Content,
+    /// The changes from `durable` to `current`, each with its sequence number.
+    changes: VecDeque<(u64, Change)>,
+    /// The sum of the weights of `changes`.
+    weight: u64,
+}
+
+#[derive(Clone)]
+pub(super) enum Change {
+    Write {
+        offset: u64,
+        bytes: Arc<[u8]>,
+    },
+    SetLen(u64),
+    /// The result of many changes, which survive together or not at all.
+    Replace(Content),
+}
+
+/// A change, or the part of a write that lies in one sector.
+enum Step<'a> {
+    Sector(u64, &'a [u8]),
+    Whole(&'a Change),
+}
+
+impl Change {
+    fn apply(&self, content: &mut Content) {
+        match self {
+            Change::Write { offset, bytes } => content.write(*offset, bytes),
+            Change::SetLen(len) => content.set_len(*len),
+            Change::Replace(new) => *content = new.clone(),
+        }
+    }
+
+    /// Roughly the memory that the change holds, in bytes.
+    fn weight(&self) -> u64 {
+        64 + if let Change::Write { bytes, .. } = self { bytes.len() as u64 } else { 0 }
+    }
+}
+
+impl Cache {
+    /// A file whose bytes are on the device.
+    pub fn durable(bytes: &[u8]) -> Cache {
+        let mut content = Content::default();
+        content.write(0, bytes);
+        Cache::clean(content)
+    }
+
+    fn clean(content: Content) -> Cache {
+        Cache { current: content.clone(), durable: content, ..Cache::default() }
+    }
+
+    pub fn content(&self) -> &Content {
+        &self.current
+    }
+
+    pub fn is_dirty(&self) -> bool {
+        !self.changes.is_empty()
+    }
+
+    pub fn change(&mut self, sequence: u64, change: Change) {
+        change.apply(&mut self.current);
+        self.weight += change.weight();
+        self.changes.push_back((sequence, change));
+        if self.weight > HISTORY + 2 * self.current.len() {
+            // The oldest number, so that an fsync in flight still covers what it must.
+            let (oldest, merged) = (self.changes[0].0, Change::Replace(self.current.clone()));
+            self.weight = merged.weight();
+            self.changes = [(oldest, merged)].into();
+        }
+    }
+
+    /// Makes the changes up to this sequence number durable.
+    pub fn sync(&mut self, through: u64) {
+        let count = self.changes.partition_point(|(sequence, _)| *sequence <= through);
+        for (_, change) in self.changes.drain(..count) {
+            change.apply(&mut self.durable);
+            self.weight -= change.weight();
+        }
+    }
+
+    /// Forgets the changes that are not durable.
+    pub fn discard(&mut self) {
+        *self = Cache::clean(std::mem::take(&mut self.durable));
+    }
+
+    pub fn lose_power(&mut self, survival: Survival, draw: &mut Draw) {
+        let mut steps = Vec::new();
+        for (_, change) in &self.changes {
+            if let Change::Write { offset, bytes } = change {
+                let sectors = pieces(*offset, bytes.len(), SECTOR);
+                steps.extend(sectors.map(|(at, range)| Step::Sector(at, &bytes[range])));
+            } else {
+                steps.push(Step::Whole(change));
+            }
+        }
+        // The inode on the device is the one after `reach` steps.
+        let reach = survival.reach(steps.len(), draw);
+        let content = &mut self.durable;
+        // Sectors that missed a write. A later version would contain it, so they get none.
+        let mut stale = BTreeSet::new();
+        for (index, step) in steps.into_iter().enumerate() {
+            let has_inode = index < reach;
+            match step {
+                Step::Sector(at, bytes) if has_inode || survival.reorders() => {
+                    let end = at + bytes.len() as u64;
+                    if has_inode && end > content.len() {
+                        content.set_len(end);
+                    }
+                    if stale.contains(&(at / SECTOR)) || !survival.keeps(draw) {
+                        stale.insert(at / SECTOR);
+                    } else {
+                        let within = end.min(content.len()).saturating_sub(at);
+                        content.write(at, &bytes[..within as usize]);
+                    }
+                }
+                Step::Whole(change) if has_inode => {
+                    change.apply(content);
+                    stale.split_off(&content.len().div_ceil(SECTOR));
+                }
+                // What follows a lost truncation went to blocks that the inode does not have.
+                _ => break,
+            }
+        }
+        self.discard();
+    }
+}

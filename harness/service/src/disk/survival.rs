@@ -1,0 +1,54 @@
+//! How much of what was not fsynced survives one power loss.
+
+use aftermath_core::seed::Draw;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Survival {
+    Nothing,
+    /// Changes up to a random one, each with this probability in percent.
+    Part(u64),
+    All,
+}
+
+use Survival::{All, Nothing, Part};
+
+impl Survival {
+    /// For directory entries. `All` is likely, since it exposes a rename before its data.
+    pub fn of_names(draw: &mut Draw) -> Survival {
+        pick(draw, &[Nothing, Nothing, Nothing, Part(50), Part(100), All, All])
+    }
+
+    /// For file contents. On a device that `tears`, `All` is not drawn.
+    pub fn of_data(draw: &mut Draw, tears: bool) -> Survival {
+        let choices = [Nothing, Nothing, Part(50), Part(90), Part(100), All];
+        pick(draw, &choices[usize::from(tears)..choices.len() - usize::from(tears)])
+    }
+
+    /// How many of `changes` changes, in order, the kernel had begun to write back.
+    pub fn reach(self, changes: usize, draw: &mut Draw) -> usize {
+        match self {
+            Nothing => 0,
+            Part(percent) if percent < 100 && draw.below(3) == 0 => changes,
+            Part(_) => draw.below(changes as u64 + 1) as usize,
+            All => changes,
+        }
+    }
+
+    /// Whether one of those changes reached the device.
+    pub fn keeps(self, draw: &mut Draw) -> bool {
+        match self {
+            Nothing => false,
+            Part(percent) => draw.below(100) < percent,
+            All => true,
+        }
+    }
+
+    /// Whether changes may reach the device out of order.
+    pub fn reorders(self) -> bool {
+        matches!(self, Part(percent) if percent < 100)
+    }
+}
+
+fn pick(draw: &mut Draw, choices: &[Survival]) -> Survival {
+    choices[draw.below(choices.len() as u64) as usize]
+}
