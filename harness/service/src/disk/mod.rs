@@ -20,6 +20,7 @@ mod tests;
 mod tree;
 mod types;
 
+pub(crate) use durability::Fsync;
 pub(crate) use types::{At, Entry, Handle, Kind, Lock, Open, Stat, Target};
 
 use aftermath_core::faults::StorageEffect;

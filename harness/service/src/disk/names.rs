@@ -109,9 +109,6 @@ impl Disk {
         if replaced.is_some() && !replace {
             return fail(libc::EEXIST);
         }
-        if !tree.is_dir(moved) && (from.slash || to.slash) {
-            return fail(libc::ENOTDIR);
-        }
         if tree.ancestors(to.dir).any(|dir| dir == moved) {
             return fail(libc::EINVAL);
         }
@@ -119,6 +116,7 @@ impl Disk {
             Some(old) if tree.ancestors(from.dir).any(|dir| dir == old) => {
                 return fail(libc::ENOTEMPTY);
             }
+            _ if !tree.is_dir(moved) && (from.slash || to.slash) => return fail(libc::ENOTDIR),
             Some(old) if old == moved => return Ok(()),
             Some(old) if tree.is_dir(moved) && !tree.dir(old)?.entries.is_empty() => {
                 return fail(libc::ENOTEMPTY);

@@ -303,8 +303,13 @@ impl Pair {
     fn perform(&mut self, call: Call) -> std::result::Result<Value, Option<i32>> {
         let [simulated, real] = [self.simulated.perform(&call), self.real.perform(&call)]
             .map(|result| result.map_err(|error| error.raw_os_error()));
+        // Renaming a file to `parent/` is wrong twice. Which error comes first varies by kernel.
+        let is_wrong_twice = matches!(&call, Call::Rename(a, b) if a.ends_with('/') || b.ends_with('/'))
+            && (&simulated, &real) == (&Err(Some(libc::ENOTEMPTY)), &Err(Some(libc::ENOTDIR)));
         self.calls.push(call);
-        assert_eq!(simulated, real, "seed {}, at the last of {:?}", self.seed, self.calls);
+        if !is_wrong_twice {
+            assert_eq!(simulated, real, "seed {}, at the last of {:?}", self.seed, self.calls);
+        }
         real
     }
 

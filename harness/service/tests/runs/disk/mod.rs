@@ -1,0 +1,5 @@
+//! Files through the facade, within runs.
+
+mod faults;
+mod linux;
+mod timing;
