@@ -37,6 +37,7 @@ struct FaultKeys {
     #[serde(flatten)]
     what: Map<String, Value>,
     /// When the fault is injected: at a virtual time, at a random time, or on a trigger.
+    /// Only `clock-offset` has no `at`: it starts with the run.
     #[schemars(required, example = &"2s")]
     at: Option<FaultAt>,
     /// How long the fault lasts. Default: until all faults heal; for a link fault, until the last
@@ -438,7 +439,6 @@ impl JsonSchema for FaultConfig {
             properties.extend(shared["properties"].as_object().cloned().unwrap_or_default());
             let mut required = vec![fault.name, "at"];
             if (fault.default)().effect().starts_with_run() {
-                properties.shift_remove("at");
                 required.pop();
             }
             json!({ "type": "object", "properties": properties, "required": required })

@@ -149,6 +149,10 @@ fn selector<'a>(forms: &[&Value], form: &'a Value) -> Option<&'a str> {
 
 /// The note for a key that `form` requires, but other `forms` of the definition `name` do not.
 fn alternative(name: &str, forms: &[&Value], form: &Value, key: &str) -> String {
+    if name == "Fault" && key == "at" {
+        // Its description names the one fault without it.
+        return " (required)".to_string();
+    }
     if name == "Fault" {
         return format!(" (exactly one of the {} faults is needed)", forms.len());
     }

@@ -1,6 +1,8 @@
 //! Typed faults for [`ServiceScenario::inject`](crate::ServiceScenario::inject).
 
-use super::values::{Keys, duration, list, percent, string, strings};
+use super::values::{Keys, duration, list, percent, signed_percent, string, strings};
+use aftermath_core::faults;
+use aftermath_systems::options::parse_duration;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -32,6 +34,11 @@ impl Fault {
         Fault::new("process-crash", host.into().0)
     }
 
+    /// Sends SIGTERM, and SIGKILL if the process still runs after `grace`.
+    pub fn process_stop(host: impl Into<Target>, grace: Duration) -> Fault {
+        Fault::new("process-stop", host.into().0.with("grace", duration(grace)))
+    }
+
     /// Destroys the machine and its disk. Peers are not notified.
     pub fn machine_loss(host: impl Into<Target>) -> Fault {
         Fault::new("machine-loss", host.into().0)
@@ -50,6 +57,22 @@ impl Fault {
     /// Slows the process down by the factor `times`.
     pub fn slow_node(host: impl Into<Target>, times: u64) -> Fault {
         Fault::new("slow-node", host.into().0.with("times", times))
+    }
+
+    /// Sets the wall clock ahead, or [behind](Self::backwards), from the start of the run. Inject it
+    /// at `Duration::ZERO`.
+    pub fn clock_offset(host: impl Into<Target>, by: Duration) -> Fault {
+        Fault::new("clock-offset", host.into().0.with("by", duration(by)))
+    }
+
+    /// Steps the wall clock forwards, or [backwards](Self::backwards). Timers do not notice.
+    pub fn clock_jump(host: impl Into<Target>, by: Duration) -> Fault {
+        Fault::new("clock-jump", host.into().0.with("by", duration(by)))
+    }
+
+    /// Changes the rate of all clocks and timers: 0.1 is 10% fast, and -0.1 is 10% slow.
+    pub fn clock_drift(host: impl Into<Target>, rate: f64) -> Fault {
+        Fault::new("clock-drift", host.into().0.with("rate", signed_percent(rate)))
     }
 
     /// Delays writes to the disk.
@@ -151,6 +174,18 @@ impl Fault {
         Fault { settings: self.settings.with("wire", string("die")), ..self }
     }
 
+    /// For a clock offset or jump: the clock is set back (a negative `by`).
+    ///
+    /// # Panics
+    /// If this is another kind of fault.
+    #[track_caller]
+    pub fn backwards(self) -> Fault {
+        let by = self.settings.get("by").filter(|_| self.kind.starts_with("clock-"));
+        let by = by.expect("`backwards` applies to `clock_offset` and `clock_jump`");
+        let by = string(&format!("-{}", by.trim_matches(['"', '-'])));
+        Fault { settings: self.settings.with("by", by), ..self }
+    }
+
     /// Sets the fault's duration; by default it lasts until the last input is due.
     pub fn lasting(self, length: Duration) -> Fault {
         Fault { timing: self.timing.with("for", duration(length)), ..self }
@@ -164,14 +199,17 @@ impl Fault {
 
     /// The keys of its `[[fault]]` table.
     pub(super) fn text(&self, at: &At) -> String {
-        format!(
-            "{} = {}\nat = {}\n{}",
-            self.kind,
-            self.settings.inline(),
-            at.0,
-            self.timing.lines()
-        )
+        let (kind, start) = (self.kind, start_line(self.kind, &at.0));
+        format!("{kind} = {}\n{start}{}", self.settings.inline(), self.timing.lines())
     }
+}
+
+/// The line `at = …` of a fault. One that starts with the run has none, if its time is 0.
+pub(super) fn start_line(kind: &str, at: &str) -> String {
+    let entry = faults::ALL.iter().find(|entry| entry.name == kind);
+    let starts_with_run = entry.is_some_and(|entry| (entry.default)().effect().starts_with_run());
+    let is_zero = matches!(parse_duration(at.trim_matches('"')), Ok(0));
+    if starts_with_run && is_zero { String::new() } else { format!("at = {at}\n") }
 }
 
 /// The hosts that a fault targets: `"a"` or `["a", "b"]`. The name of a mark stands for the host
@@ -237,6 +275,18 @@ impl At {
     /// Starts the fault when `host` sets `mark` for the `nth` time.
     pub fn mark_of(host: &str, mark: &str, nth: u64) -> At {
         At(Target::from(host).0.with("mark", string(mark)).with("nth", nth).inline())
+    }
+
+    /// Starts the fault right after the `nth` write to a socket by the host that it targets,
+    /// counted from 1 over all restarts.
+    pub fn send(nth: u64) -> At {
+        At(Keys::default().with("send", nth).inline())
+    }
+
+    /// Starts the fault right after the `nth` file operation that changes or syncs something on the
+    /// host that it targets, counted from 1 over all restarts.
+    pub fn file_operation(nth: u64) -> At {
+        At(Keys::default().with("file_operation", nth).inline())
     }
 
     /// Splits `range` into `parts` equal parts, and makes one run with the fault in the middle of

@@ -1,7 +1,10 @@
 //! Builds a scenario for your service in code, without a scenario file.
 
 mod cases;
+mod explore;
 mod input;
+
+pub use explore::Exploration;
 
 use super::Scenario;
 use super::expect::Expect;
@@ -233,7 +236,9 @@ impl ServiceScenario {
     /// - `place`: a host, a mark (then the host that has set it last), or the links between two
     ///   hosts: `"a <-> b"`, or one way `"a -> b"`. An end can be a group: `"a, b <-> c"`.
     /// - `at`: an instant such as `"1s"`; `"500ms..1500ms"`, a range from which each seed picks an
-    ///   instant; or a mark, to start when a host sets it.
+    ///   instant; a mark, to start when a host sets it; or a table as in a file, such as
+    ///   `"{ send = 12 }"`.
+    /// - `lasts`: a duration, or empty for a fault that lasts until the last input is due.
     ///
     /// # Panics
     /// If a link fault targets a host, or a host fault targets a link.
@@ -274,12 +279,15 @@ impl ServiceScenario {
             (None, None) => format!("node = {place:?}"),
         };
         let at = match at.split_once("..") {
+            _ if at.starts_with('{') => at.to_string(),
             Some((from, to)) => format!("{{ between = [{from:?}, {to:?}] }}"),
             None if at.starts_with(|c: char| c.is_ascii_digit()) => format!("{at:?}"),
             None => format!("{{ mark = {at:?} }}"),
         };
+        let lasts = if lasts.is_empty() { String::new() } else { format!("for = {lasts:?}\n") };
         let table = if settings.is_empty() { place } else { format!("{place}, {settings}") };
-        self.faults.push(format!("{kind} = {{ {table} }}\nat = {at}\nfor = {lasts:?}\n"));
+        let start = super::fault::start_line(kind, &at);
+        self.faults.push(format!("{kind} = {{ {table} }}\n{start}{lasts}"));
         self
     }
 
@@ -326,8 +334,12 @@ impl ServiceScenario {
     /// differ.
     #[track_caller]
     pub fn run(&self) -> Results {
+        self.scenario().run()
+    }
+
+    fn scenario(&self) -> Scenario {
         let scenario = Scenario { text: Some(self.text()), ..Scenario::load(self.service.name) };
-        scenario.with_service(self.service.clone()).seeds(self.seeds.clone()).run()
+        scenario.with_service(self.service.clone()).seeds(self.seeds.clone())
     }
 }
 

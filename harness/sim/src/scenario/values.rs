@@ -13,6 +13,10 @@ pub fn duration(duration: Duration) -> String {
 
 pub fn percent(what: &str, share: f64) -> String {
     assert!((0.0..=1.0).contains(&share), "{what} {share} is not from 0.0 to 1.0");
+    signed_percent(share)
+}
+
+pub fn signed_percent(share: f64) -> String {
     string(&format!("{}%", (share * 1e6).round() / 1e4))
 }
 
@@ -34,6 +38,10 @@ impl Keys {
             Some((_, old)) => *old = value.to_string(),
             None => self.0.push((key.to_string(), value.to_string())),
         }
+    }
+
+    pub fn get(&self, key: &str) -> Option<&str> {
+        self.0.iter().find(|(known, _)| known == key).map(|(_, value)| value.as_str())
     }
 
     pub fn with(mut self, key: &str, value: impl ToString) -> Keys {

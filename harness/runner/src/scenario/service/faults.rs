@@ -63,6 +63,13 @@ fn fault(
         reject_groups(settings, &names?, "engines");
         return None;
     }
+    if said.settings.effect().starts_with_run() && settings.get(&format!("{path}.at")).is_some() {
+        let name = said.settings.entry().name;
+        let wrong = Mistake::new(format!("`{name}` starts with the run, so it has no `at`"));
+        let help = "remove `at`, or use `clock-jump` for a later step";
+        settings.key_error(&format!("{path}.at"), wrong.help(help));
+        return None;
+    }
     if let Some(feature) = said.at.feature()
         && let Some(error) = rejection(settings, backend, feature)
     {

@@ -228,8 +228,11 @@ fn other_backends_reject_what_only_clusters_have() {
         ["process-stop = { node = \"count\" }", "command = { node = \"count\", run = \"a\" }"]
     {
         wrong(minimal(&fault(text)), &["is not supported for strategies"]);
-        rejects(&format!("{SERVICE}{}", fault(text)), "is not supported for services");
     }
+    let command = fault("command = { node = \"count\", run = \"a\" }");
+    rejects(&format!("{SERVICE}{command}"), "is not supported for services");
+    let stop = fault("process-stop = { node = \"count\" }");
+    assert_eq!(plan(&format!("{SERVICE}{stop}"), 0).faults.len(), 1);
     wrong(minimal("[faults.swarm]\nkinds = [\"command\"]\n"), &["unknown fault `command`"]);
     let groups = fault("partition = { between = [[\"source\"], \"count\"] }");
     wrong(minimal(&groups), &["a list as the end of a link is not supported for strategies"]);
@@ -271,7 +274,7 @@ fn the_setting_of_a_record_has_no_absolute_path() {
         with_fault("command = { node = \"n1\", run = \"/opt/db/bin/ctl -D=/srv/data/ $DIR/a\" }")
             .replace("\"serve\"", "\"/opt/db/bin/serve\"\nprivate = [\"/opt/x\"]")
             .replace("READS = ", "URL = \"http://n1/a\"\nBIN = \"/opt/db/bin\"\nREADS = ");
-    let setting = service_setting(&config(&text), Path::new("here"));
+    let setting = service_setting(&good(read(&text)).services[0], Path::new("here"));
     assert_eq!(setting["nodes"], ["role = \"n\", count = 3", "role = \"worker\", count = 2"]);
     let vars = ["BIN = \"bin\"", "READS = \"linearizable\"", "URL = \"http://n1/a\""];
     assert_eq!(setting["vars"], vars);

@@ -1,8 +1,10 @@
 use super::{Path, count, good, wrong};
-use crate::hosts::{Hosts, HostsPlan, NoRun, Seen};
+use crate::faults::{ClockEffect, Effect};
+use crate::hosts::{HostAt, Hosts, HostsPlan, NoRun, PointKind, Seen};
 use crate::scenario::claims::Claims;
-use crate::scenario::config::{Scenario, ServiceConfig};
+use crate::scenario::config::{Scenario, ServiceCase, ServiceConfig};
 use crate::scenario::{Heading, parse, service_setting, write_service};
+use crate::seed::Seed;
 use crate::{EngineEntry, OptionDoc, OptionKind, Registry, ServiceEntry};
 use aftermath_core::PROMISES;
 use std::sync::Arc;
@@ -172,7 +174,7 @@ fn an_engine_that_is_written_reads_as_it_was_and_its_setting_names_no_path() {
     assert_eq!(again[0].config.engine.as_ref().map(|own| &own.consumer), {
         config.engine.as_ref().map(|own| &own.consumer)
     });
-    let setting = service_setting(&config, Path::new("."));
+    let setting = service_setting(&ServiceCase { config, ..again[0].clone() }, Path::new("."));
     let consumer = "consumer = [\"sh\", \"-c\", \"own --fast\"]";
     let engine = ["name = \"broker\"", "options = { sync = \"never\" }", consumer];
     assert_eq!(setting["engine"], engine);
@@ -209,4 +211,44 @@ fn cases_compare_options_of_an_engine_and_its_mistakes_are_told() {
         with("synk = \"never\""),
         &["unknown key `synk` in `engine.options`", "did you mean `sync`?"],
     );
+}
+
+#[test]
+fn clock_faults_and_points_read_as_they_are_written() {
+    let more = "\
+        [[fault]]\nclock-offset = { node = \"a\", by = \"-1.5s\" }\n\
+        [[fault]]\nclock-jump = { node = \"a\", by = \"+2s\" }\nat = { send = 12 }\n\
+        [[fault]]\nclock-drift = { node = \"b\", rate = \"-2.5%\" }\nat = { file_operation = 7 }\n";
+    let config = good(with(more)).services[0].config.clone();
+    let plan = crate::plan::service_run(&config, Seed(0), 0, &["a".into(), "b".into()]);
+    let faults = plan.faults.iter().map(|fault| (fault.settings.effect(), fault.at.clone()));
+    let point = |kind, nth| HostAt::Point { kind, nth };
+    let expected = [
+        (ClockEffect::Offset { by_ns: -1_500_000_000 }, HostAt::Instant(0)),
+        (ClockEffect::Jump { by_ns: 2_000_000_000 }, point(PointKind::Send, 12)),
+        (ClockEffect::Drift { ppm: -25_000 }, point(PointKind::File, 7)),
+    ];
+    assert_eq!(Vec::from_iter(faults), expected.map(|(effect, at)| (Effect::Clock(effect), at)));
+    let expect = Default::default();
+    let heading = Heading { about: "", seeds: 0..1, expect: &expect, directory: Path::new(".") };
+    let written = write_service(&heading, &config);
+    assert_eq!(good(read(&written)).services[0].config.faults, config.faults, "{written}");
+}
+
+#[test]
+fn wrong_clock_faults_and_points_are_rejected_with_a_hint() {
+    for (what, at, expected) in [
+        ("clock-offset = { node = 'a' }", "'1s'", "starts with the run, so it has no `at`"),
+        ("clock-jump = { node = 'a', by = '0s' }", "'1s'", "and not 0"),
+        ("clock-jump = { node = 'a', by = '-2000000000s' }", "'1s'", "from -1576800000s to"),
+        ("clock-drift = { node = 'a', rate = '-100%' }", "'1s'", "above -100%"),
+        ("clock-drift = { node = 'a', rate = 0.1 }", "'1s'", "must be a percentage"),
+        ("pause = { node = 'a' }", "{ send = 0 }", "must be at least 1"),
+        ("pause = { node = 'leader' }", "{ send = 1 }", "name that host"),
+        ("partition = { between = ['a', 'b'] }", "{ file_operation = 1 }", "name that host"),
+    ] {
+        let text = wrong(with(&format!("[[fault]]\n{what}\nat = {at}\n")), &[expected]);
+        assert_eq!(count(&text), 1, "{text}");
+    }
+    wrong(with("[[fault]]\nclock-jump = { node = 'a' }\n"), &["`fault.0.at` is missing"]);
 }
