@@ -41,3 +41,35 @@ pub(crate) mod signals {
 
 /// Does nothing here.
 pub fn install_files(_files: &'static dyn crate::files::Files) {}
+
+/// A helper thread. There are none here: threads are real.
+#[derive(Clone)]
+pub struct Thread(std::convert::Infallible);
+
+impl Thread {
+    /// Runs the thread until it suspends itself or exits.
+    pub fn resume(&self) {
+        match self.0 {}
+    }
+
+    /// Whether the thread has ended.
+    pub fn has_exited(&self) -> bool {
+        match self.0 {}
+    }
+
+    /// Evaluates the condition that the thread passed to [`suspend`].
+    pub fn is_ready(&self) -> bool {
+        match self.0 {}
+    }
+}
+
+/// Always false here.
+pub fn is_helper() -> bool {
+    false
+}
+
+/// # Panics
+/// Always here, since no thread is a helper.
+pub fn suspend(_condition: crate::threads::Condition) {
+    panic!("only a helper can be suspended")
+}

@@ -16,7 +16,7 @@
 //! | `getrandom`, and `syscall` with its number | `HashMap`, `rand`, `uuid` | from the seed |
 //! | `clock_gettime` | `Instant`, `SystemTime` | the time that [`set_now`] has set |
 //! | `nanosleep`, `clock_nanosleep` | `std::thread::sleep` | returns at once, reported by [`refused`] |
-//! | `socket`, `getaddrinfo` | `std::net`, `tokio::net` | an error, reported by [`refused`] |
+//! | sockets, pipes, epoll, `getaddrinfo` | `std::net`, `tokio::net` | see [`sockets`] |
 //!
 //! This works on Linux with glibc. Elsewhere, and if it is built with `AFTERMATH_NO_STILL=1`, the
 //! crate is empty: its functions do nothing, and [`REPLACES`] is false.
@@ -40,6 +40,14 @@ mod system;
 )))]
 #[path = "empty.rs"]
 mod system;
+
+pub mod files;
+
+pub mod signals;
+
+pub mod sockets;
+
+pub mod threads;
 
 pub use system::{REPLACES, begin, refusal, refused, set_now, unsimulated};
 

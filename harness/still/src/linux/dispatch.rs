@@ -4,10 +4,15 @@ use super::gate::{self, Simulate};
 use libc::{c_long, c_void};
 use std::ffi::CStr;
 
-/// In this order: threads, signals, sockets, files.
+/// In this order: threads, signals, sockets, files, and last the refusals.
 #[rustfmt::skip]
 const MODULES: &[Simulate] = &[
+    super::threads::syscall,
     super::random::syscall,
+    super::signals::syscall,
+    super::sockets::syscall,
+    super::files::syscall,
+    super::unsupported::syscall,
 ];
 
 /// The libc functions to replace, with their replacements. The first entry of a name counts.
@@ -15,6 +20,10 @@ const MODULES: &[Simulate] = &[
 pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
     [
         vec![(c"syscall", gate::syscall as *const c_void)],
+        super::threads::wrappers(),
+        super::signals::wrappers(),
+        super::sockets::wrappers(),
+        super::files::wrappers(),
     ]
     .concat()
 }

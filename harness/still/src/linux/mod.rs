@@ -1,31 +1,30 @@
 //! The functions that answer in place of those of libc.
 
+mod clock;
 mod dispatch;
+mod files;
+mod filter;
 mod gate;
 mod random;
+pub(crate) mod signals;
+mod sockets;
 mod table;
+mod threads;
+mod trap;
+mod unfiltered;
+mod unsupported;
 
+pub use clock::set_now;
 pub use gate::{refusal, unsimulated};
+pub use threads::{Thread, is_helper, suspend};
 
 use libc::{c_char, c_int, c_void, clockid_t, timespec};
-use std::cell::Cell;
 use std::ffi::CStr;
 use std::mem::transmute_copy;
 use std::sync::OnceLock;
 
 /// Whether this crate replaces functions of the system here.
 pub const REPLACES: bool = true;
-
-/// 2026-01-01: the date on which every run begins.
-const FIRST_DAY_S: i64 = 1_767_225_600;
-
-/// Time since the start of the computer when a run begins.
-const UP_S: i64 = 1;
-
-thread_local! {
-    // Constant and without a destructor, so any code can read it at any time in a thread's life.
-    static NOW_NS: Cell<u64> = const { Cell::new(0) };
-}
 
 /// The functions of libc for threads that have not called `begin`.
 struct Libc {
@@ -72,26 +71,27 @@ pub fn begin(seed: u64) {
         (c"getrandom", GETRANDOM),
         (c"clock_gettime", clock_gettime as *const c_void),
         (c"dlsym", dlsym as *const c_void),
-        (c"nanosleep", nanosleep as *const c_void),
-        (c"clock_nanosleep", clock_nanosleep as *const c_void),
-        (c"socket", socket as *const c_void),
-        (c"getaddrinfo", getaddrinfo as *const c_void),
     ]);
     // SAFETY: each function takes and returns the same as the one that it replaces.
     unsafe { table::replace(&ours) };
     adopt(seed);
 }
 
+/// Sends the file system calls of this thread, and of those it starts, to `files`. This installs
+/// the seccomp filter, which cannot be removed, so call it on a thread that ends with the run.
+pub fn install_files(files: &'static dyn crate::files::Files) {
+    let is_filtered = trap::install();
+    files::install(files, is_filtered);
+    if !is_filtered {
+        // SAFETY: the functions that it asks for take at most six integers or pointers.
+        unfiltered::install(|name| unsafe { find(name) });
+    }
+}
+
 /// Makes this thread part of the run, with random numbers from `seed`.
 fn adopt(seed: u64) {
     gate::join_run();
     random::seed(seed);
-    NOW_NS.set(0);
-}
-
-/// Sets the clock of this thread, in ns since it called `begin`.
-pub fn set_now(ns: u64) {
-    NOW_NS.set(ns);
 }
 
 /// The last call that a simulated run must not make, if there was one since the last question.
@@ -106,11 +106,10 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, to: *mut timespec) -> c_int
         // SAFETY: the caller keeps the promises of `clock_gettime`.
         return unsafe { (real().clock_gettime)(clock, to) };
     }
-    let date = matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE);
-    let start = if date { FIRST_DAY_S } else { UP_S };
-    let (seconds, ns) = (NOW_NS.get() / 1_000_000_000, NOW_NS.get() % 1_000_000_000);
+    let now = clock::now(clock);
+    let time = timespec { tv_sec: now.as_secs() as i64, tv_nsec: now.subsec_nanos().into() };
     // SAFETY: the caller gives a place for the time.
-    unsafe { to.write(timespec { tv_sec: start + seconds as i64, tv_nsec: ns as i64 }) };
+    unsafe { to.write(time) };
     0
 }
 
@@ -123,41 +122,6 @@ unsafe extern "C" fn dlsym(library: *mut c_void, name: *const c_char) -> *mut c_
         }
         (real().dlsym)(library, name)
     }
-}
-
-const SLEEP_HINT: &str = "It would block the whole simulation. Await `tokio::time::sleep`";
-const NETWORK_HINT: &str = "Simulated hosts reach each other through `aftermath::net`";
-
-unsafe extern "C" fn nanosleep(_: *const timespec, _: *mut timespec) -> c_int {
-    gate::refuse("std::thread::sleep", SLEEP_HINT);
-    0
-}
-
-unsafe extern "C" fn clock_nanosleep(
-    _: clockid_t,
-    _: c_int,
-    _: *const timespec,
-    _: *mut timespec,
-) -> c_int {
-    gate::refuse("std::thread::sleep", SLEEP_HINT);
-    0
-}
-
-unsafe extern "C" fn socket(_: c_int, _: c_int, _: c_int) -> c_int {
-    gate::refuse("a socket of the operating system", NETWORK_HINT);
-    // SAFETY: every thread has this place for the number of its last error.
-    unsafe { *libc::__errno_location() = libc::EACCES };
-    -1
-}
-
-unsafe extern "C" fn getaddrinfo(
-    _: *const c_char,
-    _: *const c_char,
-    _: *const libc::addrinfo,
-    _: *mut *mut libc::addrinfo,
-) -> c_int {
-    gate::refuse("a DNS lookup", NETWORK_HINT);
-    libc::EAI_FAIL
 }
 
 #[cfg(test)]
@@ -197,7 +161,7 @@ mod tests {
             std::thread::sleep(Duration::from_secs(3600));
             assert_eq!(refused(), Some("std::thread::sleep"));
             assert!(std::net::UdpSocket::bind("127.0.0.1:0").is_err());
-            assert_eq!(refused(), Some("a socket of the operating system"));
+            assert_eq!(refused(), Some("a socket outside the `main` of a host"));
             assert_eq!(refused(), None);
         };
         std::thread::spawn(calls).join().unwrap();

@@ -1,0 +1,148 @@
+//! The seccomp filter that turns chosen system calls into SIGSYS.
+//!
+//! It applies to the thread that installs it and to the threads started from there, for good.
+
+use super::gate::{FIRST_SOCKET, real, real_call_site};
+use libc::*;
+
+/// The `si_errno` of a SIGSYS that this filter has raised.
+pub(super) const MARK: c_int = 0xaf7;
+
+/// Calls that are trapped whatever their arguments.
+#[rustfmt::skip]
+const ALWAYS: &[c_long] = &[
+    // Paths.
+    SYS_openat, SYS_openat2, SYS_newfstatat, SYS_statx, SYS_statfs, SYS_faccessat, SYS_faccessat2,
+    SYS_readlinkat, SYS_mkdirat, SYS_mknodat, SYS_unlinkat, SYS_renameat2, SYS_linkat,
+    SYS_symlinkat, SYS_truncate, SYS_fchmodat, FCHMODAT2, SYS_fchownat, SYS_utimensat, SYS_getcwd,
+    SYS_chdir, SYS_fchdir, SYS_chroot, SYS_sync, SYS_inotify_add_watch, SYS_setxattr, SYS_lsetxattr,
+    SYS_getxattr, SYS_lgetxattr, SYS_listxattr, SYS_llistxattr, SYS_removexattr, SYS_lremovexattr,
+    RENAMEAT,
+    // Two descriptors.
+    SENDFILE, SYS_copy_file_range, SYS_splice,
+    // Sockets and events.
+    SYS_socket, SYS_socketpair, SYS_pipe2, SYS_eventfd2, SYS_epoll_create1, SYS_ppoll, SYS_uname,
+    // Others.
+    SYS_getrandom, SYS_execve, SYS_execveat, SYS_io_uring_setup, SYS_io_setup,
+];
+
+/// Older forms of those calls, which aarch64 does not have.
+#[cfg(target_arch = "x86_64")]
+#[rustfmt::skip]
+const LEGACY: &[c_long] = &[
+    SYS_open, SYS_creat, SYS_stat, SYS_lstat, SYS_access, SYS_readlink, SYS_mkdir, SYS_mknod,
+    SYS_unlink, SYS_rmdir, SYS_rename, SYS_link, SYS_symlink, SYS_chmod, SYS_chown, SYS_lchown,
+    SYS_utime, SYS_utimes, SYS_futimesat, SYS_pipe, SYS_eventfd, SYS_epoll_create, SYS_poll,
+    SYS_fork, SYS_vfork,
+];
+#[cfg(target_arch = "aarch64")]
+const LEGACY: &[c_long] = &[];
+
+/// Calls that change the file of their first argument. They are trapped on every descriptor but
+/// stdin, stdout and stderr.
+#[rustfmt::skip]
+pub(super) const CHANGING: &[c_long] = &[
+    SYS_write, SYS_pwrite64, SYS_writev, SYS_pwritev, SYS_pwritev2, SYS_ftruncate, SYS_fallocate,
+    SYS_fchmod, SYS_fchown, SYS_fsetxattr, SYS_fremovexattr, SYS_flock,
+];
+
+/// Other calls whose first argument is a descriptor. They are trapped if it is simulated.
+#[rustfmt::skip]
+pub(super) const ON_DESCRIPTOR: &[c_long] = &[
+    SYS_read, SYS_pread64, SYS_readv, SYS_preadv, SYS_preadv2, SYS_lseek, SYS_close, SYS_dup,
+    SYS_dup3, SYS_fcntl, SYS_ioctl, SYS_fsync, SYS_fdatasync, SYS_syncfs, SYNC_FILE_RANGE, FADVISE,
+    SYS_readahead, SYS_fstat, SYS_fstatfs, SYS_getdents64, SYS_fgetxattr, SYS_flistxattr, SYS_tee,
+    SYS_vmsplice, SYS_bind, SYS_listen, SYS_accept, SYS_accept4, SYS_connect, SYS_shutdown,
+    SYS_getsockname, SYS_getpeername, SYS_getsockopt, SYS_setsockopt, SYS_sendto, SYS_recvfrom,
+    SYS_sendmsg, SYS_recvmsg, SYS_sendmmsg, SYS_recvmmsg, SYS_epoll_ctl, SYS_epoll_pwait,
+    SYS_epoll_pwait2,
+    #[cfg(target_arch = "x86_64")] SYS_epoll_wait,
+    #[cfg(target_arch = "x86_64")] SYS_dup2,
+    #[cfg(target_arch = "x86_64")] SYS_getdents,
+];
+
+// Numbers that the `libc` crate does not have for both architectures.
+const IS_X86: bool = cfg!(target_arch = "x86_64");
+pub(super) const FCHMODAT2: c_long = 452;
+pub(super) const RENAMEAT: c_long = if IS_X86 { 264 } else { 38 };
+pub(super) const SENDFILE: c_long = if IS_X86 { 40 } else { 71 };
+pub(super) const FADVISE: c_long = if IS_X86 { 221 } else { 223 };
+pub(super) const SYNC_FILE_RANGE: c_long = if IS_X86 { 277 } else { 84 };
+const AUDIT_ARCH: u32 = if IS_X86 { 0xc000_003e } else { 0xc000_00b7 };
+
+// Offsets in `seccomp_data`. A load takes the lower half of a 64-bit field.
+const NUMBER: u32 = 0;
+const ARCH: u32 = 4;
+const CALL_SITE: u32 = 8;
+const ARGS: u32 = 16;
+
+/// Installs the filter on this thread. False if seccomp is not available.
+pub(super) fn install() -> bool {
+    let mut program = program();
+    let program = sock_fprog { len: program.len() as u16, filter: program.as_mut_ptr() };
+    // Without the flag, some kernels slow the thread down with a speculation mitigation.
+    let (mode, flags) = (SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW);
+    // SAFETY: the program outlives the call, in which the kernel copies it.
+    unsafe {
+        real(SYS_prctl, [PR_SET_NO_NEW_PRIVS as usize, 1, 0, 0, 0, 0]) == 0
+            && real(SYS_seccomp, [mode as _, flags as _, &raw const program as _, 0, 0, 0]) == 0
+    }
+}
+
+/// The program tests the call's number first, so that the kernel can cache that the other calls
+/// are allowed.
+fn program() -> Vec<sock_filter> {
+    let allow = answer(SECCOMP_RET_ALLOW);
+    let mut program = vec![load(ARCH), jump(BPF_JEQ, AUDIT_ARCH, 1, 0), allow, load(NUMBER)];
+    let mut rule = |numbers: &[c_long], body: &[sock_filter]| {
+        for (at, number) in numbers.iter().enumerate() {
+            program.push(jump(BPF_JEQ, *number as u32, numbers.len() - at, 0));
+        }
+        program.push(jump(BPF_JA, body.len() as u32, 0, 0));
+        program.extend(body);
+    };
+    rule(&[ALWAYS, LEGACY].concat(), &trap());
+    rule(CHANGING, &trap_if(0, BPF_JGT, 2, true));
+    rule(ON_DESCRIPTOR, &trap_if(0, BPF_JGE, FIRST_SOCKET as u32, true));
+    rule(&[SYS_mmap], &trap_if(3, BPF_JSET, MAP_ANONYMOUS as u32, false));
+    // The kernel kills a process whose trapped thread has SIGSYS blocked.
+    rule(&[SYS_rt_sigprocmask], &trap_if(0, BPF_JEQ, SIG_UNBLOCK as u32, false));
+    // A filter cannot read the flags of clone3. After ENOSYS, glibc calls clone.
+    rule(&[SYS_clone3], &[answer(SECCOMP_RET_ERRNO | ENOSYS as u32)]);
+    rule(&[SYS_clone], &trap_if(0, BPF_JSET, CLONE_THREAD as u32, false));
+    program.push(allow);
+    program
+}
+
+/// Traps the call if a test of one argument has this outcome, and allows it otherwise.
+fn trap_if(argument: u32, test: u32, value: u32, outcome: bool) -> Vec<sock_filter> {
+    let test = jump(test, value, outcome.into(), (!outcome).into());
+    [&[load(ARGS + 8 * argument), test, answer(SECCOMP_RET_ALLOW)], &trap()[..]].concat()
+}
+
+/// Traps the call unless [`real`] makes it.
+fn trap() -> [sock_filter; 6] {
+    let site = real_call_site();
+    [
+        load(CALL_SITE),
+        jump(BPF_JEQ, site as u32, 0, 3),
+        load(CALL_SITE + 4),
+        jump(BPF_JEQ, (site >> 32) as u32, 0, 1),
+        answer(SECCOMP_RET_ALLOW),
+        answer(SECCOMP_RET_TRAP | MARK as u32),
+    ]
+}
+
+fn load(offset: u32) -> sock_filter {
+    sock_filter { code: (BPF_LD | BPF_W | BPF_ABS) as u16, jt: 0, jf: 0, k: offset }
+}
+
+/// Skips `if_true` or `if_false` instructions.
+fn jump(test: u32, value: u32, if_true: usize, if_false: usize) -> sock_filter {
+    let [jt, jf] = [if_true, if_false].map(|skip| skip.try_into().expect("a jump fits a byte"));
+    sock_filter { code: (BPF_JMP | test | BPF_K) as u16, jt, jf, k: value }
+}
+
+fn answer(action: u32) -> sock_filter {
+    sock_filter { code: (BPF_RET | BPF_K) as u16, jt: 0, jf: 0, k: action }
+}
