@@ -207,8 +207,6 @@ pub struct Survey {
     pub points: Vec<HostPoint>,
     /// All packets between hosts, in the order in which they were sent.
     pub packets: Vec<Packet>,
-    /// The hosts that keep state across restarts with `Host::kept`.
-    pub kept: Vec<String>,
 }
 
 /// The reason of an input that was never offered, because the client had exited, starts with this.
@@ -284,4 +282,11 @@ pub enum PacketKind {
     Fin,
     Reset,
     Datagram,
+}
+
+impl PacketKind {
+    /// Whether it only opens, acknowledges or closes a connection in the ordinary way.
+    pub fn is_control(self) -> bool {
+        matches!(self, PacketKind::Syn | PacketKind::SynAck | PacketKind::Ack | PacketKind::Fin)
+    }
 }

@@ -26,6 +26,8 @@
 //!     .assert_held();
 //! ```
 //!
+//! [`ServiceScenario::explore`] searches for a failing schedule, so that you write no fault.
+//!
 //! A store, a counter or a lock is judged by the [`history`] of its clients instead.
 //!
 //! Services run on Linux and macOS. The package `aftermath-test` has the same API, and adds
@@ -35,6 +37,8 @@
 
 #[cfg(unix)]
 mod checker;
+#[cfg(unix)]
+mod explored;
 mod results;
 mod scenario;
 
@@ -43,10 +47,12 @@ pub use aftermath_core::{Registry, ServiceEntry};
 pub use aftermath_record::record::{Record, Status};
 #[cfg(unix)]
 pub use aftermath_service::{Answers, Host, Input, Inputs, Sink, System, fs, net};
+#[cfg(unix)]
+pub use explored::{Explored, ExploredCase};
 pub use results::Results;
 pub use scenario::Scenario;
 #[cfg(unix)]
-pub use scenario::{ServiceScenario, service};
+pub use scenario::{Exploration, ServiceScenario, service};
 
 /// The typed arguments of [`ServiceScenario`]: faults, workloads and expectations.
 #[cfg(unix)]

@@ -40,6 +40,13 @@ impl Results {
         Results { records, cases: outcome.cases, scenario, stories: outcome.stories }
     }
 
+    /// Replaces the line that reproduces each run.
+    #[cfg(unix)]
+    pub(crate) fn with_replays(mut self, lines: impl Iterator<Item = String>) -> Results {
+        self.records.iter_mut().zip(lines).for_each(|(record, line)| record.replay = line);
+        self
+    }
+
     /// One record for each run, in the order of cases, strategies and seeds.
     pub fn records(&self) -> &[Record] {
         &self.records

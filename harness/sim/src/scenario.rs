@@ -12,7 +12,7 @@ mod values;
 pub mod workload;
 
 #[cfg(unix)]
-pub use service::{ServiceScenario, service};
+pub use service::{Exploration, ServiceScenario, service};
 
 use crate::Results;
 use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};
@@ -92,15 +92,7 @@ impl Scenario {
     /// there is nothing to run.
     #[track_caller]
     pub fn run(&self) -> Results {
-        let name = self.path.display().to_string();
-        let read = match &self.text {
-            Some(text) => scenario::parse(text, &name, Path::new(""), &self.registry),
-            None => scenario::load_file(&self.path, &self.registry),
-        };
-        let scenario = match read {
-            Ok(scenario) => scenario,
-            Err(mistakes) => panic!("{mistakes}"),
-        };
+        let (name, scenario) = (self.path.display(), self.read());
         assert!(
             cfg!(feature = "full") || scenario.cases.is_empty(),
             "{name} runs recovery strategies, and `aftermath-sim` runs services only; \
@@ -128,6 +120,19 @@ impl Scenario {
             assert!(ran, "{name} did not run: no `strategies` or `mixture` of {file} names it");
         }
         Results::new(scenario, outcome)
+    }
+
+    #[track_caller]
+    fn read(&self) -> config::Scenario {
+        let name = self.path.display().to_string();
+        let read = match &self.text {
+            Some(text) => scenario::parse(text, &name, Path::new(""), &self.registry),
+            None => scenario::load_file(&self.path, &self.registry),
+        };
+        match read {
+            Ok(scenario) => scenario,
+            Err(mistakes) => panic!("{mistakes}"),
+        }
     }
 }
 

@@ -48,7 +48,7 @@ pub enum Command {
     Replay(ReplayArgs),
     /// Reduce a broken run to a minimal scenario with the same violation
     Shrink(ShrinkArgs),
-    /// Inject a crash at every protocol point of a scenario and check each run
+    /// Inject a crash at every protocol point, or every send and file operation, and check each run
     Sweep(SweepArgs),
     /// Compare the output file of any system with the expected outputs
     Compare(CompareArgs),
@@ -267,7 +267,8 @@ pub struct SweepArgs {
     /// The seed; default: the scenario's first
     #[arg(long, value_name = "N", value_parser = seed)]
     pub seed: Option<u64>,
-    /// Duration of a failure; default: the detection time plus two redirects
+    /// Duration of a failure; default: the detection time plus two redirects, or 300ms for a
+    /// service
     #[arg(long = "for", value_name = "SPAN", value_parser = parse_duration)]
     pub for_ns: Option<u64>,
     /// Duration of the first of two failures; default: that of the second. Long ones find bugs in
@@ -286,7 +287,7 @@ pub struct SweepArgs {
     /// Maximum number of points per case and strategy, spread evenly; default: all
     #[arg(long, value_name = "N", conflicts_with = "second", value_parser = at_least_one)]
     pub limit: Option<NonZeroUsize>,
-    /// Share of runs that are rerun from start to end to confirm their verdict
+    /// Share of a strategy's runs that are rerun from start to end to confirm their verdict
     #[arg(long, value_name = "SHARE", default_value = "1%", value_parser = parse_percent)]
     pub audit: u32,
     /// Parallel runs; default: the number of cores

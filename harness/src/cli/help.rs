@@ -191,6 +191,10 @@ run. Each cell of the table shows the worst outcome and its number of runs:
   ?        some of these runs are outside the strategy's fault model
   BROKEN   this many runs broke the claimed guarantee; a scenario for the first one is written
 
+For a service, the points are the sends, file operations and marks of its hosts. At each, one run
+crashes the process and another cuts the power, in addition to the written faults. All runs go from
+start to end, the report is that of `run`, and each broken run gets a scenario in points/.
+
 Examples:
   aftermath sweep scenarios/sweep.toml
   aftermath sweep scenarios/sweep.toml --strategy passive-standby --all
@@ -198,8 +202,8 @@ Examples:
   aftermath sweep scenarios/sweep.toml --second --first-for 1s --pairs 20000
 
 Exit codes: 0 no guarantee broken, 1 a guarantee broken, 2 wrong usage or invalid scenario,
-4 nothing ran, 130 interrupted (finished runs are written), 101 a bug in aftermath: a run that
-ended early gets another verdict when it is run from start to end.";
+3 inconclusive, 4 nothing ran, 130 interrupted (finished runs are written), 101 a bug in aftermath:
+a run that ended early gets another verdict when it is run from start to end.";
 
 /// Below `aftermath shrink --help`.
 pub const SHRINK: &str = "\

@@ -26,6 +26,7 @@ mod search;
 mod selection;
 mod shrink;
 mod sweep;
+mod sweep_service;
 mod values;
 
 pub use exit::Exit;

@@ -9,9 +9,11 @@ use super::folder::Folder;
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, harmless, wrong};
 use crate::Registry;
 use crate::explore::campaign::{Disagreement, check_size, require_world};
+use crate::explore::generated::of_seed;
 use crate::explore::real_runs::RealRuns;
 use crate::explore::service::ServiceSubject;
 use crate::explore::subject::{StrategySubject, Subject};
+use crate::explore::twins::Twins;
 use crate::explore::workload::WorkloadSubject;
 use crate::judge::record::{Context, RunId, record};
 use crate::judge::status::mark_different;
@@ -48,6 +50,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
             if args.world.is_some() {
                 require_world(scenario, case).map_err(wrong)?;
             }
+            let case = &of_seed(scenario, case, id.seed, &Twins::default());
             return match WorkloadSubject::of(scenario, case) {
                 Some(subject) => workload(args, &subject, id),
                 None => service(args, &ServiceSubject { scenario, case }, id),

@@ -49,6 +49,9 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
     known(&args.strategy, &scenarios, registry)?;
     require(&scenarios, Feature::Sweep)?;
     let scenario = &scenarios[0];
+    if !scenario.services.is_empty() {
+        return super::sweep_service::sweep(args, scenario);
+    }
     let chosen = chosen(scenario, args).map_err(wrong)?;
     if chosen.is_empty() {
         complain("nothing ran: the scenario has no case under these strategies\n");

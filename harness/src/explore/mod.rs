@@ -7,4 +7,4 @@ pub mod shrink;
 pub mod sweep;
 
 pub use aftermath_runner::explore::{campaign, real_runs, service, subject, tell, workload};
-use aftermath_runner::explore::{threads, twins};
+pub(crate) use aftermath_runner::explore::{generated, threads, twins};

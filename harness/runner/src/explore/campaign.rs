@@ -3,6 +3,7 @@
 //!
 //! A campaign keeps hashes and outputs, but no traces. `replay` runs one run again with its trace.
 
+use crate::explore::generated::{of_seed, rehearse};
 use crate::explore::real_runs::RealRuns;
 use crate::explore::service::ServiceSubject;
 use crate::explore::subject::{JudgedRun, StrategySubject, Subject};
@@ -174,14 +175,8 @@ impl Campaign<'_> {
                     if self.worlds.is_some() {
                         require_world(scenario, case)?;
                     }
-                    if let Some(subject) = block.workload() {
-                        let id = RunId { seed: seeds.start, stratum: None };
-                        subject.rehearse(id).map_err(Refused::Service)?;
-                        continue;
-                    }
-                    let (subject, seed) = (ServiceSubject { scenario, case }, seeds.start);
-                    let rehearsed = twins.with(&subject, seed, |twin| subject.rehearse(seed, twin));
-                    rehearsed.map_err(Refused::Service)?;
+                    let case = &of_seed(scenario, case, seeds.start, &twins);
+                    rehearse(scenario, case, seeds.start, &twins).map_err(Refused::Service)?;
                 }
                 AnyCase::Strategy(_) if block.worlds == Worlds::Events => {}
                 AnyCase::Strategy(case) if case.draws.is_some() => {
@@ -283,6 +278,7 @@ impl Block<'_> {
                 subject.tell(id, &subject.expected(id.seed), None)
             }
             AnyCase::Service(case) => {
+                let case = &of_seed(scenario, case, id.seed, &Twins::default());
                 let subject = ServiceSubject { scenario, case };
                 subject.tell(id, &subject.expected(id.seed), None)
             }
@@ -294,11 +290,6 @@ impl Block<'_> {
     /// # Errors
     /// When a service told nothing.
     pub fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
-        if let Some(subject) = self.workload() {
-            let run = subject.run(id, None);
-            let events = run.trace(&trace::WHOLE);
-            return run.result.map(|_| (run.record.trace_hash, events));
-        }
         match self.case {
             AnyCase::Strategy(case) => {
                 let (config, seed) = (&case.of_seed(id.seed).config, Seed(id.seed));
@@ -306,7 +297,16 @@ impl Block<'_> {
                 let (log, _) = agreement::run(self.worlds.of_seed(id.seed), &plan, true);
                 Ok((format!("{:016x}", log.hash), trace::render(&log, &trace::WHOLE)))
             }
-            AnyCase::Service(case) => ServiceSubject { scenario: self.scenario, case }.trace(id),
+            AnyCase::Service(case) => {
+                let scenario = self.scenario;
+                let case = &of_seed(scenario, case, id.seed, &Twins::default());
+                let Some(subject) = WorkloadSubject::of(scenario, case) else {
+                    return ServiceSubject { scenario, case }.trace(id);
+                };
+                let run = subject.run(id, None);
+                let events = run.trace(&trace::WHOLE);
+                run.result.map(|_| (run.record.trace_hash, events))
+            }
         }
     }
 
@@ -379,13 +379,6 @@ pub fn run_units_with<'a>(
 impl Unit<'_> {
     fn run(&self, twins: &Twins, real: Option<&RealRuns>) -> Option<Vec<JudgedRun>> {
         let &Block { scenario, case, worlds, .. } = self.of;
-        if let Some(subject) = self.of.workload() {
-            let runs = self.ids().map(|id| match real {
-                Some(real) => real.run(&subject, id),
-                None => Some(subject.run(id, None)),
-            });
-            return runs.map(|run| Some(JudgedRun::of(run?.record))).collect();
-        }
         Some(match case {
             AnyCase::Strategy(case) => {
                 let case = &case.of_seed(self.seed);
@@ -393,6 +386,14 @@ impl Unit<'_> {
                 self.compared(&subject, &subject.expected(self.seed))
             }
             AnyCase::Service(case) => {
+                let case = &of_seed(scenario, case, self.seed, twins);
+                if let Some(subject) = WorkloadSubject::of(scenario, case) {
+                    let runs = self.ids().map(|id| match real {
+                        Some(real) => real.run(&subject, id),
+                        None => Some(subject.run(id, None)),
+                    });
+                    return runs.map(|run| Some(JudgedRun::of(run?.record))).collect();
+                }
                 let subject = ServiceSubject { scenario, case };
                 twins.with(&subject, self.seed, |twin| self.compared(&subject, twin))
             }

@@ -1,5 +1,8 @@
 //! Work on several threads at once.
 
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
 /// Does the work on so many threads, this one among them, and returns when all have done it. Where
@@ -15,10 +18,43 @@ pub fn at_once(jobs: usize, work: &(dyn Fn() + Sync)) {
     });
 }
 
+/// Computes the results `0..count` on so many threads, and returns them in order, up to and
+/// including the first that `is_last`. They do not depend on the number of threads.
+pub fn in_order<T: Send>(
+    count: usize,
+    jobs: usize,
+    compute: impl Fn(usize) -> T + Sync,
+    is_last: impl Fn(&T) -> bool + Sync,
+) -> Vec<T> {
+    let (next, end) = (AtomicUsize::new(0), AtomicUsize::new(count));
+    let results = Mutex::new(BTreeMap::new());
+    at_once(jobs, &|| {
+        loop {
+            let index = next.fetch_add(1, Ordering::SeqCst);
+            if index >= end.load(Ordering::SeqCst) {
+                return;
+            }
+            let result = compute(index);
+            if is_last(&result) {
+                end.fetch_min(index + 1, Ordering::SeqCst);
+            }
+            results.lock().expect("no thread panicked").insert(index, result);
+        }
+    });
+    results.into_inner().expect("no thread panicked").into_values().take(end.into_inner()).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    #[test]
+    fn results_end_at_the_first_last_one_on_any_number_of_threads() {
+        for jobs in [1, 2, 8] {
+            let results = in_order(1000, jobs, |index| index, |index| index % 100 >= 37);
+            assert_eq!(results, Vec::from_iter(0..=37));
+        }
+    }
 
     #[test]
     fn so_many_threads_do_it_and_one_at_least() {

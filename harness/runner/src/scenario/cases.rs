@@ -1,10 +1,10 @@
 //! Cases: their settings are laid over the file and their matrices multiplied out. Each strategy of
 //! a case gets a configuration of its own, or the settings from which its seeds draw.
 
-use super::config::{Case, Draws, Expect, RunConfig, ServiceCase};
+use super::config::{Case, Draws, Expect, ServiceCase};
 use super::diagnostic::Mistake;
 use super::document::{Document, at, join};
-use super::draw::{DrawnSettings, Layer, TABLES};
+use super::draw::{Drawable, DrawnSettings, Layer, TABLES};
 use super::expect;
 use super::formulas;
 use super::overrides::{ValueList, lists, overrides};
@@ -233,7 +233,24 @@ impl<'a> Multiplier<'a> {
         let path = if draft.path.is_empty() { "expect" } else { &draft.path };
         let place = &self.document.place(path).key;
         let settings = self.settings(draft, layers, |_| 0);
-        service::cases(self.reader, settings, name, (&draft.expect, place))
+        let mut cases = service::cases(self.reader, settings, name, (&draft.expect, place));
+        let drawn: Vec<_> = layers.iter().filter(|layer| layer.len() > 1).collect();
+        // The file of an engine or a cluster has been rejected for its `draw`.
+        if drawn.is_empty() || self.document.value.get("service").is_none() {
+            return cases;
+        }
+        for Override { path, key, .. } in drawn.iter().map(|layer| &layer[0]) {
+            if ["service", "service.name", "service.variants"].contains(&path.as_str()) {
+                let wrong = Mistake::new(format!("`{path}` cannot be drawn"));
+                let wrong = wrong.help("it decides which cases there are: use `matrix`");
+                self.reader.errors.note(&self.document.place(key).key, wrong);
+            }
+        }
+        self.check_drawn(draft, name, layers, |own| drop(service::read(self.reader, own)));
+        for case in &mut cases {
+            case.draws = Some(self.draws(draft, layers, &case.config));
+        }
+        cases
     }
 
     fn under_each(&self, draft: &Draft, name: &str, layers: &[Alternatives]) -> Vec<Case> {
@@ -265,7 +282,7 @@ impl<'a> Multiplier<'a> {
             // Where a mixture names the strategy of every operator, it is one case and not several.
             if cases.iter().all(|other| other.strategy != label) {
                 let draws = entry.filter(|_| layers.iter().any(|layer| layer.len() > 1));
-                let draws = draws.map(|entry| self.draws(draft, layers, entry, &config));
+                let draws = draws.map(|_| self.draws(draft, layers, &config));
                 cases.push(Case {
                     name: name.to_string(),
                     strategy: label,
@@ -277,7 +294,25 @@ impl<'a> Multiplier<'a> {
                 });
             }
         }
-        // Seeds draw later, so every value is checked now, beside the first ones of the others.
+        self.check_drawn(draft, name, layers, |settings| {
+            warnings.extend(sink::warning(&settings));
+            let _ = reader.run(settings, entries[0]);
+        });
+        for case in &mut cases {
+            case.warnings.extend(warnings.iter().map(ToString::to_string));
+        }
+        cases
+    }
+
+    /// Seeds draw later, so every value is read now, beside the first ones of the others.
+    fn check_drawn(
+        &self,
+        draft: &Draft,
+        name: &str,
+        layers: &[Alternatives],
+        mut read: impl FnMut(Settings),
+    ) {
+        let errors = self.reader.errors;
         for (drawn, layer) in layers.iter().enumerate().filter(|(_, layer)| layer.len() > 1) {
             for (nth, Override { source, path, .. }) in layer.iter().enumerate() {
                 let text = at(&self.document.value, source).map(Value::to_string);
@@ -285,29 +320,21 @@ impl<'a> Multiplier<'a> {
                 if path.starts_with("fault") && text.is_some_and(|text| text.contains("strata")) {
                     let wrong = Mistake::new("a fault with `strata` cannot be used in `draw`");
                     let wrong = wrong.help("write it in the file or in a case");
-                    reader.errors.note(&self.document.place(source).value, wrong);
+                    errors.note(&self.document.place(source).value, wrong);
                 }
                 let value = self.document.written(source);
-                reader.errors.begin(format!("case \"{name}\" with {path} = {value}"));
-                let one = |number| if number == drawn { nth } else { 0 };
-                let settings = self.settings(draft, layers, one);
-                warnings.extend(sink::warning(&settings));
-                let _ = reader.run(settings, entries[0]);
+                errors.begin(format!("case \"{name}\" with {path} = {value}"));
+                read(self.settings(draft, layers, |number| if number == drawn { nth } else { 0 }));
             }
         }
-        for case in &mut cases {
-            case.warnings.extend(warnings.iter().map(ToString::to_string));
-        }
-        cases
     }
 
-    fn draws(
+    fn draws<Config: Drawable + 'static>(
         &self,
         draft: &Draft,
         layers: &[Alternatives],
-        strategy: StrategyEntry,
-        first: &RunConfig,
-    ) -> Arc<dyn Draws> {
+        first: &Config,
+    ) -> Arc<dyn Draws<Config>> {
         let value = |own: &Override| at(&self.document.value, &own.source).cloned();
         let of_file = layers.len() - draft.draw.len();
         let layer = |(number, layer): (usize, &Alternatives)| Layer {
@@ -325,7 +352,6 @@ impl<'a> Multiplier<'a> {
             run: self.run.clone(),
             layers: layers.iter().enumerate().map(layer).chain(search).collect(),
             first: first.clone(),
-            strategy,
             registry: self.reader.registry.clone(),
             schema: Arc::clone(&self.reader.schema),
             recordings: Arc::clone(&self.reader.recordings),

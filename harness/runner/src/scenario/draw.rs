@@ -3,19 +3,20 @@
 //! The settings of a seed are read like those of a file. So a combination that the reader refuses
 //! is drawn again, and the drawn values can be pasted into the scenario.
 
-use super::config::{Draws, RunConfig};
+use super::config::{Draws, RunConfig, ServiceConfig};
 use super::diagnostic::Source;
 use super::document::Document;
 use super::errors::Errors;
 use super::input::Recordings;
 use super::run::Reader;
 use super::schema::Schema;
+use super::service;
 use super::settings::{Override, Settings};
 use super::write::lines;
 use crate::Registry;
 use crate::seed::Seed;
-use aftermath_systems::strategies::StrategyEntry;
 use serde_json::{Map, Value, json};
+use std::fmt::Debug;
 use std::sync::Arc;
 
 /// After so many refused combinations a seed takes the first value of each setting.
@@ -33,27 +34,52 @@ pub struct Layer {
     pub values: Vec<Value>,
 }
 
-/// The settings that seeds draw for a case under a strategy, and all that reading them needs.
+/// A configuration whose settings can be drawn.
+pub(super) trait Drawable: Clone + Debug + Send + Sync {
+    /// A document that says what kind of scenario the settings belong to.
+    const DOCUMENT: &str;
+
+    /// Reads other settings for the same strategy or variant.
+    fn reread(&self, reader: &Reader, settings: Settings) -> Option<Self>;
+}
+
+impl Drawable for RunConfig {
+    const DOCUMENT: &str = "";
+
+    fn reread(&self, reader: &Reader, settings: Settings) -> Option<RunConfig> {
+        reader.run(settings, Some(self.strategy))
+    }
+}
+
+impl Drawable for ServiceConfig {
+    const DOCUMENT: &str = "[service]";
+
+    fn reread(&self, reader: &Reader, settings: Settings) -> Option<ServiceConfig> {
+        service::read(reader, settings).into_iter().find(|own| own.variant == self.variant)
+    }
+}
+
+/// The settings that seeds draw for a case under a strategy or variant, and all that reading them
+/// needs.
 #[derive(Debug)]
-pub struct DrawnSettings {
+pub(super) struct DrawnSettings<Config> {
     /// The settings of the file.
     pub run: Value,
     /// What is laid over them, in this order. A layer with one value is fixed.
     pub layers: Vec<Layer>,
     /// The case with the first value of each setting.
-    pub first: RunConfig,
-    pub strategy: StrategyEntry,
+    pub first: Config,
     pub registry: Registry,
     pub schema: Arc<Schema>,
     pub recordings: Arc<Recordings>,
 }
 
-impl Draws for DrawnSettings {
-    fn first(&self) -> &RunConfig {
+impl<Config: Drawable> Draws<Config> for DrawnSettings<Config> {
+    fn first(&self) -> &Config {
         &self.first
     }
 
-    fn of_seed(&self, seed: u64) -> (RunConfig, String) {
+    fn of_seed(&self, seed: u64) -> (Config, String) {
         let seed = Seed(seed);
         let drawn = (0..TRIES).find_map(|nth| {
             // Each setting has a draw of its own, so another one more changes none of them.
@@ -99,10 +125,10 @@ impl Layer {
     }
 }
 
-impl DrawnSettings {
+impl<Config: Drawable> DrawnSettings<Config> {
     /// The configuration with these values, if the reader takes them.
-    fn read(&self, values: &[Value]) -> Option<RunConfig> {
-        let source = Source { file: "", text: "" };
+    fn read(&self, values: &[Value]) -> Option<Config> {
+        let source = Source { file: "", text: Config::DOCUMENT };
         let document = Document::parse(&source).ok()?;
         let errors = Errors::default();
         let mut settings = Settings::new(&document, &errors, self.run.clone());
@@ -117,6 +143,6 @@ impl DrawnSettings {
             recordings: Arc::clone(&self.recordings),
             search: None,
         };
-        reader.run(settings, Some(self.strategy)).filter(|_| errors.is_empty())
+        self.first.reread(&reader, settings).filter(|_| errors.is_empty())
     }
 }

@@ -1,6 +1,6 @@
 //! The settings of a case, for people who have its report and not its file.
 
-use super::config::{FaultConfig, RunConfig, ServiceConfig};
+use super::config::{FaultConfig, RunConfig, ServiceCase, ServiceConfig};
 use super::write::{fault_keys, keys, lines, service_keys};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -30,8 +30,18 @@ pub fn setting(config: &RunConfig, folder: &Path) -> BTreeMap<String, Vec<String
     by_section(keys(config, |file| named(file, folder), &TOLD), &config.faults)
 }
 
-/// The same of a service, an engine or a cluster. Its variant is told elsewhere.
-pub fn service_setting(config: &ServiceConfig, folder: &Path) -> BTreeMap<String, Vec<String>> {
+/// The same of a service, an engine or a cluster. All runs of a case have one setting, also if
+/// parts of it are generated. Its variant is recorded elsewhere.
+pub fn service_setting(case: &ServiceCase, folder: &Path) -> BTreeMap<String, Vec<String>> {
+    if let Some(generated) = &case.generated {
+        return generated.setting.clone();
+    }
+    let mut all = hosts_setting(&case.config, folder);
+    all.extend(case.draws.as_ref().map(|draws| ("draw".to_string(), draws.lines())));
+    all
+}
+
+fn hosts_setting(config: &ServiceConfig, folder: &Path) -> BTreeMap<String, Vec<String>> {
     if config.cluster.is_some() {
         return cluster_setting(config);
     }

@@ -1,9 +1,8 @@
 //! `[faults.swarm]`: how each seed draws a schedule.
 
 use super::values::{FaultName, Ticks};
-use crate::faults;
+use crate::faults::{self, FaultEntry};
 use crate::hosts::Capabilities;
-use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::Nanos;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -28,7 +27,8 @@ fn one_swarm() -> Value {
 #[derive(Clone, Debug, PartialEq, Eq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Swarm {
-    /// The fault kinds from which each seed draws its subset. Default: all.
+    /// The fault kinds from which each seed draws its subset. Default: all; for a service,
+    /// those that a correct service survives.
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
     pub kinds: Option<Vec<FaultName>>,
     /// The maximum number of faults in a schedule.
@@ -48,15 +48,39 @@ pub struct Swarm {
     /// Whether to also generate schedules outside the strategy's fault model. Violations are then
     /// reported as not covered and do not fail the run.
     pub beyond_claims: bool,
+    /// The maximum number of a service's nodes that are crashed, stopped or paused at once. A node
+    /// that has lost its disk counts for the rest of the run. Default: 1.
+    #[schemars(range(min = 1, max = 1000))]
+    pub at_most_down: Option<u32>,
 }
 
 impl Swarm {
-    /// The kinds that may occur, in the order of the file: the seed draws from this list.
-    pub fn kinds(&self) -> Vec<FaultKind> {
+    /// The default kinds for a service: those that a correct one survives. The others need a claim
+    /// that only its author can make: replication, checksums, bounds on clocks, or deduplication of
+    /// inputs that were already acknowledged.
+    pub const SERVICE_KINDS: &[&str] = &[
+        "process-crash",
+        "power-loss",
+        "process-stop",
+        "pause",
+        "slow-node",
+        "partition",
+        "slow-link",
+        "message-loss",
+        "connection-reset",
+        "duplicate",
+        "reorder",
+        "storage-slow",
+        "storage-refuse",
+    ];
+
+    /// The kinds that may occur, in the order of the file: the seed draws from this list. The
+    /// reader has filled in those of a service.
+    pub fn kinds(&self) -> Vec<&'static FaultEntry> {
         let named = |name: &FaultName| faults::ALL.iter().find(|fault| fault.name == name.0);
         match &self.kinds {
-            Some(names) => names.iter().filter_map(named).map(|fault| fault.kind).collect(),
-            None => Capabilities::STRATEGIES.faults().map(|fault| fault.kind).collect(),
+            Some(names) => names.iter().filter_map(named).collect(),
+            None => Capabilities::STRATEGIES.faults().collect(),
         }
     }
 

@@ -65,7 +65,9 @@ macro_rules! names { ($($Name:ident $what:literal $list:expr;)*) => { $(
 names! {
     StrategyName "a strategy" strategies::ALL;
     PipelineName "a pipeline" pipelines::ALL;
-    FaultName "a fault" Capabilities::STRATEGIES.faults().collect::<Vec<_>>();
+    FaultName "a fault" crate::faults::ALL.iter().filter(|fault| {
+        Capabilities::STRATEGIES.injects(fault) || Capabilities::SERVICES.injects(fault)
+    }).collect::<Vec<_>>();
     BugName "a planted bug" planted_bugs::ALL;
     PointName "a protocol point" strategies::amnesia::ENTRY.points().collect::<Vec<_>>();
 }

@@ -172,6 +172,7 @@ pub(super) fn service_keys(
         input: Some(input(&config.input, &config.kept, config.pace, named)),
         cluster,
         fault: config.faults.clone(),
+        faults: config.swarm.as_ref().map(|swarm| Drawn { swarm: Some(swarm.clone()) }),
         ..Run::default()
     };
     let Some(workload) = &config.workload else { return without_defaults(&run, told) };

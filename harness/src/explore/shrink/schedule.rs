@@ -1,12 +1,11 @@
 //! Schedules of faults for property tests: drawn as swarms draw them, and shrunk.
 
-use super::steps::document;
-use super::tree::TreeShrinker;
 use crate::plan::{RunPlan, swarm};
 use crate::scenario::config::{Case, Expect, FaultConfig, RunConfig, Scenario, Swarm};
 use crate::scenario::values::Time;
 use crate::scenario::{self, Heading, write_faults};
 use crate::seed::Seed;
+use aftermath_runner::explore::shrink::{TreeShrinker, document};
 use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 use rand::Rng;

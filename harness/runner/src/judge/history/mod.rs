@@ -100,11 +100,12 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
     // An idle run is excused from measuring what `expect` bounds. A broken one must not be.
     let is_broken = !violations.is_empty() || !evidence.system_failures.is_empty();
     let is_broken = is_broken || !observed.settles;
+    let idle = case.no_faults().unwrap_or_else(|| idle(plan, &faults, &unreached));
     let findings = Findings {
         violations,
         broken_promises: Vec::new(),
         beyond_claims: false,
-        idle: if is_broken { Vec::new() } else { idle(plan, &faults, &unreached) },
+        idle: if is_broken { Vec::new() } else { idle },
         unfinished: None,
         evidence,
         claimed: Claimed::Guarantee(claimed),
@@ -113,7 +114,8 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
     let description = RunDescription {
         options: case.config.options.clone(),
         world: if backend.virtual_time { SERVICE } else { REAL },
-        setting: service_setting(&case.config, scenario.folder()),
+        setting: service_setting(case, scenario.folder()),
+        schedule: case.generated.as_ref().and_then(|own| own.schedule.clone()),
         ..RunDescription::of_case(scenario, case.into(), id)
     };
     let measured = Measurements {

@@ -20,7 +20,7 @@ const MARGIN: Nanos = 2 * MILLISECOND;
 const REAL_MARGIN: Nanos = 20 * MILLISECOND;
 
 /// The last output or answer to the client. A later fault tests nothing.
-fn over_at(run: &Seen) -> Nanos {
+pub fn over_at(run: &Seen) -> Nanos {
     let answered = |sent: &Sent| match sent {
         Sent::Accepted { at } | Sent::Refused { at, .. } => *at,
         Sent::Unanswered => Nanos::MAX,

@@ -11,6 +11,7 @@ mod outputs;
 mod story;
 
 pub use evidence::ended;
+pub use faults::over_at;
 pub(super) use faults::{injected, unreached};
 pub use story::story;
 
@@ -99,7 +100,7 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
         violations,
         broken_promises,
         beyond_claims: false,
-        idle: faults::idle(plan, run, &faults),
+        idle: case.no_faults().unwrap_or_else(|| faults::idle(plan, run, &faults)),
         unfinished: None,
         evidence: evidence::collect(judged, run, twin, &counts),
         claimed: Claimed::Guarantee(promise),
@@ -109,7 +110,8 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     let description = RunDescription {
         options: case.config.options.clone(),
         world: if judged.capabilities().virtual_time { SERVICE } else { REAL },
-        setting: service_setting(&case.config, scenario.folder()),
+        setting: service_setting(case, scenario.folder()),
+        schedule: case.generated.as_ref().and_then(|own| own.schedule.clone()),
         ..RunDescription::of_case(scenario, case.into(), id)
     };
     let measured = Measurements {

@@ -8,24 +8,22 @@
 //! The chances of each fault have a number of their own, so a fault can be left out without
 //! changing the luck of the others.
 //!
-//! A swarm that stays within claims draws a fault again if the strategy would claim nothing for the
-//! schedule (`promised`). It asks the strategy itself; the judge asks the same question after the
-//! run, about the faults as they really happened. So strategies with different claims get different
-//! schedules.
+//! A `FaultSpace` supplies the targets and decides which schedules are allowed: `dataflow` for
+//! strategies, `hosts` for services.
 
+mod dataflow;
 mod felt;
+pub mod hosts;
 mod place;
 mod promised;
 
-use crate::faults::{self, Place};
-use crate::plan::{RunPlan, at_instant};
+pub use dataflow::draw;
+
+use crate::faults::FaultEntry;
 use crate::scenario::config::{FaultAt, FaultConfig, FaultPlace, Swarm, Target};
 use crate::scenario::values::Time;
-use crate::seed::{Draw, Seed};
-use aftermath_systems::claim::FaultKind;
+use crate::seed::Draw;
 use aftermath_systems::protocol::Nanos;
-use place::Places;
-use promised::Promised;
 use std::ops::Range;
 
 /// The schedule goes on without a fault after so many draws.
@@ -49,56 +47,74 @@ pub struct Drawn {
     pub beyond_claims: bool,
 }
 
-pub fn draw(swarm: &Swarm, plan: &RunPlan, seed: Seed) -> Drawn {
-    let mut draw = seed.stream("swarm");
-    let places = Places::new(plan, swarm.sources);
-    // Some kinds find no place in some plans, and some are never sure to have an effect: the later
-    // tries take any.
-    let is_sure = |nth| nth < TRIES / 2;
-    let drawn = (0..TRIES).map(|nth| schedule(&mut draw, swarm, plan, &places, is_sure(nth)));
-    let mut faults = drawn.into_iter().find(|faults| !faults.is_empty()).unwrap_or_default();
-    faults.sort_by_key(instant);
-    FaultConfig::number(&mut faults);
-    Drawn { faults, beyond_claims: swarm.beyond_claims }
+/// The targets of faults in one system, and the schedules that it is meant to survive.
+trait FaultSpace {
+    /// Forgets the faults that were admitted.
+    fn clear(&mut self);
+
+    /// A generous bound on the time of one recovery, ns.
+    fn settle_ns(&self) -> Nanos;
+
+    /// Draws a target for a kind of fault, if there is one. `there`: the machines of another
+    /// fault, if this one is to hit the same place.
+    fn place(&self, draw: &mut Draw, kind: &FaultEntry, there: &[Target]) -> Option<FaultPlace>;
+
+    /// Whether a fault may be moved close to another.
+    fn may_overlap(&self, fault: &FaultConfig) -> bool;
+
+    /// Fits the times of a fault to the system.
+    fn adjust(&self, _fault: &mut FaultConfig) {}
+
+    /// Whether a fault is expected to have an effect.
+    fn is_effective(&self, fault: &FaultConfig) -> bool;
+
+    /// Whether a fault may join those that were admitted before. If so, it has joined them.
+    fn admits(&mut self, before: &[FaultConfig], fault: &FaultConfig) -> bool;
 }
 
-/// Draws the kinds of faults, and then the faults. `is_sure`: the first one has an effect for sure.
+/// Draws a schedule, sorted by start. It is empty if no kind has a target.
 fn schedule(
     draw: &mut Draw,
     swarm: &Swarm,
-    plan: &RunPlan,
-    places: &Places,
+    kinds: &[&FaultEntry],
+    space: &mut impl FaultSpace,
+) -> Vec<FaultConfig> {
+    // Some kinds find no place in some plans, and some are never sure to have an effect: the later
+    // tries take any.
+    let mut drawn = (0..TRIES).map(|nth| attempt(draw, swarm, kinds, space, nth < TRIES / 2));
+    let mut faults = drawn.find(|faults| !faults.is_empty()).unwrap_or_default();
+    faults.sort_by_key(instant);
+    faults
+}
+
+/// Draws the kinds of faults, and then the faults. `is_sure`: the first one has an effect for sure.
+fn attempt(
+    draw: &mut Draw,
+    swarm: &Swarm,
+    kinds: &[&FaultEntry],
+    space: &mut impl FaultSpace,
     is_sure: bool,
 ) -> Vec<FaultConfig> {
-    let kinds = part(draw, &swarm.kinds());
+    let kinds = part(draw, kinds);
     let count = 1 + draw.below(u64::from(swarm.most));
-    let mut promised = Promised::new(plan, swarm.overlap);
+    space.clear();
     let mut drawn: Vec<FaultConfig> = Vec::new();
     for _ in 0..count {
         for _ in 0..TRIES {
-            let longest = 4 * promised.settle_ns;
-            let there = match !drawn.is_empty() && draw.below(SAME_PLACE) == 0 {
-                true => drawn[draw.below(drawn.len() as u64) as usize].place.targets(),
-                false => &[],
+            let there = if !drawn.is_empty() && draw.below(SAME_PLACE) == 0 {
+                drawn[draw.below(drawn.len() as u64) as usize].place.targets()
+            } else {
+                &[]
             };
-            let candidate = candidate(draw, swarm, &kinds, places, there, longest);
-            let Some(mut fault) = candidate else { continue };
-            let may_overlap = swarm.overlap || !fault.kind().kills();
-            if may_overlap && !drawn.is_empty() && draw.below(NEAR) == 0 {
-                bring_near(draw, &mut fault, &drawn, promised.settle_ns, swarm);
+            let Some(mut fault) = candidate(draw, swarm, &kinds, space, there) else { continue };
+            if space.may_overlap(&fault) && !drawn.is_empty() && draw.below(NEAR) == 0 {
+                bring_near(draw, &mut fault, &drawn, space.settle_ns(), swarm);
             }
-            let planned = || at_instant(&plan.systems, &fault, instant(&fault));
-            let is_felt = || planned().iter().any(|fault| felt::is_felt(plan, fault));
-            if is_sure && drawn.is_empty() && !is_felt() {
+            space.adjust(&mut fault);
+            if is_sure && drawn.is_empty() && !space.is_effective(&fault) {
                 continue;
             }
-            let fits = match swarm.beyond_claims {
-                true => drawn
-                    .iter()
-                    .all(|other| other.clash(&fault, |name| places.replicas(name)).is_none()),
-                false => promised.admits(&fault),
-            };
-            if fits {
+            if space.admits(&drawn, &fault) {
                 drawn.push(fault);
                 break;
             }
@@ -116,7 +132,7 @@ fn instant(fault: &FaultConfig) -> Nanos {
 
 /// Draws a subset of the kinds, not empty: half of them, or about two. Two faults that only do harm
 /// together are then drawn often enough.
-fn part(draw: &mut Draw, kinds: &[FaultKind]) -> Vec<FaultKind> {
+fn part<Kind: Copy>(draw: &mut Draw, kinds: &[Kind]) -> Vec<Kind> {
     let few = kinds.len() as u64 / 2;
     let one_of = if few > 2 && draw.below(2) == 1 { few } else { 2 };
     let part: Vec<_> = kinds.iter().copied().filter(|_| draw.below(one_of) == 0).collect();
@@ -126,39 +142,22 @@ fn part(draw: &mut Draw, kinds: &[FaultKind]) -> Vec<FaultKind> {
     }
 }
 
-/// Draws a fault, if the plan has a place for its kind. `there`: the machines of another fault, if
-/// this one is to strike at the same place.
+/// Draws a fault, if there is a place for its kind.
 fn candidate(
     draw: &mut Draw,
     swarm: &Swarm,
-    kinds: &[FaultKind],
-    places: &Places,
+    kinds: &[&FaultEntry],
+    space: &impl FaultSpace,
     there: &[Target],
-    longest: Nanos,
 ) -> Option<FaultConfig> {
     let kind = kinds[draw.below(kinds.len() as u64) as usize];
-    let entry = faults::of(kind);
-    let settings = (entry.draw)(draw);
-    let place = match entry.place {
-        Place::Node if !there.is_empty() && !kind.is_of_storage() => {
-            let leader = |target: &Target| Target { replica: None, ..target.clone() };
-            let mut leaders: Vec<Target> = Vec::new();
-            for leader in there.iter().map(leader) {
-                // Two replicas of an instance have one leader.
-                if !leaders.contains(&leader) {
-                    leaders.push(leader);
-                }
-            }
-            Some(FaultPlace::nodes(leaders))
-        }
-        Place::Node => places.machines(draw, kind, swarm.beyond_claims),
-        Place::Link => places.links(draw, there),
-    };
+    let settings = (kind.draw)(draw);
+    let place = space.place(draw, kind, there);
     let Range { start, end } = swarm.span();
     let steps = (end - start).div_ceil(GRAIN);
     let at = FaultAt::Instant(Time(start + GRAIN * draw.below(steps)));
     let lasting = draw.below(UNTIL_HEALED) > 0;
-    let length = length(draw, longest);
+    let length = length(draw, 4 * space.settle_ns());
     Some(FaultConfig {
         settings,
         place: place?,

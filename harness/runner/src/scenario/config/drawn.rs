@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 /// The settings that each seed draws.
-pub trait Draws: Debug + Send + Sync {
+pub trait Draws<Config = RunConfig>: Debug + Send + Sync {
     /// The case with the first value of each setting.
-    fn first(&self) -> &RunConfig;
+    fn first(&self) -> &Config;
 
     /// The configuration of a seed, and its settings as tables `[draw]` and `[case.draw]` with
     /// one value each.
-    fn of_seed(&self, seed: u64) -> (RunConfig, String);
+    fn of_seed(&self, seed: u64) -> (Config, String);
 
     /// The settings with all their values: the lines of a table `[draw]`.
     fn lines(&self) -> Vec<String>;

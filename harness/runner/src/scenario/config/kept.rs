@@ -31,6 +31,11 @@ impl Kept {
         self.0.is_empty()
     }
 
+    /// The ranges that are kept; none if all tuples are.
+    pub fn as_ranges(&self) -> &[Range<u64>] {
+        &self.0
+    }
+
     /// Whether a tuple is kept.
     pub fn contains(&self, number: u64) -> bool {
         let next = self.0.partition_point(|range| range.end <= number);

@@ -16,7 +16,7 @@ pub use drawn::Draws;
 pub use events::{Columns, Event, Events};
 pub use kept::Kept;
 pub use pace::Pace;
-pub use service::{AnyCase, ServiceCase, ServiceConfig};
+pub use service::{AnyCase, Generated, ServiceCase, ServiceConfig};
 
 use crate::Registry;
 use aftermath_systems::options::Options;

@@ -1,6 +1,6 @@
 //! A run of a service after reading, and what cases of services and of strategies have in common.
 
-use super::{Case, Engine, Expect, FaultConfig, InputConfig, Kept, Pace};
+use super::{Case, Draws, Engine, Expect, FaultConfig, InputConfig, Kept, Pace, Swarm};
 use crate::scenario::claims::Claims;
 use aftermath_core::ServiceEntry;
 use aftermath_core::cluster::ClusterSpec;
@@ -8,6 +8,7 @@ use aftermath_core::hosts::Capabilities;
 use aftermath_core::workload::Workload;
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// One case under one variant of a service.
 #[derive(Clone, Debug)]
@@ -15,6 +16,28 @@ pub struct ServiceCase {
     pub name: String,
     pub config: ServiceConfig,
     pub expect: Expect,
+    /// The settings that each seed draws, if there are any. `config` has the first value of each.
+    pub draws: Option<Arc<dyn Draws<ServiceConfig>>>,
+    /// Set if `config` was generated for one run.
+    pub generated: Option<Generated>,
+}
+
+impl ServiceCase {
+    /// The reasons of a run whose swarm generated no fault.
+    pub fn no_faults(&self) -> Option<Vec<String>> {
+        Some(vec![self.generated.as_ref()?.no_faults.clone()?])
+    }
+}
+
+/// The origin of a configuration whose settings or faults were generated.
+#[derive(Clone, Debug)]
+pub struct Generated {
+    /// The settings of the case as it is written, which all of its records share.
+    pub setting: BTreeMap<String, Vec<String>>,
+    /// What the seed drew, as a scenario would write it.
+    pub schedule: Option<String>,
+    /// Why a swarm generated no fault. The run then tests nothing.
+    pub no_faults: Option<String>,
 }
 
 /// Everything that determines a run of a service, but for the seed.
@@ -45,6 +68,8 @@ pub struct ServiceConfig {
     pub pace: Pace,
     /// The faults, in the order of the file.
     pub faults: Vec<FaultConfig>,
+    /// How faults are drawn from the seed instead; then `faults` is empty.
+    pub swarm: Option<Swarm>,
     /// Set if runs are judged by their history. Then `input` is empty.
     pub workload: Option<Workload>,
     /// Set if it is a cluster of real processes.

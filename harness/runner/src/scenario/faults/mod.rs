@@ -8,6 +8,7 @@ mod when;
 
 pub use context::FaultContext;
 pub use place::reject_groups;
+pub use swarm::of_service as service_swarm;
 pub use when::instant;
 
 use super::config::{FaultAt, FaultConfig};
@@ -26,13 +27,7 @@ const AFTER_END_MAX: Nanos = 600 * SECOND;
 /// The faults of a case, or how they are drawn.
 pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, Option<Swarm>) {
     let written = settings.get("fault").and_then(Value::as_array);
-    if written.is_some() && settings.get("faults").is_some() {
-        let wrong = Mistake::new("`faults` and [[fault]] are mutually exclusive");
-        let help = "a swarm generates the whole fault schedule: keep one of the two";
-        settings.key_error("faults", wrong.help(help));
-    }
-    let swarm = settings.get("faults.swarm").filter(|value| value.is_object());
-    let swarm = swarm.and_then(|_| swarm::read(settings, context));
+    let swarm = swarm::of_strategy(settings, context);
     let mut faults: Vec<FaultConfig> = Vec::new();
     let mut has_strata = false;
     for number in 0..written.map_or(0, Vec::len) {

@@ -1,25 +1,73 @@
-//! Reads `[faults.swarm]` and checks its instants.
+//! Reads `[faults.swarm]` and checks its keys against the backend.
 
 use super::super::diagnostic::Mistake;
 use super::super::settings::Settings;
 use super::super::swarm::Swarm;
-use super::super::values::Time;
+use super::super::values::{FaultName, Time};
 use super::FaultContext;
+use crate::hosts::{Capabilities, Feature};
 use aftermath_systems::options::format_duration;
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
 
-/// Reads `[faults.swarm]`.
-pub fn read(settings: &Settings, context: &FaultContext) -> Option<Swarm> {
+/// Reads the swarm of a strategy, if there is one.
+pub fn of_strategy(settings: &Settings, context: &FaultContext) -> Option<Swarm> {
+    let swarm = read(settings, Capabilities::STRATEGIES, context.tick_ns, context.stream_ns)?;
+    if swarm.at_most_down.is_some() {
+        let error = Mistake::new("`at_most_down` is for services");
+        let help = "the fault model of a strategy limits its faults: remove it";
+        settings.key_error("faults.swarm.at_most_down", error.help(help));
+    }
+    Some(swarm)
+}
+
+/// Reads the swarm of a service, if there is one. `end` is the end of its inputs or its load, ns.
+pub fn of_service(settings: &Settings, end: Option<Nanos>) -> Option<Swarm> {
+    let mut swarm = read(settings, Capabilities::SERVICES, MILLISECOND, end)?;
+    for (key, is_set, help) in [
+        ("overlap", swarm.overlap, "the faults of a service overlap, up to `at_most_down`"),
+        ("sources", swarm.sources, "the client and the sink of a service never fail"),
+        ("beyond_claims", swarm.beyond_claims, "`kinds` is the fault model of a service"),
+    ] {
+        if is_set {
+            let error = Mistake::new(format!("`{key}` is for strategies, and this is a service"));
+            let help = format!("remove it: {help}");
+            settings.key_error(&format!("faults.swarm.{key}"), error.help(&*help));
+        }
+    }
+    let default = Swarm::SERVICE_KINDS.iter().map(|name| FaultName(name.to_string()));
+    swarm.kinds.get_or_insert_with(|| default.collect());
+    swarm.at_most_down.get_or_insert(1);
+    Some(swarm)
+}
+
+fn read(
+    settings: &Settings,
+    backend: Capabilities,
+    tick_ns: Nanos,
+    end: Option<Nanos>,
+) -> Option<Swarm> {
+    if settings.get("fault").is_some_and(|faults| faults.is_array())
+        && settings.get("faults").is_some()
+    {
+        let wrong = Mistake::new("`faults` and [[fault]] are mutually exclusive");
+        let help = "a swarm generates the whole fault schedule: keep one of the two";
+        settings.key_error("faults", wrong.help(help));
+    }
+    settings.get("faults.swarm").filter(|value| value.is_object())?;
     let said: Swarm = settings.read("faults.swarm")?;
+    for fault in said.kinds().iter().filter(|_| said.kinds.is_some()) {
+        if let Err(error) = backend.require(Feature::fault(&(fault.default)())) {
+            let help = format!("a swarm cannot draw `{}` here: remove it from `kinds`", fault.name);
+            settings.error("faults.swarm.kinds", Mistake::new(error.message).help(&*help));
+        }
+    }
     let is_wrong =
         |key: &str| settings.get(&format!("faults.swarm.{key}")).is_some_and(|v| v.is_null());
     if is_wrong("from") || is_wrong("until") {
         return None;
     }
-    let end = context.stream_ns;
-    let (from_ns, until_ns) = (
-        said.from.map_or(context.tick_ns, |from| from.ns()),
-        said.until.map(|until| until.ns()).or(end)?,
-    );
+    let (from_ns, until_ns) =
+        (said.from.map_or(tick_ns, |from| from.ns()), said.until.map(|until| until.ns()).or(end)?);
     if let Some(end) = end.filter(|end| until_ns > *end) {
         let message = format!(
             "`faults.swarm.until` is after the end of the stream ({})",

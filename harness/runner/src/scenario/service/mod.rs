@@ -12,6 +12,7 @@ pub use engine::unknown_engine;
 use super::claims::Claims;
 use super::config::{Bound, Engine, Expect, InputConfig, Kept, Pace, ServiceCase, ServiceConfig};
 use super::diagnostic::{Mistake, suggest};
+use super::faults::service_swarm;
 use super::input::{self, Consumer};
 use super::misplaced::misplaced;
 use super::pipeline::given;
@@ -29,7 +30,8 @@ use std::fmt;
 use std::ops::Range;
 
 /// The keys of a run that services have, too.
-const KEYS: &[&str] = &["service", "input", "workload", "network", "fault", "drain_within"];
+const KEYS: &[&str] =
+    &["service", "input", "workload", "network", "fault", "faults", "drain_within"];
 
 /// The default timeout of a service under a workload, ns. With that of inputs, a client would make
 /// one attempt per fault.
@@ -147,7 +149,7 @@ pub fn cases(
         for error in formula(&expect, subject).into_iter().chain(unmeasured) {
             reader.errors.note(place, error);
         }
-        ServiceCase { name: name.to_string(), config, expect }
+        ServiceCase { name: name.to_string(), config, expect, draws: None, generated: None }
     };
     read(reader, settings).into_iter().map(case).collect()
 }
@@ -164,7 +166,7 @@ fn formula(expect: &Expect, subject: Subject) -> Option<Mistake> {
 }
 
 /// The configurations of a case, one for each variant; none if something is wrong.
-fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
+pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     refuse_keys(reader, &mut settings);
     settings.check(&reader.schema, reader.schema.named("Run"), "");
     engine::check_options(&mut settings, reader);
@@ -207,6 +209,8 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     let ends = ends.map(|input| said.warm_up.ns().saturating_add(input.length_ns(pace)));
     let backend = service.as_ref().map(|own| own.hosts.capabilities());
     let faults = faults::read(settings, backend, None, ends);
+    let load = workload.as_ref().map(|(own, _)| said.warm_up.ns().saturating_add(own.length_ns));
+    let swarm = service_swarm(settings, ends.or(load));
     let (Some(service), Some(input)) = (service, input) else { return Vec::new() };
     let latency = settings.read::<Ticks>("network.latency");
     let drain_within = settings.read::<Positive>("drain_within");
@@ -226,6 +230,7 @@ fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         kept: kept.clone(),
         pace,
         faults: faults.clone(),
+        swarm: swarm.clone(),
         workload: workload.clone().map(|(workload, _)| workload),
         cluster: None,
     };
@@ -263,6 +268,7 @@ fn cluster(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
         kept: Kept::default(),
         pace: Pace::per_s(workload.rate_per_s.into()),
         faults,
+        swarm: None,
         workload: Some(workload),
         cluster: Some(spec),
     })

@@ -24,9 +24,10 @@ fn what_a_swarm_does_not_say_has_its_default() {
         overlap: false,
         sources: false,
         beyond_claims: false,
+        at_most_down: None,
     };
     assert_eq!(drawn(good(swarm(""))), expected);
-    assert_eq!(expected.kinds(), all);
+    assert_eq!(Vec::from_iter(expected.kinds().iter().map(|fault| fault.kind)), all);
     assert_eq!(drawn(good(read(&format!("faults = {{ swarm = {{}} }}\n{MINIMAL}")))), expected);
     let settings = "kinds = [\"pause\", \"machine-loss\"]\nmost = 1000\nfrom = \"0.5s\"\n\
                     until = \"700ms\"\noverlap = true\nbeyond_claims = true";
@@ -39,9 +40,13 @@ fn what_a_swarm_does_not_say_has_its_default() {
         overlap: true,
         sources: false,
         beyond_claims: true,
+        at_most_down: None,
     };
     assert_eq!(drawn(good(swarm(settings))), expected);
-    assert_eq!(expected.kinds(), [FaultKind::Pause, FaultKind::MachineLoss]);
+    assert_eq!(
+        Vec::from_iter(expected.kinds().iter().map(|fault| fault.kind)),
+        [FaultKind::Pause, FaultKind::MachineLoss]
+    );
 }
 
 #[test]

@@ -15,7 +15,7 @@ use crate::judge::signature::Signature;
 use crate::scenario::config::{Case, Expect, FaultAt, Kept, RunConfig, Scenario, Worlds};
 use crate::scenario::{self, Diagnostics, Heading};
 use crate::world::run::RunLog;
-use aftermath_reports::record::{Record, Status};
+use aftermath_record::record::{Record, Status};
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeMap;
 use std::rc::Rc;

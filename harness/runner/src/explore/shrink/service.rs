@@ -5,6 +5,7 @@ use super::steps::document;
 use super::story::{Origin, headline, service_story};
 use super::tree::{TreeShrinker, reduce_list};
 use super::{Limits, Shrunk, Size, Unshrunk, expect};
+use crate::explore::generated::of_seed;
 use crate::explore::service::ServiceSubject;
 use crate::explore::subject::Subject;
 use crate::explore::twins::Twins;
@@ -12,12 +13,19 @@ use crate::explore::workload::{WorkloadRun, WorkloadSubject};
 use crate::judge::record::RunId;
 use crate::judge::signature::Signature;
 use crate::plan::settled_service;
-use crate::scenario::config::{Expect, InputConfig, Kept, Scenario, ServiceCase, ServiceConfig};
+use crate::plan::swarm::hosts::most_down;
+use crate::scenario::config::{
+    Expect, FaultAt, FaultConfig, InputConfig, Kept, Scenario, ServiceCase, ServiceConfig,
+};
 use crate::scenario::{self, Diagnostics, Heading};
 use crate::seed::Seed;
-use aftermath_reports::record::Record;
+use aftermath_record::record::Record;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
+use toml::Table;
+
+/// A fault at a point is tried at so many of the first points, which need the fewest inputs.
+const FIRST_POINTS: u64 = 12;
 
 struct Trials<'a> {
     limits: &'a Limits<'a>,
@@ -25,6 +33,8 @@ struct Trials<'a> {
     seed: u64,
     expect: Expect,
     wanted: Signature,
+    /// The limit of the swarm that generated the faults. Beyond it, a correct service may fail.
+    at_most_down: Option<u32>,
     /// The smallest so far.
     best: ServiceConfig,
     used: u32,
@@ -40,6 +50,8 @@ pub fn shrink(
     limits: &Limits,
 ) -> Result<Shrunk, Unshrunk> {
     let twins = Twins::default();
+    let at_most_down = case.config.swarm.as_ref().and_then(|swarm| swarm.at_most_down);
+    let case = &of_seed(scenario, case, id.seed, &twins);
     let (found, before) = judge(scenario, case, id, &twins);
     let Some(wanted) = Signature::of(&found) else {
         return Err(Unshrunk::NotBroken(Box::new(found)));
@@ -51,14 +63,16 @@ pub fn shrink(
         seed: id.seed,
         expect: expect(&case.expect, &wanted),
         wanted,
+        at_most_down,
         best: ServiceConfig { faults, ..case.config.clone() },
         used: 0,
         twins,
         known: BTreeMap::new(),
     };
-    let is_smallest = trials.search().is_some();
+    let is_smallest = trials.search(Trials::settings).is_some();
     let text = trials.text("", &trials.best);
-    let (record, after, read) = trials.judged(&text).map_err(Unshrunk::Refused)?;
+    let read = trials.read(&text).map_err(Unshrunk::Refused)?;
+    let (record, after) = trials.judge(&read);
     let shown = Signature::of(&record).filter(|shown| trials.wanted.is_shown_by(shown));
     let Some(signature) = shown else { return Err(Unshrunk::Different(text)) };
     let evaluations = trials.used;
@@ -67,6 +81,32 @@ pub fn shrink(
     let story = service_story(&origin, &read.services[0], &record);
     let text = format!("{story}\n{}", trials.text(&headline(&record), &trials.best));
     Ok(Shrunk { text, signature, before, after, evaluations, is_smallest, record })
+}
+
+/// Shrinks only the faults and the inputs of a broken run, so that the result can be written as a
+/// change of the same test. Returns it, the runs that were made, and whether it is the smallest.
+pub fn shrink_schedule(
+    scenario: &Scenario,
+    case: &ServiceCase,
+    found: &Record,
+    at_most_down: Option<u32>,
+    limits: &Limits,
+) -> (ServiceConfig, u32, bool) {
+    let Some(wanted) = Signature::of(found) else { return (case.config.clone(), 0, false) };
+    let mut trials = Trials {
+        limits,
+        scenario,
+        seed: found.run.seed,
+        expect: expect(&case.expect, &wanted),
+        wanted,
+        at_most_down,
+        best: case.config.clone(),
+        used: 0,
+        twins: Twins::default(),
+        known: BTreeMap::new(),
+    };
+    let is_smallest = trials.search(Trials::faults).is_some();
+    (trials.best, trials.used, is_smallest)
 }
 
 /// Makes one run and judges it.
@@ -104,26 +144,71 @@ fn judge(scenario: &Scenario, case: &ServiceCase, id: RunId, twins: &Twins) -> (
 }
 
 impl Trials<'_> {
-    /// Tries everything in rounds, until a round changes nothing. `None`: it was ended before.
-    fn search(&mut self) -> Option<()> {
+    /// Tries `step` and fewer inputs in rounds, until a round changes nothing. `None`: it was ended
+    /// before.
+    fn search(&mut self, step: fn(&mut Self) -> Option<()>) -> Option<()> {
         loop {
             let before = self.text("", &self.best);
-            let tree = document(&before);
-            TreeShrinker { tree, shows: &mut |tree| self.shows(&tree.to_string()) }.round()?;
-            let config = self.best.clone();
-            let kept = config.kept.of(config.input.tuples());
-            reduce_list(kept, |kept| match kept {
-                // No numbers would mean all inputs.
-                [] => Some(false),
-                _ => {
-                    let config = ServiceConfig { kept: Kept::numbers(kept), ..config.clone() };
-                    self.shows(&self.text("", &config))
-                }
-            })?;
+            self.earlier_points()?;
+            step(self)?;
+            self.inputs()?;
             if self.text("", &self.best) == before {
                 return Some(());
             }
         }
+    }
+
+    /// Shrinks every key of the scenario.
+    fn settings(&mut self) -> Option<()> {
+        let tree = document(&self.text("", &self.best));
+        TreeShrinker { tree, shows: &mut |tree| self.shows(&tree.to_string()) }.round()
+    }
+
+    /// Shrinks the faults only. None loses its duration, which would make it longer.
+    fn faults(&mut self) -> Option<()> {
+        let mut rest = document(&self.text("", &self.best));
+        let tree = Table::from_iter(rest.remove_entry("fault"));
+        let mut shows = |tree: &Table| {
+            let faults = tree.get("fault").and_then(|faults| faults.as_array());
+            let mut faults = faults.into_iter().flatten();
+            if faults.any(|fault| fault.get("at").is_some() && fault.get("for").is_none()) {
+                return Some(false);
+            }
+            self.shows(&Table::from_iter(rest.clone().into_iter().chain(tree.clone())).to_string())
+        };
+        TreeShrinker { tree, shows: &mut shows }.round()
+    }
+
+    /// Bisection misses early points, since neighbouring ones are of different kinds.
+    fn earlier_points(&mut self) -> Option<()> {
+        for index in 0..self.best.faults.len() {
+            for nth in 1..=FIRST_POINTS {
+                let mut config = self.best.clone();
+                let FaultConfig {
+                    at: FaultAt::Send { send: own } | FaultAt::FileOperation { file_operation: own },
+                    ..
+                } = &mut config.faults[index]
+                else {
+                    break;
+                };
+                if std::mem::replace(own, nth) <= nth || self.shows(&self.text("", &config))? {
+                    break;
+                }
+            }
+        }
+        Some(())
+    }
+
+    fn inputs(&mut self) -> Option<()> {
+        let config = self.best.clone();
+        reduce_list(config.kept.of(config.input.tuples()), |kept| match kept {
+            // No numbers would mean all inputs.
+            [] => Some(false),
+            _ => {
+                let config = ServiceConfig { kept: Kept::numbers(kept), ..config.clone() };
+                self.shows(&self.text("", &config))
+            }
+        })
     }
 
     fn text(&self, about: &str, config: &ServiceConfig) -> String {
@@ -141,7 +226,12 @@ impl Trials<'_> {
         if self.used >= self.limits.budget || self.limits.stop.load(Ordering::Relaxed) {
             return None;
         }
-        let Ok((record, _, read)) = self.judged(text) else { return Some(false) };
+        let Ok(read) = self.read(text) else { return Some(false) };
+        let down = most_down(&read.services[0].config.faults);
+        if self.at_most_down.is_some_and(|limit| down > limit as usize) {
+            return Some(false);
+        }
+        let (record, _) = self.judge(&read);
         self.used += 1;
         (self.limits.progress)(self.used);
         let shown = Signature::of(&record).is_some_and(|shown| self.wanted.is_shown_by(&shown));
@@ -152,12 +242,12 @@ impl Trials<'_> {
         Some(shown)
     }
 
-    fn judged(&self, text: &str) -> Result<(Record, Size, Scenario), Diagnostics> {
-        let (directory, registry) = (self.limits.directory(), &self.scenario.registry);
+    fn read(&self, text: &str) -> Result<Scenario, Diagnostics> {
         let path = self.limits.path.display().to_string();
-        let read = scenario::parse(text, &path, directory, registry)?;
-        let id = RunId { seed: self.seed, stratum: None };
-        let (record, size) = judge(&read, &read.services[0], id, &self.twins);
-        Ok((record, size, read))
+        scenario::parse(text, &path, self.limits.directory(), &self.scenario.registry)
+    }
+
+    fn judge(&self, read: &Scenario) -> (Record, Size) {
+        judge(read, &read.services[0], RunId { seed: self.seed, stratum: None }, &self.twins)
     }
 }

@@ -1,0 +1,111 @@
+//! A sequence diagram in plain text: the messages, file operations and marks around each fault.
+
+use crate::explore::activity::Activity;
+use crate::hosts::{PacketKind, PointKind};
+use aftermath_record::grid::clean;
+use aftermath_record::record::Fault;
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
+
+/// The number of events that are shown before and after the start and the end of a fault.
+const AROUND: usize = 6;
+
+struct Event {
+    at: Nanos,
+    shape: Shape,
+    text: String,
+}
+
+/// Hosts are given by their index.
+enum Shape {
+    Message(usize, usize),
+    Local(usize),
+    Fault(char, Vec<usize>),
+}
+
+pub fn draw(activity: &Activity, faults: &[Fault]) -> String {
+    let events = events(activity, faults);
+    // The client of a service with inputs is on the left, as in the report.
+    let mut order: Vec<usize> = (0..activity.hosts.len()).collect();
+    if activity.has_source && activity.nodes < order.len() {
+        order[..=activity.nodes].rotate_right(1);
+    }
+    let width = activity.hosts.iter().map(|host| host.chars().count() + 2).fold(8, usize::max);
+    let column = |host: usize| width * order.iter().position(|own| *own == host).unwrap_or(0);
+    let names: String =
+        order.iter().map(|host| format!("{:width$}", activity.hosts[*host])).collect();
+    let mut text = format!("{:12}{}\n", "", names.trim_end());
+    let is_fault = |event: &Event| matches!(event.shape, Shape::Fault(..));
+    let is_shown = |index: usize| {
+        events[index.saturating_sub(AROUND)..]
+            .iter()
+            .take(index.min(AROUND) + AROUND + 1)
+            .any(is_fault)
+    };
+    for (index, event) in events.iter().enumerate() {
+        if !is_shown(index) {
+            if index > 0 && is_shown(index - 1) {
+                text += &format!("{:>10}\n", "...");
+            }
+            continue;
+        }
+        let mut lanes = vec![' '; width * (order.len() - 1) + 1];
+        lanes.iter_mut().step_by(width).for_each(|lane| *lane = '|');
+        match &event.shape {
+            Shape::Message(from, to) => {
+                let (from, to) = (column(*from), column(*to));
+                lanes[from.min(to) + 1..from.max(to)].fill('-');
+                let (tip, arrow) = if from < to { (to - 1, '>') } else { (to + 1, '<') };
+                lanes[tip] = arrow;
+            }
+            Shape::Local(host) => lanes[column(*host)] = '*',
+            Shape::Fault(sign, hosts) => hosts.iter().for_each(|host| lanes[column(*host)] = *sign),
+        }
+        let (ms, lanes) = (event.at / MILLISECOND, String::from_iter(lanes));
+        text += &format!("{ms:>7} ms  {lanes}  {}\n", clean(&event.text));
+    }
+    text
+}
+
+/// All events, in the order of time.
+fn events(activity: &Activity, faults: &[Fault]) -> Vec<Event> {
+    let index = |name: &str| activity.hosts.iter().position(|host| host == name);
+    let event = |fault: &Fault, at, sign, what: &str| {
+        let hosts = fault.node.split([' ', ',']).filter_map(index).collect();
+        let text = format!("{} of {} {what}", fault.kind, fault.node);
+        Event { at, shape: Shape::Fault(sign, hosts), text }
+    };
+    // Within a millisecond, faults start and end before the hosts run, but for those at a point.
+    let (mut events, mut at_points) = (Vec::new(), Vec::new());
+    for fault in faults {
+        match &fault.point {
+            Some(point) => {
+                at_points.push(event(fault, fault.at_ns, 'X', &format!("at the {point}")))
+            }
+            None => events.push(event(fault, fault.at_ns, 'X', "starts")),
+        }
+        events.push(event(fault, fault.healed_ns, 'o', "ends"));
+    }
+    for point in &activity.points {
+        let text = match point.kind {
+            PointKind::Send => continue,
+            PointKind::File => point.description.clone(),
+            PointKind::Mark => format!("mark {}", point.description),
+        };
+        let at = point.at / MILLISECOND * MILLISECOND;
+        events.extend(index(&point.host).map(|host| Event { at, shape: Shape::Local(host), text }));
+    }
+    for packet in activity.packets.iter().filter(|packet| !packet.kind.is_control()) {
+        let (from, to) = (usize::from(packet.from.0), usize::from(packet.to.0));
+        let text = match packet.kind {
+            PacketKind::Reset => "RST".to_string(),
+            PacketKind::Datagram => format!("UDP, {} bytes", packet.bytes),
+            _ => format!("TCP, {} bytes", packet.bytes),
+        };
+        if from != to && from.max(to) < activity.hosts.len() {
+            events.push(Event { at: packet.at, shape: Shape::Message(from, to), text });
+        }
+    }
+    events.append(&mut at_points);
+    events.sort_by_key(|event| event.at);
+    events
+}

@@ -1,0 +1,214 @@
+//! Searches for a fault schedule that breaks a service, within a budget of runs.
+//!
+//! Crash points of the reference run alternate with swarm schedules. The nth run depends on the
+//! scenario alone, so the first failure is the same on any number of threads. It is then shrunk.
+
+mod coverage;
+mod diagram;
+
+pub use coverage::Coverage;
+
+use super::activity::Activity;
+use super::crash_points::{CrashPoint, DOWN_NS, crash_points};
+use super::generated::{NO_TARGET, judge, rehearse, with_faults};
+use super::shrink::{Limits, shrink_schedule};
+use super::threads::in_order;
+use super::twins::Twins;
+use crate::hosts::NoRun;
+use crate::judge::judgement::{CaseVerdict, Expected};
+use crate::judge::record::RunId;
+use crate::plan::swarm::hosts::{self, Topology};
+use crate::scenario::config::{FaultConfig, Scenario, ServiceCase, Swarm};
+use crate::scenario::{Heading, write_service};
+use crate::seed::Seed;
+use aftermath_record::record::{CaseResult, Record, Status};
+use std::ops::Range;
+use std::path::Path;
+use std::sync::OnceLock;
+use std::sync::atomic::AtomicBool;
+
+/// The most seeds that an exploration uses, since each costs a reference run.
+const SEEDS_MAX: u64 = 16;
+/// The number of consecutive swarm schedules that share a seed.
+const PER_SEED: usize = 8;
+
+/// The limits of an exploration.
+#[derive(Clone, Debug)]
+pub struct Budget {
+    /// The most runs with faults.
+    pub runs: usize,
+    /// The most runs for shrinking a failure.
+    pub shrink_runs: u32,
+    /// The seeds of the inputs and of the service's own randomness; at least one.
+    pub seeds: Range<u64>,
+    pub jobs: usize,
+}
+
+/// The result of exploring one case under one variant.
+#[derive(Clone, Debug)]
+pub struct Findings {
+    pub verdict: CaseResult,
+    pub coverage: Coverage,
+    /// The failure; else the first run that may hide one; else a typical run.
+    pub example: Example,
+}
+
+/// One run with everything written out.
+#[derive(Clone, Debug)]
+pub struct Example {
+    pub case: ServiceCase,
+    pub record: Record,
+    /// The messages around its faults, as text; empty if the run held.
+    pub diagram: String,
+    /// Set if the run is broken.
+    pub shrinking: Option<Shrinking>,
+}
+
+/// How a failure was shrunk.
+#[derive(Clone, Debug)]
+pub struct Shrinking {
+    /// The number of faults of the run that was found.
+    pub faults_before: usize,
+    pub runs: u32,
+    /// Whether shrinking ended before its budget did.
+    pub is_smallest: bool,
+}
+
+impl Example {
+    /// A scenario file that repeats the run.
+    pub fn file(&self) -> String {
+        let (seed, expect) = (self.record.run.seed, &self.case.expect);
+        let (seeds, directory) = (seed..seed + 1, Path::new("."));
+        write_service(&Heading { about: "", seeds, expect, directory }, &self.case.config)
+    }
+}
+
+/// Explores a case within the fault model of its swarm.
+///
+/// # Errors
+/// Returns why the case cannot be explored, with a hint.
+pub fn explore(
+    scenario: &Scenario,
+    case: &ServiceCase,
+    budget: &Budget,
+) -> Result<Findings, NoRun> {
+    let swarm = case.config.swarm.as_ref().ok_or("an exploration needs `[faults.swarm]`")?;
+    if case.expect.status.is_some() {
+        return Err("an exploration cannot expect a status for all of its runs; remove it".into());
+    }
+    let (twins, seed) = (Twins::default(), budget.seeds.start);
+    let calm = with_faults(scenario, case, Vec::new());
+    rehearse(scenario, &calm, seed, &twins)?;
+    let seeds = (budget.seeds.end - seed).min(SEEDS_MAX);
+    let topologies = (0..seeds).map(|_| OnceLock::new()).collect();
+    let mut search =
+        Search { scenario, calm: &calm, swarm, seed, twins, points: Vec::new(), topologies };
+    let reference = search.run(seed, Vec::new(), None);
+    let mut coverage = Coverage::default();
+    // No fault can add anything if the run without faults does not hold.
+    let runs = if reference.record.status == Status::Held {
+        let activity = Activity::of(scenario, &calm, seed, &search.twins)?;
+        let (kinds, topology) = (swarm.kinds(), activity.topology());
+        if !kinds.iter().any(|kind| topology.has_target(kind)) {
+            return Err(NO_TARGET.into());
+        }
+        search.points = crash_points(&activity, &kinds, DOWN_NS);
+        let is_broken = |run: &Run| run.record.status == Status::Broken;
+        search.topologies[0] = OnceLock::from(topology);
+        let runs = in_order(budget.runs, budget.jobs, |nth| search.nth(nth), is_broken);
+        coverage = Coverage::of(&runs, &search.points, &kinds);
+        runs
+    } else {
+        vec![reference]
+    };
+    let (expected, mut verdict) = (Expected::of(case), CaseVerdict::default());
+    runs.iter().for_each(|run| verdict.add(&expected, &run.record));
+    let verdict = verdict.result(&expected, runs[0].record.run.case_name());
+    let telling = runs.iter().min_by_key(|run| match run.record.status {
+        Status::Broken => 0,
+        _ if run.record.casts_doubt() => 1,
+        Status::Held => 2,
+        _ => 3,
+    });
+    let example = search.example(telling.unwrap_or(&runs[0]), budget.shrink_runs);
+    Ok(Findings { verdict, coverage, example })
+}
+
+struct Search<'a> {
+    scenario: &'a Scenario,
+    /// The case without faults.
+    calm: &'a ServiceCase,
+    swarm: &'a Swarm,
+    /// The first seed, which the crash points belong to.
+    seed: u64,
+    twins: Twins,
+    points: Vec<CrashPoint>,
+    /// One for each seed.
+    topologies: Vec<OnceLock<Topology>>,
+}
+
+struct Run {
+    faults: Vec<FaultConfig>,
+    /// The index of its crash point; `None` for a swarm schedule.
+    point: Option<usize>,
+    record: Record,
+}
+
+impl Search<'_> {
+    /// Even runs take the next crash point, as long as there is one.
+    fn nth(&self, nth: usize) -> Run {
+        if let Some(point) = self.points.get(nth / 2).filter(|_| nth.is_multiple_of(2)) {
+            return self.run(self.seed, vec![point.fault.clone()], Some(nth / 2));
+        }
+        let schedule = nth - nth.div_ceil(2).min(self.points.len());
+        let draw = |index: usize| {
+            let seed = self.seed + index as u64;
+            let topology = self.topologies[index].get_or_init(|| {
+                let activity = Activity::of(self.scenario, self.calm, seed, &self.twins);
+                // Any schedule then reports what is wrong with the reference run.
+                let first = || self.topologies[0].get().cloned().unwrap_or_default();
+                activity.map_or_else(|_| first(), |activity| activity.topology())
+            });
+            let stream = Seed(seed).stream(&format!("swarm/{schedule}"));
+            (seed, hosts::draw(self.swarm, topology, stream))
+        };
+        // Another seed may not use what the kinds of fault need. The first one does.
+        let drawn = Some(draw(schedule / PER_SEED % self.topologies.len()));
+        let (seed, faults) = drawn.filter(|(_, own)| !own.is_empty()).unwrap_or_else(|| draw(0));
+        self.run(seed, faults, None)
+    }
+
+    fn run(&self, seed: u64, faults: Vec<FaultConfig>, point: Option<usize>) -> Run {
+        let case = with_faults(self.scenario, self.calm, faults);
+        let record = judge(self.scenario, &case, RunId { seed, stratum: None }, &self.twins);
+        Run { faults: case.config.faults, point, record }
+    }
+
+    /// Writes a run out, shrunk if it is broken.
+    fn example(&self, run: &Run, shrink_runs: u32) -> Example {
+        let (scenario, mut record) = (self.scenario, run.record.clone());
+        let mut case = with_faults(scenario, self.calm, run.faults.clone());
+        case.generated = None;
+        let (id, mut shrinking) = (RunId { seed: record.run.seed, stratum: None }, None);
+        if record.status == Status::Broken {
+            let (path, stop) = (Path::new(&scenario.path), &AtomicBool::new(false));
+            let limits = Limits { budget: shrink_runs, path, stop, progress: &|_| () };
+            let limit = self.swarm.at_most_down;
+            let (config, runs, is_smallest) =
+                shrink_schedule(scenario, &case, &record, limit, &limits);
+            shrinking = Some(Shrinking { faults_before: run.faults.len(), runs, is_smallest });
+            let small = ServiceCase { config, ..case.clone() };
+            let again = judge(scenario, &small, id, &self.twins);
+            if again.status == Status::Broken {
+                (case, record) = (small, again);
+            } else {
+                let why = "the failure did not repeat, so the service is not deterministic";
+                record.reasons.push(why.to_string());
+            }
+        }
+        let activity = (record.status != Status::Held && !record.faults.is_empty())
+            .then(|| Activity::of(scenario, &case, id.seed, &self.twins).ok());
+        let diagram = activity.flatten().map(|activity| diagram::draw(&activity, &record.faults));
+        Example { case, record, diagram: diagram.unwrap_or_default(), shrinking }
+    }
+}

@@ -1,0 +1,93 @@
+//! Cases of a service whose settings or faults are generated. Each run gets a case of its own with
+//! everything written out, so planning, judging and shrinking see ordinary faults.
+
+use super::activity::Activity;
+use super::service::ServiceSubject;
+use super::subject::Subject;
+use super::twins::Twins;
+use super::workload::WorkloadSubject;
+use crate::hosts::NoRun;
+use crate::judge::record::RunId;
+use crate::plan::swarm::hosts;
+use crate::scenario::config::{FaultConfig, Generated, Scenario, ServiceCase, ServiceConfig};
+use crate::scenario::{service_setting, write_faults};
+use crate::seed::Seed;
+use aftermath_record::record::Record;
+use std::borrow::Cow;
+
+pub(super) const NO_TARGET: &str = "no kind of fault has a target in the reference run: storage \
+    faults need files, and `duplicate` and `reorder` need UDP; choose other kinds";
+
+/// The case with the settings and the faults that a seed draws.
+pub fn of_seed<'a>(
+    scenario: &Scenario,
+    case: &'a ServiceCase,
+    seed: u64,
+    twins: &Twins,
+) -> Cow<'a, ServiceCase> {
+    if case.draws.is_none() && case.config.swarm.is_none() {
+        return Cow::Borrowed(case);
+    }
+    let (mut config, settings) = match &case.draws {
+        Some(draws) => draws.of_seed(seed),
+        None => (case.config.clone(), String::new()),
+    };
+    let swarm = config.swarm.take();
+    let mut own = ServiceCase { config, draws: None, ..case.clone() };
+    let (mut schedule, mut no_faults) = (settings, None);
+    if let Some(swarm) = swarm {
+        let activity = Activity::of(scenario, &own, seed, twins);
+        let topology = activity.as_ref().map(Activity::topology).unwrap_or_default();
+        own.config.faults = hosts::draw(&swarm, &topology, Seed(seed).stream("swarm"));
+        no_faults = own.config.faults.is_empty().then(|| match activity {
+            Ok(_) => NO_TARGET.to_string(),
+            Err(why) => format!("the swarm needs a reference run: {why}"),
+        });
+        let gap = if schedule.is_empty() { "" } else { "\n" };
+        schedule = format!("{schedule}{gap}{}", write_faults(&own.config.faults));
+    }
+    let setting = service_setting(case, scenario.folder());
+    own.generated = Some(Generated { setting, schedule: Some(schedule), no_faults });
+    Cow::Owned(own)
+}
+
+/// The case with these faults in place of its own or of its swarm.
+pub fn with_faults(
+    scenario: &Scenario,
+    case: &ServiceCase,
+    faults: Vec<FaultConfig>,
+) -> ServiceCase {
+    let setting = service_setting(case, scenario.folder());
+    ServiceCase {
+        config: ServiceConfig { faults, swarm: None, ..case.config.clone() },
+        draws: None,
+        generated: Some(Generated { setting, schedule: None, no_faults: None }),
+        ..case.clone()
+    }
+}
+
+/// Makes one run of a case that is written out, and judges it by its history or its reference run.
+pub fn judge(scenario: &Scenario, case: &ServiceCase, id: RunId, twins: &Twins) -> Record {
+    if let Some(subject) = WorkloadSubject::of(scenario, case) {
+        return subject.run(id, None).record;
+    }
+    let subject = ServiceSubject { scenario, case };
+    twins.with(&subject, id.seed, |twin| subject.run(id, twin).record)
+}
+
+/// Checks that a case that is written out can be run and judged.
+///
+/// # Errors
+/// Returns the reason with a hint.
+pub fn rehearse(
+    scenario: &Scenario,
+    case: &ServiceCase,
+    seed: u64,
+    twins: &Twins,
+) -> Result<(), NoRun> {
+    if let Some(subject) = WorkloadSubject::of(scenario, case) {
+        return subject.rehearse(RunId { seed, stratum: None });
+    }
+    let subject = ServiceSubject { scenario, case };
+    twins.with(&subject, seed, |twin| subject.rehearse(seed, twin))
+}

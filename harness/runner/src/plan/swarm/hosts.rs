@@ -1,0 +1,263 @@
+//! The swarm of a service. Its targets are what the reference run used, and its only constraint is
+//! the number of nodes that are down at once.
+
+use super::{FaultSpace, instant, schedule};
+use crate::faults::{Effect, FaultEntry, Left, LinkEffect, Place, StorageEffect};
+use crate::scenario::config::{FaultAt, FaultConfig, FaultPlace, LinkEnd, Swarm, Target};
+use crate::scenario::values::Time;
+use crate::seed::Draw;
+use aftermath_core::cluster::{LEADER, OTHERS};
+use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+/// One of so many faults of nodes hits the leader, if the service has one.
+const ON_LEADER: u64 = 3;
+/// One of so many faults between nodes isolates a node from all others.
+const ISOLATES: u64 = 3;
+/// Few services notice a fault below this length, so such a length is multiplied by [`STRETCH`].
+const TOO_SHORT: Nanos = 8 * MILLISECOND;
+const STRETCH: u64 = 256;
+
+/// The parts of a service that faults can target.
+#[derive(Clone, Debug, Default)]
+pub struct Topology {
+    /// The hosts of the service, without clients and sink.
+    pub nodes: Vec<String>,
+    /// The nodes that write files.
+    pub disks: BTreeSet<String>,
+    /// The links that carry packets, by sender and receiver.
+    pub links: BTreeMap<(String, String), Traffic>,
+    /// The host that sends the inputs; a workload has none.
+    pub source: Option<String>,
+    /// Whether a node becomes the leader.
+    pub has_leader: bool,
+}
+
+/// The packets of a link.
+#[derive(Clone, Debug, Default)]
+pub struct Traffic {
+    /// When they are sent, in order.
+    pub times: Vec<Nanos>,
+    pub has_datagrams: bool,
+}
+
+impl Topology {
+    /// Whether a kind of fault can have an effect anywhere.
+    pub fn has_target(&self, kind: &FaultEntry) -> bool {
+        match kind.place {
+            Place::Node => !self.nodes_for(kind).is_empty(),
+            Place::Link => !self.links_for(kind).is_empty(),
+        }
+    }
+
+    fn nodes_for(&self, kind: &FaultEntry) -> Vec<&str> {
+        let needs_disk = matches!((kind.default)().effect(), Effect::Storage(_));
+        let nodes = self.nodes.iter().filter(|node| !needs_disk || self.disks.contains(*node));
+        nodes.map(String::as_str).collect()
+    }
+
+    fn links_for(&self, kind: &FaultEntry) -> Vec<(&str, &str)> {
+        let effect = (kind.default)().effect();
+        let links = self.links.iter().filter(|((from, _), traffic)| match effect {
+            // TCP hides both from the service.
+            Effect::Link(LinkEffect::Copy { .. } | LinkEffect::Delay { .. }) => {
+                traffic.has_datagrams
+            }
+            Effect::Link(LinkEffect::Again { .. }) => self.source.as_ref() == Some(from),
+            _ => true,
+        });
+        links.map(|((from, to), _)| (from.as_str(), to.as_str())).collect()
+    }
+
+    fn is_node(&self, host: &str) -> bool {
+        self.nodes.iter().any(|node| node == host)
+    }
+}
+
+/// Draws a schedule. It is empty if no kind of the swarm has a target.
+pub fn draw(swarm: &Swarm, topology: &Topology, mut draw: Draw) -> Vec<FaultConfig> {
+    let mut kinds = swarm.kinds();
+    kinds.retain(|kind| topology.has_target(kind));
+    if kinds.is_empty() {
+        return Vec::new();
+    }
+    schedule(&mut draw, swarm, &kinds, &mut Service { swarm, topology })
+}
+
+/// The target of a fault on one host.
+pub fn host(name: &str) -> FaultPlace {
+    FaultPlace::nodes(vec![Target { operator: name.to_string(), instance: 0, replica: None }])
+}
+
+/// The end of a link at one host.
+pub fn end(name: &str) -> LinkEnd {
+    LinkEnd { operator: name.to_string(), instance: None, replica: None }
+}
+
+/// The most nodes that a schedule may keep down at once.
+pub fn most_down(faults: &[FaultConfig]) -> usize {
+    let outages: Vec<_> = faults.iter().flat_map(outages).collect();
+    let down_at = |at: Nanos| {
+        let down = outages.iter().filter(|(_, time)| time.contains(&at));
+        // Each fault on the leader may hit another node.
+        let (leaders, named): (Vec<&str>, Vec<&str>) =
+            down.map(|(node, _)| *node).partition(|node| *node == LEADER);
+        leaders.len() + BTreeSet::from_iter(named).len()
+    };
+    outages.iter().map(|(_, time)| down_at(time.start)).max().unwrap_or(0)
+}
+
+/// The nodes that a fault takes down, and when they may be down.
+fn outages(fault: &FaultConfig) -> Vec<(&str, Range<Nanos>)> {
+    let length = match fault.settings.effect() {
+        // Nothing shows when a node has got its data back.
+        Effect::Crash { leaves: Left::Nothing, .. }
+        | Effect::Storage(StorageEffect::Lose { .. } | StorageEffect::Tear) => None,
+        Effect::Crash { .. } | Effect::Pause { .. } => fault.for_ns,
+        Effect::Terminate { grace_ns } => fault.for_ns.map(|ns| ns.saturating_add(grace_ns)),
+        _ => return Vec::new(),
+    };
+    let time = |node: &str| match (&fault.at, length) {
+        // A fault on the leader waits while there is none.
+        (FaultAt::Instant(Time(at)), Some(length)) if node != LEADER => {
+            *at..at.saturating_add(length).saturating_add(1)
+        }
+        (FaultAt::Instant(Time(at)), _) => *at..Nanos::MAX,
+        _ => 0..Nanos::MAX,
+    };
+    fault.place.targets().iter().map(|node| (&*node.operator, time(&node.operator))).collect()
+}
+
+struct Service<'a> {
+    swarm: &'a Swarm,
+    topology: &'a Topology,
+}
+
+/// One of the candidates; of those that are `preferred`, if there are any.
+fn pick<T: Copy>(draw: &mut Draw, all: &[T], preferred: impl Fn(&T) -> bool) -> Option<T> {
+    let some: Vec<T> = all.iter().copied().filter(preferred).collect();
+    let candidates = if some.is_empty() { all } else { &some };
+    candidates.get(draw.below(candidates.len() as u64) as usize).copied()
+}
+
+impl FaultSpace for Service<'_> {
+    fn clear(&mut self) {}
+
+    fn settle_ns(&self) -> Nanos {
+        SECOND
+    }
+
+    fn place(&self, draw: &mut Draw, kind: &FaultEntry, there: &[Target]) -> Option<FaultPlace> {
+        let topology = self.topology;
+        let is_there = |host: &str| there.iter().any(|target| target.operator == host);
+        let on_leader = topology.has_leader
+            && !(kind.default)().effect().starts_with_run()
+            && draw.below(ON_LEADER) == 0;
+        if kind.place == Place::Node {
+            let node = pick(draw, &topology.nodes_for(kind), |node| is_there(node))?;
+            return Some(host(if on_leader { LEADER } else { node }));
+        }
+        let links = topology.links_for(kind);
+        let (mut from, mut to) = pick(draw, &links, |(from, to)| is_there(from) || is_there(to))?;
+        let is_inner = topology.is_node(from) && topology.is_node(to);
+        if is_inner && topology.nodes.len() > 2 && draw.below(ISOLATES) == 0 {
+            (from, to) = (if on_leader { LEADER } else { from }, OTHERS);
+        }
+        Some(if draw.below(2) == 0 {
+            FaultPlace::BothWays { between: [end(from), end(to)] }
+        } else {
+            FaultPlace::OneWay { from: end(from), to: end(to) }
+        })
+    }
+
+    fn may_overlap(&self, _: &FaultConfig) -> bool {
+        true
+    }
+
+    /// Times are whole milliseconds, and every fault ends at a time that is known in advance.
+    fn adjust(&self, fault: &mut FaultConfig) {
+        if fault.settings.effect().starts_with_run() {
+            (fault.at, fault.for_ns) = (FaultAt::Instant(Time(0)), None);
+            return;
+        }
+        let span = self.swarm.span();
+        let at = (instant(fault) / MILLISECOND * MILLISECOND).max(span.start);
+        let length = match fault.for_ns {
+            Some(length) if length < TOO_SHORT => length * STRETCH,
+            Some(length) => length,
+            None => span.end - at,
+        };
+        fault.at = FaultAt::Instant(Time(at));
+        fault.for_ns = Some(length.next_multiple_of(MILLISECOND));
+    }
+
+    fn is_effective(&self, fault: &FaultConfig) -> bool {
+        let [[from], [to]] = fault.place.ends() else { return true };
+        let link = (from.operator.clone(), to.operator.clone());
+        let Some(Traffic { times, .. }) = self.topology.links.get(&link) else { return true };
+        let next = times.get(times.partition_point(|at| *at < instant(fault)));
+        next.is_some_and(|at| at - instant(fault) < fault.for_ns.unwrap_or(Nanos::MAX))
+    }
+
+    fn admits(&mut self, before: &[FaultConfig], fault: &FaultConfig) -> bool {
+        let all = [before, std::slice::from_ref(fault)].concat();
+        self.swarm.at_most_down.is_none_or(|limit| most_down(&all) <= limit as usize)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::values::FaultName;
+    use crate::seed::Seed;
+
+    fn three_nodes() -> Topology {
+        let links = [("a", "b"), ("b", "c"), ("client", "a")];
+        let traffic = Traffic { times: vec![SECOND, 2 * SECOND], has_datagrams: false };
+        let links = links.map(|(from, to)| ((from.into(), to.into()), traffic.clone()));
+        let nodes = ["a", "b", "c"].map(String::from).to_vec();
+        Topology { nodes, disks: ["b".into()].into(), links: links.into(), ..Topology::default() }
+    }
+
+    fn schedules(kinds: &[&str], at_most_down: u32) -> Vec<Vec<FaultConfig>> {
+        let swarm = Swarm {
+            kinds: Some(kinds.iter().map(|kind| FaultName(kind.to_string())).collect()),
+            from: Some(Time(MILLISECOND)),
+            until: Some(Time(3 * SECOND)),
+            at_most_down: Some(at_most_down),
+            ..Swarm::default()
+        };
+        (0..200).map(|seed| draw(&swarm, &three_nodes(), Seed(seed).stream("swarm"))).collect()
+    }
+
+    #[test]
+    fn the_limit_on_nodes_down_is_reached_and_not_exceeded() {
+        for limit in 1..=3 {
+            let down_at = |faults: &[FaultConfig], at: Nanos| {
+                let is_on = |fault: &&FaultConfig| {
+                    (instant(fault)..instant(fault) + fault.for_ns.unwrap()).contains(&at)
+                };
+                let down = faults.iter().filter(is_on).map(|own| &own.place.targets()[0].operator);
+                down.collect::<BTreeSet<_>>().len()
+            };
+            let all = schedules(&["process-crash", "pause"], limit);
+            let counts = all.iter().flat_map(|own| own.iter().map(|f| down_at(own, instant(f))));
+            assert_eq!(counts.max(), Some(limit as usize));
+        }
+    }
+
+    #[test]
+    fn a_lost_machine_stays_down() {
+        for faults in schedules(&["machine-loss"], 1) {
+            assert!(faults.iter().all(|fault| fault.place == faults[0].place), "{faults:?}");
+        }
+    }
+
+    #[test]
+    fn faults_target_only_what_the_service_uses() {
+        assert!(schedules(&["duplicate", "redelivery"], 1).iter().all(Vec::is_empty));
+        let storage = schedules(&["storage-slow"], 1).concat();
+        assert!(!storage.is_empty() && storage.iter().all(|fault| fault.place == host("b")));
+    }
+}
