@@ -1,0 +1,99 @@
+//! What cannot be simulated fails the run by name.
+
+use super::real_dir;
+use crate::{alone, fault, on, plan};
+use aftermath_core::hosts::{Hosts, HostsPlan};
+use aftermath_still::REPLACES;
+use rustix::fs::{CWD, FileType, Mode, RenameFlags};
+use std::fs::{self, File};
+use std::io::{Result, Write};
+use std::sync::{Arc, OnceLock};
+
+/// Asserts that a host that makes this call fails the run, even if it ignores the call's error.
+fn assert_refused(what: &str, call: impl Fn() -> Result<()> + Clone + Send + Sync + 'static) {
+    let service = alone(move || {
+        let call = call.clone();
+        async move {
+            let _ = call();
+            std::future::pending().await
+        }
+    });
+    let faults = vec![fault(r#"{"process-crash": {}}"#, on("a"), 50, 10)];
+    if REPLACES {
+        let error = service.run(&HostsPlan { faults, ..plan(1) }).unwrap_err().to_string();
+        assert!(error.starts_with(&format!("host `a` used {what}")), "{error}");
+    }
+}
+
+#[test]
+fn a_change_of_the_working_directory() {
+    assert_refused("chdir", || std::env::set_current_dir("."));
+}
+
+#[test]
+fn a_child_process() {
+    assert_refused("a child process", || std::process::Command::new("true").status().map(drop));
+}
+
+#[test]
+fn a_write_to_a_file_that_was_opened_before_the_run() {
+    let path = real_dir("opened-before");
+    let file = Arc::new(File::options().create(true).append(true).open(&path).unwrap());
+    assert_refused("a descriptor of the real machine", move || (&*file).write_all(b"x"));
+    assert_eq!(fs::read(&path).unwrap(), b"");
+    fs::remove_file(path).unwrap();
+}
+
+#[test]
+fn a_write_in_a_directory_that_was_opened_before_the_run() {
+    let path = real_dir("directory-before");
+    fs::create_dir_all(&path).unwrap();
+    let dir = Arc::new(File::open(&path).unwrap());
+    assert_refused("a write under", move || Ok(rustix::fs::mkdirat(&*dir, "d", Mode::RWXU)?));
+    fs::remove_dir(path).unwrap();
+}
+
+#[test]
+fn a_write_to_proc() {
+    assert_refused("a write under /dev, /proc or /sys", || fs::write("/proc/self/comm", "a"));
+}
+
+#[test]
+fn a_file_that_a_static_keeps_across_a_crash() {
+    static LOG: OnceLock<File> = OnceLock::new();
+    assert_refused("a file that another process of host `a` opened", || {
+        LOG.get_or_init(|| File::create("log").unwrap()).write_all(b"x")
+    });
+}
+
+#[test]
+fn a_rename_of_a_real_directory() {
+    let path = real_dir("renamed");
+    fs::create_dir_all(path.join("old/content")).unwrap();
+    let dir = path.clone();
+    assert_refused("rename on a directory of the real machine", move || {
+        fs::rename(dir.join("old"), dir.join("new"))
+    });
+    assert!(path.join("old/content").exists());
+    fs::remove_dir_all(path).unwrap();
+}
+
+#[test]
+fn an_exchange_of_two_names() {
+    assert_refused("RENAME_EXCHANGE", || {
+        Ok(rustix::fs::renameat_with(CWD, "a", CWD, "b", RenameFlags::EXCHANGE)?)
+    });
+}
+
+#[test]
+fn a_fifo() {
+    assert_refused("mknod", || Ok(rustix::fs::mknodat(CWD, "f", FileType::Fifo, Mode::RWXU, 0)?));
+}
+
+#[test]
+fn an_unknown_call_on_a_file() {
+    assert_refused(
+        "system call",
+        || Ok(rustix::fs::fcntl_get_seals(File::create("f")?).map(drop)?),
+    );
+}
