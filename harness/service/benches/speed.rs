@@ -1,6 +1,7 @@
 //! The processor time of a run with 3 hosts and 2,000 messages, a connection for each, beside that
-//! of the same service on plain turmoil. The first number includes the process of each run:
-//! `cargo bench -p aftermath-service`. It fails beyond the limits. Only Linux tells these times.
+//! of the same service on plain turmoil: on the facade, and on `tokio::net` with simulated system
+//! calls. Both include the process of each run. `cargo bench -p aftermath-service` fails beyond the
+//! limits. Only Linux reports these times.
 
 use aftermath_core::hosts::{Hosts, HostsPlan, Input};
 use aftermath_service::{Service, Sink, System};
@@ -8,15 +9,17 @@ use std::time::Duration;
 
 const MESSAGES: u64 = 2_000;
 
-/// The two worlds take turns, so that a busy moment of the computer slows both down.
+/// The worlds take turns, so that a busy moment of the computer slows all down.
 const ROUNDS: u32 = 60;
 /// Runs of one world in a round. Linux counts processor time in steps of 10 ms.
 const RUNS: u32 = 5;
 
 const RUNS_PER_S_MIN: f64 = 15.0;
-const RATIO_MAX: f64 = 1.25;
+/// The limits of processor time, relative to turmoil.
+const FACADE_MAX: f64 = 0.9;
+const UNMODIFIED_MAX: f64 = 2.0;
 
-/// The service on the sockets of either crate.
+/// The service on the sockets of a crate.
 macro_rules! service {
     ($name:ident, $net:path) => {
         mod $name {
@@ -52,7 +55,8 @@ macro_rules! service {
     };
 }
 
-service!(ours, aftermath_service::net);
+service!(facade, aftermath_service::net);
+service!(unmodified, tokio::net);
 service!(plain, turmoil::net);
 
 /// User and system time of this process and its ended children.
@@ -101,12 +105,22 @@ fn on_turmoil() {
     sim.run().expect("the client gets all its answers");
 }
 
+/// The service of a module as a system.
+macro_rules! system {
+    ($name:ident) => {
+        Service::new(stringify!($name), |system: &mut System| {
+            system.host("relay", |_| $name::relay());
+            system.source("client", |input| $name::send(input.id));
+            system.sink("sink", |sink: Sink| $name::receive(move |number| sink.output(number, "")));
+        })
+    };
+}
+
 fn main() {
-    let service = Service::new("relay", |system: &mut System| {
-        system.host("relay", |_| ours::relay());
-        system.source("client", |input| ours::send(input.id));
-        system.sink("sink", |sink: Sink| ours::receive(move |number| sink.output(number, "")));
-    });
+    let mut worlds = vec![("aftermath::net", system!(facade), FACADE_MAX, Duration::ZERO)];
+    if aftermath_still::REPLACES {
+        worlds.push(("tokio::net", system!(unmodified), UNMODIFIED_MAX, Duration::ZERO));
+    }
     let ms = 1_000_000;
     let input = |number| Input { due: (100 + number) * ms, ..Input::default() };
     let plan = HostsPlan {
@@ -120,18 +134,27 @@ fn main() {
         default_drain: false,
         longest_ns: 60_000 * ms,
     };
-    let run = || {
-        let seen = service.run(&plan).expect("nothing fails");
-        assert_eq!(seen.outputs.len() as u64, MESSAGES);
-    };
-    let (mut ours, mut plain) = (Duration::ZERO, Duration::ZERO);
+    let mut plain = Duration::ZERO;
     for _ in 0..ROUNDS {
-        ours += measure(run);
+        for (_, service, _, total) in &mut worlds {
+            *total += measure(|| {
+                let seen = service.run(&plan).expect("nothing fails");
+                assert_eq!(seen.outputs.len() as u64, MESSAGES);
+            });
+        }
         plain += measure(on_turmoil);
     }
-    let (ours, plain) = (report("aftermath", ours), report("turmoil::Sim", plain));
-    let ratio = plain / ours;
-    println!("{ratio:.2} times the processor time");
-    assert!(ours >= RUNS_PER_S_MIN, "fewer than {RUNS_PER_S_MIN} runs a second");
-    assert!(ratio <= RATIO_MAX, "more than {RATIO_MAX} times the processor time of turmoil");
+    let (plain, mut too_slow) = (report("turmoil::Sim", plain), Vec::new());
+    for (name, _, ratio_max, total) in worlds {
+        let per_s = report(name, total);
+        let ratio = plain / per_s;
+        println!("{name}: {ratio:.2} times the processor time of turmoil, of at most {ratio_max}");
+        if per_s < RUNS_PER_S_MIN || ratio > ratio_max {
+            too_slow.push(name);
+        }
+    }
+    assert!(
+        too_slow.is_empty(),
+        "{too_slow:?}: above that, or below {RUNS_PER_S_MIN} runs a second"
+    );
 }

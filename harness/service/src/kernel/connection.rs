@@ -4,12 +4,13 @@
 //! it has sent. While they are not acknowledged it sends probes, which a restarted machine answers
 //! with a reset.
 
+use super::options::TcpOptions;
 use super::packet::{EndId, Flag, Header, Packet};
 use super::waiting::Waiting;
 use bytes::{Buf, Bytes, BytesMut};
 use std::io::{ErrorKind, Result};
 use std::net::SocketAddrV4;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Waker, ready};
 use tokio::io::ReadBuf;
 
 /// The payload of an Ethernet frame.
@@ -19,8 +20,8 @@ const RECEIVE_BUFFER: u64 = 128 << 10;
 
 /// An end that waits for its peer asks again after so many ms.
 pub(crate) const PROBE_AFTER: u64 = 1_000;
-/// It gives up after so many probes without an answer.
-const PROBES_MAX: u32 = 120;
+/// It gives up after so many ms without an answer, unless it has a user timeout.
+const TIMEOUT: u64 = 120_000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
@@ -45,8 +46,23 @@ pub(crate) struct Connection {
     outgoing: Outgoing,
     incoming: Incoming,
     /// When it asks its peer again, if it waits for an answer.
-    pub(super) probe_at: Option<u64>,
+    probe_at: Option<u64>,
+    /// When it sends a keep-alive probe, if it waits for nothing.
+    keep_alive_at: Option<u64>,
+    /// The probes of either kind that have no answer.
     probes: u32,
+    /// The time of its earliest entry among the timers of the host.
+    timer: Option<u64>,
+    options: TcpOptions,
+}
+
+/// The state of a connection as `poll` reports it.
+pub(crate) struct Readiness {
+    pub readable: bool,
+    pub writable: bool,
+    pub read_closed: bool,
+    pub write_closed: bool,
+    pub has_error: bool,
 }
 
 #[derive(Default)]
@@ -67,6 +83,7 @@ struct Incoming {
     /// The end of the window as the peer was told it.
     advertised: u64,
     fin_received: bool,
+    shut_down: bool,
     readers: Waiting,
 }
 
@@ -84,39 +101,78 @@ impl Connection {
     }
 
     pub fn poll_readable(&mut self, cx: &Context) -> Poll<()> {
-        let Incoming { unread, fin_received, readers, .. } = &mut self.incoming;
-        let ready = !unread.is_empty() || *fin_received || self.state == State::Broken;
-        if ready { Poll::Ready(()) } else { readers.wait(cx) }
+        if self.readiness().readable { Poll::Ready(()) } else { self.incoming.readers.wait(cx) }
     }
 
     pub fn poll_writable(&mut self, cx: &Context) -> Poll<()> {
-        let Outgoing { unsent, shut_down, writers, .. } = &mut self.outgoing;
-        match self.state {
-            State::Established if unsent.len() < SEND_BUFFER || *shut_down => Poll::Ready(()),
-            State::Broken => Poll::Ready(()),
-            _ => writers.wait(cx),
+        if self.readiness().writable { Poll::Ready(()) } else { self.outgoing.writers.wait(cx) }
+    }
+
+    pub fn readiness(&self) -> Readiness {
+        let read_closed = self.is_broken() || self.incoming.fin_received || self.incoming.shut_down;
+        let write_closed = self.is_broken() || self.outgoing.shut_down;
+        let has_room = self.state == State::Established && self.outgoing.unsent.len() < SEND_BUFFER;
+        Readiness {
+            readable: read_closed || !self.incoming.unread.is_empty(),
+            writable: write_closed || has_room,
+            read_closed,
+            write_closed,
+            has_error: self.error.is_some(),
         }
+    }
+
+    /// Wakes the waker when bytes arrive, a full send buffer has room, or the state changes.
+    pub fn watch(&mut self, waker: &Waker) {
+        self.incoming.readers.add(waker);
+        self.outgoing.writers.add(waker);
+    }
+
+    pub fn is_connecting(&self) -> bool {
+        self.state == State::SynSent
+    }
+
+    pub fn is_broken(&self) -> bool {
+        self.state == State::Broken
+    }
+
+    /// The bytes that have arrived and are not read yet.
+    pub fn unread(&self) -> &[u8] {
+        &self.incoming.unread
+    }
+
+    pub fn set_options(&mut self, options: TcpOptions) {
+        (self.options, self.keep_alive_at) = (options, None);
     }
 
     pub fn poll_peek(&mut self, cx: &Context, to: &mut ReadBuf) -> Poll<Result<usize>> {
         ready!(self.poll_readable(cx));
-        if self.incoming.unread.is_empty() && !self.incoming.fin_received {
-            self.take_error()?;
-        }
-        let count = self.incoming.unread.len().min(to.remaining());
-        to.put_slice(&self.incoming.unread[..count]);
+        let bytes = self.read()?;
+        let count = bytes.len().min(to.remaining());
+        to.put_slice(&bytes[..count]);
         Poll::Ready(Ok(count))
     }
 
     pub fn poll_read(&mut self, cx: &Context, to: &mut ReadBuf) -> Poll<Result<usize>> {
         let count = ready!(self.poll_peek(cx, to))?;
+        self.consume(count);
+        Poll::Ready(Ok(count))
+    }
+
+    /// The unread bytes of a readable connection, or after them its error.
+    pub fn read(&mut self) -> Result<&[u8]> {
+        if self.incoming.unread.is_empty() && !self.incoming.fin_received {
+            self.take_error()?;
+        }
+        Ok(self.unread())
+    }
+
+    pub fn consume(&mut self, count: usize) {
         self.incoming.unread.advance(count);
         let has_opened =
             self.incoming.window_end() >= self.incoming.advertised + RECEIVE_BUFFER / 2;
         if has_opened && self.state == State::Established && !self.incoming.fin_received {
             self.owed.get_or_insert(Flag::Ack);
         }
-        Poll::Ready(Ok(count))
     }
 
     pub fn poll_write(&mut self, cx: &Context, bytes: &[u8]) -> Poll<Result<usize>> {
@@ -134,18 +190,25 @@ impl Connection {
         self.outgoing.shut_down = true;
     }
 
+    /// Reads no longer wait for bytes. The peer is not notified.
+    pub fn shut_down_reads(&mut self) {
+        self.incoming.shut_down = true;
+        self.incoming.readers.wake();
+    }
+
     /// The process gives the socket up. If bytes are unread, the peer gets a reset and no FIN.
     pub fn close(&mut self) {
         self.orphan = true;
         match self.state {
             _ if self.owed == Some(Flag::Reset) => {}
+            State::Established if self.options.reset_on_close && self.is_open() => self.abort(),
             State::Established if self.incoming.unread.is_empty() => self.shut_down(),
             State::Established | State::SynReceived => self.abort(),
             State::SynSent | State::Broken => self.fail(ErrorKind::ConnectionAborted),
         }
     }
 
-    fn take_error(&mut self) -> Result<()> {
+    pub fn take_error(&mut self) -> Result<()> {
         self.error.take().map_or(Ok(()), |kind| Err(kind.into()))
     }
 }
@@ -168,7 +231,10 @@ impl Connection {
             outgoing: Outgoing::default(),
             incoming: Incoming::default(),
             probe_at: None,
+            keep_alive_at: None,
             probes: 0,
+            timer: None,
+            options: TcpOptions::default(),
         }
     }
 
@@ -198,7 +264,7 @@ impl Connection {
             (State::Established, _) if self.orphan && !payload.is_empty() => return self.abort(),
             (State::Established, _) => {}
         }
-        (self.probe_at, self.probes) = (None, 0);
+        (self.probe_at, self.keep_alive_at, self.probes) = (None, None, 0);
         self.outgoing.acknowledged = self.outgoing.acknowledged.max(header.acknowledged);
         self.outgoing.window_end = self.outgoing.window_end.max(header.window_end);
         let fin = header.flag == Flag::Fin;
@@ -219,10 +285,16 @@ impl Connection {
         if self.probe_at.take_if(|at| *at <= now).is_some() {
             self.probe();
         }
+        if self.keep_alive_at.take_if(|at| *at <= now).is_some() {
+            self.keep_alive();
+        }
+        let was_full = self.outgoing.unsent.len() == SEND_BUFFER;
         while let Some((flag, payload)) = self.next_payload() {
             self.owed.take_if(|owed| *owed == Flag::Ack);
             out.push(self.segment(flag, payload));
-            self.outgoing.writers.wake();
+            if was_full {
+                self.outgoing.writers.wake();
+            }
         }
         if let Some(flag) = self.owed.take() {
             out.push(self.segment(flag, Bytes::new()));
@@ -232,7 +304,21 @@ impl Connection {
         }
         if self.waits_for_peer() {
             self.probe_at.get_or_insert(now + PROBE_AFTER);
+            self.keep_alive_at = None;
+        } else if let Some(keep_alive) = self.options.keep_alive.filter(|_| self.is_open()) {
+            let wait = if self.probes == 0 { keep_alive.idle } else { keep_alive.interval };
+            self.keep_alive_at.get_or_insert(now + wait);
         }
+    }
+
+    /// The ms at which the host must call `send` again, unless it has an earlier timer for that.
+    pub(super) fn new_timer(&mut self, now: u64) -> Option<u64> {
+        let at = self.probe_at.or(self.keep_alive_at)?;
+        if self.timer.is_some_and(|timer| now < timer && timer <= at) {
+            return None;
+        }
+        self.timer = Some(at);
+        self.timer
     }
 
     /// Whether the network can still change anything at this end.
@@ -257,7 +343,7 @@ impl Connection {
 
     fn probe(&mut self) {
         self.probes += 1;
-        if self.probes >= PROBES_MAX {
+        if u64::from(self.probes) * PROBE_AFTER >= self.options.user_timeout.unwrap_or(TIMEOUT) {
             return self.fail(ErrorKind::TimedOut);
         }
         self.owed.get_or_insert(match self.state {
@@ -265,6 +351,14 @@ impl Connection {
             State::SynReceived => Flag::SynAck,
             State::Established | State::Broken => Flag::Probe,
         });
+    }
+
+    fn keep_alive(&mut self) {
+        if self.options.keep_alive_expires(self.probes) {
+            return self.fail(ErrorKind::TimedOut);
+        }
+        self.probes += 1;
+        self.owed.get_or_insert(Flag::Probe);
     }
 
     fn next_payload(&mut self) -> Option<(Flag, Bytes)> {
@@ -294,7 +388,7 @@ impl Connection {
 
     fn fail(&mut self, why: ErrorKind) {
         (self.state, self.error) = (State::Broken, Some(why));
-        (self.owed, self.probe_at) = (None, None);
+        (self.owed, self.probe_at, self.keep_alive_at) = (None, None, None);
         self.incoming.readers.wake();
         self.outgoing.writers.wake();
     }

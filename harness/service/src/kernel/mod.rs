@@ -1,5 +1,5 @@
 //! The network stack of a simulated machine: TCP and UDP as a process on Linux sees them. The
-//! process makes its calls through `net`, and `run` carries the packets.
+//! process makes its calls through `net` or `linux`, and `run` carries the packets.
 //!
 //! The crate `turmoil-net` is made for this job, but its version 0.1.0 differs from Linux where
 //! faults lead: a write to a crashed process never fails, and a handshake that a client gave up
@@ -7,6 +7,7 @@
 
 mod connection;
 mod names;
+mod options;
 mod packet;
 mod ports;
 mod tcp;
@@ -14,37 +15,28 @@ mod waiting;
 
 pub(crate) use connection::{Connection, PROBE_AFTER};
 pub(crate) use names::Names;
+pub(crate) use options::{KeepAlive, TcpOptions};
 pub(crate) use packet::{EndId, Packet};
+pub(crate) use ports::IPV6_LOOPBACK;
+pub(crate) use waiting::Waiting;
 
 use bytes::Bytes;
 use ports::Ports;
-use std::cell::RefCell;
 use std::io::{Error, ErrorKind, Result};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::{Arc, Mutex, MutexGuard};
 use tcp::Tcp;
 
-const DATAGRAM_BYTES_MAX: usize = 65_507;
+pub(crate) const DATAGRAM_BYTES_MAX: usize = 65_507;
 
-thread_local! {
-    /// The kernel of the machine that this thread runs.
-    static HERE: RefCell<Option<Kernel>> = const { RefCell::new(None) };
-}
+/// Any interface and a free port.
+pub(crate) const ANY_ADDRESS: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0);
 
 /// The access of one process to the stack of its machine. Each socket has a clone.
 #[derive(Clone)]
 pub(crate) struct Kernel {
     stack: Arc<Mutex<Stack>>,
     process: u64,
-}
-
-/// While it lives, new sockets of this thread belong to a machine.
-pub(crate) struct Entered(());
-
-impl Drop for Entered {
-    fn drop(&mut self) {
-        HERE.set(None);
-    }
 }
 
 impl Kernel {
@@ -60,16 +52,6 @@ impl Kernel {
             process: 0,
         };
         Kernel { stack: Arc::new(Mutex::new(stack)), process: 0 }
-    }
-
-    /// `None` outside a simulated run.
-    pub fn here() -> Option<Kernel> {
-        HERE.with_borrow(Clone::clone)
-    }
-
-    pub fn enter(&self) -> Entered {
-        HERE.set(Some(self.clone()));
-        Entered(())
     }
 
     pub fn stack(&self) -> MutexGuard<'_, Stack> {
@@ -132,32 +114,44 @@ impl Stack {
         if to.ip().is_unspecified() {
             to.set_ip(Ipv4Addr::LOCALHOST);
         }
-        (if to.ip().is_loopback() { Ipv4Addr::LOCALHOST } else { self.address }, to)
+        match *to.ip() {
+            IPV6_LOOPBACK => (IPV6_LOOPBACK, to),
+            ip if ip.is_loopback() => (Ipv4Addr::LOCALHOST, to),
+            _ => (self.address, to),
+        }
     }
 
-    pub fn connect(&mut self, to: SocketAddrV4) -> Result<EndId> {
+    /// The source and the destination of the packets of a socket that is bound to `from`.
+    fn route_from(&self, mut from: SocketAddrV4, to: SocketAddrV4) -> Result<[SocketAddrV4; 2]> {
+        let (source, to) = self.route(to);
+        if from.ip().is_unspecified() {
+            from.set_ip(source);
+        } else if from.ip().is_loopback() && !is_local(self.address, to) {
+            let why = format!("a socket on {from} cannot reach {to}: bind it to 0.0.0.0");
+            return Err(Error::new(ErrorKind::InvalidInput, why));
+        }
+        Ok([from, to])
+    }
+
+    /// `from` is the address of the socket, if it is bound.
+    pub fn connect(&mut self, from: Option<SocketAddrV4>, to: SocketAddrV4) -> Result<EndId> {
+        let [from, to] = self.route_from(from.unwrap_or(ANY_ADDRESS), to)?;
         self.connections_opened += 1;
         let id = EndId::client(self.host, self.connections_opened);
-        let (from, to) = self.route(to);
         self.tcp.connect(id, from, to).map(|()| id)
     }
 
     pub fn send_datagram(
         &mut self,
-        mut from: SocketAddrV4,
+        from: SocketAddrV4,
         to: SocketAddrV4,
         bytes: &[u8],
     ) -> Result<()> {
-        let invalid = |why: String| Err(Error::new(ErrorKind::InvalidInput, why));
         if bytes.len() > DATAGRAM_BYTES_MAX {
-            return invalid(format!("a datagram has at most {DATAGRAM_BYTES_MAX} bytes"));
+            let why = format!("a datagram has at most {DATAGRAM_BYTES_MAX} bytes");
+            return Err(Error::new(ErrorKind::InvalidInput, why));
         }
-        let (source, to) = self.route(to);
-        if from.ip().is_unspecified() {
-            from.set_ip(source);
-        } else if from.ip().is_loopback() && !is_local(self.address, to) {
-            return invalid(format!("a socket on {from} cannot reach {to}: bind it to 0.0.0.0"));
-        }
+        let [from, to] = self.route_from(from, to)?;
         self.leaving.push(Packet { from, to, tcp: None, payload: Bytes::copy_from_slice(bytes) });
         Ok(())
     }

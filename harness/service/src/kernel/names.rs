@@ -1,6 +1,6 @@
 //! The names and addresses of the hosts of a run.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddrV4};
 
 pub(crate) struct Names(Vec<(String, Ipv4Addr)>);
 
@@ -31,12 +31,28 @@ impl Names {
         host.map(|(_, address)| *address).or((name == "localhost").then_some(Ipv4Addr::LOCALHOST))
     }
 
+    /// Resolves a name as DNS does: in any case, with or without a final dot.
+    pub fn resolve_loosely(&self, name: &str) -> Option<Ipv4Addr> {
+        let name = name.strip_suffix('.').unwrap_or(name);
+        let mut known = self.0.iter().map(|(known, _)| &**known).chain(["localhost"]);
+        self.resolve(known.find(|known| known.eq_ignore_ascii_case(name))?)
+    }
+
     pub fn address(&self, host: usize) -> Ipv4Addr {
         self.0[host].1
     }
 
     pub fn host(&self, address: Ipv4Addr) -> Option<usize> {
         self.0.iter().position(|(_, known)| *known == address)
+    }
+
+    /// "a:7000", or the address itself if no host has it.
+    pub fn describe(&self, address: SocketAddrV4) -> String {
+        match self.host(*address.ip()) {
+            Some(host) => format!("{}:{}", self.0[host].0, address.port()),
+            None if address.ip().is_loopback() => format!("localhost:{}", address.port()),
+            None => address.to_string(),
+        }
     }
 
     /// "a, b, client".

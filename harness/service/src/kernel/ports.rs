@@ -3,9 +3,12 @@
 use super::waiting::Waiting;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{ErrorKind, Result};
-use std::net::SocketAddrV4;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::ops::RangeInclusive;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
+
+/// Stands for `[::1]`, the only IPv6 address of a host.
+pub(crate) const IPV6_LOOPBACK: Ipv4Addr = Ipv4Addr::new(127, 255, 255, 6);
 
 const EPHEMERAL: RangeInclusive<u16> = 49152..=65535;
 
@@ -14,6 +17,10 @@ pub(crate) struct Bound<T> {
     pub(super) queue: VecDeque<T>,
     /// The only sender that a connected UDP socket hears.
     pub peer: Option<SocketAddrV4>,
+    /// The longest queue at which a TCP socket still answers a SYN; `None` unless it listens.
+    pub backlog: Option<usize>,
+    /// Whether its unspecified address includes `[::1]`.
+    dual_stack: bool,
     readers: Waiting,
 }
 
@@ -25,6 +32,20 @@ impl<T> Bound<T> {
 
     pub fn poll_next(&mut self, cx: &Context) -> Poll<T> {
         self.queue.pop_front().map_or_else(|| self.readers.wait(cx), Poll::Ready)
+    }
+
+    pub fn peek(&self) -> Option<&T> {
+        self.queue.front()
+    }
+
+    pub fn take(&mut self) -> Option<T> {
+        self.queue.pop_front()
+    }
+
+    /// Whether it has an item. The waker is woken when the next one arrives.
+    pub fn watch(&mut self, waker: Option<&Waker>) -> bool {
+        waker.inspect(|waker| self.readers.add(waker));
+        !self.queue.is_empty()
     }
 }
 
@@ -41,22 +62,25 @@ impl<T> Default for Ports<T> {
     }
 }
 
-/// Whether a packet can be meant for both addresses.
-fn overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
-    a.port() == b.port() && (a.ip() == b.ip() || a.ip().is_unspecified() || b.ip().is_unspecified())
+/// Whether a socket that is bound to `own` gets the packets for `to`.
+fn covers(own: SocketAddrV4, dual_stack: bool, to: SocketAddrV4) -> bool {
+    let is_wildcard = own.ip().is_unspecified() && (dual_stack || *to.ip() != IPV6_LOOPBACK);
+    own.port() == to.port() && (is_wildcard || own.ip() == to.ip())
 }
 
 impl<T> Ports<T> {
     /// Port 0 stands for a free one. Open connections do not keep a port, since tokio sets
     /// `SO_REUSEADDR`.
-    pub fn bind(&mut self, mut address: SocketAddrV4) -> Result<SocketAddrV4> {
+    pub fn bind(&mut self, mut address: SocketAddrV4, dual_stack: bool) -> Result<SocketAddrV4> {
         if address.port() == 0 {
             address.set_port(self.free().ok_or(ErrorKind::AddrInUse)?);
         }
-        if self.receiver(address).is_some() {
+        let hides_another = self.bound.keys().any(|other| covers(address, dual_stack, *other));
+        if hides_another || self.receiver(address).is_some() {
             return Err(ErrorKind::AddrInUse.into());
         }
-        let socket = Bound { queue: VecDeque::new(), peer: None, readers: Waiting::default() };
+        let (queue, readers) = Default::default();
+        let socket = Bound { queue, peer: None, backlog: None, dual_stack, readers };
         self.bound.insert(address, socket);
         Ok(address)
     }
@@ -76,7 +100,9 @@ impl<T> Ports<T> {
 
     /// The socket that gets the packets for this address.
     pub(super) fn receiver(&mut self, to: SocketAddrV4) -> Option<&mut Bound<T>> {
-        self.bound.iter_mut().find(|(bound, _)| overlap(**bound, to)).map(|(_, socket)| socket)
+        let found =
+            self.bound.iter_mut().find(|(own, socket)| covers(**own, socket.dual_stack, to));
+        found.map(|(_, socket)| socket)
     }
 
     pub(super) fn reserve(&mut self) -> Result<u16> {

@@ -3,13 +3,11 @@
 
 use super::connection::{Connection, State};
 use super::packet::{EndId, Flag, Header, Packet};
-use super::ports::Ports;
-use std::collections::{BTreeMap, VecDeque};
+use super::ports::{Bound, Ports};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
 use std::io::Result;
-use std::net::{Ipv4Addr, SocketAddrV4};
-
-/// A listener with so many connections that its process has not accepted ignores a SYN.
-const BACKLOG: usize = 1024;
+use std::net::SocketAddrV4;
 
 #[derive(Default)]
 pub(crate) struct Tcp {
@@ -18,13 +16,21 @@ pub(crate) struct Tcp {
     /// Connections that may have something to send.
     touched: Vec<EndId>,
     /// When connections may have to probe their peers, earliest first.
-    timers: VecDeque<(u64, EndId)>,
+    timers: BinaryHeap<Reverse<(u64, EndId)>>,
 }
 
 impl Tcp {
-    pub(super) fn connect(&mut self, id: EndId, from: Ipv4Addr, to: SocketAddrV4) -> Result<()> {
-        let local = SocketAddrV4::new(from, self.listeners.reserve()?);
-        self.add(Connection::new(id, local, to));
+    /// Port 0 in `from` stands for a free one.
+    pub(super) fn connect(
+        &mut self,
+        id: EndId,
+        mut from: SocketAddrV4,
+        to: SocketAddrV4,
+    ) -> Result<()> {
+        if from.port() == 0 {
+            from.set_port(self.listeners.reserve()?);
+        }
+        self.add(Connection::new(id, from, to));
         Ok(())
     }
 
@@ -73,17 +79,19 @@ impl Tcp {
                 connection.receive(header, &packet.payload);
                 if is_new && connection.state == State::Established {
                     match self.listeners.receiver(packet.to) {
-                        Some(listener) => listener.push(id),
-                        None => connection.abort(),
+                        Some(listener) if listener.backlog.is_some() => listener.push(id),
+                        _ => connection.abort(),
                     }
                 }
                 self.touched.push(id);
             }
             None if header.flag == Flag::Syn => {
-                let Some(listener) = self.listeners.receiver(packet.to) else {
+                let Some(Bound { queue, backlog: Some(backlog), .. }) =
+                    self.listeners.receiver(packet.to)
+                else {
                     return Some(reset());
                 };
-                if listener.queue.len() < BACKLOG {
+                if queue.len() <= *backlog {
                     self.add(Connection::new(id, packet.to, packet.from));
                 }
             }
@@ -94,8 +102,8 @@ impl Tcp {
     }
 
     pub(super) fn send(&mut self, now: u64, out: &mut Vec<Packet>) {
-        while let Some(&(_, id)) = self.timers.front().filter(|(at, _)| *at <= now) {
-            self.timers.pop_front();
+        while let Some(&Reverse((_, id))) = self.timers.peek().filter(|timer| timer.0.0 <= now) {
+            self.timers.pop();
             self.touched.push(id);
         }
         // Most connections are touched twice: by a packet, and by the task that it wakes.
@@ -103,15 +111,14 @@ impl Tcp {
         self.touched.dedup();
         for id in self.touched.drain(..) {
             let Some(connection) = self.connections.get_mut(&id) else { continue };
-            let timer = connection.probe_at;
             connection.send(now, out);
             if connection.is_over() {
                 if id.is_client() {
                     self.listeners.release(connection.local.port());
                 }
                 self.connections.remove(&id);
-            } else if let Some(at) = connection.probe_at.filter(|at| Some(*at) != timer) {
-                self.timers.push_back((at, id));
+            } else if let Some(at) = connection.new_timer(now) {
+                self.timers.push(Reverse((at, id)));
             }
         }
     }

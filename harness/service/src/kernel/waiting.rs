@@ -3,14 +3,18 @@
 use std::task::{Context, Poll, Waker};
 
 #[derive(Default)]
-pub(super) struct Waiting(Vec<Waker>);
+pub(crate) struct Waiting(Vec<Waker>);
 
 impl Waiting {
     pub fn wait<T>(&mut self, cx: &Context) -> Poll<T> {
-        if !self.0.iter().any(|waker| waker.will_wake(cx.waker())) {
-            self.0.push(cx.waker().clone());
-        }
+        self.add(cx.waker());
         Poll::Pending
+    }
+
+    pub fn add(&mut self, waker: &Waker) {
+        if !self.0.iter().any(|known| known.will_wake(waker)) {
+            self.0.push(waker.clone());
+        }
     }
 
     pub fn wake(&mut self) {

@@ -11,8 +11,9 @@ mod address;
 mod simulated;
 
 pub use address::ToSocketAddrs;
+pub(crate) use simulated::record_send;
 
-use crate::kernel::Kernel;
+use crate::process::Process;
 use std::borrow::Borrow;
 use std::future::poll_fn;
 use std::io::{IoSlice, Result};
@@ -61,8 +62,8 @@ pub mod tcp {
 
 /// The addresses of a name such as `"queue:7000"`, as [`tokio::net::lookup_host`].
 pub async fn lookup_host(host: impl ToSocketAddrs) -> Result<impl Iterator<Item = SocketAddr>> {
-    let addresses = match Kernel::here() {
-        Some(kernel) => vec![address::resolve(&kernel, &host)?.into()],
+    let addresses = match Process::here() {
+        Some(process) => vec![address::resolve(process.kernel(), &host)?.into()],
         None => real::lookup_host(host).await?.collect(),
     };
     Ok(addresses.into_iter())
@@ -91,8 +92,8 @@ macro_rules! same {
 impl TcpListener {
     /// Listens on an address; `0.0.0.0` means all interfaces of this host.
     pub async fn bind(address: impl ToSocketAddrs) -> Result<TcpListener> {
-        Ok(Socket(if let Some(kernel) = Kernel::here() {
-            Kind::Simulated(simulated::TcpListener::bind(kernel, address)?)
+        Ok(Socket(if let Some(process) = Process::here() {
+            Kind::Simulated(simulated::TcpListener::bind(process, address).await?)
         } else {
             Kind::Real(real::TcpListener::bind(address).await?)
         }))
@@ -127,8 +128,8 @@ impl TcpListener {
 impl TcpStream {
     /// Connects to a server, such as `"queue:7000"`.
     pub async fn connect(address: impl ToSocketAddrs) -> Result<TcpStream> {
-        Ok(Socket(if let Some(kernel) = Kernel::here() {
-            Kind::Simulated(simulated::TcpStream::connect(kernel, address).await?)
+        Ok(Socket(if let Some(process) = Process::here() {
+            Kind::Simulated(simulated::TcpStream::connect(process, address).await?)
         } else {
             Kind::Real(real::TcpStream::connect(address).await?)
         }))
@@ -191,8 +192,8 @@ impl TcpStream {
 impl UdpSocket {
     /// Binds a UDP socket to an address.
     pub async fn bind(address: impl ToSocketAddrs) -> Result<UdpSocket> {
-        Ok(Socket(if let Some(kernel) = Kernel::here() {
-            Kind::Simulated(simulated::UdpSocket::bind(kernel, address)?)
+        Ok(Socket(if let Some(process) = Process::here() {
+            Kind::Simulated(simulated::UdpSocket::bind(process, address).await?)
         } else {
             Kind::Real(real::UdpSocket::bind(address).await?)
         }))
@@ -258,7 +259,7 @@ impl<S: Borrow<simulated::TcpStream> + Unpin, R: AsyncWrite + Unpin> AsyncWrite 
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context) -> Poll<Result<()>> {
         match &mut self.0 {
-            Kind::Simulated(stream) => Poll::Ready(S::borrow(stream).shutdown()),
+            Kind::Simulated(stream) => S::borrow(stream).poll_shutdown(),
             Kind::Real(stream) => Pin::new(stream).poll_shutdown(cx),
         }
     }

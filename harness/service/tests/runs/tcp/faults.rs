@@ -1,6 +1,11 @@
 //! Connections under faults of links and hosts.
 
-use super::*;
+use super::IS_SIMULATED;
+use super::pair::*;
+use crate::{between, fault, on};
+use aftermath_core::hosts::Hosts;
+use aftermath_core::seed::Seed;
+use tokio::task::JoinSet;
 
 #[test]
 fn writes_to_a_crashed_process_fail_before_it_is_back() {
@@ -87,6 +92,7 @@ fn a_client_gives_a_silent_machine_up_after_two_minutes() {
     let loss = fault(r#"{"machine-loss": {}}"#, on("server"), 0, 121_000);
     let seen = simulate(echo, ask, &[loss]);
     assert_result(&seen, "TimedOut");
+    let Some(seen) = seen else { return };
     assert_eq!(seen.outputs[0].at / (1_000 * MS), 120);
 }
 
@@ -173,6 +179,7 @@ fn a_repetition_can_be_lost_too() {
     let loss = fault(always, between("client", "server"), 100, 700);
     let seen = simulate(send_two, first_byte, &[loss]);
     assert_result(&seen, "1");
+    let Some(seen) = seen else { return };
     assert!(seen.outputs[0].at > 800 * MS, "{:?}", seen.outputs);
 }
 
@@ -217,6 +224,7 @@ fn a_killed_process_says_no_goodbye() {
     let crash = fault(r#"{"process-crash": {}}"#, on("server"), 100, 100);
     let seen = simulate(server, first_byte, &[crash]);
     assert_result(&seen, "UnexpectedEof");
+    let Some(seen) = seen else { return };
     assert_eq!(seen.ended, []);
 }
 
@@ -234,6 +242,19 @@ fn a_run_waits_for_late_packets_and_for_the_first_probe_after_a_fault() {
     for fault in [slow, fault(r#"{"machine-loss": {}}"#, on("server"), 0, 20)] {
         let mut plan = plan(1);
         (plan.faults, plan.quiet_ns) = (vec![fault], 100 * MS);
-        assert_result(&service.run(&plan).unwrap(), "hello");
+        assert_result(&IS_SIMULATED.then(|| service.run(&plan).unwrap()), "hello");
     }
+}
+
+#[test]
+fn closed_connections_give_their_ports_back() {
+    let client = |address: String| async move {
+        // A host has 16,384 ports for its clients.
+        for _ in 0..170 {
+            let calls: JoinSet<_> = (0..100).map(|_| ask(address.clone())).collect();
+            calls.join_all().await.into_iter().try_for_each(|answer| answer.map(drop))?;
+        }
+        Ok("all answered".into())
+    };
+    assert_result(&simulate(echo, client, &[]), "all answered");
 }

@@ -1,27 +1,7 @@
 //! The same server and client have the same result in a run and on Linux.
 
-use super::*;
-
-/// The client has this result in a simulated run, and on the loopback of Linux.
-#[track_caller]
-fn assert_on_both<S, C>(server: fn(TcpListener) -> S, client: fn(String) -> C, expected: &str)
-where
-    S: Future<Output = io::Result<()>> + Send + 'static,
-    C: Future<Output = io::Result<String>> + 'static,
-{
-    let seen = simulate(server, client, &[]);
-    if cfg!(target_os = "linux") {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        let result = runtime.block_on(async {
-            let listener = TcpListener::bind("127.0.0.1:0").await?;
-            let address = listener.local_addr()?.to_string();
-            tokio::spawn(server(listener));
-            client(address).await
-        });
-        assert_eq!(text(result), expected, "on Linux");
-    }
-    assert_result(&seen, expected);
-}
+use super::net::lookup_host;
+use super::pair::*;
 
 #[test]
 fn a_client_that_has_shut_its_half_down_gets_the_answer() {

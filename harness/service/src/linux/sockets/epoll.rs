@@ -1,0 +1,114 @@
+//! An epoll instance. An object that changes wakes its registrations, which join a queue, so a
+//! wait looks at no idle descriptor.
+
+use super::{CLOSED, FAILED, error, lock};
+use aftermath_still::sockets::{Event, Fd};
+use std::collections::{BTreeMap, VecDeque};
+use std::io::Result;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, Weak};
+use std::task::{Wake, Waker};
+
+pub(super) trait Watched: Send + Sync {
+    /// The events that hold now. The waker is woken once, when the next one occurs.
+    fn events(&self, waker: Option<&Waker>) -> u32;
+}
+
+type Queue = Mutex<VecDeque<Arc<Registration>>>;
+
+#[derive(Default)]
+pub(super) struct Epoll {
+    registrations: Mutex<BTreeMap<Fd, Arc<Registration>>>,
+    /// The registrations that may have an event, in the order in which they were woken.
+    woken: Arc<Queue>,
+}
+
+struct Registration {
+    target: Weak<dyn Watched>,
+    interest: Event,
+    queue: Weak<Queue>,
+    is_queued: AtomicBool,
+    /// False once it is deleted or replaced, or has fired with `EPOLLONESHOT`.
+    is_armed: AtomicBool,
+}
+
+impl Wake for Registration {
+    fn wake(self: Arc<Self>) {
+        if self.is_armed.load(Relaxed)
+            && !self.is_queued.swap(true, Relaxed)
+            && let Some(queue) = self.queue.upgrade()
+        {
+            lock(&queue).push_back(self);
+        }
+    }
+}
+
+impl Epoll {
+    pub fn control(
+        &self,
+        operation: i32,
+        fd: Fd,
+        target: Arc<dyn Watched>,
+        interest: Event,
+    ) -> Result<()> {
+        let (mut registrations, target) = (lock(&self.registrations), Arc::downgrade(&target));
+        // A descriptor that was closed without being deleted leaves an entry for another target.
+        let known = registrations.get(&fd).filter(|known| known.target.ptr_eq(&target));
+        match (operation, known) {
+            (libc::EPOLL_CTL_ADD, None) => {}
+            (libc::EPOLL_CTL_ADD, Some(_)) => return error(libc::EEXIST),
+            (libc::EPOLL_CTL_MOD | libc::EPOLL_CTL_DEL, Some(known)) => {
+                known.is_armed.store(false, Relaxed);
+            }
+            (libc::EPOLL_CTL_MOD | libc::EPOLL_CTL_DEL, None) => return error(libc::ENOENT),
+            _ => return error(libc::EINVAL),
+        }
+        if operation == libc::EPOLL_CTL_DEL {
+            registrations.remove(&fd);
+            return Ok(());
+        }
+        let (queue, is_queued, is_armed) = (Arc::downgrade(&self.woken), false.into(), true.into());
+        let new = Arc::new(Registration { target, interest, queue, is_queued, is_armed });
+        registrations.insert(fd, Arc::clone(&new));
+        new.wake();
+        Ok(())
+    }
+
+    pub fn may_have_events(&self) -> bool {
+        !lock(&self.woken).is_empty()
+    }
+
+    /// Reports up to `most` events, and returns their number.
+    pub fn take_events(&self, most: usize, report: &mut dyn FnMut(Event)) -> usize {
+        // A level-triggered registration joins the queue again, for the next call.
+        let (waiting, mut count) = (lock(&self.woken).len(), 0);
+        for _ in 0..waiting {
+            let next = (count < most).then(|| lock(&self.woken).pop_front());
+            let Some(registration) = next.flatten() else { break };
+            if let Some(event) = registration.take_event() {
+                report(event);
+                count += 1;
+            }
+        }
+        count
+    }
+}
+
+impl Registration {
+    fn take_event(self: Arc<Self>) -> Option<Event> {
+        self.is_queued.store(false, Relaxed);
+        let target = self.target.upgrade().filter(|_| self.is_armed.load(Relaxed))?;
+        let Event { mask: interest, data } = self.interest;
+        let waker = Waker::from(Arc::clone(&self));
+        let mask = target.events(Some(&waker)) & (interest | CLOSED | FAILED);
+        if mask == 0 {
+            return None;
+        }
+        if interest & libc::EPOLLONESHOT as u32 != 0 {
+            self.is_armed.store(false, Relaxed);
+        } else if interest & libc::EPOLLET as u32 == 0 {
+            waker.wake();
+        }
+        Some(Event { mask, data })
+    }
+}

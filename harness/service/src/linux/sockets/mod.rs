@@ -1,0 +1,372 @@
+//! The sockets, pipes, eventfds and epoll instances of simulated hosts.
+//!
+//! The descriptors of all hosts are in one table, because a library may keep one in a `static`:
+//! tokio shares a socket pair among its runtimes. A TCP or UDP socket belongs to the process that
+//! opened it. Every object is nonblocking; this module adds the waiting.
+
+mod address;
+mod epoll;
+mod ip;
+mod options;
+mod pipe;
+mod table;
+
+use crate::process::Process;
+use aftermath_still::sockets::{Address, DESCRIPTORS, Event, Fd, Received, Sockets, Status, errno};
+use epoll::{Epoll, Watched};
+use ip::IpSocket;
+use pipe::{Counter, End};
+use std::io::{Error, ErrorKind, IoSlice, IoSliceMut, Result};
+use std::net::{IpAddr, Ipv6Addr};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+use table::{Object, Open};
+
+const READABLE: u32 = libc::EPOLLIN as u32;
+const WRITABLE: u32 = libc::EPOLLOUT as u32;
+const READ_CLOSED: u32 = libc::EPOLLRDHUP as u32;
+const CLOSED: u32 = libc::EPOLLHUP as u32;
+const FAILED: u32 = libc::EPOLLERR as u32;
+
+/// The bits of a socket's type that are not flags.
+const TYPE_MASK: i32 = 0xf;
+
+pub(super) fn install() {
+    aftermath_still::sockets::install(&Simulated);
+}
+
+struct Simulated;
+
+impl Sockets for Simulated {
+    fn host_name(&self) -> Option<String> {
+        Process::here().map(|process| process.name().to_string())
+    }
+
+    fn resolve(&self, name: &str) -> Vec<IpAddr> {
+        let Some(process) = Process::here() else { return Vec::new() };
+        let names = &process.kernel().stack().names;
+        // URL parsers write host names in lower case.
+        let found = names.resolve(name).or_else(|| names.resolve_loosely(name)).map(IpAddr::V4);
+        let ipv6 = found.filter(IpAddr::is_loopback).map(|_| Ipv6Addr::LOCALHOST.into());
+        found.into_iter().chain(ipv6).collect()
+    }
+
+    fn socket(&self, domain: i32, kind: i32, protocol: i32) -> Result<Fd> {
+        let object = match (domain, kind & TYPE_MASK, protocol) {
+            (libc::AF_INET | libc::AF_INET6, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP)
+            | (libc::AF_INET | libc::AF_INET6, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => {
+                let owner = Process::here().ok_or(ErrorKind::PermissionDenied)?;
+                Object::Ip(IpSocket::new(owner, domain, kind & TYPE_MASK))
+            }
+            (libc::AF_UNIX, ..) => Object::Unix,
+            (domain, kind, protocol) => {
+                let what = match (domain, kind) {
+                    (libc::AF_NETLINK, _) => "a netlink socket, as `getifaddrs` does,".into(),
+                    (libc::AF_PACKET, _) | (_, libc::SOCK_RAW) => "a raw socket".into(),
+                    _ => format!("a socket of family {domain}, type {kind}, protocol {protocol}"),
+                };
+                return unsupported(&what, "Only TCP and UDP are simulated");
+            }
+        };
+        Ok(table::open(object, kind))
+    }
+
+    fn socket_pair(&self, domain: i32, kind: i32) -> Result<[Fd; 2]> {
+        match (domain, kind & TYPE_MASK) {
+            (libc::AF_UNIX, libc::SOCK_STREAM) => {
+                Ok(End::socket_pair().map(|end| table::open(Object::End(end), kind)))
+            }
+            (libc::AF_UNIX, _) => unsupported("a pair of datagram sockets", "Use a stream pair"),
+            _ => error(libc::EOPNOTSUPP),
+        }
+    }
+
+    fn pipe(&self, flags: i32) -> Result<[Fd; 2]> {
+        Ok(End::pipe().map(|end| table::open(Object::End(end), flags)))
+    }
+
+    fn event_fd(&self, value: u32, flags: i32) -> Result<Fd> {
+        let counter = Counter::new(value.into(), flags & libc::EFD_SEMAPHORE != 0);
+        Ok(table::open(Object::Counter(counter), flags))
+    }
+
+    fn epoll_create(&self) -> Result<Fd> {
+        Ok(table::open(Object::Epoll(Epoll::default()), 0))
+    }
+
+    fn duplicate(&self, fd: Fd) -> Result<Fd> {
+        table::get(fd).map(table::insert)
+    }
+
+    fn close(&self, fd: Fd) -> Result<()> {
+        table::remove(fd).map(drop)
+    }
+
+    fn status(&self, fd: Fd) -> Result<Status> {
+        Ok(table::get(fd)?.status())
+    }
+
+    fn set_nonblocking(&self, fd: Fd, on: bool) -> Result<()> {
+        table::get(fd).map(|open| open.set_nonblocking(on))
+    }
+
+    fn bind(&self, fd: Fd, address: Address) -> Result<()> {
+        let open = table::get(fd)?;
+        if matches!(open.object, Object::Unix) {
+            return unix_socket(Some(&address));
+        }
+        open.ip()?.bind(address)
+    }
+
+    fn listen(&self, fd: Fd, backlog: i32) -> Result<()> {
+        table::get(fd)?.ip()?.listen(backlog)
+    }
+
+    fn accept(&self, fd: Fd, flags: i32) -> Result<(Fd, Address)> {
+        let open = table::get(fd)?;
+        let (socket, peer) = retry(&open, READABLE, 0, || open.ip()?.accept())?;
+        Ok((table::open(Object::Ip(socket), flags), peer))
+    }
+
+    fn connect(&self, fd: Fd, address: Address) -> Result<()> {
+        let open = table::get(fd)?;
+        if matches!(open.object, Object::Unix) {
+            return unix_socket(Some(&address));
+        }
+        let connected = open.ip()?.connect(address);
+        let has_begun = connected.as_ref().is_err_and(|error| errno(error) == libc::EINPROGRESS);
+        if has_begun && wait(&open, WRITABLE, 0) {
+            return open.ip()?.take_error();
+        }
+        connected
+    }
+
+    fn shutdown(&self, fd: Fd, how: i32) -> Result<()> {
+        let (reads, writes) = match how {
+            libc::SHUT_RD => (true, false),
+            libc::SHUT_WR => (false, true),
+            libc::SHUT_RDWR => (true, true),
+            _ => return error(libc::EINVAL),
+        };
+        let open = table::get(fd)?;
+        if let Object::End(end) = &open.object {
+            end.shut_down(reads, writes);
+            return Ok(());
+        }
+        open.ip()?.shut_down(reads, writes)
+    }
+
+    fn local_address(&self, fd: Fd) -> Result<Address> {
+        let open = table::get(fd)?;
+        if open.is_unix() { Ok(Address::Unix(String::new())) } else { open.ip()?.local_address() }
+    }
+
+    fn peer_address(&self, fd: Fd) -> Result<Address> {
+        let open = table::get(fd)?;
+        if open.is_unix() { Ok(Address::Unix(String::new())) } else { open.ip()?.peer_address() }
+    }
+
+    fn option(&self, fd: Fd, level: i32, name: i32) -> Result<Vec<u8>> {
+        let open = table::get(fd)?;
+        let number = match (level, name) {
+            (libc::SOL_SOCKET, libc::SO_ERROR) if open.is_unix() => 0,
+            (libc::SOL_SOCKET, libc::SO_TYPE) if open.is_unix() => libc::SOCK_STREAM,
+            (libc::SOL_SOCKET, libc::SO_ERROR) => {
+                open.ip()?.take_error().err().map_or(0, |error| errno(&error))
+            }
+            (libc::SOL_SOCKET, libc::SO_TYPE) => open.ip()?.kind,
+            (libc::SOL_SOCKET, libc::SO_DOMAIN) => open.ip()?.domain,
+            (libc::SOL_SOCKET, libc::SO_PROTOCOL) => open.ip()?.protocol(),
+            (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => open.ip()?.is_listening().into(),
+            _ => return open.options()?.get(level, name),
+        };
+        Ok(number.to_ne_bytes().into())
+    }
+
+    fn set_option(&self, fd: Fd, level: i32, name: i32, value: &[u8]) -> Result<()> {
+        let open = table::get(fd)?;
+        open.options()?.set(level, name, value)?;
+        if let Object::Ip(socket) = &open.object {
+            socket.apply_options();
+        }
+        Ok(())
+    }
+
+    fn send(
+        &self,
+        fd: Fd,
+        mut parts: &mut [IoSlice],
+        to: Option<Address>,
+        flags: i32,
+    ) -> Result<usize> {
+        check_flags(flags)?;
+        let (open, mut total) = (table::get(fd)?, 0);
+        loop {
+            match retry(&open, WRITABLE, flags, || open.send(parts, to.as_ref())) {
+                Ok(count) => {
+                    total += count;
+                    IoSlice::advance_slices(&mut parts, count);
+                }
+                Err(error) if total == 0 => return Err(error),
+                Err(_) => return Ok(total),
+            }
+            if parts.is_empty() || !open.blocks(flags) || matches!(open.object, Object::Counter(_))
+            {
+                return Ok(total);
+            }
+        }
+    }
+
+    fn receive(&self, fd: Fd, mut parts: &mut [IoSliceMut], flags: i32) -> Result<Received> {
+        check_flags(flags)?;
+        let (open, peek) = (table::get(fd)?, flags & libc::MSG_PEEK != 0);
+        let mut received = retry(&open, READABLE, flags, || open.receive(parts, peek))?;
+        let fills = flags & libc::MSG_WAITALL != 0 && !peek && received.from.is_none();
+        let mut count = received.count;
+        while fills && count > 0 {
+            IoSliceMut::advance_slices(&mut parts, count);
+            if parts.is_empty() {
+                break;
+            }
+            let more = retry(&open, READABLE, flags, || open.receive(parts, false));
+            count = more.map_or(0, |more| more.count);
+            received.count += count;
+        }
+        Ok(received)
+    }
+
+    fn epoll_control(&self, epoll: Fd, operation: i32, fd: Fd, event: Event) -> Result<()> {
+        let (epoll, target) = (table::get(epoll)?, watched(fd)?);
+        epoll.epoll()?.control(operation, fd, target, event)
+    }
+
+    fn epoll_wait(
+        &self,
+        epoll: Fd,
+        most: usize,
+        timeout: Option<Duration>,
+        report: &mut dyn FnMut(Event),
+    ) -> Result<usize> {
+        let open = table::get(epoll)?;
+        let epoll = open.epoll()?;
+        let mut count = epoll.take_events(most, report);
+        if count == 0
+            && timeout != Some(Duration::ZERO)
+            && let Some(process) = Process::here()
+        {
+            let deadline = deadline(&process, timeout);
+            while count == 0 && process.wait_until(deadline, || epoll.may_have_events()) {
+                count = epoll.take_events(most, report);
+            }
+        }
+        Ok(count)
+    }
+
+    fn poll(&self, fds: &[(Fd, u32)], timeout: Option<Duration>) -> Result<Vec<u32>> {
+        let targets: Vec<_> = fds.iter().map(|(fd, _)| (*fd >= 0).then(|| watched(*fd))).collect();
+        let events = || {
+            targets.iter().zip(fds).map(|(target, (_, mask))| match target {
+                Some(Ok(open)) => open.events(None) & (mask | CLOSED | FAILED),
+                Some(Err(_)) => libc::POLLNVAL as u32,
+                None => 0,
+            })
+        };
+        let is_ready = || events().any(|events| events != 0);
+        if timeout != Some(Duration::ZERO)
+            && !is_ready()
+            && let Some(process) = Process::here()
+        {
+            process.wait_until(deadline(&process, timeout), is_ready);
+        }
+        Ok(events().collect())
+    }
+}
+
+/// The object that epoll or `poll` is asked to watch.
+fn watched(fd: Fd) -> Result<Arc<Open>> {
+    let hint = "Only sockets, pipes and eventfds that a host has created can be watched";
+    if !DESCRIPTORS.contains(&fd) {
+        return unsupported(
+            "epoll or `poll` on a file, a timerfd or another real descriptor",
+            hint,
+        );
+    }
+    let open = table::get(fd)?;
+    if matches!(open.object, Object::Epoll(_)) {
+        return unsupported("epoll or `poll` on an epoll instance", hint);
+    }
+    Ok(open)
+}
+
+/// Repeats a call that would block whenever the event occurs, unless the caller does not wait.
+fn retry<T>(open: &Open, event: u32, flags: i32, mut call: impl FnMut() -> Result<T>) -> Result<T> {
+    loop {
+        match call() {
+            Err(error) if error.kind() == ErrorKind::WouldBlock && wait(open, event, flags) => {}
+            result => return result,
+        }
+    }
+}
+
+/// Waits for the event if the descriptor is blocking. Returns whether it has occurred.
+fn wait(open: &Open, event: u32, flags: i32) -> bool {
+    let Some(process) = open.blocks(flags).then(Process::here).flatten() else { return false };
+    let name = if event == READABLE { libc::SO_RCVTIMEO } else { libc::SO_SNDTIMEO };
+    let timeout = open.options().ok().and_then(|options| options.timeout(name));
+    let is_ready = || open.events(None) & (event | CLOSED | FAILED) != 0;
+    process.wait_until(deadline(&process, timeout), is_ready)
+}
+
+fn deadline(process: &Process, timeout: Option<Duration>) -> Option<Duration> {
+    process.now().checked_add(timeout?)
+}
+
+fn check_flags(flags: i32) -> Result<()> {
+    if flags & libc::MSG_OOB != 0 {
+        return unsupported("urgent data (`MSG_OOB`)", "Send it in the stream");
+    }
+    if flags & libc::MSG_FASTOPEN != 0 {
+        return unsupported("TCP Fast Open (`MSG_FASTOPEN`)", "Connect first");
+    }
+    if flags & libc::MSG_ERRQUEUE != 0 { error(libc::EAGAIN) } else { Ok(()) }
+}
+
+fn unix_socket<T>(address: Option<&Address>) -> Result<T> {
+    let hint = "Only pairs of Unix sockets are simulated. Use TCP on `localhost`";
+    match address {
+        // glibc asks the name service cache for users and groups, and does without it.
+        Some(Address::Unix(path)) if path.contains("/nscd/") => error(libc::ENOENT),
+        Some(Address::Unix(path)) => unsupported(&format!("the Unix socket `{path}`"), hint),
+        _ => unsupported("a Unix socket", hint),
+    }
+}
+
+fn error<T>(number: i32) -> Result<T> {
+    Err(Error::from_raw_os_error(number))
+}
+
+/// Fails the run, and the call.
+fn unsupported<T>(what: &str, hint: &str) -> Result<T> {
+    if let Some(process) = Process::here() {
+        process.refuse(what, hint);
+    }
+    error(libc::EOPNOTSUPP)
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().expect("no panic while it was locked")
+}
+
+/// `mask` if the condition holds.
+fn when(condition: bool, mask: u32) -> u32 {
+    if condition { mask } else { 0 }
+}
+
+/// Copies as many of the bytes as fit, and returns their number.
+fn scatter(bytes: &[u8], parts: &mut [IoSliceMut]) -> usize {
+    parts.iter_mut().fold(0, |done, part| {
+        let count = part.len().min(bytes.len() - done);
+        part[..count].copy_from_slice(&bytes[done..done + count]);
+        done + count
+    })
+}

@@ -1,0 +1,107 @@
+//! Socket options. Most are only remembered; an option that is not listed fails the run.
+
+use super::{error, unsupported};
+use crate::kernel::{KeepAlive, TcpOptions};
+use libc::{IPPROTO_IP as IP, IPPROTO_IPV6 as IPV6, IPPROTO_TCP as TCP, SOL_SOCKET as SOCKET};
+use std::collections::BTreeMap;
+use std::io::Result;
+use std::time::Duration;
+
+/// The values that were set, by level and name.
+#[derive(Clone, Default)]
+pub(super) struct Options(BTreeMap<(i32, i32), Vec<u8>>);
+
+/// The value of a new socket.
+fn default(level: i32, name: i32) -> Result<Vec<u8>> {
+    let number: i32 = match (level, name) {
+        (SOCKET, libc::SO_LINGER) => return Ok(vec![0; size_of::<libc::linger>()]),
+        (SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {
+            return Ok(vec![0; size_of::<libc::timeval>()]);
+        }
+        (SOCKET, libc::SO_RCVBUF) => 128 << 10,
+        (SOCKET, libc::SO_SNDBUF) => 1 << 20,
+        (TCP, libc::TCP_KEEPIDLE) => 7_200,
+        (TCP, libc::TCP_KEEPINTVL) => 75,
+        (TCP, libc::TCP_KEEPCNT) => 9,
+        (TCP, libc::TCP_MAXSEG) => 1_460,
+        (TCP, libc::TCP_QUICKACK) => 1,
+        (IP, libc::IP_TTL) | (IPV6, libc::IPV6_UNICAST_HOPS) => 64,
+        (SOCKET, libc::SO_REUSEADDR | libc::SO_REUSEPORT | libc::SO_KEEPALIVE)
+        | (SOCKET, libc::SO_BROADCAST | libc::SO_PRIORITY | libc::SO_MARK)
+        | (TCP, libc::TCP_NODELAY | libc::TCP_CORK | libc::TCP_USER_TIMEOUT)
+        | (TCP, libc::TCP_FASTOPEN | libc::TCP_NOTSENT_LOWAT | libc::TCP_DEFER_ACCEPT)
+        | (IP, libc::IP_TOS | libc::IP_MTU_DISCOVER | libc::IP_BIND_ADDRESS_NO_PORT)
+        | (IPV6, libc::IPV6_V6ONLY | libc::IPV6_TCLASS | libc::IPV6_MTU_DISCOVER) => 0,
+        (IP, libc::IP_ADD_MEMBERSHIP) | (IPV6, libc::IPV6_ADD_MEMBERSHIP) => {
+            return unsupported("a multicast group", "It is not simulated. Send to each host");
+        }
+        _ => {
+            let level = match level {
+                SOCKET => "SOL_SOCKET".to_string(),
+                TCP => "IPPROTO_TCP".to_string(),
+                IP => "IPPROTO_IP".to_string(),
+                IPV6 => "IPPROTO_IPV6".to_string(),
+                other => other.to_string(),
+            };
+            let what = format!("the socket option {name} of level {level}");
+            return unsupported(&what, "It is not simulated. Leave it out in tests");
+        }
+    };
+    Ok(number.to_ne_bytes().into())
+}
+
+impl Options {
+    pub fn get(&self, level: i32, name: i32) -> Result<Vec<u8>> {
+        self.0.get(&(level, name)).cloned().map_or_else(|| default(level, name), Ok)
+    }
+
+    pub fn set(&mut self, level: i32, name: i32, value: &[u8]) -> Result<()> {
+        let Some(value) = value.get(..default(level, name)?.len()) else {
+            return error(libc::EINVAL);
+        };
+        let allowed = match (level, name) {
+            (TCP, libc::TCP_KEEPIDLE | libc::TCP_KEEPINTVL) => 1..=32_767,
+            (TCP, libc::TCP_KEEPCNT) => 1..=127,
+            (TCP, libc::TCP_USER_TIMEOUT) => 0..=i32::MAX,
+            _ => i32::MIN..=i32::MAX,
+        };
+        if !allowed.contains(&first_number(value)) {
+            return error(libc::EINVAL);
+        }
+        self.0.insert((level, name), value.to_vec());
+        Ok(())
+    }
+
+    /// Whether an option that is off by default is on.
+    pub fn is_on(&self, level: i32, name: i32) -> bool {
+        self.0.get(&(level, name)).is_some_and(|value| first_number(value) != 0)
+    }
+
+    /// `SO_RCVTIMEO` or `SO_SNDTIMEO`.
+    pub fn timeout(&self, name: i32) -> Option<Duration> {
+        let (&[seconds, micros], _) = self.0.get(&(SOCKET, name))?.as_chunks() else { return None };
+        let [seconds, micros] = [seconds, micros].map(u64::from_ne_bytes);
+        let timeout = Duration::from_secs(seconds).saturating_add(Duration::from_micros(micros));
+        Some(timeout).filter(|timeout| !timeout.is_zero())
+    }
+
+    pub fn for_connection(&self) -> TcpOptions {
+        let number = |name| self.get(TCP, name).map_or(0, |value| first_number(&value) as u32);
+        let linger = self.0.get(&(SOCKET, libc::SO_LINGER));
+        TcpOptions {
+            reset_on_close: linger.is_some_and(|on| first_number(on) != 0 && on[4..] == [0; 4]),
+            keep_alive: self.is_on(SOCKET, libc::SO_KEEPALIVE).then(|| KeepAlive {
+                idle: 1_000 * u64::from(number(libc::TCP_KEEPIDLE)),
+                interval: 1_000 * u64::from(number(libc::TCP_KEEPINTVL)),
+                probes: number(libc::TCP_KEEPCNT),
+            }),
+            user_timeout: self
+                .is_on(TCP, libc::TCP_USER_TIMEOUT)
+                .then(|| number(libc::TCP_USER_TIMEOUT).into()),
+        }
+    }
+}
+
+fn first_number(value: &[u8]) -> i32 {
+    value.first_chunk().map_or(0, |bytes| i32::from_ne_bytes(*bytes))
+}

@@ -1,0 +1,148 @@
+//! The calls that send and receive bytes.
+
+use super::memory::{bytes, items, read_address, write_address};
+use super::{error, is_simulated};
+use crate::sockets::{Address, Fd, Received, Sockets};
+use crate::system::gate::refuse;
+use libc::{c_int, c_long, iovec, mmsghdr, msghdr};
+use std::io::{IoSlice, IoSliceMut, Result};
+
+/// # Safety
+/// The arguments must be valid for this system call.
+pub(super) unsafe fn call(
+    sockets: &dyn Sockets,
+    number: c_long,
+    args: [usize; 6],
+) -> Option<Result<usize>> {
+    let [fd, b, c, d, e, f] = args;
+    let (fd, count, flags) = (fd as Fd, c as u32 as usize, d as c_int);
+    // SAFETY: each pointer has the type and length that its system call prescribes.
+    Some(unsafe {
+        match number {
+            libc::SYS_write => sockets.send(fd, &mut [IoSlice::new(bytes(b, c))], None, 0),
+            libc::SYS_writev => sockets.send(fd, &mut sources(b, count), None, 0),
+            libc::SYS_sendto => destination(e, f)
+                .and_then(|to| sockets.send(fd, &mut [IoSlice::new(bytes(b, c))], to, flags)),
+            libc::SYS_sendmsg => send_message(sockets, fd, &*(b as *const msghdr), c as c_int),
+            libc::SYS_sendmmsg => each_message(items(b, count), |message, _| {
+                send_message(sockets, fd, message, flags)
+            }),
+            libc::SYS_read => {
+                sockets.receive(fd, &mut [IoSliceMut::new(items(b, c))], 0).map(|got| got.count)
+            }
+            libc::SYS_readv => sockets.receive(fd, &mut targets(b, count), 0).map(|got| got.count),
+            libc::SYS_recvfrom => sockets
+                .receive(fd, &mut [IoSliceMut::new(items(b, c))], flags)
+                .map(|received| report(&received, flags, e, f)),
+            libc::SYS_recvmsg => receive_message(sockets, fd, &mut *(b as *mut msghdr), c as c_int),
+            libc::SYS_recvmmsg => each_message(items(b, count), |message, nth| {
+                let has_enough = nth > 0 && flags & libc::MSG_WAITFORONE != 0;
+                let wait = if has_enough { libc::MSG_DONTWAIT } else { 0 };
+                receive_message(sockets, fd, message, flags | wait)
+            }),
+            _ => return None,
+        }
+    })
+}
+
+/// Copies within the kernel fail with `EINVAL`, on which `std::io::copy` reads and writes instead.
+pub(super) fn copy(number: c_long, args: [usize; 6]) -> Option<Result<usize>> {
+    let other = match number {
+        libc::SYS_sendfile | libc::SYS_tee => args[1],
+        libc::SYS_splice | libc::SYS_copy_file_range => args[2],
+        _ => return None,
+    };
+    (is_simulated(args[0] as Fd) || is_simulated(other as Fd)).then(|| error(libc::EINVAL))
+}
+
+/// # Safety
+/// `at` must point to `count` valid `iovec`s.
+unsafe fn sources<'a>(at: usize, count: usize) -> Vec<IoSlice<'a>> {
+    // SAFETY: the caller's promise.
+    let parts = (0..count).map(|nth| unsafe {
+        let part = (at as *const iovec).add(nth).read();
+        IoSlice::new(bytes(part.iov_base as usize, part.iov_len))
+    });
+    parts.collect()
+}
+
+/// # Safety
+/// `at` must point to `count` valid `iovec`s with writable buffers.
+unsafe fn targets<'a>(at: usize, count: usize) -> Vec<IoSliceMut<'a>> {
+    // SAFETY: the caller's promise.
+    let parts = (0..count).map(|nth| unsafe {
+        let part = (at as *const iovec).add(nth).read();
+        IoSliceMut::new(items(part.iov_base as usize, part.iov_len))
+    });
+    parts.collect()
+}
+
+/// # Safety
+/// `at` must be null, or point to an address of this length.
+unsafe fn destination(at: usize, length: usize) -> Result<Option<Address>> {
+    // SAFETY: the caller's promise.
+    (at != 0 && length as u32 != 0).then(|| unsafe { read_address(at, length) }).transpose()
+}
+
+/// Stores the sender, and returns the result of the call.
+///
+/// # Safety
+/// As for [`write_address`].
+unsafe fn report(received: &Received, flags: c_int, sender: usize, length: usize) -> usize {
+    // SAFETY: the caller's promise.
+    unsafe { write_address(&received.from.map_or(Address::None, Address::Ip), sender, length) };
+    received.count + if flags & libc::MSG_TRUNC == 0 { 0 } else { received.truncated }
+}
+
+/// # Safety
+/// The pointers of the message must be valid.
+unsafe fn send_message(
+    sockets: &dyn Sockets,
+    fd: Fd,
+    message: &msghdr,
+    flags: c_int,
+) -> Result<usize> {
+    if message.msg_controllen != 0 {
+        refuse("`sendmsg` with control messages", "They are not simulated. Send without them");
+        return error(libc::EOPNOTSUPP);
+    }
+    // SAFETY: the caller's promise.
+    unsafe {
+        let to = destination(message.msg_name as usize, message.msg_namelen as usize)?;
+        sockets.send(fd, &mut sources(message.msg_iov as usize, message.msg_iovlen), to, flags)
+    }
+}
+
+/// # Safety
+/// The pointers of the message must be valid.
+unsafe fn receive_message(
+    sockets: &dyn Sockets,
+    fd: Fd,
+    message: &mut msghdr,
+    flags: c_int,
+) -> Result<usize> {
+    // SAFETY: the caller's promise.
+    unsafe {
+        let mut parts = targets(message.msg_iov as usize, message.msg_iovlen);
+        let received = sockets.receive(fd, &mut parts, flags)?;
+        message.msg_flags = if received.truncated > 0 { libc::MSG_TRUNC } else { 0 };
+        message.msg_controllen = 0;
+        let (sender, length) = (message.msg_name as usize, &raw mut message.msg_namelen as usize);
+        Ok(report(&received, flags, sender, length))
+    }
+}
+
+/// Transfers messages until one fails, and returns their number. Only the first reports its error.
+fn each_message(
+    messages: &mut [mmsghdr],
+    mut transfer: impl FnMut(&mut msghdr, usize) -> Result<usize>,
+) -> Result<usize> {
+    for (nth, message) in messages.iter_mut().enumerate() {
+        match transfer(&mut message.msg_hdr, nth) {
+            Ok(count) => message.msg_len = count as u32,
+            Err(error) if nth == 0 => return Err(error),
+            Err(_) => return Ok(nth),
+        }
+    }
+    Ok(messages.len())
+}

@@ -1,0 +1,131 @@
+//! The interface to simulated sockets, pipes, eventfds and epoll instances.
+//!
+//! The system calls on them are decoded into calls of [`Sockets`]. Flags, option names and event
+//! masks keep Linux's numbers. An error is an OS error, or has a kind that stands for one.
+
+use std::io::{IoSlice, IoSliceMut, Result};
+use std::net::{IpAddr, SocketAddr};
+use std::ops::Range;
+use std::sync::OnceLock;
+use std::time::Duration;
+
+/// A file descriptor.
+pub type Fd = i32;
+
+/// The descriptors that [`Sockets`] may return. The kernel knows none this high.
+pub const DESCRIPTORS: Range<Fd> = 1 << 20..1 << 24;
+
+pub(crate) static INSTALLED: OnceLock<&'static dyn Sockets> = OnceLock::new();
+
+/// Sets the implementation for this program. Only the first call has an effect.
+pub fn install(sockets: &'static dyn Sockets) {
+    INSTALLED.get_or_init(|| sockets);
+}
+
+/// The number of an error.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+pub fn errno(error: &std::io::Error) -> i32 {
+    use std::io::ErrorKind;
+    error.raw_os_error().unwrap_or(match error.kind() {
+        ErrorKind::WouldBlock => libc::EAGAIN,
+        ErrorKind::AddrInUse => libc::EADDRINUSE,
+        ErrorKind::AddrNotAvailable => libc::EADDRNOTAVAIL,
+        ErrorKind::BrokenPipe => libc::EPIPE,
+        ErrorKind::ConnectionAborted => libc::ECONNABORTED,
+        ErrorKind::ConnectionRefused => libc::ECONNREFUSED,
+        ErrorKind::ConnectionReset => libc::ECONNRESET,
+        ErrorKind::InvalidInput => libc::EINVAL,
+        ErrorKind::NotConnected => libc::ENOTCONN,
+        ErrorKind::TimedOut => libc::ETIMEDOUT,
+        _ => libc::EIO,
+    })
+}
+
+/// A `sockaddr`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Address {
+    /// `AF_UNSPEC`, or a family that is not simulated.
+    None,
+    /// `AF_INET` or `AF_INET6`.
+    Ip(SocketAddr),
+    /// `AF_UNIX`, with its path; empty for an end of a socket pair.
+    Unix(String),
+}
+
+/// The result of [`Sockets::receive`].
+#[derive(Debug, Default)]
+pub struct Received {
+    /// The bytes that were copied.
+    pub count: usize,
+    /// The bytes of a datagram that did not fit.
+    pub truncated: usize,
+    /// The sender of a datagram.
+    pub from: Option<SocketAddr>,
+}
+
+/// An `epoll_event`.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Event {
+    /// `EPOLLIN` and its relatives.
+    pub mask: u32,
+    /// The caller's token.
+    pub data: u64,
+}
+
+/// The properties of an open descriptor.
+#[derive(Clone, Copy, Debug)]
+pub struct Status {
+    /// The result of `F_GETFL`.
+    pub flags: i32,
+    /// The `st_mode` of `fstat`.
+    pub mode: u32,
+    /// The result of `FIONREAD`.
+    pub unread: usize,
+}
+
+/// The system calls of a simulated host. A method does what the call of the same name does.
+pub trait Sockets: Sync {
+    /// The host whose code this thread runs, if any. Only a host can create descriptors.
+    fn host_name(&self) -> Option<String>;
+    /// The addresses of a host name; none if it is unknown.
+    fn resolve(&self, name: &str) -> Vec<IpAddr>;
+
+    fn socket(&self, domain: i32, kind: i32, protocol: i32) -> Result<Fd>;
+    fn socket_pair(&self, domain: i32, kind: i32) -> Result<[Fd; 2]>;
+    fn pipe(&self, flags: i32) -> Result<[Fd; 2]>;
+    fn event_fd(&self, value: u32, flags: i32) -> Result<Fd>;
+    fn epoll_create(&self) -> Result<Fd>;
+
+    fn duplicate(&self, fd: Fd) -> Result<Fd>;
+    fn close(&self, fd: Fd) -> Result<()>;
+    fn status(&self, fd: Fd) -> Result<Status>;
+    fn set_nonblocking(&self, fd: Fd, on: bool) -> Result<()>;
+
+    fn bind(&self, fd: Fd, address: Address) -> Result<()>;
+    fn listen(&self, fd: Fd, backlog: i32) -> Result<()>;
+    fn accept(&self, fd: Fd, flags: i32) -> Result<(Fd, Address)>;
+    fn connect(&self, fd: Fd, address: Address) -> Result<()>;
+    fn shutdown(&self, fd: Fd, how: i32) -> Result<()>;
+    fn local_address(&self, fd: Fd) -> Result<Address>;
+    fn peer_address(&self, fd: Fd) -> Result<Address>;
+    fn option(&self, fd: Fd, level: i32, name: i32) -> Result<Vec<u8>>;
+    fn set_option(&self, fd: Fd, level: i32, name: i32, value: &[u8]) -> Result<()>;
+
+    /// `write`, `send` and their relatives.
+    fn send(&self, fd: Fd, parts: &mut [IoSlice], to: Option<Address>, flags: i32)
+    -> Result<usize>;
+    /// `read`, `recv` and their relatives.
+    fn receive(&self, fd: Fd, parts: &mut [IoSliceMut], flags: i32) -> Result<Received>;
+
+    fn epoll_control(&self, epoll: Fd, operation: i32, fd: Fd, event: Event) -> Result<()>;
+    /// Reports up to `most` events, and returns their number.
+    fn epoll_wait(
+        &self,
+        epoll: Fd,
+        most: usize,
+        timeout: Option<Duration>,
+        report: &mut dyn FnMut(Event),
+    ) -> Result<usize>;
+    /// Takes descriptors with the events of interest, and returns the events of each.
+    fn poll(&self, fds: &[(Fd, u32)], timeout: Option<Duration>) -> Result<Vec<u32>>;
+}
