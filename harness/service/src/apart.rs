@@ -12,13 +12,16 @@
 //!
 //! [`Service::new`]: crate::Service::new
 
-use aftermath_core::hosts::{HostsPlan, NoRun, Seen};
+use crate::signal::exit_during_shutdown;
+use aftermath_core::hosts::{HostsPlan, NoRun, Seen, Survey};
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::cell::Cell;
 use std::ffi::OsString;
+use std::fs::File;
 use std::io::{Read, Write};
+use std::os::fd::AsFd;
 use std::process::{Command, Output, Stdio};
 use std::thread;
 
@@ -38,23 +41,36 @@ pub(crate) enum Request {
     Inputs(HostsPlan),
     /// Its result is a [`Recorded`].
     Workload(WorkloadPlan),
+    /// Its result is a [`Survey`].
+    SurveyInputs(HostsPlan),
+    /// Its result is a [`Survey`].
+    SurveyWorkload(WorkloadPlan),
 }
 
 /// The result of a run.
 pub(crate) trait RunResult: Serialize + DeserializeOwned + Send + 'static {
     /// The result of a run that the harness could not make.
-    fn impossible(why: String) -> Self;
+    ///
+    /// # Errors
+    /// When this kind of result cannot say so.
+    fn impossible(why: String) -> Result<Self, NoRun>;
 }
 
 impl RunResult for Seen {
-    fn impossible(why: String) -> Seen {
-        Seen::impossible(why)
+    fn impossible(why: String) -> Result<Seen, NoRun> {
+        Ok(Seen::impossible(why))
     }
 }
 
 impl RunResult for Recorded {
-    fn impossible(why: String) -> Recorded {
-        Recorded { impossible: Some(why), ..Recorded::default() }
+    fn impossible(why: String) -> Result<Recorded, NoRun> {
+        Ok(Recorded { impossible: Some(why), ..Recorded::default() })
+    }
+}
+
+impl RunResult for Survey {
+    fn impossible(why: String) -> Result<Survey, NoRun> {
+        Err(why.into())
     }
 }
 
@@ -108,14 +124,16 @@ impl Way {
         let output = match self.start(request) {
             Ok(output) => output,
             Err(error) => {
-                return Ok(T::impossible(format!("cannot start a process for the run: {error}")));
+                return T::impossible(format!("cannot start a process for the run: {error}"));
             }
         };
         let end = output.stdout.windows(ANSWER.len()).position(|bytes| bytes == ANSWER);
         if std::env::var_os(ONE_SEED).is_some() {
             let (seed, faults) = match request {
-                Request::Inputs(plan) => (plan.seed, &plan.faults),
-                Request::Workload(plan) => (plan.seed, &plan.faults),
+                Request::Inputs(plan) | Request::SurveyInputs(plan) => (plan.seed, &plan.faults),
+                Request::Workload(plan) | Request::SurveyWorkload(plan) => {
+                    (plan.seed, &plan.faults)
+                }
             };
             let faults = if faults.is_empty() { "without" } else { "with" };
             println!("--- {}, seed {seed}, {faults} faults:", self.service);
@@ -125,6 +143,12 @@ impl Way {
             );
         }
         let answer = end.map(|end| postcard::from_bytes(&output.stdout[end + ANSWER.len()..]));
+        if answer.is_none()
+            && output.status.code().is_some()
+            && let Some(why) = exit_during_shutdown(&String::from_utf8_lossy(&output.stdout))
+        {
+            return T::impossible(why);
+        }
         match answer {
             Some(Ok(answer)) => answer,
             _ => Err(NoRun::from(format!(
@@ -158,8 +182,9 @@ impl Way {
 /// Tells the process that asked for a run how it went, and ends.
 pub(crate) fn answer<T: RunResult>(seen: &Result<T, NoRun>) -> ! {
     let seen = postcard::to_allocvec(seen).expect("plain values can be written");
-    let mut out = std::io::stdout().lock();
-    let told = out.write_all(ANSWER).and_then(|()| out.write_all(&seen)).and_then(|()| out.flush());
+    // Not through `Stdout`: a suspended thread of a host may hold its lock.
+    let out = std::io::stdout().as_fd().try_clone_to_owned().map(File::from);
+    let told = out.and_then(|mut out| out.write_all(&[ANSWER, &seen].concat()));
     std::process::exit(i32::from(told.is_err()))
 }
 

@@ -39,21 +39,26 @@
 //! });
 //! ```
 
-// The simulated files of `turmoil-fs` need Unix. Elsewhere the crate is empty.
+// The simulated disk uses the paths and error numbers of Unix. Elsewhere the crate is empty.
 #![cfg(unix)]
 #![warn(missing_docs)]
 
 mod apart;
 mod client;
+mod clock;
 mod difference;
 mod disk;
 pub mod fs;
 mod kernel;
+mod linux;
 mod log;
 pub mod net;
 mod panics;
+mod process;
 mod run;
 mod service;
+mod signal;
+mod spans;
 mod system;
 mod task;
 mod watch;

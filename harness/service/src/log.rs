@@ -1,5 +1,6 @@
 //! The log of a run, which client, sink and hosts write while it goes on.
 
+use crate::process::Process;
 use aftermath_core::hosts::{HostMark, HostsPlan, Output, Sent};
 use aftermath_core::seed::Draw;
 use aftermath_systems::protocol::Nanos;
@@ -153,6 +154,9 @@ impl Answers {
     }
 
     fn answer(&self, input: u64, answer: impl FnOnce(Nanos) -> Sent) {
+        if Process::is_dead_here() {
+            return;
+        }
         let mut log = self.0.lock();
         let at = log.now;
         let inputs = log.sent.len();
@@ -183,6 +187,9 @@ impl Sink {
 
     /// Reports one of several outputs for the input with this id; `what` distinguishes them.
     pub fn output_as(&self, input: u64, what: &str, value: impl ToString) {
+        if Process::is_dead_here() {
+            return;
+        }
         let mut log = self.0.lock();
         let at = log.now;
         let (what, value) = (what.to_string(), value.to_string());

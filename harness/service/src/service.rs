@@ -2,9 +2,9 @@
 
 use crate::apart::{self, Request, RunResult, Way};
 use crate::difference::difference;
-use crate::watch::Progress;
+use crate::watch::{self, Progress};
 use crate::{System, panics, run};
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen};
+use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen, Survey};
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -13,6 +13,9 @@ use std::time::Duration;
 
 /// The timeout, in wall-clock seconds, for a host that does not yield.
 const PATIENCE_S: u64 = 10;
+
+/// How often per second the run's thread is checked.
+const CHECKS_PER_S: u64 = 4;
 
 /// Your service, ready to be run in the simulation.
 #[derive(Debug)]
@@ -31,19 +34,30 @@ impl Service {
         match way.asked() {
             None => Service { way },
             Some(Request::Inputs(plan)) => {
-                let (variant, seed) = (plan.variant.clone(), plan.seed);
-                let run =
-                    move |progress: &_| run::run(described(describe, variant), plan, progress);
-                apart::answer(&run_here(seed, PATIENCE_S, run))
+                perform(describe, (plan.variant.clone(), plan.seed), plan, run::run)
             }
             Some(Request::Workload(plan)) => {
-                let (variant, seed) = (plan.variant.clone(), plan.seed);
-                let run =
-                    move |progress: &_| run::record(described(describe, variant), plan, progress);
-                apart::answer(&run_here(seed, PATIENCE_S, run))
+                perform(describe, (plan.variant.clone(), plan.seed), plan, run::record)
+            }
+            Some(Request::SurveyInputs(plan)) => {
+                perform(describe, (plan.variant.clone(), plan.seed), plan, run::survey)
+            }
+            Some(Request::SurveyWorkload(plan)) => {
+                perform(describe, (plan.variant.clone(), plan.seed), plan, run::survey_workload)
             }
         }
     }
+}
+
+/// Performs the run that this subprocess was started for, and exits.
+fn perform<P: Send + 'static, T: RunResult>(
+    describe: impl Fn(&mut System) + Send + 'static,
+    (variant, seed): (String, u64),
+    plan: P,
+    run: fn(System, P, &Progress) -> Result<T, NoRun>,
+) -> ! {
+    let run = move |progress: &_| run(described(describe, variant), plan, progress);
+    apart::answer(&run_here(seed, PATIENCE_S, run))
 }
 
 impl Hosts for Service {
@@ -53,6 +67,14 @@ impl Hosts for Service {
 
     fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
         self.way.run(&Request::Workload(plan.clone()))
+    }
+
+    fn survey(&self, plan: &HostsPlan) -> Result<Survey, NoRun> {
+        self.way.run(&Request::SurveyInputs(plan.clone()))
+    }
+
+    fn survey_workload(&self, plan: &WorkloadPlan) -> Result<Survey, NoRun> {
+        self.way.run(&Request::SurveyWorkload(plan.clone()))
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -67,6 +89,7 @@ impl Hosts for Service {
 fn described(describe: impl Fn(&mut System), variant: String) -> System {
     let mut system = System { variant, ..System::default() };
     describe(&mut system);
+    crate::linux::install();
     system
 }
 
@@ -91,17 +114,23 @@ fn run_here<T: RunResult>(
     let run = match builder.spawn(run) {
         Ok(run) => run,
         Err(error) => {
-            return Ok(T::impossible(format!("cannot spawn the thread of a run: {error}")));
+            return T::impossible(format!("cannot spawn the thread of a run: {error}"));
         }
     };
-    let mut turns = 0;
+    let (mut turns, mut checks) = (0, 0);
     loop {
-        match told.recv_timeout(Duration::from_secs(patience_s)) {
+        match told.recv_timeout(Duration::from_millis(1000 / CHECKS_PER_S)) {
             Ok(seen) => return seen,
-            Err(RecvTimeoutError::Timeout) if progress.turns() == turns => {
-                return Err(progress.stuck(patience_s).into());
+            Err(RecvTimeoutError::Timeout) => {
+                if let Some(error) = watch::aborted() {
+                    return Err(error.into());
+                }
+                checks = if progress.turns() == turns { checks + 1 } else { 0 };
+                turns = progress.turns();
+                if checks >= patience_s * CHECKS_PER_S {
+                    return Err(progress.stuck(patience_s).into());
+                }
             }
-            Err(RecvTimeoutError::Timeout) => turns = progress.turns(),
             Err(RecvTimeoutError::Disconnected) => {
                 let panic = run.join().expect_err("the thread ended without a result");
                 let text = panic.downcast_ref::<String>().map(String::as_str);

@@ -2,12 +2,15 @@
 
 use crate::client::{ClientError, Group};
 use crate::log::{Input, Inputs, Log, Sink};
+use crate::process::{HostState, Point, Process};
+use crate::signal::Sigterm;
 use crate::task::Task;
 use aftermath_core::check::{Call, Value};
 use std::any::{Any, TypeId};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::rc::Rc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -174,21 +177,25 @@ pub(crate) const LEADER: &str = "leader";
 /// The machine on which a process runs.
 #[derive(Clone)]
 pub struct Host {
-    pub(crate) name: Arc<str>,
+    pub(crate) state: Arc<HostState>,
     pub(crate) kept: Kept,
     pub(crate) leads: Leads,
+    pub(crate) sigterm: Sigterm,
     pub(crate) log: Log,
 }
 
 impl Host {
     /// The host's name, as given to [`System::host`].
     pub fn name(&self) -> &str {
-        &self.name
+        &self.state.name
     }
 
     /// A value that survives a crash of the process and is lost with the machine, like a disk: for
     /// a service whose store is a value. A machine keeps one value of each type. Services that
     /// write files use [`fs`](crate::fs).
+    ///
+    /// Keep only data in it, and do not change it in a destructor: it is ordinary memory, so unlike
+    /// a file it is not protected from the destructors of a process that has crashed.
     ///
     /// ```
     /// # use aftermath_service::System;
@@ -199,6 +206,7 @@ impl Host {
     /// # }
     /// ```
     pub fn kept<T: Default + Clone + Send + 'static>(&self) -> T {
+        self.state.uses_kept.store(true, Relaxed);
         let mut kept = self.kept.lock().expect("no panic while it was locked");
         let value = kept.entry(TypeId::of::<T>()).or_insert_with(|| Box::new(T::default()));
         value.downcast_ref::<T>().expect("values are kept by their type").clone()
@@ -207,7 +215,22 @@ impl Host {
     /// Records that the service has reached a named point, such as `"leads"`. A fault can target
     /// the host that set a mark last, or begin when a mark is set.
     pub fn mark(&self, name: &str) {
-        self.log.mark(&self.name, name);
+        if Process::is_dead_here() {
+            return;
+        }
+        self.log.mark(self.name(), name);
+        if let Some(process) = Process::here() {
+            process.point(Point::Mark, || name.to_string());
+        }
+    }
+
+    /// Completes when the fault `process-stop` sends SIGTERM to this process. Unlike `tokio::signal`,
+    /// it works on every platform.
+    ///
+    /// From this call on, the process catches the signal. It then has the grace period to return
+    /// from `main`.
+    pub fn terminated(&self) -> impl Future<Output = ()> + Send + use<> {
+        self.sigterm.wait()
     }
 
     /// Reports whether this process leads. Faults can then target `"leader"` and `"follower"`, and
@@ -216,6 +239,9 @@ impl Host {
     /// Leadership ends with the process, and does not count while the process is paused. Becoming
     /// the leader also sets the [mark](Self::mark) `"leader"`.
     pub fn set_leader(&self, leads: bool) {
+        if Process::is_dead_here() {
+            return;
+        }
         let led = self.leads.lock().expect("no panic while it was locked").replace(leads);
         if leads && led != Some(true) {
             self.mark(LEADER);

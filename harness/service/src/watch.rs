@@ -4,6 +4,21 @@
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed};
 
+static ABORTED: OnceLock<String> = OnceLock::new();
+
+/// Fails the run from a call that cannot return. The watching thread reports the error.
+pub(crate) fn abort(error: String) -> ! {
+    ABORTED.get_or_init(|| error);
+    loop {
+        aftermath_still::unsimulated(std::thread::park);
+    }
+}
+
+/// The error of a run that has called [`abort`].
+pub(crate) fn aborted() -> Option<&'static str> {
+    ABORTED.get().map(String::as_str)
+}
+
 /// How far a run has come, written by its thread and read by another.
 #[derive(Default)]
 pub(crate) struct Progress {

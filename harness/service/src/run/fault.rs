@@ -3,14 +3,19 @@
 use super::machine::Role;
 use super::ms;
 use super::targets::Targets;
+use crate::clock;
 use aftermath_core::faults::{Effect, LinkEffect, Place};
 use aftermath_core::hosts::{
-    Capabilities, Feature, HostAt, HostFault, HostMark, HostPlace, Struck,
+    Capabilities, Feature, HostAt, HostFault, HostMark, HostPlace, PointKind, Struck,
 };
 use aftermath_systems::protocol::MILLISECOND;
 
 pub(crate) struct Fault {
     pub effect: Effect,
+    /// The host that has been told of this crash in the current ms.
+    pub announced: Option<usize>,
+    /// The ms of SIGKILL, while the process that it has sent SIGTERM still runs.
+    pub kill_at: Option<u64>,
     written: HostFault,
     place: Option<Hit>,
     state: State,
@@ -45,6 +50,23 @@ impl Fault {
             let place = if is_link { "a host" } else { "the link between hosts" };
             return Err(format!("`{name}` applies to {place}: change its target"));
         }
+        if let HostAt::Point { kind, .. } = fault.at
+            && !matches!(fault.place, HostPlace::Host(_))
+        {
+            return Err(format!(
+                "`{name}` starts after a {}, which is counted per host: target one host by its name",
+                kind.noun()
+            ));
+        }
+        if let Effect::Clock(effect) = effect {
+            clock::check(name, effect)?;
+        }
+        if let (true, HostPlace::Marked(role)) = (effect.starts_with_run(), &fault.place) {
+            return Err(format!(
+                "`{name}` starts with the run, when `{role}` is no host; target a host by its name, \
+                 or use `clock-jump`"
+            ));
+        }
         let unknown = |host: &str| {
             let hosts: Vec<&str> = targets.machines.iter().map(|machine| &*machine.name).collect();
             format!("`{name}` targets `{host}`, but the hosts are {}", hosts.join(", "))
@@ -65,7 +87,9 @@ impl Fault {
                 resolve(&fault.place, targets)
             }
         };
-        if let (Some(Hit::Host(host)), Effect::Crash { .. }) = (&place, effect) {
+        if let (Some(Hit::Host(host)), Effect::Crash { .. } | Effect::Terminate { .. }) =
+            (&place, effect)
+        {
             let machine = &targets.machines[*host];
             let job = match machine.role {
                 Role::Node => None,
@@ -81,7 +105,7 @@ impl Fault {
             }
         }
         let (written, state, effects) = (fault.clone(), State::Waiting, Vec::new());
-        Ok(Fault { effect, written, place, state, effects })
+        Ok(Fault { effect, announced: None, kill_at: None, written, place, state, effects })
     }
 
     /// Whether it begins at this ms. `before` is the start of the fault before it.
@@ -92,6 +116,9 @@ impl Fault {
         let due = match &self.written.at {
             HostAt::Instant(at) => ms(*at) <= now,
             HostAt::After(wait) => before.is_some_and(|before| before + ms(*wait) <= now),
+            HostAt::Point { kind, nth } => {
+                self.host().is_some_and(|host| targets.machines[host].state.points(*kind) >= *nth)
+            }
             HostAt::Mark { name, host, nth } => {
                 let counts = |mark: &&HostMark| {
                     mark.name == *name && host.as_ref().is_none_or(|host| *host == mark.host)
@@ -112,11 +139,42 @@ impl Fault {
     /// Whether it ends at this ms. One without a length ends when everything else is over.
     pub fn ends(&mut self, now: u64, rest_is_over: bool) -> bool {
         let State::On(from, until) = self.state else { return false };
-        let ends = until.map_or(rest_is_over, |until| until <= now);
+        let ends = self.kill_at.is_none() && until.map_or(rest_is_over, |until| until <= now);
         if ends {
             self.state = State::Over(from, now);
         }
         ends
+    }
+
+    /// Whether it is a crash that has not begun.
+    pub fn is_waiting_crash(&self) -> bool {
+        self.state == State::Waiting && matches!(self.effect, Effect::Crash { .. })
+    }
+
+    /// The point of its host after which it begins.
+    pub fn point(&self) -> Option<(PointKind, u64)> {
+        match self.written.at {
+            HostAt::Point { kind, nth } => Some((kind, nth)),
+            _ => None,
+        }
+    }
+
+    /// Whether the hosts that it hits are known.
+    pub fn has_target(&self) -> bool {
+        self.place.is_some()
+    }
+
+    /// The host that it would hit if it began now.
+    pub(super) fn aim(&self, targets: &Targets) -> Option<usize> {
+        match resolve(&self.written.place, targets)? {
+            Hit::Host(host) => Some(host),
+            Hit::Link { .. } => None,
+        }
+    }
+
+    /// It will hit this host, whatever role that has by then.
+    pub fn commit(&mut self, host: usize) {
+        self.place = Some(Hit::Host(host));
     }
 
     pub fn is_on(&self) -> bool {
@@ -136,7 +194,7 @@ impl Fault {
         let due = match self.written.at {
             HostAt::Instant(_) => true,
             HostAt::After(_) => before,
-            HostAt::Mark { .. } => false,
+            HostAt::Mark { .. } | HostAt::Point { .. } => false,
         };
         self.state != State::Waiting || due && self.place.is_some()
     }
@@ -146,7 +204,7 @@ impl Fault {
         self.started().or(match self.written.at {
             HostAt::Instant(at) => Some(ms(at)),
             HostAt::After(wait) => before.map(|before| before + ms(wait)),
-            HostAt::Mark { .. } => None,
+            HostAt::Mark { .. } | HostAt::Point { .. } => None,
         })
     }
 
@@ -154,7 +212,7 @@ impl Fault {
     pub fn known_end(&self) -> Option<u64> {
         match self.state {
             State::Waiting => None,
-            State::On(_, until) => until,
+            State::On(_, until) => until.max(self.kill_at),
             State::Over(_, until) => Some(until),
         }
     }
@@ -166,7 +224,13 @@ impl Fault {
 
     /// Whether it is on and has an end of its own.
     pub fn will_end(&self) -> bool {
-        matches!(self.state, State::On(_, Some(_)))
+        matches!(self.state, State::On(_, Some(_))) || self.kill_at.is_some()
+    }
+
+    /// Whether it keeps this host from restarting.
+    pub fn keeps_down(&self, host: usize) -> bool {
+        let kills = matches!(self.effect, Effect::Crash { .. } | Effect::Terminate { .. });
+        kills && self.is_on() && self.host() == Some(host)
     }
 
     /// Whether it keeps the process of this host from running in this ms.

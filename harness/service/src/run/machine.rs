@@ -1,21 +1,17 @@
 //! A simulated machine, and the process that it runs.
 
+use super::executor::{End, Executor};
+use crate::clock::Clock;
 use crate::disk::Disk;
 use crate::kernel::Kernel;
 use crate::log::Log;
 use crate::panics;
+use crate::process::{HostState, PointLog, Process};
+use crate::signal::Sigterm;
 use crate::system::{Host, Kept, Leads, Main};
-use crate::task::Task;
+use aftermath_still::signals::Disposition;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::runtime::{Builder, Runtime};
-use tokio::task::{JoinError, JoinHandle, LocalSet};
-use tokio::time::{advance, sleep};
-
-const MILLISECOND: Duration = Duration::from_millis(1);
-
-/// The result of `main`, or its panic.
-pub(crate) type End = Result<Result<(), String>, JoinError>;
 
 /// What a host is for.
 #[derive(PartialEq, Eq)]
@@ -33,10 +29,13 @@ pub(crate) struct Machine {
     pub role: Role,
     pub kernel: Kernel,
     pub disk: Disk,
+    /// Its clock, its points and the packets that its process has sent ahead of time.
+    pub state: Arc<HostState>,
     main: Main,
-    process: Option<Process>,
+    executor: Option<Executor>,
     kept: Kept,
     leads: Leads,
+    sigterm: Sigterm,
     /// Milliseconds that its process has missed.
     pub missed: u64,
     /// Whether a packet has arrived since the last turn of its process.
@@ -52,16 +51,25 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    pub fn new(name: &str, role: Role, kernel: Kernel, main: Main, seed: u64) -> Machine {
+    pub fn new(
+        name: &str,
+        role: Role,
+        kernel: Kernel,
+        main: Main,
+        seed: u64,
+        points: Option<PointLog>,
+    ) -> Machine {
         Machine {
             name: name.into(),
+            state: Arc::new(HostState::new(name, role == Role::Node, points)),
             role,
             kernel,
             disk: Disk::new(seed, name),
             main,
-            process: None,
+            executor: None,
             kept: Kept::default(),
             leads: Leads::default(),
+            sigterm: Sigterm::default(),
             missed: 0,
             has_packets: false,
             silent: false,
@@ -72,7 +80,16 @@ impl Machine {
     }
 
     pub fn runs(&self) -> bool {
-        self.process.is_some()
+        self.executor.is_some()
+    }
+
+    pub fn process(&self) -> Option<&Process> {
+        self.executor.as_ref().map(|executor| &executor.process)
+    }
+
+    /// Whether its process is in a blocking call that lasts beyond this ms, or has died in one.
+    pub fn is_blocked(&self, now: u64) -> bool {
+        self.process().is_some_and(|process| process.is_dead() || process.is_ahead_of(now))
     }
 
     /// Whether its process leads; `None` if it has not said so.
@@ -82,27 +99,50 @@ impl Machine {
 
     /// Starts its process.
     pub fn start(&mut self, log: &Log, now: Duration) {
-        let _here = (self.kernel.enter(), self.disk.enter(now));
-        let (name, kept) = (Arc::clone(&self.name), Arc::clone(&self.kept));
-        self.leads = Leads::default();
-        let host = Host { name, kept, leads: Arc::clone(&self.leads), log: log.clone() };
+        let process = Process::new(Arc::clone(&self.state), self.kernel.clone(), self.disk.clone());
+        let _here = process.enter(now);
+        let (state, kept) = (Arc::clone(&self.state), Arc::clone(&self.kept));
+        (self.leads, self.sigterm) = Default::default();
+        let (leads, sigterm) = (Arc::clone(&self.leads), self.sigterm.clone());
+        let host = Host { state, kept, leads, sigterm, log: log.clone() };
         (self.missed, self.silent) = (0, false);
-        self.process = Some(Process::start(|| (self.main)(host)));
+        self.executor = Some(Executor::start(process, || (self.main)(host)));
     }
 
-    /// Ends its process. The operating system closes the connections.
+    /// Ends its process. If that is alive, it exits: its destructors have an effect. The operating
+    /// system closes the connections.
     pub fn stop(&mut self, now: Duration) {
-        let _here = (self.kernel.enter(), self.disk.enter(now));
-        self.process = None;
+        if let Some(executor) = self.executor.take() {
+            let process = executor.process.clone();
+            let _here = process.enter(now);
+            executor.stop();
+            process.kill();
+            process.release_global_locks();
+        }
         self.kernel.end_process();
+        self.disk.close_all();
         // A panic of a destructor would count against the host that runs next.
         panics::take();
     }
 
-    /// Kills its process. Its destructors find the sockets closed, since real ones would not run.
+    /// Sends SIGTERM to its process, if it has one.
+    pub fn terminate(&mut self, now: Duration) -> Option<Disposition> {
+        let _here = self.process()?.enter(now);
+        Some(self.sigterm.send())
+    }
+
+    /// Starts or heals a fault of its clock. `change` gets the time at which it applies.
+    pub fn change_clock(&self, now: Duration, change: impl FnOnce(&Clock, Duration)) {
+        match self.process() {
+            Some(process) => process.change_clock(now, change),
+            None => change(&self.state.clock, now),
+        }
+    }
+
+    /// Kills its process, as `kill -9` does.
     pub fn kill(&mut self, now: Duration) {
         self.restart_at = None;
-        self.kernel.end_process();
+        self.process().into_iter().for_each(Process::kill);
         self.stop(now);
     }
 
@@ -119,56 +159,15 @@ impl Machine {
 
     /// Its process runs for a millisecond. Returns the result of its `main` if that has ended.
     pub fn turn(&mut self, now: Duration) -> Option<End> {
-        let process = self.process.as_mut()?;
-        let _here = (self.kernel.enter(), self.disk.enter(now));
-        self.has_packets = false;
-        process.turn(std::mem::take(&mut self.missed))
-    }
-}
-
-/// A tokio runtime whose clock stands still unless it is the turn of its machine.
-struct Process {
-    runtime: Option<Runtime>,
-    local: Option<LocalSet>,
-    main: Option<JoinHandle<Result<(), String>>>,
-}
-
-impl Process {
-    fn start(main: impl FnOnce() -> Task) -> Process {
-        let runtime = Builder::new_current_thread().enable_time().start_paused(true).build();
-        let runtime = runtime.expect("the system has room for one more thread");
-        // Timers count whole milliseconds from here.
-        runtime.block_on(async { sleep(MILLISECOND).await });
-        let local = LocalSet::new();
-        let main = {
-            let _within = runtime.enter();
-            local.spawn_local(main())
-        };
-        Process { runtime: Some(runtime), local: Some(local), main: Some(main) }
-    }
-
-    fn turn(&mut self, missed: u64) -> Option<End> {
-        let runtime = self.runtime.as_ref()?;
-        runtime.block_on(self.local.as_ref()?.run_until(async {
-            if missed > 0 {
-                advance(Duration::from_millis(missed)).await;
-            }
-            sleep(MILLISECOND).await;
-        }));
-        let main = self.main.take_if(|main| main.is_finished())?;
-        Some(runtime.block_on(main))
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        let Some(runtime) = self.runtime.take() else { return };
-        {
-            // Destructors of the service may use tokio.
-            let _within = runtime.enter();
-            self.local = None;
+        let executor = self.executor.as_mut()?;
+        let _here = executor.process.enter(now);
+        (self.has_packets, self.missed) = (false, 0);
+        self.state.clock.note_turn(now);
+        let ms = now.as_millis() as u64;
+        let end = executor.turn(ms);
+        if executor.process.is_ahead_of(ms) && !executor.process.is_dead() {
+            executor.process.flush_packets();
         }
-        // A blocking task may never end.
-        runtime.shutdown_background();
+        end
     }
 }

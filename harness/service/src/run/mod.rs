@@ -6,25 +6,29 @@
 //! packet can be late, while the sockets behave as those of any TCP.
 
 mod clients;
+mod crash;
 mod drain;
+mod executor;
 mod fault;
 mod leaders;
 mod machine;
 mod order;
+mod stop;
 mod strike;
 mod supervisor;
 mod targets;
 mod wire;
 mod workload;
 
-pub(crate) use workload::record;
+pub(crate) use workload::{record, survey_workload};
 
-use crate::kernel::{Kernel, Names};
+use crate::kernel::{self, Kernel, Names};
 use crate::log::{Inputs, Log};
+use crate::process::{self, PointLog};
 use crate::system::{Client, Main, Watch};
 use crate::watch::Progress;
 use crate::{Sink, System, panics};
-use aftermath_core::hosts::{HostEnd, HostsPlan, NoRun, Packet, Seen, Sent};
+use aftermath_core::hosts::{HostEnd, HostsPlan, NoRun, Packet, Seen, Sent, Survey};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::Event;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
@@ -50,6 +54,30 @@ fn ms(time: Nanos) -> u64 {
 /// When the system or the plan cannot be run, or the run tells nothing of the service: what is
 /// wrong, and the hint.
 pub(crate) fn run(system: System, plan: HostsPlan, progress: &Progress) -> Result<Seen, NoRun> {
+    Ok(simulate(system, plan, progress, None)?.finish())
+}
+
+/// As [`run`], but returns what the hosts did.
+pub(crate) fn survey(
+    system: System,
+    plan: HostsPlan,
+    progress: &Progress,
+) -> Result<Survey, NoRun> {
+    let points = PointLog::default();
+    let mut world = simulate(system, plan, progress, Some(&points))?;
+    let mut survey = world.survey(&points);
+    let end = world.finish().length_ns;
+    survey.points.retain(|point| point.at < end);
+    survey.packets.retain(|packet| packet.at < end);
+    Ok(survey)
+}
+
+fn simulate<'p>(
+    system: System,
+    plan: HostsPlan,
+    progress: &'p Progress,
+    points: Option<&PointLog>,
+) -> Result<ManuallyDrop<World<'p>>, NoRun> {
     if !system.clients.is_empty() {
         return Err("the system has clients, but the scenario has no workload for them: call \
                     `.workload(Model::Set)`, or add `[workload]` to the file"
@@ -62,12 +90,12 @@ pub(crate) fn run(system: System, plan: HostsPlan, progress: &Progress) -> Resul
     hosts.push((source, Role::Source, once(|log| client(Inputs::new(log.clone())))));
     hosts.push((sink, Role::Sink, once(|log| watch(Sink(log.clone())))));
     // The process ends with the run, so nothing has to be taken down.
-    let mut world = ManuallyDrop::new(World::new(hosts, plan, progress)?);
+    let mut world = ManuallyDrop::new(World::new(hosts, plan, progress, points)?);
     while !world.is_over() {
         world.skip_idle_time();
         world.step()?;
     }
-    Ok(world.finish())
+    Ok(world)
 }
 
 struct World<'p> {
@@ -81,6 +109,8 @@ struct World<'p> {
     wire: Wire,
     faults: Vec<Fault>,
     packets: Vec<Packet>,
+    /// Empty; kept for its memory.
+    leaving: Vec<kernel::Packet>,
     /// Faults without a duration last at least until this ms.
     load_until: u64,
     /// Whether faults may still begin.
@@ -95,6 +125,8 @@ struct World<'p> {
     repaired_at: u64,
     /// When and how the sink returned, if it did after a fault.
     sink_exit: Option<(Nanos, String)>,
+    /// Why the run cannot be judged, if a fault could not be injected as planned.
+    undecided: Option<String>,
 }
 
 type HostSpec = (String, Role, Main);
@@ -114,12 +146,15 @@ impl<'p> World<'p> {
         hosts: Vec<HostSpec>,
         plan: HostsPlan,
         progress: &'p Progress,
+        points: Option<&PointLog>,
     ) -> Result<World<'p>, String> {
+        process::install(plan.seed);
         let names: Vec<String> = hosts.iter().map(|(name, ..)| name.clone()).collect();
         let addresses = Arc::new(Names::new(&names)?);
         progress.begin(names.clone());
         let machines = hosts.into_iter().enumerate().map(|(host, (name, role, main))| {
-            Machine::new(&name, role, Kernel::new(host, Arc::clone(&addresses)), main, plan.seed)
+            let kernel = Kernel::new(host, Arc::clone(&addresses));
+            Machine::new(&name, role, kernel, main, plan.seed, points.cloned())
         });
         let (machines, leaders): (Vec<_>, _) = (machines.collect(), Leaders::default());
         let targets = Targets { machines: &machines, marks: &[], leaders: &leaders };
@@ -137,6 +172,7 @@ impl<'p> World<'p> {
             faults,
             // About as many as a connection for each input makes.
             packets: Vec::with_capacity(10 * inputs),
+            leaving: Vec::new(),
             load_until: plan.inputs.last().map_or(0, |input| ms(input.due)),
             starts_faults: true,
             ended: Vec::new(),
@@ -146,8 +182,13 @@ impl<'p> World<'p> {
             drain: Drain::new(inputs),
             repaired_at: 0,
             sink_exit: None,
+            undecided: None,
             plan,
         };
+        stop::prepare(&world.faults);
+        crate::spans::begin_run();
+        world.begin_initial_faults();
+        world.announce_crashes();
         (0..world.machines.len()).for_each(|host| world.start(host));
         Ok(world)
     }
@@ -167,6 +208,7 @@ impl<'p> World<'p> {
         if !self.looks_ahead() {
             self.begin_and_end_faults();
         }
+        self.announce_crashes();
         self.restart_hosts();
         self.wire.repeat(self.now, &mut self.faults, |host, end| {
             self.machines[host].kernel.stack().tcp.is_open(end)
@@ -182,13 +224,14 @@ impl<'p> World<'p> {
             self.turn(host)?;
         }
         self.send();
+        self.crash_dead_processes();
         self.now += 1;
-        Ok(())
+        process::refusal().map_or(Ok(()), |error| Err(error.to_string()))
     }
 
     fn turn(&mut self, host: usize) -> Result<(), String> {
         let (now, machine) = (self.time(), &mut self.machines[host]);
-        if !machine.runs() {
+        if !machine.runs() || machine.is_blocked(self.now) {
             return Ok(());
         }
         if self.drain.may_skip(host, machine) > 0 {
@@ -223,35 +266,58 @@ impl<'p> World<'p> {
     /// # Errors
     /// When the process has made a call that does not work in a simulated run.
     fn check_calls(&self, host: usize, panics: &[String]) -> Result<(), String> {
-        // Tokio panics this way when it is asked for a socket.
-        let tokio_socket = panics.iter().any(|panic| panic.contains("IO is disabled"));
-        let call = aftermath_still::refused().or(tokio_socket.then_some("a socket of tokio"));
-        let Some(call) = call else { return Ok(()) };
-        let hint = if call.ends_with("sleep") {
-            "It would block the whole simulation. Await `tokio::time::sleep`"
-        } else {
-            "Simulated hosts reach each other only through `aftermath_net::net`. Use it instead \
-             of `tokio::net`; a library that opens sockets itself cannot run here"
-        };
+        if let Some(error) = process::refusal() {
+            return Err(error.to_string());
+        }
+        if !aftermath_still::REPLACES && panics.iter().any(|panic| panic.contains("signal driver")) {
+            let host = &self.names[host];
+            return Err(format!(
+                "host `{host}` used `tokio::signal`, which needs Linux with glibc. In this build, \
+                 await `Host::terminated` instead"
+            ));
+        }
+        // Without interposition the runtime has no I/O driver, and tokio panics this way.
+        if aftermath_still::REPLACES || !panics.iter().any(|panic| panic.contains("IO is disabled"))
+        {
+            return Ok(());
+        }
         let (host, now) = (&self.names[host], self.now);
-        Err(format!("host `{host}` used {call} at {now} ms of virtual time. {hint}"))
+        Err(format!(
+            "host `{host}` used a socket of tokio at {now} ms of virtual time. In this build, hosts \
+             reach each other only through `aftermath::net`. Use it instead of `tokio::net`; a \
+             library that opens sockets itself needs Linux with glibc"
+        ))
     }
 
     /// Packets that have left a host go on their way.
     fn send(&mut self) {
-        for (from, machine) in self.machines.iter().enumerate() {
-            machine.kernel.stack().send(self.now, |packet| {
-                let Some(to) = self.addresses.host(*packet.to.ip()) else { return };
-                self.packets.push(Packet {
-                    at: self.now * MILLISECOND,
-                    from: (from as u16, packet.from.port()),
-                    to: (to as u16, packet.to.port()),
-                    kind: packet.kind(),
-                    bytes: packet.size(),
-                    hash: packet.hash(),
-                });
-                self.wire.send(self.now, (from, to), packet, &mut self.faults);
-            });
+        let mut leaving = std::mem::take(&mut self.leaving);
+        for from in 0..self.machines.len() {
+            let machine = &self.machines[from];
+            machine.state.send(&machine.kernel, self.now, |packet| leaving.push(packet));
+            leaving.drain(..).for_each(|packet| self.transmit(from, packet));
+        }
+        self.leaving = leaving;
+    }
+
+    fn transmit(&mut self, from: usize, packet: kernel::Packet) {
+        let Some(to) = self.addresses.host(*packet.to.ip()) else { return };
+        self.packets.push(Packet {
+            at: self.now * MILLISECOND,
+            from: (from as u16, packet.from.port()),
+            to: (to as u16, packet.to.port()),
+            kind: packet.kind(),
+            bytes: packet.size(),
+            hash: packet.hash(),
+        });
+        self.wire.send(self.now, (from, to), packet, &mut self.faults);
+    }
+
+    fn survey(&self, points: &PointLog) -> Survey {
+        Survey {
+            hosts: self.names.clone(),
+            points: std::mem::take(&mut points.lock().expect("no panic while it was locked")),
+            packets: self.packets.clone(),
         }
     }
 
@@ -276,7 +342,7 @@ impl<'p> World<'p> {
             hosts: std::mem::take(&mut self.names),
         };
         self.drain.cut(&mut seen);
-        seen.impossible = self.unobserved(&seen);
+        seen.impossible = self.undecided.take().or_else(|| self.unobserved(&seen));
         seen
     }
 }

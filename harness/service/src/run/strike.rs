@@ -6,7 +6,7 @@ use super::machine::Role;
 use super::targets::Targets;
 use crate::kernel::{PROBE_AFTER, Packet};
 use crate::log::Again;
-use aftermath_core::faults::{Effect, Left, LinkEffect};
+use aftermath_core::faults::{Effect, LinkEffect};
 use aftermath_core::hosts::Struck;
 use std::collections::BTreeSet;
 
@@ -22,20 +22,33 @@ pub(super) fn awaited(faults: &[Fault]) -> bool {
 impl World<'_> {
     pub(super) fn begin_and_end_faults(&mut self) {
         for number in 0..self.faults.len() {
+            self.enforce_grace_period(number);
             let rest_is_over = self.load_until <= self.now && !awaited(&self.faults);
             if self.faults[number].ends(self.now, rest_is_over) {
                 self.end(number);
             }
-            let before = number.checked_sub(1).and_then(|before| self.faults[before].started());
-            let log = self.log.lock();
-            let targets =
-                Targets { machines: &self.machines, marks: &log.marks, leaders: &self.leaders };
-            let begins =
-                self.starts_faults && self.faults[number].begins(self.now, before, &targets);
-            drop(log);
-            if begins {
-                self.begin(number);
+            self.begin_if_due(number);
+        }
+    }
+
+    /// Begins the faults that are on before the first process starts.
+    pub(super) fn begin_initial_faults(&mut self) {
+        for number in 0..self.faults.len() {
+            if self.faults[number].effect.starts_with_run() {
+                self.begin_if_due(number);
             }
+        }
+    }
+
+    pub(super) fn begin_if_due(&mut self, number: usize) {
+        let before = number.checked_sub(1).and_then(|before| self.faults[before].started());
+        let log = self.log.lock();
+        let targets =
+            Targets { machines: &self.machines, marks: &log.marks, leaders: &self.leaders };
+        let begins = self.starts_faults && self.faults[number].begins(self.now, before, &targets);
+        drop(log);
+        if begins {
+            self.begin(number);
         }
     }
 
@@ -61,34 +74,17 @@ impl World<'_> {
     }
 
     fn begin(&mut self, number: usize) {
-        let now = self.time();
-        let fault = &mut self.faults[number];
+        let (now, fault) = (self.time(), &mut self.faults[number]);
         for host in fault.hosts() {
             self.machines[host].hit_by = Some(number);
         }
         match (fault.effect, fault.host()) {
-            (Effect::Crash { closes_connections, leaves, wire_dies }, Some(host)) => {
-                let machine = &mut self.machines[host];
-                if machine.runs() {
-                    fault.did("stopped a running process");
-                }
-                machine.kill(now);
-                self.leaders.end(host);
-                if !closes_connections {
-                    machine.silent = true;
-                    machine.kernel.lose_power();
-                }
-                if wire_dies {
-                    self.wire.lose_from(host);
-                }
-                match leaves {
-                    Left::Written => machine.disk.kill(),
-                    Left::Synced => {
-                        let lost = machine.disk.lose_power();
-                        fault.had("files and folders with writes that were not fsynced", lost);
-                    }
-                    Left::Nothing => machine.lose(),
-                }
+            (Effect::Crash { .. }, Some(host)) => self.crash(number, host),
+            (Effect::Terminate { grace_ns }, Some(host)) => {
+                self.send_sigterm(number, host, grace_ns);
+            }
+            (Effect::Clock(effect), Some(host)) => {
+                self.machines[host].change_clock(now, |clock, at| clock.begin(number, effect, at));
             }
             (Effect::Pause { .. }, Some(host)) => self.leaders.end(host),
             (Effect::Storage(effect), Some(host)) => self.machines[host].disk.begin(number, effect),
@@ -117,14 +113,13 @@ impl World<'_> {
             self.repaired_at = self.now + PROBE_AFTER;
         }
         match (self.faults[number].effect, self.faults[number].host()) {
-            (Effect::Crash { .. }, Some(host)) => {
-                let down = |fault: &Fault| {
-                    let crash = matches!(fault.effect, Effect::Crash { .. });
-                    crash && fault.is_on() && fault.host() == Some(host)
-                };
-                if !self.faults.iter().any(down) {
-                    self.machines[host].restart_at = Some(self.now);
-                }
+            (Effect::Crash { .. } | Effect::Terminate { .. }, Some(host))
+                if !self.faults.iter().any(|fault| fault.keeps_down(host)) =>
+            {
+                self.machines[host].restart_at = Some(self.now);
+            }
+            (Effect::Clock(_), Some(host)) => {
+                self.machines[host].change_clock(self.time(), |clock, at| clock.end(number, at));
             }
             (Effect::Storage(_), Some(host)) => self.machines[host].disk.end(number),
             (Effect::Link(LinkEffect::Again { .. }), _) => self.log.lock().again = None,
@@ -150,13 +145,18 @@ impl World<'_> {
         self.wire.break_ends(self.now, ends, resets);
     }
 
-    /// Asks disk and client how often a fault has had an effect there.
+    /// Asks disk, clock and client how often a fault has had an effect there.
     fn collect_effects(&mut self, number: usize) {
         let fault = &mut self.faults[number];
         match (fault.effect, fault.host()) {
             (Effect::Storage(_), Some(host)) => {
                 for (effect, times) in self.machines[host].disk.take_effects(number) {
                     fault.had(effect, times);
+                }
+            }
+            (Effect::Clock(_), Some(host)) => {
+                if let Some(effect) = self.machines[host].state.clock.effect(number) {
+                    fault.did(effect);
                 }
             }
             (Effect::Link(LinkEffect::Again { .. }), _) => {

@@ -12,7 +12,7 @@ use aftermath_core::workload::Event;
 use aftermath_systems::protocol::MILLISECOND;
 
 const RESTART_DELAY_MS: u64 = 100;
-/// Restarts of a host that no fault hit. The delay doubles each time, so they span 51 s.
+/// Restarts of a host after a fault elsewhere. The delay doubles each time, so they span 51 s.
 const DEPENDENT_RESTARTS: u32 = 9;
 
 impl World<'_> {
@@ -21,9 +21,13 @@ impl World<'_> {
         let (now, role) = (self.time(), &self.machines[host].role);
         let last_fault = self.faults.iter().rposition(|fault| fault.started().is_some());
         let after_fault = last_fault.is_some();
-        if *role == Role::Node {
-            let was_hit = self.faults.iter().any(|fault| fault.has_hit(host));
-            let is_dependent = after_fault && !was_hit && !self.drain.is_late();
+        if self.faults.iter().any(|fault| fault.keeps_down(host)) {
+            // It has shut down after SIGTERM, and restarts when that fault heals.
+            self.record_end(host, why);
+        } else if *role == Role::Node {
+            // An earlier fault on this host does not make it responsible for one elsewhere.
+            let elsewhere = |fault: &Fault| fault.started().is_some() && !fault.has_hit(host);
+            let is_dependent = self.faults.iter().any(elsewhere) && !self.drain.is_late();
             let machine = &mut self.machines[host];
             if machine.hit_by.is_some() {
                 machine.restart_at = Some(self.now + RESTART_DELAY_MS);
@@ -49,6 +53,7 @@ impl World<'_> {
             self.record_end(host, why);
         }
         self.machines[host].stop(now);
+        self.end_grace_periods(host);
         self.leaders.end(host);
     }
 

@@ -5,10 +5,11 @@ use super::machine::Role;
 use super::targets::Targets;
 use super::{HostSpec, World, ms, nodes};
 use crate::System;
+use crate::process::PointLog;
 use crate::watch::Progress;
 use aftermath_core::check::Generator;
 use aftermath_core::final_phase::{FinalPhase, Step};
-use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, NoRun};
+use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, NoRun, Survey};
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_core::workload::{Client, Recorded, WorkloadPlan};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
@@ -27,13 +28,30 @@ pub(crate) fn record(
     progress: &Progress,
 ) -> Result<Recorded, NoRun> {
     // The process ends with the run, so nothing has to be taken down.
-    let mut run = ManuallyDrop::new(Run::new(system, plan, progress)?);
+    let mut run = ManuallyDrop::new(Run::new(system, plan, progress, None)?);
     let impossible = match run.load().and_then(|()| run.final_phase()) {
         Ok(()) => run.missing_leaders().or_else(|| run.unknown_target()),
         Err(Stop::Impossible(why)) => Some(why),
         Err(Stop::Error(why)) => return Err(why.into()),
     };
     Ok(run.finish(impossible))
+}
+
+/// As [`record`], but returns what the hosts did during the load.
+pub(crate) fn survey_workload(
+    system: System,
+    plan: WorkloadPlan,
+    progress: &Progress,
+) -> Result<Survey, NoRun> {
+    let points = PointLog::default();
+    let mut run = ManuallyDrop::new(Run::new(system, plan, progress, Some(&points))?);
+    if let Err(Stop::Error(why) | Stop::Impossible(why)) = run.load() {
+        return Err(why.into());
+    }
+    let mut survey = run.world.survey(&points);
+    // No fault starts after the load.
+    survey.points.retain(|point| point.at < run.load_end_ns);
+    Ok(survey)
 }
 
 /// Why a run ends early.
@@ -56,7 +74,12 @@ struct Run<'p> {
 }
 
 impl<'p> Run<'p> {
-    fn new(system: System, plan: WorkloadPlan, progress: &'p Progress) -> Result<Run<'p>, String> {
+    fn new(
+        system: System,
+        plan: WorkloadPlan,
+        progress: &'p Progress,
+        points: Option<&PointLog>,
+    ) -> Result<Run<'p>, String> {
         check_shape(&system)?;
         let mut hosts = nodes(system.hosts);
         let (nodes, mut clients) = (hosts.len(), Clients::default());
@@ -74,7 +97,7 @@ impl<'p> Run<'p> {
             default_drain: true,
             longest_ns: Nanos::MAX,
         };
-        let mut world = World::new(hosts, without_inputs, progress)?;
+        let mut world = World::new(hosts, without_inputs, progress, points)?;
         world.load_until = u64::MAX;
         let workload = &plan.workload;
         let generator = Generator::new(workload.model, plan.seed, workload.reads, workload.keys);
@@ -225,7 +248,7 @@ impl<'p> Run<'p> {
             is_affected: world.faults.iter().any(|fault| fault.has_hit(host)),
         });
         Recorded {
-            impossible,
+            impossible: world.undecided.take().or(impossible),
             nodes: world.names[..self.nodes].to_vec(),
             clients: clients.collect(),
             history: take(&mut self.clients.history),

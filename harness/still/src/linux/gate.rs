@@ -38,6 +38,11 @@ pub(super) fn join_run() {
     IN_RUN.set(true);
 }
 
+/// Makes this thread an ordinary one again.
+pub(super) fn leave_run() {
+    IN_RUN.set(false);
+}
+
 /// Whether this thread is part of a simulated run, even if its simulation is suspended.
 pub(super) fn is_in_run() -> bool {
     IN_RUN.get()

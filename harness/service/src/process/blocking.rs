@@ -1,0 +1,198 @@
+//! Blocking calls. A helper is suspended; the run's thread runs helpers and lets local time pass.
+
+use super::threads::{self, Blocked, Helper, Reason, choose, resume, table};
+use super::{HERE, Process};
+use crate::watch;
+use aftermath_still::threads::{Condition, Waited, is_helper};
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+/// How long the runtime's thread may wait for another thread without a timeout, in virtual time.
+const LONGEST_WAIT: Duration = Duration::from_secs(600);
+
+/// How long a process that exits waits for its blocking tasks, in virtual time.
+const EXIT_WAIT: Duration = Duration::from_secs(10);
+
+/// A dead process gets this many blocking calls to reach a place where it holds no lock.
+const CALLS_WHEN_DEAD: u64 = 1000;
+
+/// How far another process is run ahead to make it release a lock, in virtual time.
+const LOCK_LEAD: Duration = Duration::from_secs(1);
+
+/// How far it is run ahead if one of its threads spins.
+const SPIN_LEAD: Duration = Duration::from_millis(2);
+
+const BLOCKS_NETWORK: &str = "No packet arrives while the thread of a host's runtime is blocked. \
+                              Use async sockets, or await `spawn_blocking`";
+
+impl Process {
+    /// A blocking call takes this long. The process may be dead afterwards, and other threads run
+    /// meanwhile, so hold no lock.
+    pub fn spend(&self, time: Duration) {
+        let is_here = HERE.with_borrow(|here| here.as_ref().map(Process::id) == Some(self.id()));
+        let is_free = if self.is_dead() { self.may_run_dead() } else { time.is_zero() };
+        if is_here && !is_free {
+            self.block(Reason::Call, Some(self.now() + time), &|| false);
+        }
+    }
+
+    /// Blocks a helper until `ready` holds or the virtual time `deadline` has come, and returns
+    /// `ready()`. The run's thread evaluates `ready`, which must not block.
+    pub fn wait_until(&self, deadline: Option<Duration>, ready: impl Fn() -> bool + Sync) -> bool {
+        if ready() {
+            return true;
+        }
+        if deadline.is_some_and(|deadline| deadline <= self.now()) {
+            return false;
+        }
+        if !is_helper() {
+            if self.is_dead() && self.0.calls_when_dead.fetch_add(1, Relaxed) < CALLS_WHEN_DEAD {
+                return false;
+            }
+            // The caller may repeat a call that fails, so the turn might never end.
+            self.abort("used a blocking socket call on the thread of its runtime", BLOCKS_NETWORK);
+        }
+        self.block(Reason::Network, deadline, &ready) == Waited::Woken
+    }
+
+    pub(super) fn block(
+        &self,
+        reason: Reason,
+        deadline: Option<Duration>,
+        condition: Condition,
+    ) -> Waited {
+        let blocked = Blocked::new(reason, deadline);
+        if is_helper() {
+            return threads::block(blocked, condition);
+        }
+        let outer = table().run_thread.replace(blocked);
+        let waited = self.block_run_thread(blocked, condition);
+        table().run_thread = outer;
+        waited
+    }
+
+    fn block_run_thread(&self, blocked: Blocked, condition: Condition) -> Waited {
+        let give_up = self.now() + LONGEST_WAIT;
+        let needs_thread = matches!(blocked.reason, Reason::Thread { .. });
+        loop {
+            if table().run_thread.is_some_and(|blocked| blocked.is_woken) || condition() {
+                return Waited::Woken;
+            }
+            if let Some(deadline) = blocked.deadline
+                && (deadline <= self.now() || self.is_dead() && blocked.reason == Reason::Call)
+            {
+                self.advance_to(deadline);
+                return Waited::TimedOut;
+            }
+            if blocked.deadline.is_none() && self.now() > give_up {
+                self.abort_deadlock();
+            }
+            // The helpers of a dead process run only here, when nothing else frees the run's thread.
+            if self.run_ready() || needs_thread && self.run_foreign(blocked.is_lock()) {
+                continue;
+            }
+            let next = self.next_deadline(|_| true).into_iter().chain(blocked.deadline).min();
+            if needs_thread && self.awaits_network() {
+                if self.is_dead() {
+                    if blocked.deadline.is_none() && self.interrupt_network_wait() {
+                        continue;
+                    }
+                } else if next.is_none() || next != self.next_deadline(is_local) {
+                    // A timeout would expire only because the world cannot go on.
+                    let what = "blocked its runtime on a thread that waits for the network";
+                    self.abort(what, BLOCKS_NETWORK);
+                }
+            }
+            match next {
+                Some(next) => self.advance_to(next),
+                None if self.run_foreign(true) => {}
+                None => return Waited::Stuck,
+            }
+        }
+    }
+
+    /// Runs a helper of another process that the run's thread may be waiting for: one of a global
+    /// pool, or one that may hold a global lock. Returns whether there was one.
+    fn run_foreign(&self, wants_lock: bool) -> bool {
+        let own_is_busy = self.next_deadline(|reason| reason == Reason::Call).is_some();
+        let may_hold_lock = wants_lock && !own_is_busy;
+        let found = choose(|helper| {
+            let Helper { process, blocked, .. } = helper;
+            let lead = process.now().saturating_sub(self.now());
+            let is_awaited = if blocked.is_woken || blocked.reason == Reason::Call {
+                helper.is_shared || may_hold_lock && lead < LOCK_LEAD
+            } else {
+                // The worker of a pool looks for work for a while before it sleeps.
+                blocked.reason == Reason::Spin && lead < SPIN_LEAD
+            };
+            is_awaited && !self.owns(helper) && !process.is_dead()
+        });
+        found.map(resume).is_some()
+    }
+
+    /// Fails a socket call of a dead process, whose destructor may be joining that thread.
+    fn interrupt_network_wait(&self) -> bool {
+        let waits = |helper: &Helper| self.owns(helper) && helper.blocked.reason == Reason::Network;
+        self.0.calls_when_dead.fetch_add(1, Relaxed) < CALLS_WHEN_DEAD
+            && choose(waits).map(resume).is_some()
+    }
+
+    /// Whether a thread of this dead process may go on from a system call. It could change kept
+    /// values, and these count as durable.
+    fn may_run_dead(&self) -> bool {
+        !self.0.host.uses_kept.load(Relaxed)
+            && self.0.calls_when_dead.fetch_add(1, Relaxed) < CALLS_WHEN_DEAD
+    }
+
+    /// Lets the helpers of this dead process that are in a system call run on, without effect, to
+    /// their next wait. They may hold a global lock, such as that of a logger, which a real crash
+    /// would have destroyed.
+    pub fn release_global_locks(&self) {
+        let in_call = |helper: &Helper| {
+            self.owns(helper) && matches!(helper.blocked.reason, Reason::Call | Reason::Spin)
+        };
+        while self.has_threads()
+            && self.may_run_dead()
+            && let Some(helper) = choose(in_call)
+        {
+            resume(helper);
+        }
+    }
+
+    /// Runs its helpers while `is_busy` holds, as a tokio runtime that is dropped waits for its
+    /// blocking tasks.
+    pub fn finish_threads(&self, is_busy: impl Fn() -> bool) {
+        let give_up = self.now() + EXIT_WAIT;
+        // A new thread has not been counted as busy yet.
+        let unstarted = |helper: &Helper| self.owns(helper) && helper.is_new;
+        while !self.is_dead() && self.now() < give_up && (is_busy() || choose(unstarted).is_some())
+        {
+            if !self.run_ready() {
+                let Some(next) = self.next_deadline(is_local) else { return };
+                self.advance_to(next.min(give_up));
+            }
+        }
+    }
+
+    pub(super) fn abort_deadlock(&self) -> ! {
+        self.abort(
+            "deadlocked",
+            "The thread of its runtime waits for a lock, channel or thread that no other thread \
+             will release. If the lock is in a `static` or in `Host::kept`, a thread of another \
+             host or of a crashed process may hold it",
+        )
+    }
+
+    /// Ends the run from a call that cannot return.
+    fn abort(&self, what: &str, hint: &str) -> ! {
+        let (host, ms) = (self.name(), self.0.turn_ms.load(Relaxed));
+        let when = if self.is_dead() { ", after its crash" } else { "" };
+        let error = format!("host `{host}` {what} at {ms} ms of virtual time{when}. {hint}");
+        watch::abort(super::refusal().map_or(error, str::to_string))
+    }
+}
+
+/// Whether a wait can end while the world stands still, without a timeout that is a false alarm.
+fn is_local(reason: Reason) -> bool {
+    reason != Reason::Network
+}

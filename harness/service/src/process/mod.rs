@@ -1,0 +1,191 @@
+//! The simulated process whose code the current thread runs.
+//!
+//! A process can die in the middle of its turn. The run's thread cannot be stopped there, so the
+//! process runs on to the end of the turn, and later its destructors run. None of that has an
+//! effect: its files are a throwaway copy, its sockets block, and its marks, outputs and panics are
+//! ignored.
+
+mod blocking;
+mod host;
+mod scheduler;
+mod threads;
+mod time;
+
+pub(crate) use aftermath_core::hosts::PointKind as Point;
+pub(crate) use host::{HostState, PointLog};
+pub(crate) use scheduler::install;
+
+use crate::disk::Disk;
+use crate::kernel::Kernel;
+use crate::spans::{self, HostSpan};
+use std::cell::RefCell;
+use std::mem::ManuallyDrop;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+use tracing::span::EnteredSpan;
+
+thread_local! {
+    // Without a destructor, so that the destructors of other thread-locals still find the process.
+    static HERE: RefCell<ManuallyDrop<Option<Process>>> =
+        const { RefCell::new(ManuallyDrop::new(None)) };
+}
+
+/// The error for the first unsupported call of the run.
+static REFUSAL: OnceLock<String> = OnceLock::new();
+
+/// One incarnation of a host, from its start to its exit or crash.
+#[derive(Clone)]
+pub(crate) struct Process(Arc<State>);
+
+struct State {
+    id: u64,
+    host: Arc<HostState>,
+    kernel: Kernel,
+    disk: Disk,
+    /// The disk once the process is dead.
+    throwaway: OnceLock<Disk>,
+    is_dead: AtomicBool,
+    /// The ms of its current or last turn.
+    turn_ms: AtomicU64,
+    /// Its local virtual time.
+    now_ns: AtomicU64,
+    runtime: Mutex<Option<time::Runtime>>,
+    /// The number of its helper threads.
+    threads: AtomicUsize,
+    /// How many blocking calls it has made since it died.
+    calls_when_dead: AtomicU64,
+    span: HostSpan,
+}
+
+/// While it lives, the run's thread runs code of a process.
+pub(crate) struct Entered {
+    _span: Option<EnteredSpan>,
+}
+
+impl Drop for Entered {
+    fn drop(&mut self) {
+        if let (Some(process), Some(refusal)) = (set_here(None), aftermath_still::refusal()) {
+            process.refuse(refusal.what, refusal.hint);
+        }
+    }
+}
+
+/// Returns the previous process of this thread.
+fn set_here(process: Option<Process>) -> Option<Process> {
+    HERE.with_borrow_mut(|here| std::mem::replace(&mut **here, process))
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The error that fails the run, if a process has made an unsupported call.
+pub(crate) fn refusal() -> Option<&'static str> {
+    REFUSAL.get().map(String::as_str)
+}
+
+impl Process {
+    pub fn new(host: Arc<HostState>, kernel: Kernel, disk: Disk) -> Process {
+        static STARTED: AtomicU64 = AtomicU64::new(0);
+        Process(Arc::new(State {
+            id: STARTED.fetch_add(1, Relaxed),
+            host,
+            kernel,
+            disk,
+            throwaway: OnceLock::new(),
+            is_dead: false.into(),
+            turn_ms: 0.into(),
+            now_ns: 0.into(),
+            runtime: None.into(),
+            threads: 0.into(),
+            calls_when_dead: 0.into(),
+            span: HostSpan::default(),
+        }))
+    }
+
+    /// The process of the current thread; `None` outside a simulated run.
+    pub fn here() -> Option<Process> {
+        HERE.with_borrow(|here| Option::clone(here))
+    }
+
+    /// Whether the current thread runs code of a dead process, which must have no effect.
+    pub fn is_dead_here() -> bool {
+        HERE.with_borrow(|here| here.as_ref().is_some_and(Process::is_dead))
+    }
+
+    /// Makes this the process of the run's thread, in the ms that begins at `now`.
+    pub fn enter(&self, now: Duration) -> Entered {
+        self.0.turn_ms.store(now.as_millis() as u64, Relaxed);
+        self.set_now(now.max(self.now()));
+        spans::isolate_subscribers();
+        aftermath_still::signals::switch_to(self.id());
+        set_here(Some(self.clone()));
+        Entered { _span: self.0.span.enter(self.name()) }
+    }
+
+    /// Unique within the run.
+    pub fn id(&self) -> u64 {
+        self.0.id
+    }
+
+    /// The name of its host.
+    pub fn name(&self) -> &str {
+        &self.0.host.name
+    }
+
+    /// Whether it belongs to the service, as opposed to the source, the sink or a client.
+    pub fn is_node(&self) -> bool {
+        self.0.host.is_node
+    }
+
+    pub fn kernel(&self) -> &Kernel {
+        threads::refuse_if_shared();
+        &self.0.kernel
+    }
+
+    /// The disk of its host; a throwaway copy once it is dead.
+    pub fn disk(&self) -> &Disk {
+        threads::refuse_if_shared();
+        if self.is_dead() {
+            self.0.throwaway.get_or_init(|| self.0.disk.fork())
+        } else {
+            &self.0.disk
+        }
+    }
+
+    pub fn is_dead(&self) -> bool {
+        self.0.is_dead.load(Relaxed)
+    }
+
+    /// From here on, nothing that the process does has an effect.
+    pub fn kill(&self) {
+        self.0.is_dead.store(true, Relaxed);
+    }
+
+    /// Dies in the middle of a turn. What it has sent so far still leaves the host.
+    fn die(&self) {
+        self.flush_packets();
+        self.kill();
+        self.wake_turn();
+    }
+
+    /// Counts a send, file operation or mark that the process has just made. It dies here if a
+    /// crash waits for this point, so hold no lock.
+    pub fn point(&self, kind: Point, describe: impl FnOnce() -> String) {
+        if !self.is_dead() && self.0.host.pass(kind, self.0.turn_ms.load(Relaxed), describe) {
+            self.die();
+            self.spend(Duration::ZERO);
+        }
+    }
+
+    /// Fails the run because the process used `what`, which cannot be simulated.
+    pub fn refuse(&self, what: &str, hint: &str) {
+        if !self.is_dead() {
+            let (host, ms) = (self.name(), self.now().as_millis());
+            REFUSAL.get_or_init(|| {
+                format!("host `{host}` used {what} at {ms} ms of virtual time. {hint}")
+            });
+        }
+    }
+}

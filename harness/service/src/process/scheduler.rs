@@ -1,0 +1,85 @@
+//! Answers the thread and clock calls that `aftermath_still` intercepts.
+
+use super::threads::{self, Reason};
+use super::{HERE, Process};
+use aftermath_still::threads::{Scheduler, Thread, Wait, Waited, is_helper};
+use std::cell::Cell;
+use std::time::Duration;
+
+/// A `sched_yield` takes this long at first, and longer each time, up to a millisecond. So a
+/// thread that spins lets time pass, at little cost.
+const FIRST_YIELD: Duration = Duration::from_micros(1);
+
+thread_local! {
+    /// The length of this thread's next `sched_yield`, and the end of its last one.
+    static YIELD: Cell<(Duration, Duration)> = const { Cell::new((FIRST_YIELD, Duration::ZERO)) };
+}
+
+/// Schedules the threads that processes start from here on, in an order drawn from `seed`.
+pub(crate) fn install(seed: u64) {
+    threads::seed(seed);
+    aftermath_still::threads::install(&Cooperative);
+}
+
+struct Cooperative;
+
+fn current() -> Process {
+    Process::here().expect("it is called only within a process")
+}
+
+impl Scheduler for Cooperative {
+    fn is_in_process(&self) -> bool {
+        HERE.with_borrow(|here| here.is_some())
+    }
+
+    fn monotonic(&self) -> Option<Duration> {
+        HERE.with_borrow(|here| here.as_ref().map(|here| here.0.host.clock.monotonic(here.now())))
+    }
+
+    fn wall(&self) -> Option<Duration> {
+        HERE.with_borrow(|here| here.as_ref().map(|here| here.0.host.clock.wall(here.now())))
+    }
+
+    fn spawned(&self, thread: Thread) -> fn() {
+        threads::add(thread, current());
+        threads::started
+    }
+
+    fn wait(&self, wait: Wait) -> Waited {
+        let process = current();
+        let deadline = wait.timeout.map(|timeout| process.after(timeout));
+        let reason = Reason::Thread { key: wait.key, is_lock: wait.is_lock };
+        process.block(reason, deadline, wait.has_changed)
+    }
+
+    fn wake(&self, key: usize, count: usize, is_release: bool) -> usize {
+        threads::wake(key, count, is_release)
+    }
+
+    fn deadlocked(&self) {
+        // Without helpers it may wait for a slow thread outside the run. The watchdog limits that.
+        if threads::any() {
+            current().abort_deadlock();
+        }
+    }
+
+    fn sleep(&self, time: Duration) {
+        let process = current();
+        if !is_helper() {
+            let hint = "It would block the host's runtime. Await `tokio::time::sleep`";
+            process.refuse("std::thread::sleep", hint);
+        }
+        process.block(Reason::Sleep, Some(process.after(time)), &|| false);
+    }
+
+    fn yield_now(&self) {
+        let (process, (length, last_end)) = (current(), YIELD.get());
+        // On the run's thread, a yield with nobody to yield to must not move the clock.
+        if !is_helper() && !threads::any() {
+            return;
+        }
+        let length = if process.now() == last_end { length } else { FIRST_YIELD };
+        process.block(Reason::Spin, Some(process.now() + length), &|| false);
+        YIELD.set(((length + length / 8).min(Duration::from_millis(1)), process.now()));
+    }
+}

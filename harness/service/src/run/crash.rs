@@ -1,0 +1,93 @@
+//! Crashes, which can fall in the middle of a turn.
+//!
+//! Before each ms, every host learns when or at which point it crashes next. Its process dies when
+//! it gets there, and the world injects the fault when it has caught up.
+
+use super::World;
+use super::targets::Targets;
+use aftermath_core::faults::{Effect, Left};
+
+/// A timed crash of a host that is named by its role, such as the leader, is announced this early.
+const ROLE_LEAD_MS: u64 = 50;
+
+impl World<'_> {
+    pub(super) fn announce_crashes(&mut self) {
+        if self.faults.is_empty() {
+            return;
+        }
+        self.machines.iter().for_each(|machine| machine.state.expect_no_crash());
+        if !self.starts_faults || self.looks_ahead() {
+            return;
+        }
+        // The start of the previous fault, if it is certain.
+        let mut before = None;
+        for fault in &mut self.faults {
+            let start = fault.expected_start(before);
+            if fault.is_waiting_crash() {
+                let target = fault.host().or_else(|| {
+                    start.filter(|start| *start <= self.now + ROLE_LEAD_MS)?;
+                    let (machines, leaders, log) = (&self.machines, &self.leaders, self.log.lock());
+                    fault.aim(&Targets { machines, marks: &log.marks, leaders })
+                });
+                match (target.map(|host| &self.machines[host].state), fault.point(), start) {
+                    (Some(host), Some((kind, nth)), _) => host.expect_crash_after(kind, nth),
+                    (Some(host), None, Some(start)) => host.expect_crash_at(start),
+                    _ => {}
+                }
+                fault.announced = target;
+            }
+            before = start.filter(|_| fault.has_target());
+        }
+    }
+
+    /// Injects the crashes at the points that hosts have passed in this ms, and commits timed ones
+    /// to the hosts that have already died of them.
+    pub(super) fn crash_dead_processes(&mut self) {
+        for number in 0..self.faults.len() {
+            let Some(host) = self.faults[number].announced.take() else { continue };
+            if self.faults[number].point().is_some() {
+                self.begin_if_due(number);
+            } else if self.machines[host].process().is_some_and(|process| process.is_dead()) {
+                self.faults[number].commit(host);
+            }
+        }
+    }
+
+    /// Kills the process of a host for this fault. Unless the fault is a crash that destroys more,
+    /// the operating system goes on.
+    pub(super) fn crash(&mut self, number: usize, host: usize) {
+        self.end_grace_periods(host);
+        // The process sent them before it died.
+        for packet in self.machines[host].state.take_held() {
+            self.transmit(host, packet);
+        }
+        let (now, fault) = (self.time(), &mut self.faults[number]);
+        let (closes_connections, leaves, wire_dies) = match fault.effect {
+            Effect::Crash { closes_connections, leaves, wire_dies } => {
+                (closes_connections, leaves, wire_dies)
+            }
+            _ => (true, Left::Written, false),
+        };
+        let machine = &mut self.machines[host];
+        if machine.runs() {
+            fault.did("stopped a running process");
+        }
+        machine.kill(now);
+        self.leaders.end(host);
+        if !closes_connections {
+            machine.silent = true;
+            machine.kernel.lose_power();
+        }
+        if wire_dies {
+            self.wire.lose_from(host);
+        }
+        match leaves {
+            Left::Written => machine.disk.kill(),
+            Left::Synced => {
+                let lost = machine.disk.lose_power();
+                fault.had("files and folders with writes that were not fsynced", lost);
+            }
+            Left::Nothing => machine.lose(),
+        }
+    }
+}
