@@ -140,11 +140,4 @@ impl Disk {
             _ => fail(libc::EINVAL),
         }
     }
-
-    /// The absolute path without symlinks, `.` and `..`.
-    pub fn canonicalize(&self, at: At) -> Result<PathBuf> {
-        let state = self.state();
-        let (slot, _) = Lookup::new(&state.tree).last(state.slot(at)?, true)?;
-        Ok(slot.path(&state.tree))
-    }
 }

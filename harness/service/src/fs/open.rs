@@ -164,8 +164,11 @@ impl OpenFile {
 
 impl Drop for OpenFile {
     fn drop(&mut self) {
-        self.shared.land();
-        self.shared.process.disk().close(self.shared.handle);
+        // A crash has closed the file, and its write in flight is lost.
+        if !self.shared.process.is_dead() {
+            self.shared.land();
+            self.shared.process.disk().close(self.shared.handle);
+        }
     }
 }
 

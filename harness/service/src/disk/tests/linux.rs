@@ -156,7 +156,9 @@ impl Simulated {
     fn perform(&mut self, call: &Call) -> Result<Value> {
         let Simulated(disk, files) = self;
         match call {
-            Call::Open(path, flags) => disk.open(path.into(), *flags).map(|f| done(files.push(f))),
+            Call::Open(path, flags) => {
+                disk.open(path.into(), *flags).map(|file| files.push(file)).map(done)
+            }
             Call::CreateDir(path) => disk.create_dir(path.into(), 0o777).map(done),
             Call::RemoveDir(path) => disk.remove_dir(path.into()).map(done),
             Call::RemoveFile(path) => disk.remove_file(path.into()).map(done),
@@ -164,7 +166,7 @@ impl Simulated {
             Call::Link(from, to) => disk.link(Target::Link(from.into()), to.into()).map(done),
             Call::Symlink(target, at) => disk.symlink(target.as_ref(), at.into()).map(done),
             Call::ReadLink(path) => disk.read_link(path.into()).map(Value::Path),
-            Call::Canonicalize(path) => disk.canonicalize(path.into()).map(Value::Path),
+            Call::Canonicalize(path) => disk.path(super::open(disk, path)?).map(Value::Path),
             Call::Stat(path, true) => self.stat(Target::Path(path.into())),
             Call::Stat(path, false) => self.stat(Target::Link(path.into())),
             Call::List(path) => {
@@ -193,7 +195,7 @@ impl Simulated {
             FileCall::SetLen(len) => disk.set_len(file, len).map(done),
             FileCall::SetMode(mode) => disk.set_mode(Target::Handle(file), mode).map(done),
             FileCall::Stat => self.stat(Target::Handle(file)),
-            FileCall::Sync => disk.begin_sync(file).map(|fsync| done(disk.finish_sync(fsync))),
+            FileCall::Sync => disk.begin_sync(file).map(|fsync| disk.finish_sync(fsync)).map(done),
         }
     }
 }
@@ -232,7 +234,7 @@ impl Real {
         let Real(root, files) = self;
         match call {
             Call::Open(path, flags) => {
-                real_open(&root.join(path), *flags).map(|file| done(files.push(file)))
+                real_open(&root.join(path), *flags).map(|file| files.push(file)).map(done)
             }
             Call::CreateDir(path) => fs::create_dir(root.join(path)).map(done),
             Call::RemoveDir(path) => fs::remove_dir(root.join(path)).map(done),
