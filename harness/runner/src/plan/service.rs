@@ -2,6 +2,7 @@
 
 use super::schedule::{Instants, Ordinal, with_instants};
 use super::workload::{instants, payloads};
+use crate::faults::Effect;
 use crate::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, PointKind};
 use crate::scenario::config::{FaultAt, FaultConfig, FaultPlace, ServiceConfig};
 use crate::seed::Seed;
@@ -55,7 +56,11 @@ pub fn service_run(
         let instant = instants.next(fault);
         let ends = if instant == Nanos::MAX { 0 } else { instant };
         let ends = ends.saturating_add(fault.for_ns.unwrap_or(0));
-        plan.longest_ns = plan.longest_ns.saturating_add(ends);
+        let grace_ns = match fault.settings.effect() {
+            Effect::Terminate { grace_ns } => grace_ns,
+            _ => 0,
+        };
+        plan.longest_ns = plan.longest_ns.saturating_add(ends).saturating_add(grace_ns);
     }
     plan
 }

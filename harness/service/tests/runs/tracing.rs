@@ -1,0 +1,84 @@
+//! `tracing` output names its host and the virtual time.
+
+use super::{fault, on, plan};
+use aftermath_core::hosts::{Hosts, Seen};
+use aftermath_service::{Host, Service, System};
+use aftermath_still::REPLACES;
+use std::io::{self, Write};
+use std::sync::Mutex;
+use std::time::Duration;
+use tokio::time::sleep;
+use tracing::info;
+
+/// Log lines that have not been reported yet.
+static LOG: Mutex<Vec<u8>> = Mutex::new(Vec::new());
+
+struct Log;
+
+impl Write for Log {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        LOG.lock().unwrap().write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+fn install_subscriber() {
+    tracing_subscriber::fmt().with_ansi(false).with_target(false).with_writer(|| Log).init();
+}
+
+/// Logs a line after 120 ms, and reports it as a mark.
+async fn log(host: Host) -> io::Result<()> {
+    sleep(Duration::from_millis(120)).await;
+    if host.name() == "a" || !REPLACES {
+        info!("ready");
+    } else {
+        tokio::task::spawn_blocking(|| info!("ready")).await?;
+    }
+    let line = std::mem::take(&mut *LOG.lock().unwrap());
+    host.mark(String::from_utf8_lossy(&line).trim_end());
+    std::future::pending().await
+}
+
+fn with_a_crash(describe: fn(&mut System)) -> Seen {
+    let service = Service::new("logs", move |system: &mut System| {
+        describe(system);
+        system.source("client", |_| async { io::Result::Ok(()) });
+        system.sink("sink", |_| std::future::pending::<io::Result<()>>());
+    });
+    let mut plan = plan(100);
+    plan.faults = vec![fault(r#"{"process-crash": {}}"#, on("a"), 200, 100)];
+    service.run(&plan).unwrap()
+}
+
+#[track_caller]
+fn assert_lines(seen: &Seen) {
+    assert_eq!(seen.ended, []);
+    assert_eq!(seen.marks.len(), 3, "{:?}", seen.marks);
+    for (mark, (ms, host)) in seen.marks.iter().zip([(120, "a"), (120, "b"), (420, "a")]) {
+        let (time, rest) = mark.name.split_once("  ").expect("a line");
+        assert_eq!(rest, format!("INFO host{{name={host}}}: ready"));
+        assert!(!REPLACES || time == format!("2026-01-01T00:00:00.{ms}000Z"), "{time}");
+    }
+}
+
+#[test]
+fn one_subscriber_serves_all_hosts() {
+    assert_lines(&with_a_crash(|system| {
+        install_subscriber();
+        system.host("a", log).host("b", log);
+    }));
+}
+
+#[test]
+fn each_process_can_install_its_own_subscriber() {
+    async fn main(host: Host) -> io::Result<()> {
+        install_subscriber();
+        log(host).await
+    }
+    if REPLACES {
+        assert_lines(&with_a_crash(|system| _ = system.host("a", main).host("b", main)));
+    }
+}
