@@ -19,6 +19,8 @@ mod dependencies;
 mod determinism;
 mod documents;
 mod exactly_once;
+#[cfg(unix)]
+mod explore;
 mod faults;
 mod flights;
 mod flink;

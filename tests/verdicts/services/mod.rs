@@ -1,16 +1,21 @@
-//! Pairs of simulated services, and what they share: a request protocol and the check of a pair.
+//! Pairs of simulated services, and what they share: a request protocol, clients and sinks.
 
+mod clocks;
 mod evidence;
 mod more_public_bugs;
+mod pair;
 mod pairs;
 mod public_bugs;
+mod queue;
+mod shutdown;
+mod storage;
 mod tampered;
 
 use aftermath::builder::Fault;
 use aftermath::net::{TcpListener, TcpStream};
-use aftermath::{Record, Scenario, ServiceEntry, ServiceScenario, Sink, Status, System, service};
+use aftermath::{Record, ServiceScenario, Sink, Status, System};
+use std::collections::BTreeSet;
 use std::io;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{sleep, timeout};
@@ -24,7 +29,8 @@ async fn serve(mut answer: impl AsyncFnMut(String) -> io::Result<String>) -> io:
     let listener = TcpListener::bind("0.0.0.0:7000").await?;
     loop {
         let (mut peer, mut request) = (listener.accept().await?.0, String::new());
-        if peer.read_to_string(&mut request).await.is_ok_and(|bytes| bytes > 0)
+        // A peer that has lost power never closes its connection.
+        if let Ok(Ok(1..)) = timeout(ms(200), peer.read_to_string(&mut request)).await
             && let Ok(response) = answer(request).await
         {
             let _ = peer.write_all(format!("{response}.").as_bytes()).await;
@@ -44,11 +50,18 @@ async fn call(host: &str, request: impl ToString) -> io::Result<String> {
     timeout(ms(200), attempt).await?
 }
 
+/// The pause after so many failed attempts. It grows, or retries would keep a server overloaded.
+fn backoff(attempts: u64) -> Duration {
+    ms(70 * attempts.saturating_sub(4).clamp(1, 30))
+}
+
 async fn retry(host: &str, request: impl ToString) -> io::Result<String> {
+    let mut attempts = 0;
     loop {
+        attempts += 1;
         match call(host, request.to_string()).await {
             Ok(response) => return Ok(response),
-            Err(_) => sleep(ms(70)).await,
+            Err(_) => sleep(backoff(attempts)).await,
         }
     }
 }
@@ -78,27 +91,31 @@ fn impatient(system: &mut System) {
     system.source("client", |input| call("a", input.id)).sink("out", out);
 }
 
-/// 50 inputs, one every 40 ms from 500 ms on. The fault lasts from 1,010 to 1,310 ms.
+/// Acknowledges each request, "ID KEY", and reports the first of each key as an output.
+async fn deduplicate(sink: Sink) -> io::Result<()> {
+    let mut seen = BTreeSet::new();
+    serve(async |request| {
+        let (id, key) = request.split_once(' ').expect("an id and a key");
+        if seen.insert(key.to_owned()) {
+            sink.output(id.parse().expect("an id"), "");
+        }
+        Ok(String::new())
+    })
+    .await
+}
+
+/// 50 inputs, one every 40 ms from 500 ms on.
+fn with_inputs(scenario: ServiceScenario) -> ServiceScenario {
+    scenario.inputs(50, 25).seeds(0..1)
+}
+
+/// The fault lasts from 1,010 to 1,310 ms.
+fn inject(fault: Fault, scenario: ServiceScenario) -> ServiceScenario {
+    scenario.inject(fault.lasting(ms(300)), ms(1_010))
+}
+
 fn under(fault: Fault, scenario: ServiceScenario) -> ServiceScenario {
-    scenario.inputs(50, 25).seeds(0..1).inject(fault.lasting(ms(300)), ms(1_010))
-}
-
-/// A buggy and a corrected variant under a fault. `describe` gets whether it is the buggy one.
-fn pair(fault: Fault, describe: fn(&mut System, bool)) -> ServiceScenario {
-    let entry = service("pair", move |system| describe(system, system.variant() == "buggy"));
-    under(fault, Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry }))
-}
-
-/// Checks that the corrected variant holds, and that the buggy one has this status and reason.
-/// Returns the record of the buggy one.
-#[track_caller]
-fn check(pair: ServiceScenario, status: Status, reason: &str) -> Record {
-    let results = pair.run();
-    let [buggy, corrected] = results.records() else { panic!("not one run of each variant") };
-    assert_eq!(corrected.status, Status::Held, "corrected: {:?}", corrected.reasons);
-    assert_verdict(buggy, status, reason);
-    assert!(catch_unwind(AssertUnwindSafe(|| results.assert_held())).is_err());
-    buggy.clone()
+    inject(fault, with_inputs(scenario))
 }
 
 #[track_caller]

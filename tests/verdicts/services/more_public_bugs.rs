@@ -1,58 +1,42 @@
 //! More pairs that model recovery bugs from public reports.
 
-use super::{call, check, impatient, ms, out, pair, relay, retry, retrying, serve};
+use super::pair::{check, pair};
+use super::queue::{Queue, Requests, detach, enqueue};
+use super::{backoff, call, deduplicate, impatient, ms, out, relay, retry, retrying, serve};
 use aftermath::Guarantee::AtLeastOnce;
 use aftermath::Status::Broken;
 use aftermath::builder::{Fault, Link};
-use aftermath::net::{TcpListener, TcpStream, UdpSocket};
-use aftermath::{Host, fs};
-use std::cell::{Cell, RefCell};
+use aftermath::net::UdpSocket;
+use aftermath::{Host, System, fs};
 use std::collections::BTreeMap;
 use std::io;
-use std::rc::Rc;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+use tokio::io::AsyncWriteExt;
 use tokio::task::spawn_local;
 use tokio::time::{Instant, interval, sleep, timeout};
 
-/// Acknowledges each request at once, and queues it for one background task.
-async fn enqueue<F>(worker: impl FnOnce(UnboundedReceiver<String>) -> F) -> io::Result<()>
-where
-    F: Future<Output = io::Result<()>> + 'static,
-{
-    let (queue, requests) = unbounded_channel();
-    spawn_local(worker(requests));
-    serve(async |request| queue.send(request).map(|()| String::new()).map_err(io::Error::other))
-        .await
-}
-
-/// Acknowledges each request at once, and handles it in a task of its own.
-async fn detach<F>(handle: impl Fn(String) -> F) -> io::Result<()>
-where
-    F: Future<Output = io::Result<()>> + 'static,
-{
-    serve(async |request| {
-        spawn_local(handle(request));
-        Ok(String::new())
-    })
-    .await
+/// Adds a client of host `a` that retries, and a sink that applies each key once.
+fn idempotent(system: &mut System) {
+    system.source("client", |input| retry("a", input.id)).sink("out", deduplicate);
 }
 
 /// <https://github.com/JasperFx/wolverine/pull/2177>
 #[test]
 fn retrying_all_of_a_partly_sent_batch_duplicates_messages() {
-    async fn send(mut queue: UnboundedReceiver<String>, buggy: bool) -> io::Result<()> {
+    async fn send(mut queue: Requests, buggy: bool) -> io::Result<()> {
+        let mut sequence = 0;
         loop {
-            let mut batch = Vec::new();
-            while batch.len() < 5 {
-                batch.push(queue.recv().await.expect("the queue is open"));
+            let mut batch = Vec::from_iter(queue.recv().await);
+            while batch.len() < 5
+                && let Ok(Some(id)) = timeout(ms(1_000), queue.recv()).await
+            {
+                batch.push(id);
             }
             let mut sent = 0;
             while let Some(id) = batch.get(sent) {
-                if call(["b", "c"][sent % 2], id).await.is_ok() {
-                    sent += 1;
+                if call(["b", "c"][sent % 2], format!("{id} {sequence}")).await.is_ok() {
+                    (sent, sequence) = (sent + 1, sequence + 1);
                 } else {
                     sent = if buggy { 0 } else { sent };
                     sleep(ms(300)).await;
@@ -62,7 +46,7 @@ fn retrying_all_of_a_partly_sent_batch_duplicates_messages() {
     }
     let pair = pair(Fault::process_crash("c"), |system, buggy| {
         system.host("b", |_| relay()).host("c", |_| relay());
-        retrying(system.host("a", move |_| enqueue(move |queue| send(queue, buggy))));
+        idempotent(system.host("a", move |host| enqueue(host, move |queue| send(queue, buggy))));
     });
     check(pair, Broken, "1 output is duplicated");
 }
@@ -70,32 +54,35 @@ fn retrying_all_of_a_partly_sent_batch_duplicates_messages() {
 /// <https://github.com/kafka-rust/kafka-rust/pull/161>
 #[test]
 fn committing_the_last_offset_instead_of_the_next_duplicates_a_message() {
-    async fn broker() -> io::Result<()> {
-        let mut log = Vec::new();
+    async fn broker(log: Arc<Mutex<Vec<String>>>) -> io::Result<()> {
         serve(async |request| {
+            let mut log = log.lock().unwrap();
             let Some(offset) = request.strip_prefix("fetch ") else {
-                log.push(request);
+                if !log.contains(&request) {
+                    log.push(request);
+                }
                 return Ok(String::new());
             };
             Ok(log[offset.parse().expect("an offset")..].join(" "))
         })
         .await
     }
-    async fn consume(host: Host, buggy: bool) -> io::Result<()> {
-        let committed: Arc<AtomicU64> = host.kept();
-        // No poll is in progress at the crash, which would duplicate a message in both variants.
-        let (mut offset, mut polls) = (committed.load(Relaxed), interval(ms(120)));
+    /// Commits an offset together with the number of the next transaction at the sink.
+    async fn consume(committed: Arc<Mutex<(u64, u64)>>, buggy: bool) -> io::Result<()> {
+        let (mut offset, mut transaction) = *committed.lock().unwrap();
+        let mut polls = interval(ms(120));
         loop {
             polls.tick().await;
             for id in retry("a", format!("fetch {offset}")).await?.split_whitespace() {
-                retry("out", id).await?;
-                committed.store(if buggy { offset } else { offset + 1 }, Relaxed);
-                offset += 1;
+                retry("out", format!("{id} {transaction}")).await?;
+                (offset, transaction) = (offset + 1, transaction + 1);
+                *committed.lock().unwrap() = (if buggy { offset - 1 } else { offset }, transaction);
             }
         }
     }
     let pair = pair(Fault::process_crash("consumer"), |system, buggy| {
-        retrying(system.host("a", |_| broker()).host("consumer", move |host| consume(host, buggy)));
+        system.host("a", |host| broker(host.kept()));
+        idempotent(system.host("consumer", move |host| consume(host.kept(), buggy)));
     });
     check(pair, Broken, "1 output is duplicated");
 }
@@ -103,14 +90,14 @@ fn committing_the_last_offset_instead_of_the_next_duplicates_a_message() {
 /// <https://github.com/openark/orchestrator/issues/88>
 #[test]
 fn promoting_a_replica_discards_its_relay_log() {
-    async fn replica(buggy: bool) -> io::Result<()> {
-        let (log, mut entries) = unbounded_channel::<String>();
-        let promoted = Rc::new(Cell::new(false));
+    async fn replica(host: Host, buggy: bool) -> io::Result<()> {
+        let (log, mut entries) = Queue::open(&host);
+        let promoted: Arc<AtomicBool> = host.kept();
         let is_primary = promoted.clone();
         spawn_local(async move {
             while let Some(entry) = entries.recv().await {
                 let (origin, id) = entry.split_once(' ').expect("an origin and an id");
-                if !(buggy && origin == "primary" && is_primary.get()) {
+                if !(buggy && origin == "primary" && is_primary.load(Relaxed)) {
                     sleep(ms(100)).await;
                     retry("out", id).await?;
                 }
@@ -119,11 +106,11 @@ fn promoting_a_replica_discards_its_relay_log() {
         });
         serve(async |entry| {
             if entry.starts_with("client") {
-                promoted.set(true);
-            } else if promoted.get() {
+                promoted.store(true, Relaxed);
+            } else if promoted.load(Relaxed) {
                 return Err(io::Error::other("the primary was replaced"));
             }
-            log.send(entry).map(|()| String::new()).map_err(io::Error::other)
+            log.push(entry)
         })
         .await
     }
@@ -136,7 +123,7 @@ fn promoting_a_replica_discards_its_relay_log() {
     let pair = pair(Fault::machine_loss("a"), |system, buggy| {
         system
             .host("a", |_| serve(async |id| call("b", format!("primary {id}")).await))
-            .host("b", move |_| replica(buggy))
+            .host("b", move |host| replica(host, buggy))
             .source("client", |input| write(input.id))
             .sink("out", out);
     });
@@ -145,34 +132,42 @@ fn promoting_a_replica_discards_its_relay_log() {
 
 /// <https://github.com/nats-io/nats-server/issues/7302>
 #[test]
-fn retries_outlast_a_deduplication_window_that_they_do_not_extend() {
+fn retries_outlast_a_deduplication_window() {
     async fn publish(id: String) -> io::Result<()> {
         let socket = UdpSocket::bind("0.0.0.0:0").await?;
-        loop {
+        for attempts in 0.. {
             socket.send_to(id.as_bytes(), "b:7001").await?;
-            if let Ok(Ok(_)) = timeout(ms(100), socket.recv_from(&mut [0])).await {
-                return Ok(());
+            if let Ok(Ok(_)) = timeout(ms(30) + backoff(attempts), socket.recv_from(&mut [0])).await
+            {
+                break;
             }
         }
+        Ok(())
     }
-    async fn stream(buggy: bool) -> io::Result<()> {
-        let socket = UdpSocket::bind("0.0.0.0:7001").await?;
-        let (mut seen, mut buffer) = (BTreeMap::<String, Instant>::new(), [0; 20]);
+    /// Each entry is an id and when it was first seen. The sink applies each entry once. A window
+    /// that retries extend would still fail in a long partition, so the corrected one has no end.
+    async fn stream(log: Arc<Mutex<Vec<(String, Instant)>>>, buggy: bool) -> io::Result<()> {
+        let (socket, mut buffer) = (UdpSocket::bind("0.0.0.0:7001").await?, [0; 20]);
         loop {
             let (length, publisher) = socket.recv_from(&mut buffer).await?;
             let id = String::from_utf8_lossy(&buffer[..length]).into_owned();
-            let is_new = seen.get(&id).is_none_or(|at| at.elapsed() > ms(250));
-            if is_new || !buggy {
-                seen.insert(id.clone(), Instant::now());
-            }
-            if is_new {
-                retry("out", id).await?;
-            }
+            let entry = {
+                let mut log = log.lock().unwrap();
+                let is_known = |(own, at): &(String, Instant)| {
+                    *own == id && !(buggy && at.elapsed() > ms(250))
+                };
+                log.iter().position(is_known).unwrap_or_else(|| {
+                    log.push((id.clone(), Instant::now()));
+                    log.len() - 1
+                })
+            };
+            retry("out", format!("{id} {entry}")).await?;
             socket.send_to(&[1], publisher).await?;
         }
     }
     let pair = pair(Fault::partition(Link::one_way("b", "a")), |system, buggy| {
-        retrying(system.host("a", |_| detach(publish)).host("b", move |_| stream(buggy)));
+        system.host("a", |host| detach(host, publish));
+        idempotent(system.host("b", move |host| stream(host.kept(), buggy)));
     });
     check(pair, Broken, "3 outputs are duplicated");
 }
@@ -180,75 +175,75 @@ fn retries_outlast_a_deduplication_window_that_they_do_not_extend() {
 /// <https://github.com/hazelcast/hazelcast/pull/2425>
 #[test]
 fn a_cache_that_missed_an_invalidation_gives_stale_values() {
-    async fn database() -> io::Result<()> {
-        let mut price = String::new();
+    /// The price only rises.
+    async fn database(price: Arc<AtomicU64>) -> io::Result<()> {
         serve(async |request| {
-            if request != "get" {
-                price = request;
-            }
-            Ok(price.clone())
+            price.fetch_max(request.parse().unwrap_or(0), Relaxed);
+            Ok(price.load(Relaxed).to_string())
         })
         .await
     }
-    async fn bus() -> io::Result<()> {
-        let (mut subscriber, _) = TcpListener::bind("0.0.0.0:7001").await?.accept().await?;
-        serve(async |_| subscriber.write_u8(1).await.map(|()| String::new())).await
+    /// Responds with its incarnation, and the invalidations that this one has received.
+    async fn bus(starts: Arc<AtomicU64>) -> io::Result<()> {
+        let (incarnation, mut count) = (starts.fetch_add(1, Relaxed), 0);
+        serve(async |request| {
+            count += u64::from(request == "invalidate");
+            Ok(format!("{incarnation} {count}"))
+        })
+        .await
     }
-    #[derive(Default)]
-    struct Cache {
-        price: RefCell<Option<String>>,
-        is_subscribed: Cell<bool>,
+    async fn poll() -> Option<(u64, u64)> {
+        let response = call("bus", "poll").await.ok()?;
+        let (incarnation, count) = response.split_once(' ')?;
+        incarnation.parse().ok().zip(count.parse().ok())
     }
-    async fn subscribe(cache: Rc<Cache>, buggy: bool) {
-        loop {
-            if let Ok(mut bus) = TcpStream::connect("bus:7001").await {
-                if !buggy {
-                    cache.price.take();
-                }
-                cache.is_subscribed.set(true);
-                while bus.read_u8().await.is_ok() {
-                    cache.price.take();
-                }
-                cache.is_subscribed.set(false);
-            }
-            sleep(ms(100)).await;
-        }
-    }
+    /// The output is the price that the client set before its order, or a stale one.
     async fn shop(buggy: bool) -> io::Result<()> {
-        let cache = Rc::new(Cache::default());
-        spawn_local(subscribe(cache.clone(), buggy));
+        let mut cached: Option<((u64, u64), u64)> = None;
         serve(async |id| {
-            let cached = cache.price.borrow().clone().filter(|_| cache.is_subscribed.get());
-            let price = match cached {
-                Some(price) => price,
-                None => retry("database", "get").await?,
+            let now = poll().await;
+            let valid = cached.zip(now).filter(
+                |((then, _), now)| {
+                    if buggy { now.1 <= then.1 } else { now == then }
+                },
+            );
+            let price = match valid {
+                Some(((_, price), _)) => price,
+                None => {
+                    let price = retry("database", "get").await?.parse().expect("a price");
+                    cached = now.map(|now| (now, price)).or(cached);
+                    price
+                }
             };
-            if cache.is_subscribed.get() {
-                cache.price.replace(Some(price.clone()));
-            }
-            retry("out", format!("{id} {price}")).await
+            let least = id.parse::<u64>().expect("an id") / 16 * 16;
+            retry("out", format!("{id} {}", price.min(least))).await
         })
         .await
     }
-    async fn order(id: u64) -> io::Result<String> {
-        if id.is_multiple_of(16) {
-            retry("database", id).await?;
-            let _ = call("bus", "invalidate").await;
+    async fn order(id: u64, published: Arc<tokio::sync::Mutex<Option<u64>>>) -> io::Result<String> {
+        let (mut published, price) = (published.lock().await, id / 16 * 16);
+        if *published < Some(price) {
+            retry("database", price).await?;
+            retry("bus", "invalidate").await?;
+            *published = Some(price);
         }
+        drop(published);
         retry("a", id).await
     }
     let pair = pair(Fault::process_crash("bus"), |system, buggy| {
-        system.host("database", |_| database()).host("bus", |_| bus());
-        system.host("a", move |_| shop(buggy)).source("client", |input| order(input.id));
+        let published = Arc::default();
+        system.host("database", |host| database(host.kept())).host("bus", |host| bus(host.kept()));
+        system.host("a", move |_| shop(buggy));
+        system.source("client", move |input| order(input.id, Arc::clone(&published)));
         system.sink("out", out);
     });
-    check(pair, Broken, "11 outputs are wrong");
+    check(pair.may_duplicate(), Broken, "16 outputs are wrong");
 }
 
 /// <https://github.com/eclipse-paho/paho.mqtt.python/issues/24>
 #[test]
 fn an_in_flight_window_that_is_not_reset_stops_publishing() {
-    async fn publish(mut queue: UnboundedReceiver<String>, buggy: bool) -> io::Result<()> {
+    async fn publish(mut queue: Requests, buggy: bool) -> io::Result<()> {
         let mut in_flight = 0;
         while let Some(id) = queue.recv().await {
             while in_flight < 3 {
@@ -267,7 +262,7 @@ fn an_in_flight_window_that_is_not_reset_stops_publishing() {
     }
     let pair = pair(Fault::process_crash("broker"), |system, buggy| {
         system.host("broker", |_| relay());
-        retrying(system.host("a", move |_| enqueue(move |queue| publish(queue, buggy))));
+        retrying(system.host("a", move |host| enqueue(host, move |queue| publish(queue, buggy))));
     });
     check(pair.claims(AtLeastOnce), Broken, "37 outputs are missing");
 }
@@ -286,9 +281,11 @@ fn a_new_segment_without_a_directory_fsync_loses_writes() {
             segments += 1;
         }
         serve(async |id| {
-            let mut segment = fs::File::create(format!("{segments}.log")).await?;
+            let mut segment = fs::File::create("new").await?;
             segment.write_all(id.as_bytes()).await?;
+            segment.flush().await?;
             segment.sync_all().await?;
+            fs::rename("new", format!("{segments}.log")).await?;
             if !buggy {
                 fs::File::open(".").await?.sync_all().await?;
             }
@@ -301,40 +298,53 @@ fn a_new_segment_without_a_directory_fsync_loses_writes() {
     let pair = pair(Fault::power_loss("a"), |system, buggy| {
         retrying(system.host("a", move |_| spool(buggy)));
     });
-    check(pair.claims(AtLeastOnce), Broken, "5 outputs are missing");
+    check(pair.claims(AtLeastOnce), Broken, "2 outputs are missing");
 }
 
 /// <https://github.com/maxcountryman/underway/pull/111>
 #[test]
 fn a_resumed_worker_without_fencing_completes_tasks_twice() {
-    type Leases = Rc<RefCell<BTreeMap<String, u64>>>;
-    async fn dispatch(id: String, leases: Leases) {
-        for token in 0.. {
-            leases.borrow_mut().insert(id.clone(), token);
-            let _ = call("worker", format!("{id} {token}")).await;
-            if !leases.borrow().contains_key(&id) {
-                return;
+    /// The current token of each task; `None` once it is complete.
+    type Leases = Arc<Mutex<BTreeMap<String, Option<u64>>>>;
+    async fn dispatch(id: String, leases: Leases) -> Option<()> {
+        loop {
+            let token = {
+                let mut leases = leases.lock().unwrap();
+                let token = leases.entry(id.clone()).or_insert(Some(0)).as_mut()?;
+                *token += 1;
+                *token
+            };
+            if call("worker", format!("{id} {token}")).await.is_err() {
+                sleep(backoff(token) - backoff(0)).await;
             }
         }
     }
-    async fn queue(buggy: bool) -> io::Result<()> {
-        let leases = Leases::default();
-        serve(async |request| {
-            let Some((id, token)) = request.split_once(' ') else {
-                spawn_local(dispatch(request, leases.clone()));
-                return Ok(String::new());
-            };
-            if !buggy && leases.borrow().get(id) != token.parse().ok().as_ref() {
-                return Err(io::Error::other("the lease has expired"));
+    /// The queue holds tasks, "ID", and their completions, "ID TOKEN".
+    async fn queue(host: Host, buggy: bool) -> io::Result<()> {
+        let ((queue, mut entries), leases) = (Queue::open(&host), host.kept::<Leases>());
+        spawn_local(async move {
+            while let Some(entry) = entries.recv().await {
+                match entry.split_once(' ') {
+                    Some((id, _)) => drop(spawn_local(retry("out", format!("{id} {entry}")))),
+                    None => drop(spawn_local(dispatch(entry, host.kept()))),
+                }
             }
-            leases.borrow_mut().remove(id);
-            retry("out", id).await
+        });
+        serve(async |request| {
+            if let Some((id, token)) = request.split_once(' ') {
+                let mut leases = leases.lock().unwrap();
+                if !buggy && leases[id] != token.parse().ok() {
+                    return Err(io::Error::other("the lease has expired"));
+                }
+                leases.insert(id.to_string(), None);
+            }
+            queue.push(request)
         })
         .await
     }
     let pair = pair(Fault::pause("worker"), |system, buggy| {
         system.host("worker", |_| serve(async |task| call("a", task).await));
-        retrying(system.host("a", move |_| queue(buggy)));
+        idempotent(system.host("a", move |host| queue(host, buggy)));
     });
     check(pair, Broken, "3 outputs are duplicated");
 }
@@ -343,18 +353,19 @@ fn a_resumed_worker_without_fencing_completes_tasks_twice() {
 #[test]
 fn retrying_with_a_consumed_body_gives_empty_values() {
     async fn forward(id: String, buggy: bool) -> io::Result<()> {
-        let mut body = format!("body of {id}");
+        let (mut body, mut attempts) = (format!("body of {id}"), 0);
         while call("b", format!("{id} {body}")).await.is_err() {
             if buggy {
                 body.clear();
             }
-            sleep(ms(70)).await;
+            attempts += 1;
+            sleep(backoff(attempts)).await;
         }
         Ok(())
     }
     let pair = pair(Fault::process_crash("b"), |system, buggy| {
         system.host("b", |_| relay());
-        retrying(system.host("a", move |_| detach(move |id| forward(id, buggy))));
+        retrying(system.host("a", move |host| detach(host, move |id| forward(id, buggy))));
     });
     check(pair.claims(AtLeastOnce), Broken, "8 outputs are wrong");
 }
@@ -391,5 +402,5 @@ fn a_cached_statement_fails_forever_after_a_database_restart() {
     let pair = pair(Fault::process_crash("database"), |system, buggy| {
         impatient(system.host("database", |_| database()).host("a", move |_| server(buggy)));
     });
-    check(pair, Broken, "never recovered");
+    check(pair.may_duplicate(), Broken, "never recovered");
 }

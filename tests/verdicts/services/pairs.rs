@@ -1,12 +1,15 @@
 //! Services with one bug each, beside their corrected versions.
 
-use super::{call, check, impatient, ms, pair, relay, retry, retrying, serve};
+use super::pair::{check, pair};
+use super::queue::detach;
+use super::{call, deduplicate, impatient, ms, relay, retry, retrying, serve};
 use aftermath::Guarantee::{AtLeastOnce, AtMostOnce};
 use aftermath::Status::{Broken, Inconclusive};
 use aftermath::builder::{Fault, Link};
 use aftermath::fs;
 use std::collections::BTreeSet;
 use std::io;
+use std::sync::{Arc, Mutex};
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
@@ -31,7 +34,7 @@ fn restart_waits_for_a_stale_lock() {
             relay().await
         }));
     });
-    let buggy = check(pair, Broken, "the service never recovered");
+    let buggy = check(pair.may_duplicate(), Broken, "the service never recovered");
     assert_eq!((buggy.refused, buggy.inputs), (Some(37), Some(50)));
 }
 
@@ -46,7 +49,7 @@ fn restart_exits_because_of_its_pid_file() {
             relay().await
         }));
     });
-    check(pair, Broken, "host a failed to recover");
+    check(pair.may_duplicate(), Broken, "host a failed to recover");
 }
 
 /// <https://github.com/prometheus/prometheus/issues/4058>, on a host that clients do not need.
@@ -55,17 +58,18 @@ fn standby_panics_on_metadata_that_was_not_synced() {
     let pair = pair(Fault::power_loss("b"), |system, buggy| {
         retrying(system.host("a", |_| relay()).host("b", move |_| async move {
             if !fs::try_exists("meta").await? {
-                fs::write("meta", "7").await?;
+                fs::write("meta.new", "7").await?;
                 if !buggy {
-                    fs::File::open("meta").await?.sync_all().await?;
+                    fs::File::open("meta.new").await?.sync_all().await?;
                 }
+                fs::rename("meta.new", "meta").await?;
                 fs::File::open("/").await?.sync_all().await?;
             }
             fs::read_to_string("meta").await?.parse::<u8>().expect("corrupt metadata");
             relay().await
         }));
     });
-    check(pair, Broken, "corrupt metadata");
+    check(pair.may_duplicate(), Broken, "corrupt metadata");
 }
 
 #[test]
@@ -78,7 +82,7 @@ fn restart_hangs_or_outlasts_the_inputs() {
             relay().await
         }));
     });
-    check(pair, Broken, "were rejected");
+    check(pair.may_duplicate(), Broken, "were rejected");
 }
 
 #[test]
@@ -93,7 +97,7 @@ fn restart_serves_a_few_requests_and_stops() {
             .await
         }));
     });
-    check(pair, Broken, "never recovered");
+    check(pair.may_duplicate(), Broken, "never recovered");
 }
 
 /// At most once allows losses, but not the loss of everything that follows a fault.
@@ -124,7 +128,7 @@ fn drops_inputs_without_a_fault() {
     });
     let reason = "5 accepted inputs had no output even without a fault (7, 17, 27, …); if that is \
                   intended, set `filters = true`";
-    check(pair, Inconclusive, reason);
+    check(pair.may_duplicate(), Inconclusive, reason);
 }
 
 #[test]
@@ -140,7 +144,7 @@ fn filter_is_forgotten_after_a_restart() {
             .await
         }));
     });
-    check(pair.filters(), Broken, "4 outputs are unexpected");
+    check(pair.may_duplicate().filters(), Broken, "4 outputs are unexpected");
 }
 
 #[test]
@@ -155,21 +159,19 @@ fn invents_ids_with_and_without_a_fault() {
             })
         }));
     });
-    let counts = check(pair, Broken, "ids that had not been sent").counts;
+    let counts = check(pair.may_duplicate(), Broken, "ids that had not been sent").counts;
     assert_eq!((counts.expected, counts.unexpected), (50, 5));
 }
 
 #[test]
 fn outbox_gives_up_or_retries_after_a_long_backoff() {
     let pair = pair(Fault::partition(Link::between("a", "out")), |system, buggy| {
-        retrying(system.host("a", move |_| {
-            serve(async move |id| {
-                spawn_local(async move {
-                    while call("out", &id).await.is_err() && !buggy {
-                        sleep(ms(120_000)).await;
-                    }
-                });
-                Ok(String::new())
+        retrying(system.host("a", move |host| {
+            detach(host, move |id| async move {
+                while call("out", &id).await.is_err() && !buggy {
+                    sleep(ms(120_000)).await;
+                }
+                Ok(())
             })
         }));
     });
@@ -179,25 +181,31 @@ fn outbox_gives_up_or_retries_after_a_long_backoff() {
 /// Every output has arrived long before the retry repeats one.
 #[test]
 fn retry_after_a_minute_is_not_deduplicated() {
-    let pair =
-        pair(Fault::pause("b"), |system, buggy| {
-            system.host("a", |_| {
-                serve(async |id| {
-                    spawn_local(async move {
-                        while call("b", &id).await.is_err() {
-                            sleep(ms(60_000)).await;
-                        }
-                    });
-                    Ok(String::new())
-                })
-            });
-            retrying(system.host("b", move |_| {
-                let mut done = BTreeSet::new();
-                serve(async move |id| {
-                    if done.insert(id.clone()) || buggy { retry("out", id).await } else { Ok(id) }
-                })
-            }));
+    let pair = pair(Fault::pause("b"), |system, buggy| {
+        system.host("a", |host| {
+            detach(host, |id| async move {
+                while call("b", &id).await.is_err() {
+                    sleep(ms(60_000)).await;
+                }
+                Ok(())
+            })
         });
+        // The sink applies each entry of the ledger once.
+        system.host("b", move |host| {
+            let ledger: Arc<Mutex<Vec<String>>> = host.kept();
+            serve(async move |id| {
+                let entry = {
+                    let mut ledger = ledger.lock().unwrap();
+                    if buggy || !ledger.contains(&id) {
+                        ledger.push(id.clone());
+                    }
+                    ledger.iter().rposition(|known| *known == id).expect("it was added")
+                };
+                retry("out", format!("{id} {entry}")).await
+            })
+        });
+        system.source("client", |input| retry("a", input.id)).sink("out", deduplicate);
+    });
     check(pair, Broken, " duplicated");
 }
 
@@ -215,31 +223,27 @@ fn fail_stop_leaves_a_lock_behind() {
             .await
         }));
     });
-    check(pair, Broken, "locked");
+    check(pair.may_duplicate(), Broken, "locked");
 }
 
 #[test]
 fn batch_sums_are_kept_in_memory() {
     let pair = pair(crash(), |system, buggy| {
-        retrying(system.host("a", move |_| async move {
-            if buggy || !is_restart().await? {
-                fs::write("ids", "").await?;
-            }
-            serve(async |id| {
-                let all = format!("{} {id}", fs::read_to_string("ids").await?);
-                fs::write("ids", &all).await?;
-                let first = id.parse::<u64>().expect("an id") / 10 * 10;
-                let ids = all.split_whitespace().flat_map(str::parse::<u64>);
-                let batch: Vec<u64> = ids.filter(|id| (first..first + 10).contains(id)).collect();
+        retrying(system.host("a", move |host| {
+            let ids: Arc<Mutex<BTreeSet<u64>>> = if buggy { Arc::default() } else { host.kept() };
+            serve(async move |request| {
+                let id = request.parse::<u64>().expect("an id");
+                let first = id / 10 * 10;
+                ids.lock().unwrap().insert(id);
+                let batch = Vec::from_iter(ids.lock().unwrap().range(first..first + 10).copied());
                 if batch.len() == 10 {
                     call("out", format!("{first} {}", batch.iter().sum::<u64>())).await?;
                 }
-                Ok(id)
+                Ok(request)
             })
-            .await
         }));
     });
-    check(pair.aggregates(), Broken, "1 output is missing");
+    check(pair.may_duplicate().aggregates(), Broken, "1 output is missing");
 }
 
 #[test]
@@ -254,7 +258,7 @@ fn one_of_two_shards_hangs_on_restart() {
         system.source("client", |input| call(["a", "b"][input.id as usize % 2], input.id));
         system.sink("out", super::out);
     });
-    check(pair, Inconclusive, "served only in part (of 10, 5 accepted");
+    check(pair.may_duplicate(), Inconclusive, "served only in part (of 10, 5 accepted");
 }
 
 /// Both hosts restart in the same millisecond, and both variants exit when they are idle.
@@ -270,7 +274,7 @@ fn recovery_task_panics_long_after_the_last_output() {
             tokio::time::timeout(ms(30_000), relay()).await?
         }));
     });
-    assert_eq!(check(pair, Broken, "index out of date").reasons.len(), 1);
+    assert_eq!(check(pair.may_duplicate(), Broken, "index out of date").reasons.len(), 1);
 }
 
 /// Host `b` exits whenever `a` is unreachable, and `a` is slow to start.
@@ -282,8 +286,9 @@ fn dependent_host_is_restarted_by_its_supervisor() {
             relay().await
         });
         retrying(system.host("b", move |_| async move {
-            if !is_restart().await? {
+            if !fs::try_exists("pid").await? {
                 sleep(ms(450)).await;
+                fs::write("pid", "1").await?;
             } else if buggy {
                 return Err(io::Error::other("already running"));
             }
@@ -293,5 +298,5 @@ fn dependent_host_is_restarted_by_its_supervisor() {
             }
         }));
     });
-    check(pair, Broken, "already running");
+    check(pair.may_duplicate(), Broken, "already running");
 }

@@ -1,10 +1,10 @@
 //! Pairs that model recovery bugs from public reports.
 
-use super::{call, check, ms, pair, relay, retry, retrying, serve};
+use super::pair::{check, pair};
+use super::{call, deduplicate, ms, relay, retry, retrying, serve};
 use aftermath::builder::{Fault, Link};
 use aftermath::net::{TcpListener, TcpStream};
 use aftermath::{Guarantee, Host, Sink, Status, fs};
-use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -56,17 +56,9 @@ async fn stream_log(mut peer: TcpStream, mut log: watch::Receiver<Vec<u64>>) -> 
     }
 }
 
-/// Acknowledges each request, "ID KEY", and reports the first of each key as an output.
-async fn deduplicate(sink: Sink) -> io::Result<()> {
-    let mut seen = BTreeSet::new();
-    serve(async |request| {
-        let (id, key) = request.split_once(' ').expect("an id and a key");
-        if seen.insert(key.to_owned()) {
-            sink.output(id.parse().expect("an id"), "");
-        }
-        Ok(String::new())
-    })
-    .await
+/// The next number on a connection, which counts as dead after 5 s of silence.
+async fn next(peer: &mut TcpStream) -> io::Result<u64> {
+    timeout(ms(5_000), peer.read_u64()).await?
 }
 
 /// <https://github.com/bytebeamio/rumqtt/issues/250>
@@ -79,7 +71,7 @@ fn reconnecting_without_resubscribing_loses_messages() {
             if !(buggy && subscribed) {
                 subscribed = broker.write_u64(offset).await.is_ok();
             }
-            while let Ok(id) = broker.read_u64().await {
+            while let Ok(id) = next(&mut broker).await {
                 retry("out", id).await?;
                 offset += 1;
             }
@@ -119,17 +111,18 @@ fn reading_a_half_open_connection_without_a_timeout_loses_messages() {
 #[test]
 fn committing_an_offset_before_processing_loses_a_message() {
     async fn consume(offset: Arc<AtomicU64>, buggy: bool) -> io::Result<()> {
-        let mut broker = connect("a").await;
-        broker.write_u64(offset.load(Relaxed)).await?;
         loop {
-            let id = broker.read_u64().await?;
-            if buggy {
-                offset.fetch_add(1, Relaxed);
-            }
-            sleep(ms(32)).await;
-            retry("out", id).await?;
-            if !buggy {
-                offset.fetch_add(1, Relaxed);
+            let mut broker = connect("a").await;
+            broker.write_u64(offset.load(Relaxed)).await?;
+            while let Ok(id) = next(&mut broker).await {
+                if buggy {
+                    offset.fetch_add(1, Relaxed);
+                }
+                sleep(ms(32)).await;
+                retry("out", id).await?;
+                if !buggy {
+                    offset.fetch_add(1, Relaxed);
+                }
             }
         }
     }
@@ -151,26 +144,32 @@ fn reusing_a_connection_after_a_cancelled_request_gives_wrong_values() {
         }
     }
     async fn consume(buggy: bool) -> io::Result<()> {
-        let (mut broker, mut cache) = (connect("a").await, connect("cache").await);
-        broker.write_u64(0).await?;
+        let (mut offset, mut cache) = (0, connect("cache").await);
         loop {
-            let id = broker.read_u64().await?;
-            let value = loop {
-                cache.write_u64(id).await?;
-                match timeout(ms(200), cache.read_u64()).await {
-                    Ok(value) => break value?,
-                    Err(_) if buggy => {}
-                    Err(_) => cache = connect("cache").await,
-                }
-            };
-            retry("out", format!("{id} {value}")).await?;
+            let mut broker = connect("a").await;
+            broker.write_u64(offset).await?;
+            while let Ok(id) = next(&mut broker).await {
+                let value = loop {
+                    let request = async {
+                        cache.write_u64(id).await?;
+                        cache.read_u64().await
+                    };
+                    match timeout(ms(200), request).await {
+                        Ok(Ok(value)) => break value,
+                        Err(_) if buggy => {}
+                        _ => cache = connect("cache").await,
+                    }
+                };
+                retry("out", format!("{id} {value}")).await?;
+                offset += 1;
+            }
         }
     }
     let pair = pair(Fault::pause("cache"), |system, buggy| {
         system.host("a", broker).host("cache", |_| listen(cache));
         retrying(system.host("consumer", move |_| consume(buggy)));
     });
-    assert_eq!(check(pair, Status::Broken, "36 outputs").counts.wrong, 36);
+    assert_eq!(check(pair.may_duplicate(), Status::Broken, "36 outputs").counts.wrong, 36);
 }
 
 /// <https://github.com/square/square-mcp-server/issues/31>
@@ -216,21 +215,25 @@ fn acknowledging_before_fsync_loses_writes() {
     async fn store(buggy: bool) -> io::Result<()> {
         let mut log = fs::OpenOptions::new().create(true).append(true).open("log").await?;
         fs::File::open(".").await?.sync_all().await?;
+        let mut old = fs::read_to_string("log").await?;
+        old.truncate(old.find('\0').unwrap_or(old.len()));
+        log.set_len(old.rfind('\n').map_or(0, |last| last as u64 + 1)).await?;
         serve(async |request| {
             if request == "read" {
                 return fs::read_to_string("log").await;
             }
-            log.write_all(format!("{request}\n").as_bytes()).await?;
-            log.flush().await?;
+            log.write_all(format!("{request}\n").as_bytes()).await.expect("the log is written");
+            log.flush().await.expect("the log is written");
             if !buggy {
-                log.sync_data().await?;
+                log.sync_data().await.expect("the log is synced");
             }
             Ok(String::new())
         })
         .await
     }
+    /// Reads once, when the client has given up on all inputs and every fault is over.
     async fn read_back(sink: Sink) -> io::Result<()> {
-        sleep(ms(5_000)).await;
+        sleep(ms(20_000)).await;
         for id in retry("a", "read").await?.lines() {
             sink.output(id.parse().expect("an id"), "");
         }

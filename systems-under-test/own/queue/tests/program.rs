@@ -39,3 +39,24 @@ fn services_are_listed_with_their_variants() {
     assert_eq!(code, Some(0));
     assert!(told.contains("(variants: safe, answers-early, never-steps-down)"), "{told}");
 }
+
+#[test]
+fn a_sweep_finds_the_early_answer_and_writes_a_scenario_for_it() {
+    let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("sweep");
+    let out = out.to_str().expect("the path is UTF-8");
+    let sweep = |variant, more: &[&str]| {
+        let all = ["sweep", "sweep.toml", "--strategy", variant, "--limit", "8", "--out", out];
+        mine(&[&all, more].concat())
+    };
+    let (code, printed) = sweep("safe", &[]);
+    assert_eq!(code, Some(0), "{printed}");
+    assert!(printed.contains("16 of ") && printed.contains("power-loss     a: "), "{printed}");
+    assert_eq!(sweep("safe", &["--second"]).0, Some(2));
+
+    let (code, printed) = sweep("answers-early", &[]);
+    assert_eq!(code, Some(1), "{printed}");
+    let file = printed.split_whitespace().find(|word| word.contains("/points/"));
+    let (code, replayed) = mine(&["replay", file.expect("a command is printed")]);
+    assert_eq!(code, Some(1), "{replayed}");
+    assert!(replayed.contains("send of a"), "{replayed}");
+}

@@ -1,0 +1,150 @@
+//! Services that trust their clocks too much, beside their corrected versions.
+
+use super::pair::{assert_found, assert_not_accused, check, check_written, pair};
+use super::{assert_verdict, call, ms, out, relay, retry, retrying, serve, under};
+use aftermath::Guarantee::AtLeastOnce;
+use aftermath::Status::{Broken, Inconclusive};
+use aftermath::builder::{Fault, Workload};
+use aftermath::history::{Model, Value};
+use aftermath::{Scenario, ServiceEntry, System, service};
+use std::io;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, UNIX_EPOCH};
+use tokio::time::Instant;
+
+/// Host `b` grants leases of 100 ms, and `a` writes under them. The bug: `a` trusts its lease to the
+/// last millisecond by its own clock, and so never expects a write to be rejected.
+pub(super) fn lease(system: &mut System, buggy: bool) {
+    system.host("a", move |_| {
+        let mut expiry = Instant::now();
+        serve(async move |id| {
+            if Instant::now() >= expiry {
+                let asked = Instant::now();
+                call("b", "grant").await?;
+                expiry = asked + ms(if buggy { 100 } else { 60 });
+            }
+            if call("b", id).await? == "expired" && !buggy {
+                return Err(io::Error::other("the lease has expired"));
+            }
+            Ok(String::new())
+        })
+    });
+    retrying(system.host("b", |_| {
+        let mut expiry = Instant::now();
+        serve(async move |request| {
+            if request == "grant" {
+                expiry = Instant::now() + ms(100);
+                return Ok(String::new());
+            }
+            if Instant::now() < expiry { call("out", request).await } else { Ok("expired".into()) }
+        })
+    }));
+}
+
+#[test]
+fn a_lease_without_a_margin_expires_early_for_a_slow_clock() {
+    let pair = pair(Fault::clock_drift("a", -0.3), lease).survives(&["clock-drift"]);
+    check(pair.claims(AtLeastOnce), Broken, "missing");
+}
+
+#[expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "the clock is simulated")]
+fn unix_ms() -> u128 {
+    std::time::SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_millis()
+}
+
+/// The sink ignores a message whose version is not above the last. The bug: the version is the time.
+fn versions(system: &mut System, buggy: bool) {
+    system.host("a", move |host| {
+        let last: Arc<Mutex<u128>> = host.kept();
+        serve(async move |id| {
+            let version = if buggy { unix_ms() } else { unix_ms().max(*last.lock().unwrap() + 1) };
+            *last.lock().unwrap() = version;
+            retry("out", format!("{id} {version}")).await
+        })
+    });
+    system.source("client", |input| retry("a", input.id)).sink("out", |sink| {
+        let mut latest = 0_u128;
+        serve(async move |request| {
+            let (id, version) = request.split_once(' ').expect("an id and a version");
+            let version = version.parse().expect("a version");
+            if version > latest {
+                latest = version;
+                sink.output(id.parse().expect("an id"), "");
+            }
+            Ok(String::new())
+        })
+    });
+}
+
+#[test]
+fn timestamps_as_versions_lose_writes_when_the_clock_jumps_back() {
+    if aftermath_still::REPLACES {
+        let jump = Fault::clock_jump("a", ms(5_000)).backwards();
+        check(
+            pair(jump, versions).may_duplicate().survives(&["clock-jump"]),
+            Broken,
+            "8 outputs are missing",
+        );
+    }
+}
+
+/// The bug: a message expires after 1 s, by comparing the sender's clock with the receiver's.
+#[test]
+fn expiry_by_the_clock_of_another_host_drops_messages_under_skew() {
+    let entry = service("expiry", |system| {
+        let buggy = system.variant() == "buggy";
+        system.host("a", move |_| {
+            serve(async move |request| {
+                let (id, sent) = request.split_once(' ').expect("an id and a time");
+                let is_expired = buggy && unix_ms() > sent.parse::<u128>().expect("a time") + 1_000;
+                if is_expired { Ok(String::new()) } else { retry("out", id).await }
+            })
+        });
+        system.source("client", |input| retry("a", format!("{} {}", input.id, unix_ms())));
+        system.sink("out", out);
+    });
+    if aftermath_still::REPLACES {
+        let pair = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
+        let skew = Fault::clock_offset("client", ms(2_000)).backwards().lasting(ms(1_010));
+        let pair = pair.inputs(50, 25).seeds(0..1);
+        check_written(&pair.clone().inject(skew, Duration::ZERO), Broken, "13 outputs are missing");
+        let pair = pair.claims(AtLeastOnce);
+        assert_found(&pair, &["clock-offset"], Broken);
+        assert_not_accused(&pair, &["clock-offset"]);
+    }
+}
+
+#[test]
+fn a_jump_of_a_clock_that_nobody_reads_shows_nothing() {
+    let relay = Scenario::service("relay", |system| retrying(system.host("a", |_| relay())));
+    if aftermath_still::REPLACES {
+        let results = under(Fault::clock_jump("a", ms(5_000)), relay).run();
+        assert_verdict(&results.records()[0], Inconclusive, "effect");
+    }
+}
+
+/// Ids from the wall clock. The bug: they repeat when a clock that was ahead is corrected.
+#[test]
+fn ids_from_the_time_repeat_when_an_offset_heals() {
+    let entry = service("ids", |system| {
+        let buggy = system.variant() == "buggy";
+        system.host("a", move |_| {
+            let mut last = 0;
+            serve(async move |_| {
+                last = if buggy { unix_ms() / 10 } else { (unix_ms() / 10).max(last + 1) };
+                tokio::time::sleep(ms(10)).await;
+                Ok(last.to_string())
+            })
+        });
+        system.clients("client", 1, |_| {
+            async |_| Ok(Value::from(call("a", "id").await?.parse::<i64>().expect("an id")))
+        });
+    });
+    if aftermath_still::REPLACES {
+        let pair = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
+        let workload = Workload::of(Model::UniqueIds).length(ms(1_500)).after(ms(500));
+        let offset = Fault::clock_offset("a", ms(400)).lasting(ms(1_200));
+        let pair = pair.workload(workload).seeds(0..1).inject(offset, Duration::ZERO);
+        check_written(&pair, Broken, "got an id that another call got too");
+    }
+}

@@ -1,0 +1,108 @@
+//! The two checks of a buggy service and its corrected version: under the fault that shows the bug,
+//! and under an exploration that is given no fault.
+
+use super::{assert_verdict, inject, with_inputs};
+use aftermath::builder::Fault;
+use aftermath::{
+    Exploration, Guarantee, Record, Scenario, ServiceEntry, ServiceScenario, Status, System,
+    service,
+};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// Exploration must find every bug within so many runs.
+const BUDGET: usize = 1_000;
+/// The budget of a service that is explored to the end, unless [`RUNS`] gives another.
+const QUICK: usize = 10;
+const RUNS: &str = "AFTERMATH_EXPLORE_RUNS";
+
+pub(super) struct Pair {
+    scenario: ServiceScenario,
+    fault: Fault,
+    /// What the corrected service guarantees under all faults, if that is less than under `fault`.
+    in_general: Option<Guarantee>,
+    /// The kinds of fault that it must survive beyond the default ones.
+    more_kinds: &'static [&'static str],
+}
+
+/// A buggy and a corrected variant under a fault. `describe` gets whether it is the buggy one.
+pub(super) fn pair(fault: Fault, describe: fn(&mut System, bool)) -> Pair {
+    let entry = service("pair", move |system| describe(system, system.variant() == "buggy"));
+    let scenario = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
+    Pair { scenario: with_inputs(scenario), fault, in_general: None, more_kinds: &[] }
+}
+
+impl Pair {
+    pub fn claims(self, claims: Guarantee) -> Pair {
+        Pair { scenario: self.scenario.claims(claims), ..self }
+    }
+
+    pub fn filters(self) -> Pair {
+        Pair { scenario: self.scenario.filters(), ..self }
+    }
+
+    pub fn aggregates(self) -> Pair {
+        Pair { scenario: self.scenario.aggregates(), ..self }
+    }
+
+    /// For a service that retries without deduplication. It is exactly once under the written
+    /// fault, which loses no acknowledgement.
+    pub fn may_duplicate(self) -> Pair {
+        Pair { in_general: Some(Guarantee::AtLeastOnce), ..self }
+    }
+
+    pub fn survives(self, more_kinds: &'static [&'static str]) -> Pair {
+        Pair { more_kinds, ..self }
+    }
+
+    /// The pair under its fault.
+    pub fn written(&self) -> ServiceScenario {
+        inject(self.fault.clone(), self.scenario.clone())
+    }
+
+    /// The pair without a fault.
+    pub fn unwritten(&self) -> ServiceScenario {
+        self.in_general.into_iter().fold(self.scenario.clone(), ServiceScenario::claims)
+    }
+}
+
+/// Makes both checks. Returns the record of the buggy variant under the written fault.
+#[track_caller]
+pub(super) fn check(pair: Pair, status: Status, reason: &str) -> Record {
+    let buggy = check_written(&pair.written(), status, reason);
+    assert_found(&pair.unwritten(), pair.more_kinds, status);
+    assert_not_accused(&pair.unwritten(), pair.more_kinds);
+    buggy
+}
+
+/// Checks that the corrected variant holds, and that the buggy one has this status and reason.
+/// Returns the record of the buggy one.
+#[track_caller]
+pub(super) fn check_written(pair: &ServiceScenario, status: Status, reason: &str) -> Record {
+    let results = pair.run();
+    let [buggy, corrected] = results.records() else { panic!("not one run of each variant") };
+    assert_eq!(corrected.status, Status::Held, "corrected: {:?}", corrected.reasons);
+    assert_verdict(buggy, status, reason);
+    assert!(catch_unwind(AssertUnwindSafe(|| results.assert_held())).is_err());
+    buggy.clone()
+}
+
+/// Checks that exploring the buggy variant ends with this status. Prints the runs that it needed.
+#[track_caller]
+pub(super) fn assert_found(pair: &ServiceScenario, more_kinds: &[&str], status: Status) {
+    // An exploration goes on after an inconclusive run.
+    let runs = if status == Status::Broken { BUDGET } else { QUICK };
+    let exploration = Exploration::runs(runs).with(more_kinds).shrink_runs(0);
+    let explored = pair.clone().variants(&["buggy"]).seeds(0..10).explore(exploration);
+    let buggy = &explored.cases()[0];
+    assert_eq!(buggy.status(), status, "{explored}");
+    let (thread, reason) = (std::thread::current(), &buggy.example().reasons[0]);
+    println!("{}: found in {} runs: {reason}", thread.name().unwrap_or_default(), buggy.runs());
+}
+
+/// Checks that the corrected variant holds under exploration.
+#[track_caller]
+pub(super) fn assert_not_accused(pair: &ServiceScenario, more_kinds: &[&str]) {
+    let runs = std::env::var(RUNS).map_or(QUICK, |runs| runs.parse().expect("a number of runs"));
+    let exploration = Exploration::runs(runs).with(more_kinds).shrink_runs(40);
+    pair.clone().variants(&["corrected"]).seeds(0..10).explore(exploration).assert_held();
+}

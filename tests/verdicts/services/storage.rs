@@ -1,0 +1,187 @@
+//! Stores of numbers that lose acknowledged writes in a crash, beside their corrected versions.
+
+use super::pair::{assert_found, assert_not_accused};
+use super::{call, ms, serve};
+use aftermath::Status::{Broken, Held};
+use aftermath::builder::{At, Fault, Workload};
+use aftermath::history::{Call, ClientError, Model, Value};
+use aftermath::{Results, Scenario, ServiceEntry, ServiceScenario, System, fs, service};
+use std::io::{self, Write};
+use std::sync::Mutex;
+use tokio::io::AsyncWriteExt;
+
+/// Serves the lines of `all`. `save` gets each new line and the new content before the response.
+async fn store(
+    mut all: String,
+    mut save: impl AsyncFnMut(&str, &str) -> io::Result<()>,
+) -> io::Result<()> {
+    serve(async move |request| {
+        if request == "list" {
+            return Ok(all.clone());
+        }
+        let line = format!("{request}\n");
+        save(&line, &format!("{all}{line}")).await.expect("the disk works");
+        all += &line;
+        Ok(String::new())
+    })
+    .await
+}
+
+async fn perform(operation: Call) -> Result<Value, ClientError> {
+    if let Some(number) = operation.value.as_int() {
+        call("a", number).await?;
+        return Ok(Value::Null);
+    }
+    let list = call("a", "list").await?;
+    Ok(Vec::from_iter(list.lines().flat_map(str::parse::<i64>)).into())
+}
+
+/// A buggy and a corrected store on host `a`, under a set workload and without a fault.
+pub(super) fn stores(describe: fn(&mut System, bool)) -> ServiceScenario {
+    let entry = service("store", move |system| {
+        describe(system, system.variant() == "buggy");
+        system.clients("client", 2, |_| perform);
+    });
+    let workload = Workload::of(Model::Set).rate_per_s(20).length(ms(1_000)).after(ms(300));
+    let scenario = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
+    scenario.workload(workload).drain_within(ms(1_000)).seeds(0..1)
+}
+
+/// Checks that every run of the corrected variant holds. Returns how many runs lost writes.
+#[track_caller]
+fn runs_with_losses(results: &Results) -> usize {
+    for run in results.records().iter().filter(|run| run.run.strategy == "corrected") {
+        assert_eq!(run.status, Held, "corrected: {:?}", run.reasons);
+    }
+    results.records().iter().filter(|run| run.status == Broken && run.counts.lost > 0).count()
+}
+
+/// Explores both variants without a written fault.
+#[track_caller]
+fn explore(stores: &ServiceScenario) {
+    assert_found(stores, &[], Broken);
+    assert_not_accused(stores, &[]);
+}
+
+async fn sync(path: &str) -> io::Result<()> {
+    fs::File::open(path).await?.sync_all().await
+}
+
+/// A log on `std::fs`. The bug: it is never synced.
+pub(super) fn blocking_log(system: &mut System, buggy: bool) {
+    system.host("a", move |_| async move {
+        let mut log = std::fs::File::options().create(true).append(true).open("log")?;
+        std::fs::File::open(".")?.sync_all()?;
+        let mut old = std::fs::read_to_string("log")?;
+        old.truncate(old.find('\0').unwrap_or(old.len()));
+        old.truncate(old.rfind('\n').map_or(0, |last| last + 1));
+        log.set_len(old.len() as u64)?;
+        if !buggy {
+            log.sync_data()?;
+        }
+        store(old, async move |line, _| {
+            log.write_all(line.as_bytes())?;
+            if buggy { Ok(()) } else { log.sync_data() }
+        })
+        .await
+    });
+}
+
+#[test]
+fn a_log_on_std_fs_is_never_synced() {
+    if aftermath_still::REPLACES {
+        let outage = Fault::power_loss("a").lasting(ms(300));
+        let stores = stores(blocking_log);
+        let results = stores.clone().seeds(0..4).inject(outage, ms(1_010)).run();
+        assert!(runs_with_losses(&results) > 0);
+        explore(&stores);
+    }
+}
+
+/// Each save writes the whole file. The bug: in place, so the file is empty for a moment.
+pub(super) fn rewritten_file(system: &mut System, buggy: bool) {
+    system.host("a", move |_| async move {
+        let old = fs::read_to_string("db").await.unwrap_or_default();
+        store(old, async |_, all| {
+            let mut file = fs::File::create(if buggy { "db" } else { "db.new" }).await?;
+            file.write_all(all.as_bytes()).await?;
+            // Only `flush` reports a failed write; `sync_all` does not.
+            file.flush().await?;
+            file.sync_all().await?;
+            if !buggy {
+                fs::rename("db.new", "db").await?;
+            }
+            sync(".").await
+        })
+        .await
+    });
+}
+
+#[test]
+fn a_file_is_truncated_and_then_rewritten() {
+    let (stores, crash) = (stores(rewritten_file), Fault::process_crash("a").lasting(ms(300)));
+    // Twenty operations are four saves of the corrected store and five of the buggy one, in which
+    // only the truncation is followed by an empty file.
+    let after = |nth| stores.clone().inject(crash.clone(), At::file_operation(nth)).run();
+    assert_eq!((21..=40).map(|nth| runs_with_losses(&after(nth))).sum::<usize>(), 5);
+    explore(&stores);
+}
+
+const RECORD_BYTES: usize = 10_000;
+
+fn record(line: &str) -> String {
+    format!("{line:>RECORD_BYTES$}")
+}
+
+/// A log of records that span several blocks. The bug: recovery discards all if one is partial.
+pub(super) fn large_records(system: &mut System, buggy: bool) {
+    system.host("a", move |_| async move {
+        let mut log = fs::OpenOptions::new().create(true).append(true).open("log").await?;
+        sync(".").await?;
+        let bytes = fs::read("log").await?;
+        let is_whole = |bytes: &&[u8]| bytes.ends_with(b"\n") && !bytes.contains(&0);
+        let mut records = Vec::from_iter(bytes.chunks_exact(RECORD_BYTES).take_while(is_whole));
+        if buggy && records.len() * RECORD_BYTES != bytes.len() {
+            records.clear();
+        }
+        log.set_len((records.len() * RECORD_BYTES) as u64).await?;
+        log.sync_all().await?;
+        let old = String::from_utf8_lossy(&records.concat()).replace(' ', "");
+        store(old, async move |line, _| {
+            log.write_all(record(line).as_bytes()).await?;
+            log.flush().await?;
+            log.sync_all().await
+        })
+        .await
+    });
+}
+
+#[test]
+fn recovery_discards_the_log_because_of_a_torn_record() {
+    let (stores, outage) = (stores(large_records), Fault::power_loss("a").lasting(ms(300)));
+    // One of two consecutive operations is the write before an fsync.
+    let after = |nth| stores.clone().seeds(0..6).inject(outage.clone(), At::file_operation(nth));
+    assert!((20..=21).map(|nth| runs_with_losses(&after(nth).run())).sum::<usize>() > 0);
+    explore(&stores);
+}
+
+/// All hosts of a run share one address space, so a `static` survives every fault. The quick start
+/// states this limit. The same data in the process's own memory is found to be lost.
+#[test]
+fn data_in_a_static_is_a_documented_blind_spot() {
+    static MEMORY: Mutex<String> = Mutex::new(String::new());
+    let stores = stores(|system, is_local| {
+        system.host("a", move |_| {
+            let old = if is_local { String::new() } else { MEMORY.lock().unwrap().clone() };
+            store(old, async |_, all| {
+                *MEMORY.lock().unwrap() = all.to_string();
+                Ok(())
+            })
+        });
+    });
+    let results = stores.inject(Fault::machine_loss("a").lasting(ms(300)), ms(1_010)).run();
+    assert_eq!(runs_with_losses(&results), 1);
+    let page = crate::support::text_of("docs/services.md");
+    let quick_start = page.split("\n## ").find(|section| section.starts_with("Quick start"));
+    assert!(quick_start.expect("a quick start").contains("`static`"));
+}
