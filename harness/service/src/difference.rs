@@ -14,8 +14,12 @@ pub(crate) fn difference(first: &Seen, second: &Seen) -> Option<String> {
     };
     // Where the seed decides random numbers and clocks, these are no cause.
     let seeded = "- a memory address that is printed, hashed or sorted by: use a number instead\n\
-                  - the process id (`std::process::id`): use the host name\n\
-                  - a separate thread (`std::thread`, `spawn_blocking`): use `tokio::spawn`";
+                  - the process id (`std::process::id`): use the host name";
+    let thread = if aftermath_still::REPLACES {
+        "- a thread that was started outside a host's `main`: start it there"
+    } else {
+        "- a separate thread (`std::thread`, `spawn_blocking`): use `tokio::spawn`"
+    };
     let system = "- the order of a `HashMap` or `HashSet`: use a `BTreeMap`, or sort\n\
                   - `tokio::select!` without `biased;`\n\
                   - random numbers: seed the generator\n\
@@ -23,7 +27,7 @@ pub(crate) fn difference(first: &Seen, second: &Seen) -> Option<String> {
     let system = if aftermath_still::REPLACES { "" } else { system };
     Some(format!(
         "two runs of one seed differ, so a failure could not be reproduced.\n{place}\n\
-         Usual causes:\n{system}{seeded}"
+         Usual causes:\n{system}{seeded}\n{thread}"
     ))
 }
 

@@ -62,30 +62,32 @@ fn a_fault_excuses_one_exit_but_not_that_of_the_restarted_process() {
 }
 
 #[test]
-fn real_sockets_are_named() {
-    let told = refused(&alone(|| async {
-        let _ = tokio::net::TcpListener::bind("127.0.0.1:0").await;
-        std::future::pending().await
-    }));
-    assert!(told.starts_with("host `a` used a socket of "), "{told}");
+fn a_socket_of_tokio_is_simulated_or_named() {
+    let service = alone(|| async {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
+        Err(io::Error::other(listener.local_addr()?.to_string()))
+    });
+    if aftermath_still::REPLACES {
+        assert!(ended(&service).contains("127.0.0.1:49152"));
+    } else {
+        let told = refused(&service);
+        assert!(told.starts_with("host `a` used a socket of tokio"), "{told}");
+    }
 }
 
 #[test]
-fn look_ups_of_names_and_sleeps_are_named() {
-    let name = alone(|| async {
-        let _ = tokio::net::TcpStream::connect("b:80").await;
-        std::future::pending().await
-    });
+fn calls_that_block_the_runtime_are_named() {
+    let accept = alone(|| async { std::net::TcpListener::bind("0.0.0.0:1")?.accept().map(drop) });
     let sleep = alone(|| async {
         std::thread::sleep(Duration::from_millis(1));
         std::future::pending().await
     });
     if !aftermath_still::REPLACES {
-        // Nothing can notice these calls: the sleep is real, and the name is looked up.
+        // Nothing can notice these calls: they are real.
         return;
     }
-    let (name, sleep) = (refused(&name), refused(&sleep));
-    assert!(name.starts_with("host `a` used a DNS lookup"), "{name}");
+    let (accept, sleep) = (refused(&accept), refused(&sleep));
+    assert!(accept.starts_with("host `a` used a blocking socket call"), "{accept}");
     assert!(sleep.starts_with("host `a` used std::thread::sleep at 0 ms"), "{sleep}");
 }
 

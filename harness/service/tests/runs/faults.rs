@@ -94,6 +94,14 @@ fn every_fault_has_its_effect_and_no_confirmed_input_is_lost() {
         };
         told.push(format!("{}: {effects}", entry.name));
     }
+    // The relay never reads the wall clock, which only interposition can simulate.
+    let without_effect = |name| {
+        if aftermath_still::REPLACES {
+            format!("{name}: ")
+        } else {
+            format!("{name}: `{name}` is not supported in this build")
+        }
+    };
     let expected = [
         "process-crash: stopped a running process",
         "machine-loss: stopped a running process",
@@ -114,6 +122,10 @@ fn every_fault_has_its_effect_and_no_confirmed_input_is_lost() {
         "storage-lose: fsyncs acknowledged and skipped",
         // Only a kill tears.
         "storage-tear: ",
+        "process-stop: sent SIGTERM, for which it had no handler, stopped a running process",
+        &without_effect("clock-offset"),
+        &without_effect("clock-jump"),
+        "clock-drift: changed the rate of a running process's clocks",
     ];
     assert_eq!(told, expected);
 }

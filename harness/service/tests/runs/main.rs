@@ -2,13 +2,21 @@
 
 #![cfg(unix)]
 
+mod clocks;
 mod disk;
 mod ends;
 mod faults;
+mod files;
+mod kill;
 mod marks;
+mod points;
+mod probe;
 mod real;
 mod same;
+mod signals;
 mod tcp;
+mod threads;
+mod tracing;
 
 use aftermath_core::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, Seen, Sent};
 use aftermath_service::{Service, System};

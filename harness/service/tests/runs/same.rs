@@ -91,12 +91,14 @@ fn select() {
 }
 
 #[test]
-fn addresses_and_threads_are_named_everywhere() {
+fn random_numbers_of_a_thread() {
+    let draw = || std::thread::spawn(|| rand_09::random::<u64>().to_string()).join().unwrap();
+    is_seeded_or_named(draw, "a separate thread");
+}
+
+#[test]
+fn addresses_are_named_everywhere() {
     let address = client(|| format!("{:p}", Box::leak(Box::new(1))));
-    let thread =
-        client(|| std::thread::spawn(|| rand_09::random::<u64>().to_string()).join().unwrap());
-    for (service, cause) in [(address, "a memory address"), (thread, "a separate thread")] {
-        let told = difference(&service).expect(cause);
-        assert!(told.contains(cause), "{told}");
-    }
+    let told = difference(&address).expect("addresses differ between processes");
+    assert!(told.contains("a memory address"), "{told}");
 }
