@@ -23,7 +23,7 @@ const EFFECTS: &[Effects] = &[
     Effects {
         fault: "process-crash",
         strategies: "The process dies and its connections close. The disk survives; memory and unfinished saves are lost.",
-        services: "The process dies and its connections close. Every write survives, even without fsync.",
+        services: "The process dies and its connections close. Every completed write survives, even without fsync.",
         real: Some("`kill -9`, and the same command again after `for`."),
     },
     Effects {
@@ -35,7 +35,7 @@ const EFFECTS: &[Effects] = &[
     Effects {
         fault: "power-loss",
         strategies: "The machine goes silent. Its disk keeps only completed saves.",
-        services: "The host goes silent. Its disk keeps only fsynced data.",
+        services: "The host goes silent. Its disk keeps fsynced data, and a seeded part of the rest.",
         real: Some(
             "Engine only. It is killed, its disk keeps only fsynced data, and it restarts after `for`.",
         ),
@@ -111,7 +111,7 @@ const EFFECTS: &[Effects] = &[
     Effects {
         fault: "storage-refuse",
         strategies: "Saves fail at random, and the process is notified.",
-        services: "Writes and fsyncs fail at random with `StorageFull`.",
+        services: "Writes, fsyncs and directory changes fail at random with `StorageFull`.",
         real: None,
     },
     Effects {
@@ -123,11 +123,34 @@ const EFFECTS: &[Effects] = &[
     Effects {
         fault: "storage-tear",
         strategies: "A kill during a save to the local disk destroys the version being overwritten.",
-        services: "A crash during the fault loses the writes without fsync. There is no effect without a crash.",
+        services: "A crash during the fault acts as a power loss, and partial writes are more likely. There is no effect without a crash.",
         real: None,
     },
-    Effects { fault: "process-stop", strategies: NO, services: NO, real: None },
+    Effects {
+        fault: "process-stop",
+        strategies: NO,
+        services: "SIGTERM, and SIGKILL after `grace`. A process without a handler dies at once. It restarts when the fault heals.",
+        real: None,
+    },
     Effects { fault: "command", strategies: NO, services: NO, real: None },
+    Effects {
+        fault: "clock-offset",
+        strategies: NO,
+        services: "The wall clock is off by `by` from the start of the run, so the fault has no `at`. Healing corrects it.",
+        real: None,
+    },
+    Effects {
+        fault: "clock-jump",
+        strategies: NO,
+        services: "The wall clock steps by `by`, and steps back at healing. The monotonic clock and timers do not notice.",
+        real: None,
+    },
+    Effects {
+        fault: "clock-drift",
+        strategies: NO,
+        services: "All clocks and timers run faster by `rate`, or slower if it is negative. Healing restores the rate.",
+        real: None,
+    },
 ];
 
 /// What each fault that clusters support does to them.
@@ -156,6 +179,8 @@ const KEYS: &[Feature] = &[
     Feature::AtPoint,
     Feature::AtAddress,
     Feature::AtMark,
+    Feature::AtSend,
+    Feature::AtFileOperation,
 ];
 
 fn row(cells: impl IntoIterator<Item = String>) -> String {
@@ -296,6 +321,8 @@ fn line_with(key: Feature, node: &str) -> String {
         Feature::AtPoint => "point = \"took-over\"",
         Feature::AtAddress => "node = \"count/0/0\", incarnation = 1, handler = 1, effect = 1",
         Feature::AtMark => "mark = \"leads\"",
+        Feature::AtSend => "send = 1",
+        Feature::AtFileOperation => "file_operation = 1",
         other => panic!("{other:?} is not in KEYS"),
     };
     format!("fault = [{{ pause = {{ node = \"{node}\" }}, at = {{ {at} }} }}]\n")
@@ -314,11 +341,13 @@ fn unsupported_keys_are_rejected() {
         }
     }
     let unsupported = KEYS.iter().filter(|key| !Capabilities::STRATEGIES.supports(**key));
-    assert_eq!(Vec::from_iter(unsupported), [&Feature::AtMark]);
-    let marked = line_with(Feature::AtMark, "count") + SMALL;
-    let ran = run(Feature::Run, &marked);
-    ran.complains("use a protocol point");
-    assert_rejected(ran, Capabilities::STRATEGIES, Feature::AtMark);
+    let of_services = [Feature::AtMark, Feature::AtSend, Feature::AtFileOperation];
+    assert_eq!(Vec::from_iter(unsupported.copied()), of_services);
+    for key in of_services {
+        let ran = run(Feature::Run, &(line_with(key, "count") + SMALL));
+        ran.complains("use a protocol point");
+        assert_rejected(ran, Capabilities::STRATEGIES, key);
+    }
 }
 
 #[test]
@@ -329,7 +358,9 @@ fn unsupported_faults_are_rejected() {
                 Place::Node => "node = \"engine\"",
                 Place::Link => "between = [\"engine\", \"consumer\"]",
             };
-            let line = format!("fault = [{{ {} = {{ {target} }}, at = \"50ms\" }}]\n", fault.name);
+            let starts_with_run = (fault.default)().effect().starts_with_run();
+            let at = if starts_with_run { "" } else { ", at = \"50ms\"" };
+            let line = format!("fault = [{{ {} = {{ {target} }}{at} }}]\n", fault.name);
             let feature = Feature::fault(&(fault.default)());
             assert_rejected(run(Feature::Run, &(line + &scenario)), backend, feature);
         }

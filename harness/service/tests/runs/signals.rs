@@ -36,6 +36,7 @@ fn run(service: &Service, faults: &[HostFault]) -> Seen {
 
 /// The marks after the first start, as "150 a term".
 fn marks(seen: &Seen) -> Vec<String> {
+    assert_eq!(seen.impossible, None);
     let later = seen.marks.iter().filter(|mark| mark.at > 0);
     later.map(|mark| format!("{} {} {}", mark.at / MS, mark.host, mark.name)).collect()
 }
