@@ -10,11 +10,6 @@ pub fn begin(_seed: u64) {}
 pub fn set_now(_ns: u64) {}
 
 /// Always `None` here.
-pub fn refused() -> Option<&'static str> {
-    None
-}
-
-/// Always `None` here.
 pub fn refusal() -> Option<crate::Refusal> {
     None
 }

@@ -1,25 +1,28 @@
-//! libc interposition: gives a thread seeded random numbers and a clock that the caller sets.
+//! libc and system call interposition: ordinary code runs in a simulation, unchanged.
 //!
-//! Ordinary code asks the operating system for hash keys, random numbers and the time, so two runs
-//! of it differ. [`begin`] makes this process call other functions in place of those of libc. They
-//! answer from the seed in the thread that called `begin`, and ask the system in all others.
+//! [`begin`] makes the calling thread part of a run. Its calls, and those of the threads that it
+//! starts, are simulated; all other threads keep the real system.
 //!
-//! The replacement happens while a program runs: `begin` overwrites the addresses at which the
-//! program finds the functions of libc. A function of the same name in this crate would be simpler,
-//! but the linker would take it for every program that contains the crate, also for those that
-//! never call `begin`.
-//!
-//! These functions are replaced:
-//!
-//! | function | called by | result |
+//! | calls | used by | result |
 //! |---|---|---|
-//! | `getrandom`, and `syscall` with its number | `HashMap`, `rand`, `uuid` | from the seed |
-//! | `clock_gettime` | `Instant`, `SystemTime` | the time that [`set_now`] has set |
-//! | `nanosleep`, `clock_nanosleep` | `std::thread::sleep` | returns at once, reported by [`refused`] |
+//! | `getrandom`, `/dev/urandom` | `HashMap`, `rand`, `uuid` | from the seed |
+//! | `clock_gettime` | `Instant`, `SystemTime` | virtual time |
+//! | threads, futexes, sleeps | `std::thread`, `spawn_blocking` | see [`threads`] |
+//! | signals | `tokio::signal` | see [`signals`] |
 //! | sockets, pipes, epoll, `getaddrinfo` | `std::net`, `tokio::net` | see [`sockets`] |
+//! | files and directories | `std::fs`, `tokio::fs` | see [`files`] |
+//! | new processes, io_uring | `Command` | an error, reported by [`refusal`] |
 //!
-//! This works on Linux with glibc. Elsewhere, and if it is built with `AFTERMATH_NO_STILL=1`, the
-//! crate is empty: its functions do nothing, and [`REPLACES`] is false.
+//! A call is caught in one of two ways:
+//!
+//! - `begin` overwrites the addresses of libc functions in the program's GOT. A function of the
+//!   same name in this crate would be simpler, but the linker would take it for every program that
+//!   contains the crate, also for those that never call `begin`.
+//! - [`files::install`] adds a seccomp filter, whose SIGSYS handler gets the calls that bypass the
+//!   GOT: those of rustix, of shared libraries and of glibc itself.
+//!
+//! This works on Linux with glibc, on x86_64 and aarch64. Elsewhere, and if it is built with
+//! `AFTERMATH_NO_STILL=1`, the crate is empty: its functions do nothing, and [`REPLACES`] is false.
 
 #[cfg(all(
     target_os = "linux",
@@ -49,7 +52,7 @@ pub mod sockets;
 
 pub mod threads;
 
-pub use system::{REPLACES, begin, refusal, refused, set_now, unsimulated};
+pub use system::{REPLACES, begin, refusal, set_now, unsimulated};
 
 /// A call that the simulation does not support. It fails the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -60,10 +60,7 @@ unsafe fn find<F>(name: &CStr) -> F {
 pub fn begin(seed: u64) {
     // SAFETY: the fields have the signatures that libc documents.
     LIBC.get_or_init(|| unsafe {
-        Libc {
-            clock_gettime: find(c"clock_gettime"),
-            dlsym: find(c"dlsym"),
-        }
+        Libc { clock_gettime: find(c"clock_gettime"), dlsym: find(c"dlsym") }
     });
     gate::DISPATCH.get_or_init(|| dispatch::syscall);
     let mut ours = dispatch::wrappers();
@@ -92,11 +89,6 @@ pub fn install_files(files: &'static dyn crate::files::Files) {
 fn adopt(seed: u64) {
     gate::join_run();
     random::seed(seed);
-}
-
-/// The last call that a simulated run must not make, if there was one since the last question.
-pub fn refused() -> Option<&'static str> {
-    refusal().map(|refusal| refusal.what)
 }
 
 const GETRANDOM: *const c_void = gate::thin::<{ libc::SYS_getrandom }, 3> as *const c_void;
@@ -159,10 +151,13 @@ mod tests {
         let calls = || {
             begin(1);
             std::thread::sleep(Duration::from_secs(3600));
-            assert_eq!(refused(), Some("std::thread::sleep"));
+            assert_eq!(refusal().map(|call| call.what), Some("std::thread::sleep"));
             assert!(std::net::UdpSocket::bind("127.0.0.1:0").is_err());
-            assert_eq!(refused(), Some("a socket outside the `main` of a host"));
-            assert_eq!(refused(), None);
+            assert_eq!(
+                refusal().map(|call| call.what),
+                Some("a socket outside the `main` of a host")
+            );
+            assert_eq!(refusal(), None);
         };
         std::thread::spawn(calls).join().unwrap();
     }

@@ -1,6 +1,6 @@
 //! What survives a fault, for each way of making a write durable.
 
-use crate::{alone, fault, on, plan};
+use crate::{MS, alone, fault, on, plan};
 use aftermath_core::hosts::{Hosts, HostsPlan};
 use aftermath_still::REPLACES;
 use rustix::fs::OFlags;
@@ -23,7 +23,8 @@ fn losses(settings: &str, write: fn(&[u8]) -> Result<()>) -> u64 {
     });
     let lost = (0..SEEDS).filter(|&seed| {
         let faults = vec![fault(settings, on("a"), 50, 10)];
-        let seen = service.run(&HostsPlan { seed, faults, ..plan(1) }).unwrap();
+        let seen =
+            service.run(&HostsPlan { seed, faults, longest_ns: 300 * MS, ..plan(1) }).unwrap();
         let why = &seen.ended[0].why;
         assert!(why.contains("kept") || why.contains("lost"), "{why}");
         why.contains("lost")
@@ -85,7 +86,7 @@ fn a_crash_releases_the_lock_of_a_leaked_file() {
     });
     if REPLACES {
         let faults = vec![fault(r#"{"process-crash": {}}"#, on("a"), 50, 10)];
-        let seen = service.run(&HostsPlan { faults, ..plan(1) }).unwrap();
+        let seen = service.run(&HostsPlan { faults, longest_ns: 300 * MS, ..plan(1) }).unwrap();
         assert_eq!(seen.ended[0].why, "returned");
     }
 }

@@ -7,8 +7,8 @@ mod linux;
 mod machine;
 mod refusals;
 
-use super::{alone, plan};
-use aftermath_core::hosts::Hosts;
+use super::{MS, alone, plan};
+use aftermath_core::hosts::{Hosts, HostsPlan};
 use aftermath_service::Service;
 use std::io::{Error, Result};
 use std::path::PathBuf;
@@ -26,7 +26,9 @@ where
 
 /// The result of a [`program`]'s first process, escaped as by `Debug`.
 fn result(service: &Service) -> String {
-    let seen = service.run(&plan(1)).unwrap_or_else(|error| panic!("{error}"));
+    let seen = service
+        .run(&HostsPlan { longest_ns: 3_000 * MS, ..plan(1) })
+        .unwrap_or_else(|error| panic!("{error}"));
     let why = &seen.ended.first().expect("the program ends").why;
     let result = why.split_once("\"<").and_then(|(_, rest)| rest.rsplit_once(">\""));
     result.unwrap_or_else(|| panic!("{why}")).0.to_string()
