@@ -5,6 +5,9 @@
 //! faults lead: a write to a crashed process never fails, and a handshake that a client gave up
 //! keeps the port from the restarted server. `tests/runs/tcp/` has these cases and more.
 
+// Some calls are made only by simulated system calls.
+#![cfg_attr(not(all(target_os = "linux", target_env = "gnu")), allow(dead_code, unused_imports))]
+
 mod connection;
 mod names;
 mod options;

@@ -11,6 +11,7 @@ mod address;
 mod simulated;
 
 pub use address::ToSocketAddrs;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
 pub(crate) use simulated::record_send;
 
 use crate::process::Process;

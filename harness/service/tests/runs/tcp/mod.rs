@@ -27,5 +27,7 @@ mod unmodified {
     mod options;
     mod pair;
     #[cfg(target_os = "linux")]
+    mod raw;
+    #[cfg(target_os = "linux")]
     mod unsupported;
 }
