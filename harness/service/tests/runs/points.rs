@@ -41,7 +41,11 @@ async fn save(host: Host, is_atomic: bool) -> io::Result<()> {
 }
 
 fn recovered(service: &Service, crashes: impl Iterator<Item = HostFault>) -> Vec<String> {
-    let found = crashes.map(|crash| marks(&run(service, &with([crash]))).join("|"));
+    let found = crashes.map(|crash| {
+        let seen = run(service, &with([crash]));
+        assert_eq!(seen.marks.len(), 1, "{:?}", seen.faults);
+        seen.marks[0].name.clone()
+    });
     found.collect::<BTreeSet<_>>().into_iter().collect()
 }
 

@@ -31,6 +31,7 @@ pub fn with(faults: impl IntoIterator<Item = HostFault>) -> HostsPlan {
 /// A run in which no host fails.
 pub fn run(service: &Service, plan: &HostsPlan) -> Seen {
     let seen = service.run(plan).unwrap();
+    assert_eq!(seen.impossible, None);
     assert_eq!(seen.ended, []);
     seen
 }
