@@ -1,10 +1,10 @@
 //! Services with one bug each, beside their corrected versions.
 
-use super::pair::{check, pair};
+use super::pair::{assert_found, assert_not_accused, check, pair};
 use super::queue::detach;
-use super::{call, deduplicate, impatient, ms, relay, retry, retrying, serve};
+use super::{assert_verdict, call, deduplicate, impatient, ms, relay, retry, retrying, serve};
 use aftermath::Guarantee::{AtLeastOnce, AtMostOnce};
-use aftermath::Status::{Broken, Inconclusive};
+use aftermath::Status::{Broken, Held, Inconclusive};
 use aftermath::builder::{Fault, Link};
 use aftermath::fs;
 use std::collections::BTreeSet;
@@ -69,7 +69,15 @@ fn standby_panics_on_metadata_that_was_not_synced() {
             relay().await
         }));
     });
-    check(pair.may_duplicate(), Broken, "corrupt metadata");
+    // Under some seeds the unsynced data survives.
+    let results = pair.written().seeds(0..6).run();
+    let (buggy, corrected) = results.records().split_at(6);
+    corrected.iter().for_each(|run| assert_verdict(run, Held, ""));
+    let failure = buggy.iter().find(|run| run.status != Held).expect("one seed loses the data");
+    assert_verdict(failure, Broken, "corrupt metadata");
+    let pair = pair.may_duplicate().unwritten();
+    assert_found(&pair, &[], Broken);
+    assert_not_accused(&pair, &[]);
 }
 
 #[test]
