@@ -1,9 +1,9 @@
 //! The log of a run, which client, sink and hosts write while it goes on.
 
-use crate::process::Process;
+use crate::process::{HostState, Process};
 use aftermath_core::hosts::{HostMark, HostsPlan, Output, Sent};
 use aftermath_core::seed::Draw;
-use aftermath_systems::protocol::Nanos;
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -34,9 +34,23 @@ pub(crate) struct Entries {
     answered: usize,
     pub outputs: Vec<Output>,
     pub marks: Vec<HostMark>,
+    /// The crashes that wait for a mark in this ms.
+    pub mark_crashes: Vec<MarkCrash>,
     /// The fault that makes the client send inputs again, if one is on.
     pub again: Option<Again>,
     draw: Draw,
+}
+
+/// A crash that begins in the ms after a mark. Its target must not run ahead of that.
+pub(crate) struct MarkCrash {
+    pub fault: usize,
+    pub name: String,
+    /// The only host whose marks count, if there is one.
+    pub host: Option<String>,
+    /// How many more marks it waits for.
+    pub left: u64,
+    /// `None` stands for the host that sets the last of them, until it has.
+    pub target: Option<Arc<HostState>>,
 }
 
 pub(crate) struct Again {
@@ -48,9 +62,18 @@ pub(crate) struct Again {
 impl Log {
     pub fn new(plan: Arc<HostsPlan>, draw: Draw) -> Log {
         let sent = vec![None; plan.inputs.len()];
-        let (outputs, marks) = (Vec::new(), Vec::new());
-        let entries =
-            Entries { now: 0, plan, sent, answered: 0, outputs, marks, again: None, draw };
+        let (outputs, marks, mark_crashes) = Default::default();
+        let entries = Entries {
+            now: 0,
+            plan,
+            sent,
+            answered: 0,
+            outputs,
+            marks,
+            mark_crashes,
+            again: None,
+            draw,
+        };
         Log(Arc::new(Mutex::new(entries)))
     }
 
@@ -58,10 +81,19 @@ impl Log {
         self.0.lock().expect("no panic while it was locked")
     }
 
-    pub fn mark(&self, host: &str, name: &str) {
+    pub fn mark(&self, host: &Arc<HostState>, name: &str) {
         let mut log = self.lock();
         let at = log.now;
-        log.marks.push(HostMark { at, host: host.to_string(), name: name.to_string() });
+        log.marks.push(HostMark { at, host: host.name.to_string(), name: name.to_string() });
+        for crash in &mut log.mark_crashes {
+            if crash.name == name && crash.host.as_ref().is_none_or(|only| **only == *host.name) {
+                crash.left = crash.left.saturating_sub(1);
+                if crash.left == 0 {
+                    let target = crash.target.get_or_insert_with(|| Arc::clone(host));
+                    target.expect_crash_at(at / MILLISECOND + 1);
+                }
+            }
+        }
     }
 }
 

@@ -169,7 +169,14 @@ fn boxed<E: Debug>(task: impl Future<Output = Result<(), E>> + 'static) -> Task 
 pub(crate) type Kept = Arc<Mutex<BTreeMap<TypeId, Box<dyn Any + Send>>>>;
 
 /// Whether a process leads; `None` until it says so.
-pub(crate) type Leads = Arc<Mutex<Option<bool>>>;
+pub(crate) type Leads = Arc<Mutex<Option<Leadership>>>;
+
+#[derive(Clone, Copy)]
+pub(crate) enum Leadership {
+    Follows,
+    /// Since this ms of its local time.
+    Leads(u64),
+}
 
 /// The name of the current leader in faults, and of the mark that a new leader sets.
 pub(crate) const LEADER: &str = "leader";
@@ -197,6 +204,12 @@ impl Host {
     /// Keep only data in it, and do not change it in a destructor: it is ordinary memory, so unlike
     /// a file it is not protected from the destructors of a process that has crashed.
     ///
+    /// A crash at a send, at a file operation or in a blocking call does not protect it at once
+    /// either. The current task runs on to its next pending `await`, and other tasks that are ready
+    /// may run too. Their changes to the value survive, while their file writes do not. So use
+    /// files to test the order of storing and acknowledging, and do not record in a kept value what
+    /// has been written to a file.
+    ///
     /// ```
     /// # use aftermath_service::System;
     /// # use std::sync::{Arc, Mutex};
@@ -218,7 +231,7 @@ impl Host {
         if Process::is_dead_here() {
             return;
         }
-        self.log.mark(self.name(), name);
+        self.log.mark(&self.state, name);
         if let Some(process) = Process::here() {
             process.point(Point::Mark, || name.to_string());
         }
@@ -242,8 +255,12 @@ impl Host {
         if Process::is_dead_here() {
             return;
         }
-        let led = self.leads.lock().expect("no panic while it was locked").replace(leads);
-        if leads && led != Some(true) {
+        let mut state = self.leads.lock().expect("no panic while it was locked");
+        if !leads {
+            *state = Some(Leadership::Follows);
+        } else if !matches!(*state, Some(Leadership::Leads(_))) {
+            *state = Some(Leadership::Leads(Process::here().map_or(0, |here| here.now_ms())));
+            drop(state);
             self.mark(LEADER);
         }
     }

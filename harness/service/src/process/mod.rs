@@ -1,9 +1,9 @@
 //! The simulated process whose code the current thread runs.
 //!
 //! A process can die in the middle of its turn. The run's thread cannot be stopped there, so the
-//! process runs on to the end of the turn, and later its destructors run. None of that has an
-//! effect: its files are a throwaway copy, its sockets block, and its marks, outputs and panics are
-//! ignored.
+//! process runs on until tokio returns control, and later its destructors run. Only kept values
+//! show that: its files are a throwaway copy, its sockets block, and its marks, outputs and panics
+//! are ignored.
 
 mod blocking;
 mod host;
@@ -65,9 +65,17 @@ pub(crate) struct Entered {
 
 impl Drop for Entered {
     fn drop(&mut self) {
-        if let (Some(process), Some(refusal)) = (set_here(None), aftermath_still::refusal()) {
-            process.refuse(refusal.what, refusal.hint);
-        }
+        collect_refusal();
+        set_here(None);
+    }
+}
+
+/// Charges the current process with a system call that has been refused since the last check.
+fn collect_refusal() {
+    if let Some(refusal) = aftermath_still::refusal()
+        && let Some(process) = Process::here()
+    {
+        process.refuse(refusal.what, refusal.hint);
     }
 }
 
@@ -160,6 +168,7 @@ impl Process {
 
     /// From here on, nothing that the process does has an effect.
     pub fn kill(&self) {
+        collect_refusal();
         self.0.is_dead.store(true, Relaxed);
     }
 

@@ -33,7 +33,7 @@ impl Process {
         self.0.disk.set_now(self.0.host.clock.timestamp(now));
     }
 
-    pub(super) fn now_ms(&self) -> u64 {
+    pub fn now_ms(&self) -> u64 {
         self.0.now_ns.load(Relaxed) / 1_000_000
     }
 

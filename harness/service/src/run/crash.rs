@@ -1,7 +1,8 @@
 //! Crashes, which can fall in the middle of a turn.
 //!
 //! Before each ms, every host learns when or at which point it crashes next. Its process dies when
-//! it gets there, and the world injects the fault when it has caught up.
+//! it gets there, and the world injects the fault when it has caught up. A crash at a mark is
+//! announced by the log, when the mark is set.
 
 use super::World;
 use super::targets::Targets;
@@ -16,18 +17,25 @@ impl World<'_> {
             return;
         }
         self.machines.iter().for_each(|machine| machine.state.expect_no_crash());
-        if !self.starts_faults || self.looks_ahead() {
+        self.log.lock().mark_crashes.clear();
+        if self.looks_ahead() {
             return;
         }
         // The start of the previous fault, if it is certain.
         let mut before = None;
-        for fault in &mut self.faults {
-            let start = fault.expected_start(before);
-            if fault.is_waiting_crash() {
+        for (number, fault) in self.faults.iter_mut().enumerate() {
+            let start = fault.expected_start(before).filter(|_| self.starts_faults);
+            if let (Some(host), Some(at)) = (fault.host(), fault.expected_kill(start)) {
+                self.machines[host].state.expect_crash_at(at);
+            }
+            if self.starts_faults && fault.is_waiting_crash() {
+                let (machines, leaders, log) =
+                    (&self.machines, &self.leaders, &mut *self.log.lock());
+                let targets = Targets { machines, marks: &log.marks, leaders };
+                log.mark_crashes.extend(fault.mark_crash(number, &targets));
                 let target = fault.host().or_else(|| {
                     start.filter(|start| *start <= self.now + ROLE_LEAD_MS)?;
-                    let (machines, leaders, log) = (&self.machines, &self.leaders, self.log.lock());
-                    fault.aim(&Targets { machines, marks: &log.marks, leaders })
+                    fault.aim(&targets)
                 });
                 match (target.map(|host| &self.machines[host].state), fault.point(), start) {
                     (Some(host), Some((kind, nth)), _) => host.expect_crash_after(kind, nth),
@@ -40,9 +48,14 @@ impl World<'_> {
         }
     }
 
-    /// Injects the crashes at the points that hosts have passed in this ms, and commits timed ones
+    /// Injects the crashes at the points that hosts have passed in this ms, and commits the others
     /// to the hosts that have already died of them.
     pub(super) fn crash_dead_processes(&mut self) {
+        for crash in self.log.lock().mark_crashes.iter().filter(|crash| crash.left == 0) {
+            let name = crash.target.as_ref().map(|target| &*target.name);
+            self.faults[crash.fault].announced =
+                self.names.iter().position(|host| Some(&**host) == name);
+        }
         for number in 0..self.faults.len() {
             let Some(host) = self.faults[number].announced.take() else { continue };
             if self.faults[number].point().is_some() {

@@ -89,7 +89,7 @@ impl Executor {
         let due = self.start.0 + Duration::from_millis(from.saturating_sub(self.start.1));
         hooks.is_timeless.store(length.is_zero(), Relaxed);
         hooks.idle_parks.store(0, Relaxed);
-        self.runtime.block_on(self.local.run_until(async {
+        let turn = self.local.run_until(async {
             let now = Instant::now();
             if now < due {
                 advance(due - now).await;
@@ -102,7 +102,16 @@ impl Executor {
                 if is_over { Poll::Ready(()) } else { Poll::Pending }
             })
             .await;
-        }));
+        });
+        self.runtime.block_on(async {
+            let mut turn = pin!(turn);
+            // If a local task has died, the runtime must not go on to the spawned ones.
+            poll_fn(|cx| match turn.as_mut().poll(cx) {
+                Poll::Pending if !process.is_dead() => Poll::Pending,
+                _ => Poll::Ready(()),
+            })
+            .await;
+        });
         let main = self.main.take_if(|main| main.is_finished() && !process.is_dead())?;
         Some(self.runtime.block_on(main))
     }

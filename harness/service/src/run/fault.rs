@@ -4,11 +4,14 @@ use super::machine::Role;
 use super::ms;
 use super::targets::Targets;
 use crate::clock;
+use crate::log::MarkCrash;
+use crate::system::LEADER;
 use aftermath_core::faults::{Effect, LinkEffect, Place};
 use aftermath_core::hosts::{
     Capabilities, Feature, HostAt, HostFault, HostMark, HostPlace, PointKind, Struck,
 };
 use aftermath_systems::protocol::MILLISECOND;
+use std::sync::Arc;
 
 pub(crate) struct Fault {
     pub effect: Effect,
@@ -119,12 +122,7 @@ impl Fault {
             HostAt::Point { kind, nth } => {
                 self.host().is_some_and(|host| targets.machines[host].state.points(*kind) >= *nth)
             }
-            HostAt::Mark { name, host, nth } => {
-                let counts = |mark: &&HostMark| {
-                    mark.name == *name && host.as_ref().is_none_or(|host| *host == mark.host)
-                };
-                targets.marks.iter().filter(counts).count() as u64 >= *nth
-            }
+            HostAt::Mark { name, host, nth } => count(targets.marks, name, host.as_deref()) >= *nth,
         };
         if due && self.place.is_none() {
             self.place = resolve(&self.written.place, targets);
@@ -156,6 +154,28 @@ impl Fault {
         match self.written.at {
             HostAt::Point { kind, nth } => Some((kind, nth)),
             _ => None,
+        }
+    }
+
+    /// This waiting crash in the form in which the log announces it, if it starts at a mark.
+    pub(super) fn mark_crash(&self, number: usize, targets: &Targets) -> Option<MarkCrash> {
+        let HostAt::Mark { name, host, nth } = &self.written.at else { return None };
+        let target = match &self.written.place {
+            HostPlace::Marked(role) if role == name => None,
+            // The followers change with this mark.
+            HostPlace::Marked(_) if name == LEADER => return None,
+            _ => Some(Arc::clone(&targets.machines[self.aim(targets)?].state)),
+        };
+        let left = nth.saturating_sub(count(targets.marks, name, host.as_deref()));
+        let (name, host) = (name.clone(), host.clone());
+        (left > 0).then_some(MarkCrash { fault: number, name, host, left, target })
+    }
+
+    /// The ms of its SIGKILL, if it is a `process-stop` that has begun or will begin at `start`.
+    pub fn expected_kill(&self, start: Option<u64>) -> Option<u64> {
+        match (self.state, self.effect) {
+            (State::Waiting, Effect::Terminate { grace_ns }) => Some(start? + ms(grace_ns)),
+            _ => self.kill_at,
         }
     }
 
@@ -319,6 +339,12 @@ impl Fault {
             effects: self.effects.iter().map(told).collect(),
         }
     }
+}
+
+/// How often this host, or any, has set a mark.
+fn count(marks: &[HostMark], name: &str, host: Option<&str>) -> u64 {
+    let counts = |mark: &&HostMark| mark.name == name && host.is_none_or(|host| host == mark.host);
+    marks.iter().filter(counts).count() as u64
 }
 
 /// The hosts that a place stands for now, if there are any.

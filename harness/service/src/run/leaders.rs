@@ -3,6 +3,7 @@
 //! A host is observed after each of its turns. A paused process has no turns and cannot act as a
 //! leader, so its tenure ends; it starts a new one if it still leads after its next turn.
 
+use crate::system::Leadership;
 use aftermath_core::check::Tenure;
 use aftermath_systems::protocol::MILLISECOND;
 use std::collections::BTreeMap;
@@ -17,11 +18,14 @@ pub(super) struct Leaders {
 
 impl Leaders {
     /// Records what a host said at the end of its turn in this ms.
-    pub fn observe(&mut self, host: usize, name: &str, leads: bool, now: u64) {
-        let (tenures, at) = (self.tenures.get_or_insert_default(), now * MILLISECOND);
-        if !leads {
-            return self.end(host);
+    pub fn observe(&mut self, host: usize, name: &str, leads: Leadership, now: u64) {
+        let tenures = self.tenures.get_or_insert_default();
+        let Leadership::Leads(since) = leads else { return self.end(host) };
+        if since > now {
+            // It became the leader after a blocking call, during which it did not lead.
+            self.open.remove(&host);
         }
+        let at = now.max(since) * MILLISECOND;
         let tenure = *self.open.entry(host).or_insert_with(|| {
             tenures.push(Tenure { node: name.to_string(), from_ns: at, until_ns: at });
             tenures.len() - 1

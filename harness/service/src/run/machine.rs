@@ -8,7 +8,7 @@ use crate::log::Log;
 use crate::panics;
 use crate::process::{HostState, PointLog, Process};
 use crate::signal::Sigterm;
-use crate::system::{Host, Kept, Leads, Main};
+use crate::system::{Host, Kept, Leadership, Leads, Main};
 use aftermath_still::signals::Disposition;
 use std::sync::Arc;
 use std::time::Duration;
@@ -93,7 +93,7 @@ impl Machine {
     }
 
     /// Whether its process leads; `None` if it has not said so.
-    pub fn leads(&self) -> Option<bool> {
+    pub fn leads(&self) -> Option<Leadership> {
         *self.leads.lock().expect("no panic while it was locked")
     }
 

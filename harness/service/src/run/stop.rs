@@ -9,6 +9,8 @@ use aftermath_core::faults::Effect;
 use aftermath_still::signals::{Disposition, Statics, isolate};
 use aftermath_systems::protocol::Nanos;
 
+const SENT_SIGKILL: &str = "sent SIGKILL after the grace period";
+
 /// Gives each process its own signal listeners if a fault needs that. It reads the symbol table of
 /// the program, which other runs are spared.
 pub(super) fn prepare(faults: &[Fault]) {
@@ -45,8 +47,17 @@ impl World<'_> {
         let fault = &mut self.faults[number];
         if let Some(host) = fault.host().filter(|_| fault.kill_at.is_some_and(|at| at <= self.now))
         {
-            fault.did("sent SIGKILL after the grace period");
+            fault.did(SENT_SIGKILL);
             self.crash(number, host);
+        }
+    }
+
+    /// Records the SIGKILL of a process whose exit lasted until this ms of its local time.
+    pub(super) fn note_late_exit(&mut self, host: usize, until: u64) {
+        for fault in self.faults.iter_mut().filter(|fault| fault.host() == Some(host)) {
+            if fault.kill_at.is_some_and(|at| self.now < at && at <= until) {
+                fault.did(SENT_SIGKILL);
+            }
         }
     }
 

@@ -52,7 +52,9 @@ impl World<'_> {
             self.machines[host].hit_by = None;
             self.record_end(host, why);
         }
+        let process = self.machines[host].process().cloned();
         self.machines[host].stop(now);
+        self.note_late_exit(host, process.map_or(self.now, |process| process.now_ms()));
         self.end_grace_periods(host);
         self.leaders.end(host);
     }

@@ -3,11 +3,13 @@
 #![cfg(unix)]
 
 mod clocks;
+mod deaths;
 mod disk;
 mod ends;
 mod faults;
 mod files;
 mod kill;
+mod leaders;
 mod marks;
 mod points;
 mod probe;
