@@ -17,6 +17,11 @@ const PATIENCE_S: u64 = 10;
 /// How often per second the run's thread is checked.
 const CHECKS_PER_S: u64 = 4;
 
+const ESCAPED: &str = "a thread outside the simulation tried to change a real file or to use the \
+                       real network, where no fault could reach it. Start the thread in a host's \
+                       `main`, link a library that starts threads statically, and send logs to \
+                       stdout or stderr";
+
 /// Your service, ready to be run in the simulation.
 #[derive(Debug)]
 pub struct Service {
@@ -56,8 +61,16 @@ fn perform<P: Send + 'static, T: RunResult>(
     plan: P,
     run: fn(System, P, &Progress) -> Result<T, NoRun>,
 ) -> ! {
+    let describe = move |system: &mut System| {
+        describe(system);
+        aftermath_still::guard_other_threads();
+    };
     let run = move |progress: &_| run(described(describe, variant), plan, progress);
-    apart::answer(&run_here(seed, PATIENCE_S, run))
+    let result = run_here(seed, PATIENCE_S, run);
+    let result =
+        if aftermath_still::has_escaped() { Err(ESCAPED.to_string().into()) } else { result };
+    // Exit handlers may write files, such as a coverage profile.
+    aftermath_still::unsimulated(|| apart::answer(&result))
 }
 
 impl Hosts for Service {

@@ -14,18 +14,26 @@ use tracing::{Dispatch, Span, dispatcher, error_span};
 /// Whether a subscriber was installed before the first process started. All hosts share that one.
 static IS_SHARED: AtomicBool = AtomicBool::new(false);
 
+/// The logger of `log` before the first process started. If one was installed, it never changes.
+static FIRST_LOGGER: OnceLock<&'static dyn log::Log> = OnceLock::new();
+
 /// Notes that the first process is about to start.
 pub(crate) fn begin_run() {
     IS_SHARED.store(dispatcher::has_been_set(), Relaxed);
+    FIRST_LOGGER.get_or_init(log::logger);
 }
 
-/// If the process that ran last has installed a global subscriber, lets every other process install
-/// its own. Call it before switching to another process.
+/// If the process that ran last has installed a global subscriber or logger, lets every other
+/// process install its own. Call it before switching to another process.
 pub(crate) fn isolate_subscribers() {
     static ISOLATE: Once = Once::new();
+    static ISOLATE_LOG: Once = Once::new();
+    if FIRST_LOGGER.get().is_some_and(|first| !std::ptr::eq(*first, log::logger())) {
+        ISOLATE_LOG.call_once(|| isolate(Statics::Log));
+    }
     if dispatcher::has_been_set() && !IS_SHARED.load(Relaxed) {
         ISOLATE.call_once(|| {
-            isolate(Statics::Logging);
+            isolate(Statics::Tracing);
             // With a single dispatcher, a callsite that is first reached on a host without a
             // subscriber would be disabled for all hosts.
             std::mem::forget(Dispatch::new(NoSubscriber::new()));

@@ -9,6 +9,14 @@ pub fn begin(_seed: u64) {}
 /// Does nothing here.
 pub fn set_now(_ns: u64) {}
 
+/// Does nothing here.
+pub fn guard_other_threads() {}
+
+/// Always false here.
+pub fn has_escaped() -> bool {
+    false
+}
+
 /// Always `None` here.
 pub fn refusal() -> Option<crate::Refusal> {
     None

@@ -1,17 +1,17 @@
 //! libc and system call interposition: ordinary code runs in a simulation, unchanged.
 //!
 //! [`begin`] makes the calling thread part of a run. Its calls, and those of the threads that it
-//! starts, are simulated; all other threads keep the real system.
+//! starts, are simulated; all other threads keep the real system, until [`guard_other_threads`].
 //!
 //! | calls | used by | result |
 //! |---|---|---|
 //! | `getrandom`, `/dev/urandom` | `HashMap`, `rand`, `uuid` | from the seed |
-//! | `clock_gettime` | `Instant`, `SystemTime` | virtual time |
+//! | `clock_gettime`, `gettimeofday`, `time` | `Instant`, `SystemTime` | virtual time |
 //! | threads, futexes, sleeps | `std::thread`, `spawn_blocking` | see [`threads`] |
-//! | signals | `tokio::signal` | see [`signals`] |
+//! | signals, `getpid` | `tokio::signal` | see [`signals`] |
 //! | sockets, pipes, epoll, `getaddrinfo` | `std::net`, `tokio::net` | see [`sockets`] |
 //! | files and directories | `std::fs`, `tokio::fs` | see [`files`] |
-//! | new processes, io_uring | `Command` | an error, reported by [`refusal`] |
+//! | new processes, io_uring, `select` | `Command` | an error, reported by [`refusal`] |
 //!
 //! A call is caught in one of two ways:
 //!
@@ -52,7 +52,9 @@ pub mod sockets;
 
 pub mod threads;
 
-pub use system::{REPLACES, begin, refusal, set_now, unsimulated};
+pub use system::{
+    REPLACES, begin, guard_other_threads, has_escaped, refusal, set_now, unsimulated,
+};
 
 /// A call that the simulation does not support. It fails the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -15,8 +15,10 @@ pub use crate::system::signals::{isolate, switch_to, terminate};
 pub enum Statics {
     /// The signal registries of tokio and `signal-hook-registry`.
     Signals,
-    /// The global subscriber of `tracing` and the logger of `log`.
-    Logging,
+    /// The global subscriber of `tracing`.
+    Tracing,
+    /// The logger of `log`.
+    Log,
 }
 
 /// What SIGTERM did to a process.

@@ -123,3 +123,32 @@ fn source_and_sink_cannot_be_stopped() {
     plan.faults = vec![stop("sink", 150, 30)];
     assert!(service.run(&plan).unwrap_err().to_string().contains("nothing could be judged"));
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_pid_file_is_stale_after_a_crash() {
+    use rustix::process::{Pid, getpid, test_kill_process};
+    let service = two(|host| async move {
+        assert_eq!(getpid().as_raw_nonzero().get() as u32, std::process::id());
+        assert_eq!(test_kill_process(getpid()), Ok(()));
+        if let Ok(old) = std::fs::read_to_string("pid") {
+            let found = test_kill_process(Pid::from_raw(old.parse().unwrap()).unwrap());
+            assert_eq!(found, Err(rustix::io::Errno::SRCH));
+            host.mark(&format!("{old} is stale, now {}", std::process::id()));
+        }
+        std::fs::write("pid", std::process::id().to_string())?;
+        std::future::pending().await
+    });
+    if REPLACES {
+        let seen = run(&service, &[fault(r#"{"process-crash": {}}"#, on("b"), 200, 100)]);
+        assert_eq!(seen.ended, []);
+        assert_eq!(marks(&seen), ["300 b start", "300 b 5000001 is stale, now 5000004"]);
+    }
+}
+
+#[test]
+fn abort_still_reaches_the_real_process() {
+    let service = two(|_| async { std::process::abort() });
+    let error = service.run(&plan(1)).unwrap_err().to_string();
+    assert!(error.contains("SIGABRT"), "{error}");
+}

@@ -82,3 +82,34 @@ fn each_process_can_install_its_own_subscriber() {
         assert_lines(&with_a_crash(|system| _ = system.host("a", main).host("b", main)));
     }
 }
+
+#[test]
+fn each_process_can_install_its_own_logger_beside_a_shared_subscriber() {
+    struct Marks(Host);
+    impl log::Log for Marks {
+        fn enabled(&self, _: &log::Metadata) -> bool {
+            true
+        }
+        fn log(&self, record: &log::Record) {
+            self.0.mark(&format!("{} logs {}", self.0.name(), record.args()));
+        }
+        fn flush(&self) {}
+    }
+    async fn main(host: Host) -> io::Result<()> {
+        log::set_logger(Box::leak(Box::new(Marks(host.clone())))).unwrap();
+        log::set_max_level(log::LevelFilter::Info);
+        sleep(Duration::from_millis(10)).await;
+        assert!(tracing::enabled!(tracing::Level::INFO));
+        log::info!("{}", host.name());
+        std::future::pending().await
+    }
+    if REPLACES {
+        let seen = with_a_crash(|system| {
+            let subscriber = tracing_subscriber::fmt().finish();
+            tracing::subscriber::set_global_default(subscriber).unwrap();
+            system.host("a", main).host("b", main);
+        });
+        assert_eq!(seen.ended, []);
+        assert_eq!(super::probe::marks(&seen), ["a logs a", "b logs b", "a logs a"]);
+    }
+}

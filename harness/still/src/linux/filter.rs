@@ -1,6 +1,7 @@
 //! The seccomp filter that turns chosen system calls into SIGSYS.
 //!
-//! It applies to the thread that installs it and to the threads started from there, for good.
+//! It applies to the thread that installs it and to the threads started from there, for good. A
+//! smaller filter guards all other threads of the process.
 
 use super::gate::{FIRST_SOCKET, real, real_call_site};
 use libc::*;
@@ -23,7 +24,8 @@ const ALWAYS: &[c_long] = &[
     // Sockets and events.
     SYS_socket, SYS_socketpair, SYS_pipe2, SYS_eventfd2, SYS_epoll_create1, SYS_ppoll, SYS_uname,
     // Others.
-    SYS_getrandom, SYS_execve, SYS_execveat, SYS_io_uring_setup, SYS_io_setup,
+    SYS_getrandom, SYS_execve, SYS_execveat, SYS_io_uring_setup, SYS_io_setup, SYS_pselect6,
+    SYS_getpid, SYS_kill, SYS_tgkill,
 ];
 
 /// Older forms of those calls, which aarch64 does not have.
@@ -33,17 +35,32 @@ const LEGACY: &[c_long] = &[
     SYS_open, SYS_creat, SYS_stat, SYS_lstat, SYS_access, SYS_readlink, SYS_mkdir, SYS_mknod,
     SYS_unlink, SYS_rmdir, SYS_rename, SYS_link, SYS_symlink, SYS_chmod, SYS_chown, SYS_lchown,
     SYS_utime, SYS_utimes, SYS_futimesat, SYS_pipe, SYS_eventfd, SYS_epoll_create, SYS_poll,
-    SYS_fork, SYS_vfork,
+    SYS_fork, SYS_vfork, SYS_select,
 ];
 #[cfg(target_arch = "aarch64")]
 const LEGACY: &[c_long] = &[];
 
-/// Calls that change the file of their first argument. They are trapped on every descriptor but
-/// stdin, stdout and stderr.
+/// The calls that are trapped on threads outside the run, besides [`CHANGING`] and `open`.
+#[rustfmt::skip]
+const ESCAPING: &[c_long] = &[
+    SYS_socket, SYS_mkdirat, SYS_mknodat, SYS_unlinkat, RENAMEAT, SYS_renameat2, SYS_linkat,
+    SYS_symlinkat, SYS_truncate, SENDFILE, SYS_copy_file_range, SYS_splice,
+    #[cfg(target_arch = "x86_64")] SYS_creat,
+    #[cfg(target_arch = "x86_64")] SYS_mkdir,
+    #[cfg(target_arch = "x86_64")] SYS_rmdir,
+    #[cfg(target_arch = "x86_64")] SYS_unlink,
+    #[cfg(target_arch = "x86_64")] SYS_rename,
+    #[cfg(target_arch = "x86_64")] SYS_link,
+    #[cfg(target_arch = "x86_64")] SYS_symlink,
+];
+
+/// Calls that change the file of their first argument, or send on it. They are trapped on every
+/// descriptor but stdin, stdout and stderr.
 #[rustfmt::skip]
 pub(super) const CHANGING: &[c_long] = &[
     SYS_write, SYS_pwrite64, SYS_writev, SYS_pwritev, SYS_pwritev2, SYS_ftruncate, SYS_fallocate,
-    SYS_fchmod, SYS_fchown, SYS_fsetxattr, SYS_fremovexattr, SYS_flock,
+    SYS_fchmod, SYS_fchown, SYS_fsetxattr, SYS_fremovexattr, SYS_flock, SYS_connect, SYS_sendto,
+    SYS_sendmsg, SYS_sendmmsg,
 ];
 
 /// Other calls whose first argument is a descriptor. They are trapped if it is simulated.
@@ -52,10 +69,9 @@ pub(super) const ON_DESCRIPTOR: &[c_long] = &[
     SYS_read, SYS_pread64, SYS_readv, SYS_preadv, SYS_preadv2, SYS_lseek, SYS_close, SYS_dup,
     SYS_dup3, SYS_fcntl, SYS_ioctl, SYS_fsync, SYS_fdatasync, SYS_syncfs, SYNC_FILE_RANGE, FADVISE,
     SYS_readahead, SYS_fstat, SYS_fstatfs, SYS_getdents64, SYS_fgetxattr, SYS_flistxattr, SYS_tee,
-    SYS_vmsplice, SYS_bind, SYS_listen, SYS_accept, SYS_accept4, SYS_connect, SYS_shutdown,
-    SYS_getsockname, SYS_getpeername, SYS_getsockopt, SYS_setsockopt, SYS_sendto, SYS_recvfrom,
-    SYS_sendmsg, SYS_recvmsg, SYS_sendmmsg, SYS_recvmmsg, SYS_epoll_ctl, SYS_epoll_pwait,
-    SYS_epoll_pwait2,
+    SYS_vmsplice, SYS_bind, SYS_listen, SYS_accept, SYS_accept4, SYS_shutdown, SYS_getsockname,
+    SYS_getpeername, SYS_getsockopt, SYS_setsockopt, SYS_recvfrom, SYS_recvmsg, SYS_recvmmsg,
+    SYS_epoll_ctl, SYS_epoll_pwait, SYS_epoll_pwait2,
     #[cfg(target_arch = "x86_64")] SYS_epoll_wait,
     #[cfg(target_arch = "x86_64")] SYS_dup2,
     #[cfg(target_arch = "x86_64")] SYS_getdents,
@@ -78,10 +94,22 @@ const ARGS: u32 = 16;
 
 /// Installs the filter on this thread. False if seccomp is not available.
 pub(super) fn install() -> bool {
-    let mut program = program();
+    load_program(&run_rules(), 0)
+}
+
+/// Installs the smaller filter on every thread. Call it before [`install`], whose filter would
+/// otherwise spread too.
+pub(super) fn install_everywhere() -> bool {
+    load_program(&outside_rules(), SECCOMP_FILTER_FLAG_TSYNC)
+}
+
+fn load_program(rules: &[Vec<sock_filter>], flags: c_ulong) -> bool {
+    let allow = answer(SECCOMP_RET_ALLOW);
+    let start = [load(ARCH), jump(BPF_JEQ, AUDIT_ARCH, 1, 0), allow, load(NUMBER)];
+    let mut program = [&start[..], &rules.concat(), &[allow]].concat();
     let program = sock_fprog { len: program.len() as u16, filter: program.as_mut_ptr() };
     // Without the flag, some kernels slow the thread down with a speculation mitigation.
-    let (mode, flags) = (SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW);
+    let (mode, flags) = (SECCOMP_SET_MODE_FILTER, flags | SECCOMP_FILTER_FLAG_SPEC_ALLOW);
     // SAFETY: the program outlives the call, in which the kernel copies it.
     unsafe {
         real(SYS_prctl, [PR_SET_NO_NEW_PRIVS as usize, 1, 0, 0, 0, 0]) == 0
@@ -89,29 +117,42 @@ pub(super) fn install() -> bool {
     }
 }
 
-/// The program tests the call's number first, so that the kernel can cache that the other calls
-/// are allowed.
-fn program() -> Vec<sock_filter> {
-    let allow = answer(SECCOMP_RET_ALLOW);
-    let mut program = vec![load(ARCH), jump(BPF_JEQ, AUDIT_ARCH, 1, 0), allow, load(NUMBER)];
-    let mut rule = |numbers: &[c_long], body: &[sock_filter]| {
-        for (at, number) in numbers.iter().enumerate() {
-            program.push(jump(BPF_JEQ, *number as u32, numbers.len() - at, 0));
-        }
-        program.push(jump(BPF_JA, body.len() as u32, 0, 0));
-        program.extend(body);
-    };
-    rule(&[ALWAYS, LEGACY].concat(), &trap());
-    rule(CHANGING, &trap_if(0, BPF_JGT, 2, true));
-    rule(ON_DESCRIPTOR, &trap_if(0, BPF_JGE, FIRST_SOCKET as u32, true));
-    rule(&[SYS_mmap], &trap_if(3, BPF_JSET, MAP_ANONYMOUS as u32, false));
-    // The kernel kills a process whose trapped thread has SIGSYS blocked.
-    rule(&[SYS_rt_sigprocmask], &trap_if(0, BPF_JEQ, SIG_UNBLOCK as u32, false));
-    // A filter cannot read the flags of clone3. After ENOSYS, glibc calls clone.
-    rule(&[SYS_clone3], &[answer(SECCOMP_RET_ERRNO | ENOSYS as u32)]);
-    rule(&[SYS_clone], &trap_if(0, BPF_JSET, CLONE_THREAD as u32, false));
-    program.push(allow);
-    program
+fn run_rules() -> Vec<Vec<sock_filter>> {
+    vec![
+        rule(&[ALWAYS, LEGACY].concat(), &trap()),
+        rule(CHANGING, &trap_if(0, BPF_JGT, 2, true)),
+        rule(ON_DESCRIPTOR, &trap_if(0, BPF_JGE, FIRST_SOCKET as u32, true)),
+        rule(&[SYS_mmap], &trap_if(3, BPF_JSET, MAP_ANONYMOUS as u32, false)),
+        // The kernel kills a process whose trapped thread has SIGSYS blocked.
+        rule(&[SYS_rt_sigprocmask], &trap_if(0, BPF_JEQ, SIG_UNBLOCK as u32, false)),
+        // A filter cannot read the flags of clone3. After ENOSYS, glibc calls clone.
+        rule(&[SYS_clone3], &[answer(SECCOMP_RET_ERRNO | ENOSYS as u32)]),
+        rule(&[SYS_clone], &trap_if(0, BPF_JSET, CLONE_THREAD as u32, false)),
+    ]
+}
+
+/// Another thread may have SIGSYS blocked when these rules arrive, as during `pthread_create`, and
+/// a trap would then kill the process. So they trap only calls that can change something.
+fn outside_rules() -> Vec<Vec<sock_filter>> {
+    let writing = (O_WRONLY | O_RDWR | O_CREAT | O_TRUNC) as u32;
+    vec![
+        rule(ESCAPING, &trap()),
+        rule(CHANGING, &trap_if(0, BPF_JGT, 2, true)),
+        rule(&[SYS_openat], &trap_if(2, BPF_JSET, writing, true)),
+        #[cfg(target_arch = "x86_64")]
+        rule(&[SYS_open], &trap_if(1, BPF_JSET, writing, true)),
+    ]
+}
+
+/// Runs `body` for these calls. The number is tested first, so that the kernel can cache that the
+/// other calls are allowed.
+fn rule(numbers: &[c_long], body: &[sock_filter]) -> Vec<sock_filter> {
+    let test =
+        |(at, number): (usize, &c_long)| jump(BPF_JEQ, *number as u32, numbers.len() - at, 0);
+    let mut rule = Vec::from_iter(numbers.iter().enumerate().map(test));
+    rule.push(jump(BPF_JA, body.len() as u32, 0, 0));
+    rule.extend(body);
+    rule
 }
 
 /// Traps the call if a test of one argument has this outcome, and allows it otherwise.

@@ -28,6 +28,9 @@ pub(super) type Simulate = unsafe fn(c_long, [usize; 6]) -> Option<isize>;
 /// Set before the first thread joins a run.
 pub(super) static DISPATCH: OnceLock<Simulate> = OnceLock::new();
 
+/// Checks the calls of threads outside the run, once it is set.
+pub(super) static GUARD: OnceLock<Simulate> = OnceLock::new();
+
 static REFUSAL: Mutex<Option<Refusal>> = Mutex::new(None);
 
 /// Whether `REFUSAL` is set. It is asked after every turn.
@@ -103,14 +106,16 @@ pub(super) fn to_libc(result: isize) -> isize {
     -1
 }
 
-/// Makes a system call: simulated if this thread is and a module takes it, otherwise real.
+/// Makes a system call: simulated if this thread is and a module takes it, otherwise real. On a
+/// thread outside the run, [`GUARD`] may refuse it.
 ///
 /// # Safety
 /// The arguments must be valid for this system call.
 pub(super) unsafe fn call(number: c_long, args: [usize; 6]) -> isize {
     // SAFETY: the caller's promise.
     unsafe {
-        let dispatch = DISPATCH.get().filter(|_| is_simulated());
+        let dispatch = if is_in_run() { &DISPATCH } else { &GUARD };
+        let dispatch = dispatch.get().filter(|_| !SUSPENDED.get());
         dispatch.and_then(|dispatch| dispatch(number, args)).unwrap_or_else(|| real(number, args))
     }
 }

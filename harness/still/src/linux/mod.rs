@@ -5,6 +5,7 @@ mod dispatch;
 mod files;
 mod filter;
 mod gate;
+mod outside;
 mod random;
 pub(crate) mod signals;
 mod sockets;
@@ -16,6 +17,7 @@ mod unsupported;
 
 pub use clock::set_now;
 pub use gate::{refusal, unsimulated};
+pub use outside::has_escaped;
 pub use threads::{Thread, is_helper, suspend};
 
 use libc::{c_char, c_int, c_void, clockid_t, timespec};
@@ -67,6 +69,8 @@ pub fn begin(seed: u64) {
     ours.extend([
         (c"getrandom", GETRANDOM),
         (c"clock_gettime", clock_gettime as *const c_void),
+        (c"gettimeofday", gettimeofday as *const c_void),
+        (c"time", time as *const c_void),
         (c"dlsym", dlsym as *const c_void),
     ]);
     // SAFETY: each function takes and returns the same as the one that it replaces.
@@ -77,11 +81,22 @@ pub fn begin(seed: u64) {
 /// Sends the file system calls of this thread, and of those it starts, to `files`. This installs
 /// the seccomp filter, which cannot be removed, so call it on a thread that ends with the run.
 pub fn install_files(files: &'static dyn crate::files::Files) {
-    let is_filtered = trap::install();
+    let is_filtered = trap::install() && filter::install();
     files::install(files, is_filtered);
     if !is_filtered {
         // SAFETY: the functions that it asks for take at most six integers or pointers.
         unfiltered::install(|name| unsafe { find(name) });
+    }
+}
+
+/// From here on, a thread outside the run cannot change a file or use the network, except in
+/// [`unsimulated`]; see [`has_escaped`]. This holds for the whole process and for good, so call it
+/// only in a process that ends with the run, and before [`install_files`].
+pub fn guard_other_threads() {
+    gate::GUARD.get_or_init(|| outside::syscall);
+    // Without seccomp, the guard still sees the calls that go through the GOT.
+    if trap::install() {
+        filter::install_everywhere();
     }
 }
 
@@ -105,6 +120,37 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, to: *mut timespec) -> c_int
     0
 }
 
+/// The wall clock of this thread: simulated in a run, otherwise real.
+fn wall_clock() -> timespec {
+    let mut now = timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: there is a place for the time.
+    unsafe { clock_gettime(libc::CLOCK_REALTIME, &mut now) };
+    now
+}
+
+unsafe extern "C" fn gettimeofday(to: *mut libc::timeval, zone: *mut [c_int; 2]) -> c_int {
+    let now = wall_clock();
+    // SAFETY: each pointer is null or a place for its value.
+    unsafe {
+        if !to.is_null() {
+            to.write(libc::timeval { tv_sec: now.tv_sec, tv_usec: now.tv_nsec / 1000 });
+        }
+        if !zone.is_null() {
+            zone.write([0; 2]);
+        }
+    }
+    0
+}
+
+unsafe extern "C" fn time(to: *mut libc::time_t) -> libc::time_t {
+    let seconds = wall_clock().tv_sec;
+    if !to.is_null() {
+        // SAFETY: the caller gives a place for the time.
+        unsafe { to.write(seconds) };
+    }
+    seconds
+}
+
 /// Later versions of the crate `getrandom` look the function up by its name.
 unsafe extern "C" fn dlsym(library: *mut c_void, name: *const c_char) -> *mut c_void {
     // SAFETY: the caller gives a name that ends with a zero.
@@ -121,6 +167,9 @@ unsafe extern "C" fn dlsym(library: *mut c_void, name: *const c_char) -> *mut c_
 mod tests {
     use super::*;
     use std::time::{Duration, Instant, SystemTime};
+
+    /// Held by a test that causes refusals, which the whole process shares.
+    static REFUSALS: std::sync::Mutex<()> = std::sync::Mutex::new(());
 
     /// Random numbers and times in a thread of its own.
     fn drawn(seed: Option<u64>) -> (Vec<u64>, Duration, SystemTime) {
@@ -147,6 +196,41 @@ mod tests {
     }
 
     #[test]
+    fn gettimeofday_and_time_read_the_simulated_clock_only_in_a_run() {
+        fn read() -> (i64, i64, i64) {
+            let (mut now, mut seconds) = (libc::timeval { tv_sec: 0, tv_usec: 0 }, 0);
+            // SAFETY: both calls get a place for their result.
+            unsafe {
+                assert_eq!(libc::gettimeofday(&mut now, std::ptr::null_mut()), 0);
+                assert_eq!(libc::time(&mut seconds), seconds);
+            }
+            (now.tv_sec, now.tv_usec, seconds)
+        }
+        let in_run = || {
+            begin(1);
+            set_now(2_005_000_000);
+            read()
+        };
+        let simulated = std::thread::spawn(in_run).join().unwrap();
+        assert_eq!(simulated, (1_767_225_602, 5_000, 1_767_225_602));
+        assert_ne!(read(), simulated);
+    }
+
+    #[test]
+    fn select_is_refused() {
+        let select = || {
+            begin(1);
+            assert!(trap::install() && filter::install());
+            let (none, mut time) = (std::ptr::null_mut(), libc::timeval { tv_sec: 0, tv_usec: 1 });
+            // SAFETY: the sets may be null, and the timeout outlives the call.
+            assert_eq!(unsafe { libc::select(0, none, none, none, &mut time) }, -1);
+            assert_eq!(refusal().map(|call| call.what), Some("select or pselect"));
+        };
+        let _only = REFUSALS.lock();
+        std::thread::spawn(select).join().unwrap();
+    }
+
+    #[test]
     fn sleeping_and_sockets_are_refused_and_told() {
         let calls = || {
             begin(1);
@@ -159,6 +243,7 @@ mod tests {
             );
             assert_eq!(refusal(), None);
         };
+        let _only = REFUSALS.lock();
         std::thread::spawn(calls).join().unwrap();
     }
 }

@@ -2,10 +2,11 @@
 //! fills it in when the program starts.
 
 use libc::{Elf64_Phdr, Elf64_Sym, c_int, c_void, dl_phdr_info, size_t};
+use std::collections::BTreeMap;
 use std::ffi::CStr;
 use std::slice;
 
-type Functions<'a> = &'a [(&'static CStr, *const c_void)];
+type Functions = BTreeMap<&'static CStr, *const c_void>;
 
 /// An entry of the dynamic section: what it tells, and its value.
 type Entry = [u64; 2];
@@ -27,12 +28,16 @@ struct Relocation {
     addend: i64,
 }
 
-/// Makes the program call these functions in place of those that have their names.
+/// Makes the program call these functions in place of those that have their names. The first
+/// entry of a name counts.
 ///
 /// # Safety
 /// Each function must take and return the same as the one that it replaces.
-pub unsafe fn replace(functions: Functions) {
-    let mut functions = functions;
+pub unsafe fn replace(replacements: &[(&'static CStr, *const c_void)]) {
+    let mut functions = Functions::new();
+    for (name, function) in replacements {
+        functions.entry(name).or_insert(*function);
+    }
     // SAFETY: `in_program` gets this pointer back while the functions are borrowed.
     unsafe { libc::dl_iterate_phdr(Some(in_program), (&raw mut functions).cast()) };
 }
@@ -42,7 +47,7 @@ unsafe extern "C" fn in_program(info: *mut dl_phdr_info, _: size_t, ours: *mut c
     // SAFETY: `replace` gave the pointer; the loader describes the program as ELF prescribes, and
     // keeps the description as long as the program runs.
     unsafe {
-        let functions = *ours.cast::<Functions>();
+        let functions = &*ours.cast::<Functions>();
         let start = (*info).dlpi_addr;
         let parts: &[Elf64_Phdr] =
             slice::from_raw_parts((*info).dlpi_phdr, (*info).dlpi_phnum.into());
@@ -64,11 +69,14 @@ unsafe extern "C" fn in_program(info: *mut dl_phdr_info, _: size_t, ours: *mut c
         for (table, size) in tables.into_iter().filter(|(table, _)| told[*table] != 0) {
             let entries = told[size] as usize / size_of::<Relocation>();
             for found in slice::from_raw_parts(address(table) as *const Relocation, entries) {
-                let symbol =
-                    (address(SYMBOLS) as *const Elf64_Sym).add((found.info >> 32) as usize);
+                // Most relocations only add the load address, and have no symbol.
+                let number = (found.info >> 32) as usize;
+                if number == 0 {
+                    continue;
+                }
+                let symbol = (address(SYMBOLS) as *const Elf64_Sym).add(number);
                 let name = CStr::from_ptr((address(NAMES) + u64::from((*symbol).st_name)) as _);
-                let ours = functions.iter().find(|(replaced, _)| *replaced == name);
-                if let Some((_, ours)) = ours {
+                if let Some(ours) = functions.get(name) {
                     write((start + found.place) as *mut *const c_void, *ours);
                 }
             }

@@ -4,13 +4,13 @@
 //! stack. It may allocate, block and be entered again.
 
 use super::gate::{self, real};
-use super::{files, filter, unsupported};
+use super::{filter, signals, unsupported};
 use libc::{c_int, c_long, c_void, siginfo_t, ucontext_t};
 
 /// SIGSYS in the kernel's signal mask.
 const SIGSYS_BIT: u64 = 1 << (libc::SIGSYS - 1);
 
-/// Installs the handler and the filter. False if seccomp is not available.
+/// Installs the handler, for the whole process, and unblocks its signal in this thread.
 pub(super) fn install() -> bool {
     // SAFETY: all zeros is a valid `sigaction`, and `handle` has the signature of SA_SIGINFO.
     unsafe {
@@ -22,7 +22,7 @@ pub(super) fn install() -> bool {
         }
     }
     unblock_sigsys();
-    filter::install()
+    true
 }
 
 unsafe extern "C" fn handle(_: c_int, info: *mut siginfo_t, context: *mut c_void) {
@@ -41,26 +41,17 @@ unsafe extern "C" fn handle(_: c_int, info: *mut siginfo_t, context: *mut c_void
             // The return from the handler installs the mask that the context holds.
             (&raw mut (*context).uc_sigmask).cast::<u64>().write(unblock_sigsys());
             result
+        } else if number == libc::SYS_tgkill {
+            // glibc's `abort` and `pthread_kill`, which pass what `getpid` has told them.
+            real(number, signals::with_real_pid(args))
         } else if gate::is_simulated() {
             gate::call(number, args)
         } else {
-            let refused = unsupported::new_process(number, args);
-            refused.or_else(|| foreign(number, args)).unwrap_or_else(|| real(number, args))
+            unsupported::new_process(number, args).unwrap_or_else(|| gate::call(number, args))
         };
         set_result(context, result);
         *libc::__errno_location() = errno;
     }
-}
-
-/// Keeps a thread that the simulation does not know from the real disk and network.
-fn foreign(number: c_long, args: [usize; 6]) -> Option<isize> {
-    let escapes = number == libc::SYS_socket || files::changes_path(number, args);
-    (escapes && !gate::is_in_run()).then(|| {
-        unsupported::refuse(
-            "a file or socket on a thread that a shared library started",
-            "Only threads that the program itself starts are simulated. Link the library statically",
-        )
-    })
 }
 
 /// Unblocks SIGSYS in this thread, and returns the resulting mask.

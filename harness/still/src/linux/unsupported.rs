@@ -14,9 +14,17 @@ pub(super) fn refuse(what: &'static str, hint: &'static str) -> isize {
 pub(super) fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> {
     const ORDINARY_IO: &str = "It is not simulated. Configure the service to use ordinary reads \
                                and writes";
+    const SELECT: (&str, &str) = (
+        "select or pselect",
+        "Simulated descriptors do not fit its sets, and it would wait in real time. Use poll or \
+         epoll",
+    );
     match number {
         libc::SYS_io_uring_setup => Some(refuse("io_uring", ORDINARY_IO)),
         libc::SYS_io_setup => Some(refuse("Linux AIO (io_setup)", ORDINARY_IO)),
+        libc::SYS_pselect6 => Some(refuse(SELECT.0, SELECT.1)),
+        #[cfg(target_arch = "x86_64")]
+        libc::SYS_select => Some(refuse(SELECT.0, SELECT.1)),
         libc::SYS_chdir | libc::SYS_fchdir | libc::SYS_chroot => Some(refuse(
             "chdir or chroot",
             "All hosts share one real process, so the working directory is fixed. Join paths to a \

@@ -5,6 +5,7 @@
 mod durability;
 mod linux;
 mod machine;
+mod outside;
 mod refusals;
 
 use super::{MS, alone, plan};

@@ -7,6 +7,7 @@ use aftermath_still::REPLACES;
 use rustix::fs::{CWD, FileType, Mode, RenameFlags};
 use std::fs::{self, File};
 use std::io::{Result, Write};
+use std::net::UdpSocket;
 use std::sync::{Arc, OnceLock};
 
 /// Asserts that a host that makes this call fails the run, even if it ignores the call's error.
@@ -96,4 +97,30 @@ fn an_unknown_call_on_a_file() {
         "system call",
         || Ok(rustix::fs::fcntl_get_seals(File::create("f")?).map(drop)?),
     );
+}
+
+/// Asserts that this call is refused on a loopback socket that is connected to itself.
+fn assert_refused_on_real_socket(call: fn(&UdpSocket) -> Result<()>) {
+    let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
+    socket.connect(socket.local_addr().unwrap()).unwrap();
+    let socket = Arc::new(socket);
+    assert_refused("a socket of the real machine", move || call(&socket));
+}
+
+#[test]
+fn a_send_on_a_socket_that_was_opened_before_the_run() {
+    assert_refused_on_real_socket(|socket| socket.send(b"x").map(drop));
+}
+
+#[test]
+fn a_raw_sendmsg_on_a_socket_that_was_opened_before_the_run() {
+    assert_refused_on_real_socket(|socket| {
+        let (bytes, flags) = ([std::io::IoSlice::new(b"x")], rustix::net::SendFlags::empty());
+        Ok(rustix::net::sendmsg(socket, &bytes, &mut Default::default(), flags).map(drop)?)
+    });
+}
+
+#[test]
+fn a_connect_of_a_socket_that_was_opened_before_the_run() {
+    assert_refused_on_real_socket(|socket| socket.connect(socket.local_addr()?));
 }

@@ -7,6 +7,8 @@ mod layout;
 mod path;
 mod real;
 
+pub(super) use real::is_storage;
+
 use super::gate::{FIRST_FILE, FIRST_SOCKET, fail, thin};
 use super::{filter, unsupported};
 use crate::files::{Caller, Files};

@@ -29,17 +29,33 @@ pub(super) fn change(files: &dyn Files, descriptor: c_int) -> Option<isize> {
     if descriptor <= STDERR_FILENO || files.caller() != Caller::Node {
         return None;
     }
-    let file = status(descriptor)?;
-    let is_null = file.st_mode & S_IFMT == S_IFCHR && file.st_rdev == makedev(1, 3);
-    let mut outputs = [STDOUT_FILENO, STDERR_FILENO].into_iter().filter_map(status);
-    if is_null || outputs.any(|out| (out.st_dev, out.st_ino) == (file.st_dev, file.st_ino)) {
-        return None;
+    if kind(descriptor)? == S_IFSOCK {
+        return Some(unsupported::refuse(
+            "a socket of the real machine to connect or send",
+            "No fault could reach that traffic. Open the socket inside the host",
+        ));
     }
     Some(unsupported::refuse(
         "a descriptor of the real machine to write, lock or change a file",
         "No fault could reach that state. Open the file for writing inside the host, and send \
          logs to stdout or stderr",
     ))
+}
+
+/// Whether a write to this real descriptor reaches the disk or the network. Pipes and eventfds,
+/// with which threads wake each other, do not.
+pub(in crate::system) fn is_storage(descriptor: c_int) -> bool {
+    descriptor > STDERR_FILENO
+        && matches!(kind(descriptor), Some(S_IFREG | S_IFDIR | S_IFBLK | S_IFSOCK))
+}
+
+/// The file type of a real descriptor. `None` if it is closed, or only prints or discards.
+fn kind(descriptor: c_int) -> Option<mode_t> {
+    let file = status(descriptor)?;
+    let is_null = file.st_mode & S_IFMT == S_IFCHR && file.st_rdev == makedev(1, 3);
+    let mut outputs = [STDOUT_FILENO, STDERR_FILENO].into_iter().filter_map(status);
+    let is_output = outputs.any(|out| (out.st_dev, out.st_ino) == (file.st_dev, file.st_ino));
+    (!is_null && !is_output).then_some(file.st_mode & S_IFMT)
 }
 
 fn status(descriptor: c_int) -> Option<stat> {

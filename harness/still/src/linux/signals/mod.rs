@@ -1,4 +1,4 @@
-//! Replaces the functions that install signal handlers or send signals.
+//! Replaces the functions that install signal handlers or send signals, and `getpid`.
 
 mod statics;
 mod symbols;
@@ -7,6 +7,7 @@ pub use statics::{isolate, switch_to};
 
 use super::gate::{call, fail, is_simulated, real, refuse, thin, to_libc};
 use crate::signals::{Disposition, Statics};
+use crate::threads::SCHEDULER;
 use libc::{c_int, c_long, c_void, sighandler_t, siginfo_t};
 use std::collections::BTreeMap;
 use std::ffi::CStr;
@@ -37,16 +38,40 @@ pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
         (c"sigaction", sigaction as *const c_void),
         (c"signal", signal as *const c_void),
         (c"kill", thin::<{ libc::SYS_kill }, 2> as *const c_void),
+        (c"getpid", thin::<{ libc::SYS_getpid }, 0> as *const c_void),
         (c"raise", raise as *const c_void),
     ]
 }
 
-/// Refuses the calls that would send a signal to a real process. Signal 0 only tests for one.
+/// The pid of a run's first process. Linux gives out none this high, so no real process has it.
+const FIRST_PID: c_int = 5_000_000;
+
+/// The pid of the simulated process whose code this thread runs.
+fn pid() -> Option<c_int> {
+    SCHEDULER.get()?.is_in_process().then(|| FIRST_PID + statics::current() as c_int)
+}
+
+/// The arguments of `tgkill` for the kernel, which does not know simulated pids.
+pub(super) fn with_real_pid(mut args: [usize; 6]) -> [usize; 6] {
+    if args[0] as c_int >= FIRST_PID {
+        // SAFETY: the call takes no arguments.
+        args[0] = unsafe { real(libc::SYS_getpid, [0; 6]) } as usize;
+    }
+    args
+}
+
+/// Simulates pids, and refuses the calls that would send a signal to a real process.
 ///
 /// # Safety
 /// None needed; the signature is that of every module of the gate.
 pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> {
     let signal = match number {
+        libc::SYS_getpid => return pid().map(|pid| pid as isize),
+        // Signal 0 tests for a process. A host has only init and its current one.
+        libc::SYS_kill if args[1] as c_int == 0 => {
+            let exists = [-1, 0, 1, pid()?].contains(&(args[0] as c_int));
+            return Some(if exists { 0 } else { fail(libc::ESRCH) });
+        }
         libc::SYS_kill | libc::SYS_tkill => args[1],
         libc::SYS_tgkill => args[2],
         _ => return None,

@@ -40,7 +40,8 @@ fn state() -> MutexGuard<'static, State> {
 fn reset(group: Statics) -> &'static [&'static str] {
     match group {
         Statics::Signals => &["5tokio6signal", "20signal_hook_registry"],
-        Statics::Logging => &["12tracing_core10dispatcher11GLOBAL_INIT", "3log5STATE"],
+        Statics::Tracing => &["12tracing_core10dispatcher11GLOBAL_INIT"],
+        Statics::Log => &["3log5STATE"],
     }
 }
 
@@ -49,7 +50,8 @@ fn reset(group: Statics) -> &'static [&'static str] {
 fn copied(group: Statics) -> &'static [&'static str] {
     match group {
         Statics::Signals => &[],
-        Statics::Logging => &["12tracing_core10dispatcher15GLOBAL_DISPATCH", "3log6LOGGER"],
+        Statics::Tracing => &["12tracing_core10dispatcher15GLOBAL_DISPATCH"],
+        Statics::Log => &["3log6LOGGER"],
     }
 }
 
@@ -114,7 +116,7 @@ mod tests {
 
     #[test]
     fn both_manglings_match_only_from_the_root_of_the_crate() {
-        let paths = reset(Statics::Logging);
+        let paths = reset(Statics::Log);
         assert!(is_below("_ZN3log5STATE17h0123456789abcdefE", paths));
         assert!(is_below("_RNvCs7qp2U7fqm6G_3log5STATE", paths));
         assert!(!is_below("_ZN4mine3log5STATE17h0123456789abcdefE", paths));
