@@ -13,14 +13,14 @@ pub(crate) fn difference(first: &Seen, second: &Seen) -> Option<String> {
         (a, b) => format!("First run:  {}\nSecond run: {}", told(first, a), told(second, b)),
     };
     // Where the seed decides random numbers and clocks, these are no cause.
-    let seeded = "- a memory address that is printed, hashed or sorted by: use a number instead\n\
-                  - the process id (`std::process::id`): use the host name";
+    let seeded = "- a memory address that is printed, hashed or sorted by: use a number instead";
     let thread = if aftermath_still::REPLACES {
         "- a thread that was started outside a host's `main`: start it there"
     } else {
         "- a separate thread (`std::thread`, `spawn_blocking`): use `tokio::spawn`"
     };
-    let system = "- the order of a `HashMap` or `HashSet`: use a `BTreeMap`, or sort\n\
+    let system = "- the process id (`std::process::id`): use the host name\n\
+                  - the order of a `HashMap` or `HashSet`: use a `BTreeMap`, or sort\n\
                   - `tokio::select!` without `biased;`\n\
                   - random numbers: seed the generator\n\
                   - `SystemTime` or `std::time::Instant`: use `tokio::time::Instant`\n";

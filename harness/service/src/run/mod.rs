@@ -269,7 +269,8 @@ impl<'p> World<'p> {
         if let Some(error) = process::refusal() {
             return Err(error.to_string());
         }
-        if !aftermath_still::REPLACES && panics.iter().any(|panic| panic.contains("signal driver")) {
+        if !aftermath_still::REPLACES && panics.iter().any(|panic| panic.contains("signal driver"))
+        {
             let host = &self.names[host];
             return Err(format!(
                 "host `{host}` used `tokio::signal`, which needs Linux with glibc. In this build, \
