@@ -117,6 +117,10 @@ fn every_fault_has_a_constructor() {
         (Fault::process_crash("a"), "process-crash", ""),
         (Fault::machine_loss("a").losing_packets(), "machine-loss", "wire = 'die'"),
         (Fault::power_loss("a"), "power-loss", ""),
+        (Fault::process_stop("a", t), "process-stop", "grace = '7ms'"),
+        (Fault::clock_offset("a", t), "clock-offset", "by = '7ms'"),
+        (Fault::clock_jump("a", t).backwards(), "clock-jump", "by = '-7ms'"),
+        (Fault::clock_drift("a", -0.07), "clock-drift", "rate = '-7%'"),
         (Fault::pause("a"), "pause", ""),
         (Fault::slow_node("a", 9), "slow-node", "times = 9"),
         (Fault::storage_slow("a", t), "storage-slow", "by = '7ms'"),
@@ -135,8 +139,10 @@ fn every_fault_has_a_constructor() {
     for known in aftermath_harness::hosts::Capabilities::SERVICES.faults() {
         let (fault, kind, settings) = all.iter().find(|own| own.1 == known.name).expect(known.name);
         let place = if known.place == faults::Place::Link { "a -> b" } else { "a" };
-        let untyped = Scenario::of(entry()).fault_with(kind, place, "7ms", "7ms", settings);
-        assert_same(&Scenario::of(entry()).inject(fault.clone().lasting(t), t), &untyped.text());
+        let (at, start) = if *kind == "clock-offset" { ("0s", Duration::ZERO) } else { ("7ms", t) };
+        let untyped = Scenario::of(entry()).fault_with(kind, place, at, "7ms", settings);
+        let typed = Scenario::of(entry()).inject(fault.clone().lasting(t), start);
+        assert_same(&typed, &untyped.text());
     }
 }
 

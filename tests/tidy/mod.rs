@@ -167,9 +167,17 @@ fn nothing_that_makes_runs_differ_is_used() {
         let is_other = others.iter().any(|folder| source.path.starts_with(folder));
         !is_other && !speak.contains(&source.path.as_str())
     };
+    // These name tokio's paused clock or the interposed wall clock.
+    let simulated = [
+        ("harness/service/src/clock.rs", "System"),
+        ("harness/service/src/process/time.rs", "Instant::"),
+        ("harness/service/src/run/executor.rs", "Instant::"),
+        ("harness/still/src/linux/files/path.rs", "System"),
+    ];
     for source in sources(FOLDERS).into_iter().filter(judged) {
+        let words = words.iter().filter(|halves| !simulated.contains(&(&source.path, halves[0])));
         for (number, line) in source.code() {
-            let used = words.iter().map(|halves| halves.concat()).find(|word| line.contains(word));
+            let used = words.clone().map(|halves| halves.concat()).find(|word| line.contains(word));
             found.extend(used.map(|word| format!("{}:{number}: {word}", source.path)));
         }
     }

@@ -1,5 +1,6 @@
 //! The two checks of a buggy service and its corrected version: under the fault that shows the bug,
-//! and under an exploration that is given no fault.
+//! and under an exploration that is given no fault. The second is a long search, which runs if
+//! `AFTERMATH_EXPLORE_RUNS` is set, as in `.ci/wide explore`.
 
 use super::{assert_verdict, inject, with_inputs};
 use aftermath::builder::Fault;
@@ -11,9 +12,14 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// Exploration must find every bug within so many runs.
 const BUDGET: usize = 1_000;
-/// The budget of a service that is explored to the end, unless [`RUNS`] gives another.
+/// The budget of a buggy service that stays inconclusive, so that its exploration never stops early.
 const QUICK: usize = 10;
-const RUNS: &str = "AFTERMATH_EXPLORE_RUNS";
+
+/// The budget of a corrected service; `None` if no pair is explored.
+fn requested_runs() -> Option<usize> {
+    let runs = std::env::var("AFTERMATH_EXPLORE_RUNS").ok()?;
+    Some(runs.parse().expect("AFTERMATH_EXPLORE_RUNS is a number"))
+}
 
 pub(super) struct Pair {
     scenario: ServiceScenario,
@@ -89,7 +95,9 @@ pub(super) fn check_written(pair: &ServiceScenario, status: Status, reason: &str
 /// Checks that exploring the buggy variant ends with this status. Prints the runs that it needed.
 #[track_caller]
 pub(super) fn assert_found(pair: &ServiceScenario, more_kinds: &[&str], status: Status) {
-    // An exploration goes on after an inconclusive run.
+    if requested_runs().is_none() {
+        return;
+    }
     let runs = if status == Status::Broken { BUDGET } else { QUICK };
     let exploration = Exploration::runs(runs).with(more_kinds).shrink_runs(0);
     let explored = pair.clone().variants(&["buggy"]).seeds(0..10).explore(exploration);
@@ -102,7 +110,7 @@ pub(super) fn assert_found(pair: &ServiceScenario, more_kinds: &[&str], status: 
 /// Checks that the corrected variant holds under exploration.
 #[track_caller]
 pub(super) fn assert_not_accused(pair: &ServiceScenario, more_kinds: &[&str]) {
-    let runs = std::env::var(RUNS).map_or(QUICK, |runs| runs.parse().expect("a number of runs"));
+    let Some(runs) = requested_runs() else { return };
     let exploration = Exploration::runs(runs).with(more_kinds).shrink_runs(40);
     pair.clone().variants(&["corrected"]).seeds(0..10).explore(exploration).assert_held();
 }

@@ -18,6 +18,30 @@ pub async fn write(number: u64) -> Result<(), Error> {
     Err("no node has committed it".into())
 }
 
+/// Which nodes may answer a read.
+#[derive(Clone, Copy)]
+pub enum Consistency {
+    /// Only the leader, after a quorum has confirmed it.
+    Linearizable,
+    /// Any node, from its own state.
+    Local,
+}
+
+/// Reads all numbers, trying each node in turn, starting at the one with this index.
+pub async fn read(first: usize, consistency: Consistency) -> Result<Vec<u64>, Error> {
+    let ask = match consistency {
+        Consistency::Linearizable => Ask::Read,
+        Consistency::Local => Ask::ReadLocal,
+    };
+    for node in NODES.iter().cycle().skip(first).take(NODES.len()) {
+        let mut peer = Peer::new(*node);
+        if let Ok(numbers) = peer.ask::<Vec<String>>(&ask, Duration::from_millis(100)).await {
+            return numbers.iter().map(|number| Ok(number.parse()?)).collect();
+        }
+    }
+    Err("no node has answered".into())
+}
+
 /// Reads from the leader forever, and reports each number when it first appears.
 pub async fn watch(mut each: impl FnMut(u64)) -> Result<(), Error> {
     let mut known = BTreeSet::new();

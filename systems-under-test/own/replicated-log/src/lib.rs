@@ -5,7 +5,7 @@ mod client;
 mod network;
 mod node;
 
-pub use client::{watch, write};
+pub use client::{Consistency, read, watch, write};
 pub use node::{Store, serve};
 
 use openraft::raft::{AppendEntriesRequest, InstallSnapshotRequest, VoteRequest};
@@ -27,4 +27,6 @@ enum Ask {
     Write(u64),
     /// From a client: return all committed numbers.
     Read,
+    /// From a client: return the numbers that this node has applied, which may be stale.
+    ReadLocal,
 }

@@ -66,8 +66,10 @@ async fn answer(raft: Raft<TypeConfig>, store: Store, stream: TcpStream) -> Resu
                 let ask = ClientRequest { status: client.clone(), client, serial };
                 serde_json::to_string(&raft.client_write(ask).await.is_ok())?
             }
-            Ask::Read => {
-                raft.ensure_linearizable().await?;
+            read @ (Ask::Read | Ask::ReadLocal) => {
+                if matches!(read, Ask::Read) {
+                    raft.ensure_linearizable().await?;
+                }
                 let machine = store.0.get_state_machine().await;
                 serde_json::to_string(&machine.client_status.keys().collect::<Vec<_>>())?
             }

@@ -4,7 +4,7 @@ use super::{Example, examples};
 use aftermath::{Record, Status};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-const OF_HOSTS: [&str; 9] = [
+const OF_HOSTS: [&str; 13] = [
     "process-crash",
     "machine-loss",
     "power-loss",
@@ -14,6 +14,10 @@ const OF_HOSTS: [&str; 9] = [
     "storage-refuse",
     "storage-lose",
     "storage-tear",
+    "process-stop",
+    "clock-offset",
+    "clock-jump",
+    "clock-drift",
 ];
 
 const OF_LINKS: [&str; 8] = [
@@ -45,7 +49,8 @@ fn outcome(records: &[Record]) -> String {
 
 fn row(fault: &str, place: &str, examples: &[Example], at: fn(&Example) -> &str) -> String {
     let outcomes = examples.iter().map(|example| {
-        let scenario = example.scenario().fault(fault, at(example), "700ms..1200ms", "800ms");
+        let start = if fault == "clock-offset" { "0s" } else { "700ms..1200ms" };
+        let scenario = example.scenario().fault(fault, at(example), start, "800ms");
         let results = catch_unwind(AssertUnwindSafe(|| scenario.seeds(0..3).run()));
         results.map_or("rejected".to_string(), |results| outcome(results.records()))
     });
