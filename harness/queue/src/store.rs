@@ -42,6 +42,8 @@ struct Taken {
 impl Store {
     /// Reads the log, or makes it.
     pub async fn open(settings: Settings) -> io::Result<Store> {
+        // The results of this model are in users' baselines, so they must not follow the disk's.
+        fs::use_ideal_disk();
         let is_new = !fs::try_exists(LOG).await?;
         let text = if is_new { String::new() } else { fs::read_to_string(LOG).await? };
         let mut known = BTreeMap::new();

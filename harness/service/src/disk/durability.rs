@@ -26,7 +26,7 @@ impl State {
     fn begin_sync(&mut self, inode: Option<Ino>) -> Result<Fsync> {
         let (delay, is_skipped) = self.device.sync()?;
         let through = if is_skipped { 0 } else { self.tree.sequence };
-        Ok(Fsync { takes: FSYNC + delay, inode, through })
+        Ok(Fsync { takes: if self.is_ideal { delay } else { FSYNC + delay }, inode, through })
     }
 }
 
@@ -73,8 +73,8 @@ impl Disk {
     /// rest. Returns the number of files and directories that had unsynced changes.
     pub fn lose_power(&self) -> u64 {
         self.close_all();
-        let State { tree, device, crashes, .. } = &mut *self.state();
-        let (names, data) = if std::mem::take(&mut device.has_skipped) {
+        let State { tree, device, crashes, is_ideal, .. } = &mut *self.state();
+        let (names, data) = if std::mem::take(&mut device.has_skipped) || *is_ideal {
             (Survival::Nothing, Survival::Nothing)
         } else {
             (Survival::of_names(crashes), Survival::of_data(crashes, device.tear().is_some()))

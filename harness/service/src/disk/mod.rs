@@ -48,6 +48,8 @@ struct State {
     device: Device,
     /// Decides what survives a power loss.
     crashes: Draw,
+    /// Whether calls take no time, and a power loss discards all that was not fsynced.
+    is_ideal: bool,
 }
 
 /// An open file description.
@@ -70,6 +72,7 @@ impl Disk {
             handles: 0,
             device: Device::new(Seed(seed).stream(&format!("storage-faults/{host}"))),
             crashes: Seed(seed).stream(&format!("power-loss/{host}")),
+            is_ideal: false,
         })))
     }
 
@@ -87,6 +90,15 @@ impl Disk {
     /// Sets the time since 1970 that changed files get.
     pub fn set_now(&self, now: Duration) {
         self.state().tree.now = now;
+    }
+
+    /// From now on calls take no time, and a power loss discards all that was not fsynced.
+    pub fn make_ideal(&self) {
+        self.state().is_ideal = true;
+    }
+
+    pub fn is_ideal(&self) -> bool {
+        self.state().is_ideal
     }
 
     /// Turns on the fault with this number.

@@ -20,6 +20,15 @@ use simulated::after_tick;
 use std::io::{Error, ErrorKind, Result};
 use std::path::{Path, PathBuf};
 
+/// Gives this host a disk on which calls take no time, and on which a power loss discards all that
+/// was not fsynced. It is for aftermath's own model of a message queue: it hides a service's bugs.
+#[doc(hidden)]
+pub fn use_ideal_disk() {
+    if let Some(process) = Process::here() {
+        process.disk().make_ideal();
+    }
+}
+
 /// Reads a whole file.
 pub async fn read(path: impl AsRef<Path>) -> Result<Vec<u8>> {
     let Some(process) = Process::here() else { return tokio::fs::read(path).await };

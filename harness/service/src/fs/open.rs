@@ -95,6 +95,11 @@ impl OpenFile {
             Ok(fsync) => fsync,
             Err(error) => return after_tick(Err(error)).await,
         };
+        if fsync.takes.is_zero() {
+            self.shared.process.disk().finish_sync(fsync);
+            self.shared.point(format_args!("fsync"));
+            return Ok(());
+        }
         // In a task, because an fsync completes even if its caller is cancelled.
         let (shared, wait) = (Arc::clone(&self.shared), sleep(fsync.takes));
         let task = tokio::spawn(async move {
@@ -131,6 +136,10 @@ impl OpenFile {
 
     /// Puts bytes in flight. No others may be.
     pub fn start_write(&mut self, bytes: &[u8]) {
+        if self.shared.process.disk().is_ideal() {
+            self.shared.in_flight().bytes = bytes.to_vec();
+            return self.shared.land();
+        }
         self.owed += OPERATION;
         let mut in_flight = self.shared.in_flight();
         in_flight.bytes = bytes.to_vec();

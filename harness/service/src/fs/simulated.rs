@@ -15,7 +15,9 @@ pub(super) const TICK: Duration = Duration::from_millis(1);
 
 /// Returns the result of a change a tick later.
 pub(super) async fn after_tick<T>(result: T) -> T {
-    tokio::time::sleep(TICK).await;
+    if !Process::here().is_some_and(|process| process.disk().is_ideal()) {
+        tokio::time::sleep(TICK).await;
+    }
     result
 }
 

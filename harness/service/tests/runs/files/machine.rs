@@ -82,10 +82,12 @@ fn devices_work_and_random_bytes_come_from_the_seed() {
 
 #[test]
 fn a_backtrace_has_symbols() {
-    let service = program(|| async {
-        let trace = std::backtrace::Backtrace::force_capture().to_string();
-        Ok(trace.contains("a_backtrace_has_symbols").to_string())
-    });
+    // Without debug information, an inlined function has no frame.
+    #[inline(never)]
+    fn names_itself() -> bool {
+        std::backtrace::Backtrace::force_capture().to_string().contains("names_itself")
+    }
+    let service = program(|| async { Ok(names_itself().to_string()) });
     assert_eq!(result(&service), "true");
 }
 
