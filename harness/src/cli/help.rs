@@ -192,8 +192,8 @@ run. Each cell of the table shows the worst outcome and its number of runs:
   BROKEN   this many runs broke the claimed guarantee; a scenario for the first one is written
 
 For a service, the points are the sends, file operations and marks of its hosts. At each, one run
-crashes the process and another cuts the power, in addition to the written faults. All runs go from
-start to end, the report is that of `run`, and each broken run gets a scenario in points/.
+crashes the process and another cuts the power, in addition to the written faults. All runs go
+from start to end, the report is that of `run`, and each broken run gets a scenario in points/.
 
 Examples:
   aftermath sweep scenarios/sweep.toml
