@@ -202,8 +202,8 @@ Examples:
   aftermath sweep scenarios/sweep.toml --second --first-for 1s --pairs 20000
 
 Exit codes: 0 no guarantee broken, 1 a guarantee broken, 2 wrong usage or invalid scenario,
-3 inconclusive, 4 nothing ran, 130 interrupted (finished runs are written), 101 a bug in aftermath:
-a run that ended early gets another verdict when it is run from start to end.";
+3 inconclusive, 4 nothing ran, 130 interrupted (finished runs are written), 101 a bug in
+aftermath: a run that ended early gets another verdict when it is run from start to end.";
 
 /// Below `aftermath shrink --help`.
 pub const SHRINK: &str = "\

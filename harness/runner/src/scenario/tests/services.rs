@@ -109,12 +109,11 @@ fn keys_of_strategies_are_refused_with_the_reason() {
             "a file has [pipeline], [service] or [engine]",
             "`network.jitter` is for strategies",
             "`timing` is for strategies",
-            "a swarm needs the fault model of a strategy",
-            "write `matrix`, which runs a case for each value",
             "formula `passive.r2` predicts strategies",
         ],
     );
-    assert_eq!(count(&told), 8, "{told}");
+    // The swarm and the draw apply to services too.
+    assert_eq!(count(&told), 6, "{told}");
 }
 
 #[test]
