@@ -148,3 +148,24 @@ fn ids_from_the_time_repeat_when_an_offset_heals() {
         check_written(&pair, Broken, "got an id that another call got too");
     }
 }
+
+#[test]
+#[should_panic(expected = "`clock-offset` starts with the run, before any host is `leads`")]
+fn an_offset_of_a_marked_host_is_rejected_and_not_blamed_on_the_service() {
+    let system = |system: &mut aftermath::System| {
+        system
+            .host("a", |host| {
+                host.mark("leads");
+                super::relay()
+            })
+            .source("client", |input| super::retry("a", input.id))
+            .sink("sink", |sink| {
+                super::serve(async move |id| {
+                    sink.output(id.parse().expect("an id"), "");
+                    Ok(id)
+                })
+            });
+    };
+    let scenario = aftermath::Scenario::service("relay", system).inputs(5, 25).seeds(0..1);
+    let _ = scenario.fault("clock-offset", "leads", "0s", "").run();
+}

@@ -208,6 +208,15 @@ impl ServiceSubject<'_> {
             if let Some(name) = names.iter().find(|name| !known.contains(name)) {
                 return Some(unknown(name, known));
             }
+            if let Some(mark) = names.iter().find(|name| !hosts.contains(name))
+                && fault.settings.effect().starts_with_run()
+            {
+                return Some(format!(
+                    "`{}` starts with the run, before any host is `{mark}`; target a host by its \
+                     name, or use `clock-jump`",
+                    fault.settings.entry().name
+                ));
+            }
             if let Some(name) = names.iter().find(|name| outside.contains(name))
                 && fault.kind().kills()
             {
