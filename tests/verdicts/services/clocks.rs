@@ -159,12 +159,7 @@ fn an_offset_of_a_marked_host_is_rejected_and_not_blamed_on_the_service() {
                 super::relay()
             })
             .source("client", |input| super::retry("a", input.id))
-            .sink("sink", |sink| {
-                super::serve(async move |id| {
-                    sink.output(id.parse().expect("an id"), "");
-                    Ok(id)
-                })
-            });
+            .sink("out", super::out);
     };
     let scenario = aftermath::Scenario::service("relay", system).inputs(5, 25).seeds(0..1);
     let _ = scenario.fault("clock-offset", "leads", "0s", "").run();
