@@ -20,6 +20,7 @@ const NAMES: &[&str] = &[
     "dead-while-sending-again",
     "empty-standby-leads",
     "excused-too-early",
+    "expired-without-a-fault",
     "fed-and-nothing-came",
     "fed-while-the-source-is-down",
     "flushed-by-an-answer",
@@ -81,6 +82,7 @@ const NAMES: &[&str] = &[
     "startup-suspicion",
     "stranded-half-way",
     "timer-after-the-input",
+    "timer-after-the-savepoint",
     "trigger-dropped",
     "trigger-dropped-chain",
     "two-lead-in-one-term",
@@ -173,4 +175,55 @@ for = "386ms"
     let record = campaign(&parse(text, "lost-term.toml")).records.remove(0);
     assert!(!record.observed.settles);
     assert_eq!(record.status, Status::NotCovered, "{:?}", record.reasons);
+}
+
+/// The backlog of one outage takes longer than the timeout, and each timeout adds to it.
+#[test]
+fn transactions_that_time_out_for_ever_are_inconclusive() {
+    let text = r#"
+seeds = "20566..20567"
+strategies = ["checkpoint-rollback"]
+
+[pipeline]
+name = "keyed-count"
+service = { format = "24ms" }
+rescale = { operator = "count", to = 3, at = "190ms", groups = 128 }
+
+[input]
+every = "30ms"
+generated = { tuples = 27, keys = 4 }
+only = ["1", "3", "5..14"]
+
+[protection]
+spares = 0
+
+[sink]
+kind = "transactional"
+transaction_timeout = "120ms"
+
+[network]
+bandwidth_bytes_per_s = 640000
+edges = { "format -> sink" = { latency = "2ms" } }
+
+[timing]
+heartbeat = "5ms"
+misses = 4
+redirect = "12ms"
+interval = "20ms"
+
+[storage]
+latency = "2ms"
+
+[strategy]
+checkpoint-rollback = { restart = "exponential-delay", restart_delay_max = "10ms", local_recovery = "yes" }
+
+[[fault]]
+process-crash = { node = "sink" }
+at = { point = "checkpoint-cut", node = "count/2/0", nth = 9 }
+for = "97.692ms"
+"#;
+    let record = campaign(&parse(text, "timeouts.toml")).records.remove(0);
+    assert_eq!(record.status, Status::Inconclusive, "{:?}", record.reasons);
+    assert!(record.unproven.is_some_and(|why| why.may_hide_a_violation()));
+    assert!(record.reasons[0].contains("timed out until the run ended"), "{:?}", record.reasons);
 }

@@ -2,6 +2,7 @@
 
 use super::view::ReplicaState;
 use super::{Admission, Received, Replica, ReplicaProtocol};
+use crate::blocks::task::WAKE;
 use crate::blocks::{Change, Membership, Task};
 use crate::context::Cx;
 use crate::node::Node;
@@ -69,6 +70,7 @@ impl<P: ReplicaProtocol> Node for ReplicaNode<P> {
                 }
             }
             Event::Timer(timer) if timer < BLOCK_TIMERS => protocol.on_timer(replica, timer),
+            Event::Timer(WAKE) if !protocol.wakes_operator() => {}
             Event::Timer(timer) => {
                 if protocol.computes(replica.is_primary()) {
                     let due = replica.on_block_timer(timer);

@@ -58,7 +58,8 @@ pub fn injected_delay(run: &RunLog) -> Nanos {
 
 /// Whether `drain_within` ended a run that may have drained later: new outputs still arrived or a
 /// lagging source still emitted, or the setting is shorter than a recovery, or shorter than its
-/// default while operators had a backlog. So is a run whose checkpoints leave no time for tuples.
+/// default while operators had a backlog. So is a run whose checkpoints leave no time for tuples, or
+/// whose transactions keep timing out.
 pub fn is_out_of_time(run: &RunLog) -> bool {
     if run.ended != Ended::Stuck {
         return false;
@@ -72,5 +73,20 @@ pub fn is_out_of_time(run: &RunLog) -> bool {
     let needed = recovery_timeout(run).saturating_add(injected_delay(run));
     last_new.is_some_and(|at| at.saturating_add(limit) > run.length_ns)
         || starved(run).is_some()
+        || keeps_timing_out(run)
         || (is_shortened && (limit < needed || run.nodes.iter().any(|node| node.queued > 0)))
+}
+
+/// Whether transactions still timed out near the end of a run that never drained. Each timeout rolls
+/// the job back, so a backlog that takes longer than `sink.transaction_timeout` is never worked off.
+pub fn keeps_timing_out(run: &RunLog) -> bool {
+    let mut timeouts = run.nodes.iter().flat_map(|node| &node.log.timeouts);
+    let near_the_end = run.length_ns.saturating_sub(run.plan.drain_within_ns / 2);
+    run.ended == Ended::Stuck && timeouts.any(|timeout| timeout.at > near_the_end)
+}
+
+/// The number of outputs that were lost because their commit came after their timeout.
+pub fn lost_to_timeouts(run: &RunLog) -> u64 {
+    let timeouts = run.nodes.iter().flat_map(|node| &node.log.timeouts);
+    timeouts.map(|timeout| timeout.lost.len() as u64).sum()
 }

@@ -32,6 +32,7 @@ impl RegionTask {
         }
         self.commits.begin(replica.cx, number);
         self.has_stopped |= self.stops_at == Some(number);
+        self.may_have_stopped |= self.is_savepoint_due(replica.cx);
         self.open_cut = Some(cut);
         self.save_if_whole(replica);
         replica.send_barrier(number);

@@ -38,12 +38,7 @@ impl Region<'_> {
 
     /// The operator of this region that gets another parallelism.
     pub(super) fn rescale(&self) -> Option<Rescale> {
-        let region = self.cx.plan.region_of(self.cx.me)?;
-        let is_member = |rescale: &Rescale| {
-            let operator = |instance: &InstanceId| self.cx.plan.instance(*instance).operator;
-            region.instances.iter().map(operator).any(|operator| operator == rescale.operator)
-        };
-        self.cx.plan.rescale.filter(is_member)
+        rescale_of(self.cx)
     }
 
     pub(super) fn send(&mut self, to: NodeId, message: &RegionMessage) {
@@ -80,4 +75,14 @@ impl Region<'_> {
     pub(super) fn slot(&self) -> u32 {
         self.cx.instance().slot()
     }
+}
+
+/// The operator that gets another parallelism, if it is in this node's region.
+pub(super) fn rescale_of(cx: &Cx) -> Option<Rescale> {
+    let region = cx.plan.region_of(cx.me)?;
+    let is_member = |rescale: &Rescale| {
+        let operator = |instance: &InstanceId| cx.plan.instance(*instance).operator;
+        region.instances.iter().map(operator).any(|operator| operator == rescale.operator)
+    };
+    cx.plan.rescale.filter(is_member)
 }

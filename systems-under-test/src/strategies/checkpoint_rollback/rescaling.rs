@@ -8,13 +8,14 @@
 //! contains.
 
 use super::part::Part;
+use super::region::rescale_of;
 use super::task::RegionTask;
 use crate::blocks::InboxState;
 use crate::context::Cx;
 use crate::plan::Partitioning;
 use crate::prelude::*;
 use crate::protocol::{InstanceId, StreamId};
-use crate::rescale::Rescale;
+use crate::rescale::{RESCALED, Rescale};
 use std::collections::BTreeSet;
 
 /// The instances of the operator, if this node belongs to it.
@@ -28,6 +29,11 @@ impl RegionTask {
     /// Whether this task's operator gets another parallelism.
     pub(super) fn is_rescaled(&self, cx: &Cx) -> bool {
         instances(cx).is_some()
+    }
+
+    /// Whether this task's region is to stop with its next checkpoint.
+    pub(super) fn is_savepoint_due(&self, cx: &Cx) -> bool {
+        self.term < RESCALED && rescale_of(cx).is_some_and(|rescale| rescale.at <= cx.now)
     }
 
     /// Restores the keys of this instance from the parts of all instances.

@@ -59,6 +59,9 @@ pub(super) struct RegionTask {
     /// The savepoint after which the task processes nothing more.
     pub(super) stops_at: Option<u64>,
     pub(super) has_stopped: bool,
+    /// The last cut may be the savepoint; only the first tasks are told. Outputs that a timer caused
+    /// after it would come again, so the timer waits for the restart that follows in any case.
+    pub(super) may_have_stopped: bool,
     /// The inputs that the parts of a savepoint contain, by the instance that had their keys. Empty
     /// if nothing was restored with another parallelism.
     pub(super) contained: Vec<(usize, Positions)>,
@@ -170,6 +173,10 @@ impl ReplicaProtocol for RegionTask {
                 }
             }
         }
+    }
+
+    fn wakes_operator(&self) -> bool {
+        !self.may_have_stopped
     }
 
     fn lets_barriers_pass(&self) -> bool {
@@ -359,6 +366,7 @@ impl RegionTask {
             restored: false,
             stops_at: None,
             has_stopped: false,
+            may_have_stopped: false,
             contained: Vec::new(),
             in_flight: Vec::new(),
             early: Vec::new(),

@@ -5,6 +5,7 @@
 use super::Comparison;
 use crate::judge::metrics::load::starved;
 use crate::judge::status::{AfterHealing, Evidence};
+use crate::judge::timeouts::keeps_timing_out;
 use crate::world::Ended;
 use crate::world::run::RunLog;
 use aftermath_record::record::{Claimed, Counts};
@@ -33,18 +34,34 @@ pub fn collect(case: &Comparison, counts: &Counts, claimed: &Claimed) -> Evidenc
              or make checkpoints cheaper"
         )
     });
+    let cause = starved.or_else(|| {
+        [case.twin, case.run].into_iter().any(keeps_timing_out).then(|| {
+            "transactions timed out until the run ended, from a backlog or a bug; raise \
+             `sink.transaction_timeout`"
+                .to_string()
+        })
+    });
+    let expired = case.twin_facts.lost_to_timeouts;
+    let reference_expires = (expired > 0).then(|| {
+        format!(
+            "even without a fault, {} lost to transactions that timed out; raise \
+             `sink.transaction_timeout`",
+            if expired == 1 { "1 output is".to_string() } else { format!("{expired} outputs are") }
+        )
+    });
     // A sweep omits the outputs that a fork shares with the reference run.
     let omitted = case.twin_facts.outputs - case.twin.deliveries.len() as u64;
     Evidence {
         system_failures,
         reference_problem: reference_hangs
             .then(|| "the reference run does not drain".to_string())
+            .or(reference_expires)
             .or_else(|| case.twin_facts.silent_sink.clone()),
         accepted: case.twin_facts.outputs,
         delivered: counts.delivered + omitted,
         after_healing: after_healing(case),
-        pending: pending.filter(|_| starved.is_none()),
-        undecided: starved.into_iter().collect(),
+        pending: pending.filter(|_| cause.is_none()),
+        undecided: cause.into_iter().collect(),
         ..Evidence::of_stream(counts)
     }
 }

@@ -24,7 +24,7 @@ use crate::judge::metrics::normal::worst_lag;
 use crate::judge::outages::gave_up;
 use crate::judge::signature::broken_respects;
 use crate::judge::status::{AfterHealing, Findings};
-use crate::judge::timeouts::is_out_of_time;
+use crate::judge::timeouts::{is_out_of_time, lost_to_timeouts};
 use crate::world::Ended;
 use crate::world::run::RunLog;
 use aftermath_record::record::{
@@ -45,6 +45,8 @@ pub struct TwinFacts {
     outputs: u64,
     /// Whether `drain_within` ended the reference run early.
     out_of_time: bool,
+    /// The outputs that it loses to `sink.transaction_timeout`.
+    lost_to_timeouts: u64,
     /// The first output that differs from the answer computed from the input.
     wrong: Option<Witness>,
     /// Its memory over the whole stream, if that is long enough.
@@ -66,6 +68,7 @@ impl TwinFacts {
             overloaded: is_overloaded(twin),
             outputs: twin.deliveries.len() as u64,
             out_of_time: is_out_of_time(twin),
+            lost_to_timeouts: lost_to_timeouts(twin),
             wrong: reference::check(twin),
             memory: memory::stretch(twin, twin, 0, twin.plan.systems.workload.end_at),
         }
@@ -143,7 +146,8 @@ pub fn judge(case: &Comparison) -> RunVerdict {
         witnesses.extend(examples);
     }
     // An incomplete reference run does not say which outputs are right.
-    if case.twin_facts.out_of_time || case.twin.ended == Ended::Panicked {
+    let TwinFacts { out_of_time, lost_to_timeouts, .. } = *case.twin_facts;
+    if out_of_time || lost_to_timeouts > 0 || case.twin.ended == Ended::Panicked {
         violations.clear();
         broken.clear();
         witnesses.clear();
