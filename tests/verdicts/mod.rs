@@ -1,6 +1,7 @@
 //! The verdict suite: no buggy system is held, and no corrected one is broken.
 
 mod compare;
+mod excuses;
 mod patched;
 #[cfg(unix)]
 mod services;

@@ -9,7 +9,7 @@
 //! neighbours and the coordinator. It is excused while one of these machines dies, restarts, stands
 //! still or is cut off, and while one of their instances has no living machine. A machine that died
 //! long before is no excuse. Overloaded runs are not judged, nor is a region whose coordinator has
-//! read a store that had lost its term: the members ignore its commands.
+//! read a store that had lost its term: the members may ignore its commands, until one obeys.
 
 use super::Comparison;
 use crate::judge::impact::FaultFacts;
@@ -117,7 +117,11 @@ impl Window<'_> {
         let instances = company.iter().map(|node| plan.systems.node(*node).instance);
         let has_lost_its_term = |node: &NodeId| {
             let misreads = &self.run.nodes[node.index()].log.misreads;
-            misreads.iter().any(|misread| misread.at <= self.deadline)
+            let is_obeyed = |since: Nanos| {
+                let took_over = self.run.mark_after(instance, "took-over", since);
+                took_over.is_some_and(|at| at <= self.since)
+            };
+            misreads.iter().any(|misread| misread.at <= self.deadline && !is_obeyed(misread.at))
         };
         company.iter().all(|node| self.health(*node) != Health::Changes)
             && !plan.systems.coordinators(instance).iter().any(has_lost_its_term)

@@ -10,8 +10,8 @@
 //! what a trim takes (two saves, six hops, waiting for links and stores); a shorter one is not
 //! judged, nor is anything where more comes in than is worked off, nor a stretch in which more
 //! comes in later on, as a whole or in its largest burst. The outputs of a join vary with its
-//! keys, so growth that the reference run's output rate explains is not judged either. Nor is
-//! the backlog that a change of parallelism has left.
+//! keys, so growth that the reference run's output rate explains is not judged either. If a
+//! change of parallelism has left a backlog, the stretch before that change is judged instead.
 
 use super::Comparison;
 use crate::judge::metrics::normal::lag;
@@ -197,10 +197,18 @@ pub fn stretch(run: &RunLog, reference: &RunLog, from: Nanos, to: Nanos) -> Opti
         }
     };
     let (second, last) = (of(from + quarter, from + 2 * quarter), of(to - quarter, to));
-    let is_explained = last.exceeds(&second)
-        && (last.follows_outputs(&second)
-            || catches_up(run, reference, to - quarter..to, shortest / 4));
-    (!is_explained).then_some([second, last])
+    if !last.exceeds(&second) {
+        return Some([second, last]);
+    }
+    if last.follows_outputs(&second) {
+        return None;
+    }
+    match run.plan.systems.rescale.filter(|rescale| rescale.at < to) {
+        Some(rescale) if catches_up(run, reference, to - quarter..to, shortest / 4) => {
+            stretch(run, reference, from, rescale.at)
+        }
+        _ => Some([second, last]),
+    }
 }
 
 fn samples(run: &RunLog) -> impl Iterator<Item = (Nanos, u64)> + '_ {

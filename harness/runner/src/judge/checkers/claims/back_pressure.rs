@@ -22,9 +22,12 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
     let is_arbitrary = |id: &OperatorId| {
         systems.operator(*id).operator().is_some_and(|it| it.class() == OperatorClass::Arbitrary)
     };
-    let changed = |fault: &FaultFacts, carries: &dyn Fn(&OperatorId) -> bool| {
-        let delayed = downstream(systems, held_up(case, fault, carries));
-        downstream(systems, delayed.into_iter().filter(is_arbitrary).collect())
+    // A buffer delays only what leaves an operator; credits also hold up the operator itself.
+    let changed = |carriers: BTreeSet<OperatorId>, blocked: &dyn Fn(&OperatorId) -> bool| {
+        let outputs = carriers.iter().flat_map(|id| &systems.operator(*id).outputs);
+        let receivers = outputs.map(|edge| systems.edge(*edge).to);
+        let first = carriers.iter().copied().filter(blocked).chain(receivers).collect();
+        downstream(systems, downstream(systems, first).into_iter().filter(is_arbitrary).collect())
     };
     if !(0..systems.operators.len()).any(|index| is_arbitrary(&OperatorId(index as u16))) {
         return;
@@ -33,8 +36,9 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
         let blocked = |id: &OperatorId| case.run.plan.credits > 0 && was_blocked(case, fault, *id);
         let failover = case.failovers.iter().any(|failover| failover.fault == fault.hit.fault);
         let changes_messages = fault.kind.kills() || changes_arrival(fault, failover);
-        let by_credits = changed(fault, &blocked);
-        let by_both = changed(fault, &|id| blocked(id) || (changes_messages && buffers(case, *id)));
+        let carries = |id: &OperatorId| blocked(id) || (changes_messages && buffers(case, *id));
+        let by_credits = changed(held_up(case, fault, &blocked), &blocked);
+        let by_both = changed(held_up(case, fault, &carries), &blocked);
         let why = if by_both == by_credits {
             "back-pressure reached an operator that depends on input arrival times"
         } else {

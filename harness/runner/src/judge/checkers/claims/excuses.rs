@@ -7,7 +7,6 @@ use crate::judge::checkers::{Comparison, WITNESSES_MAX};
 use crate::judge::outages::{Outage, passed_by};
 use crate::judge::signature::UNEXPLAINED;
 use crate::plan::reach::{leads_to, span_ns};
-use crate::scenario::sections::Reads;
 use crate::world::Ended;
 use crate::world::machine::Delivery;
 use aftermath_record::record::{Checker, Witness};
@@ -24,6 +23,8 @@ pub enum Scope {
     Outage,
     /// Exactly these outputs may be lost.
     Lost(BTreeSet<SemanticId>),
+    /// Only outputs that reached a table and were replaced by older ones may be lost.
+    Overwritten,
     /// Only outputs with these keys are affected.
     Keys(BTreeSet<u32>),
     /// Only the outputs of sinks among these operators are affected.
@@ -139,17 +140,22 @@ impl Excuse {
             return;
         }
         // A stale write to a table undoes outputs that had arrived.
-        let is_table = run.plan.reads == Reads::Upsert;
-        let first = if is_table { 0 } else { passed_by(run, self.outage.start) };
+        let rewritten: BTreeSet<SemanticId> = run.rewrites.iter().map(|it| it.semantic).collect();
+        let is_overwritten = |output: &Delivery| rewritten.contains(&output.semantic);
+        let first = passed_by(run, self.outage.start);
         let (last, closing) = self.last_input(case, kind);
         let last = |output: &Delivery| last.max(*closing.get(&output.semantic.kind).unwrap_or(&0));
         let is_in_outage = |output: &Delivery| match kind {
-            Checker::Lost => (first..=last(output)).contains(&output.scheduled),
+            Checker::Lost => {
+                output.scheduled <= last(output)
+                    && (output.scheduled >= first || is_overwritten(output))
+            }
             _ => output.at >= self.outage.start && output.scheduled <= last(output),
         };
         outputs.retain(|output| match &self.scope {
             Scope::Outage => !is_in_outage(output),
             Scope::Lost(ids) => kind != Checker::Lost || !ids.contains(&output.semantic),
+            Scope::Overwritten => !(is_in_outage(output) && is_overwritten(output)),
             Scope::Sinks(sinks) => {
                 let sink = run.plan.systems.output_paths.sink(&output.semantic);
                 !is_in_outage(output) || sink.is_some_and(|sink| !sinks.contains(&sink))

@@ -36,6 +36,9 @@ use excuses::{Excuses, Scope};
 use repairs::Repairs;
 use std::collections::BTreeSet;
 
+/// What is left of a claim when old rows can replace newer ones in a table.
+const OLD_ROWS: Answer = Answer::Claim(Claim { delivery: Delivery::GAP, ..Claim::PRECISE });
+
 /// The claim of the whole run, as its record states it.
 pub fn claimed(case: &Comparison, excuses: &Excuses) -> Claimed {
     match (gave_up::reason(case), excuses.joined) {
@@ -68,7 +71,11 @@ pub fn excuses<'a>(case: &'a Comparison<'a>) -> Excuses<'a> {
     let mut repairs = Repairs::default();
     for failover in &case.failovers {
         let resent = endpoints::resent_keys(case, failover);
-        for answer in answers(case, failover, &repairs, &all) {
+        let answers = answers(case, failover, &repairs, &all);
+        if !answers.is_empty() && cuts_repeats(case, failover, &all) {
+            excuses.add_scoped(OLD_ROWS, failover.at, Scope::Overwritten);
+        }
+        for answer in answers {
             match (answer, &resent) {
                 (Answer::Claim(_), Some(keys)) if keys.is_empty() => {}
                 (Answer::Claim(_), Some(keys)) if endpoints::keys_are_independent(systems) => {
@@ -102,10 +109,9 @@ pub fn excuses<'a>(case: &'a Comparison<'a>) -> Excuses<'a> {
         excuses.add(Answer::Claim(claim), failed);
     }
     if old_rows_may_stay(case) {
-        let gap = Claim { delivery: Delivery::GAP, ..Claim::PRECISE };
         let writes_late = |failover: &&Failover| !failover.killed || is_overtaken(case, failover);
         for failover in case.failovers.iter().filter(writes_late) {
-            excuses.add(Answer::Claim(gap), failover.at);
+            excuses.add_scoped(OLD_ROWS, failover.at, Scope::Overwritten);
         }
     }
     for (node, misread) in misreads(run) {
@@ -172,15 +178,19 @@ fn answers(
     let hit = operators_hit(systems, failover.node);
     let missed = hit.iter().filter(|operator| misses_inputs(run, **operator));
     let missed = missed.map(|operator| gap(run, *operator)).collect::<Vec<_>>();
-    // Repeated inputs put old rows back. If a failover cuts them short, the newest does not return.
-    let cuts_repeats = |operator: &OperatorId| {
-        let mut inputs = systems.operator(*operator).inputs.iter();
+    hit.into_iter().map(answer).chain(missed).collect()
+}
+
+/// Repeated inputs put old rows back. If a failover cuts them short, the newest does not return.
+fn cuts_repeats(case: &Comparison, failover: &Failover, all: &Repairs) -> bool {
+    let systems = &case.run.plan.systems;
+    let repeats = |operator: OperatorId| {
+        let mut inputs = systems.operator(operator).inputs.iter();
         inputs.any(|edge| systems.edge(*edge).contract.dedup == Dedup::Off)
-            && all.upstream_repeats(case, failover, *operator)
+            && all.upstream_repeats(case, failover, operator)
     };
-    let old_rows = (run.plan.reads == Reads::Upsert && hit.iter().any(cuts_repeats))
-        .then_some(Answer::Claim(Claim { delivery: Delivery::GAP, ..Claim::PRECISE }));
-    hit.into_iter().map(answer).chain(missed).chain(old_rows).collect()
+    case.run.plan.reads == Reads::Upsert
+        && operators_hit(systems, failover.node).into_iter().any(repeats)
 }
 
 /// Whether an operator asks a source for earlier inputs that the source cannot send again.

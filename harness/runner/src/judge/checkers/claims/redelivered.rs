@@ -1,6 +1,7 @@
 //! Old tuples that come again.
 
-use super::excuses::Excuses;
+use super::OLD_ROWS;
+use super::excuses::{Excuses, Scope};
 use crate::judge::checkers::Comparison;
 use crate::plan::PlannedPlace;
 use crate::plan::reach::behind;
@@ -40,15 +41,17 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
                     let own = own.map_or(Downstream::Stateless, |own| Downstream::of(own.span()));
                     // No state is set back, so the operator's own region counts.
                     let spoilt = own.max(behind(systems, id, |_| true));
-                    // An old write to a table may remain the last one of its row.
-                    let gap = run.plan.reads == Reads::Upsert;
                     let claim = Claim {
-                        delivery: Delivery { gap, duplicates: true },
+                        delivery: Delivery::DUPLICATES,
                         value: spoilt.value(),
                         state_same: spoilt == Downstream::Stateless,
                         ..Claim::PRECISE
                     };
                     excuses.add(Answer::Claim(claim), hit.at);
+                    // An old write to a table may remain the last one of its row.
+                    if run.plan.reads == Reads::Upsert {
+                        excuses.add_scoped(OLD_ROWS, hit.at, Scope::Overwritten);
+                    }
                 }
             }
         }
