@@ -12,6 +12,7 @@ const NAMES: &[&str] = &[
     "asked-by-the-replaced",
     "backlog-of-a-rescaling",
     "complete-before-the-fault",
+    "copies-grow-with-the-state",
     "copies-overload",
     "copy-overtakes",
     "counted-by-the-clock",

@@ -7,7 +7,7 @@
 //! late, or never, does not fall back to where it was either. Judged in the twin over the whole
 //! stream, and in the run from the last R3 on while every pair is complete. A stretch is long
 //! enough if it is at least eight times the interval M plus the span W, and four times that and
-//! what a trim takes (two saves, six hops, waiting for links and stores); a shorter one is not
+//! what a trim takes (two saves, six hops, waiting for links, stores and copies); a shorter one is not
 //! judged, nor is anything where more comes in than is worked off, nor a stretch in which more
 //! comes in later on, as a whole or in its largest burst. The outputs of a join vary with its
 //! keys, so growth that the reference run's output rate explains is not judged either. If a
@@ -148,7 +148,7 @@ fn catches_up(run: &RunLog, reference: &RunLog, instants: Range<Nanos>, trimmed_
 }
 
 /// The shortest stretch over which memory is judged, ns. `waiting`: the longest that anything has
-/// waited for its link or device.
+/// waited for its link, its device or a copy of the state.
 pub fn shortest_stretch(plan: &RunPlan, waiting: Nanos) -> Nanos {
     let systems = &plan.systems;
     // Two saves and two large messages may each have to wait.
@@ -160,7 +160,8 @@ pub fn shortest_stretch(plan: &RunPlan, waiting: Nanos) -> Nanos {
 
 /// Judges [from, to), if that is long enough.
 pub fn stretch(run: &RunLog, reference: &RunLog, from: Nanos, to: Nanos) -> Option<Stretch> {
-    let waiting = run.waiting.iter().copied().max().unwrap_or(0);
+    let stalls = run.nodes.iter().flat_map(|node| &node.log.stalls).map(|(at, until)| until - at);
+    let waiting = run.waiting.iter().copied().chain(stalls).max().unwrap_or(0);
     let shortest = shortest_stretch(&run.plan, waiting);
     if to.saturating_sub(from) < shortest {
         return None;
