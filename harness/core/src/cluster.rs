@@ -43,6 +43,8 @@ pub struct ClusterSpec {
     pub vars: BTreeMap<String, String>,
     /// Programs, or absolute paths of files, that must exist, each with how to install it.
     pub needs: BTreeMap<String, String>,
+    /// Runs in the first node after `setup`, and prints the version of the system.
+    pub version_from: Option<String>,
 }
 
 /// Nodes that run the same commands.

@@ -57,6 +57,8 @@ pub struct Recorded {
     pub impossible: Option<String>,
     /// The test environment, if the processes were real.
     pub computer: Option<Computer>,
+    /// The first line that `system.version_from` printed.
+    pub version: Option<String>,
     pub nodes: Vec<String>,
     /// In the order of [`Operation::client`].
     pub clients: Vec<Client>,

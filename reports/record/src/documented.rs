@@ -6,6 +6,7 @@ use crate::record::{
     Unreached, Witness,
 };
 use crate::sample;
+use crate::system::System;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -45,6 +46,8 @@ fn full() -> Vec<Record> {
     record.checks.push(check());
     record.reasons.push(text());
     record.schedule = Some(text());
+    let (version, timeouts) = (Some(text()), Some(text()));
+    record.system = Some(Box::new(System { name: text(), version, model: true, timeouts }));
     record.coverage = Some(Box::new(RunCoverage {
         strategy: text(),
         points: vec![text()],

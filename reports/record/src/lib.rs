@@ -46,6 +46,7 @@ mod spread;
 pub mod steps;
 pub mod story;
 pub mod summary;
+pub mod system;
 pub mod table;
 mod time;
 pub mod words;

@@ -6,6 +6,7 @@ pub use crate::checker::Checker;
 use crate::covered::RunCoverage;
 use crate::evidence::Unproven;
 use crate::history::History;
+use crate::system::System;
 pub use crate::time::Time;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -339,6 +340,9 @@ pub struct Record {
     /// program that ran it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub setting: BTreeMap<String, Vec<String>>,
+    /// The system that the scenario names; `None`: it has no `[system]`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub system: Option<Box<System>>,
     /// The verdict on the run.
     pub status: Status,
     /// Why the run is broken, inconclusive or not covered; empty when held.

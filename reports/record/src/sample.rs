@@ -35,6 +35,7 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
             repetition: None,
         },
         setting: setting(),
+        system: None,
         status: Status::Held,
         reasons: Vec::new(),
         claimed: Claimed::Guarantee(exactly_once()),

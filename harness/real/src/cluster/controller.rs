@@ -54,7 +54,8 @@ pub fn main() -> io::Result<()> {
             timer.measure().await
         })
     });
-    thread::spawn(move || run.ending.set(execute(run, begun).err()));
+    let version_from = spec.version_from.clone();
+    thread::spawn(move || run.ending.set(execute(run, version_from.as_deref(), begun).err()));
     let impossible = run.ending.wait().clone();
     let busy = begun.elapsed();
     let mut recorded = collect(run, &delays);
@@ -112,8 +113,10 @@ fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     })
 }
 
-fn execute(run: &'static Run, begun: Instant) -> Result<(), String> {
+fn execute(run: &'static Run, version_from: Option<&str>, begun: Instant) -> Result<(), String> {
     startup::start_nodes(run)?;
+    let version = version_from.map(|script| startup::version(&run.nodes[0], script)).transpose()?;
+    run.recorded.lock().version = version;
     for node in &run.nodes {
         if let Some(probe) = &node.role.leads {
             thread::spawn(move || {

@@ -1,11 +1,13 @@
 //! From the start of the nodes until the load can start.
 
-use super::load;
 use super::node::Node;
 use super::protocol::{Exit, ScriptResult};
 use super::run::Run;
 use super::sync::{in_parallel, poll_until, sleep_until};
+use super::{layout, load};
 use aftermath_core::check::Outcome;
+use std::fs::{self, File};
+use std::io::Read;
 use std::time::{Duration, Instant};
 
 const RETRY: Duration = Duration::from_millis(50);
@@ -19,6 +21,9 @@ const GREETS_WITHIN: Duration = Duration::from_secs(20);
 
 /// After this many client timeouts in a row, the warm-up gives up.
 const TIMEOUTS_MAX: u32 = 3;
+
+/// The most characters of a version.
+const VERSION_MAX: usize = 100;
 
 /// Starts the nodes, waits until they are ready, and runs `setup`.
 pub fn start_nodes(run: &Run) -> Result<(), String> {
@@ -68,18 +73,44 @@ fn not_ready(node: &Node, probe: Option<ScriptResult>) -> String {
 }
 
 fn set_up(node: &Node) -> Result<(), String> {
-    let Some(setup) = &node.role.setup else { return Ok(()) };
-    let exit = node.running().map_or(Exit::NodeDown, |up| up.run(setup, node.ready_within()));
+    node.role.setup.as_ref().map_or(Ok(()), |setup| run_once(node, "setup", setup))
+}
+
+/// Runs the script of the scenario's `key`, which must succeed.
+fn run_once(node: &Node, key: &str, script: &str) -> Result<(), String> {
+    let exit = node.running().map_or(Exit::NodeDown, |up| up.run(script, node.ready_within()));
     if exit == Exit::SUCCESS {
         return Ok(());
     }
     let limit = format!(" after {:?} (`ready_within`)", node.ready_within());
     let limit = if exit == Exit::TimedOut { limit.as_str() } else { "" };
     Err(format!(
-        "`setup` of the node {} {exit}{limit}; {}",
+        "`{key}` of the node {} {exit}{limit}; {}",
         node.name(),
         node.host.settled_log_ending()
     ))
+}
+
+/// Runs `system.version_from`, and returns the first line that it prints.
+pub fn version(node: &Node, script: &str) -> Result<String, String> {
+    let file = format!("{}/.version", layout::SHARED);
+    run_once(node, "system.version_from", &format!("exec >'{}'; {script}", layout::inside(&file)))?;
+    let (file, mut printed) = (layout::outside(&file), Vec::new());
+    let _ = File::open(&file).and_then(|file| file.take(4096).read_to_end(&mut printed));
+    let _ = fs::remove_file(file);
+    let printed = String::from_utf8_lossy(&printed);
+    let line = printed.trim_start().lines().next().unwrap_or_default();
+    let words = line.split(|c: char| c.is_whitespace() || c.is_control());
+    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    if words.is_empty() {
+        return Err(format!(
+            "`system.version_from` of the node {} printed nothing; let it write the version to \
+             stdout, with `2>&1` if the program uses stderr; {}",
+            node.name(),
+            node.host.settled_log_ending()
+        ));
+    }
+    Ok(words.join(" ").chars().take(VERSION_MAX).collect())
 }
 
 /// Waits until exactly one node leads, if any has a leader probe.

@@ -48,11 +48,13 @@ pub(super) struct RunDescription<'a> {
     pub stratum: Option<u32>,
     pub world: &'a str,
     pub setting: BTreeMap<String, Vec<String>>,
+    /// The version that the running system reported.
+    pub version: Option<String>,
     pub rows_left_out: u64,
     pub warnings: Vec<String>,
     pub replay: String,
     pub schedule: Option<String>,
-    /// The case whose expectations the run must meet.
+    /// The case whose expectations the run must meet, and which names its system.
     pub expectations: Option<AnyCase<'a>>,
 }
 
@@ -100,6 +102,7 @@ pub(super) struct Measurements {
 /// Decides the status of a run, checks its expectations and builds its record. Every judge ends
 /// here.
 pub(super) fn build(run: RunDescription, measured: Measurements, mut findings: Findings) -> Record {
+    let system = run.expectations.and_then(AnyCase::system);
     let mut record = Record {
         format_version: FORMAT_VERSION,
         run: RunIdentity {
@@ -114,6 +117,7 @@ pub(super) fn build(run: RunDescription, measured: Measurements, mut findings: F
             repetition: None,
         },
         setting: run.setting,
+        system: system.map(|system| system.recorded(run.version.as_deref())),
         // Expectations read the record, so the decision is filled in below.
         status: Status::Held,
         reasons: Vec::new(),

@@ -51,6 +51,7 @@ mod settings;
 mod sink;
 mod strategy;
 mod swarm;
+pub mod system;
 pub mod table;
 #[cfg(test)]
 mod tests;

@@ -11,7 +11,7 @@ use super::pipeline::{self, Dataflow};
 use super::schema::Schema;
 use super::settings::Settings;
 use super::values::Positive;
-use super::{cluster, input, length, misplaced, rescale, sink, strategy};
+use super::{cluster, input, length, misplaced, rescale, sink, strategy, system};
 use crate::Registry;
 use aftermath_systems::options::Options;
 use aftermath_systems::planted_bugs;
@@ -49,6 +49,7 @@ impl Reader<'_> {
             pipeline.map(|own| Consumer { kind: "pipeline", name: own.name, input: own.input });
         let (input, kept, pace) = input::read(settings, consumer, &self.recordings);
         let cluster = cluster::read(settings, flow, pace);
+        let system = system::read(settings, false);
         let mixture = strategy::mixture(settings, registry, flow);
         let (strategy_options, given_options) =
             entry.map(|entry| strategy::options(settings, &entry)).unwrap_or_default();
@@ -94,6 +95,7 @@ impl Reader<'_> {
             drain_within_ns: settings.read::<Positive>("drain_within").map(Positive::ns),
             plant: settings.text("plant").and_then(planted_bugs::find),
             swarm,
+            system,
         };
         sink::check(settings, flow, &config);
         rescale::check(settings, &config);

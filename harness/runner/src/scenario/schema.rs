@@ -244,6 +244,7 @@ impl Schema {
         required["properties"]["input"] =
             json!({ "anyOf": Value::from_iter(once(rate).chain(ways)) });
         let tables = [
+            ("system", "System"),
             ("service", "Service"),
             ("engine", "Engine"),
             ("client", "Client"),

@@ -6,6 +6,7 @@ use super::claims::Claims;
 use super::expect::Expect;
 use super::fault_table::FaultConfig;
 use super::swarm::Drawn;
+use super::system::System;
 use super::values::{
     BugName, Milliseconds, PipelineName, Positive, SeedRange, Share, ShownName, Span, StrategyName,
     Ticks, Time, TupleRange,
@@ -109,6 +110,8 @@ pub struct Run {
     pub drain_within: Option<Positive>,
     /// The planted bug to enable: a deliberately incorrect variant that the checks must detect.
     pub plant: Option<BugName>,
+    /// The name, version and timeouts of the system, for the comparison of systems in reports.
+    pub system: Option<System>,
     /// The dataflow.
     #[schemars(required, extend("x-instead" = ["service", "engine", "nodes"]))]
     pub pipeline: Option<Pipeline>,

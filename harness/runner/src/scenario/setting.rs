@@ -23,8 +23,8 @@ const TOLD: [&str; 11] = [
 ];
 
 /// By section of a scenario, its keys with their values as scenarios write them; of each fault, all
-/// of them in one line. `top` are keys that are in no section. Strategy, options and planted bug
-/// are told elsewhere. `folder` is the scenario's: a recorded stream is named from there, as its
+/// of them in one line. `top` are keys that are in no section. Strategy, options, planted bug
+/// and system are told elsewhere. `folder` is the scenario's: a recorded stream is named from there, as its
 /// author did, or by its name alone if that would be the path on some computer.
 pub fn setting(config: &RunConfig, folder: &Path) -> BTreeMap<String, Vec<String>> {
     by_section(keys(config, |file| named(file, folder), &TOLD), &config.faults)
@@ -105,7 +105,7 @@ fn cluster_setting(config: &ServiceConfig) -> BTreeMap<String, Vec<String>> {
 }
 
 /// Shortens each absolute path in a text to its last component. URLs stay.
-fn without_folders(text: &str) -> String {
+pub(super) fn without_folders(text: &str) -> String {
     let is_separator = |c: char| c.is_whitespace() || "\"'`=:,;()<>|&".contains(c);
     // TOML may write a line break within a string as an escape.
     let words = text.split_inclusive("\\n").flat_map(|line| line.split_inclusive(is_separator));
@@ -127,7 +127,7 @@ fn by_section(run: Map<String, Value>, faults: &[FaultConfig]) -> BTreeMap<Strin
     let mut all = BTreeMap::new();
     for (name, value) in run {
         match (name.as_str(), value) {
-            ("strategy" | "mixture" | "plant" | "fault", _) => {}
+            ("strategy" | "mixture" | "plant" | "fault" | "system", _) => {}
             (_, table @ Value::Object(_)) => drop(all.insert(name, lines(&table))),
             (_, value) => drop(all.insert("top".to_string(), lines(&json!({ name: value })))),
         }

@@ -193,10 +193,12 @@ fn excluded(table: &str, key: &str) -> Vec<&'static str> {
     const PACE: &[&[&str]] = &[&["rate_per_s"], &["every"], &["speed"]];
     const PIPELINE: &[&[&str]] = &[&["name", "options"], &["operators"]];
     const LINKS: &[&[&str]] = &[&["between"], &["from", "to"]];
+    const VERSION: &[&[&str]] = &[&["version"], &["version_from"]];
     let of_fault = table.strip_prefix("fault.").map(|path| path.split('.').count());
     let alternatives = match (table, of_fault) {
         ("", _) => TOP,
         ("pipeline", _) => PIPELINE,
+        ("system", _) => VERSION,
         ("input", _) if PACE.iter().any(|keys| keys.contains(&key)) => PACE,
         ("input", _) => INPUT,
         (_, Some(1)) => {

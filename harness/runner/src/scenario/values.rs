@@ -40,6 +40,7 @@ macro_rules! text_schema { ($Name:ident $what:literal $pattern:literal) => {
 texts! {
     SeedRange "seeds from..to, end exclusive, such as \"0..20\"" r"^ *\+?[0-9]+ *\.\. *\+?[0-9]+ *$"
     ShownName "a name of at most 100 characters" r"^[^\x00-\x1f\x7f-\x9f]{1,100}$"
+    ShownText "one line of at most 300 characters" r"^[^\x00-\x1f\x7f-\x9f]{1,300}$"
     TupleRange "tuples from..to, end exclusive, or one tuple, such as \"3..17\"" r"^ *\+?[0-9]+ *(\.\. *\+?[0-9]+ *)?$"
     Machine "a machine, such as \"count/0/1\"" r"^[^/]+(/[0-9]+){0,2}$"
     FormulaName "a formula" r"^[a-z0-9_.]+$"
@@ -103,23 +104,27 @@ pub fn mistake(name: &str, text: &str, path: &str, tick: Nanos) -> Option<Mistak
                         a percent, 3 of a tuple";
             Mistake::new(format!("\"{text}\" is not a tolerance")).help(help)
         }),
-        "ShownName" => {
-            let wrong = if text.trim().is_empty() {
-                "a name cannot be empty"
-            } else if text.chars().any(super::diagnostic::turns_text) {
-                "a name cannot contain bidirectional control characters"
-            } else if text.chars().any(char::is_control) {
-                "a name cannot contain control characters or line breaks"
-            } else if text.chars().count() > 100 {
-                "a name can have at most 100 characters"
-            } else {
-                return None;
-            };
-            Some(Mistake::new(wrong))
-        }
+        "ShownName" => not_shown(text, "a name", 100),
+        "ShownText" => not_shown(text, "this text", 300),
         _ if TIMES.iter().any(|(time, _)| *time == name) => time(name, text, path, tick),
         _ => None,
     }
+}
+
+/// Why a text cannot stand in one cell of a table.
+fn not_shown(text: &str, what: &str, most: usize) -> Option<Mistake> {
+    let wrong = if text.trim().is_empty() {
+        "cannot be empty".to_string()
+    } else if text.chars().any(super::diagnostic::turns_text) {
+        "cannot contain bidirectional control characters".to_string()
+    } else if text.chars().any(char::is_control) {
+        "cannot contain control characters or line breaks".to_string()
+    } else if text.chars().count() > most {
+        format!("can have at most {most} characters")
+    } else {
+        return None;
+    };
+    Some(Mistake::new(format!("{what} {wrong}")))
 }
 
 fn time(name: &str, text: &str, path: &str, tick: Nanos) -> Option<Mistake> {

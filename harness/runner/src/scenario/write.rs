@@ -11,6 +11,7 @@ use super::sections::{
 };
 use super::settings::sound;
 use super::swarm::{Drawn, Swarm};
+use super::system::System;
 use super::values::{BugName, PipelineName, StrategyName, Time, TupleRange};
 use super::workload_sections::{Client, Nodes, Workload};
 use aftermath_systems::dataflow::OperatorSpec;
@@ -141,6 +142,7 @@ pub(super) fn keys(
 ) -> Map<String, Value> {
     let run = Run {
         drain_within: config.drain_within_ns.map(Time),
+        system: config.system.clone(),
         plant: planted_bugs::ALL
             .iter()
             .find(|bug| Some(bug.bug) == config.plant)
@@ -181,6 +183,7 @@ pub(super) fn service_keys(
     let engine = config.engine.clone();
     let mut run = Run {
         drain_within: config.drain_within_ns.map(Time),
+        system: config.system.clone(),
         service: (engine.is_none() && config.cluster.is_none()).then(service),
         engine: engine.map(|own| Engine { promises: Some(vec![config.claims]), ..own }),
         input: Some(input(&config.input, &config.kept, config.pace, named)),
@@ -208,6 +211,7 @@ fn without_defaults(run: &Run, told: &[&str]) -> Map<String, Value> {
     }
     static DEFAULTS: LazyLock<Value> = LazyLock::new(|| {
         value(&Run {
+            system: Some(System::default()),
             pipeline: Some(Pipeline::default()),
             service: Some(Service::default()),
             engine: Some(Engine::default()),

@@ -56,6 +56,7 @@ impl Fixture {
             client: ClientSpec { run: CLIENT.into(), count: 3 },
             vars: BTreeMap::new(),
             needs: BTreeMap::new(),
+            version_from: None,
         };
         let workload = Workload {
             model: Model::Set,

@@ -115,6 +115,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         options: case.config.options.clone(),
         world: if backend.virtual_time { SERVICE } else { REAL },
         setting: service_setting(case, scenario.folder()),
+        version: recorded.version.clone(),
         schedule: case.generated.as_ref().and_then(|own| own.schedule.clone()),
         ..RunDescription::of_case(scenario, case.into(), id)
     };

@@ -111,6 +111,7 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
         options: case.config.options.clone(),
         world: if judged.capabilities().virtual_time { SERVICE } else { REAL },
         setting: service_setting(case, scenario.folder()),
+        version: run.computer.as_ref().map(|computer| computer.engine.clone()),
         schedule: case.generated.as_ref().and_then(|own| own.schedule.clone()),
         ..RunDescription::of_case(scenario, case.into(), id)
     };

@@ -129,6 +129,8 @@ pub struct RunConfig {
     pub plant: Option<Bug>,
     /// How faults are drawn from the seed instead; then `faults` is empty.
     pub swarm: Option<Swarm>,
+    /// How the comparison of systems names it.
+    pub system: Option<super::system::System>,
 }
 
 /// Another parallelism of an operator during the run.

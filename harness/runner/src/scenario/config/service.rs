@@ -2,6 +2,7 @@
 
 use super::{Case, Draws, Engine, Expect, FaultConfig, InputConfig, Kept, Pace, Swarm};
 use crate::scenario::claims::Claims;
+use crate::scenario::system::System;
 use aftermath_core::ServiceEntry;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::Capabilities;
@@ -74,6 +75,8 @@ pub struct ServiceConfig {
     pub workload: Option<Workload>,
     /// Set if it is a cluster of real processes.
     pub cluster: Option<ClusterSpec>,
+    /// How the comparison of systems names it.
+    pub system: Option<System>,
 }
 
 impl ServiceConfig {
@@ -128,6 +131,13 @@ impl<'a> AnyCase<'a> {
         match self {
             AnyCase::Strategy(case) => &case.expect,
             AnyCase::Service(case) => &case.expect,
+        }
+    }
+
+    pub fn system(self) -> Option<&'a System> {
+        match self {
+            AnyCase::Strategy(case) => case.config.system.as_ref(),
+            AnyCase::Service(case) => case.config.system.as_ref(),
         }
     }
 

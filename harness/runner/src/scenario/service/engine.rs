@@ -11,7 +11,7 @@ use aftermath_core::hosts::Feature;
 use aftermath_core::{EngineEntry, Options, PROMISES, Program, ServiceEntry};
 
 /// The keys of a run that engines have, too.
-pub const KEYS: &[&str] = &["engine", "input", "fault", "drain_within"];
+pub const KEYS: &[&str] = &["system", "engine", "input", "fault", "drain_within"];
 
 fn find<'r>(name: &str, reader: &Reader<'r>) -> Option<&'r EngineEntry> {
     reader.registry.engines().iter().find(|entry| entry.name == name)

@@ -19,6 +19,7 @@ use super::pipeline::given;
 use super::run::Reader;
 use super::sections::{Network, Service};
 use super::settings::Settings;
+use super::system;
 use super::values::{Positive, Ticks, Time};
 use super::workload_sections::Client;
 use aftermath_core::hosts::{Capabilities, Feature, Unsupported};
@@ -31,7 +32,7 @@ use std::ops::Range;
 
 /// The keys of a run that services have, too.
 const KEYS: &[&str] =
-    &["service", "input", "workload", "network", "fault", "faults", "drain_within"];
+    &["system", "service", "input", "workload", "network", "fault", "faults", "drain_within"];
 
 /// The default timeout of a service under a workload, ns. With that of inputs, a client would make
 /// one attempt per fault.
@@ -212,6 +213,7 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     let faults = faults::read(settings, backend, None, ends);
     let load = workload.as_ref().map(|(own, _)| said.warm_up.ns().saturating_add(own.length_ns));
     let swarm = service_swarm(settings, ends.or(load));
+    let system = system::read(settings, false);
     let (Some(service), Some(input)) = (service, input) else { return Vec::new() };
     let latency = settings.read::<Ticks>("network.latency");
     let drain_within = settings.read::<Positive>("drain_within");
@@ -234,6 +236,7 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         swarm: swarm.clone(),
         workload: workload.clone().map(|(workload, _)| workload),
         cluster: None,
+        system: system.clone(),
     };
     let variants = match &engine {
         Some(engine) => engine::variants(engine),
@@ -251,6 +254,7 @@ fn cluster(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
     let clients = spec.as_ref().map_or(1, |spec| spec.client.count);
     let workload = workload::read(settings, Claims::default(), clients);
     let faults = faults::read(settings, None, spec.as_ref(), None);
+    let system = system::read(settings, true);
     let (spec, (workload, claims)) = (spec?, workload?);
     let client: Client = settings.read("client").unwrap_or_default();
     Some(ServiceConfig {
@@ -272,6 +276,7 @@ fn cluster(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
         swarm: None,
         workload: Some(workload),
         cluster: Some(spec),
+        system,
     })
 }
 

@@ -16,7 +16,7 @@ use std::path::{Component, Path};
 
 /// The keys of a run that clusters have.
 pub const KEYS: &[&str] =
-    &["nodes", "client", "vars", "needs", "workload", "fault", "drain_within"];
+    &["system", "nodes", "client", "vars", "needs", "workload", "fault", "drain_within"];
 
 /// The longest name of a role. A host name has at most 63 characters.
 const ROLE_MAX: usize = 32;
@@ -32,6 +32,8 @@ pub fn read(settings: &Settings, reader: &Reader) -> Option<ClusterSpec> {
     let (vars, needs) = (vars(settings), needs(settings));
     let client: Client = settings.read("client").unwrap_or_default();
     check_script(settings, "client.run");
+    check_script(settings, "system.version_from");
+    let version_from = settings.text("system.version_from").map(str::to_string);
     let tables = settings.get("nodes").and_then(Value::as_array)?;
     if tables.is_empty() {
         let help = "write a table [[nodes]] with `start`";
@@ -42,7 +44,7 @@ pub fn read(settings: &Settings, reader: &Reader) -> Option<ClusterSpec> {
     let count = client.count.unwrap_or(roles.first()?.count);
     let client = ClientSpec { run: client.run.unwrap_or_default(), count };
     let folder = reader.recordings.folder().to_path_buf();
-    let spec = ClusterSpec { folder, roles, client, vars, needs };
+    let spec = ClusterSpec { folder, roles, client, vars, needs, version_from };
     has_distinct_names(settings, &spec).then_some(spec)
 }
 
