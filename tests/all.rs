@@ -60,6 +60,8 @@ mod scenarios;
 mod search;
 mod semantics;
 #[cfg(unix)]
+mod service_options;
+#[cfg(unix)]
 mod services;
 mod shell;
 mod shrink;

@@ -5,9 +5,13 @@ use std::collections::BTreeSet;
 
 /// The crates that a package brings into a build, itself included, as "name version".
 fn crates(package: &str) -> BTreeSet<String> {
+    crates_with(package, &[])
+}
+
+fn crates_with(package: &str, flags: &[&str]) -> BTreeSet<String> {
     let mut cargo = command(env!("CARGO"));
     cargo.args(["tree", "--locked", "--edges", "normal,build", "--prefix", "none"]);
-    cargo.args(["--package", package]);
+    cargo.args(["--package", package]).args(flags);
     let tree = finish(cargo).exits(0).stdout;
     tree.lines().map(|line| line.split(' ').take(2).collect::<Vec<_>>().join(" ")).collect()
 }
@@ -30,6 +34,19 @@ fn the_slim_test_package_has_no_command_line_and_no_rendering() {
     assert!(!ours(&crates).iter().any(|name| ["harness", "reports"].contains(name)), "{crates:?}");
     // The user's crate and tokio's macros come on top, and 80 is the budget.
     assert!(crates.len() <= 78, "{crates:?}");
+}
+
+#[test]
+fn the_library_has_neither_models_nor_real_processes() {
+    let crates = crates_with("aftermath-test", &["--no-default-features"]);
+    assert!(!ours(&crates).iter().any(|name| ["models", "real"].contains(name)), "{crates:?}");
+    assert!(!crates.iter().any(|name| name.starts_with("raft")), "{crates:?}");
+}
+
+#[test]
+fn the_models_use_only_the_public_api() {
+    let crates = crates_with("aftermath-models", &["--depth", "1"]);
+    assert!(ours(&crates).iter().all(|name| ["models", "sim"].contains(name)), "{crates:?}");
 }
 
 #[test]

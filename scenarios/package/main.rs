@@ -11,5 +11,7 @@ fn main() -> ExitCode {
     let registry = aftermath_queue::with_simulated_queue(registry);
     #[cfg(all(feature = "real", target_os = "linux"))]
     let registry = aftermath_real::with_engines(registry);
+    #[cfg(all(feature = "models", target_os = "linux"))]
+    let registry = aftermath_models::with_models(registry);
     aftermath::cli::main_with_templates(&registry, &templates::TEMPLATES)
 }

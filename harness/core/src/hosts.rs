@@ -7,9 +7,11 @@ pub use crate::injection::{HostAt, HostEnd, HostFault, HostPlace, HostPoint, Poi
 use crate::workload::{Recorded, WorkloadPlan};
 use aftermath_check::Checker;
 pub use aftermath_record::record::Computer;
+use aftermath_systems::options::{OptionDoc, Options};
 use aftermath_systems::protocol::Nanos;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// Why a run has no result or cannot start, with a hint.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, thiserror::Error)]
@@ -95,6 +97,16 @@ pub trait Hosts: Send + Sync {
     /// As [`Hosts::record`], or if the backend sees no points.
     fn survey_workload(&self, _plan: &WorkloadPlan) -> Result<Survey, NoRun> {
         Err(NO_POINTS.into())
+    }
+
+    /// The options that scenarios can set.
+    fn options(&self) -> &'static [OptionDoc] {
+        &[]
+    }
+
+    /// The same system with these values of its options; `None` if it has none.
+    fn with_options(&self, _options: &Options) -> Option<Arc<dyn Hosts>> {
+        None
     }
 
     /// The user's checker, which replaces that of the workload's model.
@@ -186,6 +198,8 @@ pub struct Seen {
     pub drained: bool,
     /// Set if the run ended while the system was known to have work left.
     pub pending: Option<Pending>,
+    /// The CPU time that hosts have booked, if the system models it.
+    pub cpu_ns: Nanos,
 }
 
 impl Seen {

@@ -18,6 +18,7 @@ use aftermath_core::workload::{Recorded, WorkloadPlan};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{Read, Write};
 use std::process::{Command, Output, Stdio};
@@ -31,6 +32,9 @@ const ONE_SEED: &str = "AFTERMATH_SEED";
 
 /// Stands between the output of the service and the answer.
 const ANSWER: &[u8] = b"\naftermath run:";
+
+/// Values of options, by name.
+pub(crate) type Given = BTreeMap<String, String>;
 
 /// The run that a process is asked for.
 #[derive(Serialize, Deserialize)]
@@ -73,10 +77,12 @@ impl RunResult for Survey {
 }
 
 /// The way of a new process to a service.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Way {
     service: String,
     arguments: Vec<OsString>,
+    /// The values of the service's options, which go with each request.
+    pub options: Given,
 }
 
 impl Way {
@@ -94,11 +100,11 @@ impl Way {
             }
             _ => std::env::args_os().skip(1).collect(),
         };
-        Way { service: format!("`{name}` ({})", DESCRIBED.get()), arguments }
+        Way { service: format!("`{name}` ({})", DESCRIBED.get()), arguments, options: Given::new() }
     }
 
     /// The run that this process is asked for, if it is one of this service.
-    pub fn asked(&self) -> Option<Request> {
+    pub fn asked(&self) -> Option<(Given, Request)> {
         if std::env::var(ASKED).ok()? != self.service {
             return None;
         }
@@ -165,7 +171,8 @@ impl Way {
             .stderr(Stdio::piped())
             .spawn()?;
         let mut stdin = process.stdin.take().expect("it was asked for");
-        let plan = postcard::to_allocvec(request).expect("plain values can be written");
+        let plan =
+            postcard::to_allocvec(&(&self.options, request)).expect("plain values can be written");
         // Beside reading, since the process may print before it reads.
         thread::scope(|scope| {
             scope.spawn(move || stdin.write_all(&plan));

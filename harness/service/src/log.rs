@@ -34,6 +34,10 @@ pub(crate) struct Entries {
     answered: usize,
     pub outputs: Vec<Output>,
     pub marks: Vec<HostMark>,
+    /// The CPU time that hosts have booked until the last output.
+    pub cpu_ns: Nanos,
+    /// All of it so far. The wait at the end of a run counts in no metric.
+    spent_ns: Nanos,
     /// The crashes that wait for a mark in this ms.
     pub mark_crashes: Vec<MarkCrash>,
     /// The fault that makes the client send inputs again, if one is on.
@@ -70,6 +74,8 @@ impl Log {
             answered: 0,
             outputs,
             marks,
+            cpu_ns: 0,
+            spent_ns: 0,
             mark_crashes,
             again: None,
             draw,
@@ -79,6 +85,11 @@ impl Log {
 
     pub fn lock(&self) -> MutexGuard<'_, Entries> {
         self.0.lock().expect("no panic while it was locked")
+    }
+
+    pub fn spend(&self, cpu_ns: Nanos) {
+        let mut log = self.lock();
+        log.spent_ns = log.spent_ns.saturating_add(cpu_ns);
     }
 
     pub fn mark(&self, host: &Arc<HostState>, name: &str) {
@@ -226,5 +237,6 @@ impl Sink {
         let at = log.now;
         let (what, value) = (what.to_string(), value.to_string());
         log.outputs.push(Output { at, input, what, value });
+        log.cpu_ns = log.spent_ns;
     }
 }

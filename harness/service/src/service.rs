@@ -6,6 +6,7 @@ use crate::watch::{self, Progress};
 use crate::{System, panics, run};
 use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen, Survey};
 use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::{OptionDoc, Options};
 use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
@@ -26,6 +27,7 @@ const ESCAPED: &str = "a thread outside the simulation tried to change a real fi
 #[derive(Debug)]
 pub struct Service {
     way: Way,
+    options: &'static [OptionDoc],
 }
 
 impl Service {
@@ -35,19 +37,32 @@ impl Service {
     /// does not return. So describe services at the beginning of `main`, and all services of a test
     /// before the first of them runs.
     pub fn new(name: &str, describe: impl Fn(&mut System) + Send + Sync + 'static) -> Service {
+        Service::configurable(name, &[], describe)
+    }
+
+    /// As [`Service::new`], with options that scenarios can set and [`System::options`] returns.
+    pub fn configurable(
+        name: &str,
+        options: &'static [OptionDoc],
+        describe: impl Fn(&mut System) + Send + Sync + 'static,
+    ) -> Service {
         let way = Way::here(name);
-        match way.asked() {
-            None => Service { way },
-            Some(Request::Inputs(plan)) => {
+        let Some((given, request)) = way.asked() else { return Service { way, options } };
+        let describe = move |system: &mut System| {
+            system.options = Options::resolve(options, &given);
+            describe(system);
+        };
+        match request {
+            Request::Inputs(plan) => {
                 perform(describe, (plan.variant.clone(), plan.seed), plan, run::run)
             }
-            Some(Request::Workload(plan)) => {
+            Request::Workload(plan) => {
                 perform(describe, (plan.variant.clone(), plan.seed), plan, run::record)
             }
-            Some(Request::SurveyInputs(plan)) => {
+            Request::SurveyInputs(plan) => {
                 perform(describe, (plan.variant.clone(), plan.seed), plan, run::survey)
             }
-            Some(Request::SurveyWorkload(plan)) => {
+            Request::SurveyWorkload(plan) => {
                 perform(describe, (plan.variant.clone(), plan.seed), plan, run::survey_workload)
             }
         }
@@ -88,6 +103,16 @@ impl Hosts for Service {
 
     fn survey_workload(&self, plan: &WorkloadPlan) -> Result<Survey, NoRun> {
         self.way.run(&Request::SurveyWorkload(plan.clone()))
+    }
+
+    fn options(&self) -> &'static [OptionDoc] {
+        self.options
+    }
+
+    fn with_options(&self, options: &Options) -> Option<Arc<dyn Hosts>> {
+        let mut way = self.way.clone();
+        way.options = options.iter().map(|(name, value)| (name.into(), value.into())).collect();
+        Some(Arc::new(Service { way, options: self.options }))
     }
 
     fn capabilities(&self) -> Capabilities {

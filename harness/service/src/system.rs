@@ -5,6 +5,7 @@ use crate::log::{Input, Inputs, Log, Sink};
 use crate::process::{HostState, Point, Process};
 use crate::signal::Sigterm;
 use crate::task::Task;
+use aftermath_core::Options;
 use aftermath_core::check::{Call, Value};
 use aftermath_core::cluster::LEADER;
 use std::any::{Any, TypeId};
@@ -13,6 +14,7 @@ use std::fmt::Debug;
 use std::rc::Rc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -25,6 +27,7 @@ pub(crate) type Watch = Box<dyn FnOnce(Sink) -> Task>;
 #[derive(Default)]
 pub struct System {
     pub(crate) variant: String,
+    pub(crate) options: Options,
     pub(crate) hosts: Vec<(String, Main)>,
     pub(crate) source: Option<(String, Client)>,
     pub(crate) sink: Option<(String, Watch)>,
@@ -35,6 +38,11 @@ impl System {
     /// The variant that runs; empty if the service has none.
     pub fn variant(&self) -> &str {
         &self.variant
+    }
+
+    /// The values of the options that the service has declared, with their defaults filled in.
+    pub fn options(&self) -> &Options {
+        &self.options
     }
 
     /// Adds a host. `main` is called when its process starts, and again after each crash. Other
@@ -230,6 +238,14 @@ impl Host {
         self.log.mark(&self.state, name);
         if let Some(process) = Process::here() {
             process.point(Point::Mark, || name.to_string());
+        }
+    }
+
+    /// Books the CPU time that a piece of work would cost. It takes no virtual time. The sum over all
+    /// hosts in the reference run is the quantity `overhead.cpu`; a workload has no such run.
+    pub fn spend(&self, cpu: Duration) {
+        if !Process::is_dead_here() {
+            self.log.spend(u64::try_from(cpu.as_nanos()).unwrap_or(u64::MAX));
         }
     }
 

@@ -1,9 +1,9 @@
 //! Attaches a custom checker to a service.
 
-use aftermath_core::ServiceEntry;
 use aftermath_core::check::{Checker, Operation, Verdict};
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen};
+use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen, Survey};
 use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::{OptionDoc, Options, ServiceEntry};
 use std::sync::Arc;
 
 /// Returns the service with a checker that replaces that of the workload's model. Use this for
@@ -36,6 +36,19 @@ impl Hosts for Checked {
 
     fn check_workload(&self, plan: &WorkloadPlan) -> Result<(), NoRun> {
         self.hosts.check_workload(plan)
+    }
+
+    fn survey_workload(&self, plan: &WorkloadPlan) -> Result<Survey, NoRun> {
+        self.hosts.survey_workload(plan)
+    }
+
+    fn options(&self) -> &'static [OptionDoc] {
+        self.hosts.options()
+    }
+
+    fn with_options(&self, options: &Options) -> Option<Arc<dyn Hosts>> {
+        let hosts = self.hosts.with_options(options)?;
+        Some(Arc::new(Checked { hosts, checker: Arc::clone(&self.checker) }))
     }
 
     fn checker(&self) -> Option<Checker> {

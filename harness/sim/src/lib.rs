@@ -43,7 +43,7 @@ mod results;
 mod scenario;
 
 pub use aftermath_core::claims::Claims as Guarantee;
-pub use aftermath_core::{Registry, ServiceEntry};
+pub use aftermath_core::{OptionDoc, OptionKind, Options, Registry, ServiceEntry};
 pub use aftermath_record::record::{Record, Status};
 #[cfg(unix)]
 pub use aftermath_service::{Answers, Host, Input, Inputs, Sink, System, fs, net};
@@ -52,7 +52,7 @@ pub use explored::{Explored, ExploredCase};
 pub use results::Results;
 pub use scenario::Scenario;
 #[cfg(unix)]
-pub use scenario::{Exploration, ServiceScenario, service};
+pub use scenario::{Exploration, ServiceScenario, service, service_with_options};
 
 /// The typed arguments of [`ServiceScenario`]: faults, workloads and expectations.
 #[cfg(unix)]

@@ -12,7 +12,7 @@ mod values;
 pub mod workload;
 
 #[cfg(unix)]
-pub use service::{Exploration, ServiceScenario, service};
+pub use service::{Exploration, ServiceScenario, service, service_with_options};
 
 use crate::Results;
 use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};

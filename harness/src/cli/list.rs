@@ -37,12 +37,12 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let strategies =
         registry.iter().flat_map(|entry| described(entry.name, entry.summary, entry.options));
     section(What::Strategies, "Strategies", strategies.collect());
-    let services = registry.services().iter().map(|own| {
-        let variants = match own.variants {
-            [] => String::new(),
-            variants => format!(" (variants: {})", variants.join(", ")),
+    let services = registry.services().iter().flat_map(|own| {
+        let summary = match own.variants {
+            [] => own.summary.to_string(),
+            variants => format!("{} (variants: {})", own.summary, variants.join(", ")),
         };
-        format!("{}{variants}", line(own.name, own.summary))
+        described(own.name, &summary, own.hosts.options())
     });
     let mut services: Vec<String> = services.collect();
     if services.is_empty() {

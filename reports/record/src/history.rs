@@ -60,6 +60,9 @@ pub struct History {
     pub throughput_recovery: Time,
     /// That share, ppm.
     pub steady_ppm: u32,
+    /// The largest share by which throughput fell below that level after the first fault, ppm.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub throughput_drop_ppm: Option<u64>,
     /// Successful operations per second before the first fault.
     pub steady_per_s: Option<u64>,
     /// The median latency of successful operations before the first fault.

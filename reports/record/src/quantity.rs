@@ -273,6 +273,9 @@ quantities! {
     /// level before the first fault.
     ThroughputRecovery "throughput.recovery", Nanoseconds, All("throughput_recovery"),
         History h => h.throughput_recovery;
+    /// The largest share by which throughput fell after the first fault, over windows of 20 client
+    /// periods.
+    ThroughputDrop "throughput.drop", Millionths, No, History h => h.throughput_drop_ppm;
     /// Successful operations of a workload per second, before the first fault.
     ThroughputPerS "throughput.per_s", Count, Mean("throughput_per_s_mean"),
         History h => h.steady_per_s;

@@ -418,6 +418,7 @@ pub fn cluster(scenario: &str, case: &str, seed: u64) -> Record {
         downtimes: vec![downtime],
         downtime_after_healing: Time::Ns(50 * MS),
         throughput_recovery: Time::Ns(5_050 * MS),
+        throughput_drop_ppm: Some(1_000_000),
         steady_ppm: 800_000,
         steady_per_s: Some(60),
         latency_p50_ns: Some(2 * MS),

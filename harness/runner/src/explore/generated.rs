@@ -37,12 +37,12 @@ pub fn of_seed<'a>(
     let (mut schedule, mut no_faults) = (settings, None);
     if let Some(swarm) = swarm {
         let activity = Activity::of(scenario, &own, seed, twins);
-        let topology = activity.as_ref().map(Activity::topology).unwrap_or_default();
-        own.config.faults = hosts::draw(&swarm, &topology, Seed(seed).stream("swarm"));
-        no_faults = own.config.faults.is_empty().then(|| match activity {
-            Ok(_) => NO_TARGET.to_string(),
-            Err(why) => format!("the swarm needs a reference run: {why}"),
-        });
+        let activity = activity.map_err(|why| format!("the swarm needs a reference run: {why}"));
+        let topology = activity.and_then(|activity| activity.topology().within(&swarm));
+        let draw = |topology| hosts::draw(&swarm, topology, Seed(seed).stream("swarm"));
+        own.config.faults = topology.as_ref().map(draw).unwrap_or_default();
+        let why = topology.err().unwrap_or_else(|| NO_TARGET.to_string());
+        no_faults = own.config.faults.is_empty().then_some(why);
         let gap = if schedule.is_empty() { "" } else { "\n" };
         schedule = format!("{schedule}{gap}{}", write_faults(&own.config.faults));
     }

@@ -81,7 +81,10 @@ fn decisive(quantity: Quantity, limit: &Limit, record: &Record) -> Option<Number
 /// Whether the load of the machine may have made a quantity worse. Two leaders are never its fault.
 fn is_distorted(quantity: Quantity, record: &Record) -> bool {
     let is_speed = quantity.is_time() && quantity != Quantity::SplitBrain
-        || matches!(quantity, Quantity::ThroughputPerS | Quantity::BytesPerWrite);
+        || matches!(
+            quantity,
+            Quantity::ThroughputPerS | Quantity::ThroughputDrop | Quantity::BytesPerWrite
+        );
     is_speed && record.computer.as_ref().is_some_and(Computer::is_busy)
 }
 
@@ -122,7 +125,7 @@ pub(super) fn why_unmeasured(quantity: Quantity, record: &Record) -> String {
         Quantity::Stopped | Quantity::DowntimeAfterHealing => {
             "a fault with `for`, and a `workload.after` that outlasts the downtime"
         }
-        Quantity::ThroughputRecovery | Quantity::NormalAgain => {
+        Quantity::ThroughputRecovery | Quantity::ThroughputDrop | Quantity::NormalAgain => {
             "load before the first fault, and enough `workload.after` the last"
         }
         Quantity::ThroughputPerS

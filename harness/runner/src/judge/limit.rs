@@ -1,7 +1,7 @@
 //! Limits on numbers. The formulas of scenarios are worked out here.
 
-use crate::scenario::config::{AnyCase, Bound, Quantity};
-use crate::scenario::formulas;
+use crate::scenario::config::{AnyCase, Bound, Pace, Quantity};
+use crate::scenario::formulas::{self, written};
 use aftermath_record::quantity::{Number, Unit};
 use aftermath_record::record::Check;
 use aftermath_record::words;
@@ -152,6 +152,16 @@ fn parse_number(unit: Unit, text: &str) -> Result<u64, LimitError> {
 /// The limit of a bound of a scenario, for people and for programs.
 pub fn resolve(case: AnyCase, quantity: Quantity, bound: &Bound) -> (String, Limit) {
     let show = |value: f64| show(quantity, value);
+    let near = |formula: &str, predicted: f64, (ppm, milli_tuples): (u64, u64), pace: Pace| {
+        let tuple = match quantity.unit() {
+            Unit::Nanoseconds => SECOND as f64 / pace.rate_per_s(),
+            Unit::Millionths => 0.0,
+            unit => unit.of_whole(1) as f64,
+        };
+        let within = (predicted * ppm as f64 / 1e6).max(milli_tuples as f64 / 1e3 * tuple);
+        let text = format!("{formula} = {} ± {}", show(predicted), show(within));
+        (text, Limit::Near { predicted: predicted.into(), within: within.into() })
+    };
     match bound {
         Bound::Exact(value) => (show(*value as f64), Limit::Range(Some(*value), Some(*value))),
         Bound::Range(min, max) => {
@@ -168,20 +178,22 @@ pub fn resolve(case: AnyCase, quantity: Quantity, bound: &Bound) -> (String, Lim
                 unreachable!("the scenario reader rejects formulas for services")
             };
             let once = formulas::predict(name, &case.config).unwrap_or(f64::NAN);
-            let predicted = once * *times as f64;
-            let tuples = *within_milli_tuples as f64 / 1e3;
-            let tuple = match quantity.is_time() {
-                true => SECOND as f64 / case.config.pace.rate_per_s(),
-                false => match quantity.unit() {
-                    Unit::Millionths => 0.0,
-                    unit => unit.of_whole(1) as f64,
-                },
-            };
-            let tolerated = tuples * tuple * *times as f64;
-            let within = (predicted * *within_ppm as f64 / 1e6).max(tolerated);
             let factor = if *times == 1 { String::new() } else { format!("{times} x ") };
-            let text = format!("{factor}{name} = {} ± {}", show(predicted), show(within));
-            (text, Limit::Near { predicted: predicted.into(), within: within.into() })
+            let within = (*within_ppm, within_milli_tuples * times);
+            near(&format!("{factor}{name}"), once * *times as f64, within, case.config.pace)
+        }
+        Bound::Written { formula, within_ppm, within_milli_tuples } => {
+            let AnyCase::Service(case) = case else {
+                unreachable!("the scenario reader rejects written formulas for strategies")
+            };
+            let scale = match quantity.unit() {
+                Unit::Nanoseconds => SECOND as f64,
+                Unit::Millionths => 1e6,
+                unit => unit.of_whole(1) as f64,
+            };
+            let value = written::predict(formula, &case.config).unwrap_or(f64::NAN);
+            let within = (*within_ppm, *within_milli_tuples);
+            near(formula, written::rounded(value * scale), within, case.config.pace)
         }
     }
 }

@@ -34,7 +34,8 @@ impl Settings<'_> {
 const FORMS_MAX: usize = 9;
 
 /// The tables that their own readers check.
-const OWN_READERS: [&str; 4] = ["PipelineOptions", "EngineOptions", "Vars", "Operator"];
+const OWN_READERS: [&str; 5] =
+    ["PipelineOptions", "EngineOptions", "ServiceOptions", "Vars", "Operator"];
 
 struct Checker<'a> {
     schema: &'a Schema,

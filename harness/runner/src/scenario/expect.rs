@@ -76,10 +76,14 @@ impl Expect {
         all
     }
 
+    /// The bounds on single runs, and on the mean, minimum and maximum.
+    pub(crate) fn bounds(&self) -> impl Iterator<Item = &(Quantity, Bound)> {
+        [&self.run, &self.mean, &self.min, &self.max].into_iter().flatten()
+    }
+
     /// The error for a quantity that only a history has, in a case without a workload.
     pub(super) fn needs_history(&self) -> Option<Mistake> {
-        let mut bounds = [&self.run, &self.mean, &self.min, &self.max].into_iter().flatten();
-        let (quantity, _) = bounds.find(|(quantity, _)| quantity.is_history_only())?;
+        let (quantity, _) = self.bounds().find(|(quantity, _)| quantity.is_history_only())?;
         let message = format!("`{}` is measured only under a [workload]", quantity.name());
         Some(Mistake::new(message).help("remove it from `expect`"))
     }
@@ -108,6 +112,12 @@ pub enum Bound {
         /// Relative tolerance, parts per million.
         within_ppm: u64,
         /// Absolute tolerance, thousandths of a tuple: of a count, or of the time between tuples.
+        within_milli_tuples: u64,
+    },
+    /// A formula that the scenario writes out, with tolerances as above.
+    Written {
+        formula: String,
+        within_ppm: u64,
         within_milli_tuples: u64,
     },
 }
@@ -142,6 +152,12 @@ enum BoundKeys<T> {
         #[schemars(range(min = 1, max = 1000))]
         times: Option<u64>,
     },
+    Written {
+        /// Arithmetic on the settings of a service or a cluster that predicts the value.
+        formula: String,
+        /// The allowed deviation. Of several tolerances, the widest applies.
+        within: Option<OneOrMore<Tolerance>>,
+    },
     Range {
         /// The lower bound, inclusive.
         min: Option<T>,
@@ -156,15 +172,23 @@ impl<T> BoundKeys<T> {
             BoundKeys::Exact(exact) => Bound::Exact(number(exact)),
             BoundKeys::Range { min, max } => Bound::Range(min.map(&number), max.map(&number)),
             BoundKeys::Formula { of, within, times } => {
-                let within = within.as_ref().map_or(&[][..], OneOrMore::as_slice);
-                let within = within.iter().filter_map(|text| tolerance(&text.0));
-                let widest = |(a, b): (u64, u64), (c, d): (u64, u64)| (a.max(c), b.max(d));
-                let (within_ppm, within_milli_tuples) = within.fold((0, 0), widest);
+                let (within_ppm, within_milli_tuples) = widest(within);
                 let times = times.unwrap_or(1);
                 Bound::Formula { name: of.0, times, within_ppm, within_milli_tuples }
             }
+            BoundKeys::Written { formula, within } => {
+                let (within_ppm, within_milli_tuples) = widest(within);
+                Bound::Written { formula, within_ppm, within_milli_tuples }
+            }
         }
     }
+}
+
+/// The widest relative and absolute tolerance.
+fn widest(within: Option<OneOrMore<Tolerance>>) -> (u64, u64) {
+    let within = within.as_ref().map_or(&[][..], OneOrMore::as_slice);
+    let within = within.iter().filter_map(|text| tolerance(&text.0));
+    within.fold((0, 0), |(a, b), (c, d)| (a.max(c), b.max(d)))
 }
 
 /// Reads bounds by the name of their quantity: `recovery.r2`.

@@ -96,7 +96,7 @@ macro_rules! open_tables { ($($Name:ident)*) => { $(
         }
     }
 )* } }
-open_tables! { Set Matrix Draw StrategyOptions PipelineOptions EngineOptions Operators }
+open_tables! { Set Matrix Draw StrategyOptions PipelineOptions EngineOptions ServiceOptions Operators }
 
 /// The settings that determine a run. Cases can override them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -228,6 +228,8 @@ pub struct Service {
     /// The variants to run, which take the place of strategies. Default: all.
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
     pub variants: Option<Vec<String>>,
+    /// Options that the service declares, see `aftermath list services`.
+    pub options: ServiceOptions,
     /// The delivery guarantee that the service claims for each accepted input.
     pub claims: Claims,
     /// The delay from starting the hosts to the first input.

@@ -55,6 +55,10 @@ pub struct Swarm {
     /// that has lost its disk counts for the rest of the run. Default: 1.
     #[schemars(range(min = 1, max = 1000))]
     pub at_most_down: Option<u32>,
+    /// The hosts and links of a service that faults may hit: "a", "a <-> b", "a -> b", or "a <-> *"
+    /// for all links of a host. Default: all.
+    #[schemars(length(min = 1), extend("uniqueItems" = true))]
+    pub targets: Option<Vec<String>>,
 }
 
 impl Swarm {

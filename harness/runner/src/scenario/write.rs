@@ -6,8 +6,8 @@ use super::config::{
     RunConfig, ServiceConfig,
 };
 use super::sections::{
-    Generated, Input, Instances, Nexmark, Pipeline, Rescale, Run, Service, StateBytes,
-    StrategyOptions,
+    Generated, Input, Instances, Nexmark, Pipeline, Rescale, Run, Service, ServiceOptions,
+    StateBytes, StrategyOptions,
 };
 use super::settings::sound;
 use super::swarm::{Drawn, Swarm};
@@ -171,9 +171,17 @@ pub(super) fn service_keys(
 ) -> Map<String, Value> {
     let mut cluster = Cluster::default();
     cluster.network.latency = Time(config.latency_ns);
+    let option = |(name, text): (&String, &String)| {
+        let mut declared = config.service.hosts.options().iter();
+        let is_number =
+            declared.any(|own| own.name == name && matches!(own.kind, OptionKind::Number(..)));
+        let number = text.parse::<u64>().ok().filter(|_| is_number);
+        (name.clone(), number.map_or_else(|| text.as_str().into(), Value::from))
+    };
     let service = || Service {
         name: Some(config.service.name.to_string()),
         variants: config.variant.map(|variant| vec![variant.to_string()]),
+        options: ServiceOptions(config.options.iter().map(option).collect()),
         claims: config.claims,
         warm_up: Time(config.warm_up_ns),
         patience: Time(config.patience_ns),
@@ -400,12 +408,19 @@ fn bound(quantity: Quantity, bound: &Bound) -> Value {
             Value::Object(limits.collect())
         }
         Bound::Formula { name, times, within_ppm, within_milli_tuples } => {
-            let share = format!("{}.{:04}%", within_ppm / 10_000, within_ppm % 10_000);
-            let (whole, milli) = (within_milli_tuples / 1_000, within_milli_tuples % 1_000);
-            let tuples = format!("{whole}.{milli:03} tuples");
-            serde_json::json!({ "of": name, "times": times, "within": [share, tuples] })
+            let within = tolerances(*within_ppm, *within_milli_tuples);
+            serde_json::json!({ "of": name, "times": times, "within": within })
+        }
+        Bound::Written { formula, within_ppm, within_milli_tuples } => {
+            let within = tolerances(*within_ppm, *within_milli_tuples);
+            serde_json::json!({ "formula": formula, "within": within })
         }
     }
+}
+
+fn tolerances(ppm: u64, milli_tuples: u64) -> [String; 2] {
+    let share = format!("{}.{:04}%", ppm / 10_000, ppm % 10_000);
+    [share, format!("{}.{:03} tuples", milli_tuples / 1_000, milli_tuples % 1_000)]
 }
 
 #[cfg(all(test, unix))]

@@ -341,6 +341,7 @@ impl<'p> World<'p> {
             length_ns: self.now * MILLISECOND,
             drained,
             pending: None,
+            cpu_ns: log.cpu_ns,
             unstable_values: Default::default(),
             hosts: std::mem::take(&mut self.names),
         };

@@ -13,9 +13,9 @@ use super::values::{Keys, duration, string, strings};
 use super::workload::Workload;
 use crate::checker::with_checker;
 use crate::{Guarantee, Results, System};
-use aftermath_core::ServiceEntry;
 use aftermath_core::check::{Operation, Verdict};
 use aftermath_core::faults::{self, Place};
+use aftermath_core::{OptionDoc, OptionKind, ServiceEntry};
 use aftermath_service::Service;
 use std::ops::Range;
 use std::sync::Arc;
@@ -41,7 +41,34 @@ pub fn service(
     name: &'static str,
     system: impl Fn(&mut System) + Send + Sync + 'static,
 ) -> ServiceEntry {
-    let hosts = Arc::new(Service::new(name, system));
+    service_with_options(name, &[], system)
+}
+
+/// As [`service`], with options that scenarios set under `service.options`, and tests with
+/// [`ServiceScenario::option`].
+///
+/// ```no_run
+/// # use aftermath_sim as aftermath;
+/// use aftermath::{OptionDoc, OptionKind, System, service_with_options};
+///
+/// const OPTIONS: &[OptionDoc] = &[OptionDoc {
+///     name: "replicas",
+///     kind: OptionKind::Number(1, 9),
+///     default: "3",
+///     doc: "The number of replicas.",
+/// }];
+/// let store = service_with_options("store", OPTIONS, |system: &mut System| {
+///     for replica in 0..system.options().number("replicas") {
+///         // system.host(…)
+///     }
+/// });
+/// ```
+pub fn service_with_options(
+    name: &'static str,
+    options: &'static [OptionDoc],
+    system: impl Fn(&mut System) + Send + Sync + 'static,
+) -> ServiceEntry {
+    let hosts = Arc::new(Service::configurable(name, options, system));
     ServiceEntry { name, summary: "", variants: &[], hosts }
 }
 
@@ -165,6 +192,21 @@ impl ServiceScenario {
     #[must_use]
     pub fn variants(mut self, variants: &[&str]) -> ServiceScenario {
         self.settings.set("variants", strings(variants));
+        self
+    }
+
+    /// Sets an option that the service has [declared](service_with_options), as a scenario file
+    /// writes it: `.option("lease", "2s")`, `.option("replicas", 5)`.
+    #[must_use]
+    pub fn option(mut self, name: &str, value: impl ToString) -> ServiceScenario {
+        let (text, options) = (value.to_string(), self.service.hosts.options());
+        let is_number =
+            |own: &OptionDoc| own.name == name && matches!(own.kind, OptionKind::Number(..));
+        let value = match text.parse::<u64>() {
+            Ok(number) if options.iter().any(is_number) => number.to_string(),
+            _ => string(&text),
+        };
+        self.settings.set(&format!("options.{}", string(name)), value);
         self
     }
 

@@ -114,11 +114,14 @@ pub fn explore(
         check_bounds(&case.expect, &reference.record)?;
         expected = Expected::of(case);
         let activity = Activity::of(scenario, &calm, seed, &search.twins)?;
-        let (kinds, topology) = (swarm.kinds(), activity.topology());
+        let (kinds, topology) = (swarm.kinds(), activity.topology().within(swarm)?);
         if !kinds.iter().any(|kind| topology.has_target(kind)) {
             return Err(NO_TARGET.into());
         }
         search.points = crash_points(&activity, &kinds, DOWN_NS);
+        search.points.retain(|point| {
+            topology.nodes.iter().any(|node| point.fault.place == hosts::host(node))
+        });
         let is_broken = |run: &Run| run.record.status == Status::Broken;
         search.topologies[0] = OnceLock::from(topology);
         let runs = in_order(budget.runs, budget.jobs, |nth| search.nth(nth), is_broken);
@@ -143,8 +146,7 @@ pub fn explore(
 /// Rejects a bound on a quantity that a harmless fault leaves unmeasured. With inputs, such a run
 /// would miss the bound; under a workload it is inconclusive.
 fn check_bounds(expect: &Expect, reference: &Record) -> Result<(), NoRun> {
-    let mut bounds = [&expect.run, &expect.mean, &expect.min, &expect.max].into_iter().flatten();
-    match bounds.find(|(quantity, _)| quantity.read(reference).is_none()) {
+    match expect.bounds().find(|(quantity, _)| quantity.read(reference).is_none()) {
         Some((quantity, _)) if reference.history.is_none() => Err(NoRun::from(format!(
             "an exploration cannot bound `{}`, which only some faults give a value; bound it in a \
              test with a written fault",
@@ -187,7 +189,10 @@ impl Search<'_> {
                 let activity = Activity::of(self.scenario, self.calm, seed, &self.twins);
                 // Any schedule then reports what is wrong with the reference run.
                 let first = || self.topologies[0].get().cloned().unwrap_or_default();
-                activity.map_or_else(|_| first(), |activity| activity.topology())
+                activity
+                    .ok()
+                    .and_then(|own| own.topology().within(self.swarm).ok())
+                    .unwrap_or_else(first)
             });
             let stream = Seed(seed).stream(&format!("swarm/{schedule}"));
             (seed, hosts::draw(self.swarm, topology, stream))

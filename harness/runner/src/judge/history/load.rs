@@ -10,6 +10,9 @@ use std::ops::Range;
 const INTERVALS_MAX: u64 = 150;
 /// Fewer successful operations before the first fault give no level of throughput.
 const CALM_OPERATIONS_MIN: usize = 5;
+/// A drop of throughput is measured over so many periods of a client, or this long.
+const DROP_PERIODS: u64 = 20;
+const DROP_WINDOW_MIN: Nanos = 100 * MILLISECOND;
 
 /// A run with its plan.
 pub struct Load<'a> {
@@ -72,6 +75,24 @@ impl<'a> Load<'a> {
     pub fn steady_per_s(&self) -> Option<u64> {
         let seconds = (self.calm.end - self.calm.start) as f64 / SECOND as f64;
         self.has_level().then(|| (self.calm_successes().count() as f64 / seconds).round() as u64)
+    }
+
+    /// The largest share by which throughput fell below its level, over consecutive windows from the
+    /// first fault to the end of the load, ppm.
+    pub fn throughput_drop_ppm(&self) -> Option<u64> {
+        let window = (DROP_PERIODS * self.period_ns()).max(DROP_WINDOW_MIN);
+        let mut counts =
+            vec![0u64; ((self.recorded.load_end_ns - self.calm.end) / window) as usize];
+        for operation in self.operations().filter(|own| own.is_ok()) {
+            let since = operation.completed_ns.checked_sub(self.calm.end);
+            if let Some(count) = since.and_then(|ns| counts.get_mut((ns / window) as usize)) {
+                *count += 1;
+            }
+        }
+        let lowest = counts.into_iter().min().filter(|_| self.has_level())?;
+        let calm_ns = (self.calm.end - self.calm.start) as f64;
+        let level = self.calm_successes().count() as f64 * window as f64 / calm_ns;
+        Some(((1.0 - lowest as f64 / level).max(0.0) * 1e6).round() as u64)
     }
 
     /// Bytes between nodes per acknowledged write before the first fault.

@@ -171,6 +171,7 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool) -> History {
         downtime_after_healing: gaps.after_healing(),
         throughput_recovery: recovery::throughput_recovery(load, is_exact),
         steady_ppm: load.plan.workload.steady_ppm,
+        throughput_drop_ppm: load.throughput_drop_ppm(),
         steady_per_s: load.steady_per_s(),
         latency_p50_ns: load::percentile(&latencies, 50),
         latency_p99_ns: load::percentile(&latencies, 99),

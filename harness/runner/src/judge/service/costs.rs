@@ -27,6 +27,7 @@ pub fn overhead(twin: &Seen, outputs: &[Delivery]) -> Overhead {
         traffic: traffic.map(|(cause, traffic)| (cause.to_string(), traffic)).collect(),
         bytes_per_hop_ppm: share,
         bytes_ppm: share,
+        cpu_ns: twin.cpu_ns,
         lag_mean_ns: lags.checked_div(outputs.len() as u128).unwrap_or(0) as u64,
         lag_p99_ns: p99_lag(outputs),
         lag_max_ns: worst_lag(outputs),

@@ -43,6 +43,25 @@ pub struct Traffic {
 }
 
 impl Topology {
+    /// The part that a swarm may hit: the hosts and links that its `targets` name.
+    ///
+    /// # Errors
+    /// If a target matches nothing.
+    pub fn within(mut self, swarm: &Swarm) -> Result<Topology, String> {
+        let Some(targets) = &swarm.targets else { return Ok(self) };
+        let has_link = |target| self.links.keys().any(|link| names_link(target, link));
+        if let Some(unknown) = targets.iter().find(|own| !self.is_node(own) && !has_link(own)) {
+            return Err(format!(
+                "the target `{unknown}` is no host of the service ({}), and no link that carries \
+                 packets without a fault; write links as \"a <-> b\", \"a -> b\" or \"a <-> *\"",
+                self.nodes.join(", ")
+            ));
+        }
+        self.nodes.retain(|node| targets.contains(node));
+        self.links.retain(|link, _| targets.iter().any(|target| names_link(target, link)));
+        Ok(Topology { has_leader: false, ..self })
+    }
+
     /// Whether a kind of fault can have an effect anywhere.
     pub fn has_target(&self, kind: &FaultEntry) -> bool {
         match kind.place {
@@ -72,6 +91,15 @@ impl Topology {
 
     fn is_node(&self, host: &str) -> bool {
         self.nodes.iter().any(|node| node == host)
+    }
+}
+
+/// Whether a target such as `a <-> b`, `a -> b` or `a <-> *` includes this direction of a link.
+fn names_link(target: &str, (from, to): &(String, String)) -> bool {
+    let is = |end: &str, host: &str| ["*", host].contains(&end.trim());
+    match target.split_once("<->") {
+        Some((a, b)) => (is(a, from) && is(b, to)) || (is(b, from) && is(a, to)),
+        None => target.split_once("->").is_some_and(|(a, b)| is(a, from) && is(b, to)),
     }
 }
 
@@ -161,10 +189,14 @@ impl FaultSpace for Service<'_> {
         let links = topology.links_for(kind);
         let (mut from, mut to) = pick(draw, &links, |(from, to)| is_there(from) || is_there(to))?;
         let is_inner = topology.is_node(from) && topology.is_node(to);
-        if is_inner && topology.nodes.len() > 2 && draw.below(ISOLATES) == 0 {
+        let may_isolate = self.swarm.targets.is_none() && topology.nodes.len() > 2;
+        if is_inner && may_isolate && draw.below(ISOLATES) == 0 {
             (from, to) = (if on_leader { LEADER } else { from }, OTHERS);
         }
-        Some(if draw.below(2) == 0 {
+        let back = (to.to_string(), from.to_string());
+        let mut targets = self.swarm.targets.iter();
+        let may_hit_both = targets.all(|all| all.iter().any(|target| names_link(target, &back)));
+        Some(if draw.below(2) == 0 && may_hit_both {
             FaultPlace::BothWays { between: [end(from), end(to)] }
         } else {
             FaultPlace::OneWay { from: end(from), to: end(to) }
@@ -244,6 +276,27 @@ mod tests {
             let all = schedules(&["process-crash", "pause"], limit);
             let counts = all.iter().flat_map(|own| own.iter().map(|f| down_at(own, instant(f))));
             assert_eq!(counts.max(), Some(limit as usize));
+        }
+    }
+
+    #[test]
+    fn targets_limit_hosts_and_links() {
+        let of = |targets: &[&str]| Swarm {
+            targets: Some(targets.iter().map(ToString::to_string).collect()),
+            kinds: Some(["pause", "partition"].map(|kind| FaultName(kind.into())).into()),
+            from: Some(Time(MILLISECOND)),
+            until: Some(Time(3 * SECOND)),
+            ..Swarm::default()
+        };
+        let swarm = of(&["c", "a -> b"]);
+        let topology = three_nodes().within(&swarm).unwrap();
+        let faults = (0..100).flat_map(|seed| draw(&swarm, &topology, Seed(seed).stream("swarm")));
+        let places: Vec<_> = faults.map(|fault| fault.place).collect();
+        let allowed = [host("c"), FaultPlace::OneWay { from: end("a"), to: end("b") }];
+        assert!(places.iter().all(|place| allowed.contains(place)), "{places:?}");
+        assert!(allowed.iter().all(|place| places.contains(place)));
+        for typo in ["d", "a <-> d"] {
+            assert!(three_nodes().within(&of(&["a <-> *", typo])).unwrap_err().contains(typo));
         }
     }
 

@@ -47,7 +47,7 @@ pub struct ServiceConfig {
     pub service: ServiceEntry,
     /// Set if it is an engine.
     pub engine: Option<Engine>,
-    /// The options of the engine that the scenario gives, for the record.
+    /// The options of the engine or service that the scenario gives.
     pub options: BTreeMap<String, String>,
     /// One of its variants; `None` if it has none.
     pub variant: Option<&'static str>,

@@ -12,10 +12,12 @@ use aftermath_systems::protocol::{MILLISECOND, Nanos};
 /// Reads the swarm of a strategy, if there is one.
 pub fn of_strategy(settings: &Settings, context: &FaultContext) -> Option<Swarm> {
     let swarm = read(settings, Capabilities::STRATEGIES, context.tick_ns, context.stream_ns)?;
-    if swarm.at_most_down.is_some() {
-        let error = Mistake::new("`at_most_down` is for services");
+    let of_services =
+        [("at_most_down", swarm.at_most_down.is_some()), ("targets", swarm.targets.is_some())];
+    for (key, _) in of_services.into_iter().filter(|(_, is_set)| *is_set) {
+        let error = Mistake::new(format!("`{key}` is for services"));
         let help = "the fault model of a strategy limits its faults: remove it";
-        settings.key_error("faults.swarm.at_most_down", error.help(help));
+        settings.key_error(&format!("faults.swarm.{key}"), error.help(help));
     }
     for key in ["overlap", "sources"].into_iter().filter(|_| swarm.aimed) {
         let path = format!("faults.swarm.{key}");

@@ -5,6 +5,7 @@
 //! ICDE 2005; each formula below says what was added to make it exact.
 
 mod symbols;
+pub mod written;
 
 use super::diagnostic::Mistake;
 use crate::scenario::config::{Bound, Expect, RunConfig};
@@ -317,8 +318,11 @@ pub fn predict(name: &str, config: &RunConfig) -> Option<f64> {
 
 /// Why a formula of these expectations says nothing about a configuration.
 pub fn mistake(expect: &Expect, config: &RunConfig) -> Option<Mistake> {
-    let limits = [&expect.run, &expect.mean, &expect.min, &expect.max].into_iter().flatten();
-    let mut names = limits.filter_map(|(_, bound)| match bound {
+    if expect.bounds().any(|(_, bound)| matches!(bound, Bound::Written { .. })) {
+        let wrong = Mistake::new("`formula` is for services and clusters");
+        return Some(wrong.help("name one of `aftermath list formulas`: { of = NAME }"));
+    }
+    let mut names = expect.bounds().filter_map(|(_, bound)| match bound {
         Bound::Formula { name, .. } => Some(name),
         _ => None,
     });

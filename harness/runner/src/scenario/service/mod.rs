@@ -4,6 +4,7 @@
 mod engine;
 mod faults;
 mod nodes;
+mod options;
 mod targets;
 mod workload;
 
@@ -13,6 +14,7 @@ use super::claims::Claims;
 use super::config::{Bound, Engine, Expect, InputConfig, Kept, Pace, ServiceCase, ServiceConfig};
 use super::diagnostic::{Mistake, suggest};
 use super::faults::service_swarm;
+use super::formulas::written;
 use super::input::{self, Consumer};
 use super::misplaced::misplaced;
 use super::pipeline::given;
@@ -148,7 +150,7 @@ pub fn cases(
     let case = |config: ServiceConfig| {
         let expect = expect.under(config.label());
         let unmeasured = expect.needs_history().filter(|_| config.workload.is_none());
-        for error in formula(&expect, subject).into_iter().chain(unmeasured) {
+        for error in formula(&expect, subject, &config).into_iter().chain(unmeasured) {
             reader.errors.note(place, error);
         }
         ServiceCase { name: name.to_string(), config, expect, draws: None, generated: None }
@@ -156,15 +158,24 @@ pub fn cases(
     read(reader, settings).into_iter().map(case).collect()
 }
 
-/// The mistake of an expectation that names a formula.
-fn formula(expect: &Expect, subject: Subject) -> Option<Mistake> {
-    let limits = [&expect.run, &expect.mean, &expect.min, &expect.max].into_iter().flatten();
-    let mut names = limits.filter_map(|(_, bound)| match bound {
-        Bound::Formula { name, .. } => Some(name),
-        _ => None,
-    });
-    let wrong = format!("formula `{}` predicts strategies, and this is {subject}", names.next()?);
-    Some(Mistake::new(wrong).help("write a limit instead: { max = ... }"))
+/// The first error in the formulas of an expectation.
+fn formula(expect: &Expect, subject: Subject, config: &ServiceConfig) -> Option<Mistake> {
+    expect.bounds().find_map(|(quantity, bound)| match bound {
+        Bound::Formula { name, .. } => {
+            let wrong = format!("formula `{name}` predicts strategies, and this is {subject}");
+            Some(
+                Mistake::new(wrong).help(
+                    "write a limit instead: { max = ... }, or your own { formula = \"...\" }",
+                ),
+            )
+        }
+        Bound::Written { formula, .. } => {
+            let Mistake { message, help } = written::predict(formula, config).err()?;
+            let message = format!("the formula of `{}` is invalid: {message}", quantity.name());
+            Some(Mistake { message, help })
+        }
+        Bound::Exact(_) | Bound::Range(..) => None,
+    })
 }
 
 /// The configurations of a case, one for each variant; none if something is wrong.
@@ -172,6 +183,7 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     refuse_keys(reader, &mut settings);
     settings.check(&reader.schema, reader.schema.named("Run"), "");
     engine::check_options(&mut settings, reader);
+    options::check(&mut settings, reader);
     let settings = &settings;
     if Subject::of(settings) == Subject::Cluster {
         return Vec::from_iter(cluster(reader, settings));
@@ -181,8 +193,8 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     let (kind, service) = match &engine {
         Some(engine) => ("engine", engine::entry(settings, engine, reader)),
         None => {
-            let name = said.name.as_ref();
-            ("service", name.and_then(|name| entry(settings, name, reader.registry)).cloned())
+            let found = said.name.as_ref().and_then(|name| entry(settings, name, reader.registry));
+            ("service", found.map(|own| options::apply(own, &given(&said.options.0))))
         }
     };
     if engine.is_some() {
@@ -220,7 +232,7 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     let config = |(variant, claims): (Option<&'static str>, Claims)| ServiceConfig {
         service: service.clone(),
         engine: engine.clone(),
-        options: engine.as_ref().map(|own| given(&own.options.0)).unwrap_or_default(),
+        options: given(engine.as_ref().map_or(&said.options.0, |own| &own.options.0)),
         variant,
         claims,
         filters: engine.as_ref().map_or(said.filters, |engine| engine.filters),

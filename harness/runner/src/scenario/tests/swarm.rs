@@ -26,6 +26,7 @@ fn what_a_swarm_does_not_say_has_its_default() {
         sources: false,
         beyond_claims: false,
         at_most_down: None,
+        targets: None,
     };
     assert_eq!(drawn(good(swarm(""))), expected);
     assert_eq!(Vec::from_iter(expected.kinds().iter().map(|fault| fault.kind)), all);
@@ -43,6 +44,7 @@ fn what_a_swarm_does_not_say_has_its_default() {
         sources: false,
         beyond_claims: true,
         at_most_down: None,
+        targets: None,
     };
     assert_eq!(drawn(good(swarm(settings))), expected);
     assert_eq!(

@@ -24,6 +24,8 @@ pub struct Exploration {
     at_most_down: u32,
     at_most_faults: u32,
     kinds: Vec<&'static str>,
+    /// As a scenario writes them.
+    targets: Option<String>,
     threads: usize,
 }
 
@@ -44,6 +46,7 @@ impl Exploration {
             at_most_down: 1,
             at_most_faults: Swarm::default().most,
             kinds: Swarm::SERVICE_KINDS.to_vec(),
+            targets: None,
             threads: std::thread::available_parallelism().map_or(1, usize::from),
         }
     }
@@ -107,6 +110,12 @@ impl Exploration {
         Exploration { kinds: Vec::new(), ..self }.with(kinds)
     }
 
+    /// Limits faults to these hosts and links: `["a", "a <-> b", "b -> c"]`, or `"a <-> *"` for all
+    /// links of a host. By default all can fail.
+    pub fn targets(self, targets: &[&str]) -> Exploration {
+        Exploration { targets: Some(strings(targets)), ..self }
+    }
+
     /// Spends at most `runs` more runs on shrinking a failure; 200 by default.
     pub fn shrink_runs(self, runs: u32) -> Exploration {
         Exploration { shrink_runs: runs, ..self }
@@ -160,17 +169,27 @@ impl ServiceScenario {
     /// target.
     #[track_caller]
     pub fn explore(&self, exploration: Exploration) -> Explored {
-        let Exploration { runs, shrink_runs, at_most_down, at_most_faults, kinds, threads } =
-            exploration;
+        let Exploration {
+            runs,
+            shrink_runs,
+            at_most_down,
+            at_most_faults,
+            kinds,
+            targets,
+            threads,
+        } = exploration;
         assert!(!kinds.is_empty(), "the exploration has no kind of fault left; name one in `only`");
         assert!(
             self.faults.is_empty(),
             "`explore` generates all faults; remove `fault` and `inject`, or call `run` instead"
         );
-        let swarm = Keys::default()
+        let mut swarm = Keys::default()
             .with("kinds", strings(&kinds))
             .with("most", at_most_faults)
             .with("at_most_down", at_most_down);
+        if let Some(targets) = targets {
+            swarm.set("targets", targets);
+        }
         let mut own = self.clone();
         own.run.set("faults", Keys::default().with("swarm", swarm.inline()).inline());
         let scenario = own.scenario().read();
