@@ -70,7 +70,7 @@ fn options_reach_the_hosts_and_the_record() {
     let results = Scenario::of(relays()).option("copies", 3).inputs(10, 20).seeds(0..1).run();
     let record = &results.records()[0];
     assert_eq!((record.counts.delivered, record.overhead.cpu_ns), (30, 60_000_000));
-    assert_eq!(record.options["copies"], "3");
+    assert!(record.setting["service"].iter().any(|line| line.contains("copies = 3")));
 }
 
 #[test]

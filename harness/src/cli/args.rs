@@ -168,6 +168,9 @@ pub struct CampaignArgs {
     /// Scenario files (TOML)
     #[arg(required = true, value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
+    /// Only this case, or all cases of its matrix; repeatable
+    #[arg(long, value_name = "NAME")]
+    pub case: Vec<String>,
     #[command(flatten)]
     pub selection: Selection,
     /// Only shard I of N, counted from 1; each shard gets some seeds of every case

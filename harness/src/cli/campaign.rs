@@ -8,7 +8,7 @@ use super::interrupt;
 use super::output::{Output, UsageError, check_real_runs, colour, complain, disagree, wrong};
 use super::progress::Progress;
 use super::run::verdict;
-use super::selection::{describe, known, load, require};
+use super::selection::{describe, keep_cases, known, load, require};
 use crate::Registry;
 use crate::explore::campaign::{Block, Disagreement, Unit, run_units_with, units_by_seed};
 use crate::explore::real_runs::RealRuns;
@@ -31,7 +31,8 @@ const RUNS_MAX: u64 = 50_000_000;
 
 /// Makes the runs of a campaign that its folder does not have yet, and writes the report of all.
 pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageError> {
-    let scenarios = load(&args.scenarios, registry)?;
+    let mut scenarios = load(&args.scenarios, registry)?;
+    keep_cases(&mut scenarios, &args.case)?;
     require(&scenarios, Feature::Campaign)?;
     known(&args.selection.strategy, &scenarios, registry)?;
     let campaign = args.selection.campaign(&scenarios);

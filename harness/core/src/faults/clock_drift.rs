@@ -27,7 +27,7 @@ impl Fault for ClockDrift {
     }
 
     fn draw(draw: &mut Draw) -> Self {
-        let percent = pick(draw, &[1, 5, 20]) * pick(draw, &[1, -1]);
+        let percent = pick(draw, &[1, 5, 20, 50, 80]) * pick(draw, &[1, -1]);
         ClockDrift { rate: SignedShare::percent(percent) }
     }
 }

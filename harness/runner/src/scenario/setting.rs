@@ -65,7 +65,6 @@ fn hosts_setting(config: &ServiceConfig, folder: &Path) -> BTreeMap<String, Vec<
     let mut all = service_keys(config, |file| named(file, folder), told);
     if let Some(Value::Object(service)) = all.get_mut("service") {
         service.shift_remove("variants");
-        service.shift_remove("options");
     }
     if let Some(Value::Object(engine)) = all.get_mut("engine") {
         engine.shift_remove("promises");

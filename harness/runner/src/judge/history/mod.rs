@@ -112,7 +112,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         observed,
     };
     let description = RunDescription {
-        options: case.config.options.clone(),
+        options: case.config.shown_options(),
         world: if backend.virtual_time { SERVICE } else { REAL },
         setting: service_setting(case, scenario.folder()),
         version: recorded.version.clone(),

@@ -108,7 +108,7 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     };
     let inputs = run.sent.len() as u64;
     let description = RunDescription {
-        options: case.config.options.clone(),
+        options: case.config.shown_options(),
         world: if judged.capabilities().virtual_time { SERVICE } else { REAL },
         setting: service_setting(case, scenario.folder()),
         version: run.computer.as_ref().map(|computer| computer.engine.clone()),

@@ -2,7 +2,7 @@
 //! the number of nodes that are down at once.
 
 use super::{FaultSpace, instant, schedule};
-use crate::faults::{Effect, FaultEntry, Left, LinkEffect, Place, StorageEffect};
+use crate::faults::{ClockEffect, Effect, FaultEntry, Left, LinkEffect, Place, StorageEffect};
 use crate::scenario::config::{FaultAt, FaultConfig, FaultPlace, LinkEnd, Swarm, Target};
 use crate::scenario::values::Time;
 use crate::seed::Draw;
@@ -191,7 +191,9 @@ impl FaultSpace for Service<'_> {
         let is_inner = topology.is_node(from) && topology.is_node(to);
         let may_isolate = self.swarm.targets.is_none() && topology.nodes.len() > 2;
         if is_inner && may_isolate && draw.below(ISOLATES) == 0 {
-            (from, to) = (if on_leader { LEADER } else { from }, OTHERS);
+            let isolated = if on_leader { LEADER } else { from };
+            // If it is one way, the node is mute for half of the links and deaf for the others.
+            (from, to) = if from < to { (isolated, OTHERS) } else { (OTHERS, isolated) };
         }
         let back = (to.to_string(), from.to_string());
         let mut targets = self.swarm.targets.iter();
@@ -214,6 +216,11 @@ impl FaultSpace for Service<'_> {
             return;
         }
         let span = self.swarm.span();
+        let drifts = matches!(fault.settings.effect(), Effect::Clock(ClockEffect::Drift { .. }));
+        // A short drift amounts to little, and an oscillator is usually wrong all the time.
+        if drifts && fault.for_ns.is_some_and(|length| length < SECOND) {
+            (fault.at, fault.for_ns) = (FaultAt::Instant(Time(span.start)), None);
+        }
         let at = (instant(fault) / MILLISECOND * MILLISECOND).max(span.start);
         let length = match fault.for_ns {
             Some(length) if length < TOO_SHORT => length * STRETCH,

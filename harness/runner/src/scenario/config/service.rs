@@ -80,6 +80,11 @@ pub struct ServiceConfig {
 }
 
 impl ServiceConfig {
+    /// The options that tables show beside the label. Those of a service are among its settings.
+    pub fn shown_options(&self) -> BTreeMap<String, String> {
+        self.engine.as_ref().map(|_| self.options.clone()).unwrap_or_default()
+    }
+
     /// How tables call it: its variant, or the service if that has none.
     pub fn label(&self) -> &'static str {
         self.variant.unwrap_or(self.service.name)
