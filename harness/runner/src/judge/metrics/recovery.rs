@@ -189,7 +189,11 @@ impl Window<'_> {
     fn silence(&self, to: Nanos) -> Nanos {
         let gaps = self.new.windows(2);
         let gaps = gaps.filter(|pair| pair[1].at > self.from && pair[0].at < to);
-        gaps.map(|pair| pair[1].at - self.missed_from(pair[0], pair[1].at)).max().unwrap_or(0)
+        let gaps = gaps.map(|pair| pair[1].at - self.missed_from(pair[0], pair[1].at));
+        // A fault can also hold up the very first output.
+        let first = self.new.first().filter(|first| self.is_late(first));
+        let first = first.map(|first| first.at.saturating_sub(first.scheduled.max(self.from)));
+        gaps.chain(first).max().unwrap_or(0)
     }
 
     /// From when on an output was missed in the gap behind this one, ns: with pauses, from the next

@@ -11,6 +11,7 @@ use crate::world::machine::Delivery;
 use aftermath_record::record::{Fault, Recovery, Unreached};
 use aftermath_record::words::{NO_MARKED_HOST, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
+use std::ops::Range;
 
 /// An output may come so much later than the latest one without faults, and is not late, ns. A
 /// client that asks a dead host first needs some round trips more, as long as that host is away.
@@ -89,6 +90,15 @@ fn place(place: &HostPlace) -> String {
     }
 }
 
+/// Whether the service rejected an input due in this time that it accepts without faults. That is
+/// downtime, even if no output is late.
+fn refuses(judged: &ServiceRun, run: &Seen, time: Range<Nanos>) -> bool {
+    let Ok(twin) = judged.twin else { return false };
+    let inputs = (0..).zip(&judged.plan.inputs).zip(&run.sent);
+    let mut refused = inputs.filter(|(_, sent)| matches!(sent, Sent::Refused { .. }));
+    refused.any(|((id, input), _)| time.contains(&input.due) && twin.accepted(id))
+}
+
 /// The faults that struck, by start, with the recovery from each. `calm`: outputs while nothing
 /// failed.
 pub fn faults(
@@ -131,7 +141,8 @@ pub fn faults(
             stopped_leader: false,
         };
         let recovery = window.recovery();
-        let late = recovery.late.unwrap_or(recovery.peak_lag_ns > normal.at(0));
+        let late = recovery.late.unwrap_or(recovery.peak_lag_ns > normal.at(0))
+            || refuses(judged, run, from..window.until);
         Recovery { late: Some(late), ..recovery }
     };
     let fault = |(at, plan, hit): &(Nanos, &HostFault, &Struck)| {
