@@ -9,7 +9,8 @@ from typing import Any
 from aftermath_client import Fail, serve
 
 SERIALIZABLE = os.environ["READS"] == "serializable"
-member = http.client.HTTPConnection(os.environ["NODE_IP"], 2379, timeout=0.25)
+TIMEOUT_S = int(os.environ["CLIENT_TIMEOUT_MS"]) / 1000
+member = http.client.HTTPConnection(os.environ["NODE_IP"], 2379, timeout=TIMEOUT_S)
 
 
 def encode(value: object) -> str:
