@@ -162,3 +162,34 @@ serve(add=add, read=lambda key, _: key, final=lambda _: Final([1], 4), reset=lam
     assert_eq!(ran.stdout, RESPONSES);
     ran.complains("noise\nnoise\nnoise\nreset\nthe workload calls `has`");
 }
+
+#[test]
+fn the_version_is_the_first_line_of_a_script_in_the_first_node() {
+    const CLUSTER: &str = r#"
+nodes = [{ count = 2, start = "exec sleep 600", setup = "echo 7 > release" }]
+client = { count = 1, run = """echo '{"protocol":1}'; while read -r _; do echo '{"type":"ok"}'; done""" }
+workload = { kind = "ping", length = "200ms" }
+"#;
+    let scratch = Scratch::new("cluster-version");
+    let out = scratch.at("out");
+    let run = |script: &str| {
+        let system = format!("system = {{ name = 'Echo', version_from = '''{script}''' }}");
+        aftermath(&[
+            "run",
+            &scratch.write("echo.toml", format!("{CLUSTER}{system}")),
+            "--out",
+            &out,
+        ])
+    };
+    let ran = run(
+        r#"echo noise >&2; printf '/opt/bin/echo \t%s on %s\nmore\n' "$(cat release)" "$NAME" "#,
+    );
+    if !is_permitted(&ran) {
+        return;
+    }
+    ran.exits(0);
+    let system = records(&out).remove(0).system.unwrap();
+    assert_eq!(system.version.as_deref(), Some("echo 7 on n1"));
+    run("exit 3").exits(2).complains("`system.version_from` of the node n1 exited with status 3");
+    run("echo 1 >&2").exits(2).complains("`system.version_from` of the node n1 printed nothing");
+}

@@ -55,6 +55,21 @@ impl Axis {
         axis
     }
 
+    /// The same, but linear up to `threshold`, a power of ten, if some values are below it and
+    /// others far above. Few small values then do not take whole decades.
+    pub fn log_from(values: &[f64], threshold: f64) -> Axis {
+        let is_wide = values.iter().any(|value| *value > 10.0 * threshold);
+        if !is_wide || values.iter().all(|value| *value >= threshold) {
+            return Axis::new(values);
+        }
+        let mut axis = Axis::new(&[]);
+        axis.kind = Kind::Logarithmic { threshold };
+        let last = axis.position(values.iter().copied().fold(0.0, f64::max));
+        axis.range = (-PAD * last, last * (1.0 + PAD));
+        axis.ticks = axis.decades(threshold, true);
+        axis
+    }
+
     /// The same, starting at 0 if it is linear: for bars and times.
     pub fn from_zero(values: &[f64]) -> Axis {
         let mut axis = Axis::new(values);
@@ -83,10 +98,15 @@ impl Axis {
 
     /// The remark about the scale in an axis title; empty for the plain scale.
     pub fn remark(&self) -> String {
+        self.remark_with(plain)
+    }
+
+    /// The same, with another way to write a value.
+    pub fn remark_with(&self, written: impl Fn(f64) -> String) -> String {
         match self.kind {
             Kind::Linear => String::new(),
             Kind::Logarithmic { threshold } if self.ticks.first() == Some(&0.0) => {
-                format!(" (log scale from {})", plain(threshold))
+                format!(" (log scale from {})", written(threshold))
             }
             Kind::Logarithmic { .. } => " (log scale)".to_owned(),
         }

@@ -1,6 +1,7 @@
 //! The page: one file, nothing loaded from elsewhere, no script.
 
 mod history;
+mod systems;
 
 use crate::cells;
 use crate::cost::{self, Cost};
@@ -18,6 +19,7 @@ use crate::setting::Setting;
 use crate::steps::steps;
 use crate::story::Story;
 use crate::summary::{Failures, LINES_MAX, Report, Row, TOLD_MAX, causes};
+use crate::systems::{Systems, has_model, scenario_title};
 use crate::words::{self, plural};
 use minijinja::value::{Serde, Value};
 use minijinja::{Environment, context};
@@ -29,12 +31,9 @@ use minijinja::{Environment, context};
 /// When the template or a plot cannot be made; the text says why.
 pub fn render(report: &Report) -> Result<String, RenderError> {
     let (rows, cases) = (&report.rows, &report.cases);
-    let scenarios = sections(rows).into_iter().map(|rows| {
-        if has_histories(&rows) {
-            history::scenario(&rows, report)
-        } else {
-            scenario(&rows, report)
-        }
+    let sections = sections(rows);
+    let scenarios = sections.iter().map(|rows| {
+        if has_histories(rows) { history::scenario(rows, report) } else { scenario(rows, report) }
     });
     let scenarios: Vec<Value> = scenarios.collect::<Result<_, _>>()?;
     // Cases without a single run belong to no scenario above, and must not vanish.
@@ -44,6 +43,7 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
         .map(|c| Value::from(format!("{}: {} / {}", c.scenario, c.case, c.strategy)))
         .collect();
     let page = context! {
+        systems => Systems::of(report).map(|own| systems::values(&own, &sections)).transpose()?,
         scenarios,
         silent,
         phases => titles(&PHASES),
@@ -68,6 +68,8 @@ pub(crate) fn fill(template: &str, values: Value) -> Result<String, RenderError>
         ("report.html", include_str!("../templates/report.html")),
         ("comparison.html", include_str!("../templates/comparison.html")),
         ("history.html", include_str!("../templates/history.html")),
+        ("systems.html", include_str!("../templates/systems.html")),
+        ("systems.css", include_str!("../templates/systems.css")),
         ("history.css", include_str!("../templates/history.css")),
     ];
     for (name, text) in templates {
@@ -101,7 +103,8 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     let runs = rows.iter().map(|row| row.runs).sum();
     let covered = report.coverage.iter().filter(|own| own.scenario == *name);
     Ok(context! {
-        name => name.clone(),
+        name => scenario_title(rows),
+        model => has_model(rows),
         said,
         worst,
         verdicts => drawn_verdicts(rows),

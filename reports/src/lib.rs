@@ -6,7 +6,7 @@
 //! | the page | [`html`] and `templates/` |
 //! | figures | [`figures`], with scales from `axis` and colours from `style` |
 //! | painting a figure as SVG or PNG | `scene`, `paint`, `font` |
-//! | CSV, JUnit XML and Markdown | [`summary_csv`], [`junit`], [`markdown`] |
+//! | CSV, JUnit XML and Markdown | [`summary_csv`], [`systems_csv`], [`junit`], [`markdown`] |
 //! | the results of `sweep`, `search` and `compare` | [`sweep`], [`search`], [`comparison`] |
 //!
 //! The other modules are re-exported from `aftermath-record`. Equal records give equal bytes.
@@ -25,13 +25,14 @@ mod sections;
 mod style;
 pub mod summary_csv;
 pub mod sweep;
+pub mod systems_csv;
 pub mod write;
 
 use aftermath_record::{cells, cost};
 pub use aftermath_record::{
     coverage, evidence, explain, files, frontier, grid, harm, history, history_summary, load,
-    measure, outcome, overview, quantity, record, row, setting, steps, story, summary, table,
-    words,
+    measure, outcome, overview, quantity, record, row, setting, steps, story, summary, system,
+    systems, table, words,
 };
 
 #[cfg(test)]
@@ -40,3 +41,5 @@ mod history_tests;
 #[path = "../record/src/sample.rs"]
 #[allow(dead_code, reason = "the tests of aftermath-record use the rest")]
 mod sample;
+#[cfg(test)]
+mod systems_tests;

@@ -1,6 +1,7 @@
 //! The report as Markdown, for the summary of a step on GitHub and for issues.
 
 mod history;
+mod systems;
 mod text;
 
 use crate::cells;
@@ -11,6 +12,7 @@ use crate::record::{Record, Status};
 use crate::sections::{has_histories, only_histories, sections};
 use crate::setting::Setting;
 use crate::summary::{BaselineCheck, Report, Row, by_scenario};
+use crate::systems::{Systems, scenario_title};
 use crate::words::{self, plural};
 use text::{ROWS_MAX, fenced, item, other_rows};
 pub(crate) use text::{escaped, line};
@@ -37,6 +39,9 @@ pub fn render(report: &Report) -> String {
     }
     if let Some(check) = &report.baseline {
         page.add(&against(check));
+    }
+    if let Some(compared) = Systems::of(report) {
+        page.add(&systems::render(&compared));
     }
     let sections = sections(&report.rows);
     for rows in &sections {
@@ -67,7 +72,7 @@ pub fn render(report: &Report) -> String {
     for rows in &sections {
         let parts = history::broken(rows);
         if !parts.is_empty() {
-            page.add(&format!("### Broken cases of {}\n\n", escaped(&rows[0].scenario)));
+            page.add(&format!("### Broken cases of {}\n\n", escaped(&scenario_title(rows))));
             parts.iter().for_each(|part| page.add(part));
         }
     }
@@ -146,7 +151,7 @@ fn strategies(report: &Report) -> String {
 fn title(rows: &[Row]) -> String {
     let runs = rows.iter().map(|row| row.runs).sum();
     let (said, worst) = overview::headline(rows);
-    let mut text = format!("### {} ({})\n\n", escaped(&rows[0].scenario), plural(runs, "run"));
+    let mut text = format!("### {} ({})\n\n", escaped(&scenario_title(rows)), plural(runs, "run"));
     let verdicts = overview::drawn_verdicts(rows).filter(|_| !has_histories(rows));
     let sentences = Vec::from_iter([said].into_iter().chain(worst).chain(verdicts));
     text += &format!("{}\n\n", escaped(&sentences.join(" ")));
@@ -199,7 +204,7 @@ fn setting(rows: &[Row]) -> String {
     if setting.is_empty() {
         return String::new();
     }
-    let mut text = format!("### What was run in {}\n\n", escaped(&rows[0].scenario));
+    let mut text = format!("### What was run in {}\n\n", escaped(&scenario_title(rows)));
     for (section, keys) in &setting.shared {
         text += &item(&format!("{section}: {keys}"));
     }

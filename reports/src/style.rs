@@ -140,6 +140,16 @@ pub(crate) fn marker(scene: &mut Scene, at: (i32, i32), series: usize, hollow: b
     scene.line(&corners, edge, 1);
 }
 
+/// The length of an [`arrow`].
+pub(crate) const ARROW: i32 = 14;
+
+/// An arrow to the right, for a value that is a lower bound.
+pub(crate) fn arrow(scene: &mut Scene, (x, y): (i32, i32)) {
+    let tip = x + ARROW;
+    scene.line(&[(x, y), (tip, y)], INK, 1);
+    scene.line(&[(tip - 4, y - 3), (tip, y), (tip - 4, y + 3)], INK, 1);
+}
+
 /// The title of a picture.
 pub(crate) fn title(scene: &mut Scene, text: &str) {
     let text = font::shorten(text, 15, scene.width - 40);

@@ -24,6 +24,7 @@ const SHARED: [Quantity; 7] = [
 pub fn render(rows: &[Row]) -> String {
     let causes = causes(rows);
     let has_histories = rows.iter().any(|row| row.history.is_some());
+    let has_systems = rows.iter().any(|row| row.system.is_some());
     let has_streams = !only_histories(rows);
     let is_shown = |quantity: &Quantity| {
         if quantity.is_history_only() {
@@ -33,8 +34,12 @@ pub fn render(rows: &[Row]) -> String {
         }
     };
     let quantities: Vec<Quantity> = Quantity::ALL.iter().copied().filter(is_shown).collect();
-    let lines: Vec<_> =
-        rows.iter().map(|row| fields(row, &quantities, &causes, has_histories)).collect();
+    let lines = rows.iter().map(|row| {
+        let mut fields = fields(row, &quantities, &causes, has_histories);
+        fields.extend(system(row).into_iter().filter(|_| has_systems));
+        fields
+    });
+    let lines: Vec<_> = lines.collect();
     let Some(first) = lines.first() else { return String::new() };
     let values = |line: &Vec<(String, String)>| -> Vec<String> {
         line.iter().map(|(_, value)| value.clone()).collect()
@@ -93,6 +98,13 @@ fn fields(
         }
     }
     list
+}
+
+/// The name of the system, and whether the numbers are those of a model.
+fn system(row: &Row) -> [(String, String); 2] {
+    let system = row.system.as_ref().map(|runs| (text(&runs.name()), runs.is_model.to_string()));
+    let (name, model) = system.unwrap_or_default();
+    [("system".to_owned(), name), ("model".to_owned(), model)]
 }
 
 /// The columns of one quantity.

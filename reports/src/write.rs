@@ -14,6 +14,8 @@ use crate::search::{self, Search};
 use crate::summary::Report;
 use crate::summary_csv;
 use crate::sweep::{self, SweepCell};
+use crate::systems::Systems;
+use crate::systems_csv;
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -47,9 +49,9 @@ impl MadeFiles<'_> {
 }
 
 /// Writes `records.jsonl`, `cases.jsonl`, `stories.jsonl`, `summary.csv`, `report.html`,
-/// `summary.md`, `junit.xml`, any `coverage.csv` and all figures into `dir`, which is created if it is missing;
-/// `records` writes the lines of the first. All are first written under another name beside their
-/// own and then renamed, so that no
+/// `summary.md`, `junit.xml`, any `coverage.csv` and `systems.csv`, and all figures into `dir`,
+/// which is created if it is missing; `records` writes the lines of the first. All are first
+/// written under another name beside their own and then renamed, so that no
 /// reader ever sees half a file. Figures that an earlier, larger report left in the folder are
 /// removed; nothing else is. Returns the path of the page.
 ///
@@ -72,6 +74,9 @@ pub fn write_report(
     if !report.coverage.is_empty() {
         made.add(COVERAGE, coverage::table(&report.coverage));
     }
+    if let Some(systems) = Systems::of(report) {
+        made.add(SYSTEMS, systems_csv::render(&systems));
+    }
     for figure in figures::figures(report) {
         made.add_figure(&figure)?;
     }
@@ -90,6 +95,9 @@ pub const STORIES: &str = "stories.jsonl";
 /// The file of the pairs of protocol point and fault kind; only aimed swarms have one.
 const COVERAGE: &str = "coverage.csv";
 
+/// The file of the comparison of systems; only reports of several systems have one.
+const SYSTEMS: &str = "systems.csv";
+
 /// Whether a report may have a file of that name.
 pub fn is_file_of_report(name: &str) -> bool {
     let files = ["cases.jsonl", STORIES, "summary.csv", "report.html", "summary.md", "junit.xml"];
@@ -98,10 +106,10 @@ pub fn is_file_of_report(name: &str) -> bool {
 
 /// Whether only some reports have a file of that name.
 fn is_optional(name: &str) -> bool {
-    name == COVERAGE || figures::is_file_name(name)
+    [COVERAGE, SYSTEMS].contains(&name) || figures::is_file_name(name)
 }
 
-/// Removes files that are called like figures or the coverage, and are not of this report.
+/// Removes files that are called like figures or other optional files, and are not of this report.
 fn remove_other_figures(dir: &Path, files: &[(String, Vec<u8>)]) -> Result<(), WriteError> {
     let fail = |file: &Path, e: io::Error| WriteError {
         file: file.to_owned(),

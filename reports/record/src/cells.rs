@@ -1,5 +1,6 @@
 //! Rows in words: the cells of tables, and the notes below them.
 
+use crate::history_summary::Finding;
 use crate::outcome::Outcome;
 use crate::quantity::Quantity;
 use crate::record::{Checker, Claimed, Guarantee, Record, Status, ValueClass, WORLDS_DIFFER};
@@ -122,6 +123,20 @@ pub fn range(row: &Row, quantity: Quantity) -> String {
     format!("{} to {}", number(row[quantity].min), number(row[quantity].max))
 }
 
+/// The verdict on a row in a word or three, with its sign.
+pub fn verdict_badge(report: &Report, row: &Row) -> Finding {
+    let (sign, words, class) = match (report.verdict_of(row), row.status) {
+        (Status::Broken, _) => ('✕', "broken", "fewer"),
+        (Status::Held, Status::Broken) => ('✕', "broken, as expected", "more"),
+        (Status::Inconclusive, _) | (_, Status::Inconclusive | Status::Broken) => {
+            ('?', "inconclusive", "none")
+        }
+        (Status::NotCovered, _) | (_, Status::NotCovered) => ('○', "not covered", "none"),
+        (Status::Held, _) => ('=', "held", "same"),
+    };
+    Finding { sign, words: words.to_owned(), class }
+}
+
 /// Whether a row's guarantee held, in a few words, with the share of rejected inputs.
 pub fn promise(verdict: Status, row: &Row) -> String {
     if row.history.is_some() {
@@ -221,7 +236,9 @@ pub fn notes(row: &Row) -> Vec<String> {
         let runs = plural(row.runs, "run");
         notes.push(format!("{} rejected in {runs}", plural(refused, "input")));
     }
-    if row.is_of_service() && row.status == Status::Broken && row[Quantity::Lost].total > 0 {
+    let is_unexpected =
+        row.status == Status::Broken && !history_summary::is_broken_as_expected(row);
+    if row.is_of_service() && is_unexpected && row[Quantity::Lost].total > 0 {
         notes.push("if lost outputs would be retried after the run, raise `drain_within`".into());
     }
     for reason in &row.not_covered {

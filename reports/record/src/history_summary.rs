@@ -5,7 +5,7 @@ use crate::harm::most_broken;
 use crate::history::kind;
 pub use crate::history_runs::{AnomalyTotal, HistoryRuns, ListedRun};
 use crate::outcome::NO_GUARANTEE;
-use crate::quantity::{Quantity, Unit};
+use crate::quantity::Quantity;
 use crate::record::Status;
 use crate::row::Row;
 pub use crate::words::history::{
@@ -13,7 +13,7 @@ pub use crate::words::history::{
     operation, witness_meaning,
 };
 use crate::words::history::{counted, main_guarantees};
-use crate::words::{self, capital, distinct, in_unit, list, plural};
+use crate::words::{self, capital, distinct, list, plural};
 use serde::Serialize;
 use std::fmt;
 
@@ -50,13 +50,10 @@ impl fmt::Display for Finding {
 pub fn findings(row: &Row) -> Vec<Finding> {
     let Some(runs) = &row.history else { return Vec::new() };
     let finding = |sign, words: String, class| Finding { sign, words, class };
-    let phrase = |total: &AnomalyTotal| {
-        anomaly_phrase(&total.kind, total.size.mean().unwrap_or_default().round())
-    };
     let mut found = Vec::new();
     for total in runs.anomalies.iter().filter(|total| !total.allowed) {
         let class = if total.kind == kind::LOST { "fewer" } else { "wrong" };
-        found.push(finding('✕', phrase(total) + &share(total.size.n, row), class));
+        found.push(finding('✕', anomaly_words(total, row), class));
     }
     for (failure, count) in &runs.failures {
         found.push(finding('✕', format!("{failure}{}", share(*count, row)), "wrong"));
@@ -75,8 +72,7 @@ pub fn findings(row: &Row) -> Vec<Finding> {
         }
     }
     for total in runs.anomalies.iter().filter(|total| total.allowed) {
-        let words = format!("{} (allowed){}", phrase(total), share(total.size.n, row));
-        found.push(finding('+', words, "more"));
+        found.push(finding('+', anomaly_words(total, row), "more"));
     }
     let pending = &row[Quantity::Pending];
     if pending.above_zero > 0 {
@@ -85,6 +81,13 @@ pub fn findings(row: &Row) -> Vec<Finding> {
         found.push(finding('?', words, "more"));
     }
     found
+}
+
+/// "28 stale reads, in 3 of 5 runs", "2 duplicates (allowed)".
+pub(crate) fn anomaly_words(total: &AnomalyTotal, row: &Row) -> String {
+    let phrase = anomaly_phrase(&total.kind, total.size.mean().unwrap_or_default().round());
+    let allowed = if total.allowed { " (allowed)" } else { "" };
+    format!("{phrase}{allowed}{}", share(total.size.n, row))
 }
 
 /// The findings without their signs: "28 stale reads and two leaders for 5 s (allowed)".
@@ -103,8 +106,7 @@ fn of_runs(count: u64, row: &Row) -> String {
 
 /// Whether the runs of a row are broken, and its scenario expects exactly that.
 pub fn is_broken_as_expected(row: &Row) -> bool {
-    let verdict = row.history.as_ref().and_then(|runs| runs.verdict);
-    row.count(Status::Broken) > 0 && verdict == Some(Status::Held)
+    row.count(Status::Broken) > 0 && row.case_verdict == Some(Status::Held)
 }
 
 /// The verdict on a row: "5 of 5 broken, as expected", "0 of 5 runs broken (< 46 %)".
@@ -155,33 +157,12 @@ pub fn columns(rows: &[Row]) -> Vec<(Quantity, &'static str)> {
 /// The mean of a quantity over the runs that measured it. If the load of any run ended before a time
 /// was known, the cell is a lower bound of the mean: "> 8 s".
 pub fn cell(row: &Row, quantity: Quantity) -> String {
-    let spread = &row[quantity];
-    let total = spread.total as f64 + spread.beyond as f64 * spread.beyond_bound as f64;
-    let mean = total / (spread.n + spread.beyond).max(1) as f64;
-    let mean = if quantity.unit() == Unit::Count && mean >= 10.0 { mean.round() } else { mean };
-    match (spread.n, spread.beyond) {
-        (0, 0) => "-".to_owned(),
-        (_, 0) => in_unit(quantity.unit(), mean),
-        _ => format!("> {}", in_unit(quantity.unit(), mean)),
-    }
+    row[quantity].mean_text(quantity.unit()).unwrap_or_else(|| "-".to_owned())
 }
 
 /// The smallest and the largest value of any run, if they differ: "162–178", "1.04–1.7 s".
 pub fn spread(row: &Row, quantity: Quantity) -> Option<String> {
-    let spread = &row[quantity];
-    let [min, max] = [spread.min, spread.max].map(|end| in_unit(quantity.unit(), end as f64));
-    if min == max || spread.beyond > 0 {
-        return None;
-    }
-    if quantity.unit() != Unit::Nanoseconds {
-        return Some(format!("{min}–{max}"));
-    }
-    let min = match (min.split_once(' '), max.split_once(' ')) {
-        (Some((number, unit)), Some((_, other))) if unit == other => number.to_owned(),
-        (_, Some((_, "s"))) => words::decimals(spread.min as f64 / 1e9, 2),
-        _ => min,
-    };
-    Some(format!("{min}–{max}"))
+    row[quantity].range_text(quantity.unit())
 }
 
 /// The name of a row among those of its scenario: its case, its variant, or both.

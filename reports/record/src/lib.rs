@@ -12,6 +12,7 @@
 //! | runs that are judged by their history; their words and cells | [`history`], [`history_summary`] |
 //! | the overhead beside an outcome: network or CPU time | [`cost`] |
 //! | comparing rows by two quantities | [`measure`], [`frontier`] |
+//! | the system of a run; comparing systems across scenarios | [`system`], [`systems`] |
 //! | the faults that met each protocol point | [`coverage`] |
 //! | the explanation of one run | [`explain`](mod@explain) |
 //! | tables for the terminal | [`table`], laid out by [`grid`] |
@@ -47,6 +48,8 @@ pub mod steps;
 pub mod story;
 pub mod summary;
 pub mod system;
+mod system_runs;
+pub mod systems;
 pub mod table;
 mod time;
 pub mod words;

@@ -142,7 +142,7 @@ pub struct Extent {
     pub certainty: Certainty,
 }
 
-/// Records of services have zeros in the place of these.
+/// Records of services have zeros in the place of these, unless their hosts report CPU time.
 pub const OF_STRATEGIES_ONLY: [Quantity; 5] = [
     Quantity::Saves,
     Quantity::Checkpoints,
@@ -155,13 +155,14 @@ impl Extent {
     /// `None` if no run measured the quantity. A run that recovered without a lost or late output
     /// has a downtime and a recovery time of zero.
     pub fn of(row: &Row, quantity: Quantity) -> Option<Extent> {
-        if row.is_of_service() && OF_STRATEGIES_ONLY.contains(&quantity) {
+        let spread = &row[quantity];
+        if row.is_of_service() && OF_STRATEGIES_ONLY.contains(&quantity) && spread.total == 0 {
             return None;
         }
-        let spread = &row[quantity];
         let unnoticed = match quantity {
             Quantity::Stopped | Quantity::NormalAgain if !row.is_unproven() => {
-                row[Quantity::Silence].n.saturating_sub(row[Quantity::Stopped].n)
+                let stopped = &row[Quantity::Stopped];
+                row[Quantity::Silence].n.saturating_sub(stopped.n + stopped.beyond)
             }
             _ => 0,
         };

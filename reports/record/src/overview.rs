@@ -169,7 +169,13 @@ fn outcome_sentences(rows: &[Row]) -> (String, Option<String>) {
         return ("Nothing ran.".to_owned(), None);
     };
     let all = overview.lines.len();
-    let subject = match (lines.len(), all) {
+    // "Lost outputs" is also true of the lines that did further harm.
+    let only_lose = outcomes.iter().all(|own| own.delivery == Delivery::AtMostOnce && !own.wrong);
+    let loses =
+        |row: &&Row| matches!(row.outcome().delivery, Delivery::AtMostOnce | Delivery::Neither);
+    let losing = overview.lines.iter().filter(|line| line.rows.iter().all(loses)).count();
+    let count = if only_lose && lines.len() > 1 { losing } else { lines.len() };
+    let subject = match (count, all) {
         (1, 1) => lines[0].full_name(),
         // Each ended in another way.
         (1, _) => {

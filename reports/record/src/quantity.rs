@@ -172,7 +172,7 @@ quantities! {
     /// Downtime: the longest time without a new output around the last fault; none if no output was
     /// lost or late.
     Stopped "output.stopped", Nanoseconds, All("output_stopped"),
-        Run r => r.stopped_ns();
+        Run r => r.stopped();
     /// Recovery time: from the last fault until lag is back to normal; none if no output was lost
     /// or late.
     NormalAgain "output.normal_again", Nanoseconds, All("normal_again"),

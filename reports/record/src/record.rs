@@ -34,6 +34,9 @@ pub const REAL: &str = "real";
 /// The world of outputs that another system wrote: its records have no seed, fault, time or cost.
 pub const OBSERVED: &str = "observed";
 
+/// The cause of the traffic between the hosts of a service.
+pub const BETWEEN_HOSTS: &str = "between-hosts";
+
 /// A guarantee, claimed or observed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Guarantee {
@@ -146,6 +149,13 @@ pub struct Recovery {
     pub replay: Time,
     /// Phase: from the first new output to R3, ns.
     pub catch_up: Time,
+}
+
+impl Recovery {
+    /// The silence, capped at the recovery time, ns.
+    pub(crate) fn downtime_ns(&self) -> u64 {
+        self.r3.ns().map_or(self.silence_ns, |normal| self.silence_ns.min(normal))
+    }
 }
 
 /// How often a probabilistic fault took effect.
@@ -500,19 +510,29 @@ impl Record {
         (self.run.world != REAL).then_some(number)
     }
 
+    /// Whether a new output was late during a recovery.
+    pub(crate) fn is_late(&self, recovery: &Recovery) -> bool {
+        recovery.late.unwrap_or(recovery.peak_lag_ns > self.overhead.lag_max_ns + LAG_MARGIN)
+    }
+
     /// Recovery from the last fault that caused lost or late outputs.
     pub fn felt_recovery(&self) -> Option<Recovery> {
-        let normal = self.overhead.lag_max_ns + LAG_MARGIN;
-        let late = |recovery: &Recovery| recovery.late.unwrap_or(recovery.peak_lag_ns > normal);
-        let felt = |recovery: &Recovery| self.counts.lost > 0 || late(recovery);
+        let felt = |recovery: &Recovery| self.counts.lost > 0 || self.is_late(recovery);
         self.faults.iter().rev().filter_map(|fault| fault.recovery).find(felt)
     }
 
     /// Downtime after the last fault that caused lost or late outputs, ns. It is capped at the
     /// recovery time, so that the normal gaps of a slow stream do not count.
     pub fn stopped_ns(&self) -> Option<u64> {
-        let felt = self.felt_recovery()?;
-        Some(felt.r3.ns().map_or(felt.silence_ns, |normal| felt.silence_ns.min(normal)))
+        self.felt_recovery().map(|felt| felt.downtime_ns())
+    }
+
+    /// The same, as a lower bound if no output ended the gap.
+    pub(crate) fn stopped(&self) -> Time {
+        self.felt_recovery().map_or(Time::None, |felt| match felt.r3 {
+            Time::None => Time::MoreThanNs(felt.downtime_ns()),
+            _ => Time::Ns(felt.downtime_ns()),
+        })
     }
 
     /// Recovery from the last fault that had an effect; tables and expectations are about this one.

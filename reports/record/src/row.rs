@@ -8,6 +8,7 @@ use crate::record::{
     Traffic, WORLDS_DIFFER,
 };
 use crate::spread::Spread;
+use crate::system_runs::SystemRuns;
 use crate::words::{self, guarantee, options_label};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Index;
@@ -32,6 +33,8 @@ pub struct Row {
     pub status: Status,
     /// Expectations about the case as a whole that did not hold.
     pub checks_broken: u64,
+    /// The verdict on its case, which takes expectations into account; `None` while runs are missing.
+    pub(crate) case_verdict: Option<Status>,
     /// The worst that was claimed, over the covered runs; `None`: no run was covered.
     pub claimed: Option<Guarantee>,
     /// The replay command of the first run in which two worlds differ, if any.
@@ -65,6 +68,8 @@ pub struct Row {
     /// Set if the runs are judged by their histories. Then [`crate::history_summary`] has the words
     /// for the row, and [`Row::outcome`] and [`Row::harms`] do not apply.
     pub history: Option<Box<HistoryRuns>>,
+    /// Set if the runs have a `[system]`; [`crate::systems`] compares such rows.
+    pub system: Option<Box<SystemRuns>>,
     /// The identity of the first run.
     first: RunIdentity,
     /// The first runs, with the numbers by which the most typical one is chosen.
@@ -229,6 +234,7 @@ impl Row {
             by_status: BTreeMap::new(),
             status: record.status,
             checks_broken: 0,
+            case_verdict: None,
             claimed: None,
             differ: None,
             not_covered: BTreeSet::new(),
@@ -245,6 +251,7 @@ impl Row {
             observed: record.observed,
             faults: Vec::new(),
             history: None,
+            system: None,
             first: record.run.clone(),
             candidates: Vec::new(),
             traffic: BTreeMap::new(),
@@ -259,6 +266,9 @@ impl Row {
         *self.by_status.entry(r.status).or_default() += 1;
         if let Some(history) = &r.history {
             self.history.get_or_insert_default().add(r, history);
+        }
+        if let Some(system) = &r.system {
+            self.system.get_or_insert_default().add(r, system);
         }
         self.setting.take_if(|setting| *setting != r.setting);
         self.observed = worse(self.observed, r.observed);

@@ -20,6 +20,7 @@ impl Setting {
     /// That of these rows, as far as their records say it.
     pub fn of(rows: &[Row]) -> Setting {
         let known = rows.iter().filter_map(|row| Some((row, keys(row.setting.as_ref()?))));
+        let known = known.map(|(row, keys)| (row, [system_keys(row), keys].concat()));
         let known: Vec<_> = known.filter(|(_, keys)| !keys.is_empty()).collect();
         let shared = common(known.iter().map(|(_, keys)| keys));
         let mut named = Vec::new();
@@ -76,6 +77,16 @@ fn keys(setting: &BTreeMap<String, Vec<String>>) -> Vec<Key> {
         list.push((FAULT.to_owned(), "none".to_owned()));
     }
     list
+}
+
+/// The keys of the `[system]` of a row.
+fn system_keys(row: &Row) -> Vec<Key> {
+    let Some(runs) = &row.system else { return Vec::new() };
+    let texts = [("name", runs.name()), ("version", runs.version()), ("timeouts", runs.timeouts())];
+    let texts = texts.into_iter().filter(|(_, text)| !text.is_empty());
+    let keys = texts.map(|(key, text)| format!("{key} = \"{text}\""));
+    let keys = keys.chain(runs.is_model.then(|| "model = true".to_owned()));
+    keys.map(|key| ("system".to_owned(), key)).collect()
 }
 
 /// Those keys that are wanted, by section.

@@ -117,6 +117,7 @@ impl Summary {
             let checks = cases.iter().filter(|case| row.is_of(case)).flat_map(|case| &case.checks);
             row.checks_broken = checks.filter(|check| !check.held).count() as u64;
             let verdict = cases.iter().find(|case| row.is_of(case)).map(|case| case.status);
+            row.case_verdict = verdict;
             row.history.iter_mut().for_each(|runs| runs.verdict = verdict);
         }
         self.order.sort_unstable();

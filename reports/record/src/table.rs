@@ -2,18 +2,22 @@
 //! their cost; then expectations, and broken runs with the command that repeats each.
 
 mod history;
+mod systems;
 
 use crate::explain::{explain, schedule};
 use crate::grid::{BOLD, Cell, Column, DIM, WIDTH, clean, layout, paint, wrap};
+use crate::history_summary::is_broken_as_expected;
 use crate::overview::{Overview, drawn_verdicts, headline};
 use crate::quantity::Quantity;
 use crate::record::{CaseResult, Record, Status};
 use crate::story::Dataflow;
 use crate::summary::{Report, Row, by_scenario};
+use crate::systems::{Systems, scenario_title};
 use crate::words::{self, full_run_name, plural};
 use crate::{cells, cost};
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::slice::from_ref;
 
 /// Reasons and pieces of evidence that are shown of each, of each kind.
 const EVIDENCE: usize = 3;
@@ -23,6 +27,7 @@ const BROKEN_MAX: usize = 10;
 const LINES_MAX: usize = 40;
 const GREEN: &str = "32";
 const RED: &str = "1;31";
+const YELLOW: &str = "1;33";
 
 /// Everything as text of at most 120 columns, painted with ANSI colours or not.
 pub fn render(report: &Report, colour: bool) -> String {
@@ -31,7 +36,8 @@ pub fn render(report: &Report, colour: bool) -> String {
 
 /// As [`render`], for a report that is stored in `folder`, so that the paths of logs can be opened.
 pub fn render_in(report: &Report, folder: &Path, colour: bool) -> String {
-    let mut text = String::new();
+    let mut text =
+        Systems::of(report).map_or_else(String::new, |own| systems::render(&own, colour));
     for rows in by_scenario(&report.rows) {
         let (histories, streams): (Vec<Row>, Vec<Row>) =
             rows.iter().cloned().partition(|row| row.history.is_some());
@@ -54,10 +60,12 @@ pub fn render_in(report: &Report, folder: &Path, colour: bool) -> String {
 
 /// What happened in one scenario. All rows are of that scenario.
 fn scenario(report: &Report, rows: &[Row], colour: bool) -> String {
-    let Some(first) = rows.first() else { return String::new() };
+    if rows.is_empty() {
+        return String::new();
+    }
     let overview = Overview::of(rows, LINES_MAX);
     let runs: u64 = rows.iter().map(|row| row.runs).sum();
-    let name = paint(&clean(&first.scenario), BOLD, colour);
+    let name = paint(&clean(&scenario_title(rows)), BOLD, colour);
     let means = if rows.iter().any(|r| r.runs > 1) { "; numbers are means" } else { "" };
     let mut text = format!("{name}: {}{means}\n", plural(runs, "run"));
     let (said, worst) = headline(rows);
@@ -219,10 +227,12 @@ fn failures(report: &Report, folder: &Path, colour: bool) -> String {
         let Some(record) = report.broken_in(row).next() else { continue };
         let told = explain(record);
         let runs = row.count(Status::Broken);
-        let name = format!("{}, {}, {}", row.scenario, row.case, row.label());
+        let name = format!("{}, {}, {}", scenario_title(from_ref(row)), row.case, row.label());
         let share = format!("{runs} of {}", plural(row.runs, "run"));
-        let title = format!("✕ {}", cells::failure_title(record).to_uppercase());
-        let title = paint(&title, RED, colour);
+        let (expected, style) =
+            if is_broken_as_expected(row) { (", AS EXPECTED", YELLOW) } else { ("", RED) };
+        let title = format!("✕ {}{expected}", cells::failure_title(record).to_uppercase());
+        let title = paint(&title, style, colour);
         text += &format!("{title}  {}: {share}\n", clean(&name));
         text += &paragraph(&clean(&format!("claimed   {}", told.claimed)), 4, "", colour);
         let happened = format!("observed  {} (seed {})", words::happened(record), record.run.seed);

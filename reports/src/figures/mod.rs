@@ -6,6 +6,7 @@
 //! | a run around its fault | `diagram`, with the texts of `labels` |
 //! | the dataflow, with the targeted operator | `dataflow` |
 //! | two quantities against each other, with their frontiers | `tradeoff` |
+//! | overhead against downtime across systems | `systems`; both place their labels with `placement` |
 //! | the result of a failure at each protocol point | `heat_map` |
 //! | a search over one setting | `search` |
 //! | numbers of several sources side by side | `points` |
@@ -19,8 +20,10 @@ pub(crate) mod history;
 mod labels;
 mod outcome;
 mod panel;
+mod placement;
 pub mod points;
 mod search;
+pub(crate) mod systems;
 pub(crate) mod tradeoff;
 
 use crate::files::RenderError;
@@ -35,10 +38,12 @@ use crate::story::Story;
 use crate::style;
 use crate::summary::Report;
 use crate::sweep::SweepCell;
+use crate::systems::Systems;
 use crate::words::full_run_name;
 
 /// The kinds of figures, as in the names of their files; the last four are of earlier versions.
-const KINDS: [&str; 10] = [
+const KINDS: [&str; 11] = [
+    "systems",
     "outcome",
     "tradeoff",
     "told-run",
@@ -97,11 +102,13 @@ pub(crate) fn svg_for_page(scene: &Scene) -> Result<String, RenderError> {
 }
 
 /// The figures that a report has as files: two for each scenario with reference runs, one for each
-/// traced run that the page shows, and those of the scenarios with histories.
+/// traced run that the page shows, those of the scenarios with histories, and the comparison of
+/// systems.
 pub fn figures(report: &Report) -> Vec<Figure> {
     let (histories, streams): (Vec<_>, Vec<_>) =
         sections(&report.rows).into_iter().partition(|rows| has_histories(rows));
-    let mut list = Vec::new();
+    let compared = Systems::of(report).map(|own| figure("systems", 0, systems::systems(&own)));
+    let mut list = Vec::from_iter(compared);
     for (nth, rows) in streams.iter().enumerate() {
         list.push(figure("outcome", nth, outcome::outcome(report, rows)));
         list.push(figure("tradeoff", nth, tradeoff::tradeoff(rows, report.axes)));

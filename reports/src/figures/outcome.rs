@@ -11,6 +11,7 @@ use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::story::Story;
 use crate::style::{INK, LINE, NORMAL, OCHRE, PAPER, RED, SMALL, SOFT, TEAL, VIOLET};
 use crate::summary::{LINES_MAX, Report};
+use crate::systems::{has_model, scenario_title};
 use crate::{cells, cost};
 
 const WIDTH: i32 = 1216;
@@ -21,10 +22,11 @@ const EDGE: i32 = 20;
 const NAME_LINES: usize = 3;
 
 pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
-    let (scenario, overview) = (&rows[0].scenario, Overview::of(rows, LINES_MAX));
+    let (scenario, overview) = (scenario_title(rows), Overview::of(rows, LINES_MAX));
     let (said, worst) = headline(rows);
-    let title = wrap(&said, 96);
-    let mut scene = Scene::new(WIDTH, 0, &format!("{scenario}: {said}"));
+    let about = format!("{scenario}: {said}");
+    let title = wrap(if has_model(rows) { &about } else { &said }, 96);
+    let mut scene = Scene::new(WIDTH, 0, &about);
     let mut y = 34;
     for line in &title {
         scene.bold((EDGE, y), line, 19, INK, Anchor::Start);

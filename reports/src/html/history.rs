@@ -1,6 +1,7 @@
 //! The values of `templates/history.html`, the section of a scenario whose runs are judged by their
 //! histories.
 
+use crate::cells::verdict_badge;
 use crate::explain::explain;
 use crate::figures::history::{self as scenes, CaseScenes};
 use crate::figures::{svg_for_page, tradeoff};
@@ -11,6 +12,7 @@ use crate::record::{Record, Status};
 use crate::scene::Scene;
 use crate::setting::Setting;
 use crate::summary::{Report, Row};
+use crate::systems::{has_model, scenario_title};
 use crate::words::{self, capital, plural, seed_name};
 use minijinja::context;
 use minijinja::value::{Serde, Value};
@@ -36,7 +38,8 @@ pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderErr
     let listed = (LISTED_MAX / rows.len()).max(1);
     Ok(context! {
         history => true,
-        name => rows[0].scenario.clone(),
+        name => scenario_title(rows),
+        model => has_model(rows),
         said,
         worst,
         runs => plural(rows.iter().map(|row| row.runs).sum(), "run"),
@@ -92,27 +95,12 @@ fn line(
     context! {
         name => name.to_owned(),
         place => place.map(|at| at + 1),
-        badge => badge(report, row),
+        badge => Serde(verdict_badge(report, row)),
         verdict => summary::verdict(row),
         findings => Serde(summary::findings(row)),
         numbers => numbers.collect::<Vec<_>>(),
         runs => row.runs,
     }
-}
-
-fn badge(report: &Report, row: &Row) -> Value {
-    let (sign, words, class) = match (report.verdict_of(row), row.status) {
-        (Status::Broken, _) => ("✕", "broken", "fewer"),
-        (_, Status::Broken) if summary::is_broken_as_expected(row) => {
-            ("✕", "broken, as expected", "more")
-        }
-        (Status::Inconclusive, _) | (_, Status::Inconclusive | Status::Broken) => {
-            ("?", "inconclusive", "none")
-        }
-        (Status::NotCovered, _) => ("○", "not covered", "none"),
-        (Status::Held, _) => ("=", "held", "same"),
-    };
-    context! { sign, words, class }
 }
 
 /// The run that stands for a case, with its figures.
@@ -130,7 +118,7 @@ fn case(report: &Report, scenes: &CaseScenes, rows: &[Row]) -> Result<Value, Ren
     let checks = checks.map(|(check, of)| context! { check => Serde(check), of });
     Ok(context! {
         name => summary::name(row, rows),
-        badge => badge(report, row),
+        badge => Serde(verdict_badge(report, row)),
         which => which(row, record),
         told => Serde(explain(record)),
         happened => capital(&words::happened(record)),

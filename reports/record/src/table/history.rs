@@ -1,12 +1,13 @@
 //! The terminal's table and explanations for rows whose runs are judged by their histories.
 
-use super::{RED, paragraph, style};
+use super::{RED, YELLOW, paragraph, style};
 use crate::cells::failure_title;
 use crate::explain::explain;
 use crate::grid::{BOLD, Cell, Column, DIM, clean, layout, paint, wrap};
 use crate::history_summary::{self as summary, is_broken_as_expected};
 use crate::record::{Record, Status};
 use crate::row::Row;
+use crate::systems::scenario_title;
 use crate::words::{self, plural};
 use std::path::Path;
 
@@ -16,16 +17,18 @@ const WITNESS_MAX: usize = 12;
 const REASON_LINES_MAX: usize = 25;
 /// The widths to try for the names of rows, the preferred one first.
 const NAME_WIDTHS: [usize; 5] = [usize::MAX, 30, 22, 17, 13];
-const YELLOW: &str = "1;33";
 
 /// The headline, the table and the notes of one scenario. Each case is a row.
 pub fn scenario(rows: &[Row], folder: &Path, colour: bool) -> String {
-    let Some(first) = rows.first() else { return String::new() };
+    if rows.is_empty() {
+        return String::new();
+    }
     let runs = plural(rows.iter().map(|row| row.runs).sum(), "run");
     let has_means = rows.iter().any(|row| row.runs > 1) && !summary::columns(rows).is_empty();
     let means =
         if has_means { "; numbers are means, with the range of the runs below" } else { "" };
-    let mut text = format!("{}: {runs}{means}\n", paint(&clean(&first.scenario), BOLD, colour));
+    let mut text =
+        format!("{}: {runs}{means}\n", paint(&clean(&scenario_title(rows)), BOLD, colour));
     let (headline, details) = summary::headline(rows);
     text += &paragraph(&clean(&headline), 2, BOLD, colour);
     text.extend(details.map(|details| paragraph(&clean(&details), 2, "", colour)));
@@ -90,10 +93,11 @@ pub fn failure(row: &Row, folder: &Path, colour: bool) -> String {
         (failure_title(record).to_owned(), RED)
     };
     let title = paint(&format!("✕ {}", title.to_uppercase()), title_style, colour);
+    let scenario = scenario_title(std::slice::from_ref(row));
     let name = if row.is_real() {
-        format!("{}, {}", row.scenario, row.case)
+        format!("{scenario}, {}", row.case)
     } else {
-        format!("{}, {}, {}", row.scenario, row.case, row.label())
+        format!("{scenario}, {}, {}", row.case, row.label())
     };
     let share = format!("{} of {}", row.count(Status::Broken), plural(row.runs, "run"));
     let mut text = format!("{title}  {}: {share}\n", clean(&name));

@@ -10,6 +10,7 @@ use crate::record::{Status, Time};
 use crate::scene::{Anchor, Rect, Scene};
 use crate::style::{self, INK, LINE, LegendEntry, NORMAL, RED, SMALL, SOFT, TEAL, TEXT};
 use crate::summary::Row;
+use crate::systems::scenario_title;
 use crate::words::plural;
 use std::collections::BTreeMap;
 
@@ -34,7 +35,7 @@ pub(super) fn downtime(shown: &[&Row], all: &[Row]) -> Option<Scene> {
     if shown.len() < all.len() {
         text += &format!(" {} not shown.", plural((all.len() - shown.len()) as u64, "more case"));
     }
-    let (mut scene, y) = headed(&format!("{}: downtime", all[0].scenario), &text);
+    let (mut scene, y) = headed(&format!("{}: downtime", scenario_title(all)), &text);
     let names: Vec<String> = shown.iter().map(|row| history_summary::name(row, all)).collect();
     let widest = names.iter().map(|name| font::width(name, TEXT)).max().unwrap_or(0).clamp(90, 380);
     let top = y + 22;
@@ -57,7 +58,7 @@ pub(super) fn downtime(shown: &[&Row], all: &[Row]) -> Option<Scene> {
             *before += 1;
             point(&mut scene, at, run.status);
             if is_bound(run) {
-                arrow(&mut scene, (at.0 + 6, at.1));
+                style::arrow(&mut scene, (at.0 + 6, at.1));
             }
         }
     }
@@ -71,7 +72,7 @@ pub(super) fn downtime(shown: &[&Row], all: &[Row]) -> Option<Scene> {
         }
     }
     if runs().any(is_bound) {
-        let sign = |scene: &mut Scene, at: Rect| arrow(scene, (at.2 - 14, at.1 + 6));
+        let sign = |scene: &mut Scene, at: Rect| style::arrow(scene, (at.2 - 14, at.1 + 6));
         entries.push((Box::new(sign), "still down when the load ended"));
     }
     scene.height = style::legend(&mut scene, (area.0 - 24, area.3 + 42), &entries) + 14;
@@ -100,9 +101,4 @@ fn point(scene: &mut Scene, at: (i32, i32), status: Status) {
         Status::Broken => scene.cross(at, 4, RED, 2),
         Status::Inconclusive | Status::NotCovered => scene.circle(at, 4, NORMAL, false),
     }
-}
-
-fn arrow(scene: &mut Scene, (x, y): (i32, i32)) {
-    scene.line(&[(x, y), (x + 14, y)], INK, 1);
-    scene.line(&[(x + 10, y - 3), (x + 14, y), (x + 10, y + 3)], INK, 1);
 }

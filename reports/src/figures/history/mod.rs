@@ -10,6 +10,7 @@ use crate::history_summary::{self, witness_meaning};
 use crate::record::{Computer, Record, Status};
 use crate::scene::Scene;
 use crate::summary::{LINES_MAX, Row};
+use crate::systems::scenario_title;
 use crate::words::{self, capital, seed_name};
 use std::cmp::Reverse;
 
@@ -43,7 +44,8 @@ fn case<'a>(row: &'a Row, rows: &[Row]) -> Option<CaseScenes<'a>> {
     let record = row.history.as_ref()?.example()?;
     let history = record.history.as_deref()?;
     let seed = seed_name((record.run.seed, record.run.stratum));
-    let title = format!("{}: {}, {seed}", row.scenario, history_summary::name(row, rows));
+    let scenario = scenario_title(std::slice::from_ref(row));
+    let title = format!("{scenario}: {}, {seed}", history_summary::name(row, rows));
     let has_operations = history.intervals.iter().any(|own| own.ok > 0 || own.errors > 0);
     let timeline = has_operations.then(|| {
         let downtime = history_summary::duration(history.downtime);

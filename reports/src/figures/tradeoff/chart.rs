@@ -1,10 +1,11 @@
 //! The plot of a trade-off figure: axes, frontiers, curves, whiskers and markers.
 
-use super::labels::{self, Obstacles};
+use super::labels;
 use super::mark::Mark;
 use super::names::Names;
 use crate::axis::Axis;
 use crate::figures::panel::Panel;
+use crate::figures::placement::{self, Obstacles};
 use crate::frontier::{Frontier, Point};
 use crate::measure::{Certainty, Extent, is_benefit, title};
 use crate::quantity::{Quantity, Unit};
@@ -134,7 +135,7 @@ impl<'a> Chart<'a> {
         let solid = markers.collect();
         let points: Vec<Pixel> = self.points.iter().map(|point| self.at(point)).collect();
         let labels = labels::of(self.points, &points, frontiers, self.names);
-        labels::draw(scene, labels, Obstacles { inside: self.area, points, solid, lines });
+        placement::draw(scene, labels, Obstacles { inside: self.area, points, solid, lines });
     }
 
     /// Whether a point loses data and overlaps one that the reader might pick.

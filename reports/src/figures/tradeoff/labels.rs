@@ -1,11 +1,11 @@
-//! The labels of the points of a trade-off plot. One that finds no free place is left out.
+//! The labels of the points of a trade-off plot.
 
 use super::mark::{self, Mark};
 use super::names::Names;
+use crate::figures::placement::Label;
 use crate::font::{self, Weight};
 use crate::frontier::{Frontier, Point};
 use crate::grid::clean;
-use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{INK, MARKER, RED, SMALL, SOFT};
 use crate::words::distinct;
 use std::collections::BTreeMap;
@@ -14,27 +14,7 @@ use std::collections::BTreeMap;
 const LABELS_MAX: usize = 200;
 /// The most points that one label lists.
 const LINES_MAX: usize = 4;
-/// The cost of a place that is nearer to another point, in covered pixels.
-const MISLEADING: i64 = 1_000;
-const LINE_HEIGHT: i32 = 14;
 const WIDTH_MAX: i32 = 260;
-
-pub(super) struct Label {
-    at: (i32, i32),
-    lines: Vec<String>,
-    weight: Weight,
-    colour: Colour,
-}
-
-pub(super) struct Obstacles {
-    pub inside: Rect,
-    /// The centres of the markers.
-    pub points: Vec<(i32, i32)>,
-    /// Markers, which no label covers.
-    pub solid: Vec<Rect>,
-    /// Curves and whiskers, which labels avoid if they can.
-    pub lines: Vec<Rect>,
-}
 
 /// The labels of points at these pixels, the most important first.
 pub(super) fn of(
@@ -114,50 +94,5 @@ fn lines(group: &[&Point<'_>], all: &[Point<'_>], names: &Names) -> Vec<String> 
         vec![name]
     } else {
         vec![signed(first, name)]
-    }
-}
-
-pub(super) fn draw(scene: &mut Scene, labels: Vec<Label>, mut obstacles: Obstacles) {
-    for label in labels {
-        let Some(place) = obstacles.place(&label) else { continue };
-        obstacles.solid.push(place);
-        for (nth, line) in (1..).zip(&label.lines) {
-            let at = (place.0 + 2, place.1 + nth * LINE_HEIGHT - 3);
-            match label.weight {
-                Weight::Bold => scene.bold(at, line, SMALL, label.colour, Anchor::Start),
-                Weight::Regular => scene.text(at, line, SMALL, label.colour, Anchor::Start),
-            }
-        }
-    }
-}
-
-impl Obstacles {
-    /// The place beside a point that covers nothing solid, and the least of the lines.
-    fn place(&self, label: &Label) -> Option<Rect> {
-        const SIDES: [(i32, i32); 8] =
-            [(1, 0), (0, -1), (0, 1), (-1, 0), (1, -1), (-1, -1), (1, 1), (-1, 1)];
-        let widths = label.lines.iter().map(|line| font::width_in(label.weight, line, SMALL));
-        let (width, height) = (widths.max()? + 4, LINE_HEIGHT * label.lines.len() as i32);
-        let mut places = Vec::new();
-        for gap in [MARKER + 1, MARKER + 5, MARKER + 11] {
-            for (dx, dy) in SIDES {
-                let x = label.at.0 + dx * gap + (dx - 1) * width / 2;
-                let y = label.at.1 + dy * gap + (dy - 1) * height / 2;
-                let x = x.min(self.inside.2 - width - 2).max(self.inside.0 + 2);
-                places.push((gap, Rect(x, y, x + width, y + height)));
-            }
-        }
-        places.retain(|(_, place)| {
-            place.overlap(self.inside) == i64::from(width * height)
-                && self.solid.iter().all(|other| other.overlap(*place) == 0)
-        });
-        let cost = |(gap, place): &(i32, Rect)| {
-            let covered: i64 = self.lines.iter().map(|line| line.overlap(*place)).sum();
-            let centre = ((place.0 + place.2) / 2, (place.1 + place.3) / 2);
-            let distance = |(x, y): (i32, i32)| (x - centre.0).pow(2) + (y - centre.1).pow(2);
-            let misleads = self.points.iter().any(|other| distance(*other) < distance(label.at));
-            covered + i64::from(*gap) * 6 + if misleads { MISLEADING } else { 0 }
-        };
-        places.into_iter().min_by_key(cost).map(|(_, place)| place)
     }
 }

@@ -16,6 +16,7 @@ use crate::quantity::Quantity;
 use crate::row::Row;
 use crate::scene::{Anchor, Rect, Scene};
 use crate::style::{self, SMALL, SOFT, TEXT, WIDTH};
+use crate::systems::scenario_title;
 use crate::words::plural;
 use chart::Chart;
 use mark::Mark;
@@ -30,7 +31,7 @@ const CASES_MAX: usize = 40;
 /// The trade-off figure of the rows of one scenario.
 pub(crate) fn tradeoff(rows: &[Row], axes: Axes) -> Scene {
     let axes = axes.quantities(rows);
-    let scenario = rows.first().map_or("no runs", |row| &row.scenario);
+    let scenario = scenario_title(rows);
     let heading = format!("{scenario}: {} against {}", title(axes[1]), title(axes[0]));
     let mut scene = Scene::new(WIDTH, 0, &heading);
     style::title(&mut scene, &heading);
@@ -131,7 +132,7 @@ fn notes(rows: &[Row], points: &[Point<'_>]) -> Vec<String> {
 }
 
 /// Writes a paragraph below `top`; returns its bottom.
-fn note(scene: &mut Scene, top: i32, text: &str) -> i32 {
+pub(super) fn note(scene: &mut Scene, top: i32, text: &str) -> i32 {
     let mut y = top;
     for line in wrap(&clean(text), 140).iter().filter(|line| !line.is_empty()) {
         y += 16;

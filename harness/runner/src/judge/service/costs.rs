@@ -4,7 +4,7 @@
 use crate::hosts::{OUTSIDE, Packet, Seen};
 use crate::judge::metrics::normal::{lag, p99_lag, worst_lag};
 use crate::world::machine::Delivery;
-use aftermath_record::record::{Overhead, Traffic};
+use aftermath_record::record::{BETWEEN_HOSTS, Overhead, Traffic};
 use aftermath_record::summary::TUPLE;
 
 pub fn overhead(twin: &Seen, outputs: &[Delivery]) -> Overhead {
@@ -21,7 +21,7 @@ pub fn overhead(twin: &Seen, outputs: &[Delivery]) -> Overhead {
     let share = (u128::from(inner.bytes) * 1_000_000).checked_div(u128::from(outer.bytes));
     let share = share.unwrap_or(0) as u64;
     let lags: u128 = outputs.iter().map(|output| u128::from(lag(output))).sum();
-    let traffic = [(TUPLE, outer), ("between-hosts", inner)];
+    let traffic = [(TUPLE, outer), (BETWEEN_HOSTS, inner)];
     let traffic = traffic.into_iter().filter(|(_, traffic)| traffic.messages > 0);
     Overhead {
         traffic: traffic.map(|(cause, traffic)| (cause.to_string(), traffic)).collect(),

@@ -1,0 +1,68 @@
+//! The values of `templates/systems.html`, the comparison of systems at the top of the page.
+
+use crate::figures::{self, svg_for_page};
+use crate::files::RenderError;
+use crate::row::Row;
+use crate::systems::{Group, KEY, Line, Metric, Systems};
+use crate::words::capital;
+use minijinja::context;
+use minijinja::value::{Serde, Value};
+use std::borrow::Cow;
+
+/// `sections` are the parts of the page, which the lines link to.
+pub(super) fn values(
+    systems: &Systems<'_>,
+    sections: &[Cow<'_, [Row]>],
+) -> Result<Value, RenderError> {
+    let groups = systems.groups.iter().map(|own| group(own, sections));
+    Ok(context! {
+        headline => systems.headline(),
+        summary => systems.summary(),
+        key => KEY,
+        plot => Value::from_safe_string(svg_for_page(&figures::systems::systems(systems))?),
+        columns => Metric::ALL.map(|metric| capital(metric.title())).to_vec(),
+        groups => groups.collect::<Vec<_>>(),
+    })
+}
+
+fn group(group: &Group<'_>, sections: &[Cow<'_, [Row]>]) -> Value {
+    let timeouts = group.other_timeouts();
+    let lines = group.lines.iter().map(|line| {
+        let section = sections.iter().position(|rows| {
+            let (first, own) = (&rows[0], line.row);
+            first.scenario == own.scenario && first.history.is_some() == own.history.is_some()
+        });
+        context! {
+            number => line.number,
+            name => line.name.clone(),
+            section => section.map(|at| at + 1),
+            timeouts => timeouts.get(&line.number).cloned(),
+            fault => line.fault(),
+            verdict => Serde(&line.verdict),
+            remarks => line.remarks.clone(),
+            numbers => Metric::ALL.map(|metric| number(line, metric)).to_vec(),
+            runs => line.row.runs,
+        }
+    });
+    context! {
+        name => group.name.clone(),
+        form => group.form.word(),
+        description => group.description(),
+        lines => lines.collect::<Vec<_>>(),
+    }
+}
+
+fn number(line: &Line<'_>, metric: Metric) -> Value {
+    let class = match metric {
+        Metric::Lost => Some("fewer"),
+        Metric::Duplicates => Some("more"),
+        Metric::TwoLeaders => Some("wrong"),
+        Metric::Downtime | Metric::Overhead => None,
+    };
+    context! {
+        title => capital(metric.title()),
+        mean => line.mean(metric),
+        range => line.range(metric),
+        class => class.filter(|_| line.has(metric)),
+    }
+}
