@@ -9,7 +9,7 @@ use crate::judge::metrics::overhead::overhead;
 use crate::judge::metrics::rescaling::rescaling;
 use crate::judge::status::{Decision, Findings};
 use crate::scenario::config::{AnyCase, Case, Scenario, Worlds};
-use crate::scenario::{case_setting, write_faults};
+use crate::scenario::{case_setting, without_folders, write_faults};
 use crate::world::run::RunLog;
 use aftermath_record::coverage::RunCoverage;
 use aftermath_record::history::History;
@@ -103,6 +103,7 @@ pub(super) struct Measurements {
 /// here.
 pub(super) fn build(run: RunDescription, measured: Measurements, mut findings: Findings) -> Record {
     let system = run.expectations.and_then(AnyCase::system);
+    let version = run.version.as_deref().map(without_folders);
     let mut record = Record {
         format_version: FORMAT_VERSION,
         run: RunIdentity {
@@ -117,7 +118,7 @@ pub(super) fn build(run: RunDescription, measured: Measurements, mut findings: F
             repetition: None,
         },
         setting: run.setting,
-        system: system.map(|system| system.recorded(run.version.as_deref())),
+        system: system.map(|system| system.recorded(version)),
         // Expectations read the record, so the decision is filled in below.
         status: Status::Held,
         reasons: Vec::new(),

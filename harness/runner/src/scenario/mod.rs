@@ -66,6 +66,7 @@ pub use aftermath_core::claims;
 pub use diagnostic::{Diagnostic, Diagnostics};
 pub use help::table_of_faults;
 pub use service::unknown_engine;
+pub(crate) use setting::without_folders;
 pub use setting::{case_setting, service_setting, setting};
 pub use values::SEEDS_MAX;
 pub use write::{

@@ -105,7 +105,7 @@ fn cluster_setting(config: &ServiceConfig) -> BTreeMap<String, Vec<String>> {
 }
 
 /// Shortens each absolute path in a text to its last component. URLs stay.
-pub(super) fn without_folders(text: &str) -> String {
+pub(crate) fn without_folders(text: &str) -> String {
     let is_separator = |c: char| c.is_whitespace() || "\"'`=:,;()<>|&".contains(c);
     // TOML may write a line break within a string as an escape.
     let words = text.split_inclusive("\\n").flat_map(|line| line.split_inclusive(is_separator));

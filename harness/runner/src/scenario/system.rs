@@ -28,11 +28,11 @@ pub struct System {
 
 impl System {
     /// The entry of a record; `reported` is the version that the running system gave.
-    pub fn recorded(&self, reported: Option<&str>) -> Box<system::System> {
+    pub fn recorded(&self, reported: Option<String>) -> Box<system::System> {
         let stated = self.version.as_ref().map(|version| version.0.clone());
         Box::new(system::System {
             name: self.name.clone().unwrap_or_default().0,
-            version: stated.or_else(|| reported.map(super::setting::without_folders)),
+            version: stated.or(reported),
             model: self.model,
             timeouts: self.timeouts.as_ref().map(|timeouts| timeouts.0.clone()),
         })
