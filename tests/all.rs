@@ -40,6 +40,8 @@ mod judge;
 mod ledger;
 mod library;
 mod mixtures;
+#[cfg(all(feature = "models", target_os = "linux"))]
+mod models;
 mod nexmark;
 mod overhead;
 mod own_disk;
@@ -72,6 +74,8 @@ mod swarm;
 mod sweep;
 mod sweep_faults;
 mod symbols;
+#[cfg(all(feature = "real", unix))]
+mod systems;
 mod tidy;
 mod tradeoff;
 mod verdicts;

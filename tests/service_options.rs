@@ -61,7 +61,7 @@ service.name = "relay"
 
 fn parse(service: ServiceEntry, rest: &str) -> Result<scenario::config::Scenario, String> {
     let registry = Registry::built_in().with_service(service);
-    scenario::parse(&format!("{HEAD}{rest}"), "relay.toml", &root(), &registry)
+    scenario::parse(&format!("{HEAD}{rest}"), "relay.toml", root(), &registry)
         .map_err(|why| why.to_string())
 }
 
@@ -97,6 +97,7 @@ fn wrong_options_and_formulas_are_rejected_with_a_hint() {
         ("service.options.copies = 10", "9"),
         ("service.options.cost = 5", "ms"),
         ("expect.lost = { formula = \"2 * cots\" }", "`cost`"),
+        ("draw.\"service.options.copies\" = [1, 2]\nexpect.lost.formula = \"0\"", "`matrix`"),
         ("expect.lost = { formula = \"fault_for\" }", "no number in this case"),
     ] {
         let error = parse(service.clone(), text).unwrap_err();
@@ -110,4 +111,18 @@ fn an_exploration_hits_only_its_targets() {
     let crashes = || Exploration::runs(12).only(&["process-crash"]).shrink_runs(0);
     let status = |targets| scenario.explore(crashes().targets(targets)).cases()[0].status();
     assert_eq!((status(&["relay"]), status(&["idle"])), (Status::Broken, Status::Held));
+}
+
+#[test]
+fn rejected_inputs_are_downtime_even_if_no_output_ends_it() {
+    let crash = |length| {
+        let crash =
+            format!("fault = [{{ process-crash.node = 'relay', at = '720ms', for = '{length}' }}]");
+        format!("service.claims = 'at-most-once'\nexpect.output.stopped.max = '50ms'\n{crash}")
+    };
+    let service = relays();
+    for (length, measured) in [("100ms", "150ms"), ("3s", "nothing")] {
+        let record = campaign(&parse(service.clone(), &crash(length)).unwrap()).records.remove(0);
+        assert_eq!((record.status, &*record.checks[0].measured), (Status::Broken, measured));
+    }
 }

@@ -46,7 +46,7 @@ jobs:
       - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
       - run: rustup default "$RUST"
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      # For the recipes of MySQL and OpenSearch.
+      # For the recipes of MySQL, OpenSearch and Kubernetes.
       - uses: mamba-org/setup-micromamba@v2
       # Power loss of real engines needs root, for loop devices.
       - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/wide

@@ -31,8 +31,8 @@ pub fn scenarios() -> Vec<String> {
     let mut open = vec![PathBuf::from("scenarios")];
     while let Some(path) = open.pop() {
         let whole = root().join(&path);
-        // Baselines are no scenarios, and the others are about engines and clusters.
-        let others = ["baselines", "real", "queues.toml", "clusters", "templates/cluster"];
+        // Baselines are no scenarios, and the others are about engines, clusters and models.
+        let others = ["baselines", "real", "queues.toml", "clusters", "ha", "templates/cluster"];
         if others.iter().any(|other| path.ends_with(other)) {
             continue;
         }

@@ -173,9 +173,14 @@ fn nothing_that_makes_runs_differ_is_used() {
         ("harness/service/src/process/time.rs", "Instant::"),
         ("harness/service/src/run/executor.rs", "Instant::"),
         ("harness/still/src/linux/files/path.rs", "System"),
+        ("systems-under-test/models/", "Instant::"),
     ];
     for source in sources(FOLDERS).into_iter().filter(judged) {
-        let words = words.iter().filter(|halves| !simulated.contains(&(&source.path, halves[0])));
+        let words = words.iter().filter(|halves| {
+            !simulated
+                .iter()
+                .any(|(path, word)| source.path.starts_with(path) && *word == halves[0])
+        });
         for (number, line) in source.code() {
             let used = words.clone().map(|halves| halves.concat()).find(|word| line.contains(word));
             found.extend(used.map(|word| format!("{}:{number}: {word}", source.path)));

@@ -4,11 +4,16 @@
 
 #![cfg(target_os = "linux")]
 
-pub mod wire;
+pub mod artemis;
+pub mod opc_ua;
+pub mod seamless;
+pub mod tikv;
+mod wire;
 
 use aftermath_sim::Registry;
 
 /// Adds all models to a registry. Call it at the start of `main`, as [`aftermath_sim::service`].
 pub fn with_models(registry: Registry) -> Registry {
-    registry
+    let models = [artemis::service(), opc_ua::service(), seamless::service(), tikv::service()];
+    models.into_iter().fold(registry, Registry::with_service)
 }

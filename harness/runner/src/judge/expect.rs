@@ -57,7 +57,7 @@ fn check_history(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
     for (quantity, bound) in &case.expect().run {
         let (expected, limit) = resolve(case, *quantity, bound);
         let Some(number) = decisive(*quantity, &limit, record) else { continue };
-        let exceeds = matches!(limit, Limit::Range(_, Some(max)) if number.at_least() > max);
+        let exceeds = limit.upper().is_some_and(|max| number.at_least() > max);
         if exceeds || !is_partial {
             checks.push(limit.check_number(*quantity, &expected, number));
         }
@@ -70,7 +70,7 @@ fn check_history(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
 /// slow on a busy machine.
 fn decisive(quantity: Quantity, limit: &Limit, record: &Record) -> Option<Number> {
     quantity.read(record).filter(|number| {
-        let exceeds = matches!(limit, Limit::Range(_, Some(max)) if number.at_least() >= *max);
+        let exceeds = limit.upper().is_some_and(|max| number.at_least() >= max);
         let is_excused = is_distorted(quantity, record)
             && !limit.admits_number(*number)
             && exceeds != (quantity == Quantity::ThroughputPerS);

@@ -88,6 +88,14 @@ impl Limit {
         }
     }
 
+    /// The largest value that it admits, if there is one.
+    pub fn upper(&self) -> Option<u64> {
+        match self {
+            Limit::Range(_, max) => *max,
+            Limit::Near { predicted, within } => Some((predicted.0 + within.0) as u64),
+        }
+    }
+
     /// Whether a number of a run is certainly within it.
     pub fn admits_number(&self, number: Number) -> bool {
         match (number, self) {

@@ -1,7 +1,7 @@
 //! Cases: their settings are laid over the file and their matrices multiplied out. Each strategy of
 //! a case gets a configuration of its own, or the settings from which its seeds draw.
 
-use super::config::{Case, Draws, Expect, ServiceCase};
+use super::config::{Bound, Case, Draws, Expect, ServiceCase};
 use super::diagnostic::Mistake;
 use super::document::{Document, at, join};
 use super::draw::{All, Drawable, DrawnSettings, Layer, Rest, TABLES};
@@ -271,6 +271,12 @@ impl<'a> Multiplier<'a> {
                 let wrong = wrong.help("it decides which cases there are: use `matrix`");
                 self.reader.errors.note(&self.document.place(key).key, wrong);
             }
+        }
+        let expects = cases.iter().map(|case| &case.expect);
+        if expects.flat_map(Expect::bounds).any(|(_, own)| matches!(own, Bound::Written { .. })) {
+            let wrong = Mistake::new("a `formula` cannot be combined with `draw`");
+            let wrong = wrong.help("it predicts one value for each case: use `matrix`");
+            self.reader.errors.note(&self.document.place(&drawn[0][0].key).key, wrong);
         }
         self.check_drawn(draft, name, layers, |own| drop(service::read(self.reader, own)));
         for case in &mut cases {

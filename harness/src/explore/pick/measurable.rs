@@ -52,7 +52,8 @@ fn is_of_rescaling(quantity: Quantity) -> bool {
 
 fn is_of_strategies(quantity: Quantity) -> bool {
     use Quantity::{MessagesPerCheckpoint, Restarts, SavedBytes};
-    OF_STRATEGIES_ONLY.contains(&quantity)
+    // The hosts of a service can book CPU time.
+    (OF_STRATEGIES_ONLY.contains(&quantity) && quantity != Quantity::Cpu)
         || matches!(quantity, SavedBytes | MessagesPerCheckpoint | Restarts)
         || quantity.needs_credits()
         || is_of_rescaling(quantity)

@@ -1,7 +1,6 @@
 //! What a broker has in both states, active and passive: its role, its disk and its protocol.
 
-use super::journal::{Command, Journal};
-use super::lock::Sequence;
+use super::journal::{Command, Journal, Sequence};
 use super::settings::Settings;
 use aftermath_sim::Host;
 use serde::{Deserialize, Serialize};

@@ -3,6 +3,10 @@
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
+/// A session, and a count within it. Unlike the single number of Artemis, a sequence that was
+/// claimed and never committed cannot be used again, so it needs no repair by an operator.
+pub type Sequence = (u64, u64);
+
 /// A blocking call of a client. Its response is a list of messages.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub enum Command {

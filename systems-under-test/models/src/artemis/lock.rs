@@ -5,7 +5,7 @@
 //! The shared store has the only journal, and accepts writes from the holder of the lock alone.
 
 use super::broker::Broker;
-use super::journal::{Command, Journal};
+use super::journal::{Command, Journal, Sequence};
 use super::link::{call, call_once, listen};
 use super::settings::{Policy, Settings};
 use crate::wire;
@@ -19,10 +19,6 @@ use std::sync::{Arc, Mutex};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 const PORT: u16 = 2181;
-
-/// A session, and a count within it. Unlike the single number of Artemis, a sequence that was
-/// claimed and never committed cannot be used again, so it needs no repair by an operator.
-pub type Sequence = (u64, u64);
 
 #[derive(Serialize, Deserialize)]
 enum Request {

@@ -78,18 +78,18 @@ impl<'a> Load<'a> {
     }
 
     /// The largest share by which throughput fell below its level, over consecutive windows from the
-    /// first fault to the end of the load, ppm.
+    /// first fault on and one that ends with the load, ppm.
     pub fn throughput_drop_ppm(&self) -> Option<u64> {
         let window = (DROP_PERIODS * self.period_ns()).max(DROP_WINDOW_MIN);
-        let mut counts =
-            vec![0u64; ((self.recorded.load_end_ns - self.calm.end) / window) as usize];
-        for operation in self.operations().filter(|own| own.is_ok()) {
-            let since = operation.completed_ns.checked_sub(self.calm.end);
-            if let Some(count) = since.and_then(|ns| counts.get_mut((ns / window) as usize)) {
-                *count += 1;
-            }
-        }
-        let lowest = counts.into_iter().min().filter(|_| self.has_level())?;
+        let last =
+            self.recorded.load_end_ns.checked_sub(window).filter(|at| *at >= self.calm.end)?;
+        let served = self.operations().filter(|own| own.is_ok()).map(|own| own.completed_ns);
+        let mut served = Vec::from_iter(served);
+        served.sort_unstable();
+        let before = |at: Nanos| served.partition_point(|served| *served < at);
+        let starts = (self.calm.end..last).step_by(window as usize).chain([last]);
+        let lowest = starts.map(|from| before(from + window) - before(from)).min();
+        let lowest = lowest.filter(|_| self.has_level())?;
         let calm_ns = (self.calm.end - self.calm.start) as f64;
         let level = self.calm_successes().count() as f64 * window as f64 / calm_ns;
         Some(((1.0 - lowest as f64 / level).max(0.0) * 1e6).round() as u64)

@@ -191,7 +191,7 @@ impl Window<'_> {
         let gaps = gaps.filter(|pair| pair[1].at > self.from && pair[0].at < to);
         let gaps = gaps.map(|pair| pair[1].at - self.missed_from(pair[0], pair[1].at));
         // A fault can also hold up the very first output.
-        let first = self.new.first().filter(|first| self.is_late(first));
+        let first = self.new.first().filter(|first| self.is_late(first) && first.scheduled < to);
         let first = first.map(|first| first.at.saturating_sub(first.scheduled.max(self.from)));
         gaps.chain(first).max().unwrap_or(0)
     }

@@ -8,7 +8,7 @@ use crate::judge::metrics::normal::NormalLag;
 use crate::judge::metrics::recovery::Window;
 use crate::plan::awaited;
 use crate::world::machine::Delivery;
-use aftermath_record::record::{Fault, Recovery, Unreached};
+use aftermath_record::record::{Fault, Recovery, Time, Unreached};
 use aftermath_record::words::{NO_MARKED_HOST, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 use std::ops::Range;
@@ -90,13 +90,14 @@ fn place(place: &HostPlace) -> String {
     }
 }
 
-/// Whether the service rejected an input due in this time that it accepts without faults. That is
-/// downtime, even if no output is late.
-fn refuses(judged: &ServiceRun, run: &Seen, time: Range<Nanos>) -> bool {
-    let Ok(twin) = judged.twin else { return false };
+/// When the last input in this time was due that the service rejected, and accepts without faults.
+/// That is downtime, even if no output is late.
+fn last_refused(judged: &ServiceRun, run: &Seen, time: Range<Nanos>) -> Option<Nanos> {
+    let twin = judged.twin.as_ref().ok()?;
     let inputs = (0..).zip(&judged.plan.inputs).zip(&run.sent);
-    let mut refused = inputs.filter(|(_, sent)| matches!(sent, Sent::Refused { .. }));
-    refused.any(|((id, input), _)| time.contains(&input.due) && twin.accepted(id))
+    let refused =
+        inputs.filter(|((id, _), sent)| matches!(sent, Sent::Refused { .. }) && twin.accepted(*id));
+    refused.map(|((_, input), _)| input.due).filter(|due| time.contains(due)).max()
 }
 
 /// The faults that struck, by start, with the recovery from each. `calm`: outputs while nothing
@@ -141,9 +142,12 @@ pub fn faults(
             stopped_leader: false,
         };
         let recovery = window.recovery();
-        let late = recovery.late.unwrap_or(recovery.peak_lag_ns > normal.at(0))
-            || refuses(judged, run, from..window.until);
-        Recovery { late: Some(late), ..recovery }
+        let refused = last_refused(judged, run, from..window.until);
+        let late = recovery.late.unwrap_or(recovery.peak_lag_ns > normal.at(0));
+        // No output may follow to end the gap.
+        let unended = refused.filter(|_| recovery.r3 == Time::None).map_or(0, |due| due - from);
+        let silence_ns = recovery.silence_ns.max(unended);
+        Recovery { late: Some(late || refused.is_some()), silence_ns, ..recovery }
     };
     let fault = |(at, plan, hit): &(Nanos, &HostFault, &Struck)| {
         let recovery = (!met(hit).is_empty()).then(|| recovery(*at));

@@ -11,6 +11,9 @@ use std::collections::BTreeMap;
 /// The deepest nesting of parentheses, signs and powers.
 const DEPTH_MAX: u32 = 50;
 
+/// No quantity comes near this.
+const VALUE_MAX: f64 = 1e15;
+
 const SYNTAX: &str = "a formula has numbers, names, + - * / ^, parentheses, and the functions \
                       min, max, floor, ceil and exp; times are in seconds";
 
@@ -56,7 +59,10 @@ fn evaluate(formula: &str, names: &BTreeMap<String, f64>) -> Result<f64, Mistake
     if !parser.rest.is_empty() {
         return Err(parser.unexpected("an operator"));
     }
-    finite(value)
+    match value.abs() <= VALUE_MAX {
+        true => Ok(value),
+        false => Err(Mistake::new(format!("its value is beyond ±{VALUE_MAX}"))),
+    }
 }
 
 fn finite(value: f64) -> Result<f64, Mistake> {
@@ -214,6 +220,7 @@ mod tests {
             ("tik", "`tik` is no number"),
             ("λ", "a number or a name"),
             ("max(0, 0 / 0)", "no finite value"),
+            ("10 ^ 305", "beyond"),
             ("log(2)", "no function `log`"),
             (&"(".repeat(10_000), "nested"),
         ] {

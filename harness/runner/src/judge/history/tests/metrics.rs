@@ -61,6 +61,18 @@ fn a_fault_that_heals_with_the_load_has_no_downtime_after_healing() {
 }
 
 #[test]
+fn the_drop_of_throughput_is_that_of_the_worst_window() {
+    let drop = |recorded| measured(recorded).throughput_drop_ppm.unwrap();
+    let two_of_three = run(|client, at| client > 0 || !(2_000..5_000).contains(&at));
+    assert!((320_000..350_000).contains(&drop(two_of_three)));
+    assert!(drop(run(|_, _| true)) < 20_000);
+    // The last half second belongs to no whole window that starts at the fault.
+    let mut tail = run(|_, at| at < LOAD_END_MS - 500);
+    tail.faults[0].at = Some(2_500 * MS);
+    assert!((480_000..520_000).contains(&drop(tail)));
+}
+
+#[test]
 fn throughput_must_reach_its_share() {
     let two_of_three = |until| run(move |client, at| client > 0 || !(2_000..until).contains(&at));
     assert_eq!(measured(two_of_three(5_000)).throughput_recovery, ms(3_002));

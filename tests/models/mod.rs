@@ -1,0 +1,6 @@
+//! The models of high-availability systems: exploration finds their unsafe settings and known bugs.
+
+mod artemis;
+mod opc_ua;
+mod seamless;
+mod tikv;
