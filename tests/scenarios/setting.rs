@@ -29,6 +29,7 @@ fn said(config: &RunConfig) -> String {
     let mut config = config.clone();
     (config.strategy_options, config.plant) = Default::default();
     config.given_options.clear();
+    config.system = None;
     for mixed in config.mixture.values_mut() {
         mixed.options = Default::default();
         mixed.given.clear();
