@@ -80,7 +80,13 @@ service.options.copies = 2
 expect.delivered = { formula = "inputs * copies" }
 expect.overhead.cpu = { formula = "inputs * cost", within = "10%" }
 "#;
-    let record = campaign(&parse(relays(), text).unwrap()).records.remove(0);
+    let mut outcome = campaign(&parse(relays(), text).unwrap());
+    let of_case = outcome.cases[0].checks.iter().map(|it| (&*it.what, &*it.measured, it.held));
+    assert_eq!(
+        of_case.collect::<Vec<_>>(),
+        [("each delivered", "20", true), ("each overhead.cpu", "40ms", false)]
+    );
+    let record = outcome.records.remove(0);
     let checks = record.checks.iter().map(|it| (&*it.expected, &*it.measured, it.held));
     assert_eq!(
         checks.collect::<Vec<_>>(),

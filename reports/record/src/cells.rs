@@ -150,7 +150,10 @@ fn kept(verdict: Status, row: &Row) -> String {
     let (broken, held) = (row.count(Status::Broken), row.count(Status::Held));
     let (promised, runs) = (promised(row), plural(row.runs, "run"));
     match verdict {
-        Status::Broken if broken > 0 => format!("{promised}: broken in {broken} of {runs}"),
+        Status::Broken if broken > row.only_unmet => {
+            format!("{promised}: broken in {} of {runs}", broken - row.only_unmet)
+        }
+        Status::Broken if broken > 0 => format!("an expectation fails in {broken} of {runs}"),
         Status::Broken => "an expectation does not hold".to_owned(),
         Status::Inconclusive if !row.is_unproven() => {
             let had_effect = row[Quantity::FaultsMet].total > 0;

@@ -33,6 +33,8 @@ pub struct Row {
     pub status: Status,
     /// Expectations about the case as a whole that did not hold.
     pub checks_broken: u64,
+    /// Runs that kept their guarantee, and are broken because they missed an expectation.
+    pub(crate) only_unmet: u64,
     /// The verdict on its case, which takes expectations into account; `None` while runs are missing.
     pub(crate) case_verdict: Option<Status>,
     /// The worst that was claimed, over the covered runs; `None`: no run was covered.
@@ -234,6 +236,7 @@ impl Row {
             by_status: BTreeMap::new(),
             status: record.status,
             checks_broken: 0,
+            only_unmet: 0,
             case_verdict: None,
             claimed: None,
             differ: None,
@@ -287,6 +290,8 @@ impl Row {
         if r.status == Status::Inconclusive && is_first {
             self.inconclusive = r.reasons.first().cloned();
         }
+        let unmet = r.checks.iter().filter(|check| !check.held).count();
+        self.only_unmet += u64::from(unmet > 0 && unmet == r.reasons.len());
         self.in_doubt |= r.casts_doubt();
         self.has_unproven |= r.is_unproven();
         self.has_proven |= !r.is_unproven() && r.status != Status::Inconclusive;

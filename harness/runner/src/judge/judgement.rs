@@ -37,6 +37,21 @@ pub struct Number {
     pub limit: Limit,
 }
 
+impl Number {
+    /// Checks the smallest and the largest value of the runs.
+    fn check_range(&self, spread: &Spread) -> Check {
+        let what = format!("each {}", self.quantity.name());
+        let [min, max] = [spread.min, spread.max].map(|value| {
+            self.limit.check(&what, self.quantity, &self.expected, Some(value as f64))
+        });
+        let measured = match min.measured == max.measured {
+            true => max.measured,
+            false => format!("{} to {}", min.measured, max.measured),
+        };
+        Check { measured, held: min.held && max.held && spread.beyond == 0, ..min }
+    }
+}
+
 /// How one number is made of many.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -44,6 +59,8 @@ pub enum Over {
     Mean,
     Min,
     Max,
+    /// The range of the runs that were checked one by one, to show it beside its formula.
+    Each,
 }
 
 impl Expected {
@@ -59,6 +76,8 @@ impl Expected {
         let numbers = lists
             .into_iter()
             .flat_map(|(over, list)| list.iter().map(move |expected| number(over, expected)));
+        let written = expect.run.iter().filter(|(_, bound)| matches!(bound, Bound::Written { .. }));
+        let numbers = numbers.chain(written.map(|expected| number(Over::Each, expected)));
         let delivery = |word: DeliveryWord| {
             use DeliveryWord::{Both, Duplicates, Gap};
             (matches!(word, Gap | Both), matches!(word, Duplicates | Both))
@@ -123,8 +142,8 @@ impl CaseVerdict {
         }
         if let Some(history) = &record.history {
             self.has_histories = true;
-            let lacks_number =
-                expected.numbers.iter().any(|own| own.quantity.read(record).is_none());
+            let mut of_all = expected.numbers.iter().filter(|own| own.over != Over::Each);
+            let lacks_number = of_all.any(|own| own.quantity.read(record).is_none());
             let is_unchecked = lacks_number || !history.unchecked.is_empty();
             self.in_doubt |= is_unchecked;
             self.incomplete |= is_unchecked;
@@ -137,7 +156,10 @@ impl CaseVerdict {
         self.memory_bounded = memory.into_iter().flatten().min();
         self.numbers.resize(expected.numbers.len(), Spread::default());
         for (number, spread) in expected.numbers.iter().zip(&mut self.numbers) {
-            number.quantity.read(record).into_iter().for_each(|value| spread.add(value));
+            let is_checked = || record.checks.iter().any(|own| own.what == number.quantity.name());
+            if number.over != Over::Each || is_checked() {
+                number.quantity.read(record).into_iter().for_each(|value| spread.add(value));
+            }
         }
     }
 
@@ -189,6 +211,10 @@ impl CaseVerdict {
                 Over::Mean => ("mean", spread.mean()),
                 Over::Min => ("min", (spread.n > 0).then_some(spread.min as f64)),
                 Over::Max => ("max", (spread.n > 0).then_some(spread.max as f64)),
+                Over::Each => {
+                    checks.extend((spread.n > 0).then(|| number.check_range(spread)));
+                    continue;
+                }
             };
             // A limit must hold in all runs, so a run without the number breaks it.
             let missing = runs - spread.n;

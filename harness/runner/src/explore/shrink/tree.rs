@@ -12,7 +12,10 @@ const WITH_SIZES: [&str; 4] = ["protection", "pipeline", "fault", "input"];
 const RATES: [&str; 3] = ["rate_per_s", "every", "speed"];
 /// Keys that set the pace of a run. With their defaults it would last longer, and a fault would
 /// need more tuples before it. And what a service is, and promises.
-const KEPT: [[&str; 2]; 11] = [
+const KEPT: [[&str; 2]; 14] = [
+    ["system", "name"],
+    ["system", "model"],
+    ["service", "options"],
     ["service", "name"],
     ["service", "variants"],
     ["service", "claims"],

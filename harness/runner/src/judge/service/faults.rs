@@ -145,7 +145,9 @@ pub fn faults(
         let refused = last_refused(judged, run, from..window.until);
         let late = recovery.late.unwrap_or(recovery.peak_lag_ns > normal.at(0));
         // No output may follow to end the gap.
-        let unended = refused.filter(|_| recovery.r3 == Time::None).map_or(0, |due| due - from);
+        let lost = ledger.lost().map(|output| output.scheduled);
+        let missed = lost.filter(|due| (from..window.until).contains(due)).chain(refused).max();
+        let unended = missed.filter(|_| recovery.r3 == Time::None).map_or(0, |due| due - from);
         let silence_ns = recovery.silence_ns.max(unended);
         Recovery { late: Some(late || refused.is_some()), silence_ns, ..recovery }
     };
