@@ -17,6 +17,7 @@ mod cluster_scenarios;
 #[cfg(all(feature = "real", target_os = "linux"))]
 mod clusters;
 mod compare;
+mod compare_formats;
 mod dataflow;
 mod dependencies;
 mod determinism;

@@ -23,7 +23,7 @@ fn record(expected: &str, observed: &str, more: &[&str]) -> Record {
 }
 
 /// Lost, duplicates, wrong, unexpected, reordered.
-fn counts(expected: &str, observed: &str, more: &[&str]) -> [u64; 5] {
+pub fn counts(expected: &str, observed: &str, more: &[&str]) -> [u64; 5] {
     let Counts { lost, duplicates, wrong, unexpected, reordered, .. } =
         record(expected, observed, more).counts;
     [lost, duplicates, wrong, unexpected, reordered]

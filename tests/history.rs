@@ -102,7 +102,7 @@ fn bad_files_are_errors_with_the_line_and_a_hint() {
     let ran = check(example("json") + "{\"process\":\n", "cas-register").exits(2);
     ran.complains("invalid JSON").complains("history.txt:7").complains("help: write one JSON");
     assert_eq!(ran.stdout, "");
-    check(b"\xff\xfe{\0", "set").exits(2).complains("save the file as UTF-8");
+    check(b"{\xfc", "set").exits(2).complains("save the file as UTF-8");
     aftermath(&["history", "missing.jsonl", "--model", "set"]).exits(2).complains("missing.jsonl");
     check("", "register").exits(2).complains("cas-register");
 }

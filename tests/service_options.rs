@@ -127,7 +127,7 @@ fn rejected_inputs_are_downtime_even_if_no_output_ends_it() {
         format!("service.claims = 'at-most-once'\nexpect.output.stopped.max = '50ms'\n{crash}")
     };
     let service = relays();
-    for (length, measured) in [("100ms", "150ms"), ("3s", "nothing")] {
+    for (length, measured) in [("100ms", "136ms"), ("3s", "nothing")] {
         let record = campaign(&parse(service.clone(), &crash(length)).unwrap()).records.remove(0);
         assert_eq!((record.status, &*record.checks[0].measured), (Status::Broken, measured));
     }

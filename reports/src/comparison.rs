@@ -39,6 +39,8 @@ struct Told {
     /// Whether the guarantee held; `None`: none was claimed.
     verdict: Option<String>,
     broken: bool,
+    /// What was not compared, or may differ only in notation.
+    warnings: Vec<String>,
     tables: Vec<Table>,
     /// "… and 153 more lost: see compare.csv"
     more: Vec<String>,
@@ -112,10 +114,15 @@ fn tell(record: &Record, differences: &[Difference]) -> Told {
             _ if record.status == Status::Inconclusive => {
                 Some(format!("? inconclusive: {}", record.reasons.join("; ")))
             }
-            Claimed::Guarantee(promise) => Some(format!("✓ {}: held", guarantee(promise))),
+            Claimed::Guarantee(promise) => {
+                // Other warnings are about wrong values, which no guarantee allows.
+                let scope = if record.warnings.is_empty() { "" } else { " for the ids only" };
+                Some(format!("✓ {}: held{scope}", guarantee(promise)))
+            }
             Claimed::NotCovered(_) => None,
         },
         broken,
+        warnings: record.warnings.clone(),
         tables,
         more: more(record, differences),
     }
@@ -133,6 +140,7 @@ pub fn text(record: &Record, differences: &[Difference], colour: bool) -> String
         };
         text += &format!("{}\n", paint(&clean(&verdict), style, colour));
     }
+    text.extend(told.warnings.iter().map(|own| format!("{}\n", paint(&clean(own), "33", colour))));
     for Table { titles, rows, .. } in told.tables {
         text += &format!("\n{}", table::plain(&titles, &rows));
     }
@@ -145,6 +153,7 @@ pub fn markdown(record: &Record, differences: &[Difference]) -> String {
     let told = tell(record, differences);
     let mut text = format!("## aftermath: {}\n", escaped(&told.said));
     text += &told.verdict.map_or(String::new(), |verdict| format!("\n{}\n", escaped(&verdict)));
+    text.extend(told.warnings.iter().map(|own| format!("\n{}\n", escaped(own))));
     for Table { titles, rows, .. } in told.tables {
         text += &format!(
             "\n{}|{}\n",

@@ -10,6 +10,7 @@ use crate::explain::explain;
 use crate::figures::tradeoff::tradeoff;
 use crate::figures::{self, Figure, svg_for_page};
 use crate::files::RenderError;
+use crate::grid::valid_markup;
 use crate::outcome::Outcome;
 use crate::overview::{Line, Overview, drawn_verdicts, headline};
 use crate::quantity::Quantity;
@@ -76,7 +77,8 @@ pub(crate) fn fill(template: &str, values: Value) -> Result<String, RenderError>
         environment.add_template(name, text).map_err(|e| e.to_string())?;
     }
     let template = environment.get_template(template).map_err(|e| e.to_string())?;
-    template.render(values).map_err(|e| RenderError(format!("{e:#}")))
+    let page = template.render(values).map_err(|e| RenderError(format!("{e:#}")))?;
+    Ok(valid_markup(&page))
 }
 
 fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {

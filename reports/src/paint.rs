@@ -1,6 +1,7 @@
 //! A [`Scene`] as SVG, and as PNG with twice as many pixels each way.
 
 use crate::font::{self, Weight};
+use crate::grid::valid_markup;
 use crate::scene::{Anchor, Colour, Scene, Shape};
 use plotters::coord::Shift;
 use plotters::prelude::*;
@@ -28,7 +29,11 @@ pub(crate) fn svg(scene: &Scene) -> Result<String, String> {
     }
     // plotters knows nothing of descriptions.
     let about = scene.about.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;");
-    Ok(svg.replacen("<svg ", &format!("<svg role=\"img\" aria-label=\"{about}\" "), 1))
+    Ok(valid_markup(&svg.replacen(
+        "<svg ",
+        &format!("<svg role=\"img\" aria-label=\"{about}\" "),
+        1,
+    )))
 }
 
 pub(crate) fn png(scene: &Scene) -> Result<Vec<u8>, String> {

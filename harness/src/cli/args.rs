@@ -383,7 +383,8 @@ pub struct ShrinkArgs {
 #[derive(ClapArgs, Debug)]
 #[command(after_help = help::COMPARE)]
 pub struct CompareArgs {
-    /// The expected outputs, such as those of a run without faults (CSV or JSON lines)
+    /// The expected outputs, such as those of a run without faults: a file, a folder, or - for
+    /// standard input
     #[arg(value_name = "EXPECTED")]
     pub expected: PathBuf,
     /// The observed outputs
@@ -402,6 +403,12 @@ pub struct CompareArgs {
     /// the lines
     #[arg(long, value_name = "COLUMN")]
     pub time: Option<String>,
+    /// The names of all columns of EXPECTED, if it has no header
+    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
+    pub expected_columns: Vec<String>,
+    /// The names of all columns of OBSERVED, if it has no header
+    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
+    pub observed_columns: Vec<String>,
     /// Folder for compare.html, compare.md, all differences (compare.csv) and the record
     /// (compare.jsonl)
     #[arg(long, value_name = "DIR", default_value = "aftermath-out")]

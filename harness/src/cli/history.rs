@@ -3,9 +3,10 @@
 use super::args::{Format, HistoryArgs};
 use super::exit::Exit;
 use super::output::{Output, UsageError, wrong};
-use crate::judge::observed::read;
+use crate::judge::observed::FILE_MAX;
 use crate::scenario::claims::Claims;
 use crate::scenario::diagnostic::{Diagnostic, Source};
+use crate::scenario::table::files;
 use aftermath_core::check::{
     Anomaly, Budget, HistoryFile, Model, Operation, ReadError, Report, Rules, Verdict, check,
     read_history,
@@ -48,9 +49,10 @@ fn rules(args: &HistoryArgs) -> Result<Rules, UsageError> {
 }
 
 fn load(args: &HistoryArgs) -> Result<HistoryFile, Diagnostic> {
-    let text = read(&args.file).map_err(|error| {
-        // The usual hint about the encoding is for spreadsheets.
-        Diagnostic { help: error.help.map(|_| "save the file as UTF-8".to_owned()), ..error }
+    let text = files::text(&args.file, FILE_MAX).map_err(Diagnostic::from).map_err(|error| {
+        // The hint about the encoding ends with advice for spreadsheets.
+        let help = error.help.map(|help| help.split(';').next().unwrap_or_default().to_owned());
+        Diagnostic { help, ..error }
     })?;
     read_history(&text, args.model).map_err(|ReadError { line, message, help }| {
         let start: usize = text.split_inclusive('\n').take(line - 1).map(str::len).sum();

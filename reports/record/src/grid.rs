@@ -42,7 +42,15 @@ pub fn paint(text: &str, style: &str, colour: bool) -> String {
 
 /// Control characters could move the cursor or end a line.
 pub fn clean(text: &str) -> String {
-    text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect()
+    valid_markup(&text.replace(char::is_control, " "))
+}
+
+/// Replaces the characters that XML and HTML forbid, with which a viewer may reject a whole file.
+pub fn valid_markup(text: &str) -> String {
+    let is_forbidden = |c: char| {
+        (c.is_control() && !matches!(c, '\t' | '\n' | '\r')) || matches!(c, '\u{fffe}' | '\u{ffff}')
+    };
+    text.replace(is_forbidden, "\u{fffd}")
 }
 
 /// A table: titles, columns, rows. Every line ends with a newline and has no trailing spaces.

@@ -147,7 +147,7 @@ pub fn turns_text(c: char) -> bool {
 fn show(c: char) -> char {
     match c {
         '\t' => ' ',
-        c if c.is_control() || turns_text(c) => '\u{fffd}',
+        c if c.is_control() || turns_text(c) || matches!(c, '\u{fffe}' | '\u{ffff}') => '\u{fffd}',
         c => c,
     }
 }

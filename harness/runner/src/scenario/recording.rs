@@ -39,20 +39,23 @@ pub fn read(path: &Path, columns: &[Column], take: Option<u64>) -> Result<Record
 
 /// The content of a file that is not too large.
 pub(crate) fn read_file(path: &Path, max: u64) -> Result<Vec<u8>, String> {
-    let mut bytes = Vec::new();
-    let read = std::fs::File::open(path).and_then(|file| {
-        if file.metadata()?.is_dir() {
-            return Err(std::io::Error::other("it is a directory"));
-        }
+    match std::fs::File::open(path) {
+        Ok(_) if path.is_dir() => Err("it is a directory".to_string()),
         // The length that the system names may be wrong (pipes, devices), so it is not asked.
-        file.take(max + 1).read_to_end(&mut bytes)
-    });
-    match read {
-        Ok(_) if bytes.len() as u64 > max => Err(format!("it is larger than {} MiB", max >> 20)),
-        Ok(_) => Ok(bytes),
+        Ok(file) => read_all(file, max),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             Err("there is no such file".to_string())
         }
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// All bytes of a stream that is not too long.
+pub(crate) fn read_all(stream: impl Read, max: u64) -> Result<Vec<u8>, String> {
+    let mut bytes = Vec::new();
+    match stream.take(max + 1).read_to_end(&mut bytes) {
+        Ok(_) if bytes.len() as u64 > max => Err(format!("it is larger than {} MiB", max >> 20)),
+        Ok(_) => Ok(bytes),
         Err(error) => Err(error.to_string()),
     }
 }

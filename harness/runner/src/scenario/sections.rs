@@ -309,6 +309,9 @@ pub struct Input {
     /// The timestamp column: dates, seconds, or milli-, micro- or nanoseconds since 1970. Events
     /// are sorted by it. Default: file order.
     pub time: Option<String>,
+    /// The names of all columns, for a file without a header.
+    #[schemars(length(min = 1))]
+    pub columns: Option<Vec<String>>,
     /// How to handle malformed rows: reject the scenario, or skip and count them.
     pub malformed: Malformed,
     /// NEXMark persons, auctions and bids in the ratio 1 : 3 : 46, generated from the seed, for the

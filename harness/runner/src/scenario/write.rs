@@ -325,7 +325,8 @@ fn input(input: &InputConfig, kept: &Kept, pace: Pace, named: impl Fn(&Path) -> 
             said.take = Some(recording.rows.len() as u64);
         }
         InputConfig::Events(events) => {
-            let Columns { key, value, time, malformed } = events.columns.clone();
+            let Columns { key, value, time, malformed, all } = events.columns.clone();
+            said.columns = Some(all).filter(|all| !all.is_empty());
             said.recorded = Some(named(&events.file).to_string_lossy().into_owned());
             (said.key, said.value, said.time, said.malformed) = (Some(key), value, time, malformed);
             said.take = Some(events.list.len() as u64);

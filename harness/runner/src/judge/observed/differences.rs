@@ -1,7 +1,7 @@
 //! Every difference between two files, for `compare.csv`.
 
+use super::Listed;
 use super::file::{Output, shown};
-use super::{Listed, name};
 use crate::world::machine::Delivery;
 use aftermath_record::difference::Difference;
 use aftermath_record::record::Checker;
@@ -9,14 +9,14 @@ use aftermath_record::record::Checker;
 /// Those of expected outputs in their order, then unexpected outputs, then those that came late.
 /// `came` tells of each observed output the place of the expected one.
 pub fn differences(due: Listed, observed: Listed, came: &[Delivery]) -> Vec<Difference> {
-    let files = [due.0, observed.0].map(name);
-    let (expected, observed) = (due.1, observed.1);
+    let files = [due, observed];
+    let (expected, observed) = (due.outputs, observed.outputs);
     let place = |at: &usize| came[*at].semantic.index as usize;
     let mut order: Vec<usize> = (0..came.len()).collect();
     order.sort_by_key(place);
     let mut all = Vec::new();
     let mut add = |what, output: &Output, expected: String, observed: String, line: String| {
-        let file = files[usize::from(what != Checker::Lost.name())].clone();
+        let file = files[usize::from(what != Checker::Lost.name())].file(output);
         all.push(Difference { what, id: shown(&output.id), expected, observed, file, line });
     };
     let mut rest = &order[..];
@@ -28,14 +28,15 @@ pub fn differences(due: Listed, observed: Listed, came: &[Delivery]) -> Vec<Diff
             add(Checker::Lost.name(), due, value(), String::new(), due.line.to_string());
         }
         if copies.len() > 1 {
-            let lines: Vec<_> = copies.iter().map(|at| observed[*at].line.to_string()).collect();
+            let copies: Vec<_> = copies.iter().map(|at| &observed[*at]).collect();
+            let lines = files[1].lines(&copies);
             let times = format!("{} times", copies.len());
-            add(Checker::Duplicate.name(), due, "once".to_string(), times, lines.join(" "));
+            add(Checker::Duplicate.name(), copies[0], "once".to_string(), times, lines.join(" "));
         }
         let mut copies = copies.iter().map(|at| &observed[*at]);
         if let Some(wrong) = copies.find(|copy| copy.value != due.value) {
             let line = wrong.line.to_string();
-            add(Checker::WrongValue.name(), due, value(), shown(&wrong.value), line);
+            add(Checker::WrongValue.name(), wrong, value(), shown(&wrong.value), line);
         }
     }
     for output in rest.iter().map(|at| &observed[*at]) {

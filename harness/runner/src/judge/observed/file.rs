@@ -1,14 +1,12 @@
 //! Outputs that a system left in a file: CSV with a header, or one JSON object a line.
 
-use crate::scenario::diagnostic::{Diagnostic, Mistake, list, nearest, utf8, whole};
+use crate::scenario::diagnostic::{Diagnostic, Mistake, list, nearest, whole};
 use crate::scenario::events::clock::{Clock, Stamp};
 use crate::scenario::events::number;
-use crate::scenario::recording::read_file;
-use crate::scenario::table::{Row, Table};
-use std::path::Path;
+use crate::scenario::table::{Row, Table, meaning};
 
 /// Everything is held in memory, and lines are numbered with 32 bits.
-const FILE_MAX: u64 = 4 << 30;
+pub const FILE_MAX: u64 = 4 << 30;
 
 /// The names of the columns that are compared.
 pub struct Columns {
@@ -18,6 +16,8 @@ pub struct Columns {
     pub value: Vec<String>,
     /// Gives the order of outputs; in a file without it they are in the order of its lines.
     pub time: String,
+    /// Whether a value that cannot be read counts as plain text.
+    pub is_lenient: bool,
 }
 
 /// Letters of an id or a value in the evidence; the list of all differences has them whole.
@@ -25,7 +25,7 @@ const SHOWN_MAX: usize = 80;
 
 /// Stands between the parts of an id or a value. A comma would make ("x, y", "z") the same as
 /// ("x", "y, z").
-const BETWEEN: &str = "\u{1f}";
+pub(super) const BETWEEN: &str = "\u{1f}";
 
 /// One output of a file.
 pub struct Output {
@@ -33,6 +33,8 @@ pub struct Output {
     pub id: Box<str>,
     pub value: Box<str>,
     pub line: u32,
+    /// The number of its file in a folder.
+    pub part: u32,
     /// Only the order matters, so a number may have any unit.
     time: i128,
 }
@@ -51,32 +53,14 @@ pub fn shortened(text: &str) -> String {
     }
 }
 
-/// Reads the text of a file.
-///
 /// # Errors
-/// When it cannot be read.
-pub fn read(path: &Path) -> Result<String, Diagnostic> {
-    let name = path.display().to_string();
-    let bytes = read_file(path, FILE_MAX).map_err(|why| whole(&name, why))?;
-    let text = utf8(&name, &bytes).map_err(|mistakes| {
-        let help = "save the file as UTF-8; a spreadsheet calls it `CSV UTF-8`";
-        with_help(mistakes.into_iter().next().expect("there is one"), help)
-    })?;
-    Ok(text.to_string())
-}
-
-/// Whether the file has that column. An empty file lacks none.
-pub fn has(table: &Table, column: &str) -> bool {
-    table.names.is_empty() || table.names.iter().any(|name| name == column)
-}
-
-/// # Errors
-/// When there is no such column. `option` is what names another one, with `NAME` for its name.
-pub fn need(table: &Table, column: &str, option: &str) -> Result<(), Diagnostic> {
+/// When there is no such column. `option` is what names another one, with `NAME` for its name,
+/// and `all` the option that names the columns of a file without a header.
+pub fn need(table: &Table, column: &str, option: &str, all: &str) -> Result<(), Diagnostic> {
     let names: Vec<&str> = table.names.iter().map(String::as_str).collect();
     match names.iter().filter(|name| **name == column).count() {
         // An empty file has no outputs.
-        0 if table.names.is_empty() => return Ok(()),
+        0 if table.names.is_empty() || table.has(column) => return Ok(()),
         0 => {}
         1 => return Ok(()),
         _ => {
@@ -85,9 +69,16 @@ pub fn need(table: &Table, column: &str, option: &str) -> Result<(), Diagnostic>
         }
     }
     let text = table.source.text;
-    let at = text.len() - text.trim_start().len();
+    let at = table.begin;
     let end = text[at..].find(['\r', '\n']).map_or(text.len(), |end| at + end);
     let mut wrong = table.source.at(at..end, format!("there is no column `{column}`"));
+    if table.lacks_header() {
+        wrong.message += ": the file has no header";
+        let help = format!(
+            "name its columns, such as `{all} id,value`; read JSON in a column with a path, such as `value.amount`"
+        );
+        return Err(with_help(wrong, &help));
+    }
     wrong.notes.push(format!("the first line names the columns {}", list(&names)));
     let near = nearest(column, names.into_iter()).unwrap_or("NAME");
     Err(with_help(wrong, &format!("choose one with `{}`", option.replace("NAME", near))))
@@ -97,18 +88,38 @@ pub fn need(table: &Table, column: &str, option: &str) -> Result<(), Diagnostic>
 ///
 /// # Errors
 /// The first mistake in the file.
-pub fn outputs(table: &Table, columns: &Columns) -> Result<Vec<Output>, Diagnostic> {
-    let time = table.names.contains(&columns.time).then_some(&columns.time);
+pub fn outputs(tables: &[Table], columns: &Columns) -> Result<Vec<Output>, Diagnostic> {
+    let mut outputs = Vec::new();
+    for (part, table) in (0..).zip(tables) {
+        add(table, part, columns, &mut outputs)?;
+    }
+    outputs.sort_by_key(|output| output.time);
+    Ok(outputs)
+}
+
+fn add(
+    table: &Table,
+    part: u32,
+    columns: &Columns,
+    outputs: &mut Vec<Output>,
+) -> Result<(), Diagnostic> {
+    let has_time = table.names.contains(&columns.time)
+        || (columns.time.contains('.') && table.has(&columns.time));
+    let time = has_time.then_some(&columns.time);
     let names = columns.id.iter().chain(&columns.value).chain(time);
     let names: Vec<&str> = names.map(String::as_str).collect();
     let (ids, values) = (columns.id.len(), columns.id.len() + columns.value.len());
     let (mut clock, mut first) = (Clock::default(), None);
+    let has_commas = table.shows_decimal_commas();
     let mut output = |row: &Row| {
         if let Some(empty) = row.cells[..ids].iter().position(String::is_empty) {
             let wrong = Mistake::new("the cell is empty");
             return Err((empty, wrong.help("fill it in, or delete the line")));
         }
-        let value = |nth: usize| value(&row.cells[nth], table.separator).map_err(|e| (nth, e));
+        let value = |nth: usize| match value(&row.cells[nth], table.separator, has_commas) {
+            Err(_) if columns.is_lenient => Ok(row.cells[nth].clone()),
+            value => value.map_err(|wrong| (nth, wrong)),
+        };
         let value = (ids..values).map(value).collect::<Result<Vec<String>, _>>()?;
         let time = match row.cells.get(values) {
             None => Stamp::Number(0),
@@ -119,11 +130,11 @@ pub fn outputs(table: &Table, columns: &Columns) -> Result<Vec<Output>, Diagnost
         };
         let (Stamp::Date(time) | Stamp::Number(time)) = time;
         let id = row.cells[..ids].join(BETWEEN).into();
-        Ok(Output { id, value: value.join(BETWEEN).into(), line: row.line, time })
+        Ok(Output { id, value: value.join(BETWEEN).into(), line: row.line, part, time })
     };
-    let (mut outputs, mut mistake) = (Vec::new(), None);
+    let mut mistake = None;
     table.rows(&names, &mut |row| {
-        let read = row.and_then(|row| {
+        let read = row.map_err(|error| error()).and_then(|row| {
             output(&row).map_err(|(nth, wrong)| table.wrong(&row, nth, names[nth], wrong))
         });
         match read {
@@ -132,31 +143,22 @@ pub fn outputs(table: &Table, columns: &Columns) -> Result<Vec<Output>, Diagnost
         }
         mistake.is_none()
     })?;
-    outputs.sort_by_key(|output| output.time);
-    mistake.map_or(Ok(outputs), Err)
+    mistake.map_or(Ok(()), Err)
 }
 
 fn with_help(mistake: Diagnostic, help: &str) -> Diagnostic {
     Diagnostic { help: Some(help.to_string()), ..mistake }
 }
 
-/// A value without what only the way of writing adds. Where semicolons separate the columns, a
-/// comma is the sign before the decimals.
-fn value(text: &str, separator: Option<u8>) -> Result<String, Mistake> {
-    match number::with_point(text) {
-        Some(point) if separator == Some(b';') => Ok(plain(&point).to_string()),
-        Some(_) => Err(number::mistake(text)),
-        None => Ok(plain(text).to_string()),
+/// The one spelling of a value. Where semicolons separate the columns, a comma is the sign before
+/// the decimals; in JSON it is part of a text.
+fn value(text: &str, separator: Option<u8>, has_commas: bool) -> Result<String, Mistake> {
+    if let Some(wrong) = has_commas.then(|| number::ambiguous_point(text)).flatten() {
+        return Err(wrong);
     }
-}
-
-/// A value without what only the way of writing adds: `17.50` is `17.5`.
-fn plain(text: &str) -> &str {
-    let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    match text.trim_start_matches('-').split_once('.') {
-        Some((whole, fraction)) if digits(whole) && digits(fraction) => {
-            text.trim_end_matches('0').trim_end_matches('.')
-        }
-        _ => text,
+    match separator.zip(number::with_point(text)) {
+        Some((b';', point)) => Ok(meaning::value(&point)?.into_owned()),
+        Some(_) => Err(number::mistake(text)),
+        None => Ok(meaning::value(text)?.into_owned()),
     }
 }

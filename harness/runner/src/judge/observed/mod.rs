@@ -3,9 +3,12 @@
 
 mod differences;
 mod file;
+mod ids;
 mod pairs;
+mod spelling;
 
-pub use file::{Columns, Output, has, need, outputs, read};
+pub use file::{Columns, FILE_MAX, Output, need, outputs};
+pub use ids::{check_spelling, differing};
 
 use crate::hash::TraceHash;
 use crate::judge::checkers::WITNESSES_MAX;
@@ -24,17 +27,40 @@ use std::path::Path;
 /// So many lines of one output are named.
 const LINES_MAX: usize = 3;
 
-/// The outputs of a file, with its name.
-pub type Listed<'a> = (&'a str, &'a [Output]);
+/// The outputs of a file or folder.
+#[derive(Clone, Copy)]
+pub struct Listed<'a> {
+    pub name: &'a str,
+    /// The names of its files.
+    pub parts: &'a [&'a str],
+    pub outputs: &'a [Output],
+}
+
+impl Listed<'_> {
+    fn file(&self, output: &Output) -> String {
+        name(self.parts[output.part as usize])
+    }
+
+    /// The lines of these outputs. Those in another file than the first have its name.
+    fn lines(&self, outputs: &[&Output]) -> Vec<String> {
+        let line = |output: &&Output| match output.part == outputs[0].part {
+            true => output.line.to_string(),
+            false => format!("{}:{}", self.file(output), output.line),
+        };
+        outputs.iter().map(line).collect()
+    }
+}
 
 /// Compares the outputs of two files. Without a claimed guarantee, the record reports only what
-/// was observed. Also returns all differences; the record names the first few.
+/// was observed. Also returns all differences; the record names the first few. `warnings` say
+/// what was not compared.
 pub fn judge(
     expected: Listed,
     observed: Listed,
     promise: Option<Guarantee>,
+    mut warnings: Vec<String>,
 ) -> (Record, Vec<Difference>) {
-    let (due, came) = deliveries(expected.1, observed.1);
+    let (due, came) = deliveries(expected.outputs, observed.outputs);
     let names = Lines { expected, observed, came: &came };
     let ledger = Ledger::new(Outputs { list: &came, names: &names }, &due);
     let counts = ledger.counts();
@@ -67,18 +93,24 @@ pub fn judge(
         claimed,
         observed: seen,
     };
+    let wrong = ledger.wrong_copies().iter().take(spelling::LOOKED_AT);
+    let mut wrong = wrong.map(|copy| {
+        (&expected.outputs[copy.semantic.index as usize], &observed.outputs[copy.at as usize])
+    });
+    warnings.extend(wrong.find_map(|(due, came)| spelling::warning(&due.value, &came.value)));
     let description = RunDescription {
         scenario: "compare".to_string(),
-        case: name(expected.0),
-        strategy: name(observed.0),
+        case: name(expected.name),
+        strategy: name(observed.name),
         world: OBSERVED,
+        warnings,
         ..RunDescription::default()
     };
     let measured = Measurements {
         counts,
         witnesses,
-        trace_hash: hash(observed.1),
-        twin_hash: hash(expected.1),
+        trace_hash: hash(observed.outputs),
+        twin_hash: hash(expected.outputs),
         ..Measurements::default()
     };
     let record = build(description, measured, findings);
@@ -115,17 +147,16 @@ struct Lines<'a> {
 
 impl Names for Lines<'_> {
     fn output(&self, id: &SemanticId) -> String {
-        let copies = self.came.iter().zip(self.observed.1);
+        let copies = self.came.iter().zip(self.observed.outputs);
         let copies = copies.filter(|(copy, _)| copy.semantic == *id).map(|(_, output)| output);
         let copies: Vec<&Output> = copies.take(LINES_MAX + 1).collect();
-        let due = self.expected.1.get(id.index as usize);
+        let due = self.expected.outputs.get(id.index as usize);
         let mut places: Vec<_> =
-            due.iter().map(|due| format!("{}:{}", name(self.expected.0), due.line)).collect();
+            due.iter().map(|due| format!("{}:{}", self.expected.file(due), due.line)).collect();
         if !copies.is_empty() {
-            let lines: Vec<_> =
-                copies.iter().take(LINES_MAX).map(|copy| copy.line.to_string()).collect();
+            let lines = self.observed.lines(&copies[..copies.len().min(LINES_MAX)]);
             let more = if copies.len() > LINES_MAX { ", …" } else { "" };
-            places.push(format!("{}:{}{more}", name(self.observed.0), lines.join(", ")));
+            places.push(format!("{}:{}{more}", self.observed.file(copies[0]), lines.join(", ")));
         }
         let name = due
             .or(copies.first().copied())
@@ -136,8 +167,8 @@ impl Names for Lines<'_> {
     fn value(&self, value: &Payload) -> String {
         let Payload::Pair { value, .. } = value else { return String::new() };
         let output = match usize::try_from(*value) {
-            Ok(place) => &self.expected.1[place],
-            Err(_) => &self.observed.1[(-1 - value) as usize],
+            Ok(place) => &self.expected.outputs[place],
+            Err(_) => &self.observed.outputs[(-1 - value) as usize],
         };
         file::shortened(&output.value)
     }

@@ -13,6 +13,8 @@ pub struct Columns {
     /// Without such a column the events have the order of the file.
     pub time: Option<String>,
     pub malformed: Malformed,
+    /// The names of all columns, if the file has no header.
+    pub all: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -105,12 +105,25 @@ fn mistake(text: &str) -> Mistake {
     }
 }
 
-/// Whether a number is a date without signs between its parts: 20240305.
+/// Whether a number is a date without signs between its parts: 20240305 or 20240305143000.
 pub fn is_date_in_digits(stamp: Stamp) -> bool {
     let Stamp::Number(billionths) = stamp else { return false };
     let (number, rest) = (billionths / 1_000_000_000, billionths % 1_000_000_000);
-    let is_date = |text: String| NaiveDate::parse_from_str(&text, "%Y%m%d").is_ok();
-    rest == 0 && (19_000_101..21_000_101).contains(&number) && is_date(number.to_string())
+    let text = number.to_string();
+    let is_date = |date: &str| {
+        ("19000101".."21000101").contains(&date)
+            && NaiveDate::parse_from_str(date, "%Y%m%d").is_ok()
+    };
+    // With hours, minutes, seconds and milliseconds.
+    let limits = [24, 60, 60];
+    let is_time = |(nth, limit)| {
+        text.get(8 + 2 * nth..10 + 2 * nth)
+            .is_none_or(|two: &str| two.parse().is_ok_and(|n: u8| n < limit))
+    };
+    [8, 12, 14, 17].contains(&text.len())
+        && (rest == 0 || text.len() == 14)
+        && is_date(&text[..8])
+        && limits.into_iter().enumerate().all(is_time)
 }
 
 /// How many ns a unit of a column of numbers has. Numbers as large as those of the present day,

@@ -8,11 +8,11 @@ pub mod number;
 mod rows;
 
 use super::config::{Columns, Events, InputConfig};
-use super::diagnostic::{Diagnostic, Mistake, list, nearest, utf8, whole};
-use super::recording::read_file;
+use super::diagnostic::{Diagnostic, Mistake, list, nearest, whole};
 use super::sections::Input;
 use super::settings::Settings;
-use super::table::Table;
+use super::table::files::{self, Unread};
+use super::table::{Layout, Table};
 use aftermath_record::words::plural;
 use rows::Refused;
 use std::collections::BTreeMap;
@@ -71,7 +71,6 @@ fn load(
     columns: &Columns,
     elsewhere: impl Fn(Vec<Diagnostic>),
 ) -> Result<Events, Failure> {
-    let bytes = read_file(path, FILE_MAX).map_err(Failure::File)?;
     let file = path.display().to_string();
     let refused = |Refused { mistakes, can_skip }| {
         let number = mistakes.len();
@@ -79,40 +78,42 @@ fn load(
         Failure::Rows { number, can_skip }
     };
     let told = |mistakes| refused(Refused { mistakes, can_skip: false });
-    let text = match utf8(&file, &bytes) {
-        Ok(text) => text,
-        Err(mut mistakes) => {
-            let help = "save it as UTF-8: a spreadsheet calls that \"CSV UTF-8\"";
-            mistakes.iter_mut().for_each(|wrong| wrong.help = Some(help.to_string()));
-            return Err(told(mistakes));
-        }
-    };
-    let table = match Table::open(&file, text) {
-        Ok(table) => table,
-        Err(wrong) => return Err(told(vec![wrong])),
-    };
-    if table.names.is_empty() {
+    let parts = files::parts(path, FILE_MAX).map_err(|unread| match unread {
+        Unread::File(error) => Failure::File(error.message),
+        Unread::Content(error) => told(vec![error]),
+    })?;
+    let layout = Layout { key: &columns.key, columns: &columns.all };
+    let tables = parts.iter().map(|part| Table::open(&part.name, &part.text, layout));
+    let mut tables = tables.collect::<Result<Vec<_>, _>>().map_err(|wrong| told(vec![wrong]))?;
+    tables.retain(|table| !table.names.is_empty());
+    if tables.is_empty() {
         return Err(told(vec![whole(&file, "the recorded stream is empty")]));
     }
     let names = [Some(&columns.key), columns.value.as_ref(), columns.time.as_ref()];
     for (key, name) in COLUMNS.into_iter().zip(names) {
-        if let Some(wrong) = name.and_then(|name| no_column(key, name, &table.names)) {
+        if let Some(wrong) = tables.iter().find_map(|table| no_column(key, name?, table)) {
             return Err(Failure::Column(key, wrong));
         }
     }
-    let events = rows::read(&table, columns, take).map_err(refused)?;
+    let events = rows::read(&file, &tables, columns, take).map_err(refused)?;
     Ok(Events { file: path.to_path_buf(), ..events })
 }
 
 /// Why a file with these columns does not have the one of that name.
-fn no_column(key: &str, name: &str, there: &[String]) -> Option<Mistake> {
-    let there: Vec<&str> = there.iter().map(String::as_str).collect();
+fn no_column(key: &str, name: &str, table: &Table) -> Option<Mistake> {
+    let there: Vec<&str> = table.names.iter().map(String::as_str).collect();
     let columns = format!("the file has {}", list(&there));
     match there.iter().filter(|other| **other == name).count() {
         1 => None,
         0 if name.is_empty() => {
             let wrong = Mistake::new(format!("`input.{key}` is missing"));
             Some(wrong.help(format!("set it to the name of the key column; {columns}")))
+        }
+        0 if table.has(name) => None,
+        0 if table.lacks_header() => {
+            let wrong =
+                Mistake::new(format!("there is no column `{name}`: the file has no header"));
+            Some(wrong.help("name its columns: columns = [\"NAME\", ...]"))
         }
         0 => {
             let near = nearest(name, there.iter().copied());
@@ -140,6 +141,7 @@ pub fn read(
         value: said.value.clone(),
         time: said.time.clone(),
         malformed: said.malformed,
+        all: said.columns.clone().unwrap_or_default(),
     };
     let elsewhere = |list| settings.errors.elsewhere(list);
     let (at, wrong) = match files.get((folder.join(file), said.take, columns), elsewhere) {
@@ -174,7 +176,7 @@ pub fn read(
 /// Refuses keys that are about events where the input has none: `kind` is its key, `reads` what
 /// the pipeline reads. A case that sets another input need not unset them.
 pub fn refuse_keys(settings: &Settings, kind: &str, reads: &str) {
-    for key in COLUMNS.into_iter().chain(["malformed"]) {
+    for key in COLUMNS.into_iter().chain(["columns", "malformed"]) {
         let path = format!("input.{key}");
         let is_meant = settings.is_set(&path) || !settings.is_set(&format!("input.{kind}"));
         if settings.get(&path).is_some() && is_meant {

@@ -1,6 +1,7 @@
 //! Decimal numbers, exactly.
 
 use super::super::diagnostic::Mistake;
+use super::super::table::meaning;
 
 /// A number in units of its last decimal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,8 +14,10 @@ pub struct Decimal {
 const DIGITS_MAX: usize = 25;
 
 impl Decimal {
-    /// Reads `12`, `-1.25` or `.5`. Decimals after so many are left out, and zeros at the end.
+    /// Reads `12`, `-1.25`, `.5` or `1e-05`. Decimals after so many are left out, and zeros at the end.
     pub fn parse(text: &str, decimals_max: usize) -> Option<Decimal> {
+        let spelled = if text.contains(['e', 'E']) { meaning::number(text)? } else { text.into() };
+        let text = &*spelled;
         let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
         let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
         let is_plain = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
@@ -43,12 +46,28 @@ pub fn with_point(text: &str) -> Option<String> {
     Decimal::parse(&point, 0).map(|_| point)
 }
 
+/// The error for a number such as `12.500` in a file with decimal commas.
+pub fn ambiguous_point(text: &str) -> Option<Mistake> {
+    let (whole, fraction) = text.trim_start_matches('-').split_once('.')?;
+    let is_group = (1..=3).contains(&whole.len()) && !whole.starts_with('0') && fraction.len() == 3;
+    (is_group && Decimal::parse(text, 0).is_some()).then(|| {
+        let message = format!("`{text}` is ambiguous, since the file has decimal commas");
+        let help = format!("write {} or {}", text.replace('.', ""), text.replace('.', ","));
+        Mistake::new(message).help(help)
+    })
+}
+
 /// Why a text is no number, with the remedy.
 pub fn mistake(text: &str) -> Mistake {
     if text.is_empty() {
         return Mistake::new("a number is missing");
     }
     if let Some(point) = with_point(text) {
+        if !text.contains('.') && text.rsplit(',').next().is_some_and(|last| last.len() == 3) {
+            let message = format!("`{text}` has a decimal comma or a thousands separator");
+            return Mistake::new(message)
+                .help(format!("write {point} or {}", text.replace(',', "")));
+        }
         let help = format!("write {point}: export the spreadsheet with an English locale");
         return Mistake::new(format!("`{text}` has a decimal comma")).help(help);
     }
@@ -69,11 +88,14 @@ mod tests {
             ("-0.75", -750_000),
             ("+.5", 500_000),
             ("7.", 7_000_000),
+            ("1e-05", 10),
+            ("-1.5E+3", -1_500_000_000),
             ("0.12345678", 123_456),
         ] {
             assert_eq!(parse(text), Some(millionths), "{text}");
         }
-        for text in ["", ".", "-", "1,5", "1e3", "1.2.3", "NaN", "0x1", "١", &"9".repeat(26)] {
+        for text in ["", ".", "-", "1,5", "1e", "1e99", "1.2.3", "NaN", "0x1", "١", &"9".repeat(26)]
+        {
             assert_eq!(parse(text), None, "{text}");
         }
     }

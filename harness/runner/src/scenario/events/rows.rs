@@ -2,7 +2,7 @@
 
 use super::super::diagnostic::{Diagnostic, Mistake, whole};
 use super::super::sections::{Malformed, TUPLES_MAX};
-use super::super::table::{Row, Table};
+use super::super::table::{LazyError, Row, Table};
 use super::clock::{self, Clock, Stamp};
 use super::number::{self, Decimal, with_point};
 use crate::scenario::config::{Columns, Event, Events};
@@ -48,43 +48,55 @@ struct Drafts<'t> {
     usual: Option<Stamp>,
     /// Where semicolons separate the columns, a comma is the sign before the decimals.
     has_decimal_commas: bool,
+    /// Whether the file uses them, so that a point may separate thousands.
+    shows_decimal_commas: bool,
 }
 
 /// Reads the first `take` well-formed rows, or all.
 ///
 /// # Errors
 /// The first mistakes in the file, each with line and column.
-pub fn read(table: &Table, columns: &Columns, take: Option<u64>) -> Result<Events, Refused> {
+pub fn read(
+    file: &str,
+    tables: &[Table],
+    columns: &Columns,
+    take: Option<u64>,
+) -> Result<Events, Refused> {
     let refused = |mistakes| Refused { mistakes, can_skip: false };
     let names = [Some(&columns.key), columns.value.as_ref(), columns.time.as_ref()];
     let names: Vec<&str> = names.into_iter().flatten().map(String::as_str).collect();
     let value = columns.value.as_ref().map(|_| 1);
     let time = columns.time.as_ref().map(|_| names.len() - 1);
-    let usual = columns.time.as_ref().and_then(|name| usual_time(table, name));
-    let has_decimal_commas = table.separator == Some(b';');
-    let mut drafts = Drafts {
-        columns: names.clone(),
-        value,
-        time,
-        usual,
-        has_decimal_commas,
-        ..Drafts::default()
-    };
+    let usual =
+        columns.time.as_ref().and_then(|name| tables.iter().find_map(|own| usual_time(own, name)));
+    let mut drafts = Drafts { columns: names.clone(), value, time, usual, ..Drafts::default() };
     let mut mistakes = Vec::new();
     let mut left_out = 0;
     let take = take.unwrap_or(TUPLES_MAX + 1);
-    let whole_table = table.rows(&names, &mut |row| {
-        let read = row.and_then(|row| {
-            drafts.add(&row).map_err(|(nth, wrong)| table.wrong(&row, nth, names[nth], wrong))
-        });
-        if let Err(wrong) = read {
-            left_out += 1;
-            if mistakes.len() < MISTAKES_MAX {
-                mistakes.push(wrong);
-            }
+    let mut goes_on = true;
+    let whole_table = tables.iter().try_for_each(|table| {
+        if !goes_on {
+            return Ok(());
         }
-        let is_wrong = columns.malformed == Malformed::Refuse && mistakes.len() == MISTAKES_MAX;
-        !is_wrong && (drafts.list.len() as u64) < take
+        drafts.has_decimal_commas = table.separator == Some(b';');
+        drafts.shows_decimal_commas = table.shows_decimal_commas();
+        table.rows(&names, &mut |row| {
+            let mut leave_out = |error: LazyError| {
+                left_out += 1;
+                mistakes.extend((mistakes.len() < MISTAKES_MAX).then(error));
+            };
+            match row {
+                Ok(row) => {
+                    if let Err((nth, wrong)) = drafts.add(&row) {
+                        leave_out(&|| table.wrong(&row, nth, names[nth], wrong.clone()));
+                    }
+                }
+                Err(error) => leave_out(error),
+            }
+            let is_wrong = columns.malformed == Malformed::Refuse && mistakes.len() == MISTAKES_MAX;
+            goes_on = !is_wrong && (drafts.list.len() as u64) < take;
+            goes_on
+        })
     });
     if let Err(wrong) = whole_table {
         mistakes.retain(|_| columns.malformed == Malformed::Refuse);
@@ -94,7 +106,6 @@ pub fn read(table: &Table, columns: &Columns, take: Option<u64>) -> Result<Event
     if !mistakes.is_empty() && (columns.malformed == Malformed::Refuse || drafts.list.is_empty()) {
         return Err(Refused { mistakes, can_skip: !drafts.list.is_empty() });
     }
-    let file = table.source.file;
     let told = |wrong: Mistake| {
         refused(vec![Diagnostic { help: wrong.help, ..whole(file, wrong.message) }])
     };
@@ -131,6 +142,11 @@ impl Drafts<'_> {
             None => Decimal { units: 1, decimals: 0 },
             Some(nth) => {
                 let text = &row.cells[nth];
+                if let Some(wrong) =
+                    number::ambiguous_point(text).filter(|_| self.shows_decimal_commas)
+                {
+                    return Err((nth, wrong));
+                }
                 let point = with_point(text).filter(|_| self.has_decimal_commas);
                 let number = Decimal::parse(point.as_ref().unwrap_or(text), DECIMALS_MAX);
                 number.ok_or_else(|| (nth, number::mistake(text)))?
@@ -175,7 +191,7 @@ impl Drafts<'_> {
         if self.list.iter().all(|draft| clock::is_date_in_digits(draft.at)) {
             let name = self.time.map_or("", |nth| self.columns[nth]);
             let wrong = Mistake::new(format!("the numbers of column `{name}` look like dates"));
-            return Err(wrong.help("write them as 2024-03-05; plain numbers are read as seconds"));
+            return Err(wrong.help("write them as 2024-03-05 or 2024-03-05T14:30:00; plain numbers are read as seconds"));
         }
         let number = |stamp: Stamp| match stamp {
             Stamp::Date(ns) | Stamp::Number(ns) => ns,

@@ -1,0 +1,98 @@
+//! One spelling for each value, so that equal values have equal texts. Nothing is rounded.
+
+use super::super::diagnostic::Mistake;
+use super::json::Object;
+use serde_json::Value;
+use serde_json::value::RawValue;
+use std::borrow::Cow;
+
+/// The deepest nesting of a JSON value.
+const DEPTH_MAX: u32 = 128;
+
+/// A number that needs more zeros than this is written with an exponent.
+const ZEROS_MAX: i64 = 40;
+
+/// The spelling of a cell: a number, a JSON object or array, or else the text itself.
+///
+/// # Errors
+/// If JSON is nested too deeply.
+pub fn value(text: &str) -> Result<Cow<'_, str>, Mistake> {
+    let nested = text.starts_with(['{', '[']).then(|| serde_json::from_str(text).ok());
+    let Some(nested) = nested.flatten() else { return Ok(number(text).unwrap_or(text.into())) };
+    let mut spelled = String::with_capacity(text.len());
+    spell(nested, 0, &mut spelled)?;
+    Ok(spelled.into())
+}
+
+/// Appends a JSON value with sorted keys and without spaces.
+fn spell(value: &RawValue, depth: u32, out: &mut String) -> Result<(), Mistake> {
+    let text = value.get();
+    if depth == DEPTH_MAX && text.starts_with(['{', '[']) {
+        let error = Mistake::new(format!("the value is nested more than {DEPTH_MAX} levels deep"));
+        return Err(error.help("compare a part of it, with a path such as `value.total`"));
+    }
+    if let Some(Ok(object)) = text.starts_with('{').then(|| serde_json::from_str::<Object>(text)) {
+        out.push('{');
+        for (nth, (key, value)) in object.into_iter().enumerate() {
+            *out += &format!("{}{}:", if nth > 0 { "," } else { "" }, Value::from(key));
+            spell(value, depth + 1, out)?;
+        }
+        out.push('}');
+    } else if let Some(Ok(list)) =
+        text.starts_with('[').then(|| serde_json::from_str::<Vec<&RawValue>>(text))
+    {
+        out.push('[');
+        for (nth, value) in list.into_iter().enumerate() {
+            out.extend((nth > 0).then_some(','));
+            spell(value, depth + 1, out)?;
+        }
+        out.push(']');
+    } else if let Some(Ok(string)) =
+        text.contains('\\').then(|| serde_json::from_str::<String>(text))
+    {
+        *out += &Value::from(string).to_string();
+    } else {
+        *out += &number(text).unwrap_or(text.into());
+    }
+    Ok(())
+}
+
+/// The spelling of a decimal number: `17.50` is `17.5`, and `1.25E7` is `12500000`. Digits with a
+/// leading zero, such as a postal code, are no number.
+pub fn number(text: &str) -> Option<Cow<'_, str>> {
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let (mantissa, exponent) = match unsigned.split_once(['e', 'E']) {
+        Some((mantissa, exponent)) => (mantissa, exponent.parse::<i32>().ok()?),
+        None => (unsigned, 0),
+    };
+    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+    let is_digits = whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit());
+    let is_padded = whole.len() > 1 && whole.starts_with('0');
+    if !is_digits || is_padded || whole.len() + fraction.len() == 0 {
+        return None;
+    }
+    if whole.len() == text.len() && whole.len() <= ZEROS_MAX as usize {
+        return Some(text.into());
+    }
+    let all = format!("{whole}{fraction}");
+    let digits = all.trim_matches('0');
+    if digits.is_empty() {
+        return Some("0".into());
+    }
+    // The number is `digits` times ten to this power.
+    let zeros = all.len() - all.trim_end_matches('0').len();
+    let power = i64::from(exponent) + zeros as i64 - fraction.len() as i64;
+    let before_point = digits.len() as i64 + power;
+    let sign = if text.starts_with('-') { "-" } else { "" };
+    let spelled = if power > ZEROS_MAX || before_point < -ZEROS_MAX {
+        format!("{sign}{digits}e{power}")
+    } else if power >= 0 {
+        format!("{sign}{digits}{}", "0".repeat(power as usize))
+    } else if before_point > 0 {
+        let (whole, fraction) = digits.split_at(before_point as usize);
+        format!("{sign}{whole}.{fraction}")
+    } else {
+        format!("{sign}0.{}{digits}", "0".repeat(-before_point as usize))
+    };
+    Some(spelled.into())
+}
