@@ -49,6 +49,8 @@ fn values_are_compared_by_meaning_and_exactly() {
         ("0.1", "0.10000000000000001"),
         ("1e400", "1e401"),
         ("[1,2]", "[2,1]"),
+        (r#""0e1234""#, r#""0e9999""#),
+        (r#""+4915""#, r#""4915""#),
         (r#"{"a":1}"#, r#"{"a":"1"}"#),
         (r#"{"a":null}"#, "{}"),
         (r#""01234""#, r#""1234""#),
@@ -96,6 +98,8 @@ fn exports_of_other_tools_are_read() {
         ("id,value\n2,6\n\u{feff}id,value\n3,7\n", vec![]),
         (" id | value\n----+-------\n  2 |     6\n  3 |     7\n(2 rows)\n\n", vec![]),
         ("sep=;\nOrders in March\n\nid;value\n2;6\n3;7\n", vec![]),
+        ("id,value,a|b|c|d\n2,6,\n3,7,\n", vec![]),
+        ("2;6,0\n3;7\n", vec!["--observed-columns", "id,value"]),
         ("id|value\n2|6\n3|7\n", vec![]),
         ("2\t{\"l\":0,\"m\":6,\"n\":0}\n3\t{\"m\":7}\n", headerless),
         (
@@ -167,6 +171,11 @@ fn a_file_that_is_not_read_is_rejected_with_the_cause() {
         (b"2\t{\"m\":6}\n", &["has no header", "--observed-columns"]),
         (b"id;value\n1;0,5\n2;6.000\n", &["`6.000` is ambiguous", "write 6000 or 6,000"]),
         (b"id,value\n1,\"5,000\"\n", &["thousands separator", "write 5.000 or 5000"]),
+        (b"2,6,\nid,value,note\n1,5,\n", &["has no header"]),
+        (
+            b" id | value\n----+---\n  1 | 5\n    | \n(2 rows)\n",
+            &["observed:4", "the cell is empty"],
+        ),
         (b"{:type :ok, :f :add}\n", &["EDN", "aftermath history"]),
         (b"PAR1\x15\x04", &["Parquet", "duckdb"]),
         (b"i\0d\0\n\0", &["UTF-16"]),
@@ -184,6 +193,44 @@ fn a_mistyped_path_is_no_empty_value_on_both_sides() {
         let ran = compare(text, &text.replace('5', "6"), &["--value", "after.amout"]);
         assert_has(&ran.exits(2).stderr, &["no column `after.amout`"]);
     }
+}
+
+#[test]
+fn invalid_json_on_a_path_is_no_empty_value() {
+    let text = "id\tjson\n1\t{\"v\":5}\n2\t{\"v\":6,\"w\":NaN}\n";
+    let ran = compare(text, &text.replace('6', "7"), &["--value", "json.v"]);
+    assert_has(&ran.exits(2).stderr, &["expected:3", "no JSON object"]);
+}
+
+#[test]
+fn nested_ids_are_spelled_alike() {
+    let (tight, loose) = (r#"{"id":{"a":"x","b":1}}"#, r#"{"id": {"b": 1, "a": "x"}}"#);
+    assert_eq!(counts(tight, loose, &[]), [0; 5]);
+}
+
+#[test]
+fn skipped_titles_are_reported() {
+    let ran = compare(EXPECTED, &format!("Orders,\n{EXPECTED}"), &["--claims=exactly-once"]);
+    assert_has(&ran.exits(0).stdout, &["held\n", "Skipped 1 line above the header of observed"]);
+}
+
+#[test]
+fn a_json_key_need_be_in_one_part_only() {
+    let scratch = Scratch::new("compare-deletes");
+    std::fs::create_dir(scratch.path().join("parts")).unwrap();
+    scratch.write("parts/0", r#"{"id":1,"after":{"v":5}}"#);
+    scratch.write("parts/1", r#"{"id":2,"after":null}"#);
+    let (parts, out) = (scratch.at("parts"), scratch.at("out"));
+    aftermath(&[
+        "compare",
+        &parts,
+        &parts,
+        "--value=after.v",
+        "--claims=exactly-once",
+        "--out",
+        &out,
+    ])
+    .exits(0);
 }
 
 #[test]
@@ -225,7 +272,7 @@ proptest! {
         let one = format!("{a}.{}e{power}", "0".repeat(zeros));
         let other = format!("{}E{:+}", b * 10i64.pow(shift), power - shift as i32);
         prop_assert_eq!(meaning::number(&one).unwrap() == meaning::number(&other).unwrap(), a == b);
-        let same = format!("{}e{}", a * 10i64.pow(shift), power - shift as i32);
+        let same = format!("{}e{:+}", a * 10i64.pow(shift), power - shift as i32);
         prop_assert_eq!(meaning::number(&one), meaning::number(&same));
     }
 

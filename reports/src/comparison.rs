@@ -16,6 +16,9 @@ use serde::Serialize;
 
 pub use aftermath_record::difference::Difference;
 
+/// The start of the warning of a comparison without values.
+pub const ONLY_IDS: &str = "Only ids were compared";
+
 /// All differences as CSV.
 pub fn csv(differences: &[Difference]) -> String {
     let row = |own: &Difference| {
@@ -115,8 +118,8 @@ fn tell(record: &Record, differences: &[Difference]) -> Told {
                 Some(format!("? inconclusive: {}", record.reasons.join("; ")))
             }
             Claimed::Guarantee(promise) => {
-                // Other warnings are about wrong values, which no guarantee allows.
-                let scope = if record.warnings.is_empty() { "" } else { " for the ids only" };
+                let only_ids = record.warnings.iter().any(|own| own.starts_with(ONLY_IDS));
+                let scope = if only_ids { " for the ids only" } else { "" };
                 Some(format!("✓ {}: held{scope}", guarantee(promise)))
             }
             Claimed::NotCovered(_) => None,

@@ -10,10 +10,11 @@ use crate::judge::observed::{
 use crate::scenario::claims::Claims;
 use crate::scenario::diagnostic::{Diagnostic, list, whole};
 use crate::scenario::table::files::{self, Part, STDIN};
-use crate::scenario::table::{Layout, Table};
-use aftermath_reports::comparison::Difference;
+use crate::scenario::table::{Layout, Table, must_have};
+use aftermath_reports::comparison::{Difference, ONLY_IDS};
 use aftermath_reports::files::jsonl;
 use aftermath_reports::record::{Record, Status};
+use aftermath_reports::words::plural;
 use aftermath_reports::{comparison, write};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -72,10 +73,12 @@ fn judged(args: &CompareArgs) -> Result<(Record, Vec<Difference>), Diagnostic> {
         value.push("value".to_string());
     }
     let need_expected = |name: &str, option: &str| {
-        expected.iter().try_for_each(|table| need(table, name, option, "--expected-columns"))
+        must_have(expected, name)
+            .try_for_each(|table| need(table, name, option, "--expected-columns"))
     };
     let need_observed = |name: &str, option: &str| {
-        observed.iter().try_for_each(|table| need(table, name, option, "--observed-columns"))
+        must_have(observed, name)
+            .try_for_each(|table| need(table, name, option, "--observed-columns"))
     };
     for (option, names) in [("--id", &args.id), ("--value", &value)] {
         for (here, there) in names.iter().map(|name| sides(name)) {
@@ -112,6 +115,14 @@ fn judged(args: &CompareArgs) -> Result<(Record, Vec<Difference>), Diagnostic> {
         warnings.push(only_ids_warning(&differing(&due, &came, &shared)));
         due.iter_mut().chain(&mut came).for_each(|output| output.value = Box::default());
     }
+    let titled = expected.iter().chain(observed).find(|table| table.title_lines() > 0);
+    warnings.extend(titled.map(|table| {
+        let file = Path::new(table.source.file).file_name().unwrap_or_default().to_string_lossy();
+        format!(
+            "Skipped {} above the header of {file}.",
+            plural(table.title_lines() as u64, "line")
+        )
+    }));
     let files =
         [expected, observed].map(|all| Vec::from_iter(all.iter().map(|own| own.source.file)));
     let expected = Listed { name: &names[0], parts: &files[0], outputs: &due };
@@ -136,14 +147,11 @@ fn only_ids_warning(differing: &[&str]) -> String {
     let named = list(&differing[..differing.len().min(NAMED_MAX)]);
     let more = if differing.len() > NAMED_MAX { ", …" } else { "" };
     match differing {
-        [] => "Only ids were compared, since there is no column `value`; name others with --value."
-            .into(),
-        [_] => format!(
-            "Only ids were compared, and the column {named} differs; compare it with --value."
-        ),
-        _ => format!(
-            "Only ids were compared, and the columns {named}{more} differ; compare them with --value."
-        ),
+        [] => format!("{ONLY_IDS}, since there is no column `value`; name others with --value."),
+        [_] => format!("{ONLY_IDS}, and the column {named} differs; compare it with --value."),
+        _ => {
+            format!("{ONLY_IDS}, and the columns {named}{more} differ; compare them with --value.")
+        }
     }
 }
 

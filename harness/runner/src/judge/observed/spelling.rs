@@ -25,7 +25,7 @@ fn cause(a: &str, b: &str) -> Option<&'static str> {
     if is_date && b.contains(is_digit) && shape(a) != shape(b) {
         Some("the times have different formats")
     } else if meaning::number(a).is_some() && ungrouped(b).is_some_and(|b| a == b) {
-        Some("one seems to have thousands separators")
+        Some("one seems to have thousands separators or a decimal comma")
     } else {
         a.split_whitespace().eq(b.split_whitespace()).then_some("only their spaces differ")
     }

@@ -12,7 +12,7 @@ use super::diagnostic::{Diagnostic, Mistake, list, nearest, whole};
 use super::sections::Input;
 use super::settings::Settings;
 use super::table::files::{self, Unread};
-use super::table::{Layout, Table};
+use super::table::{Layout, Table, must_have};
 use aftermath_record::words::plural;
 use rows::Refused;
 use std::collections::BTreeMap;
@@ -91,7 +91,9 @@ fn load(
     }
     let names = [Some(&columns.key), columns.value.as_ref(), columns.time.as_ref()];
     for (key, name) in COLUMNS.into_iter().zip(names) {
-        if let Some(wrong) = tables.iter().find_map(|table| no_column(key, name?, table)) {
+        let Some(name) = name else { continue };
+        if let Some(wrong) = must_have(&tables, name).find_map(|table| no_column(key, name, table))
+        {
             return Err(Failure::Column(key, wrong));
         }
     }

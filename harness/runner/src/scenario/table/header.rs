@@ -1,54 +1,62 @@
 //! Finds the header of a text table, and the separator of its columns.
 
 /// Bytes that separate columns. Of those that separate equally much, the first counts.
-const SEPARATORS: [u8; 4] = *b",;\t|";
+const SEPARATORS: [u8; 3] = *b",;\t";
 
 /// A header may have so many lines above it, such as a title.
 const TITLE_MAX: usize = 20;
 
 /// Where the header begins, and its separator. It is the first line that names the column `key`, if
-/// the lines above it have fewer cells; else the first that is not empty.
+/// no line above it looks like a row; else the first that is not empty.
 pub fn find(text: &str, key: &str) -> (usize, u8) {
     let mut end = 0;
     let lines = text.split_inclusive('\n').map(|line| {
         end += line.len();
         (end - line.len(), line)
     });
-    // Excel reads and writes `sep=;` above the header.
-    let is_header =
-        |line: &str| !line.trim().is_empty() && !line.trim_matches('"').starts_with("sep=");
-    let lines: Vec<_> = lines.filter(|(_, line)| is_header(line)).take(TITLE_MAX + 1).collect();
+    let lines: Vec<_> = lines.filter(|(_, line)| has_content(line)).take(TITLE_MAX + 2).collect();
     let names_key = |line: &str| {
-        let mut names = line.split(char::from(separator(line)));
         let is_key = |name: &str| {
             key.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
         };
-        names.any(|name| is_key(name.trim().trim_matches('"')) && !key.is_empty())
+        let mut names = line.split(char::from(separator(line)));
+        !key.is_empty() && names.any(|name| is_key(name.trim().trim_matches('"')))
     };
-    let cells = |line: &str| {
-        line.split(char::from(separator(line))).filter(|cell| !cell.trim().is_empty()).count()
-    };
-    // Lines as wide as the header are rows of the table, and must not be skipped.
     let is_below_titles = |nth: &usize| {
-        let widest = lines[..*nth].iter().map(|(_, line)| cells(line)).max().unwrap_or(0);
-        widest < cells(lines[*nth].1)
+        let header = lines[*nth].1;
+        let cells = |line| str::split(line, char::from(separator(header))).map(str::trim);
+        // A spreadsheet pads a title with empty cells.
+        let is_title = |line| {
+            cells(line).count() < cells(header).count()
+                || (cells(header).count() > 1 && cells(line).skip(1).all(str::is_empty))
+        };
+        lines.get(nth + 1).is_some_and(|(_, line)| is_rule(line))
+            || lines[..*nth].iter().all(|(_, line)| is_title(*line))
     };
     let named = lines.iter().position(|(_, line)| names_key(line)).filter(is_below_titles);
-    let header = lines.get(named.unwrap_or(0));
-    header.map_or((text.len(), b','), |(at, line)| (*at, separator(line)))
+    lines.get(named.unwrap_or(0)).map_or((text.len(), b','), |(at, line)| (*at, separator(line)))
+}
+
+/// Whether a line is neither empty nor the `sep=;` that Excel reads above a header.
+pub fn has_content(line: &str) -> bool {
+    !line.trim().is_empty() && !line.trim_matches('"').starts_with("sep=")
+}
+
+/// How often a byte separates cells. Every second part of a line is between quotes, where it does not.
+fn count(line: &str, separator: u8) -> usize {
+    line.split('"').step_by(2).flat_map(str::bytes).filter(|byte| *byte == separator).count()
 }
 
 fn separator(line: &str) -> u8 {
-    // Every second part is between quotes, where a separator separates nothing.
-    let outside = || line.split('"').step_by(2).flat_map(str::bytes);
-    let count = |separator: &u8| outside().filter(|byte| byte == separator).count();
-    *SEPARATORS.iter().rev().max_by_key(|separator| count(separator)).unwrap_or(&b',')
+    let most = SEPARATORS.into_iter().rev().max_by_key(|own| count(line, *own)).unwrap_or(b',');
+    if count(line, most) == 0 && count(line, b'|') > 0 { b'|' } else { most }
 }
 
-/// The separator of a row with so many columns. A tab wins, since the JSON in the output of Kafka's
-/// console consumer has commas.
+/// The separator that gives a row so many columns. Commas come last, since decimal numbers and the
+/// JSON in the output of Kafka's console consumer have them too.
 pub fn separator_of_row(line: &str, columns: usize) -> u8 {
-    if columns == 1 || line.contains('\t') { b'\t' } else { separator(line) }
+    let fitting = b"\t;|,".iter().find(|own| count(line, **own) + 1 == columns);
+    fitting.copied().unwrap_or_else(|| separator(line))
 }
 
 /// Whether a line is the rule that psql prints below its header.

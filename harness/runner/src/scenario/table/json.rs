@@ -1,22 +1,33 @@
 //! JSON that keeps its numbers as they are written, since parsing them would lose digits.
 
+use super::meaning;
 use serde_json::value::RawValue;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// The keys of an object, with their values as text.
 pub type Object<'t> = BTreeMap<String, &'t RawValue>;
 
+/// A path leads through a text that is no JSON object.
+pub struct NoObject;
+
 /// The value of a key or of a dotted path, as CSV would have it; `None` if there is none.
-pub fn cell(object: &Object, path: &str) -> Option<String> {
+pub fn cell(object: &Object, path: &str) -> Result<Option<String>, NoObject> {
     if let Some(value) = object.get(path) {
-        return Some(text(value));
+        let is_nested = value.get().starts_with(['{', '[']);
+        let spelled = is_nested.then(|| meaning::value(value.get()).ok()).flatten();
+        return Ok(Some(spelled.map_or_else(|| text(value), Cow::into_owned)));
     }
-    splits(path).find_map(|(key, rest)| within(&text(object.get(key)?), rest))
+    let inner = splits(path).find_map(|(key, rest)| Some((text(object.get(key)?), rest)));
+    inner.map_or(Ok(None), |(text, rest)| within(&text, rest))
 }
 
-/// The value at a path within a text that may be a JSON object.
-pub fn within(text: &str, path: &str) -> Option<String> {
-    cell(&serde_json::from_str(text).ok()?, path)
+/// The value at a path within the text of a JSON object. An empty text and null have none.
+pub fn within(text: &str, path: &str) -> Result<Option<String>, NoObject> {
+    match text {
+        "" | "null" => Ok(None),
+        _ => cell(&serde_json::from_str(text).map_err(|_| NoObject)?, path),
+    }
 }
 
 /// Each way to cut a path at one of its dots, since a key can contain dots too.

@@ -1,10 +1,10 @@
 //! One spelling for each value, so that equal values have equal texts. Nothing is rounded.
 
 use super::super::diagnostic::Mistake;
-use super::json::Object;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 /// The deepest nesting of a JSON value.
 const DEPTH_MAX: u32 = 128;
@@ -31,7 +31,9 @@ fn spell(value: &RawValue, depth: u32, out: &mut String) -> Result<(), Mistake> 
         let error = Mistake::new(format!("the value is nested more than {DEPTH_MAX} levels deep"));
         return Err(error.help("compare a part of it, with a path such as `value.total`"));
     }
-    if let Some(Ok(object)) = text.starts_with('{').then(|| serde_json::from_str::<Object>(text)) {
+    if let Some(Ok(object)) =
+        text.starts_with('{').then(|| serde_json::from_str::<BTreeMap<String, &RawValue>>(text))
+    {
         out.push('{');
         for (nth, (key, value)) in object.into_iter().enumerate() {
             *out += &format!("{}{}:", if nth > 0 { "," } else { "" }, Value::from(key));
@@ -58,7 +60,8 @@ fn spell(value: &RawValue, depth: u32, out: &mut String) -> Result<(), Mistake> 
 }
 
 /// The spelling of a decimal number: `17.50` is `17.5`, and `1.25E7` is `12500000`. Digits with a
-/// leading zero, such as a postal code, are no number.
+/// leading zero or plus, such as a postal code or a phone number, are no number, and neither is a
+/// hash such as `0e1234`.
 pub fn number(text: &str) -> Option<Cow<'_, str>> {
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     let (mantissa, exponent) = match unsigned.split_once(['e', 'E']) {
@@ -68,7 +71,9 @@ pub fn number(text: &str) -> Option<Cow<'_, str>> {
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
     let is_digits = whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit());
     let is_padded = whole.len() > 1 && whole.starts_with('0');
-    if !is_digits || is_padded || whole.len() + fraction.len() == 0 {
+    let is_phone = text.starts_with('+') && whole.len() == unsigned.len();
+    let is_hash = mantissa == "0" && exponent > 0 && !unsigned.contains('+');
+    if !is_digits || is_padded || is_phone || is_hash || whole.len() + fraction.len() == 0 {
         return None;
     }
     if whole.len() == text.len() && whole.len() <= ZEROS_MAX as usize {

@@ -9,7 +9,7 @@ pub mod meaning;
 use super::diagnostic::{Diagnostic, Mistake, Source, whole};
 use super::recording::{fields, start};
 use aftermath_record::words::plural;
-use json::Object;
+use json::{NoObject, Object};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -106,7 +106,7 @@ impl<'t> Table<'t> {
             return true;
         }
         let mut found = false;
-        if self.separator.is_none() || self.column(name).is_some() {
+        if self.is_of_json(name) {
             // A table that breaks off is told when its rows are read.
             let _ = self.rows(&[name], &mut |row| {
                 found = row.is_ok_and(|row| row.has_first);
@@ -116,10 +116,25 @@ impl<'t> Table<'t> {
         found
     }
 
+    /// Whether a name would be a key of JSON, which rows may lack, and no column of CSV.
+    fn is_of_json(&self, name: &str) -> bool {
+        self.separator.is_none() || self.column(name).is_some_and(|(_, path)| path.is_some())
+    }
+
+    /// The number of lines with a title above the header.
+    pub fn title_lines(&self) -> usize {
+        self.source.text[..self.begin].lines().filter(|line| header::has_content(line)).count()
+    }
+
     /// Whether semicolons separate the columns, and some number has a decimal comma.
     pub fn shows_decimal_commas(&self) -> bool {
-        let is_decimal = |around: &[u8]| matches!(around, [b'0'..=b'9', b',', b'0'..=b'9']);
-        self.separator == Some(b';') && self.source.text.as_bytes().windows(3).any(is_decimal)
+        let mut cells =
+            self.source.text.split([';', '\n']).map(|cell| cell.trim().trim_matches('"'));
+        let is_decimal = |cell: &str| {
+            cell.contains(',')
+                && meaning::number(&cell.replace('.', "").replace(',', ".")).is_some()
+        };
+        self.separator == Some(b';') && cells.any(is_decimal)
     }
 
     /// Whether the first line looks like data, so that the file seems to have no header.
@@ -161,7 +176,7 @@ impl<'t> Table<'t> {
         let cells = || row.iter().map(|cell| cell.trim_start_matches('\u{feff}').trim());
         let is_of_psql = |line: &str| header::is_rule(line) || header::is_footer(line);
         // Spreadsheets write rows of separators below the last one.
-        cells().all(str::is_empty)
+        (!self.is_psql && cells().all(str::is_empty))
             || cells().map(|cell| cell.trim_matches('"')).eq(&self.names)
             || (self.is_psql && row.len() == 1 && is_of_psql(&row[0]))
     }
@@ -183,7 +198,10 @@ impl<'t> Table<'t> {
                 let last = spans.last().map_or(0, |last| last.end);
                 spans.get(column).cloned().unwrap_or(last..last)
             };
-            let more = row.iter().skip(self.names.len()).any(|cell| !cell.trim().is_empty());
+            let more = row
+                .iter()
+                .skip(self.names.len())
+                .any(|cell| self.is_psql || !cell.trim().is_empty());
             let wrong_length = || {
                 let (wanted, found) = (self.names.len(), row.len());
                 let message =
@@ -197,21 +215,43 @@ impl<'t> Table<'t> {
             };
             let cell = |(number, path): &(usize, Option<&str>)| {
                 let cell = row.get(*number).unwrap_or_default().trim();
-                path.map_or_else(|| Some(cell.to_string()), |path| json::within(cell, path))
+                path.map_or_else(|| Ok(Some(cell.to_string())), |path| json::within(cell, path))
             };
-            let (cells, has_first) = cells(columns.iter().map(cell));
-            let place = |nth: usize| place(columns[nth].0);
-            let read =
-                Row { cells: &cells, place: &place, line: above + line(text, &row), has_first };
-            if !go_on(if row.len() < self.names.len() || more {
-                Err(&wrong_length)
+            let goes_on = if row.len() < self.names.len() || more {
+                go_on(Err(&wrong_length))
             } else {
-                Ok(read)
-            }) {
+                let place = |nth: usize| place(columns[nth].0);
+                self.visit(columns.iter().map(cell), &place, above + line(text, &row), go_on)
+            };
+            if !goes_on {
                 break;
             }
         }
         Ok(())
+    }
+
+    /// Visits a row with the cells that were found; missing ones are empty.
+    fn visit(
+        &self,
+        found: impl Iterator<Item = Result<Option<String>, NoObject>>,
+        place: &dyn Fn(usize) -> Range<usize>,
+        line: u32,
+        go_on: Visitor,
+    ) -> bool {
+        let (mut cells, mut has_first) = (Vec::new(), false);
+        for (nth, cell) in found.enumerate() {
+            let Ok(cell) = cell else {
+                return go_on(Err(&|| Diagnostic {
+                    help: Some("correct its JSON, which has no NaN and quotes all keys".into()),
+                    ..self
+                        .source
+                        .at(place(nth), "a path leads through a text that is no JSON object")
+                }));
+            };
+            has_first |= nth == 0 && cell.is_some();
+            cells.push(cell.unwrap_or_default());
+        }
+        go_on(Ok(Row { cells: &cells, place, line, has_first }))
     }
 
     fn json(&self, columns: &[&str], go_on: Visitor) {
@@ -232,11 +272,12 @@ impl<'t> Table<'t> {
                 }
             };
             let goes_on = match serde_json::from_str::<Object>(text) {
-                Ok(object) => {
-                    let (cells, has_first) =
-                        cells(columns.iter().map(|name| json::cell(&object, name)));
-                    go_on(Ok(Row { cells: &cells, place: &place, line, has_first }))
-                }
+                Ok(object) => self.visit(
+                    columns.iter().map(|name| json::cell(&object, name)),
+                    &place,
+                    line,
+                    go_on,
+                ),
                 Err(error) => go_on(Err(&|| not_an_object(&self.source, begin, &error))),
             };
             if !goes_on {
@@ -246,11 +287,13 @@ impl<'t> Table<'t> {
     }
 }
 
-/// The cells of a row, with missing ones empty, and whether the first is there.
-fn cells(found: impl Iterator<Item = Option<String>>) -> (Vec<String>, bool) {
-    let mut found = found.peekable();
-    let has_first = found.peek().is_some_and(Option::is_some);
-    (found.map(Option::unwrap_or_default).collect(), has_first)
+/// The files of a folder that must have a column. A key of JSON need be in only one of them.
+pub fn must_have<'a, 't>(
+    tables: &'a [Table<'t>],
+    name: &'a str,
+) -> impl Iterator<Item = &'a Table<'t>> {
+    let is_somewhere = tables.len() > 1 && tables.iter().any(|table| table.has(name));
+    tables.iter().filter(move |table| !(is_somewhere && table.is_of_json(name)))
 }
 
 fn reader(text: &str, separator: u8) -> csv::Reader<&[u8]> {
