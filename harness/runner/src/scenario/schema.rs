@@ -199,6 +199,9 @@ impl Schema {
         for (name, schema) in &self.own {
             all[*name] = schema.clone();
         }
+        // Only the program that has a service knows its options.
+        all["ServiceOptions"]["additionalProperties"] =
+            json!({ "anyOf": [{ "type": "string" }, { "type": "integer" }] });
         let known = pipelines::ALL.iter().map(|pipeline| {
             let names: Vec<&str> = pipeline.options.iter().map(|option| option.name).collect();
             // An empty enumeration is not allowed.
