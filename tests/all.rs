@@ -40,6 +40,7 @@ mod init;
 mod judge;
 mod ledger;
 mod library;
+mod limits;
 mod mixtures;
 #[cfg(all(feature = "models", target_os = "linux"))]
 mod models;

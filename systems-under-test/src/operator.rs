@@ -86,12 +86,49 @@ pub struct Outputs {
     pub list: Vec<Output>,
     /// How many earlier inputs were released.
     released: usize,
+    /// The most outputs that the list may have.
+    limit: Option<usize>,
+}
+
+/// An operator has more outputs than the simulation can hold or number. The handler unwinds with
+/// this value, and the world ends the run without blaming the operator.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum TooManyOutputs {
+    /// For one event.
+    AtOnce,
+    /// For one input, which is itself one of several outputs of an input.
+    ToNumber,
+}
+
+impl TooManyOutputs {
+    #[cold]
+    pub(crate) fn unwind(self) -> ! {
+        std::panic::resume_unwind(Box::new(self))
+    }
 }
 
 impl Outputs {
+    /// An empty list for at most `limit` outputs.
+    pub(crate) fn at_most(limit: usize) -> Outputs {
+        Outputs { limit: Some(limit), ..Outputs::default() }
+    }
+
+    /// An empty list with the same limit.
+    pub(crate) fn emptied(&self) -> Outputs {
+        Outputs { limit: self.limit, ..Outputs::default() }
+    }
+
+    #[inline]
+    fn push(&mut self, output: Output) {
+        if Some(self.list.len()) == self.limit {
+            TooManyOutputs::AtOnce.unwind();
+        }
+        self.list.push(output);
+    }
+
     /// Emits one output of the input being handled.
     pub fn emit(&mut self, semantic: SemanticId, payload: Payload) {
-        self.list.push(Output { semantic, payload, origin: None });
+        self.push(Output { semantic, payload, origin: None });
     }
 
     /// Releases an earlier input. Its outputs have its position in the stream.
@@ -102,7 +139,7 @@ impl Outputs {
 
     /// Emits one output of an input that is being released.
     pub fn emit_for(&mut self, origin: Release, semantic: SemanticId, payload: Payload) {
-        self.list.push(Output { semantic, payload, origin: Some(origin) });
+        self.push(Output { semantic, payload, origin: Some(origin) });
     }
 
     /// Empty, and as new.
@@ -166,6 +203,11 @@ pub trait Operator: ForkOperator {
 
     /// The parts of its state, always in the same order.
     fn state(&mut self) -> Vec<&mut dyn StatePart>;
+
+    /// The number of keys and tuples in its state, which count towards the memory limit of a run.
+    fn entries_held(&self) -> usize {
+        0
+    }
 
     /// The whole state. Later deltas are relative to this cut.
     fn snapshot(&mut self) -> State {

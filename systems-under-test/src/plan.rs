@@ -180,6 +180,8 @@ pub struct NodePlan {
 /// Periods and sizes that all strategies share.
 #[derive(Clone, Debug)]
 pub struct Settings {
+    /// The most outputs that an operator may have for one event.
+    pub outputs_at_once: usize,
     /// H: the time between two heartbeats, ns.
     pub heartbeat_every: Nanos,
     /// K: the number of missing heartbeats after which a primary is suspected.

@@ -6,6 +6,7 @@
 //! compares the result with the *reference run*, the same plan without faults, and writes a record.
 //! [`explore`] does this for many seeds.
 
+pub mod admission;
 pub mod explore;
 pub mod hash;
 pub mod judge;

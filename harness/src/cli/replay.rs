@@ -18,7 +18,7 @@ use crate::explore::twins::Twins;
 use crate::explore::workload::WorkloadSubject;
 use crate::judge::record::{Context, RunId, record};
 use crate::judge::status::mark_different;
-use crate::plan::RunPlan;
+
 use crate::scenario::config::{AnyCase, Worlds};
 use crate::seed::Seed;
 use crate::world::agreement;
@@ -63,13 +63,18 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     if worlds != Worlds::Events {
         check_size(case).map_err(wrong)?;
     }
-    let plan = || aim::plan(&case.config, Seed(id.seed), id.stratum.unwrap_or(0));
+    let plan = || {
+        let mut plan = aim::plan(&case.config, Seed(id.seed), id.stratum.unwrap_or(0));
+        let own = Rc::get_mut(&mut plan).expect("no run has the plan");
+        own.trace_from = args.trace.as_ref().map_or(0, |instants| instants.start);
+        plan
+    };
     // Planned here, so that the log of the run has nothing of the probes of an aimed swarm.
     let logged = plan();
     let colour = anstream::AutoStream::choice(&std::io::stderr()) != anstream::ColorChoice::Never;
     // A story is told once: the first time in one world only.
     let one = if worlds == Worlds::Both { Worlds::Events } else { worlds };
-    let (first, _) =
+    let (mut first, _) =
         with_debug_log(colour, || agreement::run(one, &logged, true)).map_err(wrong)?;
     let (second, differs) = agreement::run(worlds, &plan(), true);
     if let Some(difference) = trace::first_difference(&first, &second) {
@@ -80,22 +85,32 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
         ));
         return Ok(Exit::Bug);
     }
-    let twin = Rc::new(RunPlan::twin(&case.config, Seed(id.seed)));
-    let (twin, twin_differs) = agreement::run(worlds, &twin, false);
-    let mut record = record(&Context { scenario, case, worlds }, id, &first, &twin);
-    if differs.is_some() || twin_differs.is_some() {
+    // At the limits of a run, only two logs fit into memory.
+    drop((second, logged));
+    let events = args.trace.as_ref().map(|instants| trace::render(&first, instants));
+    first.nodes.iter_mut().for_each(|node| node.log.trace = None);
+    let subject = StrategySubject { scenario, case, worlds };
+    let twin = subject.expected(id.seed);
+    let mut record = record(&Context { scenario, case, worlds }, id, &first, &twin.log);
+    drop(first);
+    if differs.is_some() || twin.difference.is_some() {
         mark_different(&mut record);
     }
     check_stretch(args, &record)?;
-    let subject = StrategySubject { scenario, case, worlds: Worlds::Events };
-    let story = subject.tell(id, &subject.expected(id.seed), args.stretch.as_ref());
+    let story = subject.tell(id, &twin, args.stretch.as_ref());
     if let Some(file) = &args.diagram {
+        if story.lanes.is_empty() && !record.faults.is_empty() {
+            return Err(wrong(format!(
+                "{}: the run has more than {} messages, too many to draw; use fewer tuples, or raise \
+                 `memory_limit_mb`",
+                file.display(),
+                twin.log.plan.limits.passages
+            )));
+        }
         draw(file, &record.run, &story)?;
     }
-    let events = args.trace.as_ref().map(|instants| trace::render(&first, instants));
     let output = print(args, &record, &story, events);
-    let in_twin = twin_differs.map(|text| format!("in the reference run:\n{text}"));
-    if let Some(difference) = differs.or(in_twin) {
+    if let Some(difference) = differs.or(twin.difference) {
         return Ok(disagree(&Disagreement { replay: record.replay, difference }, 1));
     }
     Ok(output.exit(exit(&record)))

@@ -11,13 +11,18 @@ use super::selection::{NO_CASE, describe, keep_cases, known};
 use crate::Registry;
 use crate::explore::campaign::KEPT_MAX;
 use crate::explore::real_runs::RealRuns;
-use crate::explore::tell::{add_recorded, tell};
+use crate::explore::tell::{add_recorded, stories};
+use aftermath_reports::evidence::Unproven;
 use aftermath_reports::files::jsonl;
 use aftermath_reports::record::{CaseResult, Status};
 use aftermath_reports::summary::Report;
 use aftermath_reports::{table, write};
+use std::collections::BTreeSet;
 use std::io::Write;
 use std::sync::atomic::Ordering;
+
+/// A run without a verdict is repeated for the report only if it has at most so many events.
+const REPEATED_MAX: u64 = 1_000_000;
 
 /// Runs scenarios, prints the tables and writes the report.
 pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
@@ -64,7 +69,13 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let mut report = Report::of(&outcome.records, &outcome.cases);
     report.planned = Some(runs);
     args.axes.apply(&mut report);
-    tell(&mut report, &campaign.blocks(), campaign.jobs);
+    // A run that was ended at a limit would take as long again, for a picture of no verdict.
+    let stopped = outcome.records.iter().filter(|record| record.unproven == Some(Unproven::Failed));
+    let stopped: BTreeSet<_> =
+        stopped.filter(|record| record.handlers > REPEATED_MAX).map(|record| &record.run).collect();
+    let mut wanted = report.wanted();
+    wanted.retain(|run| !stopped.contains(run));
+    report.stories = stories(&wanted, &campaign.blocks(), campaign.jobs);
     add_recorded(&mut report, &outcome.stories);
     match args.format {
         Format::Human => {

@@ -86,6 +86,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
             pairs: args.second.then(|| part(pairs, nth, chosen.len())),
             jobs: jobs(args.jobs),
         };
+        sweep.check_size().map_err(wrong)?;
         let swept = sweep.run_with(faults, stop, &|| bar.inc(1));
         bar.suspend(|| output.print(&account(&sweep, faults, &swept)));
         total.add(args, scenario, (&sweep, faults), &swept)?;

@@ -11,6 +11,9 @@ use crate::protocol::{
 use crate::rescale::RESCALED;
 use std::collections::VecDeque;
 
+/// A trimmed log keeps room for about so many tuples.
+const SPARE_MAX: usize = 1 << 16;
+
 /// The sending side of all output channels of one node.
 #[derive(Clone)]
 pub struct Outbox {
@@ -134,6 +137,10 @@ impl Outbox {
                 break;
             }
             downstream.log.pop_front();
+        }
+        // The memory limit of a run counts tuples, so a backlog must give its room back.
+        if downstream.log.capacity() > SPARE_MAX + 4 * downstream.log.len() {
+            downstream.log.shrink_to_fit();
         }
     }
 

@@ -77,6 +77,10 @@ impl Operator for ClockWindow {
         self.close(out);
     }
 
+    fn entries_held(&self) -> usize {
+        self.counts.len()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.window, &mut self.counts]
     }

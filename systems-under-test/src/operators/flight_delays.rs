@@ -87,6 +87,10 @@ impl Operator for FlightDelays {
         }
     }
 
+    fn entries_held(&self) -> usize {
+        self.totals.len() + self.weeks.len()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.open, &mut self.totals, &mut self.weeks]
     }

@@ -114,6 +114,10 @@ impl<V, K> Default for Keyed<V, K> {
 }
 
 impl<V: Value, K: Key> Keyed<V, K> {
+    pub(super) fn len(&self) -> usize {
+        self.entries.len()
+    }
+
     /// Replaces the value of `key`, computed from the old one if there is one; returns the new one.
     pub(super) fn update(&mut self, key: K, change: impl FnOnce(Option<V>) -> V) -> V {
         let Some(entry) = self.entries.get_mut(&key) else {

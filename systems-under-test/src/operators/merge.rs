@@ -56,6 +56,11 @@ pub(super) struct Merge {
 }
 
 impl Merge {
+    /// The number of tuples that wait.
+    pub(super) fn len(&self) -> usize {
+        self.sides.iter().map(|side| side.waiting.len()).sum()
+    }
+
     /// The streams to merge; a stream's rank is its place among them.
     pub(super) fn connect(&mut self, streams: &[StreamId]) {
         self.sides = streams.chunks(1).map(Side::new).collect();

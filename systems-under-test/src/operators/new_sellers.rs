@@ -115,6 +115,10 @@ impl Operator for NewSellers {
         self.close(None, out);
     }
 
+    fn entries_held(&self) -> usize {
+        self.merge.len() + self.people.len() + self.sellers.len()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.open, &mut self.merge, &mut self.people, &mut self.sellers]
     }

@@ -57,6 +57,10 @@ impl Operator for Padded {
         self.inner.end(out);
     }
 
+    fn entries_held(&self) -> usize {
+        self.inner.entries_held()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         self.inner.state()
     }

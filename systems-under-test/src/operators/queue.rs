@@ -48,6 +48,10 @@ impl<T: Item> Queue<T> {
         Some(item)
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.items.len()
+    }
+
     /// The next to leave.
     pub(super) fn front(&self) -> Option<&T> {
         self.items.front()

@@ -38,6 +38,10 @@ impl Operator for Running {
         out.emit(input.semantic, Payload::Pair { key, value });
     }
 
+    fn entries_held(&self) -> usize {
+        self.aggregates.len()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.aggregates]
     }

@@ -102,6 +102,10 @@ impl Operator for SellerJoin {
         self.release(out);
     }
 
+    fn entries_held(&self) -> usize {
+        self.merge.len() + self.people.len() + self.auctions.len()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.merge, &mut self.people, &mut self.auctions]
     }

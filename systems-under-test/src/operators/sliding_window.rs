@@ -75,6 +75,10 @@ impl Operator for SlidingWindow {
         out.emit(input.semantic, Payload::Pair { key, value: self.sum });
     }
 
+    fn entries_held(&self) -> usize {
+        self.window.len()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![self]
     }

@@ -53,6 +53,10 @@ impl Operator for SortedUnion {
         self.release(out);
     }
 
+    fn entries_held(&self) -> usize {
+        self.merge.len()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.fold, &mut self.merge]
     }

@@ -73,6 +73,10 @@ impl Operator for TimeoutWindow {
         self.close(out);
     }
 
+    fn entries_held(&self) -> usize {
+        self.contents.len()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.closes_at, &mut self.contents]
     }

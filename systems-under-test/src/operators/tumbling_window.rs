@@ -58,6 +58,10 @@ impl Operator for TumblingWindow {
         self.close(out);
     }
 
+    fn entries_held(&self) -> usize {
+        self.contents.len()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.window, &mut self.contents]
     }

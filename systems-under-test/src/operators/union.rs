@@ -45,6 +45,10 @@ impl Operator for Union {
         self.release(out);
     }
 
+    fn entries_held(&self) -> usize {
+        self.merge.len()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.merge]
     }

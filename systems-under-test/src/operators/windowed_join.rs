@@ -174,6 +174,10 @@ impl Operator for WindowedJoin {
         self.release(out);
     }
 
+    fn entries_held(&self) -> usize {
+        self.merge.len() + self.recent.iter().map(Queue::len).sum::<usize>()
+    }
+
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         let [left, right] = &mut self.recent;
         vec![left, right, &mut self.merge]

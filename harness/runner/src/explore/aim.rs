@@ -28,6 +28,8 @@ const PROBES_PER_FAULT: u32 = 2;
 /// A seed ends after so many probes without a useful fault: the strategy may claim nothing for its
 /// dataflow.
 const FIRST_PROBES: u32 = 3;
+/// The log of a probe with more events is not kept.
+const KEPT_EVENTS_MAX: u64 = 4_000_000;
 
 /// An aimed schedule.
 pub struct Aimed {
@@ -52,12 +54,13 @@ pub fn plan(config: &RunConfig, seed: Seed, stratum: u32) -> Rc<RunPlan> {
 pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, twin: &RunLog) -> Aimed {
     let run_with = |faults: Vec<FaultConfig>| {
         let drawn = Drawn { faults, beyond_claims: swarm.beyond_claims };
-        run(&Rc::new(RunPlan::with_drawn(config, seed, 0, Some(drawn))), false)
+        let workload = twin.plan.systems.workload.clone();
+        run(&Rc::new(RunPlan::with_workload(config, seed, 0, Some(drawn), workload)), false)
     };
     let facts = TwinFacts::of(twin);
     let mut aim = Aim::new(config, swarm, &twin.plan, seed);
     let (mut faults, mut seen) = (Vec::new(), Probe { marks: marks(twin), struck: Vec::new() });
-    let (mut kept, mut probes) = (None, 0);
+    let (mut kept, mut probes) = (Kept::Faults(Vec::new()), 0);
     let budget =
         |faults: usize| if faults == 0 { FIRST_PROBES } else { PROBES_PER_FAULT * swarm.most };
     while faults.len() < swarm.most as usize && probes < budget(faults.len()) {
@@ -69,15 +72,36 @@ pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, twin: &RunLog) -> Aime
         match examine(&Comparison::new(&log, twin, &facts), &tried, swarm) {
             Finding::Failure => return Aimed { log, probes },
             Finding::Useful(struck) => {
-                (faults, seen) = (tried, Probe { marks: marks(&log), struck });
-                kept = Some(log);
+                (faults, seen) = (tried.clone(), Probe { marks: marks(&log), struck });
+                kept = Kept::of(log, tried);
             }
             // If no fault is ever useful, the record of the last one says why.
-            Finding::Useless if faults.is_empty() => kept = Some(log),
+            Finding::Useless if faults.is_empty() => kept = Kept::of(log, tried),
             Finding::Useless => {}
         }
     }
-    Aimed { log: kept.unwrap_or_else(|| run_with(Vec::new())), probes }
+    let log = match kept {
+        Kept::Log(log) => *log,
+        Kept::Faults(faults) => run_with(faults),
+    };
+    Aimed { log, probes }
+}
+
+/// The best probe so far.
+enum Kept {
+    Log(Box<RunLog>),
+    /// It must be run again: a large log does not fit beside the next probe.
+    Faults(Vec<FaultConfig>),
+}
+
+impl Kept {
+    fn of(log: RunLog, faults: Vec<FaultConfig>) -> Kept {
+        if log.handlers() > KEPT_EVENTS_MAX {
+            Kept::Faults(faults)
+        } else {
+            Kept::Log(Box::new(log))
+        }
+    }
 }
 
 enum Finding {

@@ -3,6 +3,7 @@
 //!
 //! A campaign keeps hashes and outputs, but no traces. `replay` runs one run again with its trace.
 
+use crate::admission::take_turn;
 use crate::explore::aim;
 use crate::explore::generated::{of_seed, rehearse};
 use crate::explore::real_runs::RealRuns;
@@ -369,7 +370,7 @@ pub fn run_units_with<'a>(
             && !real.is_some_and(RealRuns::cannot_write)
             && let Some(unit) = next()
         {
-            if let Some(runs) = unit.run(&twins, real) {
+            if let Some(runs) = take_turn(jobs, || unit.run(&twins, real)) {
                 finished(&unit, runs);
             }
         }

@@ -5,7 +5,7 @@ use super::aim::aim;
 use crate::judge::checkers::{Comparison, TwinFacts};
 use crate::judge::record::{Context, RunId, record};
 use crate::judge::status::mark_different;
-use crate::judge::story::story;
+use crate::judge::story::{dataflow, story};
 use crate::plan::RunPlan;
 use crate::scenario::config::{Case, Scenario, Worlds};
 use crate::seed::Seed;
@@ -57,7 +57,8 @@ pub struct StrategySubject<'a> {
 /// The run without faults.
 pub struct Twin {
     pub log: RunLog,
-    difference: Option<String>,
+    /// How the two worlds differ, if both ran it and do.
+    pub difference: Option<String>,
 }
 
 impl Subject for StrategySubject<'_> {
@@ -75,8 +76,13 @@ impl Subject for StrategySubject<'_> {
     }
 
     fn tell(&self, id: RunId, twin: &Twin, stretch: Option<&Range<Nanos>>) -> Story {
-        let run = run_with_passages(&self.plan(id, twin));
-        let story = story(&Comparison::new(&run, &twin.log, &TwinFacts::of(&twin.log)), stretch);
+        let story = if twin.log.exceeded().is_some() {
+            Story { dataflow: dataflow(&twin.log.plan.systems, &[]), ..Story::default() }
+        } else {
+            let facts = TwinFacts::of(&twin.log);
+            let run = run_with_passages(&self.plan(id, twin));
+            story(&Comparison::new(&run, &twin.log, &facts), stretch)
+        };
         let summary = self.case.config.strategy.summary;
         let strategy = summary.split_once(": ").map_or(summary, |(short, _)| short).to_string();
         Story { strategy, ..story }
@@ -86,7 +92,10 @@ impl Subject for StrategySubject<'_> {
 impl StrategySubject<'_> {
     fn plan(&self, id: RunId, twin: &Twin) -> Rc<RunPlan> {
         let (config, seed) = (&self.case.config, Seed(id.seed));
-        let build = || Rc::new(RunPlan::build(config, seed, id.stratum.unwrap_or(0)));
+        let build = || {
+            let workload = twin.log.plan.systems.workload.clone();
+            Rc::new(RunPlan::with_workload(config, seed, id.stratum.unwrap_or(0), None, workload))
+        };
         self.aimed(id, twin).map_or_else(build, |log| log.plan)
     }
 

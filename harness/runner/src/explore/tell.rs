@@ -2,6 +2,7 @@
 
 use super::campaign::Block;
 use super::threads::at_once;
+use crate::admission::take_turn;
 use crate::judge::record::RunId;
 use aftermath_record::record::RunIdentity;
 use aftermath_record::story::ToldRun;
@@ -34,7 +35,8 @@ pub fn stories(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<Tol
             if !block.case.capabilities().deterministic || block.workload().is_some() {
                 continue;
             }
-            let story = block.tell(RunId { seed: run.seed, stratum: run.stratum });
+            let story =
+                take_turn(jobs, || block.tell(RunId { seed: run.seed, stratum: run.stratum }));
             let run = run.clone();
             told.lock().expect("no run panicked").push(ToldRun { run, story });
         }

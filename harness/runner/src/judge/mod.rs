@@ -9,6 +9,7 @@
 //! | How long did recovery take? | [`metrics`] |
 //! | How long may it take? | [`timeouts`] |
 //! | When can a fault explain an error? | [`outages`] |
+//! | At which limit was a run ended? | [`stopped`] |
 //! | Was a guarantee broken? | [`checkers`] |
 //! | Is the run held, broken, not covered or inconclusive? | [`status`] |
 //! | Were the outputs of a service lost, duplicated or wrong? | [`service`] |
@@ -33,5 +34,6 @@ pub mod record;
 pub mod service;
 pub mod signature;
 pub mod status;
+pub mod stopped;
 pub mod story;
 pub mod timeouts;

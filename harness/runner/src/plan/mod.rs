@@ -7,10 +7,12 @@
 //! | `workload`, `nexmark` | the inputs and their instants |
 //! | `schedule`, `swarm` | the faults: written in the scenario, or drawn as a whole from the seed |
 //! | `link_faults` | the effect of a fault on each frame of a link |
+//! | `limits` | how large the run may get |
 //! | `service` | a run of a service or a cluster, which has hosts in the place of machines |
 //! | `reach` | the operators that a fault concerns, for the claims of their strategies |
 
 mod contracts;
+mod limits;
 mod link_faults;
 #[cfg(feature = "dataflows")]
 mod nexmark;
@@ -21,6 +23,7 @@ pub mod swarm;
 mod topology;
 mod workload;
 
+pub use limits::Limits;
 pub use link_faults::{Fate, LinkFault, LinkImpact, Transmission};
 pub use schedule::{Awaited, PlannedFault, PlannedPlace, Trigger, settled, strata};
 pub(crate) use schedule::{at_instant, still_bound};
@@ -36,7 +39,7 @@ use aftermath_systems::endpoints::{Sink, SourceLog, Transactional};
 use aftermath_systems::node::Node;
 use aftermath_systems::operator::mix;
 use aftermath_systems::options::Options;
-use aftermath_systems::plan::{OperatorPlan, OperatorRole, Plan};
+use aftermath_systems::plan::{OperatorPlan, OperatorRole, Plan, Workload};
 use aftermath_systems::planted_nodes::plant_in_any_node;
 use aftermath_systems::protocol::{ChannelId, InstanceId, Nanos, NodeId, OperatorId};
 use aftermath_systems::strategies::{Strategy, amnesia};
@@ -89,6 +92,9 @@ pub struct RunPlan {
     pub sample_every_ns: Nanos,
     /// A run that stands still for so long after everything has healed is stuck, ns.
     pub drain_within_ns: Nanos,
+    pub limits: Limits,
+    /// A trace begins at this instant, ns.
+    pub trace_from: Nanos,
     /// Whether inputs come at times of their own, with bursts and pauses.
     pub is_uneven: bool,
     /// The faults as a scenario would write them, if a swarm has drawn them.
@@ -138,18 +144,20 @@ impl RunPlan {
     /// # Panics
     /// When the case has an aimed swarm, which needs runs: `explore::aim::plan` plans any case.
     pub fn build(config: &RunConfig, seed: Seed, stratum: u32) -> RunPlan {
-        RunPlan::with_drawn(config, seed, stratum, None)
+        RunPlan::with_workload(config, seed, stratum, None, workload::build(config, seed))
     }
 
-    /// The same with the schedule of the swarm, if that is drawn already.
-    pub(crate) fn with_drawn(
+    /// The same with the workload of the reference run, whose records both plans then share, and
+    /// with the schedule of the swarm, if that is drawn already.
+    pub(crate) fn with_workload(
         config: &RunConfig,
         seed: Seed,
         stratum: u32,
         drawn: Option<Drawn>,
+        workload: Workload,
     ) -> RunPlan {
         let assigned = Assignment::new(config);
-        let systems = topology::build(config, &assigned, seed);
+        let systems = topology::build(config, &assigned, seed, workload);
         let commits = |operator: &OperatorPlan| {
             operator.inputs.iter().any(|edge| systems.edge(*edge).contract.commits)
         };
@@ -177,6 +185,8 @@ impl RunPlan {
             storage: config.cluster.storage.clone(),
             reads: config.cluster.sink.reads,
             drain_within_ns: 0,
+            limits: Limits::of(config),
+            trace_from: 0,
             is_uneven: config.pace.spacing().is_none(),
             has_survivable_fault: false,
             link_faults: Vec::new(),

@@ -16,7 +16,7 @@ use aftermath_systems::operators::Padded;
 use aftermath_systems::pipelines::{self, Connection, Topology, VertexRole};
 use aftermath_systems::plan::{
     ChannelPlan, EdgePlan, InstancePlan, NodePlan, OperatorPlan, OperatorRole, OutputPaths,
-    Partitioning, Plan, RegionPlan, Settings,
+    Partitioning, Plan, RegionPlan, Settings, Workload,
 };
 use aftermath_systems::protocol::{
     ChannelId, EdgeId, InstanceId, Nanos, NodeId, OperatorId, StreamId,
@@ -26,7 +26,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Builds the part of the plan that strategies may see.
-pub(super) fn build(config: &RunConfig, assigned: &Assignment, seed: Seed) -> Plan {
+pub(super) fn build(
+    config: &RunConfig,
+    assigned: &Assignment,
+    seed: Seed,
+    workload: Workload,
+) -> Plan {
     let pipeline = pipelines::find(config.pipeline).unwrap_or(&pipelines::CUSTOM);
     let topology = config.graph.topology();
     let mut plan = Plan {
@@ -41,7 +46,7 @@ pub(super) fn build(config: &RunConfig, assigned: &Assignment, seed: Seed) -> Pl
         regions: Vec::new(),
         rescale: None,
         settings: settings(config),
-        workload: super::workload::build(config, seed),
+        workload,
         bug: config.plant,
         describe: pipeline.describe,
     };
@@ -77,6 +82,7 @@ fn settings(config: &RunConfig) -> Settings {
     };
     let jitter = longest(&network.jitters(), network.jitter.ns());
     Settings {
+        outputs_at_once: super::Limits::of(config).outputs_at_once,
         heartbeat_every: config.cluster.timing.heartbeat.ns(),
         heartbeat_misses: config.cluster.timing.misses,
         redirect: config.cluster.timing.redirect.ns(),

@@ -1,12 +1,17 @@
 //! The inputs of a run, with the instants at which the source is to emit them.
 
+use crate::admission;
 use crate::scenario::config::{Event, InputConfig, Pace, RunConfig};
 use crate::scenario::values::{Share, Span};
 use crate::seed::{Draw, Seed};
 use aftermath_systems::plan::{Input, Workload};
 use aftermath_systems::protocol::{Field, Nanos, OperatorId, Payload};
 
+/// The memory of an input while it is drawn, bytes.
+const DRAWN_BYTES: u64 = 100;
+
 pub fn build(config: &RunConfig, seed: Seed) -> Workload {
+    admission::reserve(config.input.tuples() * DRAWN_BYTES);
     let (payloads, symbols) = payloads(&config.input, seed);
     let phase = || {
         let pinned = config.cluster.timing.phases.tuple.map(Span::ns);
@@ -18,7 +23,9 @@ pub fn build(config: &RunConfig, seed: Seed) -> Workload {
     // Inputs are left out after all are drawn, so the others stay the same.
     let inputs = payloads.into_iter().zip(instants).enumerate();
     let inputs = inputs.filter(|(index, _)| config.kept.contains(*index as u64));
-    let inputs = inputs.map(|(_, (payload, scheduled))| Input { scheduled, payload }).collect();
+    let mut inputs =
+        Vec::from_iter(inputs.map(|(_, (payload, scheduled))| Input { scheduled, payload }));
+    inputs.shrink_to_fit();
     let replayable = config.cluster.source.replayable;
     Workload { inputs, symbols, end_at, replayable, sources: sources(config) }
 }

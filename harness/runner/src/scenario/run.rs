@@ -93,6 +93,7 @@ impl Reader<'_> {
             cluster,
             faults,
             drain_within_ns: settings.read::<Positive>("drain_within").map(Positive::ns),
+            memory_limit_mb: settings.read("memory_limit_mb"),
             plant: settings.text("plant").and_then(planted_bugs::find),
             swarm,
             system,

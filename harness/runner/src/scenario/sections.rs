@@ -108,6 +108,10 @@ pub struct Run {
     /// docs/services.md and docs/real-systems.md give their defaults. Under a workload it is the
     /// time for recovery and the final read; default: 30 s for a cluster, 130 s for a service.
     pub drain_within: Option<Positive>,
+    /// The memory that one run of a strategy may use, in MB; default: 2048. A run that needs more
+    /// ends early. The other limits of a run grow in proportion; docs/simulation.md lists them.
+    #[schemars(range(min = 1, max = 1_000_000))]
+    pub memory_limit_mb: Option<u64>,
     /// The planted bug to enable: a deliberately incorrect variant that the checks must detect.
     pub plant: Option<BugName>,
     /// The name, version and timeouts of the system, for the comparison of systems in reports.

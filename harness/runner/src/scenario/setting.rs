@@ -124,12 +124,14 @@ fn named(file: &Path, folder: &Path) -> PathBuf {
 }
 
 fn by_section(run: Map<String, Value>, faults: &[FaultConfig]) -> BTreeMap<String, Vec<String>> {
-    let mut all = BTreeMap::new();
+    let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (name, value) in run {
         match (name.as_str(), value) {
             ("strategy" | "mixture" | "plant" | "fault" | "system", _) => {}
             (_, table @ Value::Object(_)) => drop(all.insert(name, lines(&table))),
-            (_, value) => drop(all.insert("top".to_string(), lines(&json!({ name: value })))),
+            (_, value) => {
+                all.entry("top".to_string()).or_default().extend(lines(&json!({ name: value })))
+            }
         }
     }
     if !faults.is_empty() {

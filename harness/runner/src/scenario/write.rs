@@ -142,6 +142,7 @@ pub(super) fn keys(
 ) -> Map<String, Value> {
     let run = Run {
         drain_within: config.drain_within_ns.map(Time),
+        memory_limit_mb: config.memory_limit_mb,
         system: config.system.clone(),
         plant: planted_bugs::ALL
             .iter()

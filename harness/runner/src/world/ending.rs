@@ -8,7 +8,7 @@
 //! stream is over: their restarts fill the log, and the judge reads each of them.
 
 use super::Machines;
-use super::machine::Machine;
+use super::machine::{Exceeded, Machine};
 use crate::plan::Mutation;
 use aftermath_systems::plan::OperatorRole;
 use aftermath_systems::protocol::Nanos;
@@ -24,6 +24,8 @@ pub enum Ended {
     Restarts,
     /// A node panicked.
     Panicked,
+    /// The run has outgrown one of its limits.
+    Limit(Exceeded),
 }
 
 impl Ended {
@@ -32,6 +34,9 @@ impl Ended {
     pub(super) fn by(machine: &Machine) -> Option<Ended> {
         if machine.log.panic.is_some() {
             return Some(Ended::Panicked);
+        }
+        if let Some(limit) = machine.log.exceeded {
+            return Some(Ended::Limit(limit));
         }
         let restarts = machine.restarts_for_ever().then_some(Ended::Restarts);
         if machine.livelocked() { Some(Ended::Livelock) } else { restarts }
@@ -49,6 +54,8 @@ pub struct Ending {
     stuck_at: Nanos,
     /// Instants at which the run may heal or end although no machine has work, ns.
     deadlines: BTreeSet<Nanos>,
+    /// The limit that a census has found exceeded.
+    exceeded: Option<Exceeded>,
 }
 
 impl Ending {
@@ -71,6 +78,10 @@ impl Machines {
         self.ending.deadlines = self.faults_over().chain(ends).collect();
     }
 
+    pub(super) fn take_census(&mut self, tick_end: Nanos) {
+        self.ending.exceeded = self.ending.exceeded.or(self.census(tick_end));
+    }
+
     /// Whether the run is over at this tick end, and how. Heals all faults when it is time.
     pub fn ended(&mut self, tick_end: Nanos) -> Option<Ended> {
         let circling = self.list.iter().find_map(Ended::by);
@@ -88,6 +99,9 @@ impl Machines {
         }
         if circling.is_some() {
             return circling;
+        }
+        if let Some(limit) = self.ending.exceeded {
+            return Some(Ended::Limit(limit));
         }
         if tick_end < self.plan.systems.workload.end_at {
             return None;

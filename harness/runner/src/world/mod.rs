@@ -4,13 +4,15 @@
 //! world ([`EventWorld`]) is a loop of our own that skips idle time; the turmoil world
 //! ([`TurmoilWorld`]) is a second scheduler that we did not write. A world only carries frames.
 //! All other rules between machines are here and in the files beside, shared by both worlds:
-//! `faults` gives faults to machines, `store` is the shared store, `ending` ends the run.
+//! `faults` gives faults to machines, `store` is the shared store, `ending` ends the run, and
+//! `census` holds it to its limits.
 //!
 //! **Nothing between two machines is faster than a tick.** So the order in which a world runs the
 //! machines of one tick cannot matter. Requests that concern other machines wait until the tick is
 //! over ([`Machines::cross`]); no machine reaches into another.
 
 pub mod agreement;
+mod census;
 mod due;
 mod ending;
 mod events;
@@ -95,6 +97,7 @@ impl Machines {
         };
         machines.set_deadlines();
         machines.await_planned_faults();
+        machines.take_census(0);
         machines
     }
 
@@ -116,6 +119,7 @@ impl Machines {
         self.has_new_work = true;
         let tick = if self.plan.breaks(Mutation::ActsAtOnce) { 0 } else { self.plan.tick_ns };
         let (mut deleted, mut reached, mut leases) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut has_grown, mut is_observed) = (false, false);
         for index in 0..self.list.len() {
             for request in std::mem::take(&mut self.list[index].requests) {
                 match request {
@@ -131,6 +135,8 @@ impl Machines {
                     WorldRequest::DeleteSaves { slot, number } => deleted.push((slot, number)),
                     WorldRequest::FaultReached(fault) => reached.push(fault),
                     WorldRequest::Lease(request) => leases.push(request),
+                    WorldRequest::Census => has_grown = true,
+                    WorldRequest::CountObserved => is_observed = true,
                 }
             }
         }
@@ -145,6 +151,12 @@ impl Machines {
         // Last, because reads of this tick were sent before the deletion could be known.
         for (slot, number) in deleted {
             self.store.delete(slot, number);
+        }
+        if has_grown {
+            self.take_census(tick_end);
+        }
+        if is_observed {
+            self.count_observed(tick_end);
         }
         self.begin_reached_faults(&reached, tick);
         self.assign_faults(tick_end);

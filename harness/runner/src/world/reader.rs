@@ -43,7 +43,7 @@ struct Row {
 }
 
 /// An output counts once, unless an older one has replaced it for good.
-fn table(writes: Vec<Delivery>, end: Nanos) -> Seen {
+fn table(mut writes: Vec<Delivery>, end: Nanos) -> Seen {
     let mut rows: BTreeMap<(u16, u32), Row> = BTreeMap::new();
     let mut longest = 0;
     for write in &writes {
@@ -61,11 +61,11 @@ fn table(writes: Vec<Delivery>, end: Nanos) -> Seen {
     let to_the_end = rows.values().filter_map(|row| row.outdated_since).map(|since| end - since);
     let outdated_ns = Some(to_the_end.fold(longest, Nanos::max));
     let mut seen: BTreeSet<SemanticId> = BTreeSet::new();
-    let counts = |write: &Delivery| {
-        write.semantic.index <= rows[&key(write)].shown && seen.insert(write.semantic)
-    };
-    let (outputs, rewrites) = writes.into_iter().partition(counts);
-    Seen { outputs, rewrites, outdated_ns }
+    let rewrites = writes.extract_if(.., |write| {
+        write.semantic.index > rows[&key(write)].shown || !seen.insert(write.semantic)
+    });
+    let rewrites = rewrites.collect();
+    Seen { outputs: writes, rewrites, outdated_ns }
 }
 
 /// The row that an output belongs to. Most operators pass on the id of an input, which has no key.

@@ -2,7 +2,7 @@
 
 use crate::hash::TraceHash;
 use crate::plan::{PlannedFault, PlannedPlace, RunPlan};
-use crate::world::machine::{Delivery, FaultHit, MachineLog, Touched};
+use crate::world::machine::{Delivery, Exceeded, FaultHit, MachineLog, Touched};
 use crate::world::reader::{self, Seen};
 use crate::world::{self, Ended, EventWorld, Finished, World};
 use aftermath_systems::claim::FaultKind;
@@ -111,8 +111,11 @@ impl RunLog {
             if deliveries.is_empty() {
                 deliveries = delivered;
             } else {
+                deliveries.reserve_exact(delivered.len());
                 deliveries.append(&mut delivered);
             }
+            machine.log.retained.shrink_to_fit();
+            machine.log.waiting.shrink_to_fit();
             fold.write_u64(machine.hash());
             nodes.push(NodeLog {
                 digest: machine.digest(),
@@ -124,7 +127,10 @@ impl RunLog {
             });
         }
         // The sort is stable: within one instant, outputs are in the order of nodes.
-        deliveries.sort_by_key(|delivery| delivery.at);
+        deliveries.shrink_to_fit();
+        if !deliveries.is_sorted_by_key(|delivery| delivery.at) {
+            deliveries.sort_by_key(|delivery| delivery.at);
+        }
         let Seen { outputs, rewrites, outdated_ns } =
             reader::read(plan.reads, deliveries, length_ns);
         let samples = nodes.iter().map(|node| node.log.retained.len()).min().unwrap_or(0);
@@ -211,6 +217,11 @@ impl RunLog {
         let replicas = &self.plan.systems.instance(instance).replicas;
         let all = replicas.iter().flat_map(|node| &self.nodes[node.index()].log.activations);
         all.copied().filter(|at| *at > hit).min()
+    }
+
+    /// The limit at which the run was ended, if it was.
+    pub fn exceeded(&self) -> Option<Exceeded> {
+        if let Ended::Limit(limit) = self.ended { Some(limit) } else { None }
     }
 
     /// Events handled by all nodes.

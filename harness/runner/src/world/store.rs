@@ -4,6 +4,9 @@ use super::machine::{LeaseRequest, SharedRead, StoreAnswer};
 use aftermath_systems::protocol::{Blob, Event, Nanos, NodeId, RestartFrom, SaveKey, Stored, Term};
 use std::collections::BTreeMap;
 
+/// The memory of a version without its content.
+const VERSION_BYTES: usize = 150;
+
 #[derive(Clone)]
 struct Version {
     durable_since: Nanos,
@@ -36,6 +39,15 @@ impl SharedStore {
     pub fn save(&mut self, at: Nanos, key: SaveKey, blob: Blob, lost_by: Option<usize>) {
         let version = Version { durable_since: at, key, blob, lost_by };
         self.versions.entry(key.slot).or_default().push(version);
+    }
+
+    /// The memory of all versions.
+    pub fn bytes(&self) -> usize {
+        self.versions
+            .values()
+            .flatten()
+            .map(|version| VERSION_BYTES + version.blob.bytes.len())
+            .sum()
     }
 
     pub fn read(&mut self, read: SharedRead) {

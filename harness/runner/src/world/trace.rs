@@ -2,7 +2,7 @@
 
 use crate::world::machine::TraceEvent;
 use crate::world::run::RunLog;
-use aftermath_record::words::plural;
+use aftermath_record::words::{plural, seconds};
 use aftermath_systems::protocol::{Nanos, NodeId};
 use std::fmt::Write;
 use std::ops::Range;
@@ -40,9 +40,13 @@ pub fn differing_events(a: &RunLog, b: &RunLog) -> Option<(String, String)> {
 /// Shows the events of these instants. Effects are numbered below their event: node, incarnation,
 /// handler and number are the address of an effect, at which a fault can strike.
 pub fn render(run: &RunLog, instants: &Range<Nanos>) -> String {
-    let events = events(run).into_iter().map(|event| (event.at, one(run, event)));
-    let mut lines: Vec<_> = events.collect();
-    let left_out = lines.iter().filter(|(at, _)| !instants.contains(at)).count() as u64;
+    let ended = run.nodes.iter().filter_map(|node| node.log.trace_ended).min();
+    let ended = ended.filter(|at| *at < instants.end);
+    let instants = &(instants.start..ended.unwrap_or(instants.end));
+    let events = events(run).into_iter().filter(|event| instants.contains(&event.at));
+    let mut lines: Vec<_> = events.map(|event| (event.at, one(run, event))).collect();
+    let left_out = run.handlers() - lines.len() as u64;
+    let left_out = if *instants == WHOLE { 0 } else { left_out };
     lines.extend(faults(run));
     // The sort is stable, and faults come last within an instant.
     lines.sort_by_key(|(at, _)| *at);
@@ -51,6 +55,14 @@ pub fn render(run: &RunLog, instants: &Range<Nanos>) -> String {
     shown.for_each(|(_, line)| text += &format!("{line}\n"));
     if left_out > 0 {
         let _ = writeln!(text, "{} outside the time range, not shown", plural(left_out, "event"));
+    }
+    if let Some(at) = ended {
+        let _ = writeln!(
+            text,
+            "the trace ends at {}, at its limit of {} lines; `replay --trace=A..B` shows a later part",
+            seconds(at),
+            run.plan.limits.trace_lines
+        );
     }
     text
 }

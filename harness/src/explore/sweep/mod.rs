@@ -31,12 +31,14 @@ pub use run::SweptRun;
 pub use verdict::Verdict;
 
 use crate::explore::threads::at_once;
+use crate::judge::stopped;
 use crate::plan::RunPlan;
 use crate::scenario::config::Case;
 use crate::seed::Seed;
 use crate::world::run::run;
 use aftermath_reports::evidence::Unproven;
 use aftermath_reports::record::Status;
+use aftermath_runner::admission::take_turn;
 use aftermath_systems::protocol::Nanos;
 use run::Share;
 use std::collections::BTreeMap;
@@ -88,6 +90,36 @@ impl Swept {
 }
 
 impl Sweep<'_> {
+    /// Checks that the case is small enough: a sweep keeps every event of its base run.
+    ///
+    /// # Errors
+    /// The limit that the case exceeds, and what to do.
+    pub fn check_size(&self) -> Result<(), String> {
+        let (config, seed) = (&self.case.config, Seed(self.seed));
+        for (name, has_faults) in [("the reference run", false), ("the run", true)] {
+            let plan = if has_faults {
+                RunPlan::build(config, seed, 0)
+            } else {
+                RunPlan::twin(config, seed)
+            };
+            let log = run(&Rc::new(plan), false);
+            let (events, limit) = (log.handlers(), log.plan.limits.swept_events);
+            let too_long = (events > limit).then(|| {
+                format!(
+                    "{name} has {events} events, but a sweep supports at most {limit}; use fewer \
+                     tuples, or raise `memory_limit_mb`"
+                )
+            });
+            if let Some(why) = stopped::of(name, &log).or(too_long) {
+                return Err(format!(
+                    "case `{}` under {}: {why}",
+                    self.case.name, self.case.strategy
+                ));
+            }
+        }
+        Ok(())
+    }
+
     /// Runs the sweep. It starts no fork after `stop` is set. `done` is called after each fork,
     /// from any thread.
     pub fn run(&self, stop: &AtomicBool, done: &(dyn Fn() + Sync)) -> Swept {
@@ -106,13 +138,15 @@ impl Sweep<'_> {
                     return;
                 }
                 let config = &self.case.config;
-                let mut context = SweepContext::with(config, self.seed, self.lengths, faults);
-                let share = Share { sweep: self, part, stop, interrupted: &interrupted, done };
-                let found = match self.pairs {
-                    None => share.single(&mut context),
-                    Some(most) => share.pairs(&mut context, most),
-                };
-                let share = (context.drain_within_ns(), context.points, found);
+                let share = take_turn(self.jobs, || {
+                    let mut context = SweepContext::with(config, self.seed, self.lengths, faults);
+                    let share = Share { sweep: self, part, stop, interrupted: &interrupted, done };
+                    let found = match self.pairs {
+                        None => share.single(&mut context),
+                        Some(most) => share.pairs(&mut context, most),
+                    };
+                    (context.drain_within_ns(), context.points, found)
+                });
                 shares.lock().expect("no fork panicked").insert(part, share);
             }
         });

@@ -35,14 +35,21 @@ pub struct Comparison<'a> {
 
 impl<'a> Comparison<'a> {
     pub fn new(run: &'a RunLog, twin: &'a RunLog, twin_facts: &'a TwinFacts) -> Comparison<'a> {
-        let mut ledger = Ledger::new(run.into(), expected(run, twin));
-        ledger.check_values(&run.rewrites);
+        // An unfinished reference run does not say which outputs are expected.
+        let mut ledger = Ledger::new(Outputs { list: &[], names: run }, &[]);
+        if twin.exceeded().is_none() {
+            ledger = Ledger::new(run.into(), expected(run, twin));
+            ledger.check_values(&run.rewrites);
+        }
         let faults = fault_facts(run);
         let failovers = failovers(run, &faults);
         let recoveries = recoveries(run, twin, &faults, &twin_facts.normal_lag, &ledger);
         let outages = outages(run, &faults, twin_facts.overloaded);
         let out_of_time = is_out_of_time(run) && gave_up(run, &outages).is_none();
-        if out_of_time || run.ended == Ended::Panicked {
+        if run.exceeded().is_some() {
+            // A replay may still have brought any output.
+            ledger.set_pending(0);
+        } else if out_of_time || run.ended == Ended::Panicked {
             // During a replay a table lacks outputs that it has shown before.
             ledger.set_pending(if run.rewrites.is_empty() {
                 passed_by(run, Nanos::MAX)

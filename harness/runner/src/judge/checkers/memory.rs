@@ -37,6 +37,7 @@ pub fn check(case: &Comparison) -> Memory {
     let unpaired = unpaired(case);
     let after = match &unpaired[..] {
         [] => None,
+        _ if case.run.exceeded().is_some() => None,
         intervals => {
             let repaired = intervals.iter().map(|(_, to)| *to).max().unwrap_or(0);
             let recovered = case.recoveries.iter().map(|from| match from.recovery.r3 {

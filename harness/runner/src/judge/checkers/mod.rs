@@ -24,6 +24,7 @@ use crate::judge::metrics::normal::worst_lag;
 use crate::judge::outages::gave_up;
 use crate::judge::signature::broken_respects;
 use crate::judge::status::{AfterHealing, Findings};
+use crate::judge::stopped;
 use crate::judge::timeouts::{is_out_of_time, lost_to_timeouts};
 use crate::world::Ended;
 use crate::world::run::RunLog;
@@ -60,6 +61,9 @@ pub struct TwinFacts {
 impl TwinFacts {
     pub fn of(twin: &RunLog) -> TwinFacts {
         let (lag, silent_sink) = (worst_lag(&twin.deliveries), idle::silent_sink(twin));
+        let out_of_time = is_out_of_time(twin);
+        // The answer to the whole input may be far larger than a run that was ended early.
+        let is_whole = !out_of_time && !matches!(twin.ended, Ended::Panicked | Ended::Limit(_));
         TwinFacts {
             has_idle_branch: silent_sink.is_some() || idle::stalls(twin, lag),
             silent_sink,
@@ -67,9 +71,9 @@ impl TwinFacts {
             normal_lag: NormalLag::of(twin),
             overloaded: is_overloaded(twin),
             outputs: twin.deliveries.len() as u64,
-            out_of_time: is_out_of_time(twin),
+            out_of_time,
             lost_to_timeouts: lost_to_timeouts(twin),
-            wrong: reference::check(twin),
+            wrong: if is_whole { reference::check(twin) } else { None },
             memory: memory::stretch(twin, twin, 0, twin.plan.systems.workload.end_at),
         }
     }
@@ -95,7 +99,11 @@ pub fn judge(case: &Comparison) -> RunVerdict {
     let memory = memory::check(case);
     let unfinished = unfinished(case);
     // A run that was ended early has no final state.
-    let is_cut_short = unfinished.is_some() || case.out_of_time || run.ended == Ended::Panicked;
+    let stopped = stopped::reason(run, case.twin);
+    let is_cut_short = unfinished.is_some()
+        || stopped.is_some()
+        || case.out_of_time
+        || run.ended == Ended::Panicked;
     let state = if is_cut_short { Vec::new() } else { state::check(case) };
     let drained = run.ended == Ended::Drained || is_cut_short;
     let observed = Guarantee {
@@ -147,7 +155,10 @@ pub fn judge(case: &Comparison) -> RunVerdict {
     }
     // An incomplete reference run does not say which outputs are right.
     let TwinFacts { out_of_time, lost_to_timeouts, .. } = *case.twin_facts;
-    if out_of_time || lost_to_timeouts > 0 || case.twin.ended == Ended::Panicked {
+    if out_of_time
+        || lost_to_timeouts > 0
+        || matches!(case.twin.ended, Ended::Panicked | Ended::Limit(_))
+    {
         violations.clear();
         broken.clear();
         witnesses.clear();
@@ -155,6 +166,16 @@ pub fn judge(case: &Comparison) -> RunVerdict {
     witnesses.truncate(10);
 
     let drawn = run.plan.drawn.as_ref();
+    let beyond_claims = drawn.is_some_and(|drawn| drawn.beyond_claims);
+    // A violation stands however the run would have gone on. Nothing else does.
+    if violations.is_empty()
+        && evidence.system_failures.is_empty()
+        && (broken.is_empty() || beyond_claims)
+    {
+        evidence.harness_failure = stopped;
+    } else {
+        evidence.undecided.extend(stopped);
+    }
     let unreached = unreached(run);
     let planned = drawn.is_some() || !run.plan.faults.is_empty();
     let idle = planned.then(|| idle(run, &case.faults)).flatten();
@@ -164,7 +185,7 @@ pub fn judge(case: &Comparison) -> RunVerdict {
     let findings = Findings {
         violations,
         broken_promises: broken,
-        beyond_claims: drawn.is_some_and(|drawn| drawn.beyond_claims),
+        beyond_claims,
         idle,
         unfinished,
         evidence,
@@ -198,7 +219,7 @@ fn stuck(run: &RunLog) -> Witness {
     let observed = match run.ended {
         Ended::Livelock => "livelock: a node keeps handling events without time advancing",
         Ended::Restarts => "a machine is in a restart loop",
-        Ended::Stuck | Ended::Drained | Ended::Panicked => {
+        Ended::Stuck | Ended::Drained | Ended::Panicked | Ended::Limit(_) => {
             "output is still in flight, or a node has not settled"
         }
     };

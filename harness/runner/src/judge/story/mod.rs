@@ -1,5 +1,5 @@
 //! Tells a run around its fault, for diagrams: which machines took part, and the messages between
-//! them. The run must have kept its messages.
+//! them. A run that has not kept its messages gets no diagram.
 
 mod follow;
 mod lanes;
@@ -12,7 +12,7 @@ use crate::judge::ledger::show;
 use crate::world::machine::{Delivery, Passage};
 use crate::world::run::RunLog;
 use aftermath_record::story::{Dataflow, Micros, Operator, Phase, Said, Story, Values};
-use aftermath_systems::plan::OperatorRole;
+use aftermath_systems::plan::{OperatorRole, Plan};
 use aftermath_systems::protocol::{Nanos, NodeId};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -64,13 +64,18 @@ pub fn story(case: &Comparison, stretch: Option<&Range<Nanos>>) -> Story {
     let zero = fault.map_or(0, |fault| fault.hit.at);
     let wrong: Vec<Nanos> = case.ledger.wrong().map(|output| output.at).collect();
     let wrong = wrong.iter().min().zip(wrong.iter().max());
+    let mut expected = &case.twin.deliveries[..];
+    if case.run.exceeded().is_some() {
+        expected = &expected[..expected.partition_point(|output| output.at <= case.run.length_ns)];
+    }
     let mut story = Story {
-        dataflow: dataflow(case),
-        surplus: surplus(&case.run.deliveries, &case.twin.deliveries, zero),
+        dataflow: dataflow(&case.run.plan.systems, &case.faults),
+        surplus: surplus(&case.run.deliveries, expected, zero),
         wrong: wrong.map(|(first, last)| (micros(*first, zero), micros(*last, zero))),
         ..Story::default()
     };
-    let Some(fault) = fault else { return story };
+    let has_messages = case.run.nodes.iter().all(|node| node.log.passages.is_some());
+    let Some(fault) = fault.filter(|_| has_messages) else { return story };
     let (from, to) = match stretch {
         Some(Range { start, end }) => (*start, *end.min(&case.run.length_ns)),
         None => around(case, fault),
@@ -125,14 +130,14 @@ fn phases(scene: &Scene) -> Vec<Phase> {
     parts.filter(|(_, micros)| *micros > 0).map(phase).collect()
 }
 
-fn dataflow(case: &Comparison) -> Dataflow {
-    let systems = &case.run.plan.systems;
+/// The operators and edges of a plan, and which operators the faults struck.
+pub fn dataflow(systems: &Plan, faults: &[FaultFacts]) -> Dataflow {
     let is_shown = |role: &OperatorRole| !matches!(role, OperatorRole::Coordinator);
     let shown = systems.operators.iter().enumerate().filter(|(_, own)| is_shown(&own.role));
     let places: BTreeMap<usize, usize> =
         shown.clone().enumerate().map(|(place, (index, _))| (index, place)).collect();
     let struck = |index: usize| {
-        case.faults.iter().filter(|fault| fault.counts()).any(|fault| {
+        faults.iter().filter(|fault| fault.counts()).any(|fault| {
             systems.instance(systems.node(fault.node).instance).operator.index() == index
         })
     };
@@ -153,14 +158,17 @@ fn dataflow(case: &Comparison) -> Dataflow {
 /// Outputs received minus outputs of the run without faults. Small changes are left out until few
 /// enough points remain.
 pub fn surplus(run: &[Delivery], twin: &[Delivery], zero: Nanos) -> Vec<(Micros, i64)> {
-    let steps = run.iter().map(|output| (output.at, 1));
-    let mut steps: Vec<_> = steps.chain(twin.iter().map(|output| (output.at, -1))).collect();
-    steps.sort_by_key(|(at, _)| *at);
-    let mut value = 0;
+    let [received, expected] = [run, twin].map(|outputs| {
+        let mut instants: Vec<Nanos> = outputs.iter().map(|output| output.at).collect();
+        instants.sort_unstable();
+        instants
+    });
+    let (mut ahead, mut behind) = (0, 0);
     let mut all = vec![(0, 0)];
-    for same in steps.chunk_by(|(a, _), (b, _)| a == b) {
-        value += same.iter().map(|(_, step)| step).sum::<i64>();
-        all.push((same[0].0, value));
+    while let Some(at) = received.get(ahead).into_iter().chain(expected.get(behind)).min() {
+        ahead += received[ahead..].iter().take_while(|own| *own == at).count();
+        behind += expected[behind..].iter().take_while(|own| *own == at).count();
+        all.push((*at, ahead as i64 - behind as i64));
     }
     let highest = all.iter().map(|(_, value)| value.abs()).max().unwrap_or(0);
     let mut least = highest / 100;
@@ -182,6 +190,9 @@ fn thinned(all: &[(Nanos, i64)], least: i64) -> Vec<(Nanos, i64)> {
             // Until this instant the old value holds.
             kept.extend([(pair[1].0, pair[0].1), pair[1]]);
             last = pair[1];
+            if kept.len() > POINTS_MAX {
+                break;
+            }
         }
     }
     if kept.last() != all.last() {

@@ -125,6 +125,8 @@ pub struct RunConfig {
     pub faults: Vec<FaultConfig>,
     /// Time for the stream to drain after everything has healed; derived if not set.
     pub drain_within_ns: Option<Nanos>,
+    /// The memory that a run may use, MB, if not the default.
+    pub memory_limit_mb: Option<u64>,
     /// A deliberately wrong variant to plant.
     pub plant: Option<Bug>,
     /// How faults are drawn from the seed instead; then `faults` is empty.

@@ -4,6 +4,7 @@
 //! machine's own count. None of this depends on the order in which a world runs its machines, so
 //! both worlds do the same work in the same order.
 
+use super::footprint::SPARE_MAX;
 use super::frame::BoxedFrame;
 use aftermath_systems::protocol::{
     Blob, Event, Nanos, NodeId, Positions, RestartFrom, SaveKey, Scope, Stored, TimerId,
@@ -216,6 +217,16 @@ impl Agenda {
             self.frames.push_back((key, frame));
         } else {
             self.heap.push(ScheduledWork::receive(key, frame));
+        }
+    }
+
+    /// Frees the room that a burst of frames has left.
+    pub fn release_spare(&mut self) {
+        if self.frames.capacity() > SPARE_MAX + 4 * self.frames.len() {
+            self.frames.shrink_to_fit();
+        }
+        if self.heap.capacity() > SPARE_MAX + 4 * self.heap.len() {
+            self.heap.shrink_to_fit();
         }
     }
 

@@ -71,6 +71,8 @@ impl Machine {
                 if modelled_bytes.iter().any(|(cause, _)| *cause == Cause::State) {
                     self.note_state(now, Some(to), total);
                 }
+                self.gauge.message_bytes += bytes.len() as i64;
+                self.gauge.note_bytes(bytes.len());
                 self.send(now, to, Body::Message(bytes), total, origin);
             }
             Effect::Save { key, blob, scope, covers } => self.save(now, key, blob, scope, covers),

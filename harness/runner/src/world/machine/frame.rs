@@ -177,6 +177,10 @@ pub enum WorldRequest {
     },
     FaultReached(FaultReached),
     Lease(LeaseRequest),
+    /// The memory of a machine has changed much since the last census.
+    Census,
+    /// A machine keeps a trace, steps or messages, and has handled many events.
+    CountObserved,
 }
 
 /// A restarting process reads a save from the shared store.

@@ -1,9 +1,10 @@
 //! The record that one machine keeps for the judge.
 
+use super::footprint::Exceeded;
 use super::frame::{Body, HandlerId};
 use super::passages::Passages;
 use super::steps::{EffectKind, EventKind, Step};
-use crate::plan::LinkImpact;
+use crate::plan::{Limits, LinkImpact};
 use aftermath_systems::protocol::{
     Cause, ChannelId, Effect, Event, Nanos, Payload, Positions, SemanticId,
 };
@@ -64,6 +65,10 @@ pub struct MachineLog {
     pub flow: FlowLog,
     /// When the node panicked, ns, and the message.
     pub panic: Option<(Nanos, String)>,
+    /// The limit at which the process was dropped.
+    pub exceeded: Option<Exceeded>,
+    /// Outputs that [`MachineLog::strip`] has dropped.
+    pub outputs_stripped: usize,
     /// The messages that arrived, for stories.
     pub passages: Option<Passages>,
     /// Every handled event by its kind, for sweeps.
@@ -72,6 +77,12 @@ pub struct MachineLog {
     pub skips_hash: bool,
     /// Every handled event in full, for people.
     pub trace: Option<Vec<TraceEvent>>,
+    /// The trace has the events from this instant on, ns.
+    pub trace_from: Nanos,
+    /// The trace is complete only before this instant, because it reached its limit, ns.
+    pub trace_ended: Option<Nanos>,
+    /// The events and effects in the trace.
+    pub trace_lines: u64,
 }
 
 /// The effects of `network.credits`. Without it, nothing is recorded.
@@ -307,25 +318,73 @@ pub struct Handled {
 const OUTPUTS_MAX: usize = 1 << 17;
 
 impl MachineLog {
-    pub fn new(outputs: usize, traced: bool) -> MachineLog {
+    /// `traced`: the instant from which events are kept in full, ns.
+    pub fn new(outputs: usize, traced: Option<Nanos>) -> MachineLog {
         let deliveries = Vec::with_capacity(outputs.min(OUTPUTS_MAX));
-        MachineLog { deliveries, trace: traced.then(Vec::new), ..MachineLog::default() }
+        let (trace, trace_from) = (traced.map(|_| Vec::new()), traced.unwrap_or(0));
+        MachineLog { deliveries, trace, trace_from, ..MachineLog::default() }
+    }
+
+    /// The memory of all entries but outputs and samples.
+    pub(super) fn bytes(&self) -> usize {
+        let streams = self.trims.last().map_or(0, |(.., safe)| safe.iter().count());
+        let positions = self.trims.len() + self.durable.len();
+        let others = self.marks.len()
+            + self.stalls.len()
+            + self.late.len()
+            + self.queued_at_hello.len()
+            + self.flow.saves.len()
+            + self.flow.waits.len();
+        positions * (48 + 24 * streams) + others * 32
+    }
+
+    /// Lets a long list of outputs grow by a fifth, and not double.
+    pub(super) fn reserve_outputs(&mut self) {
+        let (outputs, room) = (self.deliveries.len(), self.deliveries.capacity());
+        if outputs > OUTPUTS_MAX && room - outputs < outputs / 32 {
+            self.deliveries.reserve_exact(outputs / 5);
+        }
+    }
+
+    pub fn passages_kept(&self) -> u64 {
+        self.passages.as_ref().map_or(0, |kept| (kept.arrived.len() + kept.states.len()) as u64)
+    }
+
+    /// Drops the messages for diagrams if this machine alone has too many.
+    pub(super) fn limit_passages(&mut self, limits: &Limits) {
+        if self.passages_kept() > limits.passages {
+            self.passages = None;
+        }
     }
 
     pub fn keeps_events(&self) -> bool {
         self.trace.is_some() || self.steps.is_some()
     }
 
-    pub fn describe(&self, event: &Event) -> EventDescription {
-        let text = self.trace.is_some().then(|| format!("{event:?}"));
+    pub fn describe(&self, now: Nanos, event: &Event) -> EventDescription {
+        let is_traced =
+            self.trace.is_some() && self.trace_from <= now && self.trace_ended.is_none();
+        let text = is_traced.then(|| format!("{event:?}"));
         EventDescription { kind: EventKind::of(event), text }
     }
 
-    pub fn record(&mut self, event: EventDescription, handled: Handled, effects: &[Effect]) {
+    /// `lines_max`: the limit of the trace.
+    pub fn record(
+        &mut self,
+        event: EventDescription,
+        handled: Handled,
+        effects: &[Effect],
+        lines_max: u64,
+    ) {
         let Handled { at, handler, cause, led, hash } = handled;
         if let (Some(trace), Some(event)) = (&mut self.trace, event.text) {
-            let effects = effects.iter().map(|effect| format!("{effect:?}")).collect();
-            trace.push(TraceEvent { at, handler, cause, event, effects, hash, done: 0 });
+            self.trace_lines += 1 + effects.len() as u64;
+            if self.trace_lines > lines_max {
+                self.trace_ended = Some(at);
+            } else {
+                let effects = effects.iter().map(|effect| format!("{effect:?}")).collect();
+                trace.push(TraceEvent { at, handler, cause, event, effects, hash, done: 0 });
+            }
         }
         if let Some(steps) = &mut self.steps {
             let effects = effects.iter().map(EffectKind::of).collect();
@@ -334,8 +393,10 @@ impl MachineLog {
     }
 
     /// Notes how many effects of the latest event were carried out.
-    pub fn carried_out(&mut self, done: usize) {
-        if let Some(event) = self.trace.as_mut().and_then(|trace| trace.last_mut()) {
+    pub fn carried_out(&mut self, handler: HandlerId, done: usize) {
+        let last = self.trace.as_mut().and_then(|trace| trace.last_mut());
+        // The trace may have ended before this event.
+        if let Some(event) = last.filter(|event| event.handler.number >= handler.number) {
             event.done = done;
         }
         if let Some(step) = self.steps.as_mut().and_then(|steps| steps.last_mut()) {
@@ -372,6 +433,7 @@ impl MachineLog {
     pub fn strip(&mut self) -> Stripped {
         let outputs = self.deliveries.len().saturating_sub(1);
         self.deliveries.drain(..outputs);
+        self.outputs_stripped += outputs;
         let samples = self.retained.len();
         self.retained.clear();
         self.waiting.clear();

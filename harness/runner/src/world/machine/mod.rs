@@ -16,12 +16,14 @@
 //! | `output_buffer` | outputs that wait to travel together |
 //! | `outside` | outputs of a sink that are not committed |
 //! | `faults` | faults that begin and end here, and faults that wait for a protocol point |
+//! | `footprint` | the memory that the machine takes |
 //! | `log`, `samples`, `steps`, `passages` | the record that the judge reads |
 
 mod agenda;
 mod credits;
 mod effects;
 mod faults;
+mod footprint;
 mod frame;
 mod log;
 mod output_buffer;
@@ -36,6 +38,7 @@ mod steps;
 mod storage;
 mod timers;
 
+pub use footprint::{Exceeded, Footprint, Part, record_bytes};
 pub use frame::{
     Body, BoxedFrame, FaultReached, Frame, HandlerId, LeaseRequest, Origin, SessionNumber,
     SharedRead, StoreAnswer, WorldRequest,
@@ -58,6 +61,7 @@ use aftermath_systems::protocol::{Effects, Event, Nanos, NodeId, RestartFrom, St
 use agenda::{ANY_INCARNATION, Agenda, ScheduledWork, StartState, Work, WorkClass, WorkKey};
 use credits::Credits;
 use faults::ActiveFaults;
+use footprint::{Gauge, SPARE_MAX};
 use log::Handled;
 use output_buffer::OutputBuffer;
 use outside::Outside;
@@ -96,6 +100,7 @@ pub struct Machine {
     connections: Connections,
     credits: Credits,
     faults: ActiveFaults,
+    gauge: Gauge,
     /// Frames of machines that died, which must not arrive here.
     lost_frames: Vec<LostFrames>,
     /// Numbers everything that this machine schedules or sends, over all incarnations.
@@ -141,6 +146,7 @@ impl Machine {
             connections: Connections::default(),
             credits: Credits::new(&plan.systems, plan.credits),
             faults: ActiveFaults::default(),
+            gauge: Gauge::default(),
             lost_frames: Vec::new(),
             // The first sample.
             count: 1,
@@ -154,7 +160,7 @@ impl Machine {
             effects: Effects::default(),
             outbox: Vec::new(),
             requests: Vec::new(),
-            log: MachineLog::new(outputs, traced),
+            log: MachineLog::new(outputs, traced.then_some(plan.trace_from)),
         };
         let state = StartState { stored: Stored::default(), from: RestartFrom::Nothing };
         machine.schedule(0, WorkClass::Start, Work::Start(Box::new(state)));
@@ -274,7 +280,7 @@ impl Machine {
         if !self.log.skips_hash {
             (now, &event).hash(&mut self.hash);
         }
-        let description = self.log.keeps_events().then(|| self.log.describe(&event));
+        let description = self.log.keeps_events().then(|| self.log.describe(now, &event));
         let cx = Cx { now, me: self.id, plan: &self.plan.systems };
         let mut effects = std::mem::take(&mut self.effects);
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| node.on(&cx, event, &mut effects))) {
@@ -283,10 +289,15 @@ impl Machine {
         if !self.log.skips_hash {
             effects.list.hash(&mut self.hash);
         }
+        let work = effects.list.len();
+        if self.gauge.is_due_after(1 + work) && !self.has_room(now, work) {
+            return;
+        }
         if let Some(description) = description {
-            let (led, hash) = (node.is_primary(), self.hash.finish());
+            let led = self.process.node.as_ref().is_some_and(|node| node.is_primary());
+            let hash = self.hash.finish();
             let handled = Handled { at: now, handler, cause: origin.handler, led, hash };
-            self.log.record(description, handled, &effects.list);
+            self.log.record(description, handled, &effects.list, self.plan.limits.trace_lines);
         }
         let origin = Origin { handler, lineage: origin.lineage.max(self.process.lineage) };
         let (wanted, mut done) = (effects.list.len(), 0);
@@ -308,12 +319,14 @@ impl Machine {
         if faults_wait && done == wanted && self.process.phase != Phase::Down {
             self.reach_effect(now, handler, wanted);
         }
-        self.effects = effects;
+        if work <= SPARE_MAX {
+            self.effects = effects;
+        }
         if self.credits.withholds() {
             self.free_released(now);
         }
         if self.log.keeps_events() {
-            self.log.carried_out(done);
+            self.log.carried_out(handler, done);
         }
     }
 

@@ -17,6 +17,12 @@ pub(super) struct Outside {
 }
 
 impl Outside {
+    /// The number of outputs.
+    pub fn len(&self) -> u64 {
+        let closed = self.prepared.values().chain(self.expired.values());
+        self.open.values().chain(closed).map(|outputs| outputs.len() as u64).sum()
+    }
+
     /// Writes an output into the open transaction.
     pub fn write(&mut self, writer: ChannelId, output: Delivery) {
         self.open.entry(writer).or_default().push(output);

@@ -6,12 +6,14 @@
 
 use super::agenda::{ANY_INCARNATION, ScheduledWork, StartState, Work, WorkClass};
 use super::{
-    Body, FaultHit, LeaseRequest, Machine, Misread, Origin, SharedRead, StoreAnswer, WorldRequest,
+    Body, Exceeded, FaultHit, LeaseRequest, Machine, Misread, Origin, SharedRead, StoreAnswer,
+    WorldRequest,
 };
 use crate::faults::{Effect, Left};
 use crate::plan::{Mutation, transfer};
 use crate::world::narrator::tell;
 use aftermath_systems::node::Node;
+use aftermath_systems::operator::TooManyOutputs;
 use aftermath_systems::protocol::{Cause, Event, Nanos, NodeId, RestartFrom, Stored};
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -154,6 +156,9 @@ impl Machine {
     /// Drops a node that has panicked. The run ends with this tick.
     #[cold]
     pub(super) fn note_panic(&mut self, now: Nanos, panic: &(dyn Any + Send)) {
+        if let Some(outputs) = panic.downcast_ref::<TooManyOutputs>() {
+            return self.exceed(Exceeded::Outputs(self.id, *outputs));
+        }
         let formatted = panic.downcast_ref::<String>().map(String::as_str);
         let message = formatted.or(panic.downcast_ref::<&str>().copied()).unwrap_or("no message");
         self.log.panic = Some((now, message.to_string()));
@@ -299,10 +304,13 @@ impl Machine {
         for parked in std::mem::take(&mut self.process.parked) {
             match parked.work {
                 Work::Receive(frame) => {
-                    self.relevant_done += u64::from(frame.may_cause_output());
+                    self.note_arrival(&frame);
                     self.log.frames_lost += 1;
                 }
-                Work::ReceiveAgain(_) => self.relevant_done += 1,
+                Work::ReceiveAgain(_) => {
+                    self.relevant_done += 1;
+                    self.gauge.frames_done += 1;
+                }
                 _ => {}
             }
         }

@@ -50,8 +50,20 @@ impl Machine {
         self.lost_frames.push(frames);
     }
 
-    pub(super) fn receive(&mut self, now: Nanos, frame: BoxedFrame) {
+    /// Counts a frame that is no longer in flight.
+    #[inline]
+    pub(super) fn note_arrival(&mut self, frame: &Frame) {
         self.relevant_done += u64::from(frame.may_cause_output());
+        self.gauge.frames_done += 1;
+        if let Body::Message(bytes) = &frame.body
+            && !frame.is_copy
+        {
+            self.gauge.message_bytes -= bytes.len() as i64;
+        }
+    }
+
+    pub(super) fn receive(&mut self, now: Nanos, frame: BoxedFrame) {
+        self.note_arrival(&frame);
         if self.is_down() || self.lost_frames.iter().any(|lost| lost.include(&frame)) {
             self.log.frames_lost += 1;
             self.note_passage(now, &frame, true);
@@ -104,6 +116,7 @@ impl Machine {
         let note = |fault, impact| log.note(fault, impact, &frame.body);
         for at in self.plan.redeliveries(arrived, begun_faults, note) {
             self.relevant_sent += 1;
+            self.gauge.frames_done -= 1;
             let work = Work::ReceiveAgain(Box::new(Frame { is_copy: true, ..frame.clone() }));
             self.schedule_for_any(at, WorkClass::Receive, work);
         }
@@ -111,6 +124,7 @@ impl Machine {
 
     pub(super) fn receive_again(&mut self, now: Nanos, frame: BoxedFrame) {
         self.relevant_done += 1;
+        self.gauge.frames_done += 1;
         if !self.is_down() {
             self.accept(now, frame);
         }

@@ -13,6 +13,9 @@ use aftermath_systems::protocol::{
 };
 use std::collections::BTreeMap;
 
+/// The memory of a save under way, without its content.
+const PENDING_BYTES: usize = 250;
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Storage {
     /// When the device has written the bytes of all saves, ns.
@@ -25,6 +28,8 @@ pub(super) struct Storage {
     missing: BTreeMap<u32, usize>,
     /// Saves to the disk that are under way: when they are done, and their slots.
     writing: Vec<(Nanos, u32)>,
+    /// The memory of all saves that are under way, bytes.
+    pending_bytes: usize,
     /// The faults of storage that last, by their numbers in the schedule.
     pub faults: Vec<usize>,
 }
@@ -44,6 +49,11 @@ impl Storage {
         self.last_done
     }
 
+    /// The memory of the saves on the disk and under way.
+    pub fn bytes(&self) -> usize {
+        self.pending_bytes + self.disk.values().map(|(_, blob)| blob.bytes.len()).sum::<usize>()
+    }
+
     pub fn free_at(&self) -> Nanos {
         self.free_at
     }
@@ -56,6 +66,7 @@ impl Storage {
     pub fn abort(&mut self, now: Nanos) {
         (self.free_at, self.last_done) = (now, now);
         self.writing.clear();
+        self.pending_bytes = 0;
     }
 
     /// The machine is lost, and its disk with it.
@@ -95,6 +106,8 @@ impl Machine {
             self.storage.writing.retain(|(done, _)| *done > now);
             self.storage.writing.push((done, key.slot));
         }
+        self.storage.pending_bytes += PENDING_BYTES + blob.bytes.len();
+        self.gauge.note_bytes(blob.bytes.len());
         let fate = self.fate_of_save();
         let save = Box::new(PendingSave { key, blob, scope, covers, fate });
         self.schedule(done, WorkClass::FinishSave, Work::FinishSave(save));
@@ -146,6 +159,7 @@ impl Machine {
     /// The device is done with a save, and the process learns the result.
     pub(super) fn finish_save(&mut self, now: Nanos, save: PendingSave) {
         let PendingSave { key, blob, scope, covers, fate } = save;
+        self.storage.pending_bytes -= PENDING_BYTES + blob.bytes.len();
         let lost_by = match fate {
             SaveFate::Refused(fault) => {
                 self.log.hit(fault).saves.refused += 1;

@@ -85,6 +85,10 @@ impl Machine {
             self.count_traffic(cause, 1, bytes, false);
             self.send(now, to, Body::Link(link.clone()), bytes, origin);
         }
+        // Heartbeats pile up at a paused receiver, and are no events of their sender.
+        if self.gauge.is_due_after(self.timers.heartbeat_receivers.len()) {
+            self.has_room(now, 0);
+        }
         self.schedule_heartbeats(now);
     }
 }

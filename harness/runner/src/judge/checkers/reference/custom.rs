@@ -23,33 +23,45 @@ pub fn check(twin: &RunLog) -> Option<Witness> {
     let mut emitted: Vec<Option<Vec<Vec<Row>>>> = Vec::new();
     for (id, spec) in (0..).map(OperatorId).zip(&systems.graph.operators) {
         let operator = systems.operator(id);
+        if matches!(operator.role, OperatorRole::Sink) {
+            let expected = received(systems, id, 0, &emitted);
+            if let Some(witness) = expected.and_then(|expected| compare(twin, id, &expected)) {
+                return Some(witness);
+            }
+        }
         let instances = (0..operator.instances.len()).map(|instance| match operator.role {
+            OperatorRole::Sink => None,
             OperatorRole::Source => Some(share(systems, id)),
             _ => apply(spec, received(systems, id, instance, &emitted)?),
         });
-        let outputs: Option<Vec<Vec<Row>>> = instances.collect();
-        if let (OperatorRole::Sink, Some(expected)) = (&operator.role, &outputs)
-            && let Some(witness) = compare(twin, id, &expected[0])
-        {
-            return Some(witness);
-        }
+        let mut outputs: Option<Vec<Vec<Row>>> = instances.collect();
+        outputs.iter_mut().flatten().for_each(Vec::shrink_to_fit);
         emitted.push(outputs);
+        // Lists that no later operator reads are freed.
+        for (rows, sender) in emitted.iter_mut().zip(&systems.operators) {
+            if sender.outputs.iter().all(|edge| systems.edge(*edge).to <= id) {
+                *rows = None;
+            }
+        }
     }
     None
 }
 
-fn compare(twin: &RunLog, sink: OperatorId, expected: &[Row]) -> Option<Witness> {
+fn compare(twin: &RunLog, sink: OperatorId, expected: &[(usize, &Row)]) -> Option<Witness> {
     let systems = &twin.plan.systems;
-    let mut counts: BTreeMap<(Nanos, &Payload), [u64; 2]> = BTreeMap::new();
-    for (at, payload) in expected {
-        counts.entry((systems.workload.end_at.min(*at), payload)).or_default()[0] += 1;
-    }
-    for output in &twin.deliveries {
-        if systems.output_paths.sink(&output.semantic) == Some(sink) {
-            counts.entry((output.scheduled, &output.payload)).or_default()[1] += 1;
-        }
-    }
-    let ((at, payload), [wanted, found]) = counts.into_iter().find(|(_, [a, b])| a != b)?;
+    let expected =
+        expected.iter().map(|(_, (at, payload))| (systems.workload.end_at.min(*at), payload));
+    let arrived = twin
+        .deliveries
+        .iter()
+        .filter(|output| systems.output_paths.sink(&output.semantic) == Some(sink));
+    let mut lists: [Vec<_>; 2] =
+        [expected.collect(), arrived.map(|output| (output.scheduled, &output.payload)).collect()];
+    lists.iter_mut().for_each(|list| list.sort_unstable());
+    let same = lists[0].iter().zip(&lists[1]).take_while(|(a, b)| a == b).count();
+    let (at, payload) = *lists.iter().filter_map(|list| list.get(same)).min()?;
+    let [wanted, found] =
+        lists.map(|list| list.iter().filter(|row| **row == (at, payload)).count() as u64);
     let (value, sink) = (twin.value(payload), &systems.operator(sink).name);
     Some(Witness {
         checker: Checker::Reference,
@@ -68,12 +80,12 @@ fn share(systems: &Plan, source: OperatorId) -> Vec<Row> {
 
 /// The tuples that reach an instance, each with the number of its input, in the order of schedule,
 /// input and sending instance.
-fn received(
+fn received<'a>(
     systems: &Plan,
     id: OperatorId,
     instance: usize,
-    emitted: &[Option<Vec<Vec<Row>>>],
-) -> Option<Vec<(usize, Row)>> {
+    emitted: &'a [Option<Vec<Vec<Row>>>],
+) -> Option<Vec<(usize, &'a Row)>> {
     let operator = systems.operator(id);
     let instances = operator.instances.len();
     let mut rows = Vec::new();
@@ -86,7 +98,7 @@ fn received(
                 }
                 Partitioning::Broadcast => true,
             };
-            rows.extend(sent.iter().filter(arrives).map(|row| (input, row.clone())));
+            rows.extend(sent.iter().filter(arrives).map(|row| (input, row)));
         }
     }
     rows.sort_by_key(|(_, (at, _))| *at);
@@ -108,17 +120,21 @@ impl Pair {
     }
 }
 
-fn apply(spec: &OperatorSpec, rows: Vec<(usize, Row)>) -> Option<Vec<Row>> {
+fn apply(spec: &OperatorSpec, rows: Vec<(usize, &Row)>) -> Option<Vec<Row>> {
+    let whole = rows.iter().map(|(_, row)| (*row).clone());
+    match spec.kind.name {
+        "union" => return Some(whole.collect()),
+        "map" => return Some(whole.map(doubled).collect()),
+        _ => {}
+    }
     let pairs = rows.iter().filter_map(|(input, (at, payload))| match *payload {
         Payload::Pair { key, value } => Some(Pair { input: *input, at: *at, key, value }),
         _ => None,
     });
     let pairs: Vec<Pair> = pairs.collect();
-    let rows = rows.into_iter().map(|(_, row)| row);
+    drop(rows);
     let window = || spec.options.duration("window");
     Some(match spec.kind.name {
-        "union" | "sink" => rows.collect(),
-        "map" => rows.map(doubled).collect(),
         "filter" => {
             let kept = pairs.iter().filter(|pair| passes(spec, pair));
             kept.map(|pair| pair.with(pair.value)).collect()

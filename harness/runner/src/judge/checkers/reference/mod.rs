@@ -3,6 +3,7 @@
 //!
 //! Reports the first output of the twin that differs from the answer.
 
+mod answer;
 mod custom;
 mod invariants;
 mod nexmark;
@@ -15,12 +16,8 @@ use aftermath_systems::operator::OperatorClass;
 use aftermath_systems::plan::{OperatorPlan, OperatorRole, Plan};
 use aftermath_systems::protocol::{Field, Payload, SECOND, SemanticId};
 use aftermath_systems::rescale::partition;
+use answer::{Answer, Identity};
 use std::collections::BTreeMap;
-
-/// The identity of an output: kind, key, index.
-type Identity = (u16, u32, u64);
-
-type Answer = BTreeMap<Identity, Vec<i64>>;
 
 /// The first difference between the twin and the direct answer.
 pub fn check(twin: &RunLog) -> Option<Witness> {
@@ -34,11 +31,13 @@ pub fn check(twin: &RunLog) -> Option<Witness> {
     if let Some(witness) = invariants::check(twin) {
         return Some(witness);
     }
-    let expected = answer(systems)?;
-    if is_answer(&twin.deliveries, &expected) {
+    let mut expected = answer(systems)?;
+    if is_answer(&twin.deliveries, &mut expected) {
         return None;
     }
-    let found: Answer =
+    let expected: BTreeMap<Identity, Vec<i64>> =
+        expected.sorted().map(|(id, numbers)| (id, numbers.to_vec())).collect();
+    let found: BTreeMap<Identity, Vec<i64>> =
         twin.deliveries.iter().map(|d| (identity(d), numbers(&d.payload).collect())).collect();
     let ids = expected.keys().chain(found.keys());
     let differing = ids.into_iter().find(|id| expected.get(id) != found.get(id))?;
@@ -71,11 +70,12 @@ fn check_totals(twin: &RunLog) -> Option<Witness> {
 
 /// Whether these are the outputs expected, in any order and each once. As a rule they are, so it is
 /// found out without a table of them.
-fn is_answer(outputs: &[Delivery], expected: &Answer) -> bool {
+fn is_answer(outputs: &[Delivery], expected: &mut Answer) -> bool {
+    let expected = expected.sorted();
     let mut sorted: Vec<&Delivery> = outputs.iter().collect();
     sorted.sort_by_key(|output| identity(output));
-    let same = |(output, (id, wanted)): (&&Delivery, (&Identity, &Vec<i64>))| {
-        identity(output) == *id && numbers(&output.payload).eq(wanted.iter().copied())
+    let same = |(output, (id, wanted)): (&&Delivery, (Identity, &[i64]))| {
+        identity(output) == id && numbers(&output.payload).eq(wanted.iter().copied())
     };
     sorted.len() == expected.len() && sorted.iter().zip(expected).all(same)
 }
@@ -104,18 +104,18 @@ fn answer(systems: &Plan) -> Option<Answer> {
     match systems.pipeline {
         "chain" => {
             let twice = |value: i64| (value * 2 + 1) * 2 + 1;
-            Some(pairs().map(|(row, _, value, _)| ((0, 0, row), vec![twice(value)])).collect())
+            Some(pairs().map(|(row, _, value, _)| ((0, 0, row), [twice(value)])).collect())
         }
         "filter" => {
             let passing = pairs().filter(|(_, _, value, _)| *value < 80);
-            Some(passing.map(|(row, _, value, _)| ((0, 0, row), vec![value * 2 + 1])).collect())
+            Some(passing.map(|(row, _, value, _)| ((0, 0, row), [value * 2 + 1])).collect())
         }
         "keyed-count" | "split-count" => {
             let mut seen: BTreeMap<u32, i64> = BTreeMap::new();
             let count = |(row, key, _, _)| {
                 let count = seen.entry(key).or_default();
                 *count += 1;
-                ((0, 0, row), vec![*count * 2 + 1])
+                ((0, 0, row), [*count * 2 + 1])
             };
             Some(pairs().map(count).collect())
         }
@@ -124,14 +124,14 @@ fn answer(systems: &Plan) -> Option<Answer> {
             let span = window_span(systems)?;
             let mut first = 0;
             let mut sum = 0;
-            let mut answer = Answer::new();
+            let mut answer = Answer::default();
             for (row, _, value, scheduled) in &rows {
                 sum += value;
                 while rows[first].3 + span <= *scheduled {
                     sum -= rows[first].2;
                     first += 1;
                 }
-                answer.insert((0, 0, *row), vec![sum * 2 + 1]);
+                answer.insert((0, 0, *row), [sum * 2 + 1]);
             }
             Some(answer)
         }
@@ -163,10 +163,10 @@ fn diamond(rows: impl Iterator<Item = Row>) -> Answer {
     sorted.sort_unstable();
     let step = |number: i64, step: i64| (number * 65_537 + step) % 2_147_483_647;
     let mut number = 0;
-    let mut answer = Answer::new();
+    let mut answer = Answer::default();
     for (_, kind, row, value) in sorted {
         number = step(step(number, i64::from(kind)), value * 2 + 1);
-        answer.insert((kind, 0, row), vec![number * 2 + 1]);
+        answer.insert((kind, 0, row), [number * 2 + 1]);
     }
     answer
 }
@@ -174,14 +174,14 @@ fn diamond(rows: impl Iterator<Item = Row>) -> Answer {
 /// Every even number meets every odd one that has its key and is less than `window` away. Rows are
 /// further apart than a nanosecond, so the later row is the later one.
 fn join(rows: &[Row], window: u64) -> Answer {
-    let mut answer = Answer::new();
+    let mut answer = Answer::default();
     for (number, (row, key, value, at)) in rows.iter().enumerate() {
         let recent = rows[..number].iter().rev().take_while(|earlier| earlier.3 + window > *at);
         for (other, _, met, _) in recent.filter(|e| e.1 == *key && (e.2 - value) % 2 != 0) {
             let even_is_later = value % 2 == 0;
             let (left, right) = if even_is_later { (value, met) } else { (met, value) };
             let index = row << 32 | other << 1 | u64::from(even_is_later);
-            answer.insert((1, *key, index), vec![(left * 1_000 + right) * 2 + 1]);
+            answer.insert((1, *key, index), [(left * 1_000 + right) * 2 + 1]);
         }
     }
     answer
@@ -201,7 +201,7 @@ fn window_span(systems: &Plan) -> Option<u64> {
 fn flights(systems: &Plan) -> Answer {
     let delays = systems.operators.iter().find(|operator| operator.name == "delays");
     let instances = delays.map_or(1, |operator| operator.instances.len());
-    let mut answer = Answer::new();
+    let mut answer = Answer::default();
     for instance in 0..instances {
         let mut totals: BTreeMap<u32, i64> = BTreeMap::new();
         // Per origin of the open week: count, sum of delays, largest delay.
@@ -225,7 +225,7 @@ fn flights(systems: &Plan) -> Answer {
             }
             let total = totals.entry(origin.0).or_default();
             *total += 1;
-            answer.insert((1, origin.0, row as u64), vec![*total]);
+            answer.insert((1, origin.0, row as u64), [*total]);
             let of_row = minutes.div_euclid(7 * 24 * 60);
             let current = *week.get_or_insert(of_row);
             let window = open.entry(origin.0).or_insert((0, 0, i64::MIN));
@@ -242,7 +242,7 @@ fn flights(systems: &Plan) -> Answer {
 
 fn close(answer: &mut Answer, open: &mut BTreeMap<u32, (i64, i64, i64)>, week: i64) {
     for (origin, (count, sum, max)) in std::mem::take(open) {
-        answer.insert((2, origin, week as u64), vec![count, sum, max]);
+        answer.insert((2, origin, week as u64), [count, sum, max]);
     }
 }
 
