@@ -261,3 +261,14 @@ fn a_bug_behind_an_option_is_found_replayed_and_shrunk() {
     aftermath(&["shrink", &path, "--seed", &seed, "--budget", "40", "--out", &small]).exits(0);
     aftermath(&["run", &small, "--out", &scratch.at("out")]).exits(1);
 }
+
+/// The first draws of these seeds have a filter that passes nothing, or a join without a match.
+#[test]
+fn settings_under_which_a_sink_gets_no_output_are_drawn_again() {
+    let scenario = crate::support::load("scenarios/explore.toml");
+    for seed in [26, 29, 78, 170] {
+        let twin = crate::support::twin_of(&scenario.cases[0].of_seed(seed).config, seed, false);
+        assert!(!twin.deliveries.is_empty(), "seed {seed}");
+        assert_eq!(aftermath_harness::judge::metrics::idle::silent_sink(&twin), None);
+    }
+}

@@ -29,7 +29,7 @@ pub fn of_seed<'a>(
         return Cow::Borrowed(case);
     }
     let (mut config, settings) = match &case.draws {
-        Some(draws) => draws.of_seed(seed),
+        Some(draws) => draws.of_seed(seed, &|_| true),
         None => (case.config.clone(), String::new()),
     };
     let swarm = config.swarm.take();

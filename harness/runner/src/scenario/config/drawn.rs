@@ -1,7 +1,7 @@
 //! A case whose seeds draw some of its settings.
 
 use super::{Case, RunConfig};
-use std::borrow::Cow;
+
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
@@ -11,8 +11,8 @@ pub trait Draws<Config = RunConfig>: Debug + Send + Sync {
     fn first(&self) -> &Config;
 
     /// The configuration of a seed, and its settings as tables `[draw]` and `[case.draw]` with
-    /// one value each.
-    fn of_seed(&self, seed: u64) -> (Config, String);
+    /// one value each. One that is not `useful` is drawn again, a few times.
+    fn of_seed(&self, seed: u64, useful: &dyn Fn(&Config) -> bool) -> (Config, String);
 
     /// The settings with all their values: the lines of a table `[draw]`.
     fn lines(&self) -> Vec<String>;
@@ -33,13 +33,6 @@ pub trait Draws<Config = RunConfig>: Debug + Send + Sync {
 }
 
 impl Case {
-    /// The case with the settings that this seed draws.
-    pub fn of_seed(&self, seed: u64) -> Cow<'_, Case> {
-        let Some(draws) = &self.draws else { return Cow::Borrowed(self) };
-        let (config, drawn) = draws.of_seed(seed);
-        Cow::Owned(Case { config, drawn: Some(drawn), ..self.clone() })
-    }
-
     /// The options that the scenario gave its strategies and that no seed draws.
     pub fn fixed_options(&self) -> BTreeMap<String, String> {
         let Some(draws) = &self.draws else { return self.config.all_given() };

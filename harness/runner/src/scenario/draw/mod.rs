@@ -38,6 +38,8 @@ use std::sync::Arc;
 
 /// After so many refused combinations a seed takes the first value of each setting.
 const TRIES: u32 = 50;
+/// After so many valid combinations that are of no use, a seed takes the first of them.
+const USEFUL_TRIES: usize = 10;
 
 /// The tables that list drawn settings.
 pub const TABLES: [&str; 2] = ["draw", "case.draw"];
@@ -108,9 +110,9 @@ impl<Config: Drawable> Draws<Config> for DrawnSettings<Config> {
         &self.first
     }
 
-    fn of_seed(&self, seed: u64) -> (Config, String) {
+    fn of_seed(&self, seed: u64, useful: &dyn Fn(&Config) -> bool) -> (Config, String) {
         let seed = Seed(seed);
-        let drawn = (0..TRIES).find_map(|nth| {
+        let valid = (0..TRIES).filter_map(|nth| {
             // Each setting has a draw of its own, so another one more changes none of them.
             let value = |layer: &Layer| {
                 let mut draw = seed.stream(&format!("draw/{}/{nth}", layer.path));
@@ -121,6 +123,14 @@ impl<Config: Drawable> Draws<Config> for DrawnSettings<Config> {
             let (config, filled) = self.read(&values, rest);
             Some((config?, values, filled))
         });
+        let mut drawn = None;
+        for candidate in valid.take(USEFUL_TRIES) {
+            if useful(&candidate.0) {
+                drawn = Some(candidate);
+                break;
+            }
+            drawn.get_or_insert(candidate);
+        }
         let (config, values, filled) = drawn.unwrap_or_else(|| {
             let first: Vec<_> = self.layers.iter().map(|layer| layer.values[0].clone()).collect();
             let filled = self.read(&first, None).1;
