@@ -1,6 +1,6 @@
 //! A history is a list of operations, in the order of their invocation.
 
-use crate::value::Value;
+use crate::value::{Value, shortened};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -89,7 +89,8 @@ impl Operation {
 /// `has(17)`, or with a key `write(key 0, 17)`.
 impl fmt::Display for Call {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
-        let f = self.f.escape_debug();
+        let f = shortened(&self.f);
+        let f = f.escape_debug();
         match (&self.key, &self.value) {
             (Value::Null, Value::Null) => write!(out, "{f}()"),
             (Value::Null, value) => write!(out, "{f}({value})"),

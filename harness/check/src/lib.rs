@@ -15,9 +15,13 @@
 
 mod checkers;
 mod formats;
+#[cfg(any(test, feature = "fuzz"))]
+pub mod fuzz;
 mod generator;
 mod hash;
 mod history;
+mod json;
+mod memory;
 mod model;
 mod order;
 mod value;
@@ -27,9 +31,10 @@ mod verdict;
 mod tests;
 
 pub use checkers::{check, check_leaders, is_complete, split_brain_ns};
-pub use formats::{HistoryFile, ReadError, read_history, write_json_lines};
+pub use formats::{HistoryFile, ReadError, read_history, read_history_within, write_json_lines};
 pub use generator::Generator;
 pub use history::{Call, Operation, Outcome, Tenure};
+pub use json::{JsonError, json_fields};
 pub use model::{Budget, Model, Rules};
 pub use value::Value;
 pub use verdict::{Anomaly, AnomalyKind, Checker, Report, Verdict};

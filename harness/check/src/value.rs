@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
+use std::borrow::Cow;
 use std::fmt;
 
 /// An argument or a result.
@@ -24,6 +25,8 @@ pub enum Value {
 const ROUNDED: char = '≈';
 /// The most items of a list that are displayed.
 const SHOWN_ITEMS: usize = 6;
+/// The most items that are displayed of a value with all its levels.
+const SHOWN_IN_ALL: usize = 50;
 /// The most characters of a string that are displayed.
 const SHOWN_CHARS: usize = 48;
 
@@ -43,7 +46,7 @@ impl Value {
         }
     }
 
-    fn from_number(number: &serde_json::Number) -> Value {
+    pub(crate) fn from_number(number: &serde_json::Number) -> Value {
         const EXACT: f64 = (1u64 << f64::MANTISSA_DIGITS) as f64;
         match (number.as_i64(), number.as_f64().filter(|_| number.is_f64())) {
             (Some(integer), _) => Value::Int(integer),
@@ -56,7 +59,8 @@ impl Value {
     /// The value of a map: its `[key, value]` pairs, sorted.
     pub(crate) fn from_pairs(pairs: impl Iterator<Item = (Value, Value)>) -> Value {
         let mut pairs: Vec<_> = pairs.map(|(key, value)| Value::List(vec![key, value])).collect();
-        pairs.sort();
+        pairs.sort_unstable();
+        pairs.shrink_to_fit();
         Value::List(pairs)
     }
 
@@ -109,31 +113,41 @@ impl Value {
 /// Like JSON, but long lists and strings are shortened, and control characters are escaped.
 impl fmt::Display for Value {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
-        match self {
-            Value::Null => out.write_str("null"),
-            Value::Bool(truth) => write!(out, "{truth}"),
-            Value::Int(integer) => write!(out, "{integer}"),
-            Value::Text(text) => {
-                let length = text.chars().count();
-                if length <= SHOWN_CHARS {
-                    return write!(out, "{text:?}");
+        show(self, &mut { SHOWN_IN_ALL }, out)
+    }
+}
+
+fn show(value: &Value, items_left: &mut usize, out: &mut fmt::Formatter) -> fmt::Result {
+    match value {
+        Value::Null => out.write_str("null"),
+        Value::Bool(truth) => write!(out, "{truth}"),
+        Value::Int(integer) => write!(out, "{integer}"),
+        Value::Text(text) => write!(out, "{:?}", shortened(text)),
+        Value::List(items) => {
+            out.write_str("[")?;
+            for (position, item) in items.iter().enumerate() {
+                out.write_str(if position == 0 { "" } else { ", " })?;
+                if position == SHOWN_ITEMS || *items_left == 0 {
+                    write!(out, "… {} values", items.len())?;
+                    break;
                 }
-                let head = text.chars().take(SHOWN_CHARS / 3);
-                let tail = text.chars().skip(length - SHOWN_CHARS * 2 / 3);
-                write!(out, "{:?}", head.chain(['…']).chain(tail).collect::<String>())
+                *items_left -= 1;
+                show(item, items_left, out)?;
             }
-            Value::List(items) => {
-                out.write_str("[")?;
-                for (position, item) in items.iter().take(SHOWN_ITEMS).enumerate() {
-                    write!(out, "{}{item}", if position == 0 { "" } else { ", " })?;
-                }
-                if items.len() > SHOWN_ITEMS {
-                    write!(out, ", … {} values", items.len())?;
-                }
-                out.write_str("]")
-            }
+            out.write_str("]")
         }
     }
+}
+
+/// A text without its middle, if it is long.
+pub(crate) fn shortened(text: &str) -> Cow<'_, str> {
+    let length = text.chars().count();
+    if length <= SHOWN_CHARS {
+        return text.into();
+    }
+    let head = text.chars().take(SHOWN_CHARS / 3);
+    let tail = text.chars().skip(length - SHOWN_CHARS * 2 / 3);
+    head.chain(['…']).chain(tail).collect()
 }
 
 impl From<()> for Value {

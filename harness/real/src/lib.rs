@@ -21,6 +21,7 @@
 //! | `throughput.rs` | peak throughput |
 //! | `power.rs` | a disk that can lose power |
 //! | `dispatch.rs` | the entry point of this program as a subprocess |
+//! | `fuzz.rs` | properties of the protocols of clients and consumers |
 //! | `os/` | process supervision, and cleanup that touches only the run's own processes |
 
 #![cfg(target_os = "linux")]
@@ -31,6 +32,8 @@ mod consumer;
 mod dispatch;
 mod engine;
 mod engines;
+#[cfg(any(test, feature = "fuzz"))]
+pub mod fuzz;
 mod hosts;
 #[cfg(not(feature = "engines"))]
 mod left_out;

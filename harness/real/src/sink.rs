@@ -76,8 +76,9 @@ fn text(value: ValueRef) -> String {
         ValueRef::Text(bytes) | ValueRef::Blob(bytes) => match str::from_utf8(bytes) {
             Ok(text) => text.to_string(),
             Err(_) => {
-                let digits: Vec<String> = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-                format!("x'{}'", digits.concat())
+                let nibbles = bytes.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
+                let digits = nibbles.filter_map(|nibble| char::from_digit(nibble.into(), 16));
+                "x'".chars().chain(digits).chain(['\'']).collect()
             }
         },
     }

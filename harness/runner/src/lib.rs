@@ -8,6 +8,8 @@
 
 pub mod admission;
 pub mod explore;
+#[cfg(any(test, feature = "fuzz"))]
+pub mod fuzz;
 pub mod hash;
 pub mod judge;
 pub mod plan;

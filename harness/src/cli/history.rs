@@ -3,18 +3,23 @@
 use super::args::{Format, HistoryArgs};
 use super::exit::Exit;
 use super::output::{Output, UsageError, wrong};
-use crate::judge::observed::FILE_MAX;
 use crate::scenario::claims::Claims;
 use crate::scenario::diagnostic::{Diagnostic, Source};
 use crate::scenario::table::files;
 use aftermath_core::check::{
     Anomaly, Budget, HistoryFile, Model, Operation, ReadError, Report, Rules, Verdict, check,
-    read_history,
+    read_history_within,
 };
 use aftermath_reports::words::plural;
 use serde_json::json;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
+
+/// The largest file, MiB. A buffer that grows by doubling stays at 1 GiB for it.
+const FILE_MAX_MIB: u64 = 1_000;
+
+/// The most memory for the history, MiB. The text, and later the search, take another GiB.
+const HISTORY_MAX_MIB: u64 = 2_048;
 
 /// Checks the file and prints the verdict.
 pub fn history(args: &HistoryArgs) -> Result<Exit, UsageError> {
@@ -48,13 +53,25 @@ fn rules(args: &HistoryArgs) -> Result<Rules, UsageError> {
     })
 }
 
+/// A limit in bytes. It grows in proportion to a `--memory` above the default.
+fn limit(args: &HistoryArgs, mib: u64) -> u64 {
+    let default = Budget::default().memory_bytes >> 20;
+    (mib.saturating_mul(args.memory.max(default)) / default).min(1 << 40) << 20
+}
+
 fn load(args: &HistoryArgs) -> Result<HistoryFile, Diagnostic> {
-    let text = files::text(&args.file, FILE_MAX).map_err(Diagnostic::from).map_err(|error| {
-        // The hint about the encoding ends with advice for spreadsheets.
-        let help = error.help.map(|help| help.split(';').next().unwrap_or_default().to_owned());
+    let text = files::text(&args.file, limit(args, FILE_MAX_MIB)).map_err(|unread| {
+        let error = Diagnostic::from(unread);
+        let help = if error.message.contains("is larger than") {
+            Some("check its keys in separate files, or raise `--memory`".to_owned())
+        } else {
+            // The hint about the encoding ends with advice for spreadsheets.
+            error.help.map(|help| help.split(';').next().unwrap_or_default().to_owned())
+        };
         Diagnostic { help, ..error }
     })?;
-    read_history(&text, args.model).map_err(|ReadError { line, message, help }| {
+    let file = read_history_within(&text, args.model, limit(args, HISTORY_MAX_MIB));
+    file.map_err(|ReadError { line, message, help }| {
         let start: usize = text.split_inclusive('\n').take(line - 1).map(str::len).sum();
         let source = Source { file: &args.file.display().to_string(), text: &text };
         Diagnostic { help: Some(help.to_owned()), ..source.at(start..text.len(), message) }

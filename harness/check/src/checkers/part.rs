@@ -1,6 +1,6 @@
 //! The operations on one key, and the tests for evidence that the checkers share.
 
-use super::findings::Findings;
+use super::findings::{Findings, UNEXPECTED};
 use crate::history::Operation;
 use crate::model::Model;
 use crate::order::Order;
@@ -52,6 +52,11 @@ impl<'a> Part<'a> {
     /// The operations with their indices, in the order of invocation.
     pub fn operations(&self) -> impl ExactSizeIterator<Item = (usize, &'a Operation)> {
         self.indices.iter().map(|index| (*index, &self.history[*index]))
+    }
+
+    /// The operations from the first final read on.
+    pub fn since_first_final(&self) -> impl Iterator<Item = &'a Operation> {
+        self.operations().map(|(_, it)| it).skip_while(|it| it.call.f != "final")
     }
 
     /// Whether `value` has a type that was written. If not, the client probably forgot to convert
@@ -128,5 +133,33 @@ impl Writes {
     pub fn unexpected(&self, part: &Part, read: usize) -> Option<Vec<usize>> {
         let is_explained = self.first.is_some_and(|write| !part.order.precedes(read, write));
         (!is_explained).then(|| self.first.or(self.failed).into_iter().chain([read]).collect())
+    }
+}
+
+/// The values that occur only in final reads. One read can have millions, so little is kept of each.
+#[derive(Default)]
+pub(super) struct Unwritten<'a> {
+    values: Vec<&'a Value>,
+    /// The least value, and the first read to complete that saw it.
+    least: Option<(&'a Value, Option<usize>)>,
+}
+
+impl<'a> Unwritten<'a> {
+    pub fn push(&mut self, part: &Part, value: &'a Value, read: usize) {
+        self.values.push(value);
+        self.least.take_if(|(least, _)| value < *least);
+        let (least, earliest) = self.least.get_or_insert((value, None));
+        if value == *least {
+            part.keep_earliest(earliest, read);
+        }
+    }
+
+    pub fn report(mut self, findings: &mut Findings) {
+        let Some((_, Some(read))) = self.least else { return };
+        self.values.sort_unstable();
+        self.values.dedup();
+        for value in self.values {
+            findings.add(UNEXPECTED, 1, value, &[read]);
+        }
     }
 }

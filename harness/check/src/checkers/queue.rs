@@ -5,11 +5,12 @@
 //! undecided, because a queue that lost them would look the same.
 
 use super::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, Violation};
-use super::part::{Part, Writes};
+use super::part::{Part, Unwritten, Writes};
 use crate::model::Rules;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 const LOST_AMONG: Violation = Violation {
     kind: AnomalyKind::Lost,
@@ -63,6 +64,12 @@ pub(super) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
     let finals = part.operations().filter(|(_, it)| it.call.f == "final" && it.is_ok());
     let last = finals.last().map(|(index, _)| index);
     let mut messages: BTreeMap<&Value, Message> = BTreeMap::new();
+    // A final read must find the values of later operations too.
+    for operation in part.since_first_final() {
+        let dequeued = operation.result().filter(|_| operation.call.f == "dequeue");
+        messages.entry(dequeued.unwrap_or(&operation.call.value)).or_default();
+    }
+    let mut unwritten = Unwritten::default();
     let mut blind = Blind(Vec::new());
     for (index, operation) in part.operations() {
         let values = match (operation.call.f.as_str(), operation.result()) {
@@ -85,7 +92,13 @@ pub(super) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
         };
         blind.0.extend(values.is_none().then_some(index));
         for (position, value) in values.unwrap_or_default().iter().enumerate() {
-            let message = messages.entry(value).or_default();
+            let message = match messages.entry(value) {
+                Entry::Vacant(_) if operation.call.f == "final" => {
+                    unwritten.push(part, value, index);
+                    continue;
+                }
+                entry => entry.or_default(),
+            };
             message.deliveries += 1;
             message.first.get_or_insert((index, position));
             part.keep_earliest(&mut message.earliest, index);
@@ -94,6 +107,7 @@ pub(super) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
     }
     part.require_final(last, findings);
     let deliveries = check_deliveries(part, &messages, findings);
+    unwritten.report(findings);
     if let Some(last) = last {
         check_losses(part, rules, &messages, &blind, last, findings);
     }

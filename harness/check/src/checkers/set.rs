@@ -1,7 +1,7 @@
 //! A set that only grows: every acknowledged value is there at the end, and no other.
 
 use super::findings::{DUPLICATED, Findings, LOST, STALE, UNEXPECTED, Violation};
-use super::part::{Part, Writes};
+use super::part::{Part, Unwritten, Writes};
 use crate::model::Rules;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
@@ -38,7 +38,12 @@ impl Element {
 }
 
 pub(super) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
+    // A final read must find the values of later operations too.
     let mut elements: BTreeMap<&Value, Element> = BTreeMap::new();
+    for operation in part.since_first_final() {
+        elements.entry(&operation.call.value).or_default();
+    }
+    let mut unwritten = Unwritten::default();
     // Earlier final reads may have missed a value that was merely late.
     let finals = part.operations().filter(|(_, it)| it.call.f == "final" && it.is_ok());
     let mut last = finals.last().map(|(index, _)| index);
@@ -55,7 +60,10 @@ pub(super) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
                 let values = part.final_values(index, findings);
                 last.take_if(|last| *last == index && values.is_none());
                 for value in values.unwrap_or_default() {
-                    let element = elements.entry(value).or_default();
+                    let Some(element) = elements.get_mut(value) else {
+                        unwritten.push(part, value, index);
+                        continue;
+                    };
                     element.see(part, index);
                     element.is_in_final = last == Some(index);
                 }
@@ -67,6 +75,7 @@ pub(super) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
     for (value, element) in &elements {
         check_element(part, rules, last, value, element, findings);
     }
+    unwritten.report(findings);
 }
 
 fn check_element(

@@ -1,7 +1,11 @@
 //! An invocation or a completion, as every format has them.
 
+use crate::memory::Exhausted;
 use crate::value::Value;
 use std::fmt;
+
+/// The deepest nesting of a value. It keeps recursion within the stack.
+pub(super) const DEEPEST: usize = 100;
 
 /// Why a history file cannot be read.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -17,6 +21,16 @@ pub struct ReadError {
 impl ReadError {
     pub(super) fn new(line: usize, message: impl Into<String>, help: &'static str) -> ReadError {
         ReadError { line, message: message.into(), help }
+    }
+
+    pub(super) fn too_deep(line: usize) -> ReadError {
+        let message = format!("values are nested more than {DEEPEST} deep");
+        ReadError::new(line, message, "flatten or remove the value")
+    }
+
+    pub(super) fn too_large(line: usize, Exhausted { limit }: Exhausted) -> ReadError {
+        let message = format!("the history needs more than {} MiB of memory", limit >> 20);
+        ReadError::new(line, message, "check its keys in separate files, or raise `--memory`")
     }
 }
 
@@ -61,6 +75,9 @@ pub(super) struct Event {
 }
 
 impl Event {
+    /// The fields that [`Event::new`] looks up.
+    pub const FIELDS: [&str; 7] = ["process", "type", "f", "key", "value", "error", "time"];
+
     /// The event whose fields `field` looks up; `None` if it is one of Jepsen's nemesis.
     pub fn new(
         line: usize,

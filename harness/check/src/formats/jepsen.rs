@@ -6,6 +6,7 @@ use crate::history::{Call, Operation, Outcome};
 use crate::model::Model;
 use crate::value::Value;
 use std::collections::BTreeMap;
+use std::mem::take;
 
 /// Splits the `[key value]` tuples of `jepsen.independent`, if every call has one.
 pub(super) fn split_tuples(file: &mut HistoryFile) -> Result<(), ReadError> {
@@ -20,12 +21,12 @@ pub(super) fn split_tuples(file: &mut HistoryFile) -> Result<(), ReadError> {
         return Ok(());
     }
     for (Operation { call, outcome, .. }, lines) in file.operations.iter_mut().zip(&file.lines) {
-        if let Some([key, value]) = call.value.as_list() {
-            (call.key, call.value) = (key.clone(), value.clone());
+        if let Some([key, value]) = items(&mut call.value) {
+            (call.key, call.value) = (take(key), take(value));
         }
         let Outcome::Ok(result) = outcome else { continue };
-        match result.as_list() {
-            Some([key, value]) if *key == call.key => *result = value.clone(),
+        match items(result) {
+            Some([key, value]) if *key == call.key => *result = take(value),
             _ if is_query(&call.f) => {
                 let message = format!("the result of {call} is {result}");
                 let help = "write it as [key value], with the key of the invocation";
@@ -35,6 +36,10 @@ pub(super) fn split_tuples(file: &mut HistoryFile) -> Result<(), ReadError> {
         }
     }
     Ok(())
+}
+
+fn items(value: &mut Value) -> Option<&mut [Value]> {
+    if let Value::List(items) = value { Some(items) } else { None }
 }
 
 /// Jepsen reads a set with `read` and empties a queue with `drain`.
@@ -52,16 +57,16 @@ pub(super) fn mark_last_reads(operations: &mut [Operation]) {
     if operations.iter().any(|operation| operation.call.f == "final") {
         return;
     }
-    let mut keys: BTreeMap<Value, (u64, Option<usize>)> = BTreeMap::new();
+    let mut keys: BTreeMap<&Value, (u64, Option<usize>)> = BTreeMap::new();
     for (index, operation) in operations.iter().enumerate().filter(|(_, it)| it.is_ok()) {
-        let (added_ns, last_read) = keys.entry(operation.call.key.clone()).or_default();
+        let (added_ns, last_read) = keys.entry(&operation.call.key).or_default();
         if operation.call.f == "read" {
             *last_read = Some(index);
         } else {
             *added_ns = operation.completed_ns.max(*added_ns);
         }
     }
-    for (added_ns, last_read) in keys.into_values() {
+    for (added_ns, last_read) in keys.into_values().collect::<Vec<_>>() {
         if let Some(index) = last_read.filter(|index| operations[*index].invoked_ns > added_ns) {
             operations[index].call.f = "final".to_owned();
         }

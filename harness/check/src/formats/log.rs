@@ -2,29 +2,28 @@
 
 use super::edn::Parser;
 use super::event::{Event, ReadError, Type};
+use super::pairing::Pairing;
 use crate::value::Value;
 
-pub(super) fn events(text: &str) -> Result<Vec<Event>, ReadError> {
-    let mut events = Vec::new();
+const HELP: &str = "end the line with the operation's value in EDN, and check that it is complete";
+
+pub(super) fn read(text: &str, pairing: &mut Pairing) -> Result<(), ReadError> {
     for (line, text) in (1..).zip(text.lines()) {
         let Some((process, r#type, f, rest)) = split(text) else { continue };
-        let mut parser = Parser::new(rest, line);
-        let value = parser.value(0).map_err(|error| ReadError {
-            help: "end the line with the operation's value in EDN, and check that it is complete",
-            ..error
-        })?;
-        events.push(Event {
+        let mut parser = Parser::new(rest, line, pairing.allowance(), HELP);
+        let value = parser.value(0)?;
+        pairing.push(Event {
             line,
             process: Value::Int(process),
             r#type,
-            f: f.to_owned(),
+            f: parser.copy(f)?,
             key: Value::Null,
             value: Some(value),
-            error: parser.rest().trim().to_owned(),
+            error: parser.copy(parser.rest().trim())?,
             time: None,
-        });
+        })?;
     }
-    Ok(events)
+    Ok(())
 }
 
 /// The process, the type, the function and the rest of a line that is an event.

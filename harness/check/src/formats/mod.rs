@@ -13,6 +13,7 @@ pub use pairing::HistoryFile;
 pub use write::write_json_lines;
 
 use crate::model::Model;
+use pairing::Pairing;
 
 #[derive(PartialEq)]
 enum Format {
@@ -23,29 +24,33 @@ enum Format {
 
 /// Reads a history of `model`. The format is recognised by the start of the text.
 pub fn read_history(text: &str, model: Model) -> Result<HistoryFile, ReadError> {
+    read_history_within(text, model, u64::MAX)
+}
+
+/// Like [`read_history`], but rejects a history that takes more than `memory_bytes`: 512 for each
+/// operation, and [`Value::memory_bytes`](crate::Value::memory_bytes) for its values.
+pub fn read_history_within(
+    text: &str,
+    model: Model,
+    memory_bytes: u64,
+) -> Result<HistoryFile, ReadError> {
     let text = text.trim_start_matches('\u{feff}');
     if text.trim().contains('\r') && !text.trim().contains('\n') {
         let help = "save the file with LF or CRLF line endings";
         return Err(ReadError::new(1, "the lines end with CR alone", help));
     }
     let format = format_of(text);
-    let mut events = match format {
-        Format::Json => json::events(text)?,
-        Format::Edn => edn::events(text)?,
-        Format::Log => log::events(text)?,
-    };
-    if format == Format::Log && events.is_empty() && !text.trim().is_empty() {
+    let mut pairing = Pairing::new(memory_bytes);
+    match format {
+        Format::Json => json::read(text, &mut pairing)?,
+        Format::Edn => edn::read(text, &mut pairing)?,
+        Format::Log => log::read(text, &mut pairing)?,
+    }
+    let mut file = pairing.finish()?;
+    if format == Format::Log && file.operations.is_empty() && !text.trim().is_empty() {
         let help = "write JSON lines, Jepsen's EDN, or log lines like `0 :invoke :read nil`";
         return Err(ReadError::new(1, "the file has no events in a known format", help));
     }
-    if format == Format::Edn {
-        // Jepsen defines the order by position, and leaves out values that are nil.
-        for event in &mut events {
-            event.time = None;
-            event.value.get_or_insert_default();
-        }
-    }
-    let mut file = pairing::pair(events)?;
     jepsen::split_tuples(&mut file)?;
     jepsen::rename_finals(model, &mut file.operations);
     if model == Model::Counter && format != Format::Json {

@@ -2,8 +2,29 @@
 
 use crate::history::{Operation, Outcome};
 use crate::order::Order;
-use serde::Serialize;
-use serde_json::Value as Json;
+use crate::value::Value;
+use serde::{Serialize, Serializer};
+
+/// A value in the form of [`Value::to_json`], without a copy.
+struct Json<'a>(&'a Value);
+
+impl Json<'_> {
+    fn is_null(&self) -> bool {
+        self.0.is_null()
+    }
+}
+
+impl Serialize for Json<'_> {
+    fn serialize<S: Serializer>(&self, out: S) -> Result<S::Ok, S::Error> {
+        match self.0 {
+            Value::Null => out.serialize_unit(),
+            Value::Bool(truth) => out.serialize_bool(*truth),
+            Value::Int(integer) => out.serialize_i64(*integer),
+            Value::Text(text) => out.serialize_str(text),
+            Value::List(items) => out.collect_seq(items.iter().map(Json)),
+        }
+    }
+}
 
 #[derive(Serialize)]
 struct Line<'a> {
@@ -11,8 +32,8 @@ struct Line<'a> {
     r#type: &'a str,
     f: &'a str,
     #[serde(skip_serializing_if = "Json::is_null")]
-    key: Json,
-    value: Json,
+    key: Json<'a>,
+    value: Json<'a>,
     #[serde(skip_serializing_if = "str::is_empty")]
     error: &'a str,
     time: u64,
@@ -35,7 +56,7 @@ pub fn write_json_lines(history: &[Operation]) -> String {
             Outcome::Unknown(error) => ("unknown", &call.value, error.as_str()),
         };
         let time = if is_invocation { *invoked_ns } else { *completed_ns.max(invoked_ns) };
-        let (key, value) = (call.key.to_json(), value.to_json());
+        let (key, value) = (Json(&call.key), Json(value));
         let line = Line { process: *client, r#type, f: &call.f, key, value, error, time };
         text += &serde_json::to_string(&line).expect("all keys are strings");
         text.push('\n');

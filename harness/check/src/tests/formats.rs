@@ -4,7 +4,7 @@ use super::{report, summary};
 use crate::hash::mix;
 use crate::{Model, Operation, read_history};
 
-const JSON: &str = r#"{"process":0,"type":"invoke","f":"cas","key":7,"value":[1,2]}
+pub const JSON: &str = r#"{"process":0,"type":"invoke","f":"cas","key":7,"value":[1,2]}
 {"process":"nemesis","type":"info","f":"start"}
 {"process":"b","type":"invoke","f":"read","key":7}
 
@@ -12,7 +12,7 @@ const JSON: &str = r#"{"process":0,"type":"invoke","f":"cas","key":7,"value":[1,
 {"process":"b","type":"ok","f":"read","value":2}
 "#;
 
-const EDN: &str = r#"; a comment
+pub const EDN: &str = r#"; a comment
 [#jepsen.history.Op{:index 0, :time 9, :process 0, :type :invoke, :f :cas, :value [7 [1 2]]}
  {:process :nemesis, :type :info, :f :start, :value {"n1" #{"n2"}, :at #inst "2020", :c \}}}
  #_{:process 5} {:process 1 :type :invoke :f :read
@@ -21,7 +21,7 @@ const EDN: &str = r#"; a comment
  {:process 1, :type :ok, :f :read, :value [7 2N]}]
 "#;
 
-const LOG: &str = "INFO  jepsen.core - Worker 0 starting
+pub const LOG: &str = "INFO  jepsen.core - Worker 0 starting
 INFO  jepsen.util - 0\t:invoke\t:cas\t[7 [1 2]]
 INFO  jepsen.util - :nemesis\t:info\t:start\t\"3 :ok :read\"
 2020-01-01 10:00:00,123{GMT} INFO [jepsen worker 1] jepsen.util: 1   :invoke :read   [7 nil]
@@ -107,7 +107,7 @@ fn errors_name_the_line_and_the_cause() {
         (after(&event(0, "ok", "write", "1", "6")), 2, "does not match read() of line 1"),
         (after(&event(1, "ok", "read", "1", "6")), 2, "did not invoke"),
         (after(&invoke), 2, "has not completed its operation of line 1"),
-        (after(&format!("{{\"value\":{}", "[".repeat(100_000))), 2, "recursion limit"),
+        (after(&format!("{{\"value\":{}", "[".repeat(100_000))), 2, "nested more than"),
         (format!("{{:value {}", "[".repeat(100_000)), 1, "nested more than"),
         ("#_".repeat(100_000), 1, "nested more than"),
         ("\n{:process 0\n :type :invoke".to_owned(), 2, "never closed"),

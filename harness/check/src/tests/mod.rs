@@ -2,7 +2,9 @@
 
 mod examples;
 mod formats;
+mod fuzzed;
 mod leaders;
+mod limits;
 mod properties;
 mod system;
 

@@ -1,11 +1,12 @@
 //! A client: the user's program, which gets one request and gives one answer at a time, as lines
 //! of JSON. Whatever breaks the protocol is an error, because its answers could not be trusted.
 
+use super::answer::{Answers, GREETING, LOG_HINT, is_greeting};
 use super::host::{AgentProcess, Host};
-use super::log::printable;
 use super::protocol::{self, Exit};
 use super::sync::poll_until;
-use aftermath_core::check::{Call, Outcome, Value};
+use crate::os::text::{LINE_MAX_MIB, Lines, TooLong, printable};
+use aftermath_core::check::{Call, Outcome};
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use serde_json::{Value as Json, json};
@@ -15,9 +16,6 @@ use std::os::fd::AsFd;
 use std::process::{ChildStdin, ChildStdout};
 use std::time::{Duration, Instant};
 
-const LINE_MAX_MIB: usize = 32;
-const GREETING: &str = r#"{"protocol":1}"#;
-const LOG_HINT: &str = "stdout is for the protocol, so write logs to stderr";
 const FLUSH_HINT: &str = "end each line with a newline and flush stdout";
 
 /// How long a client that has closed a pipe gets to exit, so that its status can be reported.
@@ -28,6 +26,7 @@ pub struct Client {
     namespace: File,
     session: Option<Session>,
     last_id: u64,
+    answers: Answers,
 }
 
 /// The result of a request.
@@ -40,8 +39,8 @@ pub struct Answer {
 }
 
 impl Client {
-    pub fn new(host: Host, namespace: File) -> Client {
-        Client { host, namespace, session: None, last_id: 0 }
+    pub fn new(host: Host, namespace: File, answers: Answers) -> Client {
+        Client { host, namespace, session: None, last_id: 0, answers }
     }
 
     /// Starts the program unless it is running, and waits for its greeting.
@@ -81,7 +80,7 @@ impl Client {
         let line = session.exchange(&request, invoked + timeout);
         let completed = Instant::now();
         let (outcome, pending) = match line.map_err(|problem| self.explain(problem))? {
-            Some(line) => parse_answer(&line, self.last_id).map_err(|why| {
+            Some(line) => self.answers.parse(&line, self.last_id).map_err(|why| {
                 self.explain(Problem::Protocol(format!(
                     "answered {request} with {}: {why}",
                     quote(&line)
@@ -138,8 +137,7 @@ struct Session {
     process: AgentProcess,
     stdin: ChildStdin,
     stdout: ChildStdout,
-    /// Output that is not yet a whole line.
-    buffer: Vec<u8>,
+    lines: Lines,
 }
 
 impl Session {
@@ -148,7 +146,7 @@ impl Session {
         let stdin = process.child.stdin.take().expect("it is piped");
         let stdout = process.child.stdout.take().expect("it is piped");
         fcntl(&stdin, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
-        Ok(Session { process, stdin, stdout, buffer: Vec::new() })
+        Ok(Session { process, stdin, stdout, lines: Lines::default() })
     }
 
     fn read_greeting(&mut self, within: Duration) -> Result<(), Problem> {
@@ -156,7 +154,7 @@ impl Session {
             let what = format!("did not print {GREETING} within {within:?}; {FLUSH_HINT}");
             return Err(Problem::Protocol(what));
         };
-        if serde_json::from_slice::<Json>(&line).is_ok_and(|greeting| greeting["protocol"] == 1) {
+        if is_greeting(&line) {
             return Ok(());
         }
         Err(Problem::Protocol(format!(
@@ -181,18 +179,13 @@ impl Session {
 
     /// The next line, without its newline; `None` if the deadline passes.
     fn read_line(&mut self, deadline: Instant) -> Result<Option<Vec<u8>>, Problem> {
-        let mut searched = 0;
         loop {
-            if self.buffer[searched..].contains(&b'\n') {
-                let mut parts = self.buffer.splitn(2, |byte| *byte == b'\n').map(<[u8]>::to_vec);
-                let (line, rest) = (parts.next(), parts.next());
-                self.buffer = rest.unwrap_or_default();
-                return Ok(line);
-            }
-            searched = self.buffer.len();
-            if searched > LINE_MAX_MIB << 20 {
+            let line = self.lines.pop().map_err(|TooLong| {
                 let what = format!("printed a line of more than {LINE_MAX_MIB} MiB; {FLUSH_HINT}");
-                return Err(Problem::Protocol(what));
+                Problem::Protocol(what)
+            })?;
+            if line.is_some() {
+                return Ok(line);
             }
             if !self.is_readable_by(deadline) {
                 return Ok(None);
@@ -200,7 +193,7 @@ impl Session {
             let mut chunk = [0; 1 << 16];
             match self.stdout.read(&mut chunk) {
                 Ok(0) | Err(_) => return Err(Problem::Closed),
-                Ok(length) => self.buffer.extend(&chunk[..length]),
+                Ok(length) => self.lines.push(&chunk[..length]),
             }
         }
     }
@@ -218,52 +211,6 @@ impl Session {
     }
 }
 
-/// The outcome and the pending work in an answer, or what is wrong with it.
-fn parse_answer(line: &[u8], id: u64) -> Result<(Outcome, u64), String> {
-    let Ok(answer @ Json::Object(_)) = serde_json::from_slice(line) else {
-        return Err(format!("that is no JSON object; {LOG_HINT}"));
-    };
-    if !answer["id"].is_null() && answer["id"] != id {
-        return Err(format!("`id` must be {id}; answer each request exactly once"));
-    }
-    let error = match &answer["error"] {
-        Json::Null => String::new(),
-        Json::String(text) => printable(text),
-        other => printable(&other.to_string()),
-    };
-    let outcome = match answer["type"].as_str() {
-        Some("ok") => Outcome::Ok(Value::from_json(&answer["value"])),
-        Some("fail") => Outcome::Fail(error),
-        Some("unknown") => Outcome::Unknown(error),
-        _ => return Err(r#"`type` must be "ok", "fail" or "unknown""#.to_string()),
-    };
-    match &answer["pending"] {
-        Json::Null => Ok((outcome, 0)),
-        count => Ok((outcome, count.as_u64().ok_or("`pending` must be a count")?)),
-    }
-}
-
 fn quote(line: &[u8]) -> String {
     format!("`{}`", printable(&String::from_utf8_lossy(line)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn answers_are_parsed_strictly() {
-        let parse = |line: &str| parse_answer(line.as_bytes(), 7);
-        let values = Outcome::Ok(Value::List(vec![Value::Int(1)]));
-        assert_eq!(parse(r#"{"id":7,"type":"ok","value":[1],"pending":2}"#), Ok((values, 2)));
-        assert_eq!(parse(r#"{"type":"fail","error":"no"}"#), Ok((Outcome::Fail("no".into()), 0)));
-        for (line, error) in [
-            ("[]", "no JSON object"),
-            (r#"{"id":6,"type":"ok"}"#, "`id` must be 7"),
-            (r#"{"type":"OK"}"#, "`type` must be"),
-            (r#"{"type":"ok","pending":-1}"#, "`pending` must be"),
-        ] {
-            assert!(parse(line).is_err_and(|why| why.contains(error)), "{line}");
-        }
-    }
 }

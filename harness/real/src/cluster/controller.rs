@@ -1,6 +1,7 @@
 //! The controller is process 1 of the sandbox. It builds the cluster, takes it through the phases
 //! of a run, and writes the result. When it exits, the kernel kills all nodes and clients.
 
+use super::answer::Answers;
 use super::client::Client;
 use super::exchange::{self, Request, Response};
 use super::network::Network;
@@ -80,9 +81,11 @@ fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     // Most of the time is spent waiting for the kernel.
     let nodes =
         in_parallel(topology.nodes, |(host, role)| Node::new(host, role, Arc::clone(&network)));
+    let answers = Answers::default();
     let clients = in_parallel(topology.clients, |(host, node)| {
         let (namespace, log) = (network.plug(host.number, host.address)?, host.log.clone());
-        Ok(ClientSlot { client: Lock::new(Client::new(host, namespace)), node, log })
+        let client = Lock::new(Client::new(host, namespace, answers.clone()));
+        Ok(ClientSlot { client, node, log })
     });
     let nodes: Vec<Node> = nodes.into_iter().collect::<io::Result<_>>().map_err(no_network)?;
     let clients: Vec<_> = clients.into_iter().collect::<io::Result<_>>().map_err(no_network)?;

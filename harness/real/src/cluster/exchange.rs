@@ -4,6 +4,7 @@
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use serde::{Deserialize, Serialize};
+use std::io::{BufWriter, Write};
 use std::path::Path;
 use std::time::Duration;
 use std::{fs, io};
@@ -38,7 +39,9 @@ pub fn write_response(mut response: Response) -> io::Result<()> {
     for (name, contents) in &mut response.recorded.logs {
         fs::write(name, std::mem::take(contents))?;
     }
-    fs::write(RESPONSE, serde_json::to_vec(&response)?)
+    let mut file = BufWriter::new(fs::File::create(RESPONSE)?);
+    serde_json::to_writer(&mut file, &response)?;
+    file.flush()
 }
 
 pub fn read_response(folder: &Path) -> io::Result<Response> {

@@ -1,6 +1,7 @@
 //! The output of a host. It is kept in memory, and cut in the middle if it is long.
 
 use super::sync::Lock;
+use crate::os::text::printable;
 use std::collections::VecDeque;
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -10,7 +11,6 @@ const KEPT_BYTES: usize = 1 << 20;
 
 const EXCERPT_LINES: usize = 10;
 const EXCERPT_BYTES: usize = 8 << 10;
-const LINE_CHARS: usize = 300;
 
 /// Starts the lines that aftermath adds.
 const NOTE: &str = "[aftermath] ";
@@ -76,13 +76,6 @@ impl Write for Log {
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
     }
-}
-
-/// The start of a line, without control characters.
-pub fn printable(line: &str) -> String {
-    let mut chars = line.trim_end().chars().map(|c| if c.is_control() { ' ' } else { c });
-    let start: String = chars.by_ref().take(LINE_CHARS).collect();
-    if chars.next().is_some() { start + "…" } else { start }
 }
 
 #[cfg(test)]

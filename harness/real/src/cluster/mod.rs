@@ -14,12 +14,13 @@
 //! | `startup`, `load`, `schedule`, `finish` | the phases of a run |
 //! | `faults`, `targets` | injecting and healing |
 //! | `leaders`, `supervisor`, `fence` | threads that watch the nodes |
-//! | `node`, `instance`, `client`, `host`, `log` | the controller's side of the hosts |
+//! | `node`, `instance`, `client`, `answer`, `host`, `log` | the controller's side of the hosts |
 //! | `agent`, `protocol` | the inside of a host |
 //! | `mounts`, `layout`, `environment`, `user` | what commands see |
 //! | `network`, `switch`, `frame`, `netlink` | the network |
 
 pub mod agent;
+pub mod answer;
 mod client;
 pub mod controller;
 mod environment;

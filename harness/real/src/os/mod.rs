@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `spawn.rs` | starts this program as a subprocess |
 //! | `process.rs`, `identity.rs`, `guard.rs`, `mount.rs` | cleanup of the run's own processes |
+//! | `text.rs` | splits the output of other programs into lines, and quotes it |
 //! | `installed.rs` | finds installed programs |
 //! | `delays.rs` | measures how busy the machine is |
 
@@ -14,3 +15,4 @@ pub mod installed;
 pub mod mount;
 pub mod process;
 pub mod spawn;
+pub mod text;

@@ -4,9 +4,10 @@
 use crate::os::guard::Guard;
 use crate::os::identity::Identity;
 use crate::os::spawn::subprocess;
+use crate::os::text::printable;
 use std::ffi::OsString;
-use std::fs::OpenOptions;
-use std::io::{self, Write};
+use std::fs::{File, OpenOptions};
+use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -14,6 +15,9 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 pub const PART: &str = "real-process";
+
+/// The end of a log in which its last line is sought.
+const LOG_END_BYTES: u64 = 64 << 10;
 
 /// A process with all that it has started. It ends when it is dropped.
 pub struct Process {
@@ -90,12 +94,15 @@ impl Process {
 
     /// The last line of its log.
     pub fn last_line(&self) -> Option<String> {
-        let log = std::fs::read(&self.log).unwrap_or_default();
+        let (mut file, mut log) = (File::open(&self.log).ok()?, Vec::new());
+        let start = file.metadata().ok()?.len().saturating_sub(LOG_END_BYTES);
+        file.seek(SeekFrom::Start(start)).ok()?;
+        file.take(LOG_END_BYTES).read_to_end(&mut log).ok()?;
         let log = String::from_utf8_lossy(&log);
         let last = log.lines().rfind(|line| !line.trim().is_empty())?;
         // Records name no path of a computer: of each, the name of the file is left.
         let names = last.split_whitespace().map(|word| word.rsplit('/').next().unwrap_or(word));
-        Some(names.collect::<Vec<_>>().join(" "))
+        Some(printable(&names.collect::<Vec<_>>().join(" ")))
     }
 }
 

@@ -71,7 +71,9 @@ pub(super) struct Machine<'a> {
 }
 
 impl<'a> Machine<'a> {
-    pub fn new(part: &Part<'a>, findings: &mut Findings) -> Machine<'a> {
+    /// `None` if the strings that were read need more than `memory_bytes`.
+    pub fn new(part: &Part<'a>, memory_bytes: u64, findings: &mut Findings) -> Option<Machine<'a>> {
+        let most = (memory_bytes / size_of::<Prefix>() as u64).min(UNOBSERVED.into()) as usize;
         let length = part.operations().len();
         let mut machine =
             Machine { steps: Vec::with_capacity(length), prefixes: vec![Prefix::default()] };
@@ -94,7 +96,7 @@ impl<'a> Machine<'a> {
                 (_, _, None) => continue,
                 (_, _, Some(Value::Null)) => (Action::Read(INITIAL), argument),
                 ("get", _, Some(Value::Text(text))) => {
-                    (Action::Read(machine.insert(text)), argument)
+                    (Action::Read(machine.insert(text, most)?), argument)
                 }
                 ("read", _, Some(value)) if part.has_written_type(value) => {
                     (Action::Read(observe(value)), argument)
@@ -127,7 +129,13 @@ impl<'a> Machine<'a> {
             }
             machine.steps[position].action = action;
         }
-        machine
+        machine.prefixes.shrink_to_fit();
+        Some(machine)
+    }
+
+    /// The memory of the strings that were read.
+    pub fn bytes(&self) -> u64 {
+        size_of_val(&self.prefixes[1..]) as u64
     }
 
     /// The state after `action`, if the action is possible in `state`.
@@ -160,13 +168,21 @@ impl<'a> Machine<'a> {
         text.bytes().try_fold(state, |state, byte| self.child(state, byte)).unwrap_or(UNOBSERVED)
     }
 
-    fn insert(&mut self, text: &str) -> State {
-        text.bytes().fold(INITIAL, |state, byte| {
-            self.child(state, byte).unwrap_or_else(|| {
-                let new = self.prefixes.len() as State;
-                let sibling = std::mem::replace(&mut self.prefixes[state as usize].child, new);
+    /// The state of `text`, unless the trie would have more than `most` nodes.
+    fn insert(&mut self, text: &str, most: usize) -> Option<State> {
+        text.bytes().try_fold(INITIAL, |state, byte| {
+            self.child(state, byte).or_else(|| {
+                let new = self.prefixes.len();
+                if new >= most {
+                    return None;
+                }
+                if new == self.prefixes.capacity() {
+                    self.prefixes.reserve_exact(new.max(16).min(most - new));
+                }
+                let parent = &mut self.prefixes[state as usize];
+                let sibling = std::mem::replace(&mut parent.child, new as State);
                 self.prefixes.push(Prefix { byte, child: 0, sibling });
-                new
+                Some(new as State)
             })
         })
     }

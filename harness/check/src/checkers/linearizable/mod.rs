@@ -22,20 +22,27 @@ const NOT_LINEARIZABLE: Violation = Violation {
 const QUICK_STEPS: u64 = 2_000;
 
 pub(super) fn check(parts: &[Part], budget: Budget, findings: &mut Findings) {
-    let mut open: Vec<_> = parts.iter().map(|part| (part, Machine::new(part, findings))).collect();
-    if !open.iter().any(|(_, machine)| machine.has_read_after_write()) {
-        findings.doubt("no read succeeded after an acknowledged write to its key".to_owned());
-    }
+    let mut open: Vec<&Part> = parts.iter().collect();
+    let mut may_show_a_write = false;
     // A quick round comes first, so that one hard key cannot hide a violation on another.
     let mut steps = budget.steps;
     let mut exhausted = None;
     for is_quick in [true, false] {
         let mut keys_left = open.len() as u64;
         exhausted = None;
-        open.retain(|(part, machine)| {
-            let quick = QUICK_STEPS * (machine.steps.len() as u64 + 1);
-            let share = if is_quick { quick.min(steps) } else { steps / keys_left };
+        open.retain(|part| {
+            let even_share = steps / keys_left;
             keys_left -= 1;
+            // Only one machine exists at a time, so the memory does not grow with the keys.
+            let Some(machine) = &Machine::new(part, budget.memory_bytes, findings) else {
+                may_show_a_write = true;
+                exhausted.get_or_insert((part.key, Answer::OutOfMemory));
+                return true;
+            };
+            may_show_a_write = may_show_a_write || machine.has_read_after_write();
+            let budget = Budget { memory_bytes: budget.memory_bytes - machine.bytes(), ..budget };
+            let quick = QUICK_STEPS * (machine.steps.len() as u64 + 1);
+            let share = if is_quick { quick.min(steps) } else { even_share };
             let (answer, spent) =
                 search(machine, &machine.steps, Budget { steps: share, ..budget });
             steps = steps.saturating_sub(spent);
@@ -49,6 +56,9 @@ pub(super) fn check(parts: &[Part], budget: Budget, findings: &mut Findings) {
             }
             false
         });
+    }
+    if !may_show_a_write {
+        findings.doubt("no read succeeded after an acknowledged write to its key".to_owned());
     }
     if let Some((key, answer)) = exhausted {
         let place = if key.is_null() { "" } else { &format!(" of key {key}") };

@@ -30,8 +30,8 @@ pub(super) enum Answer {
 /// Searches for a linearization of `steps`, which are in the order of invocation. Also returns the
 /// part of the budget's steps that it spent.
 pub(super) fn search(machine: &Machine, steps: &[Step], budget: Budget) -> (Answer, u64) {
-    let mut search = Search::new(machine, steps);
-    (search.run(budget), search.spent)
+    let mut search = Search::new(machine, steps, budget.memory_bytes);
+    (search.run(budget.steps), search.spent)
 }
 
 /// A doubly linked ring of the numbers below a size, which is also the number of its head.
@@ -114,7 +114,7 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    fn new(machine: &'a Machine<'a>, steps: &'a [Step<'a>]) -> Search<'a> {
+    fn new(machine: &'a Machine<'a>, steps: &'a [Step<'a>], memory_bytes: u64) -> Search<'a> {
         let [mut required, mut optional] =
             [(); 2].map(|()| Vec::<&Step>::with_capacity(steps.len()));
         for step in steps {
@@ -143,14 +143,14 @@ impl<'a> Search<'a> {
             unused: Ring::new(optional.len(), 0..optional.len()),
             taken: Bits::new(required.len()),
             used: Bits::new(optional.len()),
-            visited: Visited::new(),
+            visited: Visited::new(memory_bytes),
             spent: steps.len() as u64,
             required,
             optional,
         }
     }
 
-    fn run(&mut self, budget: Budget) -> Answer {
+    fn run(&mut self, most_steps: u64) -> Answer {
         let mut path: Vec<Frame> = Vec::with_capacity(self.required.len() + FEW);
         let mut frame = Frame { state: INITIAL, arrival: None, now: None, cursor: None };
         let mut furthest = None;
@@ -158,10 +158,10 @@ impl<'a> Search<'a> {
         while let Some(&due) = self.required.get(self.by_completion.first()) {
             let reached = (due.completed, due.index);
             let (_, culprit) = *furthest.insert(reached.max(furthest.unwrap_or(reached)));
-            if self.spent > budget.steps {
+            if self.spent > most_steps {
                 return Answer::OutOfSteps;
             }
-            if self.visited.bytes() > budget.memory_bytes {
+            if self.visited.is_full() {
                 return Answer::OutOfMemory;
             }
             let mut next = self.free_move(frame.state).map(|free| (free, frame.state));

@@ -3,6 +3,8 @@
 use crate::hash::mix;
 
 const NONE: usize = usize::MAX;
+/// The factor by which the number of buckets grows.
+const GROWTH: usize = 4;
 
 /// A set of small numbers.
 pub(super) struct Bits {
@@ -60,17 +62,34 @@ pub(super) struct Visited {
     heads: Vec<usize>,
     entries: Vec<Entry>,
     words: Vec<u64>,
+    limit_bytes: u64,
+    is_full: bool,
 }
 
 impl Visited {
-    pub fn new() -> Visited {
+    pub fn new(limit_bytes: u64) -> Visited {
         let (entries, words) = (Vec::with_capacity(24), Vec::with_capacity(120));
-        Visited { heads: vec![NONE; 32], entries, words }
+        let heads = vec![NONE; 32];
+        let mut visited = Visited { heads, entries, words, limit_bytes, is_full: false };
+        visited.is_full = visited.bytes_with(0, 0) > limit_bytes;
+        visited
     }
 
-    pub fn bytes(&self) -> u64 {
-        let entries = self.entries.capacity() * size_of::<Entry>();
-        (entries + 8 * (self.heads.capacity() + self.words.capacity())) as u64
+    /// Whether a configuration was left out, because the table would have outgrown its limit.
+    pub fn is_full(&self) -> bool {
+        self.is_full
+    }
+
+    /// The size of the table after it has grown for more entries and words.
+    fn bytes_with(&self, entries: usize, words: usize) -> u64 {
+        fn capacity<T>(vector: &Vec<T>, more: usize) -> usize {
+            let (needed, capacity) = (vector.len() + more, vector.capacity());
+            if needed > capacity { needed.max(2 * capacity) } else { capacity }
+        }
+        let is_crowded = self.entries.len() + entries > self.heads.len();
+        let heads = self.heads.len() * if is_crowded { GROWTH } else { 1 };
+        let entries = capacity(&self.entries, entries) * size_of::<Entry>();
+        (entries + 8 * (heads + capacity(&self.words, words))) as u64
     }
 
     /// Adds a configuration and returns true, unless one was visited that is at least as promising:
@@ -104,6 +123,10 @@ impl Visited {
             }
             at = entry.next;
         }
+        if self.bytes_with(1, 3 + window.len() + optional.window().len()) > self.limit_bytes {
+            self.is_full = true;
+            return true;
+        }
         self.entries.push(Entry {
             hash,
             next: self.heads[bucket],
@@ -122,7 +145,7 @@ impl Visited {
     }
 
     fn grow(&mut self) {
-        self.heads = vec![NONE; self.heads.len() * 4];
+        self.heads = vec![NONE; self.heads.len() * GROWTH];
         for (at, entry) in self.entries.iter_mut().enumerate() {
             let bucket = entry.hash as usize & (self.heads.len() - 1);
             entry.next = std::mem::replace(&mut self.heads[bucket], at);

@@ -1,11 +1,12 @@
 //! The process of the embedded engine: a thread for each client.
 
+use super::Placed;
 use super::queue::Queue;
-use super::{Placed, Request};
+use super::request::{Request, Requests};
 use crate::engine::PATIENCE;
 use std::ffi::OsString;
-use std::io::{self, BufRead, BufReader, Write};
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::io::{self, ErrorKind, Write};
+use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
 use std::path::Path;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 use std::thread;
@@ -27,13 +28,25 @@ pub fn main(mut arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
     for (client, stream) in (0..).zip(listener.incoming()) {
         let (broker, stream) = (Arc::clone(&broker), stream?);
         thread::spawn(move || {
-            // A client that has gone is no mistake of the broker.
-            let _ = broker.serve(client, stream);
+            let served = broker.serve(client, &stream);
             broker.queue().leave(client);
             broker.filled.notify_all();
+            // A client that has gone is no mistake of the broker.
+            if let Some(error) = served.err().filter(|it| it.kind() == ErrorKind::InvalidData) {
+                let _ = reject(&stream, &error);
+            }
         });
     }
     Ok(())
+}
+
+/// Answers an invalid request with its reason, and ends the connection.
+fn reject(mut stream: &TcpStream, error: &io::Error) -> io::Result<()> {
+    let answer = serde_json::json!({ "error": error.to_string() });
+    stream.write_all(format!("{answer}\n").as_bytes())?;
+    stream.shutdown(Shutdown::Write)?;
+    // With unread input, closing would reset the connection before the client has the answer.
+    io::copy(&mut stream, &mut io::sink()).map(drop)
 }
 
 impl Broker {
@@ -41,11 +54,11 @@ impl Broker {
         self.queue.lock().expect("no thread panics with the queue")
     }
 
-    fn serve(&self, client: u64, stream: TcpStream) -> io::Result<()> {
+    fn serve(&self, client: u64, mut stream: &TcpStream) -> io::Result<()> {
         stream.set_nodelay(true)?;
-        let mut answers = stream.try_clone()?;
-        for line in BufReader::new(stream).lines() {
-            let answer = match serde_json::from_str(&line?)? {
+        let mut requests = Requests::new(stream);
+        while let Some(request) = requests.read()? {
+            let answer = match request {
                 Request::Publish(messages) => {
                     self.queue().publish(messages).map_err(io::Error::other)?;
                     self.filled.notify_all();
@@ -58,7 +71,7 @@ impl Broker {
                 }
                 Request::Count => serde_json::to_string(&self.queue().count()),
             };
-            answers.write_all(format!("{}\n", answer?).as_bytes())?;
+            stream.write_all(format!("{}\n", answer?).as_bytes())?;
         }
         Ok(())
     }

@@ -3,12 +3,15 @@
 
 mod broker;
 mod queue;
+pub mod request;
 
 pub use broker::main;
 
 use crate::engine::{Client, Count, Delivery, Engine, Message, Site};
 use crate::os::spawn::subprocess;
+use crate::os::text::printable;
 use aftermath_core::Options;
+use request::Request;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind};
@@ -20,17 +23,6 @@ use tokio::net::TcpStream;
 pub const PART: &str = "real-broker";
 
 pub struct Embedded;
-
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-enum Request {
-    Publish(Vec<Message>),
-    /// At most so many.
-    Take(usize),
-    /// By their places.
-    Acknowledge(Vec<u64>),
-    Count,
-}
 
 /// A message with its place in the queue.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -62,7 +54,8 @@ impl Connection {
         if self.0.read_line(&mut answer).await? == 0 {
             return Err(ErrorKind::UnexpectedEof.into());
         }
-        Ok(serde_json::from_str(&answer)?)
+        // Any other answer is the broker's error.
+        serde_json::from_str(&answer).map_err(|_| io::Error::other(printable(&answer)))
     }
 }
 

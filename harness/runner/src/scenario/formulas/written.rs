@@ -53,7 +53,7 @@ fn names(config: &ServiceConfig) -> BTreeMap<String, f64> {
     names
 }
 
-fn evaluate(formula: &str, names: &BTreeMap<String, f64>) -> Result<f64, Mistake> {
+pub(crate) fn evaluate(formula: &str, names: &BTreeMap<String, f64>) -> Result<f64, Mistake> {
     let mut parser = Parser { rest: formula.trim_start(), names, depth: 0 };
     let value = parser.sum()?;
     if !parser.rest.is_empty() {
@@ -144,12 +144,14 @@ impl<'a> Parser<'a> {
             let value = self.sum()?;
             return if self.eat(')') { Ok(value) } else { Err(self.unexpected("`)`")) };
         }
-        let error = self.unexpected("a number or a name");
+        // An error quotes all the rest, so it is made only when it is needed.
+        let start = Parser { ..*self };
+        let error = || start.unexpected("a number or a name");
         if self.rest.starts_with(|c: char| c.is_ascii_digit()) {
-            return self.take(|c| c.is_ascii_digit() || c == '.').parse().map_err(|_| error);
+            return self.take(|c| c.is_ascii_digit() || c == '.').parse().map_err(|_| error());
         }
         match self.take(|c| c.is_ascii_alphanumeric() || c == '_') {
-            "" => Err(error),
+            "" => Err(error()),
             function if self.eat('(') => self.call(function),
             name => self.names.get(name).copied().ok_or_else(|| Mistake {
                 message: format!("`{name}` is no number in this case"),
@@ -208,6 +210,12 @@ mod tests {
         ] {
             assert_eq!(value(formula), Ok(expected), "{formula}");
         }
+    }
+
+    /// With quadratic time, this takes minutes.
+    #[test]
+    fn a_long_formula_is_evaluated() {
+        assert_eq!(value(&("1 + ".repeat(100_000) + "0")), Ok(100_000.0));
     }
 
     #[test]
