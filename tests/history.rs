@@ -113,3 +113,29 @@ fn a_file_cannot_steer_the_terminal() {
     let ran = check(text, "set").exits(1);
     assert!(ran.stdout.contains("\\u{1b}[2J") && !ran.stdout.contains('\u{1b}'), "{}", ran.stdout);
 }
+
+#[test]
+fn names_of_files_and_arguments_cannot_steer_the_terminal() {
+    let name = "a\u{1b}[2J\u{9b}\u{ffff}";
+    let ran = aftermath(&["history", name, "--model", "set"]).exits(2);
+    ran.complains("a\\u001b[2J\\u009b\\uffff");
+    aftermath(&["history", "file", "--model", name]).exits(2).complains("\\u009b\\uffff");
+}
+
+#[test]
+fn a_history_may_have_a_hundred_thousand_keys() {
+    let writes = (0..100_000).map(|key| format!("0 :invoke :write [{key} 1]\n0 :ok :write nil\n"));
+    let text = writes.collect::<String>() + &log(&[("read", "[99999 nil]", "[99999 2]")]);
+    let ran = check(text, "cas-register").exits(1);
+    assert!(ran.stdout.contains("1 key is not linearizable"), "{}", ran.stdout);
+}
+
+#[test]
+fn a_value_may_have_a_hundred_levels() {
+    let nested = |levels| {
+        let value = "[".repeat(levels) + &"]".repeat(levels);
+        check(log(&[("write", &value, "nil"), ("read", "nil", &value)]), "cas-register")
+    };
+    nested(100).exits(0);
+    nested(101).exits(2).complains("nested more than 100 deep").complains("history.txt:1");
+}

@@ -1,13 +1,14 @@
-//! The pictures of every scenario are whole and legible, and so are the colours of the page.
+//! The pictures of every scenario are whole and legible, whatever users' text is in them, and so are
+//! the colours of the page.
 
-use crate::support::{load, scenarios, text_of};
+use crate::support::{Scratch, aftermath, load, scenarios, text_of};
 use aftermath_harness::explore::campaign::Campaign;
 use aftermath_harness::explore::tell::tell;
 use aftermath_harness::scenario::config::Worlds;
 use aftermath_reports::figures::{Figure, figures, of_dataflow};
 use aftermath_reports::html;
 use aftermath_reports::summary::Report;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Debug builds are slow: they look at every eighth scenario.
 const EVERY: usize = if cfg!(debug_assertions) { 8 } else { 1 };
@@ -41,6 +42,47 @@ fn no_text_of_a_picture_is_cut_off_or_covered_in_any_scenario() {
     }
     assert!(flaws.is_empty(), "{} flaws:\n{}", flaws.len(), flaws.join("\n"));
     assert!(seen > 20, "{seen}");
+}
+
+/// What a terminal obeys, what XML forbids, and markup. Names in scenarios may have only the end.
+const HOSTILE: &str = "\u{1b}[2J\u{7}\u{9b}\u{ffff}<b>&]]>";
+
+#[test]
+fn users_text_is_escaped_in_the_terminal_and_in_every_report() {
+    let scratch = Scratch::new("pictures-text");
+    let rows = (0..200).map(|row| format!("{HOSTILE}{},{row}\n", row % 3));
+    scratch.write("input.csv", "key,value\n".to_owned() + &rows.collect::<String>());
+    let scenario = r#"
+        about = "\uffff<b>&"
+        seeds = "0..1"
+        strategies = ["amnesia"]
+        pipeline = { name = "keyed-count", protect = ["count"] }
+        input = { recorded = "input.csv", key = "key", value = "value", rate_per_s = 1000 }
+        timing = { heartbeat = "10ms", redirect = "5ms", interval = "50ms" }
+        fault = [{ machine-loss = { node = "count" }, at = "100ms" }]
+        case = [{ name = "case \uffff<b>&]]>", expect = { lost = 0 } }]
+    "#;
+    let (file, out) = (scratch.write(&format!("{HOSTILE}.toml"), scenario), scratch.at(HOSTILE));
+    let ran = aftermath(&["run", &file, "--out", &out]).exits(1);
+    let is_raw =
+        |text: &str| text.contains(|c: char| c == '\u{ffff}' || c.is_control() && c != '\n');
+    assert!(!is_raw(&ran.stdout) && !is_raw(&ran.stderr), "{ran:?}");
+
+    let mut kinds_with_the_name = BTreeSet::new();
+    for entry in std::fs::read_dir(&out).unwrap() {
+        let path = entry.unwrap().path();
+        let kind = path.extension().unwrap_or_default().to_string_lossy().into_owned();
+        if ["html", "md", "svg", "xml"].contains(&kind.as_str()) {
+            let text = std::fs::read_to_string(&path).unwrap();
+            assert!(!is_raw(&text), "{path:?}");
+            // A code block of Markdown shows markup as it is.
+            assert!(kind == "md" || !(text.contains("<b>&") || text.contains("&]]")), "{path:?}");
+            if text.contains("&amp;]]") {
+                kinds_with_the_name.insert(kind);
+            }
+        }
+    }
+    assert_eq!(Vec::from_iter(kinds_with_the_name), ["html", "svg", "xml"]);
 }
 
 /// The colours of a theme, by their names in the style sheet.

@@ -2,14 +2,9 @@
 //! the same list, and tests ask the list whether anything is cut off or covered.
 
 use crate::font::{self, Weight};
-use crate::grid;
+use crate::grid::clean;
 
 pub(crate) type Colour = (u8, u8, u8);
-
-/// A text without the characters that XML forbids, which would make an SVG file unreadable.
-fn clean(text: &str) -> String {
-    grid::clean(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
-}
 
 /// Which point of a text its position means, on its base line.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -53,7 +53,13 @@ pub fn main_with_templates(registry: &Registry, templates: &Templates) -> ExitCo
         Err(error) => {
             // Help and version are not errors.
             if error.use_stderr() {
-                let _ = error.print();
+                // clap colours the message, but quotes arguments as they are.
+                let message = error.to_string();
+                if output::escaped(&message, false) == message {
+                    let _ = error.print();
+                } else {
+                    complain(&message);
+                }
                 return Exit::Usage.into();
             }
             return help(&error).into();

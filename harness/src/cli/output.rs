@@ -23,6 +23,7 @@ impl Output {
         if self.gone {
             return;
         }
+        let text = escaped(text, colour());
         let mut stdout = io::stdout().lock();
         if let Err(error) = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()) {
             self.gone = true;
@@ -59,9 +60,31 @@ pub fn harmless(text: &str) -> String {
     shown
 }
 
+/// Escapes what could steer a terminal, in everything that is printed: control characters but tabs
+/// and the ends of lines, U+FFFE and U+FFFF. The escapes are those of JSON, whose meaning thus stays
+/// the same. With `is_coloured`, sequences that only set a style remain.
+pub fn escaped(text: &str, is_coloured: bool) -> String {
+    let is_style = |rest: &str| {
+        let codes = rest.strip_prefix("\u{1b}[").unwrap_or_default();
+        codes.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').starts_with('m')
+    };
+    let mut shown = String::with_capacity(text.len());
+    for (at, c) in text.char_indices() {
+        match c {
+            '\t' | '\n' => shown.push(c),
+            '\u{1b}' if is_coloured && is_style(&text[at..]) => shown.push(c),
+            '\0'..' ' | '\u{7f}'..='\u{9f}' | '\u{fffe}' | '\u{ffff}' => {
+                shown += &format!("\\u{:04x}", u32::from(c));
+            }
+            _ => shown.push(c),
+        }
+    }
+    shown
+}
+
 /// Writes a message to stderr, if there is one.
 pub fn complain(message: &str) {
-    let _ = io::stderr().write_all(message.as_bytes());
+    let _ = io::stderr().write_all(escaped(message, false).as_bytes());
 }
 
 /// The message about a mistake of the user: in the command line, in a file or in a folder.
@@ -93,4 +116,16 @@ pub fn disagree(first: &Disagreement, count: u64) -> Exit {
         plural(count, "run")
     ));
     Exit::Bug
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_styles_pass_and_only_in_colour() {
+        let text = "\u{1b}[1;31mé\u{1b}[2J\r\u{9b}\u{ffff}\t\n";
+        assert_eq!(escaped(text, true), "\u{1b}[1;31mé\\u001b[2J\\u000d\\u009b\\uffff\t\n");
+        assert!(escaped(text, false).starts_with("\\u001b[1;31m"));
+    }
 }
