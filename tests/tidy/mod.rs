@@ -320,7 +320,7 @@ fn every_file_has_a_header() {
 fn every_file_of_tests_is_run() {
     let all = text_of("tests/all.rs");
     // The others are crates of their own.
-    let others = ["all", "durable-crates", "porcupine", "schema"];
+    let others = ["all", "durable-crates", "fuzz", "porcupine", "schema"];
     for name in modules("tests").into_iter().filter(|name| !others.contains(&name.as_str())) {
         assert!(all.contains(&format!("mod {name};")), "tests/all.rs does not name `{name}`");
     }
