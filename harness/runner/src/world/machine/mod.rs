@@ -243,6 +243,8 @@ impl Machine {
         }
         if !self.takes_frames() && self.must_wait(work) {
             self.note_paused(work);
+            self.process.parked_items +=
+                u64::from(matches!(work, Work::Receive(frame) if frame.body.is_data()));
             self.process.parked.push(scheduled);
             return;
         }

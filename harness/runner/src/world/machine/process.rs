@@ -42,6 +42,8 @@ pub(super) struct Process {
     pub lineage: Nanos,
     /// Work that waits until the process can take it.
     pub parked: Vec<ScheduledWork>,
+    /// The items of the dataflow among it. Each sample reads the number.
+    pub parked_items: u64,
     /// The most parked work that a process has found at its start.
     backlog: usize,
     /// How many processes have found more of it than any before them.
@@ -59,6 +61,7 @@ impl Default for Process {
             down_until: None,
             lineage: 0,
             parked,
+            parked_items: 0,
             backlog: 0,
             backlogs_grown: 0,
         }
@@ -129,6 +132,7 @@ impl Machine {
 
     /// Puts parked work back into the agenda. It keeps its keys, and so its old order.
     pub(super) fn unpark(&mut self) {
+        self.process.parked_items = 0;
         let parked = std::mem::take(&mut self.process.parked);
         parked.into_iter().for_each(|work| self.agenda.insert(work));
     }
@@ -301,6 +305,7 @@ impl Machine {
         self.buffer = Default::default();
         self.faults.late_until = 0;
         self.storage.abort(now);
+        self.process.parked_items = 0;
         for parked in std::mem::take(&mut self.process.parked) {
             match parked.work {
                 Work::Receive(frame) => {

@@ -5,7 +5,7 @@
 //! are due from the state that it has.
 
 use super::Machine;
-use super::agenda::{ScheduledWork, Work, WorkKey};
+use super::agenda::WorkKey;
 use aftermath_systems::protocol::Nanos;
 
 impl Machine {
@@ -35,10 +35,7 @@ impl Machine {
 
     /// Tuples held in the strategy's logs and among parked frames.
     fn retained(&self) -> u64 {
-        let is_item =
-            |parked: &&ScheduledWork| matches!(&parked.work, Work::Receive(f) if f.body.is_data());
-        let parked = self.process.parked.iter().filter(is_item).count() as u64;
-        self.process.node.as_ref().map_or(0, |node| node.retained()) + parked
+        self.process.node.as_ref().map_or(0, |node| node.retained()) + self.process.parked_items
     }
 
     /// When the last link and the storage device are free, ns.
