@@ -134,6 +134,31 @@ fn a_violation_before_the_limit_stands() {
     assert_eq!(judge_logs(&scenario, case, 0, &log, &twin).status, Status::Broken);
 }
 
+#[test]
+fn the_numbers_of_a_stopped_run_meet_no_expectation_and_no_search() {
+    let pause = "[[fault]]\npause = { node = \"format\" }\nat = \"500ms\"\nfor = \"2s\"\n";
+    let planted = |expect: &str| {
+        let text = COUNT.replace("active-standby", "passive-standby").replace("5000", "2000");
+        let text =
+            text.replace("\"20ms\"", "\"20ms\", heartbeat = \"20ms\"").replace("3000", "4000");
+        record(&limited(
+            1,
+            &format!("plant = \"resend-one-too-late\"\n{expect}{text}{CRASH}{pause}"),
+        ))
+    };
+    let broken = planted("");
+    assert!(broken.status == Status::Broken && broken.was_stopped(), "{:?}", broken.reasons);
+    let bounded = planted("expect = { status = \"broken\", lost = 0 }");
+    assert!(bounded.status == Status::Inconclusive && bounded.was_stopped());
+
+    let scratch = Scratch::new("limits-search");
+    let file =
+        scratch.write("s.toml", limited(1, &format!("{COUNT}{}", pause.replace("500ms", "1ms"))));
+    let range = ["--parameter=fault.0.for", "--from=10ms", "--to=1s", "--steps=2"];
+    let search = ["search", &file, "--until=unique < 3000", "--out", &scratch.at("out")];
+    aftermath(&[&search[..], &range].concat()).exits(3);
+}
+
 /// `AFTERMATH_SEEDS` sets the number of seeds.
 #[test]
 fn a_correct_strategy_is_inconclusive_wherever_its_run_is_ended() {

@@ -99,6 +99,9 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     check_stretch(args, &record)?;
     let story = subject.tell(id, &twin, args.stretch.as_ref());
     if let Some(file) = &args.diagram {
+        if let Some(why) = crate::judge::stopped::of("the reference run", &twin.log) {
+            return Err(wrong(format!("{}: {why}", file.display())));
+        }
         if story.lanes.is_empty() && !record.faults.is_empty() {
             return Err(wrong(format!(
                 "{}: the run has more than {} messages, too many to draw; use fewer tuples, or raise \

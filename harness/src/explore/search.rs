@@ -74,6 +74,8 @@ impl Until {
     fn found(&self, expected: &Expected, record: &Record) -> bool {
         match self {
             Until::Broken => expected.fails(record),
+            // The limit of a run is no threshold of the system.
+            Until::Number { .. } if record.was_stopped() => false,
             Until::Number { quantity, limit, .. } => {
                 quantity.read(record).is_some_and(|number| limit.admits_number(number))
             }
@@ -271,7 +273,8 @@ impl Search<'_> {
                 seen.runs += 1;
                 let found = self.until.found(&expected, record);
                 seen.found += u64::from(found);
-                seen.doubtful += u64::from(!found && record.casts_doubt());
+                seen.doubtful +=
+                    u64::from(!found && (record.casts_doubt() || record.was_stopped()));
                 let number = self.until.quantity().and_then(|quantity| quantity.read(record));
                 // A bound counts as if it were the number.
                 let number = number.map(|number| Number::Exactly(number.at_least()));

@@ -18,6 +18,13 @@ pub const FORMAT_VERSION: u32 = 3;
 /// The oldest version that can still be read: version 3 has removed fields that nothing needs.
 pub const OLDEST_FORMAT: u32 = 2;
 
+/// Whether a reason says that a run was ended early.
+pub fn is_stop(reason: &str) -> bool {
+    ["the run was stopped at", "the reference run was stopped at"]
+        .iter()
+        .any(|own| reason.starts_with(own))
+}
+
 /// The reason recorded for a run in which two worlds differ.
 pub const WORLDS_DIFFER: &str = "the two worlds differ";
 
@@ -492,6 +499,11 @@ impl Record {
     pub fn is_unproven(&self) -> bool {
         let is_stuck = !self.observed.settles && self.counts.lost == 0;
         self.unproven.is_some() || self.counts.delivered == 0 || is_stuck
+    }
+
+    /// Whether the run or its reference run was ended early, so that its numbers are partial.
+    pub fn was_stopped(&self) -> bool {
+        self.reasons.iter().any(|reason| is_stop(reason))
     }
 
     /// Whether this run keeps its case from showing a guarantee, whatever the other runs show.

@@ -71,6 +71,8 @@ pub fn happened(record: &Record) -> String {
     let of = outputs(c.expected as f64);
     let outputs = if !parts.is_empty() {
         format!("of {of}, {}", list(parts))
+    } else if c.delivered == 0 && record.was_stopped() {
+        "no output was compared".to_owned()
     } else if c.delivered == 0 {
         "no output was observed".to_owned()
     } else if record.is_unproven() {

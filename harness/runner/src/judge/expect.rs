@@ -1,7 +1,7 @@
 //! Checks the expectations of a scenario about single runs.
 
 use crate::judge::limit::{Limit, resolve};
-use crate::scenario::config::{AnyCase, Observed};
+use crate::scenario::config::{AnyCase, Expect, Observed};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::{Check, Claimed, Computer, Record, Status};
 use std::collections::BTreeSet;
@@ -29,6 +29,13 @@ pub fn check_run(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
         .collect();
     checks.extend(check_observed(case, record).filter(|_| !is_open));
     checks
+}
+
+/// Whether a case expects its runs to be broken, and says more about them.
+pub fn describes_a_break(case: AnyCase) -> bool {
+    let expect = case.expect();
+    expect.status == Some(Status::Broken)
+        && *expect != Expect { status: expect.status, ..Expect::default() }
 }
 
 fn check_observed(case: AnyCase, record: &Record) -> Option<Check> {

@@ -15,7 +15,7 @@ use aftermath_record::coverage::RunCoverage;
 use aftermath_record::history::History;
 use aftermath_record::record::{
     BackPressure, Check, Checker, Computer, Counts, FORMAT_VERSION, Fault, Overhead, Record,
-    Rescaling, RunIdentity, Status, Unreached, Witness,
+    Rescaling, RunIdentity, Status, Unreached, Witness, is_stop,
 };
 use aftermath_systems::planted_bugs;
 use std::collections::BTreeMap;
@@ -157,9 +157,16 @@ pub(super) fn build(run: RunDescription, measured: Measurements, mut findings: F
     if let Some(history) = &mut record.history {
         history.unchecked = unmeasured.iter().map(|own| own.name().to_string()).collect();
     }
-    let Decision { status, reasons, unproven, checks } = findings.decide(|status| {
-        run.expectations.map_or_else(Vec::new, |case| expect::check_run(case, &record, status))
+    // A run that broke and was then stopped stays broken, but its numbers meet no expectation.
+    let stop = findings.evidence.undecided.iter().find(|why| is_stop(why)).cloned();
+    if run.expectations.is_some_and(expect::describes_a_break) {
+        findings.evidence.harness_failure = findings.evidence.harness_failure.or(stop.clone());
+    }
+    let checked = run.expectations.filter(|_| stop.is_none());
+    let Decision { status, mut reasons, unproven, checks } = findings.decide(|status| {
+        checked.map_or_else(Vec::new, |case| expect::check_run(case, &record, status))
     });
+    reasons.extend(stop.filter(|_| status == Status::Broken));
     record.witnesses.extend(failed(&checks));
     Record { status, reasons, unproven, checks, ..record }
 }
