@@ -18,6 +18,8 @@ mod cluster_scenarios;
 mod clusters;
 mod compare;
 mod compare_formats;
+mod compare_model;
+mod compare_sizes;
 mod dataflow;
 mod dependencies;
 mod determinism;
@@ -50,6 +52,7 @@ mod own_disk;
 #[cfg(unix)]
 mod own_service;
 mod parallelism;
+mod parquet;
 mod pictures;
 mod planted_bugs;
 mod points;

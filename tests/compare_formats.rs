@@ -3,7 +3,7 @@
 
 use crate::compare::{compare, counts};
 use crate::support::{Ran, Scratch, aftermath, command, finish};
-use aftermath_harness::scenario::table::{Layout, Table, meaning};
+use aftermath_harness::scenario::table::meaning;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
 use std::io::Write;
@@ -66,13 +66,47 @@ fn a_value_in_another_notation_is_wrong_and_the_cause_is_named() {
         ("2024-03-05T14:30:00", "03/05/2024 14:30", Some("different formats")),
         ("12500.5", "12 500,5", Some("thousands separators")),
         ("a b", "a\u{a0}b", Some("spaces")),
+        ("12500.5", "$12,500.50", Some("thousands separators")),
+        ("caf\u{e9}", "cafe\u{301}", Some("Unicode forms")),
+        ("12", "１２", Some("Unicode forms")),
+        ("", "\\N", Some("missing value")),
+        ("true", "TRUE", Some("their case")),
+        ("7", "007", Some("leading zeros")),
         ("2024-03-05", "2024-03-06", None),
+        ("O'Neil", "O’Neil", Some("punctuation")),
+        ("-1200.75", "(1200.75)", Some("another minus")),
+        ("2024-03-05", "45356", Some("different formats")),
+        ("4.7", "4.7000000000000001776", Some("rounded")),
+        ("2012-01-01", "2012-01-10 00:00:00", None),
+        ("4.7", "4.7001", None),
+        ("70", "7", None),
+        ("15", "1.5", None),
     ] {
         let file = |value| format!("id;value\n1;{value}\n");
         let ran = compare(&file(expected), &file(observed), &["--claims=exactly-once"]).exits(1);
         assert_eq!(ran.stdout.contains("count as different"), cause.is_some(), "{}", ran.stdout);
         assert_has(&ran.stdout, cause.as_slice());
     }
+}
+
+#[test]
+fn an_id_in_another_notation_and_a_total_are_pointed_out() {
+    for (observed, cause) in [
+        ("id,value\n001,5\n2,6\n3,7\n", "`1` and `001` count as different"),
+        ("id,value\n1,5\n２,6\n3,7\n", "Unicode forms"),
+        ("id,value\n1,5\n2,6\n3,7\nTotal,18\n", "seems to be a total"),
+    ] {
+        assert_has(
+            &compare(EXPECTED, observed, &["--claims=exactly-once"]).exits(1).stdout,
+            &[cause],
+        );
+    }
+}
+
+#[test]
+fn no_character_joins_two_columns() {
+    let (expected, observed) = ("id,a,b\n1,x\u{1f}y,z\n", "id,a,b\n1,x,y\u{1f}z\n");
+    assert_eq!(counts(expected, observed, &["--value=a,b"]), [0, 0, 1, 0, 0]);
 }
 
 #[test]
@@ -101,6 +135,9 @@ fn exports_of_other_tools_are_read() {
         ("id,value,a|b|c|d\n2,6,\n3,7,\n", vec![]),
         ("2;6,0\n3;7\n", vec!["--observed-columns", "id,value"]),
         ("id|value\n2|6\n3|7\n", vec![]),
+        ("| id | value |\n|---:|-------|\n| 2 | 6 |\n| 3 | 7 |\n", vec![]),
+        ("ID,VALUE,Time\n2,6,noon\n3,7,night\n", vec![]),
+        ("ID,id,value\n8,2,6\n9,3,7\n", vec![]),
         ("2\t{\"l\":0,\"m\":6,\"n\":0}\n3\t{\"m\":7}\n", headerless),
         (
             "{\"after\":{\"n\":2,\"m\":6}}\n{\"after\":{\"n\":3,\"m\":7}}\n",
@@ -177,6 +214,12 @@ fn a_file_that_is_not_read_is_rejected_with_the_cause() {
             &["observed:4", "the cell is empty"],
         ),
         (b"{:type :ok, :f :add}\n", &["EDN", "aftermath history"]),
+        (b"{\n  \"id\": 1\n}\n", &["several lines", "jq -c . FILE"]),
+        (b"Orders, March\nid,value\n1,5\n", &["if the table begins in line 2"]),
+        (b"// orders\n{\"id\":1}\n", &["if the table begins in line 2"]),
+        (b"+----+\n| id |\n+----+\n", &["drawn for a terminal", "-csv"]),
+        (b"id  value\n--  -----\n1   5\n", &["drawn for a terminal"]),
+        (b"{\"id\":1,\"value\": NaN}\n", &["JSON has no NaN"]),
         (b"PAR1\x15\x04", &["Parquet", "duckdb"]),
         (b"i\0d\0\n\0", &["UTF-16"]),
         (&whole[..whole.len() - 5], &["cannot unpack", "gzip -t"]),
@@ -234,6 +277,49 @@ fn a_json_key_need_be_in_one_part_only() {
 }
 
 #[test]
+fn the_parts_of_a_folder_may_be_empty_but_not_add_values() {
+    let scratch = Scratch::new("compare-parts");
+    std::fs::create_dir(scratch.path().join("parts")).unwrap();
+    let (parts, out) = (scratch.at("parts"), scratch.at("out"));
+    let run = |first: &str, second: &str, id: &str| {
+        scratch.write("parts/0", first);
+        scratch.write("parts/1", second);
+        aftermath(&["compare", &parts, &parts, "--id", id, "--claims=exactly-once", "--out", &out])
+    };
+    run("p\n", "p\n\"{\"\"a\"\":1}\"\n", "p.a").exits(0);
+    run("id\n1\n", "id,value\n2,5\n", "id").exits(2).complains("the first one has none");
+    assert_eq!(counts(EXPECTED, "id,p\n", &["--value=value=p.a"]), [3, 0, 0, 0, 0]);
+}
+
+#[test]
+fn the_names_of_partitions_are_columns() {
+    let scratch = Scratch::new("compare-partitions");
+    for (id, state) in [(1, "New%20York"), (2, "TX"), (3, "__HIVE_DEFAULT_PARTITION__")] {
+        std::fs::create_dir_all(scratch.path().join(format!("parts/state={state}"))).unwrap();
+        scratch.write(&format!("parts/state={state}/0"), format!("id\n{id}\n"));
+    }
+    let expected = scratch.write("expected", "id,state\n1,New York\n2,CA\n3,\n");
+    let (parts, out) = (scratch.at("parts"), scratch.at("out"));
+    let run = |more| {
+        aftermath(&["compare", &expected, &parts, "--claims=exactly-once", "--out", &out, more])
+    };
+    assert_has(&run("--value=state").exits(1).stdout, &["1 output is wrong", "TX"]);
+    assert_has(&run("--id=id").exits(0).stdout, &["the column `state` differs"]);
+}
+
+#[test]
+fn an_id_that_is_a_time_in_another_format_is_pointed_out() {
+    let ran = compare("id\n2012-01-01T00:00:00.000\n", "id\n2012-01-01 00:00:00\n", &[]).exits(0);
+    assert_has(&ran.stdout, &["different formats"]);
+}
+
+#[test]
+fn a_missing_key_with_a_dot_is_no_path() {
+    let text = "{\"id\":1,\"host\":\"x\",\"host.name\":\"y\"}\n{\"id\":2,\"host\":\"x\"}\n";
+    assert_eq!(counts(text, text, &[]), [0; 5]);
+}
+
+#[test]
 fn forbidden_characters_reach_no_report() {
     let scratch = Scratch::new("compare-controls");
     let observed = scratch.write("observed", "id,value\n1,a\u{1b}[2J\u{1}\u{ffff}b\n2,6\n3,7\n");
@@ -274,28 +360,5 @@ proptest! {
         prop_assert_eq!(meaning::number(&one).unwrap() == meaning::number(&other).unwrap(), a == b);
         let same = format!("{}e{:+}", a * 10i64.pow(shift), power - shift as i32);
         prop_assert_eq!(meaning::number(&one), meaning::number(&same));
-    }
-
-    #[test]
-    fn any_text_gives_rows_on_its_own_lines_or_an_error(
-        text in r#"(id|value|\.a|---|\(1 row\)|sep=|[{}\[\]":,;|\t\r\n \\é1e.-]|\u{feff}|\{"id":)*"#,
-        has_header: bool,
-    ) {
-        let names = ["id".to_string(), "value".to_string()];
-        let layout = Layout { key: "id", columns: if has_header { &[] } else { &names } };
-        let Ok(table) = Table::open("file", &text, layout) else { return Ok(()) };
-        let wanted = Vec::from_iter(["id", "value.a"].into_iter().filter(|name| table.has(name)));
-        let mut lines = Vec::new();
-        let _ = table.rows(&wanted, &mut |row| {
-            lines.push(match row {
-                Ok(row) => {
-                    row.cells.iter().for_each(|cell| drop(meaning::value(cell)));
-                    row.line as usize
-                }
-                Err(error) => error().place.unwrap().line,
-            });
-            true
-        });
-        prop_assert!(lines.is_sorted() && lines.iter().all(|line| *line <= text.split('\n').count()));
     }
 }

@@ -1,7 +1,9 @@
 //! The report of a comparison: outputs that another system wrote, compared with the expected ones.
 //! The terminal, Markdown and the page show the same sentences and tables.
+//!
+//! `duplicated` is the number of outputs with duplicates; the record counts their further copies.
 
-use crate::files::{self, RenderError, csv_text};
+use crate::files::RenderError;
 use crate::grid::{BOLD, clean, paint};
 use crate::html;
 use crate::markdown::{escaped, line};
@@ -14,25 +16,7 @@ use minijinja::context;
 use minijinja::value::Serde;
 use serde::Serialize;
 
-pub use aftermath_record::difference::Difference;
-
-/// The start of the warning of a comparison without values.
-pub const ONLY_IDS: &str = "Only ids were compared";
-
-/// All differences as CSV.
-pub fn csv(differences: &[Difference]) -> String {
-    let row = |own: &Difference| {
-        // A negative number is no formula.
-        let shown = |text: &String| match text.parse::<f64>() {
-            Ok(_) => text.clone(),
-            Err(_) => csv_text(text),
-        };
-        let [id, expected, observed, file] =
-            [&own.id, &own.expected, &own.observed, &own.file].map(shown);
-        [own.what.to_owned(), id, expected, observed, file, own.line.clone()]
-    };
-    files::csv(["what", "id", "expected", "observed", "file", "line"], differences.iter().map(row))
-}
+pub use aftermath_record::difference::{Difference, Each, ONLY_IDS, write_csv};
 
 #[derive(Serialize)]
 struct Told {
@@ -57,23 +41,23 @@ struct Table {
 }
 
 /// What the evidence leaves out, for each kind of it.
-fn more(record: &Record, differences: &[Difference]) -> Vec<String> {
+fn more(record: &Record, duplicated: u64) -> Vec<String> {
+    let counts = &record.counts;
     let kinds = [
-        (Checker::Lost, "lost"),
-        (Checker::Duplicate, "duplicated"),
-        (Checker::WrongValue, "wrong"),
-        (Checker::Unexpected, "unexpected"),
+        (Checker::Lost, "lost", counts.lost),
+        (Checker::Duplicate, "duplicated", duplicated),
+        (Checker::WrongValue, "wrong", counts.wrong),
+        (Checker::Unexpected, "unexpected", counts.unexpected),
     ];
-    let left_out = kinds.into_iter().filter_map(|(kind, word)| {
-        let shown = record.witnesses.iter().filter(|own| own.checker == kind).count();
-        let all = differences.iter().filter(|own| own.what == kind.name()).count();
+    let left_out = kinds.into_iter().filter_map(|(kind, word, all)| {
+        let shown = record.witnesses.iter().filter(|own| own.checker == kind).count() as u64;
         let more = amount(all.saturating_sub(shown) as f64);
         (shown > 0 && all > shown).then(|| format!("… and {more} more {word}: see compare.csv"))
     });
     left_out.collect()
 }
 
-fn tell(record: &Record, differences: &[Difference]) -> Told {
+fn tell(record: &Record, duplicated: u64) -> Told {
     let counts = &record.counts;
     let outcome = Outcome { wrong: counts.wrong > 0, ..Outcome::of(record) };
     let (mut said, mut badges) = (verb(outcome), outcome.badges());
@@ -127,13 +111,13 @@ fn tell(record: &Record, differences: &[Difference]) -> Told {
         broken,
         warnings: record.warnings.clone(),
         tables,
-        more: more(record, differences),
+        more: more(record, duplicated),
     }
 }
 
 /// For the terminal, painted with ANSI colours or not.
-pub fn text(record: &Record, differences: &[Difference], colour: bool) -> String {
-    let told = tell(record, differences);
+pub fn text(record: &Record, duplicated: u64, colour: bool) -> String {
+    let told = tell(record, duplicated);
     let mut text = format!("{}\n", paint(&clean(&told.said), BOLD, colour));
     if let Some(verdict) = told.verdict {
         let style = match record.status {
@@ -152,8 +136,8 @@ pub fn text(record: &Record, differences: &[Difference], colour: bool) -> String
 }
 
 /// For the summary of a step on GitHub, and for issues.
-pub fn markdown(record: &Record, differences: &[Difference]) -> String {
-    let told = tell(record, differences);
+pub fn markdown(record: &Record, duplicated: u64) -> String {
+    let told = tell(record, duplicated);
     let mut text = format!("## aftermath: {}\n", escaped(&told.said));
     text += &told.verdict.map_or(String::new(), |verdict| format!("\n{}\n", escaped(&verdict)));
     text.extend(told.warnings.iter().map(|own| format!("\n{}\n", escaped(own))));
@@ -174,6 +158,6 @@ pub fn markdown(record: &Record, differences: &[Difference]) -> String {
 /// # Errors
 ///
 /// When the template cannot be filled in; the text says why.
-pub fn html(record: &Record, differences: &[Difference]) -> Result<String, RenderError> {
-    html::fill("comparison.html", context! { told => Serde(tell(record, differences)) })
+pub fn html(record: &Record, duplicated: u64) -> Result<String, RenderError> {
+    html::fill("comparison.html", context! { told => Serde(tell(record, duplicated)) })
 }

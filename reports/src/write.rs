@@ -1,6 +1,6 @@
 //! The files of a report, of a sweep and of a search.
 
-use crate::comparison::{self, Difference};
+use crate::comparison::{self, Each};
 use crate::coverage;
 use crate::figures::{self, Figure};
 use crate::files::{
@@ -160,15 +160,16 @@ pub fn write_sweep(dir: &Path, title: &str, cells: &[SweepCell]) -> Result<(), W
 pub fn write_comparison(
     dir: &Path,
     record: &Record,
-    differences: &[Difference],
+    duplicated: u64,
+    differences: Each,
 ) -> Result<PathBuf, WriteError> {
     let mut made = MadeFiles { folder: dir, files: Vec::new() };
-    made.try_add("compare.html", comparison::html(record, differences))?;
-    made.add("compare.md", comparison::markdown(record, differences));
-    made.add("compare.csv", comparison::csv(differences));
+    made.try_add("compare.html", comparison::html(record, duplicated))?;
+    made.add("compare.md", comparison::markdown(record, duplicated));
     made.add("compare.jsonl", jsonl(&[record]));
     make_folder(dir)?;
-    write_files(dir, &made.files)?;
+    let mut lines = |out: &mut dyn Write| comparison::write_csv(differences, out);
+    write_with(dir, Some(("compare.csv", &mut lines)), &made.files)?;
     Ok(dir.join("compare.html"))
 }
 

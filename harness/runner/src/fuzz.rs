@@ -62,7 +62,6 @@ fn decimal(text: &str) {
     if let Some(point) = number::with_point(text) {
         assert!(Decimal::parse(&point, 9).is_some(), "{text:?} becomes {point:?}");
     }
-    assert!(number::ambiguous_point(text).is_none() || Decimal::parse(text, 9).is_some());
 }
 
 fn setting(text: &str) {

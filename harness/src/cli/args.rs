@@ -409,6 +409,9 @@ pub struct CompareArgs {
     /// The names of all columns of OBSERVED, if it has no header
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub observed_columns: Vec<String>,
+    /// The most memory for ids and values, in MiB
+    #[arg(long, value_name = "MIB", default_value_t = crate::judge::observed::MEMORY_MIB)]
+    pub memory: u64,
     /// Folder for compare.html, compare.md, all differences (compare.csv) and the record
     /// (compare.jsonl)
     #[arg(long, value_name = "DIR", default_value = "aftermath-out")]
@@ -436,7 +439,8 @@ pub struct HistoryArgs {
     /// The most steps of the search for a linearization
     #[arg(long, value_name = "N", default_value_t = Budget::default().steps)]
     pub steps: u64,
-    /// The most memory for the states that the search has visited, in MiB
+    /// The most memory for the states that the search has visited, in MiB; above 1024, it also
+    /// raises the limits of the file
     #[arg(long, value_name = "MIB", default_value_t = Budget::default().memory_bytes >> 20)]
     pub memory: u64,
     /// Give up after this time: 90s, 10m; default: only the steps and the memory are limited

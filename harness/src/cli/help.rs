@@ -252,11 +252,13 @@ Exit codes: 0 shrunk, 2 wrong usage, invalid scenario or write error, 3 the run 
 
 /// Below `aftermath compare --help`.
 pub const COMPARE: &str = "\
-Each file is CSV, JSON lines or a table of psql, plain or gzip. A column can be a path into
-JSON, such as after.id. An id that appears twice in EXPECTED is expected twice. Values are
-compared by meaning: 17.50 is 17.5, and the order of JSON keys does not matter. A time is a
-number in any unit, or a timestamp such as 2026-01-31T12:00:00.250Z; only the order matters. If
-a column has another name in OBSERVED, give both names: --id order_id=orderId.
+Each file is CSV, JSON lines or a table of psql, plain or gzip; a build with the feature
+`parquet` also reads Parquet. A column can be a path into JSON, such as after.id.
+
+An id that appears twice in EXPECTED is expected twice. Values are compared by meaning: 17.50 is
+17.5, and the order of JSON keys does not matter. A time is a number in any unit, or a timestamp
+such as 2026-01-31T12:00:00.250Z; only the order matters. If a column has another name in
+OBSERVED, give both names: --id order_id=orderId.
 
 Differences:
   lost         expected outputs that are missing

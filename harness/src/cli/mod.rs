@@ -65,6 +65,7 @@ pub fn main_with_templates(registry: &Registry, templates: &Templates) -> ExitCo
             return help(&error).into();
         }
     };
+    crate::scenario::table::progress::watch(progress::reading);
     let registry = &registry.clone().selecting(args.command.strategies());
     let exit = match args.command {
         Command::Init(args) => init::init(&args, templates),

@@ -1,8 +1,10 @@
-//! Progress: a bar on terminals. Campaigns also print a line now and then where stderr is a file.
+//! Progress: a bar on terminals. Campaigns and long reads also print a line now and then where
+//! stderr is a file.
 
 use super::output::complain;
+use aftermath_reports::grid::clean;
 use aftermath_reports::words::plural;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::{HumanBytes, ProgressBar, ProgressFinish, ProgressStyle};
 use std::io::IsTerminal;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -22,6 +24,33 @@ pub fn bar_at_most(runs: u64) -> ProgressBar {
 /// Counts runs whose total is not known.
 pub fn count() -> ProgressBar {
     shown(ProgressBar::new_spinner(), "{spinner} {pos} runs, {per_sec}")
+}
+
+/// Watches the reading of a file or folder. A read of less than a second shows nothing.
+pub fn reading(name: &str, size: Option<u64>) -> Box<dyn FnMut(u64)> {
+    let (clock, name) = (ProgressBar::hidden(), clean(name));
+    let (mut bar, mut read, mut due_s) = (None, 0, EVERY_S);
+    let watched = std::io::stderr().is_terminal();
+    Box::new(move |bytes| {
+        read += bytes;
+        let now_s = clock.elapsed().as_secs();
+        if watched && now_s >= 1 {
+            let bar = bar.get_or_insert_with(|| {
+                let bar = match size {
+                    Some(size) => {
+                        shown(ProgressBar::new(size), "{bar:40} {bytes}/{total_bytes} of {msg}")
+                    }
+                    None => shown(ProgressBar::new_spinner(), "{spinner} {bytes} of {msg}"),
+                };
+                bar.with_message(name.clone()).with_finish(ProgressFinish::AndClear)
+            });
+            bar.set_position(read);
+        } else if !watched && now_s >= due_s {
+            due_s = now_s + EVERY_S;
+            let all = size.map_or(String::new(), |size| format!("/{}", HumanBytes(size)));
+            complain(&format!("read {}{all} of {name}\n", HumanBytes(read)));
+        }
+    })
 }
 
 /// In this style, if there is a terminal.

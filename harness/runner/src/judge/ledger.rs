@@ -159,23 +159,9 @@ impl<'a> Ledger<'a> {
         self.wrong.iter().chain(&self.unexpected).copied()
     }
 
-    /// `unique + lost + pending = expected` and `delivered = unique + duplicates + unexpected`, and
-    /// the twin delivers each output once: counted in different ways, so that a slip shows.
+    /// The sums that do not add up, and outputs that the twin delivers more than once.
     pub fn broken_identities(&self) -> Vec<String> {
-        let c = self.counts();
-        let mut broken = Vec::new();
-        if c.unique + c.lost + c.pending != c.expected {
-            broken.push(format!(
-                "ledger: unique {} + lost {} + pending {} is not expected {}",
-                c.unique, c.lost, c.pending, c.expected
-            ));
-        }
-        if c.delivered != c.unique + c.duplicates + c.unexpected {
-            broken.push(format!(
-                "ledger: delivered {} is not unique {} + duplicates {} + unexpected {}",
-                c.delivered, c.unique, c.duplicates, c.unexpected
-            ));
-        }
+        let mut broken = broken_sums(&self.counts());
         if self.twin_repeats > 0 {
             broken.push(format!(
                 "ledger: the reference run duplicates {}",
@@ -221,6 +207,25 @@ impl<'a> Ledger<'a> {
         let at_ns = (checker != Checker::Lost).then_some(output.at);
         Witness { checker, subject: names.output(&output.semantic), expected, observed, at_ns }
     }
+}
+
+/// `unique + lost + pending = expected` and `delivered = unique + duplicates + unexpected`: counted
+/// in different ways, so that a slip shows.
+pub fn broken_sums(c: &Counts) -> Vec<String> {
+    let mut broken = Vec::new();
+    if c.unique + c.lost + c.pending != c.expected {
+        broken.push(format!(
+            "ledger: unique {} + lost {} + pending {} is not expected {}",
+            c.unique, c.lost, c.pending, c.expected
+        ));
+    }
+    if c.delivered != c.unique + c.duplicates + c.unexpected {
+        broken.push(format!(
+            "ledger: delivered {} is not unique {} + duplicates {} + unexpected {}",
+            c.delivered, c.unique, c.duplicates, c.unexpected
+        ));
+    }
+    broken
 }
 
 /// How many outputs come after one of the same kind and key with a larger index.

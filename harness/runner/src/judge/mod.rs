@@ -14,7 +14,7 @@
 //! | Is the run held, broken, not covered or inconclusive? | [`status`] |
 //! | Were the outputs of a service lost, duplicated or wrong? | [`service`] |
 //! | Is the history of a workload valid? | [`history`] |
-//! | Were the outputs of another system lost, duplicated or wrong? | [`observed`] |
+//! | Were the outputs of another system lost, duplicated or wrong? | `observed` |
 //! | Is a case as its scenario expects? | [`expect`] for one run, [`judgement`] for all |
 
 pub mod checkers;
@@ -27,6 +27,7 @@ pub mod judgement;
 pub mod ledger;
 pub mod limit;
 pub mod metrics;
+#[cfg(feature = "compare")]
 pub mod observed;
 pub mod outages;
 pub mod outputs;

@@ -340,6 +340,7 @@ impl<'a> Multiplier<'a> {
         });
         for case in &mut cases {
             case.warnings.extend(warnings.iter().map(ToString::to_string));
+            case.warnings.extend_from_slice(case.config.input.warnings());
         }
         cases
     }

@@ -51,6 +51,7 @@ mod settings;
 mod sink;
 mod strategy;
 mod swarm;
+mod symbols;
 pub mod system;
 pub mod table;
 #[cfg(test)]
@@ -146,7 +147,7 @@ pub fn load_under(path: &Path, registry: &Registry, engine: &str) -> Result<Scen
 
 fn bytes(path: &Path) -> Result<(String, Vec<u8>), Diagnostics> {
     let name = path.display().to_string();
-    match recording::read_file(path, FILE_MAX) {
+    match table::files::bytes(path, FILE_MAX) {
         Ok(bytes) => Ok((name, bytes)),
         Err(why) => Err(whole(&name, format!("cannot read the scenario: {why}")).into()),
     }

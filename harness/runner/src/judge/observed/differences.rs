@@ -1,60 +1,148 @@
-//! Every difference between two files, for `compare.csv`.
+//! Every difference between two files, by the numbers of their rows. They are visited and not stored,
+//! since each row can be one.
 
-use super::Listed;
-use super::file::{Output, shown};
-use crate::world::machine::Delivery;
-use aftermath_record::difference::Difference;
-use aftermath_record::record::Checker;
+use super::budget::push;
+use super::listing::Listing;
+use super::pairs::{NONE, Pairs};
+use std::convert::Infallible;
 
-/// Those of expected outputs in their order, then unexpected outputs, then those that came late.
-/// `came` tells of each observed output the place of the expected one.
-pub fn differences(due: Listed, observed: Listed, came: &[Delivery]) -> Vec<Difference> {
-    let files = [due, observed];
-    let (expected, observed) = (due.outputs, observed.outputs);
-    let place = |at: &usize| came[*at].semantic.index as usize;
-    let mut order: Vec<usize> = (0..came.len()).collect();
-    order.sort_by_key(place);
-    let mut all = Vec::new();
-    let mut add = |what, output: &Output, expected: String, observed: String, line: String| {
-        let file = files[usize::from(what != Checker::Lost.name())].file(output);
-        all.push(Difference { what, id: shown(&output.id), expected, observed, file, line });
-    };
-    let mut rest = &order[..];
-    for (nth, due) in expected.iter().enumerate() {
-        let (copies, others) = rest.split_at(rest.iter().take_while(|at| place(at) == nth).count());
-        rest = others;
-        let value = || shown(&due.value);
-        if copies.is_empty() {
-            add(Checker::Lost.name(), due, value(), String::new(), due.line.to_string());
+/// The texts of so many reordered rows are prefetched at once.
+const BATCH: usize = 256;
+
+/// A row is an expected one, and a copy an observed one.
+#[derive(Clone, Copy)]
+pub enum Found<'a> {
+    Lost(u32),
+    Duplicate(u32, &'a [u32]),
+    Wrong {
+        row: u32,
+        copies: &'a [u32],
+        wrong: u32,
+    },
+    Unexpected(u32),
+    /// The copy arrived after one of the row `after`, which should follow it.
+    Reordered {
+        copy: u32,
+        after: u32,
+    },
+}
+
+pub struct Differences {
+    pub expected: Listing,
+    pub observed: Listing,
+    pub pairs: Pairs,
+    /// The number of expected rows with a copy.
+    pub unique: u64,
+    ranks: Vec<u32>,
+    /// For each expected row its first copy.
+    first: Vec<u32>,
+    /// The rank of the row of each further copy, and that copy; sorted by rank, then by arrival.
+    further: Vec<(u32, u32)>,
+}
+
+impl Differences {
+    pub fn new(expected: Listing, observed: Listing, pairs: Pairs) -> Differences {
+        let (ranks, first) = (expected.ranks(), vec![NONE; expected.len()]);
+        let mut all =
+            Differences { expected, observed, pairs, unique: 0, ranks, first, further: Vec::new() };
+        for copy in all.observed.arrivals() {
+            let Some(row) = all.pairs.row_of(copy) else { continue };
+            if all.first[row as usize] == NONE {
+                all.first[row as usize] = copy;
+                all.unique += 1;
+            } else {
+                let rank = all.rank(row);
+                push(&mut all.further, (rank, copy));
+            }
         }
-        if copies.len() > 1 {
-            let copies: Vec<_> = copies.iter().map(|at| &observed[*at]).collect();
-            let lines = files[1].lines(&copies);
-            let times = format!("{} times", copies.len());
-            add(Checker::Duplicate.name(), copies[0], "once".to_string(), times, lines.join(" "));
+        all.further.sort_by_key(|(rank, _)| *rank);
+        all
+    }
+
+    fn rank(&self, row: u32) -> u32 {
+        self.ranks.get(row as usize).map_or(row, |rank| *rank)
+    }
+
+    pub fn lost(&self) -> impl Iterator<Item = u32> {
+        self.expected.arrivals().filter(|row| self.first[*row as usize] == NONE)
+    }
+
+    pub fn unexpected(&self) -> impl Iterator<Item = u32> {
+        self.observed.arrivals().filter(|copy| self.pairs.row_of(*copy).is_none())
+    }
+
+    /// The copies with another value, each with its row.
+    pub fn wrong(&self) -> impl Iterator<Item = (u32, u32)> {
+        let strays = self.observed.arrivals().filter(|copy| self.pairs.stray(*copy).is_some());
+        strays.filter_map(|copy| Some((self.pairs.row_of(copy)?, copy)))
+    }
+
+    pub fn for_each(&self, mut visit: impl FnMut(Found)) {
+        let Ok(()) = self.walk::<Infallible>(false, |found| {
+            visit(found);
+            Ok(())
+        });
+    }
+
+    /// For a visitor that reads the texts of all differences.
+    pub fn each<E>(&self, visit: impl FnMut(Found) -> Result<(), E>) -> Result<(), E> {
+        self.walk(true, visit)
+    }
+
+    /// Those of expected outputs in their order, then unexpected outputs, then those that came late.
+    fn walk<E>(
+        &self,
+        prefetches: bool,
+        mut visit: impl FnMut(Found) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let mut has_wrong = vec![false; if self.pairs.has_strays() { self.first.len() } else { 0 }];
+        self.wrong().for_each(|(row, _)| has_wrong[row as usize] = true);
+        let (mut further, mut copies) = (self.further.iter().peekable(), Vec::new());
+        for (rank, row) in (0..).zip(self.expected.arrivals()) {
+            let first = self.first[row as usize];
+            if first == NONE {
+                visit(Found::Lost(row))?;
+                continue;
+            }
+            copies.clear();
+            copies.push(first);
+            while let Some((_, copy)) = further.next_if(|(own, _)| *own == rank) {
+                push(&mut copies, *copy);
+            }
+            if copies.len() > 1 {
+                visit(Found::Duplicate(row, &copies))?;
+            }
+            if has_wrong.get(row as usize) == Some(&true) {
+                let wrong = copies.iter().find(|copy| self.pairs.stray(**copy).is_some());
+                let wrong = *wrong.expect("one of its copies is a stray");
+                visit(Found::Wrong { row, copies: &copies, wrong })?;
+            }
         }
-        let mut copies = copies.iter().map(|at| &observed[*at]);
-        if let Some(wrong) = copies.find(|copy| copy.value != due.value) {
-            let line = wrong.line.to_string();
-            add(Checker::WrongValue.name(), wrong, value(), shown(&wrong.value), line);
+        self.unexpected().try_for_each(|copy| visit(Found::Unexpected(copy)))?;
+        let (mut late, mut batch) = (self.reordered(), Vec::new());
+        loop {
+            batch.extend(late.by_ref().take(BATCH));
+            if batch.is_empty() {
+                return Ok(());
+            }
+            if prefetches {
+                self.pairs.expected.prefetch(batch.iter().map(|(row, ..)| *row));
+            }
+            batch
+                .drain(..)
+                .try_for_each(|(_, copy, after)| visit(Found::Reordered { copy, after }))?;
         }
     }
-    for output in rest.iter().map(|at| &observed[*at]) {
-        let (value, line) = (shown(&output.value), output.line.to_string());
-        add(Checker::Unexpected.name(), output, String::new(), value, line);
+
+    /// The row, the first copy and a later row that arrived before it.
+    fn reordered(&self) -> impl Iterator<Item = (u32, u32, u32)> {
+        let (mut is_further, mut newest) = (vec![false; self.observed.len()], (0, 0));
+        self.further.iter().for_each(|(_, copy)| is_further[*copy as usize] = true);
+        self.observed.arrivals().filter_map(move |copy| {
+            let row = self.pairs.row_of(copy).filter(|_| !is_further[copy as usize])?;
+            let own = (self.rank(row), row);
+            newest = newest.max(own);
+            (own < newest).then_some((row, copy, newest.1))
+        })
     }
-    let (mut seen, mut newest) = (vec![false; expected.len()], 0);
-    for (at, output) in observed.iter().enumerate() {
-        let place = place(&at);
-        if place >= expected.len() || std::mem::replace(&mut seen[place], true) {
-            continue;
-        }
-        if place < newest {
-            let other = shown(&expected[newest].id);
-            let (before, after) = (format!("before {other}"), format!("after {other}"));
-            add("reordered", output, before, after, output.line.to_string());
-        }
-        newest = newest.max(place);
-    }
-    all
 }

@@ -1,71 +1,48 @@
-//! What the ids of two files say about a comparison: whether they are spelled alike, and which other
-//! columns differ for the same id.
+//! Rejects an id that is unexpected only as a text, such as `1001.0` for `1001`.
 
-use super::Listed;
-use super::file::{BETWEEN, Output, shortened};
+use super::differences::Differences;
+use super::index::Index;
+use super::texts::{BETWEEN, id, parts, shortened};
 use crate::scenario::diagnostic::{Diagnostic, whole};
 use crate::scenario::table::meaning;
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
 
-/// An id with its whole numbers written as integers, if that changes it.
-fn respelled(id: &str) -> Option<String> {
+/// The id of a row with its whole numbers written as integers.
+fn respelled(row: &[u8]) -> Cow<'_, [u8]> {
     fn integer(part: &str) -> Cow<'_, str> {
         meaning::number(part).filter(|number| !number.contains('.')).unwrap_or(part.into())
     }
-    let parts = id.contains(['.', 'e', 'E']).then(|| id.split(BETWEEN).map(integer))?;
-    Some(parts.collect::<Vec<_>>().join(BETWEEN)).filter(|spelled| spelled != id)
+    let id = id(row);
+    if memchr::memchr3(b'.', b'e', b'E', id).is_none() || parts(id).all(|own| integer(own) == own) {
+        return id.into();
+    }
+    let parts: Vec<_> = parts(id).map(|part| integer(part).into_owned().into_bytes()).collect();
+    parts.join(&BETWEEN).into()
 }
 
-/// Rejects an id that is unexpected only as a text, such as `1001.0` for `1001`.
-///
 /// # Errors
 /// The first such id.
-pub fn check_spelling(expected: Listed, observed: Listed) -> Result<(), Diagnostic> {
-    if !expected.outputs.iter().chain(observed.outputs).any(|own| respelled(&own.id).is_some()) {
+pub fn check_spelling(all: &Differences) -> Result<(), Diagnostic> {
+    let expected = &all.pairs.expected;
+    let unexpected = || all.unexpected().map(|copy| all.pairs.observed(copy));
+    if !expected.rows().chain(unexpected()).any(|row| matches!(respelled(row), Cow::Owned(_))) {
         return Ok(());
     }
-    let spelled = |output: &Output| respelled(&output.id).unwrap_or_else(|| output.id.to_string());
-    let ids: BTreeSet<&str> = expected.outputs.iter().map(|output| &*output.id).collect();
-    let by_number: BTreeMap<_, _> =
-        expected.outputs.iter().map(|own| (spelled(own), own)).collect();
-    let mut unexpected = observed.outputs.iter().filter(|output| !ids.contains(&*output.id));
-    let Some((came, due)) = unexpected.find_map(|own| Some((own, by_number.get(&spelled(own))?)))
-    else {
+    let key = |row| respelled(expected.row(row));
+    let index = Index::of(expected.len(), key, |_, _| {});
+    let row_of = |copy| index.find(&respelled(all.pairs.observed(copy)), key);
+    let Some((copy, row)) = all.unexpected().find_map(|copy| Some((copy, row_of(copy)?))) else {
         return Ok(());
     };
     let message = format!(
         "line {} has the id `{}`, and {}:{} has `{}`",
-        came.line,
-        shortened(&came.id),
-        expected.file(due),
-        due.line,
-        shortened(&due.id)
+        all.observed.line(copy),
+        shortened(id(all.pairs.observed(copy))),
+        all.expected.file(row),
+        all.expected.line(row),
+        shortened(id(expected.row(row)))
     );
     let help = "ids are compared as text: export them as integers or text in both files. pandas \
                 and spreadsheets turn them into floating-point numbers";
-    Err(Diagnostic { help: Some(help.into()), ..whole(&observed.file(came), message) })
-}
-
-/// The columns among `names`, the parts of each value, in which an observed output differs from all
-/// expected ones with its id.
-pub fn differing<'n>(
-    expected: &[Output],
-    observed: &[Output],
-    names: &'n [String],
-) -> Vec<&'n str> {
-    let mut values: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-    for output in expected.iter().filter(|_| !names.is_empty()) {
-        values.entry(&output.id).or_default().insert(&output.value);
-    }
-    let mut differs = vec![false; names.len()];
-    for output in observed {
-        let Some(due) = values.get(&*output.id).filter(|due| !due.contains(&*output.value)) else {
-            continue;
-        };
-        for (nth, (part, differs)) in output.value.split(BETWEEN).zip(&mut differs).enumerate() {
-            *differs = *differs || due.iter().all(|due| due.split(BETWEEN).nth(nth) != Some(part));
-        }
-    }
-    names.iter().zip(differs).filter(|(_, differs)| *differs).map(|(name, _)| &**name).collect()
+    Err(Diagnostic { help: Some(help.into()), ..whole(all.observed.file(copy), message) })
 }

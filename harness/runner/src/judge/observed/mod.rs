@@ -1,69 +1,185 @@
 //! Judges outputs of a system that ran elsewhere: two files stand for a run and its reference
 //! run. The record has counts and evidence, and neither faults nor costs.
+//!
+//! The ids and values of the expected file are held in memory. The observed file is streamed: of a
+//! row that equals an expected one, only the number of that row is kept. Texts are compared whole,
+//! so no verdict rests on a hash.
 
+mod budget;
+mod columns;
 mod differences;
-mod file;
 mod ids;
+mod index;
+mod listing;
+mod others;
 mod pairs;
+mod read;
 mod spelling;
+mod texts;
+mod wording;
 
-pub use file::{Columns, FILE_MAX, Output, need, outputs};
-pub use ids::{check_spelling, differing};
+pub use budget::MEMORY_MIB;
+pub use columns::Request;
 
-use crate::hash::TraceHash;
 use crate::judge::checkers::WITNESSES_MAX;
-use crate::judge::ledger::Ledger;
-use crate::judge::outputs::{Names, Outputs};
+use crate::judge::ledger::broken_sums;
 use crate::judge::record::{Measurements, RunDescription, build};
 use crate::judge::signature::broken_respects;
 use crate::judge::status::{Evidence, Findings};
-use crate::world::machine::Delivery;
+use crate::scenario::diagnostic::{Diagnostic, whole};
+use crate::scenario::table::files;
 use aftermath_record::difference::Difference;
-use aftermath_record::record::{Claimed, Guarantee, OBSERVED, Record, ValueClass};
-use aftermath_systems::protocol::{Payload, SemanticId};
-use std::hash::{Hash, Hasher};
-use std::path::Path;
+use aftermath_record::record::{Claimed, Counts, Guarantee, OBSERVED, Record, ValueClass, Witness};
+use budget::Budget;
+use differences::{Differences, Found};
+use others::Others;
+use pairs::Pairing;
+use read::Input;
+use std::io;
+use texts::Texts;
 
-/// So many lines of one output are named.
-const LINES_MAX: usize = 3;
-
-/// The outputs of a file or folder.
-#[derive(Clone, Copy)]
-pub struct Listed<'a> {
-    pub name: &'a str,
-    /// The names of its files.
-    pub parts: &'a [&'a str],
-    pub outputs: &'a [Output],
+pub struct Comparison {
+    pub record: Record,
+    /// How many expected outputs have duplicates.
+    pub duplicated: u64,
+    differences: Differences,
 }
 
-impl Listed<'_> {
-    fn file(&self, output: &Output) -> String {
-        name(self.parts[output.part as usize])
+impl Comparison {
+    /// Visits all differences; the record names the first few.
+    ///
+    /// # Errors
+    /// The first error of the visitor.
+    pub fn differences(
+        &self,
+        visit: &mut dyn FnMut(&Difference) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let mut difference = Difference::default();
+        self.differences.each(|found| {
+            wording::describe(&self.differences, found, &mut difference);
+            visit(&difference)
+        })
     }
+}
 
-    /// The lines of these outputs. Those in another file than the first have its name.
-    fn lines(&self, outputs: &[&Output]) -> Vec<String> {
-        let line = |output: &&Output| match output.part == outputs[0].part {
-            true => output.line.to_string(),
-            false => format!("{}:{}", self.file(output), output.line),
+/// Compares two files. Without a claimed guarantee, the record reports only what was observed.
+///
+/// # Errors
+/// The first mistake in a file, or a lack of memory.
+pub fn compare(request: &Request, promise: Option<Guarantee>) -> Result<Comparison, Diagnostic> {
+    let expected = Input::open(request.expected, request.layout(0))?;
+    let open_observed = || Input::open(request.observed, request.layout(1));
+    // One process may fill two pipes, one after the other.
+    let are_pipes = [request.expected, request.observed].iter().all(|path| files::is_pipe(path));
+    let observed = (!are_pipes).then(open_observed).transpose()?;
+    let first = observed.as_ref().and_then(|own| own.first.as_ref());
+    let [due, mut came] = request.columns(expected.first.as_ref(), first)?;
+    let mut budget = Budget::new(request.memory_mib);
+    let (mut texts, mut others) = (Texts::default(), Others::new(&due.others, &budget));
+    let expected = expected.read(&due, &mut budget, &mut |batch| {
+        texts.extend(&batch.texts);
+        budget::EXPECTED_ROW * batch.texts.len() + batch.texts.bytes() + others.keep(&batch.others)
+    })?;
+    if texts.len() == 0 {
+        let help = Some("the first file must contain the expected outputs".to_string());
+        let file = request.expected.display().to_string();
+        return Err(Diagnostic { help, ..whole(&file, "the file has no outputs") });
+    }
+    // Without values to compare, the other columns tell the user which of them differ.
+    let only_ids = !expected.has_values;
+    let mut pairing = Pairing::new(texts);
+    let observed = observed.map_or_else(open_observed, Ok)?;
+    if only_ids {
+        came.value.clear();
+        others.index(&pairing.classes);
+        observed.first.iter().for_each(|table| others.restrict(table.head.all()));
+    } else {
+        came.others.clear();
+    }
+    let observed = observed.read(&came, &mut budget, &mut |batch| {
+        let bytes = pairing.add(&batch.texts);
+        others.compare(&batch.others, pairing.last(batch.texts.len()));
+        bytes
+    })?;
+    let mut warnings = Vec::from_iter(only_ids.then(|| others.warning()));
+    drop(others);
+    warnings.extend(expected.titles.or(observed.titles));
+    let pairs = pairing.finish(&expected.listing, &observed.listing);
+    let differences = Differences::new(expected.listing, observed.listing, pairs);
+    let summary = Summary::of(&differences);
+    if summary.counts.unexpected > 0 {
+        ids::check_spelling(&differences)?;
+    }
+    warnings.extend(spelling::warnings(&differences, &summary.counts));
+    let description = RunDescription {
+        scenario: "compare".to_string(),
+        case: listing::name(&request.expected.display().to_string()),
+        strategy: listing::name(&request.observed.display().to_string()),
+        world: OBSERVED,
+        warnings,
+        ..RunDescription::default()
+    };
+    let Summary { counts, duplicated, witnesses } = summary;
+    let (findings, witnesses) = findings(&counts, witnesses, promise);
+    let measured = Measurements {
+        counts,
+        witnesses,
+        trace_hash: observed.hash,
+        twin_hash: expected.hash,
+        ..Measurements::default()
+    };
+    Ok(Comparison { record: build(description, measured, findings), duplicated, differences })
+}
+
+struct Summary {
+    counts: Counts,
+    duplicated: u64,
+    /// The first few differences of each kind.
+    witnesses: Vec<Witness>,
+}
+
+impl Summary {
+    fn of(all: &Differences) -> Summary {
+        let (mut kinds, mut duplicates) = ([0_u64; 5], 0);
+        let mut witnesses: [Vec<Witness>; 5] = Default::default();
+        all.for_each(|found| {
+            let kind = match found {
+                Found::Lost(_) => 0,
+                Found::Duplicate(_, copies) => {
+                    duplicates += copies.len() as u64 - 1;
+                    1
+                }
+                Found::Wrong { .. } => 2,
+                Found::Unexpected(_) => 3,
+                Found::Reordered { .. } => 4,
+            };
+            kinds[kind] += 1;
+            if kinds[kind] <= WITNESSES_MAX as u64 {
+                witnesses[kind].extend(wording::witness(all, found));
+            }
+        });
+        let [lost, duplicated, wrong, unexpected, reordered] = kinds;
+        let counts = Counts {
+            expected: all.expected.len() as u64,
+            delivered: all.observed.len() as u64,
+            unique: all.unique,
+            lost,
+            duplicates,
+            wrong,
+            unexpected,
+            reordered,
+            ..Counts::default()
         };
-        outputs.iter().map(line).collect()
+        Summary { counts, duplicated, witnesses: witnesses.concat() }
     }
 }
 
-/// Compares the outputs of two files. Without a claimed guarantee, the record reports only what
-/// was observed. Also returns all differences; the record names the first few. `warnings` say
-/// what was not compared.
-pub fn judge(
-    expected: Listed,
-    observed: Listed,
+/// The findings, and the witnesses that speak for them.
+fn findings(
+    counts: &Counts,
+    mut witnesses: Vec<Witness>,
     promise: Option<Guarantee>,
-    mut warnings: Vec<String>,
-) -> (Record, Vec<Difference>) {
-    let (due, came) = deliveries(expected.outputs, observed.outputs);
-    let names = Lines { expected, observed, came: &came };
-    let ledger = Ledger::new(Outputs { list: &came, names: &names }, &due);
-    let counts = ledger.counts();
+) -> (Findings, Vec<Witness>) {
     let is_wrong = counts.wrong + counts.unexpected > 0;
     let seen = Guarantee {
         gap: counts.lost > 0,
@@ -73,116 +189,22 @@ pub fn judge(
         memory_bounded: None,
         settles: true,
     };
-    let mut witnesses = ledger.witnesses(WITNESSES_MAX);
-    // Places in a file are no times.
-    witnesses.iter_mut().for_each(|witness| witness.at_ns = None);
     let mut broken_promises = Vec::new();
     let mut claimed = Claimed::NotCovered("no guarantee was claimed".to_string());
     if let Some(promise) = promise {
-        (broken_promises, witnesses) = broken_respects(&promise, &seen, &counts, witnesses);
+        (broken_promises, witnesses) = broken_respects(&promise, &seen, counts, witnesses);
         claimed = Claimed::Guarantee(promise);
     }
     witnesses.truncate(10);
     let findings = Findings {
-        violations: ledger.broken_identities(),
+        violations: broken_sums(counts),
         broken_promises,
         beyond_claims: false,
         idle: Vec::new(),
         unfinished: None,
-        evidence: Evidence::of_stream(&counts),
+        evidence: Evidence::of_stream(counts),
         claimed,
         observed: seen,
     };
-    let wrong = ledger.wrong_copies().iter().take(spelling::LOOKED_AT);
-    let mut wrong = wrong.map(|copy| {
-        (&expected.outputs[copy.semantic.index as usize], &observed.outputs[copy.at as usize])
-    });
-    warnings.extend(wrong.find_map(|(due, came)| spelling::warning(&due.value, &came.value)));
-    let description = RunDescription {
-        scenario: "compare".to_string(),
-        case: name(expected.name),
-        strategy: name(observed.name),
-        world: OBSERVED,
-        warnings,
-        ..RunDescription::default()
-    };
-    let measured = Measurements {
-        counts,
-        witnesses,
-        trace_hash: hash(observed.outputs),
-        twin_hash: hash(expected.outputs),
-        ..Measurements::default()
-    };
-    let record = build(description, measured, findings);
-    (record, differences::differences(expected, observed, &came))
-}
-
-/// The outputs of both files as the ledger knows them. An expected output is named by its place; an
-/// output that is not expected has a place behind them.
-fn deliveries(expected: &[Output], observed: &[Output]) -> (Vec<Delivery>, Vec<Delivery>) {
-    let delivery = |at: usize, index: usize, value: i64| Delivery {
-        at: at as u64,
-        semantic: SemanticId { kind: 0, key: 0, index: index as u64 },
-        scheduled: 0,
-        lineage: 0,
-        payload: Payload::Pair { key: 0, value },
-    };
-    let due = (0..expected.len()).map(|at| delivery(at, at, at as i64)).collect();
-    let pairs = pairs::pairs(expected, observed).into_iter().zip(observed).enumerate();
-    let came = pairs.map(|(at, (pair, output))| {
-        let index = pair.map_or(expected.len() + at, |place| place as usize);
-        let same = expected.get(index).is_some_and(|due| due.value == output.value);
-        // Another value is named by the place of its output.
-        delivery(at, index, if same { index as i64 } else { -1 - at as i64 })
-    });
-    (due, came.collect())
-}
-
-/// Names outputs by their ids and lines.
-struct Lines<'a> {
-    expected: Listed<'a>,
-    observed: Listed<'a>,
-    came: &'a [Delivery],
-}
-
-impl Names for Lines<'_> {
-    fn output(&self, id: &SemanticId) -> String {
-        let copies = self.came.iter().zip(self.observed.outputs);
-        let copies = copies.filter(|(copy, _)| copy.semantic == *id).map(|(_, output)| output);
-        let copies: Vec<&Output> = copies.take(LINES_MAX + 1).collect();
-        let due = self.expected.outputs.get(id.index as usize);
-        let mut places: Vec<_> =
-            due.iter().map(|due| format!("{}:{}", self.expected.file(due), due.line)).collect();
-        if !copies.is_empty() {
-            let lines = self.observed.lines(&copies[..copies.len().min(LINES_MAX)]);
-            let more = if copies.len() > LINES_MAX { ", …" } else { "" };
-            places.push(format!("{}:{}{more}", self.observed.file(copies[0]), lines.join(", ")));
-        }
-        let name = due
-            .or(copies.first().copied())
-            .map_or(String::new(), |output| file::shortened(&output.id));
-        format!("{name} ({})", places.join("; "))
-    }
-
-    fn value(&self, value: &Payload) -> String {
-        let Payload::Pair { value, .. } = value else { return String::new() };
-        let output = match usize::try_from(*value) {
-            Ok(place) => &self.expected.outputs[place],
-            Err(_) => &self.observed.outputs[(-1 - value) as usize],
-        };
-        file::shortened(&output.value)
-    }
-}
-
-/// A file as records name it: without the folders of this computer.
-fn name(file: &str) -> String {
-    let path = Path::new(file);
-    let last = path.file_name().filter(|_| path.is_absolute());
-    last.map_or(file.to_string(), |name| name.to_string_lossy().into_owned())
-}
-
-fn hash(outputs: &[Output]) -> String {
-    let mut hash = TraceHash::default();
-    outputs.iter().for_each(|output| (&output.id, &output.value).hash(&mut hash));
-    format!("{:016x}", hash.finish())
+    (findings, witnesses)
 }

@@ -38,6 +38,8 @@ pub struct Events {
     pub keys: Vec<String>,
     /// Malformed rows that were left out.
     pub left_out: u64,
+    /// What may not be read as the user means it.
+    pub warnings: Vec<String>,
 }
 
 impl Events {

@@ -66,7 +66,9 @@ impl Scenario {
     /// The distinct warnings of all cases as lines for a terminal; empty if there are none.
     pub fn warning_lines(&self) -> String {
         let warnings: BTreeSet<_> = self.cases.iter().flat_map(|case| &case.warnings).collect();
-        warnings.iter().map(|warning| format!("warning: {}: {warning}\n", self.path)).collect()
+        let line =
+            |warning| aftermath_record::grid::clean(&format!("warning: {}: {warning}", self.path));
+        warnings.iter().map(|warning| line(warning) + "\n").collect()
     }
 
     pub fn every_case(&self) -> impl Iterator<Item = AnyCase<'_>> {
@@ -224,6 +226,15 @@ pub enum InputConfig {
 }
 
 impl InputConfig {
+    /// The warnings about its file.
+    pub fn warnings(&self) -> &[String] {
+        match self {
+            InputConfig::Recorded(recording) => &recording.warnings,
+            InputConfig::Events(events) => &events.warnings,
+            InputConfig::Generated { .. } | InputConfig::Nexmark { .. } => &[],
+        }
+    }
+
     /// How many tuples it has.
     pub fn tuples(&self) -> u64 {
         match self {
@@ -264,4 +275,6 @@ pub struct Recording {
     pub rows: Vec<Vec<Field>>,
     /// Text of each symbol, by number.
     pub symbols: Vec<String>,
+    /// What may not be read as the user means it.
+    pub warnings: Vec<String>,
 }

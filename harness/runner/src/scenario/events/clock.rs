@@ -2,7 +2,7 @@
 
 use super::super::diagnostic::Mistake;
 use super::number::Decimal;
-use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime};
+use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime, Utc};
 
 /// The instant of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,6 +55,9 @@ impl Clock {
     /// # Errors
     /// A text that is no time, with the remedy.
     pub fn read(&mut self, text: &str) -> Result<Stamp, Mistake> {
+        if let Some(ns) = standard(text) {
+            return Ok(Stamp::Date(ns));
+        }
         if let Some(number) = Decimal::parse(text, 9) {
             return Ok(Stamp::Number(number.with(9)));
         }
@@ -71,7 +74,18 @@ impl Clock {
     }
 }
 
-/// Since 1970, ns.
+/// RFC 3339, also without a zone or with that of PostgreSQL (`+01`). Its parser is ten times as fast
+/// as that of the other forms.
+fn standard(text: &str) -> Option<i128> {
+    let missing = match text.as_bytes().get(19..)? {
+        [.., b'Z'] | [.., b'+' | b'-', _, _, b':', _, _] => "",
+        [.., b'+' | b'-', _, _] => ":00",
+        _ => "Z",
+    };
+    let text = if missing.is_empty() { text } else { &[text, missing].concat() };
+    since_1970(DateTime::parse_from_rfc3339(text).ok()?.to_utc())
+}
+
 fn date(text: &str, form: &str) -> Option<i128> {
     let instant = if form.contains("%H") {
         let local = NaiveDateTime::parse_from_str(text, form).map(|local| local.and_utc());
@@ -82,12 +96,14 @@ fn date(text: &str, form: &str) -> Option<i128> {
         NaiveDate::parse_from_str(text, form)
             .map(|date| date.and_time(Default::default()).and_utc())
     };
-    // A year of two digits would be one of antiquity.
-    let instant = instant.ok().filter(|instant| (1000..10_000).contains(&instant.year()))?;
-    Some(
-        i128::from(instant.timestamp()) * 1_000_000_000
-            + i128::from(instant.timestamp_subsec_nanos()),
-    )
+    since_1970(instant.ok()?)
+}
+
+/// In ns. A year of two digits would be one of antiquity, and is rejected.
+fn since_1970(instant: DateTime<Utc>) -> Option<i128> {
+    let (seconds, ns) = (instant.timestamp(), instant.timestamp_subsec_nanos());
+    let is_plausible = (1000..10_000).contains(&instant.year());
+    is_plausible.then(|| i128::from(seconds) * 1_000_000_000 + i128::from(ns))
 }
 
 fn mistake(text: &str) -> Mistake {
@@ -126,6 +142,11 @@ pub fn is_date_in_digits(stamp: Stamp) -> bool {
         && limits.into_iter().enumerate().all(is_time)
 }
 
+/// Whether a number is a day from 2000 to 2049, counted from 1900.
+pub fn may_be_spreadsheet_date(stamp: Stamp) -> bool {
+    matches!(stamp, Stamp::Number(billionths) if (36_526..54_789).contains(&(billionths / 1_000_000_000)))
+}
+
 /// How many ns a unit of a column of numbers has. Numbers as large as those of the present day,
 /// counted from 1970 in milliseconds, microseconds or nanoseconds, are in that unit; all others are
 /// seconds. `largest` is in thousand-millionths.
@@ -152,6 +173,7 @@ mod tests {
             "2024-03-05T15:30:00+01:00",
             "2024-03-05 09:30:00-0500",
             "2024-03-05 14:30:00 UTC",
+            "2024-03-05 15:30:00+01",
             "2024-03-05 14:30:00",
             "2024-03-05T14:30",
             "2024/03/05 14:30",

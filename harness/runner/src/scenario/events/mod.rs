@@ -8,20 +8,17 @@ pub mod number;
 mod rows;
 
 use super::config::{Columns, Events, InputConfig};
-use super::diagnostic::{Diagnostic, Mistake, list, nearest, whole};
+use super::diagnostic::{Diagnostic, Mistake, whole};
 use super::sections::Input;
 use super::settings::Settings;
-use super::table::files::{self, Unread};
-use super::table::{Layout, Table, must_have};
+use super::table::files::Unread;
+use super::table::{self, Head, Layout};
 use aftermath_record::words::plural;
-use rows::Refused;
+use rows::{Drafts, Refused};
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
-
-/// Larger files are refused: everything is held in memory.
-const FILE_MAX: u64 = 256 << 20;
 
 /// The keys of `[input]` that name columns.
 const COLUMNS: [&str; 3] = ["key", "value", "time"];
@@ -78,55 +75,55 @@ fn load(
         Failure::Rows { number, can_skip }
     };
     let told = |mistakes| refused(Refused { mistakes, can_skip: false });
-    let parts = files::parts(path, FILE_MAX).map_err(|unread| match unread {
+    let unread = |unread| match unread {
         Unread::File(error) => Failure::File(error.message),
         Unread::Content(error) => told(vec![error]),
-    })?;
-    let layout = Layout { key: &columns.key, columns: &columns.all };
-    let tables = parts.iter().map(|part| Table::open(&part.name, &part.text, layout));
-    let mut tables = tables.collect::<Result<Vec<_>, _>>().map_err(|wrong| told(vec![wrong]))?;
-    tables.retain(|table| !table.names.is_empty());
-    if tables.is_empty() {
-        return Err(told(vec![whole(&file, "the recorded stream is empty")]));
-    }
+    };
     let names = [Some(&columns.key), columns.value.as_ref(), columns.time.as_ref()];
-    for (key, name) in COLUMNS.into_iter().zip(names) {
-        let Some(name) = name else { continue };
-        if let Some(wrong) = must_have(&tables, name).find_map(|table| no_column(key, name, table))
-        {
-            return Err(Failure::Column(key, wrong));
+    let named = || COLUMNS.into_iter().zip(names).filter_map(|(key, name)| Some((key, name?)));
+    let layout = Layout { key: &columns.key, columns: &columns.all };
+    let (mut drafts, mut first) = (Drafts::new(columns, take), None);
+    for table in table::tables(path, layout).map_err(unread)? {
+        let table = table.map_err(unread)?;
+        let head = &table.head;
+        // A key of JSON may be missing until a later row or file.
+        let is_wrong = |name: &str| match head.count(name) {
+            0 => name.is_empty() || !head.is_of_json(name),
+            count => count > 1,
+        };
+        if let Some((key, name)) = named().find(|(_, name)| is_wrong(name)) {
+            return Err(Failure::Column(key, no_column(key, name, head)));
+        }
+        first.get_or_insert_with(|| head.clone());
+        if !drafts.read(table).map_err(refused)? {
+            break;
         }
     }
-    let events = rows::read(&file, &tables, columns, take).map_err(refused)?;
-    Ok(Events { file: path.to_path_buf(), ..events })
+    let first = first.ok_or_else(|| told(vec![whole(&file, "the recorded stream is empty")]))?;
+    if let Some(((key, name), _)) = named().zip(&drafts.found).find(|(_, found)| !**found) {
+        return Err(Failure::Column(key, no_column(key, name, &first)));
+    }
+    Ok(Events { file: path.to_path_buf(), ..drafts.finish(&file).map_err(refused)? })
 }
 
-/// Why a file with these columns does not have the one of that name.
-fn no_column(key: &str, name: &str, table: &Table) -> Option<Mistake> {
-    let there: Vec<&str> = table.names.iter().map(String::as_str).collect();
-    let columns = format!("the file has {}", list(&there));
-    match there.iter().filter(|other| **other == name).count() {
-        1 => None,
-        0 if name.is_empty() => {
-            let wrong = Mistake::new(format!("`input.{key}` is missing"));
-            Some(wrong.help(format!("set it to the name of the key column; {columns}")))
-        }
-        0 if table.has(name) => None,
-        0 if table.lacks_header() => {
-            let wrong =
-                Mistake::new(format!("there is no column `{name}`: the file has no header"));
-            Some(wrong.help("name its columns: columns = [\"NAME\", ...]"))
-        }
-        0 => {
-            let near = nearest(name, there.iter().copied());
-            let near = near.map_or(String::new(), |near| format!("did you mean `{near}`? "));
-            let wrong = Mistake::new(format!("there is no column `{name}`"));
-            Some(wrong.help(format!("{near}{columns}")))
-        }
-        _ => {
-            let wrong = Mistake::new(format!("the file has several columns `{name}`"));
-            Some(wrong.help("give each column a unique name in the header line"))
-        }
+/// Why a file does not have exactly one column of this name.
+fn no_column(key: &str, name: &str, head: &Head) -> Mistake {
+    let columns = format!("the file has {}", head.listed());
+    let missing = format!("there is no column `{name}`");
+    if name.is_empty() {
+        let wrong = Mistake::new(format!("`input.{key}` is missing"));
+        wrong.help(format!("set it to the name of the key column; {columns}"))
+    } else if head.count(name) > 1 {
+        let wrong = Mistake::new(format!("the file has several columns `{name}`"));
+        wrong.help("give each column a unique name in the header line")
+    } else if head.lacks_header() {
+        let doubt = head.doubt().map_or(String::new(), |doubt| format!("; or, {doubt}"));
+        let wrong = Mistake::new(format!("{missing}: the file has no header"));
+        wrong.help(format!("name its columns: columns = [\"NAME\", ...]{doubt}"))
+    } else {
+        let near = head.nearest(name);
+        let near = near.map_or(String::new(), |near| format!("did you mean `{near}`? "));
+        Mistake::new(missing).help(head.doubt().unwrap_or(format!("{near}{columns}")))
     }
 }
 

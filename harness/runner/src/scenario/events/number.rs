@@ -16,7 +16,8 @@ const DIGITS_MAX: usize = 25;
 impl Decimal {
     /// Reads `12`, `-1.25`, `.5` or `1e-05`. Decimals after so many are left out, and zeros at the end.
     pub fn parse(text: &str, decimals_max: usize) -> Option<Decimal> {
-        let spelled = if text.contains(['e', 'E']) { meaning::number(text)? } else { text.into() };
+        let has_exponent = text.bytes().any(|byte| byte == b'e' || byte == b'E');
+        let spelled = if has_exponent { meaning::number(text)? } else { text.into() };
         let text = &*spelled;
         let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
         let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
@@ -26,7 +27,8 @@ impl Decimal {
             return None;
         }
         let fraction = fraction[..fraction.len().min(decimals_max)].trim_end_matches('0');
-        let units: i128 = format!("0{whole}{fraction}").parse().ok()?;
+        let digits = whole.bytes().chain(fraction.bytes());
+        let units = digits.fold(0, |units, digit| units * 10 + i128::from(digit - b'0'));
         let units = if text.starts_with('-') { -units } else { units };
         Some(Decimal { units, decimals: fraction.len() })
     }
@@ -39,22 +41,16 @@ impl Decimal {
 
 /// The number with a point in place of its decimal comma; `None`: it has none.
 pub fn with_point(text: &str) -> Option<String> {
-    let comma = text.find(',')?;
-    let grouped = text.rfind('.').is_some_and(|point| point < comma);
-    let point = if grouped { text.replace('.', "") } else { text.to_string() };
-    let point = point.replacen(',', ".", 1);
+    let may_be_number = |byte: &u8| byte.is_ascii_digit() || b"+-.".contains(byte);
+    let comma = text.bytes().take_while(may_be_number).count();
+    text[comma..].strip_prefix(',')?;
+    let (whole, fraction) = (&text[..comma], &text[comma + 1..]);
+    if let Some((first, groups)) = whole.trim_start_matches(['+', '-']).split_once('.') {
+        let is_first = (1..=3).contains(&first.len()) && !first.starts_with('0');
+        (is_first && groups.split('.').all(|group| group.len() == 3)).then_some(())?;
+    }
+    let point = format!("{}.{fraction}", whole.replace('.', ""));
     Decimal::parse(&point, 0).map(|_| point)
-}
-
-/// The error for a number such as `12.500` in a file with decimal commas.
-pub fn ambiguous_point(text: &str) -> Option<Mistake> {
-    let (whole, fraction) = text.trim_start_matches('-').split_once('.')?;
-    let is_group = (1..=3).contains(&whole.len()) && !whole.starts_with('0') && fraction.len() == 3;
-    (is_group && Decimal::parse(text, 0).is_some()).then(|| {
-        let message = format!("`{text}` is ambiguous, since the file has decimal commas");
-        let help = format!("write {} or {}", text.replace('.', ""), text.replace('.', ","));
-        Mistake::new(message).help(help)
-    })
 }
 
 /// Why a text is no number, with the remedy.
@@ -107,7 +103,7 @@ mod tests {
             assert!(message.ends_with("has a decimal comma"), "{message}");
             assert!(help.is_some_and(|help| help.starts_with(better)), "{text}");
         }
-        for text in ["1,234,567", "12 km", "n/a", "1,234.5"] {
+        for text in ["1,234,567", "12 km", "n/a", "1,234.5", "1.5,2", "0.123,5"] {
             assert!(mistake(text).message.ends_with("is not a number"), "{text}");
         }
     }

@@ -2,12 +2,12 @@
 
 use super::super::diagnostic::{Diagnostic, Mistake, whole};
 use super::super::sections::{Malformed, TUPLES_MAX};
-use super::super::table::{LazyError, Row, Table};
+use super::super::symbols::{self, Symbols};
+use super::super::table::{LazyError, Row, Table, meaning};
 use super::clock::{self, Clock, Stamp};
 use super::number::{self, Decimal, with_point};
 use crate::scenario::config::{Columns, Event, Events};
 use aftermath_systems::protocol::Nanos;
-use std::collections::BTreeMap;
 
 /// A wrong file is wrong in every row: the first mistakes say it.
 const MISTAKES_MAX: usize = 10;
@@ -34,99 +34,28 @@ struct Draft {
 }
 
 /// Everything that was read so far.
-#[derive(Default)]
-struct Drafts<'t> {
+pub struct Drafts<'c> {
+    columns: &'c Columns,
+    /// The names of the key, and of value and time if there are such columns.
+    names: Vec<&'c str>,
+    /// Whether some file has each of them.
+    pub found: Vec<bool>,
+    /// So many well-formed rows are wanted.
+    take: u64,
     list: Vec<Draft>,
-    keys: Vec<String>,
-    numbers: BTreeMap<String, u32>,
+    keys: Symbols,
     clock: Clock,
-    columns: Vec<&'t str>,
-    /// Where the cells of value and time are.
-    value: Option<usize>,
-    time: Option<usize>,
     /// A time as most rows write it.
     usual: Option<Stamp>,
-    /// Where semicolons separate the columns, a comma is the sign before the decimals.
-    has_decimal_commas: bool,
-    /// Whether the file uses them, so that a point may separate thousands.
-    shows_decimal_commas: bool,
-}
-
-/// Reads the first `take` well-formed rows, or all.
-///
-/// # Errors
-/// The first mistakes in the file, each with line and column.
-pub fn read(
-    file: &str,
-    tables: &[Table],
-    columns: &Columns,
-    take: Option<u64>,
-) -> Result<Events, Refused> {
-    let refused = |mistakes| Refused { mistakes, can_skip: false };
-    let names = [Some(&columns.key), columns.value.as_ref(), columns.time.as_ref()];
-    let names: Vec<&str> = names.into_iter().flatten().map(String::as_str).collect();
-    let value = columns.value.as_ref().map(|_| 1);
-    let time = columns.time.as_ref().map(|_| names.len() - 1);
-    let usual =
-        columns.time.as_ref().and_then(|name| tables.iter().find_map(|own| usual_time(own, name)));
-    let mut drafts = Drafts { columns: names.clone(), value, time, usual, ..Drafts::default() };
-    let mut mistakes = Vec::new();
-    let mut left_out = 0;
-    let take = take.unwrap_or(TUPLES_MAX + 1);
-    let mut goes_on = true;
-    let whole_table = tables.iter().try_for_each(|table| {
-        if !goes_on {
-            return Ok(());
-        }
-        drafts.has_decimal_commas = table.separator == Some(b';');
-        drafts.shows_decimal_commas = table.shows_decimal_commas();
-        table.rows(&names, &mut |row| {
-            let mut leave_out = |error: LazyError| {
-                left_out += 1;
-                mistakes.extend((mistakes.len() < MISTAKES_MAX).then(error));
-            };
-            match row {
-                Ok(row) => {
-                    if let Err((nth, wrong)) = drafts.add(&row) {
-                        leave_out(&|| table.wrong(&row, nth, names[nth], wrong.clone()));
-                    }
-                }
-                Err(error) => leave_out(error),
-            }
-            let is_wrong = columns.malformed == Malformed::Refuse && mistakes.len() == MISTAKES_MAX;
-            goes_on = !is_wrong && (drafts.list.len() as u64) < take;
-            goes_on
-        })
-    });
-    if let Err(wrong) = whole_table {
-        mistakes.retain(|_| columns.malformed == Malformed::Refuse);
-        mistakes.push(wrong);
-        return Err(refused(mistakes));
-    }
-    if !mistakes.is_empty() && (columns.malformed == Malformed::Refuse || drafts.list.is_empty()) {
-        return Err(Refused { mistakes, can_skip: !drafts.list.is_empty() });
-    }
-    let told = |wrong: Mistake| {
-        refused(vec![Diagnostic { help: wrong.help, ..whole(file, wrong.message) }])
-    };
-    if drafts.list.is_empty() {
-        return Err(told(Mistake::new("the recorded stream has columns but no rows")));
-    }
-    if drafts.list.len() as u64 > TUPLES_MAX {
-        let wrong = Mistake::new(format!("the recorded stream has more than {TUPLES_MAX} rows"));
-        return Err(told(
-            wrong.help(format!("write take = {TUPLES_MAX} or less next to `recorded`")),
-        ));
-    }
-    drafts.events(columns, left_out).map_err(told)
+    mistakes: Vec<Diagnostic>,
+    left_out: u64,
 }
 
 /// A time as most of the first rows write it: one odd time must not refuse all others.
 fn usual_time(table: &Table, column: &str) -> Option<Stamp> {
     let (mut clock, mut seen) = (Clock::default(), Vec::new());
-    // A table that breaks off is told when its rows are read.
-    let _ = table.rows(&[column], &mut |row| {
-        seen.extend(row.ok().and_then(|row| clock.read(&row.cells[0]).ok()));
+    table.peek(&[column], &mut |row| {
+        seen.extend(row.ok().and_then(|row| clock.read(row.cell(0)).ok()));
         seen.len() < TIMES_SEEN
     });
     let (dates, numbers): (Vec<Stamp>, Vec<Stamp>) =
@@ -135,61 +64,125 @@ fn usual_time(table: &Table, column: &str) -> Option<Stamp> {
     usual.first().copied()
 }
 
-impl Drafts<'_> {
+impl<'c> Drafts<'c> {
+    pub fn new(columns: &'c Columns, take: Option<u64>) -> Drafts<'c> {
+        let names = [Some(&columns.key), columns.value.as_ref(), columns.time.as_ref()];
+        let names: Vec<&str> = names.into_iter().flatten().map(String::as_str).collect();
+        Drafts {
+            columns,
+            found: vec![false; names.len()],
+            names,
+            take: take.unwrap_or(TUPLES_MAX + 1),
+            list: Vec::new(),
+            keys: Symbols::default(),
+            clock: Clock::default(),
+            usual: None,
+            mistakes: Vec::new(),
+            left_out: 0,
+        }
+    }
+
+    /// Reads the rows of one file, and returns whether more are wanted.
+    pub fn read(&mut self, table: Table) -> Result<bool, Refused> {
+        let time = self.columns.time.as_ref();
+        self.usual = self.usual.or_else(|| usual_time(&table, time?));
+        let names = self.names.clone();
+        for (found, name) in self.found.iter_mut().zip(&names) {
+            *found |= table.has(name);
+        }
+        let mut full = None;
+        let read = table.rows(&names, &mut |row| {
+            match row.map(|row| (row, self.add(row))) {
+                Ok((_, Ok(()))) => {}
+                Ok((row, Err((nth, wrong)))) if self.keys.is_full() => {
+                    full = Some(row.wrong(nth, wrong));
+                }
+                Ok((row, Err((nth, wrong)))) => self.leave_out(&|| row.wrong(nth, wrong.clone())),
+                Err(error) => self.leave_out(error),
+            }
+            full.is_none() && self.wants_more()
+        });
+        let found = full.map_or(read, Err).map_err(|wrong| {
+            self.mistakes.retain(|_| self.columns.malformed == Malformed::Refuse);
+            self.mistakes.push(wrong);
+            Refused { mistakes: std::mem::take(&mut self.mistakes), can_skip: false }
+        })?;
+        self.found.iter_mut().zip(found).for_each(|(all, found)| *all |= found);
+        Ok(self.wants_more())
+    }
+
+    fn leave_out(&mut self, error: LazyError) {
+        self.left_out += 1;
+        self.mistakes.extend((self.mistakes.len() < MISTAKES_MAX).then(error));
+    }
+
+    fn wants_more(&self) -> bool {
+        let refuses = self.columns.malformed == Malformed::Refuse;
+        !(refuses && self.mistakes.len() == MISTAKES_MAX) && (self.list.len() as u64) < self.take
+    }
+
     /// Adds a row. A mistake comes with the number of its cell.
     fn add(&mut self, row: &Row) -> Result<(), (usize, Mistake)> {
-        let value = match self.value {
+        let value = match self.columns.value {
             None => Decimal { units: 1, decimals: 0 },
-            Some(nth) => {
-                let text = &row.cells[nth];
-                if let Some(wrong) =
-                    number::ambiguous_point(text).filter(|_| self.shows_decimal_commas)
-                {
-                    return Err((nth, wrong));
-                }
-                let point = with_point(text).filter(|_| self.has_decimal_commas);
-                let number = Decimal::parse(point.as_ref().unwrap_or(text), DECIMALS_MAX);
-                number.ok_or_else(|| (nth, number::mistake(text)))?
+            Some(_) => {
+                let text = row.unambiguous(1).map_err(|wrong| (1, wrong))?;
+                let point = with_point(text).filter(|_| row.separator() == Some(b';'));
+                let number = Decimal::parse(point.as_deref().unwrap_or(text), DECIMALS_MAX);
+                number.ok_or_else(|| (1, number::mistake(text)))?
             }
         };
-        let at = match self.time {
+        let at = match self.columns.time {
             None => Stamp::Number(0),
-            Some(nth) => {
-                let at = self.clock.read(&row.cells[nth]).map_err(|wrong| (nth, wrong))?;
-                at.like(self.usual).map_err(|wrong| (nth, wrong))?
+            Some(_) => {
+                let nth = self.names.len() - 1;
+                let at = self.clock.read(row.cell(nth)).and_then(|at| at.like(self.usual));
+                *self.usual.insert(at.map_err(|wrong| (nth, wrong))?)
             }
         };
-        let text = &row.cells[0];
-        if text.is_empty() {
+        if row.cell(0).is_empty() {
             let wrong = Mistake::new("a key is missing");
             return Err((0, wrong.help("every row needs a key, by which events are grouped")));
         }
-        let key = match self.numbers.get(text) {
-            Some(key) => *key,
-            None => {
-                let key = self.keys.len() as u32;
-                self.numbers.insert(text.clone(), key);
-                self.keys.push(text.clone());
-                key
-            }
-        };
+        let key = self.keys.number(&meaning::id(row.cell(0))).map_err(|wrong| (0, wrong))?;
         self.list.push(Draft { key, value, at });
         Ok(())
     }
 
+    /// # Errors
+    /// The first mistakes in the file, each with line and column.
+    pub fn finish(self, file: &str) -> Result<Events, Refused> {
+        let refuses = self.columns.malformed == Malformed::Refuse || self.list.is_empty();
+        if refuses && !self.mistakes.is_empty() {
+            return Err(Refused { mistakes: self.mistakes, can_skip: !self.list.is_empty() });
+        }
+        self.events().map_err(|wrong| Refused {
+            mistakes: vec![Diagnostic { help: wrong.help, ..whole(file, wrong.message) }],
+            can_skip: false,
+        })
+    }
+
     /// All of them, by time.
-    fn events(self, columns: &Columns, left_out: u64) -> Result<Events, Mistake> {
+    fn events(self) -> Result<Events, Mistake> {
+        if self.list.is_empty() {
+            return Err(Mistake::new("the recorded stream has columns but no rows"));
+        }
+        if self.list.len() as u64 > TUPLES_MAX {
+            let wrong =
+                Mistake::new(format!("the recorded stream has more than {TUPLES_MAX} rows"));
+            return Err(wrong.help(format!("write take = {TUPLES_MAX} or less next to `recorded`")));
+        }
         let decimals = self.list.iter().map(|draft| draft.value.decimals).max().unwrap_or(0);
         let sum: i128 = self.list.iter().map(|draft| draft.value.with(decimals).abs()).sum();
         if sum > SUM_MAX {
-            let name = self.value.map_or("", |nth| self.columns[nth]);
+            let name = self.columns.value.as_deref().unwrap_or_default();
             let message = format!("the sum of column `{name}` would overflow");
             let help =
                 format!("the sum can be at most {SUM_MAX}, in units of the last decimal place");
             return Err(Mistake::new(message).help(help));
         }
         if self.list.iter().all(|draft| clock::is_date_in_digits(draft.at)) {
-            let name = self.time.map_or("", |nth| self.columns[nth]);
+            let name = self.columns.time.as_deref().unwrap_or_default();
             let wrong = Mistake::new(format!("the numbers of column `{name}` look like dates"));
             return Err(wrong.help("write them as 2024-03-05 or 2024-03-05T14:30:00; plain numbers are read as seconds"));
         }
@@ -204,7 +197,7 @@ impl Drafts<'_> {
         let first = self.list.iter().map(|draft| ns(draft.at)).min().unwrap_or(0);
         let last = self.list.iter().map(|draft| ns(draft.at)).max().unwrap_or(0);
         if last - first > i128::from(Nanos::MAX) {
-            let name = self.time.map_or("", |nth| self.columns[nth]);
+            let name = self.columns.time.as_deref().unwrap_or_default();
             let wrong = Mistake::new("the timestamps span more than 584 years");
             return Err(wrong.help(format!("look for a wrong year in column `{name}`")));
         }
@@ -217,11 +210,21 @@ impl Drafts<'_> {
         };
         let mut list: Vec<Event> = self.list.iter().map(event).collect();
         list.sort_by_key(|event| event.at);
+        let keys = self.keys.into_list();
+        let mut warnings = symbols::warnings(&keys);
+        if self.list.iter().all(|draft| clock::may_be_spreadsheet_date(draft.at)) {
+            let name = self.columns.time.as_deref().unwrap_or_default();
+            warnings.push(format!(
+                "The numbers of column `{name}` are read as seconds. If they are the dates of a \
+                 spreadsheet, which counts days, export them as 2024-03-05T14:30:00."
+            ));
+        }
         Ok(Events {
-            columns: columns.clone(),
+            columns: self.columns.clone(),
             list,
-            keys: self.keys,
-            left_out,
+            keys,
+            warnings,
+            left_out: self.left_out,
             ..Events::default()
         })
     }

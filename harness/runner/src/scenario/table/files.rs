@@ -1,8 +1,10 @@
-//! The text of users' data: a file, a folder of part files, or standard input; plain or gzip; UTF-8
-//! or UTF-16. A binary format is named, with a way to convert it.
+//! The files of users' data: one file, a folder of part files, or standard input.
 
-use super::super::diagnostic::{Diagnostic, utf8, whole};
-use super::super::recording::{read_all, read_file};
+use super::super::diagnostic::{Diagnostic, Mistake, utf8, whole};
+use super::decode::{self, Chunks, SAVE_AS_UTF8};
+use super::progress::Progress;
+use std::fs::File;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 /// The name of standard input.
@@ -10,25 +12,6 @@ pub const STDIN: &str = "-";
 
 /// Folders are searched this deep, which also ends a cycle of links.
 const DEPTH_MAX: u32 = 16;
-
-/// The first bytes of formats that are not read, with their names and a command that converts them.
-const OTHER_FORMATS: [(&[u8], &str, &str); 8] = [
-    (b"PAR1\x15", "Parquet", "duckdb -csv -c \"from 'FILE'\""),
-    (b"Obj\x01", "Avro", "avro-tools tojson FILE"),
-    (b"ORC\x0a", "ORC", "orc-contents FILE"),
-    (b"SQLite format 3\0", "an SQLite database", "sqlite3 -csv -header FILE 'select * from TABLE'"),
-    (b"PK\x03\x04", "a ZIP archive or a spreadsheet", "unzip -p FILE; or save the sheet as CSV"),
-    (b"\x28\xb5\x2f\xfd", "compressed with zstd", "zstd -dc FILE"),
-    (b"\xfd7zXZ\0", "compressed with xz", "xz -dc FILE"),
-    (b"BZh91AY&SY", "compressed with bzip2", "bzip2 -dc FILE"),
-];
-
-/// One file.
-pub struct Part {
-    /// As the user would write it.
-    pub name: String,
-    pub text: String,
-}
 
 /// Why a file gives no text.
 pub enum Unread {
@@ -43,36 +26,53 @@ impl From<Unread> for Diagnostic {
     }
 }
 
-/// Reads a file, or all finished files below a folder, with at most `max` bytes of text in all.
-///
-/// # Errors
-/// If one cannot be read, or a folder has none.
-pub fn parts(path: &Path, max: u64) -> Result<Vec<Part>, Unread> {
-    let failed = |why: String| Unread::File(whole(&path.display().to_string(), why));
-    let mut files = Vec::new();
-    list(path, 0, &mut files).map_err(|error| failed(error.to_string()))?;
-    if files.is_empty() {
-        return Err(failed("the folder has no files but hidden and unfinished ones".into()));
-    }
-    let (mut parts, mut size) = (Vec::new(), 0);
-    for file in files {
-        let text = text(&file, max)?;
-        size += text.len() as u64;
-        if size > max {
-            return Err(failed(format!("its files are larger than {} MiB", max >> 20)));
-        }
-        parts.push(Part { name: file.display().to_string(), text });
-    }
-    Ok(parts)
+/// A file, or all finished files below a folder.
+pub(super) struct Files {
+    paths: std::vec::IntoIter<PathBuf>,
+    progress: Progress,
 }
 
-fn list(path: &Path, depth: u32, files: &mut Vec<PathBuf>) -> std::io::Result<()> {
+impl Files {
+    pub fn list(path: &Path) -> Result<Files, Unread> {
+        let name = path.display().to_string();
+        let failed = |why: String| Unread::File(whole(&name, why));
+        let mut paths = Vec::new();
+        list(path, 0, &mut paths).map_err(|error| failed(error.to_string()))?;
+        if paths.is_empty() {
+            return Err(failed("the folder has no files but hidden and unfinished ones".into()));
+        }
+        let progress = Progress::start(&name, paths.iter().map(|path| size(path)).sum());
+        Ok(Files { paths: paths.into_iter(), progress })
+    }
+}
+
+impl Iterator for Files {
+    type Item = Result<(PathBuf, Chunks), Unread>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let path = self.paths.next()?;
+        Some(chunks(&path, &self.progress).map(|chunks| (path, chunks)))
+    }
+}
+
+/// Whether a path is standard input, or else neither a regular file nor a folder.
+pub fn is_pipe(path: &Path) -> bool {
+    path == Path::new(STDIN) || path.metadata().is_ok_and(|own| !own.is_file() && !own.is_dir())
+}
+
+/// The size of a regular file; a pipe has none.
+fn size(path: &Path) -> Option<u64> {
+    let file = path.metadata().ok().filter(|file| file.is_file() && path != Path::new(STDIN));
+    file.map(|file| file.len())
+}
+
+fn list(path: &Path, depth: u32, files: &mut Vec<PathBuf>) -> io::Result<()> {
     if path == Path::new(STDIN) || !path.is_dir() {
         files.push(path.to_path_buf());
         return Ok(());
     }
     if depth == DEPTH_MAX {
-        return Err(std::io::Error::other(format!("it is more than {DEPTH_MAX} folders deep")));
+        return Err(io::Error::other(format!("it is more than {DEPTH_MAX} folders deep")));
     }
     let names = std::fs::read_dir(path)?.map(|entry| entry.map(|entry| entry.file_name()));
     let mut names = names.collect::<Result<Vec<_>, _>>()?;
@@ -93,59 +93,73 @@ fn natural(name: &str) -> Vec<(usize, Vec<u8>)> {
     runs.map(|run| (if run[0].is_ascii_digit() { run.len() } else { 0 }, run.to_vec())).collect()
 }
 
-/// Reads one file, with at most `max` bytes.
+fn open(path: &Path) -> Result<File, String> {
+    match File::open(path) {
+        Ok(_) if path.is_dir() => Err("it is a directory".to_string()),
+        Ok(file) => Ok(file),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            Err("there is no such file".to_string())
+        }
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+struct Watched(Box<dyn Read>, Progress);
+
+impl Read for Watched {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        self.0.read(out).inspect(|bytes| self.1.add(*bytes as u64))
+    }
+}
+
+fn content(path: &Path, wrong: Mistake) -> Unread {
+    let error = whole(&path.display().to_string(), wrong.message);
+    Unread::Content(Diagnostic { help: wrong.help, ..error })
+}
+
+fn chunks(path: &Path, progress: &Progress) -> Result<Chunks, Unread> {
+    let stream: Box<dyn Read> = if path == Path::new(STDIN) {
+        Box::new(io::stdin())
+    } else {
+        let file =
+            open(path).map_err(|why| Unread::File(whole(&path.display().to_string(), why)))?;
+        #[cfg(feature = "parquet")]
+        if let Some(size) = size(path).filter(|_| super::parquet::is_parquet(&file)) {
+            let chunks = super::parquet::chunks(file, size, progress.clone());
+            return chunks.map_err(|wrong| content(path, wrong));
+        }
+        Box::new(file)
+    };
+    decode::chunks(Watched(stream, progress.clone())).map_err(|wrong| content(path, wrong))
+}
+
+fn too_large(max: u64) -> String {
+    format!("it is larger than {} MiB", max >> 20)
+}
+
+/// The bytes of a file, as they are.
+pub(crate) fn bytes(path: &Path, max: u64) -> Result<Vec<u8>, String> {
+    let mut bytes = Vec::new();
+    open(path)?.take(max + 1).read_to_end(&mut bytes).map_err(|error| error.to_string())?;
+    if bytes.len() as u64 > max { Err(too_large(max)) } else { Ok(bytes) }
+}
+
+/// The whole text of one file, with at most `max` bytes.
 ///
 /// # Errors
 /// If it cannot be read, or is no text.
 pub fn text(path: &Path, max: u64) -> Result<String, Unread> {
     let name = path.display().to_string();
-    let told = |message: String, help: &str| {
-        Unread::Content(Diagnostic { help: Some(help.to_string()), ..whole(&name, message) })
-    };
-    let bytes = match path == Path::new(STDIN) {
-        true => read_all(std::io::stdin().lock(), max),
-        false => read_file(path, max),
-    };
-    let mut bytes = bytes.map_err(|why| Unread::File(whole(&name, why)))?;
-    if bytes.starts_with(b"\x1f\x8b") {
-        let help = "check the file with `gzip -t`, or unpack it with `gzip -d`";
-        bytes =
-            gunzip(&bytes, max).map_err(|why| told(format!("cannot unpack it: {why}"), help))?;
+    let mut chunks = chunks(path, &Progress::start(&name, size(path)))?;
+    let mut bytes = Vec::new();
+    while chunks(&mut bytes).map_err(|wrong| content(path, wrong))? {
+        if bytes.len() as u64 > max {
+            return Err(Unread::File(whole(&name, too_large(max))));
+        }
     }
-    if let Some((_, what, how)) = OTHER_FORMATS.iter().find(|(start, ..)| bytes.starts_with(start))
-    {
-        let help = format!("convert it to CSV or JSON Lines: {how}");
-        return Err(told(format!("the file is {what}, which is not read"), &help));
-    }
-    let help = "save the file as UTF-8; a spreadsheet calls that `CSV UTF-8`";
-    let text = match bytes[..] {
-        [0xff, 0xfe, ..] => utf16(&bytes, u16::from_le_bytes),
-        [0xfe, 0xff, ..] => utf16(&bytes, u16::from_be_bytes),
-        [0, ..] | [_, 0, ..] => None,
-        _ => Some(String::from_utf8(bytes).map_err(|error| {
-            let first = utf8(&name, error.as_bytes()).expect_err("it is not UTF-8").remove(0);
-            Unread::Content(Diagnostic { help: Some(help.to_string()), ..first })
-        })?),
-    };
-    let why = "the file is neither UTF-8 nor UTF-16 with a byte order mark";
-    let text = text.ok_or_else(|| told(why.to_string(), help))?;
-    // Spreadsheets on macOS can end lines with a carriage return alone.
-    let has_only_returns = !text.contains('\n') && text.contains('\r');
-    Ok(if has_only_returns { text.replace('\r', "\n") } else { text })
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Option<String> {
-    let (units, rest) = bytes.as_chunks();
-    let text = char::decode_utf16(units.iter().copied().map(unit)).collect::<Result<_, _>>();
-    text.ok().filter(|_| rest.is_empty())
-}
-
-#[cfg(feature = "gzip")]
-fn gunzip(bytes: &[u8], max: u64) -> Result<Vec<u8>, String> {
-    read_all(flate2::read::MultiGzDecoder::new(bytes), max)
-}
-
-#[cfg(not(feature = "gzip"))]
-fn gunzip(_: &[u8], _: u64) -> Result<Vec<u8>, String> {
-    Err("the package `aftermath-sim` reads no gzip".to_string())
+    bytes.shrink_to_fit();
+    String::from_utf8(bytes).map_err(|error| {
+        let first = utf8(&name, error.as_bytes()).expect_err("it is not UTF-8").remove(0);
+        Unread::Content(Diagnostic { help: Some(SAVE_AS_UTF8.to_string()), ..first })
+    })
 }

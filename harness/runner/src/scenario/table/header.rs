@@ -6,9 +6,16 @@ const SEPARATORS: [u8; 3] = *b",;\t";
 /// A header may have so many lines above it, such as a title.
 const TITLE_MAX: usize = 20;
 
-/// Where the header begins, and its separator. It is the first line that names the column `key`, if
-/// no line above it looks like a row; else the first that is not empty.
-pub fn find(text: &str, key: &str) -> (usize, u8) {
+pub struct Found {
+    pub begin: usize,
+    pub separator: u8,
+    /// Where a line begins that names the key or is JSON, but has lines above it that are no title.
+    pub doubtful: Option<usize>,
+}
+
+/// The header is the first line that names the column `key`, if no line above it looks like a row;
+/// else the first that is not empty.
+pub fn find(text: &str, key: &str) -> Found {
     let mut end = 0;
     let lines = text.split_inclusive('\n').map(|line| {
         end += line.len();
@@ -17,7 +24,9 @@ pub fn find(text: &str, key: &str) -> (usize, u8) {
     let lines: Vec<_> = lines.filter(|(_, line)| has_content(line)).take(TITLE_MAX + 2).collect();
     let names_key = |line: &str| {
         let is_key = |name: &str| {
-            key.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+            key.split_at_checked(name.len()).is_some_and(|(start, rest)| {
+                start.eq_ignore_ascii_case(name) && (rest.is_empty() || rest.starts_with('.'))
+            })
         };
         let mut names = line.split(char::from(separator(line)));
         !key.is_empty() && names.any(|name| is_key(name.trim().trim_matches('"')))
@@ -33,8 +42,11 @@ pub fn find(text: &str, key: &str) -> (usize, u8) {
         lines.get(nth + 1).is_some_and(|(_, line)| is_rule(line))
             || lines[..*nth].iter().all(|(_, line)| is_title(*line))
     };
-    let named = lines.iter().position(|(_, line)| names_key(line)).filter(is_below_titles);
-    lines.get(named.unwrap_or(0)).map_or((text.len(), b','), |(at, line)| (*at, separator(line)))
+    let named = lines.iter().position(|(_, line)| names_key(line));
+    let header = lines.get(named.filter(is_below_titles).unwrap_or(0));
+    let (begin, separator) = header.map_or((text.len(), b','), |(at, line)| (*at, separator(line)));
+    let named = named.or_else(|| lines.iter().position(|(_, line)| line.starts_with("{\"")));
+    Found { begin, separator, doubtful: named.map(|nth| lines[nth].0).filter(|at| *at != begin) }
 }
 
 /// Whether a line is neither empty nor the `sep=;` that Excel reads above a header.
@@ -62,6 +74,18 @@ pub fn separator_of_row(line: &str, columns: usize) -> u8 {
 /// Whether a line is the rule that psql prints below its header.
 pub fn is_rule(line: &str) -> bool {
     line.starts_with("---") && line.trim_end().bytes().all(|byte| b"-+".contains(&byte))
+}
+
+/// Whether a text starts with the frame of a table, or has columns that only spaces separate.
+pub fn is_drawn(text: &str) -> bool {
+    let second = text.lines().nth(1).unwrap_or_default().trim_end();
+    ["┌─", "╭─", "+--"].iter().any(|corner| text.starts_with(corner))
+        || (second.contains("--  --") && second.bytes().all(|byte| b"- ".contains(&byte)))
+}
+
+/// Whether a cell is a part of the rule below the header of a Markdown table.
+pub fn is_markdown_rule(cell: &str) -> bool {
+    cell.bytes().all(|byte| b"-:".contains(&byte))
 }
 
 /// Whether a line is the `(2 rows)` that psql prints below a table.

@@ -144,6 +144,23 @@ fn dates_without_signs_are_not_taken_for_seconds() {
 }
 
 #[test]
+fn what_may_be_misread_gets_a_warning() {
+    let more = "key = \"place\"\ntime = \"at\"\nspeed = 1\n";
+    for (rows, expected) in [
+        ("45455.3333912037,Bern\n45455.333587963,Bern\n", Some("the dates of a spreadsheet")),
+        ("1,Z\u{fc}rich\n2,Zu\u{308}rich\n", Some("different Unicode forms")),
+        ("1,Bern\n2,BERN\n", Some("`Bern` and `BERN` count as different keys")),
+        ("1,Bern\n2,Total\n", Some("seems to be a total")),
+        ("1,10\n45455,100\n2,1.0\n", None),
+    ] {
+        let scenario = good(over("warned", format!("at,place\n{rows}"), more));
+        let warnings = &scenario.cases[0].warnings;
+        assert_eq!(warnings.len(), usize::from(expected.is_some()), "{warnings:?}");
+        assert!(expected.is_none_or(|text| warnings[0].contains(text)), "{warnings:?}");
+    }
+}
+
+#[test]
 fn files_that_are_no_table_are_told_with_a_remedy() {
     let more = "key = \"place\"\nrate_per_s = 5\n";
     for (name, data, expected) in [

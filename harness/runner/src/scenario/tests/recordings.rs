@@ -114,12 +114,23 @@ fn the_header_must_match() {
         ("", "the recorded stream is empty"),
         ("", "the header must be time,origin,destination,distance_miles,delay_minutes"),
         (HEADER, "has a header but no rows"),
-        ("time,from,destination\n", "column 2 must be `origin`, not `from`"),
-        ("time,from,destination\n", "x.csv:1:6"),
+        ("time,from,destination\n", "column `origin` is missing"),
+        ("time,from,destination\n", "x.csv:1:1"),
         ("time,origin\n", "column `destination` is missing"),
-        (&HEADER.replace('\n', ",more\n"), "unknown column `more`"),
+        (&HEADER.replace('\n', ",time\n"), "column `time` is named twice"),
     ] {
         wrong(over("header", data, ""), &[expected]);
+    }
+}
+
+#[test]
+fn columns_are_found_by_name_in_any_format() {
+    let plain = rows(&good(over("plain", format!("{HEADER}2001-01-01T00:47,A,B,1,2\n"), "")), 0);
+    for data in [
+        "note;delay_minutes;distance_miles;destination;origin;time\nx;2;1;B;A;2001-01-01T00:47\n",
+        r#"{"time":"2001-01-01T00:47","origin":"A","destination":"B","distance_miles":1,"delay_minutes":2}"#,
+    ] {
+        assert_eq!(rows(&good(over("formats", data, "")), 0).rows, plain.rows, "{data}");
     }
 }
 
@@ -138,7 +149,7 @@ fn files_that_cannot_be_read_are_mistakes_of_the_scenario() {
         ],
     );
     let itself = format!("{FLIGHTS}recorded = \".\"\n");
-    wrong(read_in(&here, &itself), &["cannot read `.`: it is a directory"]);
+    wrong(read_in(&here, &itself), &["cannot read `.`: the folder has no files"]);
     let generated = format!("{FLIGHTS}generated = {{ tuples = 1, keys = 1 }}\n");
     wrong(read(&generated), &["pipeline `flights` reads a recorded stream", "test.toml:5:1"]);
     wrong(read(FLIGHTS), &["write recorded = \"FILE.csv\""]);
