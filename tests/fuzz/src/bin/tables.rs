@@ -1,0 +1,7 @@
+//! Fuzzes the reader of data files: CSV, psql, JSON Lines, encodings, and the spelling of values.
+
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|data: &[u8]| {
+    aftermath_runner::scenario::table::fuzz::tables(data);
+});
