@@ -4,7 +4,7 @@
 # prints the peak memory and CPU time of each command. Needs a release build and GNU time.
 set -euo pipefail
 program=$(realpath "${1:?usage: $0 PROGRAM [PART...]}")
-all=(replays outputs edges bursts messages state logs rows jobs observers)
+all=(replays outputs edges bursts numbering messages state logs length rows jobs observers)
 parts=("${@:2}")
 [ ${#parts[@]} -gt 0 ] || parts=("${all[@]}")
 for part in "${parts[@]}"; do
@@ -113,6 +113,25 @@ part_bursts() {
     expect "2.01 million" 3 "more than 2000000 outputs at once"
 }
 
+# The only output of the first join meets all tuples of the third source.
+part_numbering() {
+    two_joins() {
+        awk -v n="$1" 'BEGIN { print "k,v"; while (n--) print "x,100\nx,100\nx,1"; print "x,1\nx,1" }' \
+            >rows.csv
+        scenario amnesia 'input = { recorded = "rows.csv", key = "k", value = "v", rate_per_s = 100000 }' \
+            '[pipeline.operators]' 'a = { kind = "source" }' 'b = { kind = "source" }' \
+            'c = { kind = "source" }' 'left = { kind = "filter", from = "a", below = 50 }' \
+            'right = { kind = "filter", from = "b", below = 50 }' \
+            'first = { kind = "join", from = ["left", "right"], window = "100s" }' \
+            'second = { kind = "join", from = ["first", "c"], window = "100s" }' \
+            'out = { kind = "sink", from = "second" }'
+    }
+    two_joins 65536
+    expect "65,536 outputs of one input behind a join" 0 "1 run"
+    two_joins 65537
+    expect "one more" 3 "exceed the 65536"
+}
+
 part_messages() {
     # The spare asks for the whole stream so far.
     replayed() {
@@ -154,6 +173,16 @@ part_logs() {
     expect "35 machines, sampled every millisecond for 1,400 s" 0 "1 run"
     sampled 1600
     expect "for 1,600 s" 3 "mostly for samples"
+}
+
+part_length() {
+    long() {
+        scenario amnesia "$COUNT" "$(generated "$1" 10 1)" 'timing = { heartbeat = "4ms" }'
+    }
+    long 3950
+    expect "3.95 million samples" 0 "1 run"
+    long 4010
+    expect "4.01 million" 2 "heartbeat"
 }
 
 part_rows() {
@@ -203,9 +232,11 @@ for part in "${parts[@]}"; do
     outputs) part_outputs ;;
     edges) part_edges ;;
     bursts) part_bursts ;;
+    numbering) part_numbering ;;
     messages) part_messages ;;
     state) part_state ;;
     logs) part_logs ;;
+    length) part_length ;;
     rows) part_rows ;;
     jobs) part_jobs ;;
     observers) part_observers ;;

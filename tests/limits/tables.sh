@@ -71,6 +71,13 @@ expect "250,000 columns" 0 "$held" "${same[@]}"
 columns 250001
 expect "250,001 columns" 2 "more than 250000 columns or keys" "${same[@]}"
 
+deep=folder$(text "'/a' * 15")
+mkdir --parents "$deep"
+printf 'id,value\n1,1\n' >"$deep/part"
+expect "16 levels of folders" 0 "$held" compare folder folder --claims exactly-once
+mkdir "$deep/a"
+expect "17 levels" 2 "more than 16 folders deep" compare folder folder
+
 # rows COUNT FIRST SUFFIX: ids of nine digits.
 rows() {
     echo "id,value,time"

@@ -14,6 +14,9 @@ const FACTOR: u64 = 3;
 /// A run that needs less than this never waits, bytes.
 const SHARE_MIN: u64 = 64 << 20;
 
+/// The records of so many inputs leave about 150 MB with their thread.
+const MANY_INPUTS: u64 = 500_000;
+
 /// The memory that the process may use, bytes; `None` where the system does not say.
 static MEMORY: LazyLock<Option<u64>> = LazyLock::new(memory);
 static PERMITS_TAKEN: Mutex<u64> = Mutex::new(0);
@@ -68,6 +71,17 @@ pub(crate) fn reserve(run_bytes: u64) {
     }
 }
 
+/// How many threads may make runs of up to so many inputs. The allocator keeps what a thread has
+/// freed for that thread, so where memory is short, large runs must not even take turns on several.
+pub(crate) fn threads(jobs: usize, inputs: u64) -> usize {
+    threads_within(*MEMORY, jobs, inputs)
+}
+
+fn threads_within(memory: Option<u64>, jobs: usize, inputs: u64) -> usize {
+    let is_short = memory.is_some_and(|memory| memory < LARGE_BYTES / 2 * 3);
+    if is_short && inputs >= MANY_INPUTS { 1 } else { jobs }
+}
+
 /// The number of permits, and the bytes of each thread without one.
 fn divide(memory: u64, jobs: usize) -> (u64, u64) {
     let permits = (memory / 4 * 3 / LARGE_BYTES).max(1);
@@ -101,6 +115,13 @@ mod tests {
         assert_eq!(divide(4 << 30, 2), (1, 128 << 20));
         assert_eq!(divide(1 << 30, 2), (1, 0));
         assert_eq!(divide(64 << 30, 32), (12, 608 << 20));
+    }
+
+    #[test]
+    fn many_inputs_get_one_thread_where_memory_is_short() {
+        assert_eq!(threads_within(Some(4 << 30), 8, 5_000_000), 1);
+        assert_eq!(threads_within(Some(4 << 30), 8, 100_000), 8);
+        assert_eq!(threads_within(Some(8 << 30), 8, 5_000_000), 8);
     }
 
     #[test]

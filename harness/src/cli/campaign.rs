@@ -10,7 +10,7 @@ use super::progress::Progress;
 use super::run::verdict;
 use super::selection::{describe, keep_cases, known, load, require};
 use crate::Registry;
-use crate::explore::campaign::{Block, Disagreement, Unit, run_units_with, units_by_seed};
+use crate::explore::campaign::{Block, Disagreement, Unit, run_units_with, threads, units_by_seed};
 use crate::explore::real_runs::RealRuns;
 use crate::explore::records::{
     CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Shard, pictured_runs,
@@ -223,7 +223,13 @@ impl Session<'_> {
         };
         let set = |flag: &AtomicBool| flag.load(Ordering::Relaxed);
         let stopped = || set(self.stop) || set(&broken) || set(&unwritten) || late();
-        run_units_with(Some(&self.real), missing(), jobs, &finished, &stopped);
+        run_units_with(
+            Some(&self.real),
+            missing(),
+            threads(self.blocks, jobs),
+            &finished,
+            &stopped,
+        );
         progress.clear();
         let reason = if set(self.stop) {
             "interrupted"

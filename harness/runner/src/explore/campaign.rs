@@ -219,7 +219,9 @@ impl Campaign<'_> {
             true => Box::new(units_by_seed(&blocks)),
             false => Box::new(blocks.iter().enumerate().flat_map(|(at, block)| block.units(at))),
         };
-        run_units_with(real, units, self.jobs, &keep, &|| stop.load(Ordering::Relaxed));
+        run_units_with(real, units, threads(&blocks, self.jobs), &keep, &|| {
+            stop.load(Ordering::Relaxed)
+        });
         let mut finished = finished.into_inner().expect("no run panicked");
         let mut outcome = Outcome::default();
         for block in &blocks {
@@ -341,6 +343,15 @@ pub fn units_by_seed<'a>(blocks: &'a [Block<'a>]) -> impl Iterator<Item = Unit<'
         units.collect::<Vec<Unit>>()
     };
     (0..).map(of_seed).take_while(|units| !units.is_empty()).flatten()
+}
+
+/// How many of `jobs` threads the memory allows for the runs of these blocks.
+pub fn threads(blocks: &[Block], jobs: usize) -> usize {
+    let inputs = blocks.iter().map(|block| match block.case {
+        AnyCase::Strategy(case) => case.config.input.tuples(),
+        AnyCase::Service(_) => 0,
+    });
+    crate::admission::threads(jobs, inputs.max().unwrap_or(0))
 }
 
 /// Runs units on so many threads. `finished` is called after each, from any thread. No unit is

@@ -1,6 +1,6 @@
 //! Runs again, with all messages, the runs that a report shows in pictures.
 
-use super::campaign::Block;
+use super::campaign::{Block, threads};
 use super::threads::at_once;
 use crate::admission::take_turn;
 use crate::judge::record::RunId;
@@ -26,7 +26,7 @@ pub fn add_recorded(report: &mut Report, recorded: &[ToldRun]) {
 /// Repeats those of the runs that belong to these blocks, and returns their timelines in order.
 /// Real runs would differ the second time, and workloads have no timelines, so both are left out.
 pub fn stories(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<ToldRun> {
-    let next = AtomicUsize::new(0);
+    let (next, jobs) = (AtomicUsize::new(0), threads(blocks, jobs));
     let told = Mutex::new(Vec::new());
     at_once(jobs, &|| {
         while let Some(run) = wanted.get(next.fetch_add(1, Ordering::Relaxed)) {
