@@ -23,7 +23,7 @@ TYPES = pa.table(
         "bytes": [b"text", b"\xff\x00", None],
         "uuid": pa.array([uuid.UUID(int=1).bytes, None, None], pa.uuid()),
         "day": [datetime.date(2024, 3, 5), None, None],
-        "time": pa.array([3_723_000_004_000, None, None], pa.time64("ns")),
+        "clock": pa.array([3_723_000_004_000, None, None], pa.time64("ns")),
         "at": pa.array([NS, None, -1], pa.timestamp("ns")),
         "after": [{"at": None, "list": [1, None]}, None, {"at": True, "list": []}],
         "map": pa.array([[(2, "b"), (1, "a")], [], None], pa.map_(pa.int32(), pa.string())),

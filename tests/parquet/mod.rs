@@ -3,14 +3,14 @@
 use crate::support::{Ran, Scratch, aftermath};
 
 const ROWS: &str = r#"
-{"id":1,"float":0.1,"decimal":12345678901234567890.5,"text":"a \"b\"\n c","bytes":"text","uuid":"00000000-0000-0000-0000-000000000001","day":"2024-03-05","time":"01:02:03.000004","at":"2024-03-05 14:30:00.123456789","after":{"at":null,"list":[1,null]},"map":{"1":"a","2":"b"}}
+{"id":1,"float":0.1,"decimal":12345678901234567890.5,"text":"a \"b\"\n c","bytes":"text","uuid":"00000000-0000-0000-0000-000000000001","day":"2024-03-05","clock":"01:02:03.000004","at":"2024-03-05 14:30:00.123456789","after":{"at":null,"list":[1,null]},"map":{"1":"a","2":"b"}}
 {"id":2,"float":"NaN","decimal":-0.05,"text":"é","bytes":"\\xff00","map":{}}
 {"id":18446744073709551615,"at":"1969-12-31 23:59:59.999999999","after":{"at":true,"list":[]}}
 "#;
 
 fn compare(scratch: &Scratch, rows: &str, file: &str) -> Ran {
     let (expected, out) = (scratch.write("expected", rows), scratch.at("out"));
-    let values = "--value=float,decimal,text,bytes,uuid,day,time,at,after,after.list,map";
+    let values = "--value=float,decimal,text,bytes,uuid,day,clock,at,after,after.list,map";
     aftermath(&["compare", &expected, file, values, "--claims=exactly-once", "--out", &out])
 }
 
