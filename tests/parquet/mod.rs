@@ -36,7 +36,7 @@ fn a_file_that_is_cut_off_or_names_a_column_twice_is_rejected() {
     compare(&scratch, ROWS, "tests/parquet/twice.parquet").exits(2).complains("called `a`");
 }
 
-#[cfg(not(feature = "parquet"))]
+#[cfg_attr(feature = "parquet", ignore = "this build reads Parquet")]
 #[test]
 fn the_default_build_names_the_feature() {
     let ran = compare(&Scratch::new("parquet"), ROWS, "tests/parquet/zstd.parquet").exits(2);
