@@ -15,17 +15,18 @@
 //! Programs run in turn in one process, and their fastest turns are compared: other load on the
 //! computer can make a turn slower, but not faster.
 
-use aftermath_harness::Registry;
-use aftermath_harness::judge::ledger::Ledger;
-use aftermath_harness::judge::record::{Context, RunId, record};
-use aftermath_harness::plan::RunPlan;
-use aftermath_harness::scenario;
-use aftermath_harness::scenario::config::{Case, InputConfig, Pace, RunConfig, Scenario};
-use aftermath_harness::scenario::values::Span;
-use aftermath_harness::seed::Seed;
-use aftermath_harness::world::EventWorld;
-use aftermath_harness::world::machine::{Counters, Frame};
-use aftermath_harness::world::run::{RunLog, run};
+use aftermath_core::Registry;
+use aftermath_core::seed::Seed;
+use aftermath_runner::dataflow::judge::record::{Context, record};
+use aftermath_runner::dataflow::plan::RunPlan;
+use aftermath_runner::dataflow::world::EventWorld;
+use aftermath_runner::dataflow::world::machine::{Counters, Frame};
+use aftermath_runner::dataflow::world::run::{RunLog, run};
+use aftermath_runner::judge::ledger::Ledger;
+use aftermath_runner::judge::record::RunId;
+use aftermath_scenario as scenario;
+use aftermath_scenario::config::{Case, InputConfig, Pace, RunConfig, Scenario};
+use aftermath_scenario::values::Span;
 use aftermath_systems::protocol::{Cause, MILLISECOND, Nanos, SECOND};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

@@ -6,18 +6,18 @@
 //!    costs more than a quarter on top.
 //! 2. The main job: 5 strategies, 20 seeds, both worlds, report. Fails above a minute on 2 cores.
 
-use aftermath_harness::Registry;
-use aftermath_harness::explore::campaign::Campaign;
-use aftermath_harness::explore::tell::tell;
-use aftermath_harness::plan::RunPlan;
-use aftermath_harness::scenario;
-use aftermath_harness::scenario::config::{Scenario, Worlds};
-use aftermath_harness::seed::Seed;
-use aftermath_harness::world::run::run_in;
-use aftermath_harness::world::{Machines, World};
-use aftermath_reports::files::jsonl;
-use aftermath_reports::summary::Report;
+use aftermath_core::Registry;
+use aftermath_core::seed::Seed;
+use aftermath_record::files::jsonl;
+use aftermath_record::summary::Report;
 use aftermath_reports::write::write_report;
+use aftermath_runner::dataflow::plan::RunPlan;
+use aftermath_runner::dataflow::world::run::run_in;
+use aftermath_runner::dataflow::world::{Machines, World};
+use aftermath_runner::explore::campaign::Campaign;
+use aftermath_runner::explore::tell::tell;
+use aftermath_scenario as scenario;
+use aftermath_scenario::config::{Scenario, Worlds};
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;

@@ -1,18 +1,17 @@
 //! The aftermath command line, and the exploration that only it offers.
 //!
-//! [`cli`] has one file for each command. [`explore`] has sweeps, searches, shrinking, baselines
-//! and the folders of campaigns. The other modules are re-exported from `aftermath-runner` and
-//! `aftermath-core`.
+//! [`cli`] has one file for each command. The other modules do the work of the commands `check`
+//! ([`baseline`]), [`pick`], [`search`], [`shrink`] and [`sweep`], and keep the folders of campaigns
+//! ([`records`]).
 
-pub mod campaign;
+pub mod baseline;
 pub mod cli;
-pub mod explore;
+pub mod pick;
+pub mod records;
+mod released;
+pub mod search;
+pub mod shrink;
+pub mod sweep;
 
-pub use aftermath_core::{
-    EngineEntry, OptionDoc, OptionKind, Options, Program, Registry, ServiceEntry, check, cluster,
-    faults, hosts, seed, units, workload,
-};
-pub use aftermath_runner::{judge, plan, scenario, world};
-// The path under which programs written for release ab02119 import it.
 #[doc(hidden)]
-pub use scenario::formulas;
+pub use released::*;

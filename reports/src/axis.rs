@@ -1,6 +1,6 @@
 //! Scales that show 0 and still tell small from large.
 
-use crate::words::decimals;
+use aftermath_record::words::decimals;
 
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Kind {

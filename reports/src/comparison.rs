@@ -3,15 +3,15 @@
 //!
 //! `duplicated` is the number of outputs with duplicates; the record counts their further copies.
 
-use crate::files::RenderError;
-use crate::grid::{BOLD, clean, paint};
 use crate::html;
 use crate::markdown::{escaped, line};
-use crate::outcome::{Badge, Outcome, UNEXPECTED};
-use crate::overview::verb;
-use crate::record::{Checker, Claimed, Record, Status};
-use crate::table;
-use crate::words::{amount, guarantee, plural};
+use aftermath_record::files::RenderError;
+use aftermath_record::grid::{BOLD, clean, paint};
+use aftermath_record::outcome::{Badge, Outcome, UNEXPECTED};
+use aftermath_record::overview::verb;
+use aftermath_record::record::{Checker, Claimed, Record, Status};
+use aftermath_record::table;
+use aftermath_record::words::{amount, guarantee, plural};
 use minijinja::context;
 use minijinja::value::Serde;
 use serde::Serialize;

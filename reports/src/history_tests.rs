@@ -1,9 +1,9 @@
 //! The page, Markdown, JUnit and CSV of runs that are judged by their histories.
 
-use crate::history::Event;
-use crate::record::{CaseResult, Check, Record, Status};
-use crate::summary::Report;
 use crate::{figures, html, junit, markdown, sample, summary_csv};
+use aftermath_record::history::Event;
+use aftermath_record::record::{CaseResult, Check, Record, Status};
+use aftermath_record::summary::Report;
 use quick_junit::TestCaseStatus;
 use std::collections::BTreeMap;
 
@@ -114,7 +114,7 @@ fn runs_that_held_are_no_pass_if_their_case_is_not() {
         let cases = [CaseResult { status, ..case.clone() }];
         let report = Report::of(std::slice::from_ref(&record), &cases);
         assert_eq!(tests(&report)[0].0, result);
-        assert_eq!(csv(&report)[0]["status"], crate::words::status(status));
+        assert_eq!(csv(&report)[0]["status"], aftermath_record::words::status(status));
         assert!(!page(&report).contains("held</span>"));
     }
 }

@@ -3,25 +3,25 @@
 mod history;
 mod systems;
 
-use crate::cells;
-use crate::cost::{self, Cost};
-use crate::coverage::Coverage;
-use crate::explain::explain;
 use crate::figures::tradeoff::tradeoff;
 use crate::figures::{self, Figure, svg_for_page};
-use crate::files::RenderError;
-use crate::grid::valid_markup;
-use crate::outcome::Outcome;
-use crate::overview::{Line, Overview, drawn_verdicts, headline};
-use crate::quantity::Quantity;
-use crate::record::{CaseResult, Record, RunIdentity, Status};
 use crate::sections::{has_histories, only_histories, sections};
-use crate::setting::Setting;
-use crate::steps::steps;
-use crate::story::Story;
-use crate::summary::{Failures, LINES_MAX, Report, Row, TOLD_MAX, causes};
-use crate::systems::{Systems, has_model, scenario_title};
-use crate::words::{self, plural};
+use aftermath_record::cells;
+use aftermath_record::cost::{self, Cost};
+use aftermath_record::coverage::Coverage;
+use aftermath_record::explain::explain;
+use aftermath_record::files::RenderError;
+use aftermath_record::grid::valid_markup;
+use aftermath_record::outcome::Outcome;
+use aftermath_record::overview::{Line, Overview, drawn_verdicts, headline};
+use aftermath_record::quantity::Quantity;
+use aftermath_record::record::{CaseResult, Record, RunIdentity, Status};
+use aftermath_record::setting::Setting;
+use aftermath_record::steps::steps;
+use aftermath_record::story::Story;
+use aftermath_record::summary::{Failures, LINES_MAX, Report, Row, TOLD_MAX, causes};
+use aftermath_record::systems::{Systems, has_model, scenario_title};
+use aftermath_record::words::{self, plural};
 use minijinja::value::{Serde, Value};
 use minijinja::{Environment, context};
 
@@ -220,7 +220,7 @@ fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>
 }
 
 fn badges(outcome: Outcome) -> Vec<Value> {
-    let badge = |badge: crate::outcome::Badge| {
+    let badge = |badge: aftermath_record::outcome::Badge| {
         context! { sign => badge.sign.to_string(), words => badge.words, class => badge.class }
     };
     outcome.badges().into_iter().map(badge).collect()
@@ -379,7 +379,7 @@ mod tests {
     fn cross_checked_runs_are_counted() {
         let mut records = sample::three_strategies();
         assert!(!render(&Report::of(&records, &[])).unwrap().contains("cross-checked"));
-        records[4].run.world = crate::record::BOTH.to_owned();
+        records[4].run.world = aftermath_record::record::BOTH.to_owned();
         let page = render(&Report::of(&records, &[])).unwrap();
         assert_eq!(page.matches("1 of 9 runs was cross-checked on turmoil.").count(), 1);
     }

@@ -3,14 +3,14 @@
 
 mod history;
 
-use crate::cells::{self, claimed, statuses};
-use crate::explain::explain;
-use crate::files::RenderError;
-use crate::history_summary;
-use crate::quantity::Quantity;
-use crate::record::{CaseResult, Record, Status};
-use crate::summary::{Report, Row};
-use crate::words::{self, plural, seed_name};
+use aftermath_record::cells::{self, claimed, statuses};
+use aftermath_record::explain::explain;
+use aftermath_record::files::RenderError;
+use aftermath_record::history_summary;
+use aftermath_record::quantity::Quantity;
+use aftermath_record::record::{CaseResult, Record, Status};
+use aftermath_record::summary::{Report, Row};
+use aftermath_record::words::{self, plural, seed_name};
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite};
 
 /// Broken runs of a test that are told with their evidence.
@@ -274,7 +274,8 @@ mod tests {
         idle.reasons = vec!["no fault had an effect".to_owned()];
         let mut uncovered = sample::record("s", "twice", "a", 1);
         uncovered.status = Status::NotCovered;
-        uncovered.claimed = crate::record::Claimed::NotCovered("two failures".to_owned());
+        uncovered.claimed =
+            aftermath_record::record::Claimed::NotCovered("two failures".to_owned());
         let mut partly = sample::record("s", "partly", "a", 1);
         let held = sample::record("s", "partly", "a", 2);
         partly.status = Status::NotCovered;
@@ -291,7 +292,7 @@ mod tests {
         first.status = Status::Broken;
         let mut second = sample::record("s", "c", "a", 2);
         second.status = Status::Broken;
-        second.reasons = vec![crate::record::WORLDS_DIFFER.to_owned()];
+        second.reasons = vec![aftermath_record::record::WORLDS_DIFFER.to_owned()];
         let xml = render(&Report::of(&[first, second], &[])).unwrap();
         assert_eq!(read(&xml), [("c / a".to_owned(), "error")]);
         assert!(xml.contains("--seed 2"), "{xml}");

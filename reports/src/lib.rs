@@ -9,7 +9,7 @@
 //! | CSV, JUnit XML and Markdown | [`summary_csv`], [`systems_csv`], [`junit`], [`markdown`] |
 //! | the results of `sweep`, `search` and `compare` | [`sweep`], [`search`], [`comparison`] |
 //!
-//! The other modules are re-exported from `aftermath-record`. Equal records give equal bytes.
+//! Equal records give equal bytes.
 
 mod axis;
 pub mod comparison;
@@ -28,7 +28,8 @@ pub mod sweep;
 pub mod systems_csv;
 pub mod write;
 
-use aftermath_record::{cells, cost};
+// The paths under which programs for earlier releases import them.
+#[doc(hidden)]
 pub use aftermath_record::{
     coverage, evidence, explain, files, frontier, grid, harm, history, history_summary, load,
     measure, outcome, overview, quantity, record, row, setting, steps, story, summary, system,

@@ -4,16 +4,15 @@ mod history;
 mod systems;
 mod text;
 
-use crate::cells;
-use crate::explain::explain;
-use crate::history_summary::is_broken_as_expected;
-use crate::overview;
-use crate::record::{Record, Status};
 use crate::sections::{has_histories, only_histories, sections};
-use crate::setting::Setting;
-use crate::summary::{BaselineCheck, Report, Row, by_scenario};
-use crate::systems::{Systems, scenario_title};
-use crate::words::{self, plural};
+use aftermath_record::explain::explain;
+use aftermath_record::history_summary::is_broken_as_expected;
+use aftermath_record::record::{Record, Status};
+use aftermath_record::setting::Setting;
+use aftermath_record::summary::{BaselineCheck, Report, Row, by_scenario};
+use aftermath_record::systems::{Systems, scenario_title};
+use aftermath_record::words::{self, plural};
+use aftermath_record::{cells, overview};
 use text::{ROWS_MAX, fenced, item, other_rows};
 pub(crate) use text::{escaped, line};
 
@@ -306,7 +305,7 @@ mod tests {
             (0..200).map(|seed| sample::record("s", "c", "a", seed)).collect();
         assert!(!render(&Report::of(&records, &[])).contains("cross-checked"));
         for record in records.iter_mut().step_by(20) {
-            record.run.world = crate::record::BOTH.to_owned();
+            record.run.world = aftermath_record::record::BOTH.to_owned();
         }
         let whole = render(&Report::of(&records, &[]));
         assert!(whole.contains("\n\n10 of 200 runs were cross-checked on turmoil.\n\n"), "{whole}");

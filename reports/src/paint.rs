@@ -1,8 +1,8 @@
 //! A [`Scene`] as SVG, and as PNG with twice as many pixels each way.
 
 use crate::font::{self, Weight};
-use crate::grid::valid_markup;
 use crate::scene::{Anchor, Colour, Scene, Shape};
+use aftermath_record::grid::valid_markup;
 use plotters::coord::Shift;
 use plotters::prelude::*;
 use plotters::style::text_anchor::{HPos, Pos, VPos};

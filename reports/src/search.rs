@@ -1,9 +1,9 @@
 //! The results of a search over one setting: for each case and strategy the runs at each value, and
 //! the two values between which the answer changes. As JSON lines, CSV, a table and curves.
 
-use crate::files;
-pub use crate::quantity::Unit;
-use crate::table;
+use aftermath_record::files;
+pub use aftermath_record::quantity::Unit;
+use aftermath_record::table;
 use serde::Serialize;
 
 /// A search that was made.

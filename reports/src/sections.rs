@@ -1,6 +1,6 @@
 //! Splits the rows of a report into the parts that are shown together.
 
-use crate::summary::{Row, by_scenario};
+use aftermath_record::summary::{Row, by_scenario};
 use std::borrow::Cow;
 
 /// The rows of each scenario. A scenario that has runs with a reference run and runs with a history

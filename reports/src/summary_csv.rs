@@ -1,12 +1,12 @@
 //! `summary.csv`: one line a [`Row`], numbers in plain units, named in the header.
 
-use crate::cells::{claimed, outcome};
-use crate::files::{csv, csv_text as text};
-use crate::quantity::{Columns, Quantity, Unit};
-use crate::record::Status;
 use crate::sections::only_histories;
-use crate::summary::{Row, Spread, causes};
-use crate::words::{decimals, status};
+use aftermath_record::cells::{claimed, outcome};
+use aftermath_record::files::{csv, csv_text as text};
+use aftermath_record::quantity::{Columns, Quantity, Unit};
+use aftermath_record::record::Status;
+use aftermath_record::summary::{Row, Spread, causes};
+use aftermath_record::words::{decimals, status};
 
 /// The quantities that runs with a reference run and runs with a history both have.
 const SHARED: [Quantity; 7] = [
@@ -138,7 +138,7 @@ fn number(value: Option<f64>) -> String {
 mod tests {
     use super::*;
     use crate::sample;
-    use crate::summary::Report;
+    use aftermath_record::summary::Report;
 
     #[test]
     fn one_line_a_row_and_units_in_the_header() {

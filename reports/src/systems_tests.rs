@@ -1,13 +1,16 @@
 //! The comparison of systems: its numbers, and the terminal, page, Markdown, CSV and figure.
 
-use crate::evidence::Unproven;
-use crate::measure::Extent;
-use crate::quantity::Quantity;
-use crate::record::{BETWEEN_HOSTS, CaseName, CaseResult, Record, SERVICE, Status, Time};
-use crate::summary::Report;
-use crate::system::System;
-use crate::systems::{Metric, Systems};
-use crate::{figures, html, markdown, sample, summary_csv, systems_csv, table};
+use crate::{figures, html, markdown, sample, summary_csv, systems_csv};
+use aftermath_record::evidence::Unproven;
+use aftermath_record::measure::Extent;
+use aftermath_record::quantity::Quantity;
+use aftermath_record::record::{
+    BETWEEN_HOSTS, CaseName, CaseResult, Record, SERVICE, Status, Time,
+};
+use aftermath_record::summary::Report;
+use aftermath_record::system::System;
+use aftermath_record::systems::{Metric, Systems};
+use aftermath_record::table;
 use std::collections::BTreeMap;
 
 const MS: u64 = 1_000_000;

@@ -1,21 +1,17 @@
 //! The files of a report, of a sweep and of a search.
 
 use crate::comparison::{self, Each};
-use crate::coverage;
 use crate::figures::{self, Figure};
-use crate::files::{
+use crate::search::{self, Search};
+use crate::sweep::{self, SweepCell};
+use crate::{html, junit, markdown, summary_csv, systems_csv};
+use aftermath_record::coverage;
+use aftermath_record::files::{
     RenderError, WriteError, jsonl, make_folder, versioned_jsonl, write_files, write_with,
 };
-use crate::html;
-use crate::junit;
-use crate::markdown;
-use crate::record::Record;
-use crate::search::{self, Search};
-use crate::summary::Report;
-use crate::summary_csv;
-use crate::sweep::{self, SweepCell};
-use crate::systems::Systems;
-use crate::systems_csv;
+use aftermath_record::record::Record;
+use aftermath_record::summary::Report;
+use aftermath_record::systems::Systems;
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -191,9 +187,9 @@ pub fn write_search(dir: &Path, search: &Search) -> Result<(), WriteError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::load;
-    use crate::record::CaseResult;
     use crate::sample;
+    use aftermath_record::load;
+    use aftermath_record::record::CaseResult;
 
     fn write_all(
         dir: &Path,

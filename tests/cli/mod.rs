@@ -1,12 +1,23 @@
 //! The command line for scripts and people: exit codes, messages, and the split between stdout and
 //! stderr.
 
+#[cfg(unix)]
+mod action;
+mod campaign;
+mod check;
+mod init;
+mod library;
 mod replay;
+mod search;
 mod selection;
+mod shell;
+mod tradeoff;
+mod worlds;
 
 use crate::support::{PROGRAM, Ran, SMALL, Scratch, aftermath, command, finish};
-use aftermath_harness::{Registry, faults, scenario::formulas};
-use aftermath_reports::record::{Record, Status};
+use aftermath_core::{Registry, faults};
+use aftermath_record::record::{Record, Status};
+use aftermath_scenario::formulas;
 use aftermath_systems::{pipelines, planted_bugs};
 use std::path::Path;
 
@@ -206,7 +217,7 @@ fn list_names_everything_that_a_scenario_can_name() {
         .chain(pipelines)
         .chain(faults::ALL.iter().map(|fault| fault.name))
         .chain(formulas::names())
-        .chain(aftermath_harness::scenario::config::Quantity::ALL.iter().map(|known| known.name()))
+        .chain(aftermath_scenario::config::Quantity::ALL.iter().map(|known| known.name()))
         .chain(planted_bugs::ALL.iter().map(|bug| bug.name))
         .chain(["timing.heartbeat", "fault.N.at", "case.N.matrix", "expect.mean"]);
     for name in names {

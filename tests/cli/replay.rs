@@ -2,8 +2,8 @@
 
 use super::{LOSS, file, usage};
 use crate::support::{PROGRAM, SMALL, Scratch, aftermath, command, finish};
-use aftermath_harness::Registry;
-use aftermath_reports::record::Record;
+use aftermath_core::Registry;
+use aftermath_record::record::Record;
 
 #[test]
 fn replay_shows_the_same_run_as_the_record_that_names_it() {

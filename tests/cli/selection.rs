@@ -2,7 +2,7 @@
 
 use super::{LOSS, file, run_text};
 use crate::support::{Ran, SMALL, Scratch, aftermath, text_of};
-use aftermath_reports::record::Record;
+use aftermath_record::record::Record;
 use aftermath_systems::strategies::DEFAULT;
 
 fn records(ran: Ran) -> Vec<Record> {

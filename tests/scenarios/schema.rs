@@ -2,7 +2,8 @@
 
 use super::committed;
 use crate::support::{Scratch, aftermath, parse, scenarios, text_of};
-use aftermath_harness::{Registry, scenario};
+use aftermath_core::Registry;
+use aftermath_scenario as scenario;
 use serde_json::Value;
 
 #[test]

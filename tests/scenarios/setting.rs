@@ -1,9 +1,9 @@
 //! The settings in a record are complete: a scenario that is written from them has the same runs.
 
 use crate::support::{Scratch, aftermath, load, parse, root, scenarios};
-use aftermath_harness::scenario::config::{InputConfig, Recording, RunConfig};
-use aftermath_harness::scenario::setting;
-use aftermath_reports::record::Record;
+use aftermath_record::record::Record;
+use aftermath_scenario::config::{InputConfig, Recording, RunConfig};
+use aftermath_scenario::setting;
 use std::path::Path;
 use std::sync::Arc;
 

@@ -1,15 +1,19 @@
 //! Helpers of the tests: scenarios, single runs, campaigns, and the program itself.
 
-use aftermath_harness::Registry;
-use aftermath_harness::explore::aim;
-use aftermath_harness::explore::campaign::{Campaign, Outcome};
-use aftermath_harness::judge::record::{Context, RunId, record};
-use aftermath_harness::plan::{RunPlan, strata};
-use aftermath_harness::scenario;
-use aftermath_harness::scenario::config::{Case, RunConfig, Scenario};
-use aftermath_harness::seed::Seed;
-use aftermath_harness::world::run::{RunLog, run};
-use aftermath_reports::record::Record;
+pub mod reader;
+
+use aftermath_core::Registry;
+use aftermath_core::seed::Seed;
+use aftermath_record::record::Record;
+use aftermath_runner::dataflow::judge::record::{Context, record};
+use aftermath_runner::dataflow::plan::RunPlan;
+use aftermath_runner::dataflow::world::run::{RunLog, run};
+use aftermath_runner::explore::aim;
+use aftermath_runner::explore::campaign::{Campaign, Outcome};
+use aftermath_runner::judge::record::RunId;
+use aftermath_runner::plan::strata;
+use aftermath_scenario as scenario;
+use aftermath_scenario::config::{Case, RunConfig, Scenario};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::rc::Rc;

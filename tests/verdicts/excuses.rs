@@ -1,7 +1,7 @@
 //! An excuse covers only what its cause explains: a planted bug beside that cause is still found.
 
 use crate::support::{campaign, parse};
-use aftermath_reports::record::Status;
+use aftermath_record::record::Status;
 
 /// The scenario is broken with the bug, and has this status without it.
 fn assert_found(bug: &str, text: &str, honest: Status) {

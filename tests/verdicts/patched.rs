@@ -1,11 +1,11 @@
 //! Runs a small dataflow in which the nodes of one operator have a patched event handler.
 
 use crate::support::{judge_logs, parse};
-use aftermath_harness::plan::RunPlan;
-use aftermath_harness::scenario::config::Scenario;
-use aftermath_harness::seed::Seed;
-use aftermath_harness::world::run::run;
-use aftermath_reports::record::Record;
+use aftermath_core::seed::Seed;
+use aftermath_record::record::Record;
+use aftermath_runner::dataflow::plan::RunPlan;
+use aftermath_runner::dataflow::world::run::run;
+use aftermath_scenario::config::Scenario;
 use aftermath_systems::context::Cx;
 use aftermath_systems::node::Node;
 use aftermath_systems::operator::Digest;

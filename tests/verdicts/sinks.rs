@@ -3,8 +3,8 @@
 
 use super::patched::{Patch, Process, fault, judge_patched, output, scenario};
 use crate::support::judge;
-use aftermath_harness::scenario::config::Scenario;
-use aftermath_reports::record::Status;
+use aftermath_record::record::Status;
+use aftermath_scenario::config::Scenario;
 use aftermath_systems::context::Cx;
 use aftermath_systems::protocol::{Effect, Effects, Event, Item, Link, Payload, Transaction};
 use std::rc::Rc;

@@ -3,8 +3,8 @@
 use super::patched::{Patch, fault, judge_patched, output, scenario, scenario_text};
 use super::tamper::{Tamper, for_any_tampering};
 use crate::support::{Scratch, aftermath, judge, judge_logs, parse, run_one, twin_of};
-use aftermath_reports::evidence::Unproven;
-use aftermath_reports::record::{Record, Status};
+use aftermath_record::evidence::Unproven;
+use aftermath_record::record::{Record, Status};
 use aftermath_systems::protocol::{Effects, Payload};
 use std::rc::Rc;
 

@@ -9,6 +9,7 @@ pub mod claims;
 pub mod cluster;
 pub mod faults;
 pub mod final_phase;
+pub mod hash;
 pub mod hosts;
 mod injection;
 mod registry;

@@ -2,12 +2,12 @@
 //! and seeded tests check it.
 
 use crate::judge::limit::Limit;
-use crate::scenario::events::clock::{self, Clock, Stamp};
-use crate::scenario::events::number::{self, Decimal};
-use crate::scenario::formulas::written::evaluate;
-use crate::scenario::parameter::Amount;
 use aftermath_core::units::{Share, SignedShare, SignedSpan, Span};
 use aftermath_record::quantity::Unit;
+use aftermath_scenario::formulas::written::evaluate;
+use aftermath_scenario::parameter::Amount;
+use aftermath_tables::clock::{self, Clock, Stamp};
+use aftermath_tables::number::{self, Decimal};
 use chrono::DateTime;
 use std::collections::BTreeMap;
 use std::fmt::Debug;

@@ -1,22 +1,15 @@
-//! Reads scenarios, runs them and judges the results.
+//! Runs scenarios and judges the results.
 //!
-//! A run is a chain of plain values, one module each. [`scenario`] reads a file into
+//! A run is a chain of plain values, one module each. [`aftermath_scenario`] reads a file into
 //! configurations. [`plan`] adds a seed and decides everything beforehand, faults included.
-//! [`world`] runs the plan of a strategy, and a backend that of a service or engine. [`judge`]
+//! `dataflow` runs the plan of a strategy, and a backend that of a service or engine. [`judge`]
 //! compares the result with the *reference run*, the same plan without faults, and writes a record.
 //! [`explore`] does this for many seeds.
 
 pub mod admission;
+pub mod dataflow;
 pub mod explore;
 #[cfg(any(test, feature = "fuzz"))]
 pub mod fuzz;
-pub mod hash;
 pub mod judge;
 pub mod plan;
-pub mod scenario;
-pub mod world;
-
-pub use aftermath_core::{
-    EngineEntry, OptionDoc, OptionKind, Options, Program, Registry, ServiceEntry, faults, hosts,
-    seed, units,
-};

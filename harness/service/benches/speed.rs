@@ -118,7 +118,7 @@ macro_rules! system {
 
 fn main() {
     let mut worlds = vec![("aftermath::net", system!(facade), FACADE_MAX, Duration::ZERO)];
-    if aftermath_still::REPLACES {
+    if aftermath_interpose::REPLACES {
         worlds.push(("tokio::net", system!(unmodified), UNMODIFIED_MAX, Duration::ZERO));
     }
     let ms = 1_000_000;

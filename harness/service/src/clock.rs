@@ -164,7 +164,7 @@ impl Clock {
 /// # Errors
 /// Returns the reason and a hint.
 pub(crate) fn check(name: &str, effect: ClockEffect) -> Result<(), String> {
-    if aftermath_still::REPLACES || matches!(effect, ClockEffect::Drift { .. }) {
+    if aftermath_interpose::REPLACES || matches!(effect, ClockEffect::Drift { .. }) {
         return Ok(());
     }
     Err(format!(

@@ -14,7 +14,7 @@ pub(crate) fn difference(first: &Seen, second: &Seen) -> Option<String> {
     };
     // Where the seed decides random numbers and clocks, these are no cause.
     let seeded = "- a memory address that is printed, hashed or sorted by: use a number instead";
-    let thread = if aftermath_still::REPLACES {
+    let thread = if aftermath_interpose::REPLACES {
         "- a thread that was started outside a host's `main`: start it there"
     } else {
         "- a separate thread (`std::thread`, `spawn_blocking`): use `tokio::spawn`"
@@ -24,7 +24,7 @@ pub(crate) fn difference(first: &Seen, second: &Seen) -> Option<String> {
                   - `tokio::select!` without `biased;`\n\
                   - random numbers: seed the generator\n\
                   - `SystemTime` or `std::time::Instant`: use `tokio::time::Instant`\n";
-    let system = if aftermath_still::REPLACES { "" } else { system };
+    let system = if aftermath_interpose::REPLACES { "" } else { system };
     Some(format!(
         "two runs of one seed differ, so a failure could not be reproduced.\n{place}\n\
          Usual causes:\n{system}{seeded}\n{thread}"

@@ -78,14 +78,14 @@ fn perform<P: Send + 'static, T: RunResult>(
 ) -> ! {
     let describe = move |system: &mut System| {
         describe(system);
-        aftermath_still::guard_other_threads();
+        aftermath_interpose::guard_other_threads();
     };
     let run = move |progress: &_| run(described(describe, variant), plan, progress);
     let result = run_here(seed, PATIENCE_S, run);
     let result =
-        if aftermath_still::has_escaped() { Err(NoRun::unsupported(ESCAPED)) } else { result };
+        if aftermath_interpose::has_escaped() { Err(NoRun::unsupported(ESCAPED)) } else { result };
     // Exit handlers may write files, such as a coverage profile.
-    aftermath_still::unsimulated(|| apart::answer(&result))
+    aftermath_interpose::unsimulated(|| apart::answer(&result))
 }
 
 impl Hosts for Service {
@@ -144,7 +144,7 @@ fn run_here<T: RunResult>(
     let of_run = Arc::clone(&progress);
     let run = move || {
         // First of all: the thread draws the keys of its hash tables once.
-        aftermath_still::begin(seed);
+        aftermath_interpose::begin(seed);
         let seen = run(&of_run).map_err(NoRun::unsupported);
         // Nobody listens any more if it took too long.
         let _ = tell.send(seen);

@@ -1,7 +1,7 @@
 //! SIGTERM for one process: through [`Host::terminated`](crate::Host::terminated) in every build,
 //! and through its signal handler where libc is interposed.
 
-use aftermath_still::signals::{self, Disposition};
+use aftermath_interpose::signals::{self, Disposition};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use tokio::sync::watch;

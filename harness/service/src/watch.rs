@@ -11,7 +11,7 @@ static ABORTED: OnceLock<NoRun> = OnceLock::new();
 pub(crate) fn abort(error: NoRun) -> ! {
     ABORTED.get_or_init(|| error);
     loop {
-        aftermath_still::unsimulated(std::thread::park);
+        aftermath_interpose::unsimulated(std::thread::park);
     }
 }
 

@@ -6,8 +6,8 @@ use aftermath_record::record::{Record, Status};
 use aftermath_record::words::{self, plural};
 use aftermath_runner::explore::campaign::Outcome;
 use aftermath_runner::explore::exploration::{Example, Findings, Shrinking};
-use aftermath_runner::scenario::config::{self, FaultConfig, FaultPlace, Kept};
-use aftermath_runner::scenario::write_faults;
+use aftermath_scenario::config::{self, FaultConfig, FaultPlace, Kept};
+use aftermath_scenario::write_faults;
 use std::fmt;
 use toml::{Table, Value};
 

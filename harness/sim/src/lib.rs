@@ -62,7 +62,7 @@ pub mod builder {
     pub use crate::scenario::workload::Workload;
     pub use aftermath_record::quantity::Quantity;
     pub use aftermath_record::record::ValueClass;
-    pub use aftermath_runner::scenario::config::DeliveryWord as Delivery;
+    pub use aftermath_scenario::config::DeliveryWord as Delivery;
 }
 
 /// Testing by history: the calls that [`System::clients`] perform, and checkers of their outcomes.

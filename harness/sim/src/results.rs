@@ -8,7 +8,7 @@ use aftermath_record::story::ToldRun;
 use aftermath_record::summary::Report;
 use aftermath_record::table;
 use aftermath_runner::explore::campaign::Outcome;
-use aftermath_runner::scenario::config;
+use aftermath_scenario::config;
 
 /// One record for each run, and a verdict for each case and strategy.
 #[derive(Clone, Debug)]

@@ -15,10 +15,11 @@ pub mod workload;
 pub use service::{Exploration, ServiceScenario, service, service_with_options};
 
 use crate::Results;
+use aftermath_core::{Registry, ServiceEntry};
 use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};
 use aftermath_runner::judge::judgement::{CaseVerdict, Expected};
-use aftermath_runner::scenario::config::{self, AnyCase};
-use aftermath_runner::{Registry, ServiceEntry, scenario};
+use aftermath_scenario as scenario;
+use aftermath_scenario::config::{self, AnyCase};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 

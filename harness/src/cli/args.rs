@@ -2,14 +2,14 @@
 
 use super::help;
 use super::values::{at_least_one, instants, jobs, measure, seed, seeds, shard, steps, time_limit};
-use crate::explore::records::Shard;
-use crate::explore::search::Until;
-use crate::explore::sweep::FAULTS;
-use crate::scenario::claims::Claims;
-use crate::scenario::config::Worlds;
-use crate::scenario::parameter::Amount;
+use crate::records::Shard;
+use crate::search::Until;
+use crate::sweep::FAULTS;
 use aftermath_core::check::{Budget, Model};
-use aftermath_reports::measure::Measure;
+use aftermath_core::claims::Claims;
+use aftermath_record::measure::Measure;
+use aftermath_scenario::config::Worlds;
+use aftermath_scenario::parameter::Amount;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::{parse_duration, parse_percent};
 use aftermath_systems::protocol::Nanos;
@@ -410,7 +410,7 @@ pub struct CompareArgs {
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub observed_columns: Vec<String>,
     /// The most memory for ids and values, in MiB
-    #[arg(long, value_name = "MIB", default_value_t = crate::judge::observed::MEMORY_MIB)]
+    #[arg(long, value_name = "MIB", default_value_t = aftermath_runner::judge::observed::MEMORY_MIB)]
     pub memory: u64,
     /// Folder for compare.html, compare.md, all differences (compare.csv) and the record
     /// (compare.jsonl)
@@ -511,7 +511,7 @@ pub enum Format {
 /// The kinds of faults that a sweep of strategies or of a service can inject.
 fn swept_faults() -> impl TypedValueParser<Value = FaultKind> {
     let kinds = FAULTS.into_iter().chain([FaultKind::PowerLoss]);
-    one_of(kinds.map(|kind| (crate::faults::of(kind).name, kind)).collect())
+    one_of(kinds.map(|kind| (aftermath_core::faults::of(kind).name, kind)).collect())
 }
 
 /// Accepts the names of these values, and lists them in `--help`.

@@ -2,8 +2,8 @@
 
 use super::args::AxesArgs;
 use super::output::{complain, harmless};
-use aftermath_reports::measure::{Axes, Extent};
-use aftermath_reports::summary::{Report, by_scenario};
+use aftermath_record::measure::{Axes, Extent};
+use aftermath_record::summary::{Report, by_scenario};
 
 impl AxesArgs {
     /// Sets the axes of a report, and warns of a chosen quantity that a scenario did not measure.

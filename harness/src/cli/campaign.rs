@@ -1,27 +1,29 @@
 //! `aftermath campaign`.
 
 use super::args::CampaignArgs;
-use super::engines;
 use super::exit::Exit;
 use super::failures::{self, ShrinkLimits, Unwritten};
-use super::interrupt;
 use super::output::{Output, UsageError, check_real_runs, colour, complain, disagree, wrong};
 use super::progress::Progress;
 use super::run::verdict;
 use super::selection::{describe, keep_cases, known, load, require};
-use crate::Registry;
-use crate::explore::campaign::{Block, Disagreement, Unit, run_units_with, threads, units_by_seed};
-use crate::explore::real_runs::RealRuns;
-use crate::explore::records::{
+use super::{engines, interrupt};
+use crate::records::{
     CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Shard, pictured_runs,
 };
-use crate::explore::subject::JudgedRun;
-use crate::explore::tell::stories;
-use crate::hosts::Feature;
-use crate::judge::judgement::Expected;
-use aftermath_reports::story::ToldRun;
-use aftermath_reports::words::plural;
-use aftermath_reports::{table, write};
+use aftermath_core::Registry;
+use aftermath_core::hosts::Feature;
+use aftermath_record::story::ToldRun;
+use aftermath_record::table;
+use aftermath_record::words::plural;
+use aftermath_reports::write;
+use aftermath_runner::explore::campaign::{
+    Block, Disagreement, Unit, run_units_with, threads, units_by_seed,
+};
+use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_runner::explore::subject::JudgedRun;
+use aftermath_runner::explore::tell::stories;
+use aftermath_runner::judge::judgement::Expected;
 use std::mem;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};

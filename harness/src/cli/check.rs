@@ -3,22 +3,22 @@
 use super::args::CheckArgs;
 use super::exit::Exit;
 use super::folder::{Folder, folder_of};
-use super::interrupt;
 use super::output::{Output, UsageError, complain, disagree, harmless, wrong};
-use super::progress;
 use super::selection::{NO_CASE, known, load, require};
-use crate::Registry;
-use crate::explore::baseline::{Baseline, Compared, RUNS_MAX, Rows, compare, rows};
-use crate::explore::campaign::{Campaign, Outcome};
-use crate::explore::tell::tell;
-use crate::hosts::Feature;
-use crate::scenario::config::{AnyCase, Scenario};
-use crate::scenario::diagnostic::nearest;
-use aftermath_reports::record::{CaseName, CaseResult, Record, Status};
-use aftermath_reports::summary::{BaselineCheck, Report};
-use aftermath_reports::words::{failed_check, run_name};
+use super::{interrupt, progress};
+use crate::baseline::{Baseline, Compared, RUNS_MAX, Rows, compare, rows};
+use aftermath_core::Registry;
+use aftermath_core::hosts::Feature;
+use aftermath_record::files;
+use aftermath_record::record::{CaseName, CaseResult, Record, Status};
+use aftermath_record::summary::{BaselineCheck, Report};
+use aftermath_record::words::{failed_check, run_name};
+use aftermath_reports::write;
 use aftermath_reports::write::is_file_of_report;
-use aftermath_reports::{files, write};
+use aftermath_runner::explore::campaign::{Campaign, Outcome};
+use aftermath_runner::explore::tell::tell;
+use aftermath_scenario::config::{AnyCase, Scenario};
+use aftermath_tables::diagnostic::nearest;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -169,8 +169,7 @@ fn budgets(path: &Path, baseline: &Baseline, scenarios: &[Scenario]) -> Result<(
             strategy: case.label().to_string(),
         }));
     }
-    let unknown =
-        |budget: &&crate::explore::baseline::Budget| !names.iter().any(|n| budget.is_about(n));
+    let unknown = |budget: &&crate::baseline::Budget| !names.iter().any(|n| budget.is_about(n));
     let Some(budget) = baseline.budgets.iter().find(unknown) else { return Ok(()) };
     let texts: Vec<String> = names.iter().map(CaseName::to_string).collect();
     let near = nearest(&budget.pattern, texts.iter().map(String::as_str));

@@ -1,9 +1,9 @@
 //! Finds the run that `replay` and `shrink` are about.
 
 use super::args::OneRun;
-use crate::judge::record::RunId;
-use crate::plan::strata;
-use crate::scenario::config::{AnyCase, Scenario};
+use aftermath_runner::judge::record::RunId;
+use aftermath_runner::plan::strata;
+use aftermath_scenario::config::{AnyCase, Scenario};
 
 /// Choices that an error lists.
 const CHOICES_MAX: usize = 40;

@@ -4,13 +4,13 @@ use super::args::{CompareArgs, Format};
 use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, colour, wrong};
-use crate::judge::observed::{self, Comparison, Request};
-use crate::scenario::claims::Claims;
-use crate::scenario::diagnostic::{Diagnostic, whole};
-use crate::scenario::table::files::STDIN;
-use aftermath_reports::files::jsonl;
-use aftermath_reports::record::Status;
+use aftermath_core::claims::Claims;
+use aftermath_record::files::jsonl;
+use aftermath_record::record::Status;
 use aftermath_reports::{comparison, write};
+use aftermath_runner::judge::observed::{self, Comparison, Request};
+use aftermath_tables::diagnostic::{Diagnostic, whole};
+use aftermath_tables::files::STDIN;
 use std::path::{Path, PathBuf};
 
 /// Compares two files, prints the outcome and writes the report.

@@ -3,11 +3,11 @@
 
 use super::output::{UsageError, wrong};
 use super::selection;
-use crate::Registry;
-use crate::judge::record::quote;
-use crate::scenario;
-use crate::scenario::config::{AnyCase, Scenario, ServiceCase};
-use aftermath_reports::words::distinct;
+use aftermath_core::Registry;
+use aftermath_record::words::distinct;
+use aftermath_runner::judge::record::quote;
+use aftermath_scenario as scenario;
+use aftermath_scenario::config::{AnyCase, Scenario, ServiceCase};
 use std::path::PathBuf;
 
 /// Reads scenarios as they are, or once for each of these engines.

@@ -2,16 +2,16 @@
 //! runs of each kind with their traces, and for the first kinds the smallest scenario that is
 //! broken in the same way.
 
-use crate::explore::campaign::Block;
-use crate::explore::records::{FailureGroup, SHOWN_MAX};
-use crate::explore::shrink::{Limits, shrink};
-use crate::hosts::Feature;
-use crate::judge::record::{RunId, line_about};
-use aftermath_reports::explain::in_full;
-use aftermath_reports::files::{torn_of, write_whole};
-use aftermath_reports::record::{CaseName, Record};
-use aftermath_reports::story::Story;
-use aftermath_reports::words::plural;
+use crate::records::{FailureGroup, SHOWN_MAX};
+use crate::shrink::{Limits, shrink};
+use aftermath_core::hosts::Feature;
+use aftermath_record::explain::in_full;
+use aftermath_record::files::{torn_of, write_whole};
+use aftermath_record::record::{CaseName, Record};
+use aftermath_record::story::Story;
+use aftermath_record::words::plural;
+use aftermath_runner::explore::campaign::Block;
+use aftermath_runner::judge::record::{RunId, line_about};
 use std::fs;
 use std::io;
 use std::path::Path;
@@ -199,9 +199,9 @@ fn remove_numbered(folder: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::explore::campaign::Campaign;
-    use crate::explore::records::FailureKind;
-    use crate::scenario;
+    use crate::records::FailureKind;
+    use aftermath_runner::explore::campaign::Campaign;
+    use aftermath_scenario as scenario;
 
     const LOSES: &str = r#"
         strategies = ["amnesia"]
@@ -215,7 +215,7 @@ mod tests {
     #[test]
     fn failures_that_ctrl_c_left_as_they_were_are_known() {
         let dir = std::env::temp_dir().join(format!("aftermath-{}-failures", std::process::id()));
-        let registry = crate::Registry::built_in();
+        let registry = aftermath_core::Registry::built_in();
         let here = Path::new(".");
         let scenarios =
             [scenario::parse(LOSES, "loses.toml", here, &registry).expect("it is valid")];

@@ -1,8 +1,8 @@
 //! The folder that a command writes into: made and tried before hours of work, not after.
 
 use super::output::{UsageError, wrong};
-use crate::explore::records::is_of_campaign;
-use aftermath_reports::files::can_write;
+use crate::records::is_of_campaign;
+use aftermath_record::files::can_write;
 use std::fs;
 use std::path::{Path, PathBuf};
 

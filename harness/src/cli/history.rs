@@ -3,14 +3,14 @@
 use super::args::{Format, HistoryArgs};
 use super::exit::Exit;
 use super::output::{Output, UsageError, wrong};
-use crate::scenario::claims::Claims;
-use crate::scenario::diagnostic::{Diagnostic, Source};
-use crate::scenario::table::files;
 use aftermath_core::check::{
     Anomaly, Budget, HistoryFile, Model, Operation, ReadError, Report, Rules, Verdict, check,
     read_history_within,
 };
-use aftermath_reports::words::plural;
+use aftermath_core::claims::Claims;
+use aftermath_record::words::plural;
+use aftermath_tables::diagnostic::{Diagnostic, Source};
+use aftermath_tables::files;
 use serde_json::json;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};

@@ -3,8 +3,8 @@
 use super::args::InitArgs;
 use super::exit::Exit;
 use super::output::{UsageError, harmless, print_all, wrong};
-use crate::judge::record::path_word;
-use crate::scenario::diagnostic::nearest;
+use aftermath_runner::judge::record::path_word;
+use aftermath_tables::diagnostic::nearest;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};

@@ -34,7 +34,7 @@ mod values;
 pub use exit::Exit;
 pub use init::{Template, Templates};
 
-use crate::Registry;
+use aftermath_core::Registry;
 use args::{Args, Command, SchemaArgs};
 use clap::{CommandFactory, FromArgMatches};
 use output::{UsageError, complain};
@@ -65,7 +65,7 @@ pub fn main_with_templates(registry: &Registry, templates: &Templates) -> ExitCo
             return help(&error).into();
         }
     };
-    crate::scenario::table::progress::watch(progress::reading);
+    aftermath_tables::progress::watch(progress::reading);
     let registry = &registry.clone().selecting(args.command.strategies());
     let exit = match args.command {
         Command::Init(args) => init::init(&args, templates),

@@ -1,9 +1,9 @@
 //! Results to stdout, everything else to stderr. Neither may be there, and that is no panic.
 
 use super::exit::Exit;
-use crate::explore::campaign::Disagreement;
-use crate::explore::real_runs::RealRuns;
-use aftermath_reports::words::plural;
+use aftermath_record::words::plural;
+use aftermath_runner::explore::campaign::Disagreement;
+use aftermath_runner::explore::real_runs::RealRuns;
 use std::fmt::Display;
 use std::io::{self, ErrorKind, Write};
 

@@ -1,28 +1,26 @@
 //! `aftermath pick`.
 
 use super::args::{Format, PickArgs};
-use super::engines;
 use super::exit::Exit;
 use super::folder::Folder;
-use super::interrupt;
 use super::output::{
     Output, UsageError, check_real_runs, colour, complain, disagree, harmless, wrong,
 };
-use super::progress;
 use super::selection::{NO_CASE, describe, keep_cases, known, load};
-use crate::Registry;
-use crate::explore::campaign::{Campaign, KEPT_MAX, Outcome};
-use crate::explore::pick::{Candidate, Fit, Ranking, Requirements, Trial, check_alternatives};
-use crate::explore::real_runs::RealRuns;
-use crate::explore::tell::{add_recorded, tell};
-use crate::scenario::config::{AnyCase, Scenario};
-use aftermath_reports::files::jsonl;
-use aftermath_reports::grid::{self, Cell, Column};
-use aftermath_reports::measure::{Axes, Certainty, Extent, Measure, title};
-use aftermath_reports::quantity::Quantity;
-use aftermath_reports::summary::{Report, Row};
-use aftermath_reports::words::plural;
+use super::{engines, interrupt, progress};
+use crate::pick::{Candidate, Fit, Ranking, Requirements, Trial, check_alternatives};
+use aftermath_core::Registry;
+use aftermath_record::files::jsonl;
+use aftermath_record::grid::{self, Cell, Column};
+use aftermath_record::measure::{Axes, Certainty, Extent, Measure, title};
+use aftermath_record::quantity::Quantity;
+use aftermath_record::summary::{Report, Row};
+use aftermath_record::words::plural;
 use aftermath_reports::write;
+use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};
+use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_runner::explore::tell::{add_recorded, tell};
+use aftermath_scenario::config::{AnyCase, Scenario};
 use serde_json::{Value, json};
 use std::io::Write;
 use std::ops::Range;

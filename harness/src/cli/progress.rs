@@ -2,8 +2,8 @@
 //! stderr is a file.
 
 use super::output::complain;
-use aftermath_reports::grid::clean;
-use aftermath_reports::words::plural;
+use aftermath_record::grid::clean;
+use aftermath_record::words::plural;
 use indicatif::{HumanBytes, ProgressBar, ProgressFinish, ProgressStyle};
 use std::io::IsTerminal;
 use std::sync::atomic::{AtomicU64, Ordering};

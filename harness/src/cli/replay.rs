@@ -7,27 +7,28 @@ use super::engines;
 use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, harmless, wrong};
-use crate::Registry;
-use crate::explore::aim;
-use crate::explore::campaign::{Disagreement, check_size, require_world};
-use crate::explore::generated::of_seed;
-use crate::explore::real_runs::RealRuns;
-use crate::explore::service::ServiceSubject;
-use crate::explore::subject::{StrategySubject, Subject};
-use crate::explore::twins::Twins;
-use crate::explore::workload::WorkloadSubject;
-use crate::judge::record::{Context, RunId, record};
-use crate::judge::status::mark_different;
+use aftermath_core::Registry;
+use aftermath_runner::dataflow::judge::record::{Context, record};
+use aftermath_runner::explore::aim;
+use aftermath_runner::explore::campaign::{Disagreement, check_size, require_world};
+use aftermath_runner::explore::drawn::drawn_case;
+use aftermath_runner::explore::generated::of_seed;
+use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_runner::explore::service::ServiceSubject;
+use aftermath_runner::explore::subject::{StrategySubject, Subject};
+use aftermath_runner::explore::twins::Twins;
+use aftermath_runner::explore::workload::WorkloadSubject;
+use aftermath_runner::judge::record::RunId;
+use aftermath_runner::judge::status::mark_different;
 
-use crate::scenario::config::{AnyCase, Worlds};
-use crate::seed::Seed;
-use crate::world::agreement;
-use crate::world::trace;
-use aftermath_reports::explain::in_full;
+use aftermath_core::seed::Seed;
+use aftermath_record::explain::in_full;
+use aftermath_record::record::{Record, RunIdentity, Status};
+use aftermath_record::story::Story;
+use aftermath_record::words::seconds;
 use aftermath_reports::figures;
-use aftermath_reports::record::{Record, RunIdentity, Status};
-use aftermath_reports::story::Story;
-use aftermath_reports::words::seconds;
+use aftermath_runner::dataflow::world::{agreement, trace};
+use aftermath_scenario::config::{AnyCase, Worlds};
 use std::fmt::Display;
 use std::fs;
 use std::path::Path;
@@ -46,7 +47,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
         return Ok(Exit::NothingRan);
     }
     let case = match case {
-        AnyCase::Strategy(case) => case.of_seed(id.seed),
+        AnyCase::Strategy(case) => drawn_case(case, id.seed),
         AnyCase::Service(case) => {
             if args.world.is_some() {
                 require_world(scenario, case).map_err(wrong)?;
@@ -99,7 +100,9 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     check_stretch(args, &record)?;
     let story = subject.tell(id, &twin, args.stretch.as_ref());
     if let Some(file) = &args.diagram {
-        if let Some(why) = crate::judge::stopped::of("the reference run", &twin.log) {
+        if let Some(why) =
+            aftermath_runner::dataflow::judge::stopped::of("the reference run", &twin.log)
+        {
             return Err(wrong(format!("{}: {why}", file.display())));
         }
         if story.lanes.is_empty() && !record.faults.is_empty() {
@@ -168,9 +171,7 @@ fn check_stretch(args: &ReplayArgs, record: &Record) -> Result<(), UsageError> {
 fn print(args: &ReplayArgs, record: &Record, story: &Story, events: Option<String>) -> Output {
     let mut output = Output::default();
     match args.format {
-        Format::Json => {
-            output.print(&aftermath_reports::files::jsonl(std::slice::from_ref(record)))
-        }
+        Format::Json => output.print(&aftermath_record::files::jsonl(std::slice::from_ref(record))),
         Format::Human => {
             events.into_iter().for_each(|events| output.print(&events));
             output.print(&in_full(record, story));

@@ -4,9 +4,10 @@ use super::args::ReportArgs;
 use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, colour, complain, harmless, wrong};
-use crate::explore::records::{MergedRecords, copy_run_folder, record_files, without_campaign};
+use crate::records::{MergedRecords, copy_run_folder, record_files, without_campaign};
+use aftermath_record::table;
+use aftermath_reports::write;
 use aftermath_reports::write::RECORDS;
-use aftermath_reports::{table, write};
 use std::path::{Path, PathBuf};
 
 /// The folder of the report. In that of a file that it reads the records would be replaced, which

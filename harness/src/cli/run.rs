@@ -1,22 +1,21 @@
 //! `aftermath run`.
 
 use super::args::{Format, RunArgs};
-use super::engines;
 use super::exit::Exit;
 use super::folder::Folder;
-use super::interrupt;
 use super::output::{Output, UsageError, check_real_runs, colour, complain, disagree, wrong};
-use super::progress;
 use super::selection::{NO_CASE, describe, keep_cases, known};
-use crate::Registry;
-use crate::explore::campaign::KEPT_MAX;
-use crate::explore::real_runs::RealRuns;
-use crate::explore::tell::{add_recorded, stories};
-use aftermath_reports::evidence::Unproven;
-use aftermath_reports::files::jsonl;
-use aftermath_reports::record::{CaseResult, Status};
-use aftermath_reports::summary::Report;
-use aftermath_reports::{table, write};
+use super::{engines, interrupt, progress};
+use aftermath_core::Registry;
+use aftermath_record::evidence::Unproven;
+use aftermath_record::files::jsonl;
+use aftermath_record::record::{CaseResult, Status};
+use aftermath_record::summary::Report;
+use aftermath_record::table;
+use aftermath_reports::write;
+use aftermath_runner::explore::campaign::KEPT_MAX;
+use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_runner::explore::tell::{add_recorded, stories};
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::sync::atomic::Ordering;

@@ -2,8 +2,8 @@
 
 use super::exit::Exit;
 use super::output::print_all;
-use crate::Registry;
-use crate::scenario;
+use aftermath_core::Registry;
+use aftermath_scenario as scenario;
 
 /// Prints the JSON schema.
 pub fn schema(registry: &Registry) -> Exit {

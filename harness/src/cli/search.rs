@@ -6,18 +6,18 @@ use super::folder::Folder;
 use super::interrupt;
 use super::output::{Output, UsageError, complain, disagree, harmless, wrong};
 use super::selection::known;
-use crate::Registry;
-use crate::explore::search::{Curve, Found, Search, Seen};
-use crate::scenario::parameter::Amount;
+use crate::search::{Curve, Found, Search, Seen};
+use aftermath_core::Registry;
 use aftermath_reports::search::{self as reported, Unit, Value, jsonl, table};
 use aftermath_reports::write::write_search;
+use aftermath_scenario::parameter::Amount;
 use std::mem::discriminant;
 
 /// Searches, prints the borders and writes the curves.
 pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let selection = &args.selection;
     // The search reports errors itself, with its setting applied.
-    let scenario = crate::scenario::load_file(&args.scenario, registry).ok();
+    let scenario = aftermath_scenario::load_file(&args.scenario, registry).ok();
     known(&selection.strategy, scenario.as_slice(), registry)?;
     if discriminant(&args.from) != discriminant(&args.to) || args.from.units() >= args.to.units() {
         return Err(wrong(format!(

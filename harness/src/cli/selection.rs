@@ -2,14 +2,14 @@
 
 use super::args::{Command, Selection};
 use super::output::{UsageError, complain, wrong};
-use crate::Registry;
-use crate::explore::campaign::{Block, Campaign};
-use crate::hosts::Feature;
-use crate::judge::record::quote;
-use crate::scenario;
-use crate::scenario::config::{AnyCase, InputConfig, Scenario, Worlds};
-use crate::scenario::diagnostic::nearest;
-use aftermath_reports::words::{distinct, plural};
+use aftermath_core::Registry;
+use aftermath_core::hosts::Feature;
+use aftermath_record::words::{distinct, plural};
+use aftermath_runner::explore::campaign::{Block, Campaign};
+use aftermath_runner::judge::record::quote;
+use aftermath_scenario as scenario;
+use aftermath_scenario::config::{AnyCase, InputConfig, Scenario, Worlds};
+use aftermath_tables::diagnostic::nearest;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

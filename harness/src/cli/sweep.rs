@@ -3,23 +3,23 @@
 use super::args::SweepArgs;
 use super::exit::Exit;
 use super::folder::Folder;
-use super::interrupt;
 use super::output::{Output, UsageError, colour, complain, wrong};
-use super::progress;
 use super::selection::{jobs, known, load, require};
-use crate::Registry;
-use crate::explore::sweep::{Faults, Lengths, Sweep, Swept, SweptRun, cells_of, part, written};
-use crate::faults;
-use crate::hosts::Feature;
-use crate::judge::record::path_word;
-use crate::plan::{RunPlan, settled};
-use crate::scenario::config::{Case, Expect, FaultConfig, Scenario};
-use crate::scenario::{self, Heading, write_faults};
-use crate::seed::Seed;
-use aftermath_reports::files::write_whole;
+use super::{interrupt, progress};
+use crate::sweep::{Faults, Lengths, Sweep, Swept, SweptRun, cells_of, part, written};
+use aftermath_core::hosts::Feature;
+use aftermath_core::seed::Seed;
+use aftermath_core::{Registry, faults};
+use aftermath_record::files::write_whole;
+use aftermath_record::words::{distinct, plural};
 use aftermath_reports::sweep::{SweepCell, table};
-use aftermath_reports::words::{distinct, plural};
 use aftermath_reports::write::write_sweep;
+use aftermath_runner::dataflow::plan::RunPlan;
+use aftermath_runner::explore::drawn::drawn_case;
+use aftermath_runner::judge::record::path_word;
+use aftermath_runner::plan::settled;
+use aftermath_scenario::config::{Case, Expect, FaultConfig, Scenario};
+use aftermath_scenario::{Heading, write_faults};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::format_duration;
 use std::fmt::Write;
@@ -76,7 +76,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
     let bar = progress::count();
     for (nth, case) in chosen.iter().enumerate() {
         let seed = args.seed.unwrap_or(scenario.seeds.start);
-        let case = &case.of_seed(seed);
+        let case = &drawn_case(case, seed);
         let sweep = Sweep {
             case,
             seed,
@@ -351,6 +351,6 @@ fn write_replay(
         expect: &Expect::default(),
         directory: path.parent().unwrap_or(Path::new("")),
     };
-    write_whole(path, &scenario::write(&heading, &config))
+    write_whole(path, &aftermath_scenario::write(&heading, &config))
         .map_err(|error| wrong(format!("cannot write {}: {error}", path.display())))
 }

@@ -1,11 +1,11 @@
 //! Parsers of options.
 
-use crate::explore::records::Shard;
-use crate::scenario::SEEDS_MAX;
-use crate::scenario::diagnostic::nearest;
-use aftermath_reports::measure::{Measure, SHORT_NAMES};
+use crate::records::Shard;
+use aftermath_record::measure::{Measure, SHORT_NAMES};
+use aftermath_scenario::SEEDS_MAX;
 use aftermath_systems::options::parse_duration;
 use aftermath_systems::protocol::Nanos;
+use aftermath_tables::diagnostic::nearest;
 use clap::builder::RangedU64ValueParser;
 use std::num::NonZeroUsize;
 use std::ops::Range;

@@ -3,8 +3,8 @@
 //! it after losses. If there were both, it shows the difference.
 
 use crate::scene::{Rect, Scene};
-use crate::story::{Micros, Story};
 use crate::style::{EXTRA, INK, LOSS, MISSING, RED, SOFT, VIOLET};
+use aftermath_record::story::{Micros, Story};
 
 /// The time and the numbers that all curves of a picture share.
 #[derive(Clone, Copy, PartialEq, Debug)]

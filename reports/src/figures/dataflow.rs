@@ -2,8 +2,8 @@
 
 use crate::font::{Weight, width_in};
 use crate::scene::{Anchor, Rect, Scene};
-use crate::story::Dataflow;
 use crate::style::{INK, LOSS, PAPER, RED, SOFT};
+use aftermath_record::story::Dataflow;
 
 const SIZE: u32 = 13;
 const HEIGHT: i32 = 34;

@@ -26,20 +26,19 @@ mod search;
 pub(crate) mod systems;
 pub(crate) mod tradeoff;
 
-use crate::files::RenderError;
-use crate::measure::Axes;
-use crate::paint;
-use crate::record::RunIdentity;
-use crate::row::Row;
 use crate::scene::{Rect, Scene};
 use crate::search::Search;
 use crate::sections::{has_histories, sections};
-use crate::story::Story;
-use crate::style;
-use crate::summary::Report;
 use crate::sweep::SweepCell;
-use crate::systems::Systems;
-use crate::words::full_run_name;
+use crate::{paint, style};
+use aftermath_record::files::RenderError;
+use aftermath_record::measure::Axes;
+use aftermath_record::record::RunIdentity;
+use aftermath_record::row::Row;
+use aftermath_record::story::Story;
+use aftermath_record::summary::Report;
+use aftermath_record::systems::Systems;
+use aftermath_record::words::full_run_name;
 
 /// The kinds of figures, as in the names of their files; the last four are of earlier versions.
 const KINDS: [&str; 11] = [

@@ -3,16 +3,16 @@
 
 use super::curve::{self, Scale};
 use crate::font::{self, Weight, width_in};
-use crate::grid::wrap;
-use crate::overview::{Line, Overview, headline};
-use crate::quantity::Quantity;
-use crate::row::Row;
 use crate::scene::{Anchor, Colour, Rect, Scene};
-use crate::story::Story;
 use crate::style::{INK, LINE, NORMAL, OCHRE, PAPER, RED, SMALL, SOFT, TEAL, VIOLET};
-use crate::summary::{LINES_MAX, Report};
-use crate::systems::{has_model, scenario_title};
-use crate::{cells, cost};
+use aftermath_record::grid::wrap;
+use aftermath_record::overview::{Line, Overview, headline};
+use aftermath_record::quantity::Quantity;
+use aftermath_record::row::Row;
+use aftermath_record::story::Story;
+use aftermath_record::summary::{LINES_MAX, Report};
+use aftermath_record::systems::{has_model, scenario_title};
+use aftermath_record::{cells, cost};
 
 const WIDTH: i32 = 1216;
 const NAME: i32 = 190;

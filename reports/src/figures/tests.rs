@@ -1,10 +1,10 @@
 //! Figures of records of all kinds are whole, legible and always the same.
 
 use super::*;
-use crate::measure::Measure;
-use crate::record::{Record, Status, Time, ValueClass};
 use crate::sample;
 use crate::scene::Shape;
+use aftermath_record::measure::Measure;
+use aftermath_record::record::{Record, Status, Time, ValueClass};
 
 /// Asserts that every figure of these records is legible; returns the names of the figures.
 #[track_caller]

@@ -1,19 +1,19 @@
 //! The values of `templates/history.html`, the section of a scenario whose runs are judged by their
 //! histories.
 
-use crate::cells::verdict_badge;
-use crate::explain::explain;
 use crate::figures::history::{self as scenes, CaseScenes};
 use crate::figures::{svg_for_page, tradeoff};
-use crate::files::RenderError;
-use crate::history_summary::{self as summary, ListedRun};
-use crate::quantity::Quantity;
-use crate::record::{Record, Status};
 use crate::scene::Scene;
-use crate::setting::Setting;
-use crate::summary::{Report, Row};
-use crate::systems::{has_model, scenario_title};
-use crate::words::{self, capital, plural, seed_name};
+use aftermath_record::cells::verdict_badge;
+use aftermath_record::explain::explain;
+use aftermath_record::files::RenderError;
+use aftermath_record::history_summary::{self as summary, ListedRun};
+use aftermath_record::quantity::Quantity;
+use aftermath_record::record::{Record, Status};
+use aftermath_record::setting::Setting;
+use aftermath_record::summary::{Report, Row};
+use aftermath_record::systems::{has_model, scenario_title};
+use aftermath_record::words::{self, capital, plural, seed_name};
 use minijinja::context;
 use minijinja::value::{Serde, Value};
 

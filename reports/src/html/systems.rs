@@ -1,10 +1,10 @@
 //! The values of `templates/systems.html`, the comparison of systems at the top of the page.
 
 use crate::figures::{self, svg_for_page};
-use crate::files::RenderError;
-use crate::row::Row;
-use crate::systems::{Group, KEY, Line, Metric, Systems};
-use crate::words::capital;
+use aftermath_record::files::RenderError;
+use aftermath_record::row::Row;
+use aftermath_record::systems::{Group, KEY, Line, Metric, Systems};
+use aftermath_record::words::capital;
 use minijinja::context;
 use minijinja::value::{Serde, Value};
 use std::borrow::Cow;

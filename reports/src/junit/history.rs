@@ -1,11 +1,11 @@
 //! The texts and properties of a test whose runs are judged by their histories.
 
-use crate::cells::{claimed, statuses};
-use crate::explain::explain;
-use crate::history_summary::{self as summary, HistoryRuns};
-use crate::record::Check;
-use crate::summary::{Report, Row};
-use crate::words::{self, failed_check, seed_name};
+use aftermath_record::cells::{claimed, statuses};
+use aftermath_record::explain::explain;
+use aftermath_record::history_summary::{self as summary, HistoryRuns};
+use aftermath_record::record::Check;
+use aftermath_record::summary::{Report, Row};
+use aftermath_record::words::{self, failed_check, seed_name};
 
 /// Why a test has failed, in one line. A run that is broken as expected is not the reason.
 pub(super) fn reason(report: &Report, row: &Row, runs: &HistoryRuns) -> String {

@@ -1,11 +1,11 @@
 //! The Markdown of a scenario whose runs are judged by their histories.
 
 use super::text::{ROWS_MAX, escaped, fenced, item, line, other_rows};
-use crate::explain::explain;
-use crate::history_summary as summary;
-use crate::record::Status;
-use crate::summary::{BROKEN_MAX, Report, Row};
-use crate::words::{self, seed_name};
+use aftermath_record::explain::explain;
+use aftermath_record::history_summary as summary;
+use aftermath_record::record::Status;
+use aftermath_record::summary::{BROKEN_MAX, Report, Row};
+use aftermath_record::words::{self, seed_name};
 
 /// The table of the cases, and the notes below it.
 pub(super) fn table(report: &Report, rows: &[Row]) -> String {

@@ -1,7 +1,7 @@
 //! The comparison of systems as Markdown.
 
 use super::text::{ROWS_MAX, escaped, item, line, other_rows};
-use crate::systems::{Form, KEY, Metric, Systems};
+use aftermath_record::systems::{Form, KEY, Metric, Systems};
 
 pub(super) fn render(systems: &Systems<'_>) -> String {
     let mut text = format!("### Comparison: {}\n\n", systems.headline());

@@ -1,6 +1,6 @@
 //! The elements of Markdown. Whatever a user has named stays text in them.
 
-use crate::grid::clean;
+use aftermath_record::grid::clean;
 
 /// Rows of a table.
 pub(super) const ROWS_MAX: usize = 500;

@@ -14,7 +14,7 @@ pub(crate) use table::{ColumnOf, FEW_FAULTS, columns, rows};
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::files::jsonl;
+    use aftermath_record::files::jsonl;
 
     /// Three kinds of places under two strategies: one breaks its claim, one is not covered.
     pub(crate) fn sample() -> Vec<SweepCell> {

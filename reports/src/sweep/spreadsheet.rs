@@ -1,7 +1,7 @@
 //! The cells of a sweep for a spreadsheet.
 
 use super::cell::SweepCell;
-use crate::files::{self, csv_text};
+use aftermath_record::files::{self, csv_text};
 
 const HEADER: &str = "scenario,case,strategy,fault,operator,role,event,place,runs,worst,\
     nothing,duplicated,lost,wrong,stuck,kept,idle,not_covered,broken,replay";

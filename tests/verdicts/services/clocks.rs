@@ -78,7 +78,7 @@ fn versions(system: &mut System, buggy: bool) {
 
 #[test]
 fn timestamps_as_versions_lose_writes_when_the_clock_jumps_back() {
-    if aftermath_still::REPLACES {
+    if aftermath_interpose::REPLACES {
         let jump = Fault::clock_jump("a", ms(5_000)).backwards();
         check(
             pair(jump, versions).may_duplicate().survives(&["clock-jump"]),
@@ -103,7 +103,7 @@ fn expiry_by_the_clock_of_another_host_drops_messages_under_skew() {
         system.source("client", |input| retry("a", format!("{} {}", input.id, unix_ms())));
         system.sink("out", out);
     });
-    if aftermath_still::REPLACES {
+    if aftermath_interpose::REPLACES {
         let pair = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
         let skew = Fault::clock_offset("client", ms(2_000)).backwards().lasting(ms(1_010));
         let pair = pair.inputs(50, 25).seeds(0..1);
@@ -117,7 +117,7 @@ fn expiry_by_the_clock_of_another_host_drops_messages_under_skew() {
 #[test]
 fn a_jump_of_a_clock_that_nobody_reads_shows_nothing() {
     let relay = Scenario::service("relay", |system| retrying(system.host("a", |_| relay())));
-    if aftermath_still::REPLACES {
+    if aftermath_interpose::REPLACES {
         let results = under(Fault::clock_jump("a", ms(5_000)), relay).run();
         assert_verdict(&results.records()[0], Inconclusive, "effect");
     }
@@ -142,7 +142,7 @@ fn ids_from_the_time_repeat_when_an_offset_heals() {
             async |_| Ok(Value::from(call("a", "id").await?.parse::<i64>().expect("an id")))
         });
     });
-    if aftermath_still::REPLACES {
+    if aftermath_interpose::REPLACES {
         let pair = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
         let workload = Workload::of(Model::UniqueIds).length(ms(1_500)).after(ms(500));
         let offset = Fault::clock_offset("a", ms(400)).lasting(ms(1_200));

@@ -187,7 +187,7 @@ fn a_recovery_that_cannot_be_simulated_is_not_accused() {
             relay().await
         }));
     });
-    if aftermath_still::REPLACES {
+    if aftermath_interpose::REPLACES {
         let results = under(Fault::process_crash("a"), repairs).run();
         assert_verdict(&results.records()[0], Inconclusive, "host `a` used a child process");
         assert!(results.records()[0].casts_doubt());

@@ -46,14 +46,14 @@ fn a_server_that_also_waits_for_ctrl_c_holds() {
             }
         }));
     });
-    if aftermath_still::REPLACES {
+    if aftermath_interpose::REPLACES {
         under(Fault::process_crash("a"), server).run().assert_held();
     }
 }
 
 #[test]
 fn a_buffer_that_is_flushed_only_on_ctrl_c_is_lost_on_sigterm() {
-    if aftermath_still::REPLACES {
+    if aftermath_interpose::REPLACES {
         let pair = pair(Fault::process_stop("a", ms(1_000)), |system, buggy| {
             retrying(system.host("a", move |_| async move {
                 if buggy {

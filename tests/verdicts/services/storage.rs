@@ -89,7 +89,7 @@ pub(super) fn blocking_log(system: &mut System, buggy: bool) {
 
 #[test]
 fn a_log_on_std_fs_is_never_synced() {
-    if aftermath_still::REPLACES {
+    if aftermath_interpose::REPLACES {
         let outage = Fault::power_loss("a").lasting(ms(300));
         let stores = stores(blocking_log);
         let results = stores.clone().seeds(0..4).inject(outage, ms(1_010)).run();

@@ -4,13 +4,13 @@ use super::super::tamper::{Tamper, for_any_tampering};
 use super::{relay, retrying, under};
 use aftermath::builder::Fault;
 use aftermath::{Registry, Scenario, Status, service};
-use aftermath_harness::explore::service::ServiceSubject;
-use aftermath_harness::explore::subject::Subject;
-use aftermath_harness::hosts::{Output, Seen};
-use aftermath_harness::judge::record::RunId;
-use aftermath_harness::judge::service::{ServiceRun, record};
-use aftermath_harness::judge::status::AfterHealing;
-use aftermath_harness::scenario::parse;
+use aftermath_core::hosts::{Output, Seen};
+use aftermath_runner::explore::service::ServiceSubject;
+use aftermath_runner::explore::subject::Subject;
+use aftermath_runner::judge::record::RunId;
+use aftermath_runner::judge::service::{ServiceRun, record};
+use aftermath_runner::judge::status::AfterHealing;
+use aftermath_scenario::parse;
 use std::path::Path;
 
 #[test]

@@ -3,7 +3,8 @@
 mod consumers;
 mod verdicts;
 
-use aftermath_harness::{Registry, cli};
+use aftermath_core::Registry;
+use aftermath_harness::cli;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
 use std::os::unix::process::CommandExt;

@@ -2,9 +2,9 @@
 
 use super::consumers::INPUTS;
 use super::{Place, consumers};
-use aftermath_harness::Registry;
-use aftermath_harness::explore::campaign::Campaign;
-use aftermath_harness::scenario::load_file;
+use aftermath_core::Registry;
+use aftermath_runner::explore::campaign::Campaign;
+use aftermath_scenario::load_file;
 use serde_json::Value;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::thread;

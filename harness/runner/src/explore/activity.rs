@@ -4,12 +4,12 @@
 use super::service::ServiceSubject;
 use super::twins::Twins;
 use super::workload::WorkloadSubject;
-use crate::hosts::{HostPoint, NoRun, OUTSIDE, Packet, PacketKind, PointKind, Survey};
 use crate::judge::record::RunId;
 use crate::judge::service::over_at;
 use crate::plan::swarm::hosts::Topology;
-use crate::scenario::config::{Scenario, ServiceCase};
 use aftermath_core::cluster::LEADER;
+use aftermath_core::hosts::{HostPoint, NoRun, OUTSIDE, Packet, PacketKind, PointKind, Survey};
+use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_systems::protocol::Nanos;
 
 pub struct Activity {

@@ -8,16 +8,16 @@
 //! No run learns from another seed. So a run is a function of scenario and seed, and can be
 //! replayed, sharded and shrunk like any other.
 
-use crate::judge::checkers::{Comparison, TwinFacts, judge};
+use crate::dataflow::judge::checkers::{Comparison, TwinFacts, judge};
+use crate::dataflow::plan::swarm::aimed::{Aim, Probe, Struck};
+use crate::dataflow::plan::{PlannedFault, PlannedPlace, RunPlan, at_instant};
+use crate::dataflow::world::run::{RunLog, run};
 use crate::judge::status::Decision;
 use crate::plan::swarm::Drawn;
-use crate::plan::swarm::aimed::{Aim, Probe, Struck};
-use crate::plan::{PlannedFault, PlannedPlace, RunPlan, at_instant};
-use crate::scenario::config::{FaultAt, FaultConfig, RunConfig, Swarm};
-use crate::seed::Seed;
-use crate::world::run::{RunLog, run};
+use aftermath_core::seed::Seed;
 use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{Claimed, Status};
+use aftermath_scenario::config::{FaultAt, FaultConfig, RunConfig, Swarm};
 use aftermath_systems::protocol::{Nanos, NodeId};
 use std::collections::BTreeSet;
 use std::rc::Rc;

@@ -4,7 +4,10 @@
 //! A campaign keeps hashes and outputs, but no traces. `replay` runs one run again with its trace.
 
 use crate::admission::take_turn;
+use crate::dataflow::plan::RunPlan;
+use crate::dataflow::world::{HOSTS_MAX, agreement, trace};
 use crate::explore::aim;
+use crate::explore::drawn::drawn_case;
 use crate::explore::generated::{of_seed, rehearse};
 use crate::explore::real_runs::RealRuns;
 use crate::explore::service::ServiceSubject;
@@ -12,15 +15,14 @@ use crate::explore::subject::{JudgedRun, StrategySubject, Subject};
 use crate::explore::threads::at_once;
 use crate::explore::twins::Twins;
 use crate::explore::workload::WorkloadSubject;
-use crate::hosts::{Feature, NoRun};
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
-use crate::plan::{RunPlan, strata};
-use crate::scenario::config::{AnyCase, Case, Scenario, ServiceCase, Worlds};
-use crate::seed::Seed;
-use crate::world::{HOSTS_MAX, agreement, trace};
+use crate::plan::strata;
+use aftermath_core::hosts::{Feature, NoRun};
+use aftermath_core::seed::Seed;
 use aftermath_record::record::{CaseName, CaseResult, Record};
 use aftermath_record::story::{Story, ToldRun};
+use aftermath_scenario::config::{AnyCase, Case, Scenario, ServiceCase, Worlds};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Mutex;
@@ -181,7 +183,7 @@ impl Campaign<'_> {
                 }
                 AnyCase::Strategy(_) if block.worlds == Worlds::Events => {}
                 AnyCase::Strategy(case) if case.draws.is_some() => {
-                    seeds.clone().try_for_each(|seed| check_size(&case.of_seed(seed)))?;
+                    seeds.clone().try_for_each(|seed| check_size(&drawn_case(case, seed)))?;
                 }
                 AnyCase::Strategy(case) => check_size(case)?,
             }
@@ -277,7 +279,8 @@ impl Block<'_> {
         let (scenario, worlds) = (self.scenario, Worlds::Events);
         match self.case {
             AnyCase::Strategy(case) => {
-                let subject = StrategySubject { scenario, case: &case.of_seed(id.seed), worlds };
+                let subject =
+                    StrategySubject { scenario, case: &drawn_case(case, id.seed), worlds };
                 subject.tell(id, &subject.expected(id.seed), None)
             }
             AnyCase::Service(case) => {
@@ -295,7 +298,7 @@ impl Block<'_> {
     pub fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
         match self.case {
             AnyCase::Strategy(case) => {
-                let (config, seed) = (&case.of_seed(id.seed).config, Seed(id.seed));
+                let (config, seed) = (&drawn_case(case, id.seed).config, Seed(id.seed));
                 let plan = aim::plan(config, seed, id.stratum.unwrap_or(0));
                 let (log, _) = agreement::run(self.worlds.of_seed(id.seed), &plan, true);
                 Ok((format!("{:016x}", log.hash), trace::render(&log, &trace::WHOLE)))
@@ -393,7 +396,7 @@ impl Unit<'_> {
         let &Block { scenario, case, worlds, .. } = self.of;
         Some(match case {
             AnyCase::Strategy(case) => {
-                let case = &case.of_seed(self.seed);
+                let case = &drawn_case(case, self.seed);
                 let subject = StrategySubject { scenario, case, worlds };
                 self.compared(&subject, &subject.expected(self.seed))
             }

@@ -2,10 +2,10 @@
 //! crash. A sweep makes one run for each, from the start.
 
 use super::activity::Activity;
-use crate::faults::{Effect, FaultEntry};
-use crate::hosts::PointKind;
 use crate::plan::swarm::hosts::{end, host};
-use crate::scenario::config::{FaultAt, FaultConfig, PointNodes};
+use aftermath_core::faults::{Effect, FaultEntry};
+use aftermath_core::hosts::PointKind;
+use aftermath_scenario::config::{FaultAt, FaultConfig, PointNodes};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use std::collections::BTreeMap;
 

@@ -6,13 +6,13 @@ use super::service::ServiceSubject;
 use super::subject::Subject;
 use super::twins::Twins;
 use super::workload::WorkloadSubject;
-use crate::hosts::NoRun;
 use crate::judge::record::RunId;
 use crate::plan::swarm::hosts;
-use crate::scenario::config::{FaultConfig, Generated, Scenario, ServiceCase, ServiceConfig};
-use crate::scenario::{service_setting, write_faults};
-use crate::seed::Seed;
+use aftermath_core::hosts::NoRun;
+use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
+use aftermath_scenario::config::{FaultConfig, Generated, Scenario, ServiceCase, ServiceConfig};
+use aftermath_scenario::{service_setting, write_faults};
 use std::borrow::Cow;
 
 pub(super) const NO_TARGET: &str = "no kind of fault has a target in the reference run: storage \

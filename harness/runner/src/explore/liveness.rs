@@ -4,8 +4,8 @@
 //! recovery. A simulated run is then repeated with extra inputs long after healing, the probes.
 //! They answer this one question and appear in no record.
 
-use crate::hosts::{CLIENT_EXITED, Capabilities, Hosts, HostsPlan, Input, Seen, Sent};
 use crate::judge::status::AfterHealing;
+use aftermath_core::hosts::{CLIENT_EXITED, Capabilities, Hosts, HostsPlan, Input, Seen, Sent};
 use aftermath_record::words::{client_error, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 

@@ -5,7 +5,7 @@ pub mod activity;
 pub mod aim;
 pub mod campaign;
 pub mod crash_points;
-mod drawn;
+pub mod drawn;
 pub mod exploration;
 pub mod generated;
 mod liveness;

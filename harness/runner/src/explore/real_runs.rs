@@ -2,10 +2,10 @@
 //! it ends. They are slow, so a set-up that fails is not tried again for every seed.
 
 use super::workload::{WorkloadRun, WorkloadSubject};
-use crate::hash::TraceHash;
 use crate::judge::record::RunId;
 use aftermath_core::check::write_json_lines;
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::hash::TraceHash;
 use aftermath_record::files::{jsonl, write_whole};
 use std::collections::BTreeSet;
 use std::hash::Hasher;

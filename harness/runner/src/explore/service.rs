@@ -3,20 +3,20 @@
 use super::liveness::after_healing;
 use super::service_trace::trace;
 use super::subject::{JudgedRun, Subject};
-use crate::hosts::{Feature, HostsPlan, NoRun, OUTSIDE, Seen, Sent};
+use crate::dataflow::world::trace::WHOLE;
 use crate::judge::record::RunId;
 use crate::judge::service::{ServiceRun, ended, hash, record, story};
 use crate::judge::status::AfterHealing;
 use crate::plan::{service_run, service_twin};
-use crate::scenario::config::{FaultPlace, Scenario, ServiceCase};
-use crate::scenario::diagnostic::{list, nearest};
-use crate::seed::Seed;
-use crate::world::trace::WHOLE;
 use aftermath_core::cluster::{FOLLOWER, LEADER, OTHERS};
+use aftermath_core::hosts::{Feature, HostsPlan, NoRun, OUTSIDE, Seen, Sent};
+use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
 use aftermath_record::story::Story;
 use aftermath_record::words::{client_error, plural};
+use aftermath_scenario::config::{FaultPlace, Scenario, ServiceCase};
 use aftermath_systems::protocol::Nanos;
+use aftermath_tables::diagnostic::{list, nearest};
 use std::collections::BTreeSet;
 use std::ops::Range;
 

@@ -1,6 +1,6 @@
 //! The trace of a service: its faults, marks, answers, outputs and packets, one a line.
 
-use crate::hosts::{HostsPlan, Output, PacketKind, Seen, Sent};
+use aftermath_core::hosts::{HostsPlan, Output, PacketKind, Seen, Sent};
 use aftermath_record::words::plural;
 use aftermath_systems::protocol::Nanos;
 use std::ops::Range;

@@ -2,17 +2,18 @@
 //! (`service.rs`). A `Block` in `campaign.rs` chooses it.
 
 use super::aim::aim;
-use crate::judge::checkers::{Comparison, TwinFacts};
-use crate::judge::record::{Context, RunId, record};
+use crate::dataflow::judge::checkers::{Comparison, TwinFacts};
+use crate::dataflow::judge::record::{Context, record};
+use crate::dataflow::judge::story::{dataflow, story};
+use crate::dataflow::plan::RunPlan;
+use crate::dataflow::world::agreement;
+use crate::dataflow::world::run::{RunLog, run_with_passages};
+use crate::judge::record::RunId;
 use crate::judge::status::mark_different;
-use crate::judge::story::{dataflow, story};
-use crate::plan::RunPlan;
-use crate::scenario::config::{Case, Scenario, Worlds};
-use crate::seed::Seed;
-use crate::world::agreement;
-use crate::world::run::{RunLog, run_with_passages};
+use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
 use aftermath_record::story::Story;
+use aftermath_scenario::config::{Case, Scenario, Worlds};
 use aftermath_systems::protocol::Nanos;
 use std::ops::Range;
 use std::rc::Rc;

@@ -2,9 +2,9 @@
 //! of a service needs a process, and strategies do not.
 
 use super::service::{ServiceSubject, Twin};
-use crate::hosts::HostsPlan;
 use crate::plan::service_twin;
-use crate::seed::Seed;
+use aftermath_core::hosts::HostsPlan;
+use aftermath_core::seed::Seed;
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};

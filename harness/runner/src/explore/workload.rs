@@ -1,15 +1,15 @@
 //! The third kind of subject: a cluster or a service under a workload. A run is judged by its
 //! history, so there is no reference run.
 
-use crate::hosts::{Capabilities, Feature, NoRun};
 use crate::judge::history::{HistoryRun, record};
 use crate::judge::record::RunId;
 use crate::plan::workload_run;
-use crate::scenario::config::{Scenario, ServiceCase};
-use crate::seed::Seed;
 use aftermath_core::check::Operation;
+use aftermath_core::hosts::{Capabilities, Feature, NoRun};
+use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
 use aftermath_record::record::Record;
+use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_systems::protocol::Nanos;
 use std::ops::Range;
 

@@ -1,9 +1,9 @@
 //! Checks the expectations of a scenario about single runs.
 
 use crate::judge::limit::{Limit, resolve};
-use crate::scenario::config::{AnyCase, Expect, Observed};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::{Check, Claimed, Computer, Record, Status};
+use aftermath_scenario::config::{AnyCase, Expect, Observed};
 use std::collections::BTreeSet;
 
 /// Checks a single run, which would have this status without expectations.

@@ -2,13 +2,13 @@
 //! plain values with every formula worked out, so records can be judged without the scenario.
 
 use crate::judge::limit::{Limit, resolve};
-use crate::scenario::config::{AnyCase, Bound, DeliveryWord, MemoryWord, Quantity};
 use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{
     CaseName, CaseResult, Check, FORMAT_VERSION, Record, Status, ValueClass, WORLDS_DIFFER,
 };
 use aftermath_record::summary::Spread;
 use aftermath_record::words::{self, plural};
+use aftermath_scenario::config::{AnyCase, Bound, DeliveryWord, MemoryWord, Quantity};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

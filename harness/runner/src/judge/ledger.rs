@@ -3,12 +3,14 @@
 //! Reports expected outputs that are missing, outputs that arrive more than once or that are not
 //! expected, and sums that do not add up.
 
-use crate::judge::outputs::Outputs;
-use crate::world::machine::Delivery;
+use crate::judge::outputs::{Delivery, Outputs};
 use aftermath_record::record::{Checker, Counts, Witness};
 use aftermath_record::words::plural;
 use aftermath_systems::protocol::{Nanos, Payload, SemanticId};
 use std::collections::BTreeMap;
+
+/// Most pieces of evidence of one kind.
+pub const WITNESSES_MAX: usize = 3;
 
 /// An expected output and its copies.
 struct Row<'a> {

@@ -1,10 +1,10 @@
 //! Limits on numbers. The formulas of scenarios are worked out here.
 
-use crate::scenario::config::{AnyCase, Bound, Pace, Quantity};
-use crate::scenario::formulas::{self, written};
 use aftermath_record::quantity::{Number, Unit};
 use aftermath_record::record::Check;
 use aftermath_record::words;
+use aftermath_scenario::config::{AnyCase, Bound, Pace, Quantity};
+use aftermath_scenario::formulas::{self, written};
 use aftermath_systems::options::{format_duration, parse_duration, parse_percent};
 use aftermath_systems::protocol::SECOND;
 use serde::{Deserialize, Serialize};

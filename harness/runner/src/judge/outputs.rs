@@ -1,8 +1,19 @@
 //! The outputs of a run: all that the ledger, recovery times and the series know of it. Outputs of
 //! a system that ran elsewhere are judged through the same type.
 
-use crate::world::machine::Delivery;
-use aftermath_systems::protocol::{Payload, SemanticId};
+use aftermath_systems::protocol::{Nanos, Payload, SemanticId};
+
+/// One output of the dataflow.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Delivery {
+    pub at: Nanos,
+    pub semantic: SemanticId,
+    /// When the source was to emit the latest input that contributes, ns.
+    pub scheduled: Nanos,
+    /// The latest activation or restart from which the output descends, ns.
+    pub lineage: Nanos,
+    pub payload: Payload,
+}
 
 #[derive(Clone, Copy)]
 pub struct Outputs<'a> {

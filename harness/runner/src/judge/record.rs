@@ -1,23 +1,15 @@
-//! Builds the record of a run: one constructor for all judges, and the judge of strategies.
+//! Builds the record of a run: one constructor for all judges.
 
-use crate::judge::checkers::{self, Comparison, TwinFacts};
-use crate::judge::coverage::coverage;
 use crate::judge::expect;
-use crate::judge::impact::{FaultFacts, rate};
-use crate::judge::metrics::back_pressure::back_pressure;
-use crate::judge::metrics::overhead::overhead;
-use crate::judge::metrics::rescaling::rescaling;
 use crate::judge::status::{Decision, Findings};
-use crate::scenario::config::{AnyCase, Case, Scenario, Worlds};
-use crate::scenario::{case_setting, without_folders, write_faults};
-use crate::world::run::RunLog;
 use aftermath_record::coverage::RunCoverage;
 use aftermath_record::history::History;
 use aftermath_record::record::{
     BackPressure, Check, Checker, Computer, Counts, FORMAT_VERSION, Fault, Overhead, Record,
     Rescaling, RunIdentity, Status, Unreached, Witness, is_stop,
 };
-use aftermath_systems::planted_bugs;
+use aftermath_scenario::config::{AnyCase, Scenario};
+use aftermath_scenario::without_folders;
 use std::collections::BTreeMap;
 
 /// Which run of a case.
@@ -28,17 +20,10 @@ pub struct RunId {
     pub stratum: Option<u32>,
 }
 
-/// The case of a run, and the worlds in which it ran.
-pub struct Context<'a> {
-    pub scenario: &'a Scenario,
-    pub case: &'a Case,
-    pub worlds: Worlds,
-}
-
 /// What a record says about a run before anything is measured: which run it is, and how to repeat
 /// it.
 #[derive(Default)]
-pub(super) struct RunDescription<'a> {
+pub(crate) struct RunDescription<'a> {
     pub scenario: String,
     pub case: String,
     pub strategy: String,
@@ -78,7 +63,7 @@ impl<'a> RunDescription<'a> {
 /// What a judge measured; the fields are those of [`Record`]. A judge leaves out what its backend
 /// cannot measure.
 #[derive(Default)]
-pub(super) struct Measurements {
+pub(crate) struct Measurements {
     pub counts: Counts,
     pub faults: Vec<Fault>,
     pub unreached: Vec<Unreached>,
@@ -101,7 +86,7 @@ pub(super) struct Measurements {
 
 /// Decides the status of a run, checks its expectations and builds its record. Every judge ends
 /// here.
-pub(super) fn build(run: RunDescription, measured: Measurements, mut findings: Findings) -> Record {
+pub(crate) fn build(run: RunDescription, measured: Measurements, mut findings: Findings) -> Record {
     let system = run.expectations.and_then(AnyCase::system);
     let version = run.version.as_deref().map(without_folders);
     let mut record = Record {
@@ -171,46 +156,6 @@ pub(super) fn build(run: RunDescription, measured: Measurements, mut findings: F
     Record { status, reasons, unproven, checks, ..record }
 }
 
-/// Judges a run of a strategy against its reference run.
-pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Record {
-    let (scenario, case) = (context.scenario, context.case);
-    let twin_facts = TwinFacts::of(twin);
-    let comparison = Comparison::new(run, twin, &twin_facts);
-    let verdict = checkers::judge(&comparison);
-    let config = &case.config;
-    let planted = planted_bugs::ALL.iter().find(|entry| Some(entry.bug) == config.plant);
-    let mut description = RunDescription {
-        options: case.fixed_options(),
-        planted: planted.map(|entry| entry.name.to_string()),
-        world: context.worlds.name(),
-        setting: case_setting(case, scenario.folder()),
-        warnings: case.warnings.clone(),
-        schedule: drawn_of(case, run),
-        ..RunDescription::of_case(scenario, case.into(), id)
-    };
-    if context.worlds != scenario.worlds.of_seed(id.seed) || context.worlds != Worlds::default() {
-        description.replay += &option("world", context.worlds.name());
-    }
-    let measured = Measurements {
-        counts: Counts { outdated_ns: run.outdated_ns, ..verdict.counts },
-        faults: comparison.faults.iter().map(|facts| fault(&comparison, facts)).collect(),
-        unreached: verdict.unreached,
-        coverage: coverage(config, &comparison).map(Box::new),
-        restarts: run.restarts(),
-        rescaling: rescaling(run),
-        back_pressure: back_pressure(run),
-        overhead: overhead(twin),
-        witnesses: verdict.witnesses,
-        retained_unpaired: verdict.retained_unpaired,
-        handlers: run.handlers(),
-        length_ns: run.length_ns,
-        trace_hash: format!("{:016x}", run.hash),
-        twin_hash: format!("{:016x}", twin.hash),
-        ..Measurements::default()
-    };
-    build(description, measured, verdict.findings)
-}
-
 /// The evidence of expectations that do not hold.
 pub fn failed(checks: &[Check]) -> Vec<Witness> {
     let witness = |check: &Check| Witness {
@@ -221,31 +166,6 @@ pub fn failed(checks: &[Check]) -> Vec<Witness> {
         at_ns: None,
     };
     checks.iter().filter(|check| !check.held).map(witness).collect()
-}
-
-/// The settings and faults that the seed drew, as a scenario would write them.
-fn drawn_of(case: &Case, run: &RunLog) -> Option<String> {
-    let faults = run.plan.drawn.as_ref().map(|drawn| write_faults(&drawn.faults));
-    let all = [case.drawn.clone(), faults].into_iter().flatten();
-    all.reduce(|settings, faults| format!("{settings}\n{faults}"))
-}
-
-fn fault(comparison: &Comparison, facts: &FaultFacts) -> Fault {
-    let (run, hit) = (comparison.run, facts.hit);
-    let entry = crate::faults::of(facts.kind);
-    let effects = facts.reported();
-    let recovery = comparison.recovery(hit.fault).filter(|_| !effects.is_empty());
-    Fault {
-        kind: entry.name.into(),
-        node: run.place(facts.node, hit).to_string(),
-        at_ns: hit.at,
-        healed_ns: hit.healed.unwrap_or(run.length_ns),
-        met: effects.to_vec(),
-        rate: rate(run, hit),
-        recovery: recovery.map(|recovery| recovery.recovery),
-        noun: entry.noun.into(),
-        point: run.plan.faults[hit.fault].trigger.as_ref().map(|trigger| trigger.text.clone()),
-    }
 }
 
 /// A command about one run.
@@ -266,7 +186,7 @@ pub fn line_about(command: &str, (scenario, case): (&Scenario, AnyCase), id: Run
 }
 
 /// An option with its value; one that begins with a dash must not look like an option itself.
-fn option(name: &str, value: &str) -> String {
+pub(crate) fn option(name: &str, value: &str) -> String {
     let between = if value.starts_with('-') { '=' } else { ' ' };
     format!(" --{name}{between}{}", quote(value))
 }

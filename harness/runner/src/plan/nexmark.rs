@@ -9,7 +9,7 @@
 //! `SmallRng`, which may change between versions. So the crate's version is pinned, and a test
 //! holds hashes of a thousand events.
 
-use crate::seed::Seed;
+use aftermath_core::seed::Seed;
 use aftermath_systems::nexmark::{Event, Price, STATES};
 use aftermath_systems::protocol::{Payload, Symbol};
 use nexmark::EventGenerator;

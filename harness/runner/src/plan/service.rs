@@ -1,13 +1,13 @@
 //! Plans a run of a service or a cluster: its inputs or its workload, and its faults.
 
-use super::schedule::{Instants, Ordinal, with_instants};
+use super::instants::{Instants, Ordinal, with_instants};
 use super::workload::{instants, payloads};
-use crate::faults::Effect;
-use crate::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, PointKind};
-use crate::scenario::config::{FaultAt, FaultConfig, FaultPlace, ServiceConfig};
-use crate::seed::Seed;
 use aftermath_core::cluster::{FOLLOWER, LEADER};
+use aftermath_core::faults::Effect;
+use aftermath_core::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, PointKind};
+use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Workload, WorkloadPlan};
+use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, ServiceConfig};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, Payload, SECOND};
 
 /// A run may last so long after everything should be over, ns.

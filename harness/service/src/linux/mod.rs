@@ -1,4 +1,4 @@
-//! The simulated side of system calls: implements the traits of `aftermath_still` on a host's disk
+//! The simulated side of system calls: implements the traits of `aftermath_interpose` on a host's disk
 //! and network stack.
 
 mod files;

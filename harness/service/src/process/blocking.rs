@@ -4,7 +4,7 @@ use super::threads::{self, Blocked, Helper, Reason, choose, resume, table};
 use super::{HERE, Process};
 use crate::watch;
 use aftermath_core::hosts::NoRun;
-use aftermath_still::threads::{Condition, Waited, is_helper};
+use aftermath_interpose::threads::{Condition, Waited, is_helper};
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 

@@ -78,7 +78,7 @@ impl Drop for Entered {
 
 /// Charges the current process with a system call that has been refused since the last check.
 fn collect_refusal() {
-    if let Some(refusal) = aftermath_still::refusal()
+    if let Some(refusal) = aftermath_interpose::refusal()
         && let Some(process) = Process::here()
     {
         process.refuse(refusal.what, refusal.hint);
@@ -134,7 +134,7 @@ impl Process {
         self.0.turn_ms.store(now.as_millis() as u64, Relaxed);
         self.set_now(now.max(self.now()));
         spans::isolate_subscribers();
-        aftermath_still::signals::switch_to(self.id());
+        aftermath_interpose::signals::switch_to(self.id());
         set_here(Some(self.clone()));
         Entered { _span: self.0.span.enter(self.name()) }
     }

@@ -1,8 +1,8 @@
-//! Answers the thread and clock calls that `aftermath_still` intercepts.
+//! Answers the thread and clock calls that `aftermath_interpose` intercepts.
 
 use super::threads::{self, Reason};
 use super::{HERE, Process};
-use aftermath_still::threads::{Scheduler, Thread, Wait, Waited, is_helper};
+use aftermath_interpose::threads::{Scheduler, Thread, Wait, Waited, is_helper};
 use std::cell::Cell;
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ thread_local! {
 /// Schedules the threads that processes start from here on, in an order drawn from `seed`.
 pub(crate) fn install(seed: u64) {
     threads::seed(seed);
-    aftermath_still::threads::install(&Cooperative);
+    aftermath_interpose::threads::install(&Cooperative);
 }
 
 struct Cooperative;

@@ -6,7 +6,7 @@
 use super::{Process, lock, set_here};
 use crate::clock::Clock;
 use aftermath_core::seed::{Draw, Seed};
-use aftermath_still::threads::{Condition, Thread, Waited, is_helper, suspend};
+use aftermath_interpose::threads::{Condition, Thread, Waited, is_helper, suspend};
 use std::cell::Cell;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Mutex, MutexGuard};

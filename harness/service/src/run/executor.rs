@@ -93,7 +93,7 @@ impl Executor {
         });
         builder.on_thread_start(move || _ = started.pool.fetch_add(1, Relaxed));
         builder.on_thread_stop(move || _ = stopped.pool.fetch_sub(1, Relaxed));
-        if aftermath_still::REPLACES {
+        if aftermath_interpose::REPLACES {
             builder.enable_io();
         }
         let runtime = builder.build().expect("a runtime needs nothing from the real system");
@@ -146,7 +146,7 @@ impl Executor {
         let due = self.start.0 + Duration::from_millis(from.saturating_sub(self.start.1));
         hooks.is_timeless.store(length.is_zero(), Relaxed);
         hooks.idle_parks.store(0, Relaxed);
-        let probes = aftermath_still::REPLACES
+        let probes = aftermath_interpose::REPLACES
             && !(has_packets || length.is_zero() || process.has_threads());
         let (idle, local_waker) = (&mut self.idle, &self.local_waker);
         *idle = None;

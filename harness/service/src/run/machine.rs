@@ -9,7 +9,7 @@ use crate::panics;
 use crate::process::{HostState, PointLog, Process};
 use crate::signal::Sigterm;
 use crate::system::{Host, Kept, Leadership, Leads, Main};
-use aftermath_still::signals::Disposition;
+use aftermath_interpose::signals::Disposition;
 use std::sync::Arc;
 use std::time::Duration;
 

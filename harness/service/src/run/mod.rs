@@ -206,7 +206,7 @@ impl<'p> World<'p> {
 
     fn step(&mut self) -> Result<(), String> {
         self.log.lock().now = self.now * MILLISECOND;
-        aftermath_still::set_now(self.now * MILLISECOND);
+        aftermath_interpose::set_now(self.now * MILLISECOND);
         if !self.looks_ahead() {
             self.begin_and_end_faults();
         }
@@ -271,7 +271,8 @@ impl<'p> World<'p> {
         if let Some(error) = process::refusal() {
             return Err(error.to_string());
         }
-        if !aftermath_still::REPLACES && panics.iter().any(|panic| panic.contains("signal driver"))
+        if !aftermath_interpose::REPLACES
+            && panics.iter().any(|panic| panic.contains("signal driver"))
         {
             let host = &self.names[host];
             return Err(format!(
@@ -280,7 +281,8 @@ impl<'p> World<'p> {
             ));
         }
         // Without interposition the runtime has no I/O driver, and tokio panics this way.
-        if aftermath_still::REPLACES || !panics.iter().any(|panic| panic.contains("IO is disabled"))
+        if aftermath_interpose::REPLACES
+            || !panics.iter().any(|panic| panic.contains("IO is disabled"))
         {
             return Ok(());
         }

@@ -3,9 +3,9 @@
 use super::probe::{marks, probe, run, with};
 use super::{fault, on};
 use aftermath_core::hosts::{HostAt, HostFault, HostPlace, Hosts, PointKind};
+use aftermath_interpose::REPLACES;
 use aftermath_service::Host;
 use aftermath_service::net::UdpSocket;
-use aftermath_still::REPLACES;
 use std::fs::{self, File};
 use std::future::pending;
 use std::io::{self, Write};

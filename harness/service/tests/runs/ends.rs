@@ -67,7 +67,7 @@ fn a_socket_of_tokio_is_simulated_or_named() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
         Err(io::Error::other(listener.local_addr()?.to_string()))
     });
-    if aftermath_still::REPLACES {
+    if aftermath_interpose::REPLACES {
         assert!(ended(&service).contains("127.0.0.1:49152"));
     } else {
         let told = refused(&service);
@@ -82,7 +82,7 @@ fn calls_that_block_the_runtime_are_named() {
         std::thread::sleep(Duration::from_millis(1));
         std::future::pending().await
     });
-    if !aftermath_still::REPLACES {
+    if !aftermath_interpose::REPLACES {
         // Nothing can notice these calls: they are real.
         return;
     }

@@ -96,7 +96,7 @@ fn every_fault_has_its_effect_and_no_confirmed_input_is_lost() {
     }
     // The relay never reads the wall clock, which only interposition can simulate.
     let without_effect = |name| {
-        if aftermath_still::REPLACES {
+        if aftermath_interpose::REPLACES {
             format!("{name}: ")
         } else {
             format!("{name}: `{name}` is not supported in this build")

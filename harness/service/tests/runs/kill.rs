@@ -5,9 +5,9 @@
 use super::probe::{marks, probe, run, with};
 use super::{fault, on};
 use aftermath_core::hosts::{HostFault, Hosts};
+use aftermath_interpose::REPLACES;
 use aftermath_service::net::{TcpListener, TcpStream};
 use aftermath_service::{Host, Service, Sink, System};
-use aftermath_still::REPLACES;
 use std::future::pending;
 use std::io::{self, BufWriter, Write};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};

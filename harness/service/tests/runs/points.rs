@@ -3,9 +3,9 @@
 use super::probe::{marks, probe, run, with};
 use super::{MS, accepted, between, fault, on};
 use aftermath_core::hosts::{HostAt, HostFault, Hosts, PointKind, Seen, Sent};
+use aftermath_interpose::REPLACES;
 use aftermath_service::net::{TcpListener, TcpStream};
 use aftermath_service::{Host, Service, System};
-use aftermath_still::REPLACES;
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Write};

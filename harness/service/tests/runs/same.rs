@@ -44,7 +44,7 @@ fn difference(service: &Service) -> Option<String> {
 /// Where the seed decides, the runs are equal; elsewhere the cause is named.
 fn is_seeded_or_named(draw: fn() -> String, cause: &str) {
     let difference = difference(&client(draw));
-    assert_eq!(difference.is_none(), aftermath_still::REPLACES, "{difference:?}");
+    assert_eq!(difference.is_none(), aftermath_interpose::REPLACES, "{difference:?}");
     if let Some(told) = difference {
         assert!(told.contains("ms, client:49152 -> sink:1, "), "{told}");
         assert!(told.contains(cause), "{told}");

@@ -2,8 +2,8 @@
 
 use super::{MS, fault, on, plan};
 use aftermath_core::hosts::{HostFault, Hosts, Seen};
+use aftermath_interpose::REPLACES;
 use aftermath_service::{Host, Service, System};
-use aftermath_still::REPLACES;
 use std::io;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};

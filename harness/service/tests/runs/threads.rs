@@ -5,8 +5,8 @@
 use super::probe::{marked_at, marks, probe, run, with};
 use super::{fault, on};
 use aftermath_core::hosts::{Hosts, HostsPlan};
+use aftermath_interpose::REPLACES;
 use aftermath_service::Service;
-use aftermath_still::REPLACES;
 use std::collections::BTreeSet;
 use std::io::Read;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};

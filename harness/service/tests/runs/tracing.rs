@@ -2,8 +2,8 @@
 
 use super::{fault, on, plan};
 use aftermath_core::hosts::{Hosts, Seen};
+use aftermath_interpose::REPLACES;
 use aftermath_service::{Host, Service, System};
-use aftermath_still::REPLACES;
 use std::io::{self, Write};
 use std::sync::Mutex;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Writes the results as files, which needs the rendering crates.
 
 use super::Results;
-use aftermath_harness::explore::records::is_of_campaign;
+use aftermath_harness::records::is_of_campaign;
 use aftermath_record::files::jsonl;
 use aftermath_record::summary::Report;
 use aftermath_reports::write;

@@ -3,7 +3,7 @@
 use super::values::{Keys, duration, string};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{Status, ValueClass};
-use aftermath_runner::scenario::config::DeliveryWord;
+use aftermath_scenario::config::DeliveryWord;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 

@@ -5,7 +5,7 @@ use crate::figures::curve;
 use crate::font::{Weight, shorten_in, width_in};
 use crate::scene::{Anchor, Rect};
 use crate::style::{INK, OCHRE, PAPER, RED, SMALL, SOFT, VIOLET};
-use crate::words::amount;
+use aftermath_record::words::amount;
 
 impl Diagram<'_> {
     /// The values of one key, and below them those that were due.

@@ -9,11 +9,11 @@ use super::labels::{Label, Labels};
 use crate::axis::Axis;
 use crate::font::{Weight, shorten_in, width_in};
 use crate::scene::{Anchor, Colour, Rect, Scene};
-use crate::story::{Fate, Followed, Messages, Micros, Story};
 use crate::style::{
     AGAIN, GONE, INK, LATE, LINE, NORMAL, OCHRE, PAPER, RED, SMALL, SOFT, TEAL, VIOLET, WRONG,
 };
-use crate::words::{amount, time};
+use aftermath_record::story::{Fate, Followed, Messages, Micros, Story};
+use aftermath_record::words::{amount, time};
 
 const WIDTH: i32 = 1216;
 const LEFT: i32 = 176;

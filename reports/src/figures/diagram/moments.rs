@@ -4,9 +4,9 @@ use super::{Diagram, TOP};
 use crate::figures::dataflow::fault_sign;
 use crate::font::Weight;
 use crate::scene::{Anchor, Rect};
-use crate::story::{Moment, What};
 use crate::style::{INK, PAPER, RED, SOFT};
-use crate::words::{amount, plural};
+use aftermath_record::story::{Moment, What};
+use aftermath_record::words::{amount, plural};
 
 impl Diagram<'_> {
     pub fn moments(&mut self) {

@@ -4,14 +4,14 @@ use super::frame::{EDGE, WIDTH, headed};
 use crate::axis::Axis;
 use crate::figures::panel::columns;
 use crate::font;
-use crate::history_summary::{self, ListedRun};
-use crate::quantity::Quantity;
-use crate::record::{Status, Time};
 use crate::scene::{Anchor, Rect, Scene};
 use crate::style::{self, INK, LINE, LegendEntry, NORMAL, RED, SMALL, SOFT, TEAL, TEXT};
-use crate::summary::Row;
-use crate::systems::scenario_title;
-use crate::words::plural;
+use aftermath_record::history_summary::{self, ListedRun};
+use aftermath_record::quantity::Quantity;
+use aftermath_record::record::{Status, Time};
+use aftermath_record::summary::Row;
+use aftermath_record::systems::scenario_title;
+use aftermath_record::words::plural;
 use std::collections::BTreeMap;
 
 const ROW: i32 = 36;
@@ -68,7 +68,7 @@ pub(super) fn downtime(shown: &[&Row], all: &[Row]) -> Option<Scene> {
         if runs().any(|run| run.status == status && seconds(run).is_some()) {
             let sign =
                 move |scene: &mut Scene, at: Rect| point(scene, (at.2 - 5, at.1 + 6), status);
-            entries.push((Box::new(sign), crate::words::status(status)));
+            entries.push((Box::new(sign), aftermath_record::words::status(status)));
         }
     }
     if runs().any(is_bound) {

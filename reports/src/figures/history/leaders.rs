@@ -3,10 +3,10 @@
 use super::frame::Clock;
 use crate::figures::labels::{Label, Labels, SIZE};
 use crate::font::{self, Weight};
-use crate::history::{History, Tenure, kind};
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{AGAIN, GONE, INK, LINE, RED, SMALL, SOFT, TEXT, VIOLET};
-use crate::words::{self, plural};
+use aftermath_record::history::{History, Tenure, kind};
+use aftermath_record::words::{self, plural};
 
 const LANE: i32 = 34;
 /// The most nodes that get a lane.

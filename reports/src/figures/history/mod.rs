@@ -6,12 +6,12 @@ mod leaders;
 mod timeline;
 mod witness;
 
-use crate::history_summary::{self, witness_meaning};
-use crate::record::{Computer, Record, Status};
 use crate::scene::Scene;
-use crate::summary::{LINES_MAX, Row};
-use crate::systems::scenario_title;
-use crate::words::{self, capital, seed_name};
+use aftermath_record::history_summary::{self, witness_meaning};
+use aftermath_record::record::{Computer, Record, Status};
+use aftermath_record::summary::{LINES_MAX, Row};
+use aftermath_record::systems::scenario_title;
+use aftermath_record::words::{self, capital, seed_name};
 use std::cmp::Reverse;
 
 /// The most witnesses of one run that get a picture.

@@ -1,12 +1,12 @@
 //! Figures of histories are legible whatever the record holds, and show what it says.
 
 use crate::figures::{Figure, figures, is_file_name};
-use crate::history::{Event, History, Interval, Operation, Tenure};
-use crate::record::{Record, Status, Time};
 use crate::sample;
 use crate::scene::{Colour, Rect, Shape};
 use crate::style::{FAULT, GONE, IMPOSSIBLE, POSSIBLE};
-use crate::summary::{LINES_MAX, Report};
+use aftermath_record::history::{Event, History, Interval, Operation, Tenure};
+use aftermath_record::record::{Record, Status, Time};
+use aftermath_record::summary::{LINES_MAX, Report};
 
 const MS: u64 = 1_000_000;
 

@@ -5,13 +5,13 @@ use super::leaders::{LEADS, Lanes, event_mark};
 use crate::axis::Axis;
 use crate::figures::panel::{Panel, columns};
 use crate::font;
-use crate::history::{History, Interval};
-use crate::record::{Fault, Record};
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{
     self, AGAIN, FAULT, GONE, INK, LATE, LegendEntry, MISSING, NORMAL, OCHRE, SMALL, SOFT, TEXT,
 };
-use crate::words::plural;
+use aftermath_record::history::{History, Interval};
+use aftermath_record::record::{Fault, Record};
+use aftermath_record::words::plural;
 
 const LEFT: i32 = 96;
 const THROUGHPUT: i32 = 120;

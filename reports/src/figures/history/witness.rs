@@ -4,10 +4,10 @@
 
 use super::frame::{EDGE, WIDTH, headed};
 use crate::font::{self, Weight};
-use crate::history::Operation;
 use crate::scene::{Anchor, Rect, Scene};
 use crate::style::{IMPOSSIBLE, INK, LINE, POSSIBLE, RED, SMALL, SOFT, TEAL, TEXT};
-use crate::words::{self, distinct, plural};
+use aftermath_record::history::Operation;
+use aftermath_record::words::{self, distinct, plural};
 
 const LEFT: i32 = 96;
 const RIGHT: i32 = WIDTH - EDGE - 10;

@@ -10,8 +10,8 @@ use crate::axis::Axis;
 use crate::font::{self, Weight};
 use crate::scene::{Anchor, Rect, Scene};
 use crate::style::{self, INK, LINE, LegendEntry, MARKER, SMALL, SOFT, TEXT};
-use crate::systems::{Form, Systems};
-use crate::words::{amount, distinct, list, plural, time};
+use aftermath_record::systems::{Form, Systems};
+use aftermath_record::words::{amount, distinct, list, plural, time};
 use point::{Harm, Point};
 
 const WIDTH: i32 = 1216;

@@ -1,9 +1,9 @@
 //! One case in the plot of systems: where it stands, and how it is marked.
 
-use crate::record::Status;
 use crate::scene::{Colour, Rect, Scene};
 use crate::style::{self, ARROW, MARKER, OCHRE, RED, SOFT};
-use crate::systems::{Form, Group, Line, Metric};
+use aftermath_record::record::Status;
+use aftermath_record::systems::{Form, Group, Line, Metric};
 
 /// The worst that happened in any run of a case.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -6,11 +6,11 @@ use super::names::Names;
 use crate::axis::Axis;
 use crate::figures::panel::Panel;
 use crate::figures::placement::{self, Obstacles};
-use crate::frontier::{Frontier, Point};
-use crate::measure::{Certainty, Extent, is_benefit, title};
-use crate::quantity::{Quantity, Unit};
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{self, EXTRA, INK, LOSS, MARKER, MISSING, RED, SMALL, SOFT, TEXT};
+use aftermath_record::frontier::{Frontier, Point};
+use aftermath_record::measure::{Certainty, Extent, is_benefit, title};
+use aftermath_record::quantity::{Quantity, Unit};
 use std::collections::BTreeMap;
 
 /// The pixels at the end of the horizontal and of the vertical axis that stand for "never".

@@ -4,13 +4,13 @@ use super::chart::{Chart, band};
 use super::mark::{self, Mark, UNBOUNDED};
 use super::names::Names;
 use crate::font::{self, Weight};
-use crate::frontier::{Frontier, Point};
-use crate::grid::{clean, wrap};
-use crate::measure::{Extent, is_benefit, title};
-use crate::quantity::Quantity;
 use crate::scene::{Anchor, Rect, Scene};
 use crate::style::{self, INK, LINE, SMALL, SOFT, TEXT};
-use crate::words::plural;
+use aftermath_record::frontier::{Frontier, Point};
+use aftermath_record::grid::{clean, wrap};
+use aftermath_record::measure::{Extent, is_benefit, title};
+use aftermath_record::quantity::Quantity;
+use aftermath_record::words::plural;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most lines in the table of a frontier.

@@ -4,10 +4,10 @@ use super::mark::{self, Mark};
 use super::names::Names;
 use crate::figures::placement::Label;
 use crate::font::{self, Weight};
-use crate::frontier::{Frontier, Point};
-use crate::grid::clean;
 use crate::style::{INK, MARKER, RED, SMALL, SOFT};
-use crate::words::distinct;
+use aftermath_record::frontier::{Frontier, Point};
+use aftermath_record::grid::clean;
+use aftermath_record::words::distinct;
 use std::collections::BTreeMap;
 
 /// The most labels of a plot.

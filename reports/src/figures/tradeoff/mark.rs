@@ -1,11 +1,11 @@
 //! How a point shows its observed guarantee: by a sign, by words, and by a frame around its marker.
 
-use crate::frontier::{Objection, Observed, Point};
-use crate::measure::Certainty;
-use crate::outcome::Delivery;
-use crate::quantity::Quantity;
 use crate::scene::{Colour, Rect, Scene};
 use crate::style::{self, MARKER, OCHRE, RED, SOFT, TEAL};
+use aftermath_record::frontier::{Objection, Observed, Point};
+use aftermath_record::measure::Certainty;
+use aftermath_record::outcome::Delivery;
+use aftermath_record::quantity::Quantity;
 
 pub(super) const UNBOUNDED: &str = "unbounded memory";
 

@@ -1,8 +1,8 @@
 //! The names in a trade-off figure: strategies, settings, and the curves that connect the values of
 //! a matrix.
 
-use crate::row::Row;
-use crate::words::distinct;
+use aftermath_record::row::Row;
+use aftermath_record::words::distinct;
 
 /// Cases get numbers if the name of one has more characters.
 const LABEL_MAX: usize = 24;

@@ -3,5 +3,5 @@
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
-    aftermath_runner::scenario::table::fuzz::tables(data);
+    aftermath_tables::fuzz::tables(data);
 });

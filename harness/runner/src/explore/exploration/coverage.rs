@@ -2,7 +2,7 @@
 
 use super::Run;
 use crate::explore::crash_points::CrashPoint;
-use crate::faults::FaultEntry;
+use aftermath_core::faults::FaultEntry;
 use aftermath_record::record::Status;
 use aftermath_record::words::plural;
 use std::collections::BTreeSet;

@@ -17,14 +17,16 @@ pub use steps::document;
 pub use tree::TreeShrinker;
 pub use trial::judge;
 
+use crate::dataflow::plan::RunPlan;
+use crate::explore::drawn::drawn_case;
 use crate::judge::record::RunId;
 use crate::judge::signature::Signature;
-use crate::plan::{RunPlan, settled};
-use crate::scenario::Diagnostics;
-use crate::scenario::config::{AnyCase, Case, Expect, InputConfig, RunConfig, Scenario};
-use crate::seed::Seed;
+use crate::plan::settled;
+use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
 use aftermath_record::words::status;
+use aftermath_scenario::Diagnostics;
+use aftermath_scenario::config::{AnyCase, Case, Expect, InputConfig, RunConfig, Scenario};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
@@ -142,7 +144,7 @@ pub fn shrink<'a>(
     limits: &Limits,
 ) -> Result<Shrunk, Unshrunk> {
     match case.into() {
-        AnyCase::Strategy(case) => strategy(scenario, &case.of_seed(id.seed), id, limits),
+        AnyCase::Strategy(case) => strategy(scenario, &drawn_case(case, id.seed), id, limits),
         AnyCase::Service(case) => service::shrink(scenario, case, id, limits),
     }
 }

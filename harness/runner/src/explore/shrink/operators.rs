@@ -1,6 +1,6 @@
 //! Leaves single operators out of a custom dataflow.
 
-use crate::scenario::config::RunConfig;
+use aftermath_scenario::config::RunConfig;
 use aftermath_systems::dataflow::Graph;
 use aftermath_systems::kinds::Role;
 use std::sync::Arc;

@@ -14,12 +14,12 @@ use crate::judge::record::RunId;
 use crate::judge::signature::Signature;
 use crate::plan::settled_service;
 use crate::plan::swarm::hosts::most_down;
-use crate::scenario::config::{
+use aftermath_core::seed::Seed;
+use aftermath_record::record::Record;
+use aftermath_scenario::config::{
     Expect, FaultAt, FaultConfig, InputConfig, Kept, Scenario, ServiceCase, ServiceConfig,
 };
-use crate::scenario::{self, Diagnostics, Heading};
-use crate::seed::Seed;
-use aftermath_record::record::Record;
+use aftermath_scenario::{Diagnostics, Heading};
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use toml::Table;
@@ -215,7 +215,7 @@ impl Trials<'_> {
         let seeds = self.seed..self.seed.saturating_add(1);
         let directory = self.limits.directory();
         let heading = Heading { about, seeds, expect: &self.expect, directory };
-        scenario::write_service(&heading, config)
+        aftermath_scenario::write_service(&heading, config)
     }
 
     /// Whether a scenario is valid and shows the violation. Then it becomes the smallest.
@@ -244,7 +244,7 @@ impl Trials<'_> {
 
     fn read(&self, text: &str) -> Result<Scenario, Diagnostics> {
         let path = self.limits.path.display().to_string();
-        scenario::parse(text, &path, self.limits.directory(), &self.scenario.registry)
+        aftermath_scenario::parse(text, &path, self.limits.directory(), &self.scenario.registry)
     }
 
     fn id(&self) -> RunId {

@@ -3,7 +3,7 @@
 use super::operators;
 use super::tree::{TreeShrinker, reduce_list};
 use super::trial::Trials;
-use crate::scenario::config::{Kept, RunConfig};
+use aftermath_scenario::config::{Kept, RunConfig};
 use aftermath_systems::dataflow::Graph;
 use aftermath_systems::options::Options;
 use aftermath_systems::pipelines::{self, InputSchema, Pipeline};

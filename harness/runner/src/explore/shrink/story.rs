@@ -2,13 +2,13 @@
 //! the points that machines reached, the outputs, and the origin.
 
 use super::Size;
-use crate::scenario::config::{Case, Expect, InputConfig, Pace, ServiceCase};
-use crate::scenario::write_expect;
-use crate::world::machine::FaultHit;
-use crate::world::run::RunLog;
+use crate::dataflow::world::machine::FaultHit;
+use crate::dataflow::world::run::RunLog;
 use aftermath_record::explain::{Explanation, effects, explain};
 use aftermath_record::record::{Fault, Record, Status, Time};
 use aftermath_record::words::{self, capital, milliseconds, plural};
+use aftermath_scenario::config::{Case, Expect, InputConfig, Pace, ServiceCase};
+use aftermath_scenario::write_expect;
 use aftermath_systems::planted_bugs;
 use aftermath_systems::protocol::{Nanos, NodeId, SECOND};
 use std::collections::BTreeMap;

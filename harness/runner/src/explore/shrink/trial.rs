@@ -8,14 +8,14 @@
 //! best result of all.
 
 use super::{Limits, Size};
-use crate::Registry;
+use crate::dataflow::world::run::RunLog;
 use crate::explore::subject::{StrategySubject, Subject, Twin};
 use crate::judge::record::RunId;
 use crate::judge::signature::Signature;
-use crate::scenario::config::{Case, Expect, FaultAt, Kept, RunConfig, Scenario, Worlds};
-use crate::scenario::{self, Diagnostics, Heading};
-use crate::world::run::RunLog;
+use aftermath_core::Registry;
 use aftermath_record::record::{Record, Status};
+use aftermath_scenario::config::{Case, Expect, FaultAt, Kept, RunConfig, Scenario, Worlds};
+use aftermath_scenario::{Diagnostics, Heading};
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -64,14 +64,14 @@ impl Trials<'_> {
         let seeds = self.seed..self.seed.saturating_add(1);
         let directory = self.limits.directory();
         let heading = Heading { about, seeds, expect: &self.expect, directory };
-        scenario::write(&heading, config)
+        aftermath_scenario::write(&heading, config)
     }
 
     /// # Errors
     /// Those of the scenario's reader.
     pub fn read(&self, text: &str, path: &str) -> Result<Scenario, Diagnostics> {
         let directory = self.limits.directory();
-        scenario::parse(text, path, directory, self.registry)
+        aftermath_scenario::parse(text, path, directory, self.registry)
     }
 
     /// Whether a candidate is valid, shows the violation, and is in no respect larger than the

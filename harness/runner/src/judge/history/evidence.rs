@@ -2,9 +2,9 @@
 
 use super::anomalies::{Checked, shorten};
 use super::load::Load;
-use crate::hosts::{Capabilities, HostEnd, NoRun};
 use crate::judge::status::{AfterHealing, Evidence};
 use aftermath_core::check::Operation;
+use aftermath_core::hosts::{Capabilities, HostEnd, NoRun};
 use aftermath_core::workload::Recorded;
 use aftermath_record::words::{list, seconds, time};
 

@@ -17,20 +17,20 @@ mod recovery;
 #[cfg(test)]
 mod tests;
 
-use crate::hash::TraceHash;
-use crate::hosts::{Capabilities, NoRun};
 use crate::judge::record::{Measurements, RunDescription, RunId, build};
 use crate::judge::service::{injected, unreached};
 use crate::judge::status::{AfterHealing, Findings};
-use crate::scenario::config::{Scenario, ServiceCase};
-use crate::scenario::service_setting;
 use aftermath_core::check::{Checker, Operation, Rules};
+use aftermath_core::hash::TraceHash;
+use aftermath_core::hosts::{Capabilities, NoRun};
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_record::history::{Event, History, Tenure, kind};
 use aftermath_record::record::{
     Claimed, Counts, Fault, Guarantee, REAL, Record, SERVICE, Unreached, ValueClass,
 };
 use aftermath_record::words;
+use aftermath_scenario::config::{Scenario, ServiceCase};
+use aftermath_scenario::service_setting;
 use anomalies::Checked;
 use downtime::Gaps;
 use load::Load;

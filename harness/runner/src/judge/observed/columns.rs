@@ -1,7 +1,7 @@
 //! Which columns of the two files are compared, and the errors for those that are missing.
 
-use crate::scenario::diagnostic::{Diagnostic, Mistake};
-use crate::scenario::table::{Head, Layout, Table};
+use aftermath_tables::diagnostic::{Diagnostic, Mistake};
+use aftermath_tables::{Head, Layout, Table};
 use std::collections::BTreeSet;
 use std::path::Path;
 

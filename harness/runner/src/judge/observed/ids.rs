@@ -3,8 +3,8 @@
 use super::differences::Differences;
 use super::index::Index;
 use super::texts::{BETWEEN, id, parts, shortened};
-use crate::scenario::diagnostic::{Diagnostic, whole};
-use crate::scenario::table::meaning;
+use aftermath_tables::diagnostic::{Diagnostic, whole};
+use aftermath_tables::meaning;
 use std::borrow::Cow;
 
 /// The id of a row with its whole numbers written as integers.

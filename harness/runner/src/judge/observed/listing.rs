@@ -1,7 +1,7 @@
 //! Where the rows of a file or folder are, and in which order they arrived.
 
 use super::budget::push;
-use crate::scenario::table::files::STDIN;
+use aftermath_tables::files::STDIN;
 use std::fmt::Write;
 use std::path::Path;
 

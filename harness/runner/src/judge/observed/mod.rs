@@ -21,15 +21,14 @@ mod wording;
 pub use budget::MEMORY_MIB;
 pub use columns::Request;
 
-use crate::judge::checkers::WITNESSES_MAX;
-use crate::judge::ledger::broken_sums;
+use crate::judge::ledger::{WITNESSES_MAX, broken_sums};
 use crate::judge::record::{Measurements, RunDescription, build};
 use crate::judge::signature::broken_respects;
 use crate::judge::status::{Evidence, Findings};
-use crate::scenario::diagnostic::{Diagnostic, whole};
-use crate::scenario::table::files;
 use aftermath_record::difference::Difference;
 use aftermath_record::record::{Claimed, Counts, Guarantee, OBSERVED, Record, ValueClass, Witness};
+use aftermath_tables::diagnostic::{Diagnostic, whole};
+use aftermath_tables::files;
 use budget::Budget;
 use differences::{Differences, Found};
 use others::Others;

@@ -4,9 +4,9 @@
 use super::budget::{Budget, reserve};
 use super::columns::OTHERS_MAX;
 use super::index::hash;
-use crate::scenario::diagnostic::list;
 use aftermath_record::difference::ONLY_IDS;
 use aftermath_record::words::amount;
+use aftermath_tables::diagnostic::list;
 use std::collections::BTreeSet;
 
 /// So many columns that differ are named.

@@ -5,13 +5,12 @@ use super::columns::Columns;
 use super::index;
 use super::listing::Listing;
 use super::texts::{BEHIND_ID, BETWEEN, Texts};
-use crate::hash::TraceHash;
-use crate::scenario::diagnostic::{Diagnostic, Mistake, whole};
-use crate::scenario::events::clock::{Clock, Stamp};
-use crate::scenario::events::number;
-use crate::scenario::table::files::Unread;
-use crate::scenario::table::{self, Layout, Row, Table, meaning};
+use aftermath_core::hash::TraceHash;
 use aftermath_record::words::{amount, plural};
+use aftermath_tables::clock::{Clock, Stamp};
+use aftermath_tables::diagnostic::{Diagnostic, Mistake, whole};
+use aftermath_tables::files::Unread;
+use aftermath_tables::{Layout, Row, Table, meaning, number};
 use std::borrow::Cow;
 use std::hash::{Hash, Hasher};
 use std::path::Path;
@@ -46,7 +45,7 @@ pub struct Read {
 
 impl<'a> Input<'a> {
     pub fn open(path: &Path, layout: Layout<'a>) -> Result<Input<'a>, Diagnostic> {
-        let mut rest = Box::new(table::tables(path, layout)?);
+        let mut rest = Box::new(aftermath_tables::tables(path, layout)?);
         Ok(Input { first: rest.next().transpose()?, rest })
     }
 

@@ -3,10 +3,10 @@
 
 use super::differences::Differences;
 use super::texts::{id, parts, shortened, value};
-use crate::scenario::events::clock::{Clock, Stamp};
-use crate::scenario::table::meaning;
-use crate::scenario::table::notation::{self, LENGTH_MAX};
 use aftermath_record::record::Counts;
+use aftermath_tables::clock::{Clock, Stamp};
+use aftermath_tables::meaning;
+use aftermath_tables::notation::{self, LENGTH_MAX};
 use std::collections::BTreeMap;
 
 /// So many wrong values and unexpected ids are looked at.

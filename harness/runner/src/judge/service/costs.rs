@@ -1,9 +1,9 @@
 //! The packets of a service while nothing fails. Those between its own hosts are overhead; those
 //! that they exchange with the client and the sink are not.
 
-use crate::hosts::{OUTSIDE, Packet, Seen};
-use crate::judge::metrics::normal::{lag, p99_lag, worst_lag};
-use crate::world::machine::Delivery;
+use crate::judge::lag::{lag, p99_lag, worst_lag};
+use crate::judge::outputs::Delivery;
+use aftermath_core::hosts::{OUTSIDE, Packet, Seen};
 use aftermath_record::record::{BETWEEN_HOSTS, Overhead, Traffic};
 use aftermath_record::summary::TUPLE;
 

@@ -1,9 +1,9 @@
 //! Collects the evidence that a run of a service or an engine needs in order to be held.
 
 use super::ServiceRun;
-use crate::hosts::{HostEnd, Seen};
-use crate::judge::checkers::WITNESSES_MAX;
+use crate::judge::ledger::WITNESSES_MAX;
 use crate::judge::status::Evidence;
+use aftermath_core::hosts::{HostEnd, Seen};
 use aftermath_record::record::Counts;
 use aftermath_record::words::{client_error, plural, seconds};
 

@@ -2,12 +2,12 @@
 
 use super::ServiceRun;
 use super::outputs::ServiceOutputs;
-use crate::hosts::{HostFault, HostPlace, HostsPlan, Seen, Sent, Struck};
+use crate::judge::lag::NormalLag;
 use crate::judge::ledger::Ledger;
-use crate::judge::metrics::normal::NormalLag;
-use crate::judge::metrics::recovery::Window;
+use crate::judge::outputs::Delivery;
+use crate::judge::recovery::Window;
 use crate::plan::awaited;
-use crate::world::machine::Delivery;
+use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, Seen, Sent, Struck};
 use aftermath_record::record::{Fault, Recovery, Time, Unreached};
 use aftermath_record::words::{NO_MARKED_HOST, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};

@@ -15,20 +15,19 @@ pub use faults::over_at;
 pub(super) use faults::{injected, unreached};
 pub use story::story;
 
-use crate::hash::TraceHash;
-use crate::hosts::{Capabilities, HostsPlan, NoRun, Seen, Sent};
-use crate::judge::checkers::WITNESSES_MAX;
-use crate::judge::ledger::Ledger;
+use crate::judge::ledger::{Ledger, WITNESSES_MAX};
 use crate::judge::outputs::Outputs;
 use crate::judge::record::{Measurements, RunDescription, RunId, build};
 use crate::judge::signature::broken_respects;
 use crate::judge::status::{AfterHealing, Findings};
-use crate::scenario::config::{Scenario, ServiceCase};
-use crate::scenario::service_setting;
+use aftermath_core::hash::TraceHash;
+use aftermath_core::hosts::{Capabilities, HostsPlan, NoRun, Seen, Sent};
 use aftermath_record::record::{
     Checker, Claimed, Counts, Guarantee, REAL, Record, SERVICE, ValueClass, Witness,
 };
 use aftermath_record::words::plural;
+use aftermath_scenario::config::{Scenario, ServiceCase};
+use aftermath_scenario::service_setting;
 use aftermath_systems::protocol::Nanos;
 use outputs::ServiceOutputs;
 use std::hash::{Hash, Hasher};

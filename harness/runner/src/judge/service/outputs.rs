@@ -2,9 +2,8 @@
 //! without faults says which ones are due.
 
 use super::ServiceRun;
-use crate::hosts::{Output, PendingInputs, Seen};
-use crate::judge::outputs::Names;
-use crate::world::machine::Delivery;
+use crate::judge::outputs::{Delivery, Names};
+use aftermath_core::hosts::{Output, PendingInputs, Seen};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, Payload, SemanticId};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,9 +2,9 @@
 
 use super::ServiceRun;
 use super::outputs::ServiceOutputs;
-use crate::hosts::{HostFault, OUTSIDE, Packet, Seen, Struck};
-use crate::judge::story::surplus;
-use crate::units::round_up;
+use crate::judge::surplus::surplus;
+use aftermath_core::hosts::{HostFault, OUTSIDE, Packet, Seen, Struck};
+use aftermath_core::units::round_up;
 use aftermath_record::record::Record;
 use aftermath_record::story::{
     Dataflow, Fate, Lane, Messages, Micros, Moment, Operator, Phase, Story, What,

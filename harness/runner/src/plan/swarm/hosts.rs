@@ -2,11 +2,13 @@
 //! the number of nodes that are down at once.
 
 use super::{FaultSpace, instant, schedule};
-use crate::faults::{ClockEffect, Effect, FaultEntry, Left, LinkEffect, Place, StorageEffect};
-use crate::scenario::config::{FaultAt, FaultConfig, FaultPlace, LinkEnd, Swarm, Target};
-use crate::scenario::values::Time;
-use crate::seed::Draw;
 use aftermath_core::cluster::{LEADER, OTHERS};
+use aftermath_core::faults::{
+    ClockEffect, Effect, FaultEntry, Left, LinkEffect, Place, StorageEffect,
+};
+use aftermath_core::seed::Draw;
+use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, LinkEnd, Swarm, Target};
+use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -248,8 +250,8 @@ impl FaultSpace for Service<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::values::FaultName;
-    use crate::seed::Seed;
+    use aftermath_core::seed::Seed;
+    use aftermath_scenario::values::FaultName;
 
     fn three_nodes() -> Topology {
         let links = [("a", "b"), ("b", "c"), ("client", "a")];

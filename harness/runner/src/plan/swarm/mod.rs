@@ -12,36 +12,28 @@
 //! strategies, `hosts` for services. An aimed swarm draws one fault at a time instead, from what
 //! a run has shown: `aimed`, with `points`.
 
-pub mod aimed;
-mod dataflow;
-mod felt;
 pub mod hosts;
-mod place;
-pub mod points;
-mod promised;
 
-pub use dataflow::draw;
-
-use crate::faults::FaultEntry;
-use crate::scenario::config::{FaultAt, FaultConfig, FaultPlace, Swarm, Target};
-use crate::scenario::values::Time;
-use crate::seed::Draw;
+use aftermath_core::faults::FaultEntry;
+use aftermath_core::seed::Draw;
+use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, Swarm, Target};
+use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::Nanos;
 use std::ops::Range;
 
 /// The schedule goes on without a fault after so many draws.
-const TRIES: u32 = 20;
+pub(crate) const TRIES: u32 = 20;
 /// One of so many faults lasts until the run heals.
-const UNTIL_HEALED: u64 = 8;
+pub(crate) const UNTIL_HEALED: u64 = 8;
 /// Instants and lengths are whole microseconds, so that people can read them.
-const GRAIN: Nanos = 1_000;
+pub(crate) const GRAIN: Nanos = 1_000;
 /// One of so many faults begins or ends near the beginning or end of another: the states in between
 /// are too short for an instant drawn from the whole run. Kills do so only where failures may
 /// overlap.
-const NEAR: u64 = 2;
+pub(crate) const NEAR: u64 = 2;
 /// One of so many faults strikes where another does: the machine that leads there now, or its
 /// links. So a pair that has just recovered fails again, and a link is slow during a take-over.
-const SAME_PLACE: u64 = 3;
+pub(crate) const SAME_PLACE: u64 = 3;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Drawn {
@@ -51,7 +43,7 @@ pub struct Drawn {
 }
 
 /// The targets of faults in one system, and the schedules that it is meant to survive.
-trait FaultSpace {
+pub(crate) trait FaultSpace {
     /// Forgets the faults that were admitted.
     fn clear(&mut self);
 
@@ -76,7 +68,7 @@ trait FaultSpace {
 }
 
 /// Draws a schedule, sorted by start. It is empty if no kind has a target.
-fn schedule(
+pub(crate) fn schedule(
     draw: &mut Draw,
     swarm: &Swarm,
     kinds: &[&FaultEntry],
@@ -91,7 +83,7 @@ fn schedule(
 }
 
 /// Draws the kinds of faults, and then the faults. `is_sure`: the first one has an effect for sure.
-fn attempt(
+pub(crate) fn attempt(
     draw: &mut Draw,
     swarm: &Swarm,
     kinds: &[&FaultEntry],
@@ -126,7 +118,7 @@ fn attempt(
     drawn
 }
 
-fn instant(fault: &FaultConfig) -> Nanos {
+pub(crate) fn instant(fault: &FaultConfig) -> Nanos {
     match fault.at {
         FaultAt::Instant(at) => at.ns(),
         _ => unreachable!("instants are drawn here"),
@@ -135,7 +127,7 @@ fn instant(fault: &FaultConfig) -> Nanos {
 
 /// Draws a subset of the kinds, not empty: half of them, or about two. Two faults that only do harm
 /// together are then drawn often enough.
-fn part<Kind: Copy>(draw: &mut Draw, kinds: &[Kind]) -> Vec<Kind> {
+pub(crate) fn part<Kind: Copy>(draw: &mut Draw, kinds: &[Kind]) -> Vec<Kind> {
     let few = kinds.len() as u64 / 2;
     let one_of = if few > 2 && draw.below(2) == 1 { few } else { 2 };
     let part: Vec<_> = kinds.iter().copied().filter(|_| draw.below(one_of) == 0).collect();
@@ -146,7 +138,7 @@ fn part<Kind: Copy>(draw: &mut Draw, kinds: &[Kind]) -> Vec<Kind> {
 }
 
 /// Draws a fault, if there is a place for its kind.
-fn candidate(
+pub(crate) fn candidate(
     draw: &mut Draw,
     swarm: &Swarm,
     kinds: &[&FaultEntry],
@@ -171,7 +163,7 @@ fn candidate(
 }
 
 /// Moves a fault so that it begins or ends near the beginning or end of another.
-fn bring_near(
+pub(crate) fn bring_near(
     draw: &mut Draw,
     fault: &mut FaultConfig,
     others: &[FaultConfig],
@@ -192,7 +184,7 @@ fn bring_near(
 }
 
 /// Draws a length: as likely between 1 and 2 ms as between 100 and 200 ms.
-fn length(draw: &mut Draw, longest: Nanos) -> Nanos {
+pub(crate) fn length(draw: &mut Draw, longest: Nanos) -> Nanos {
     let grains = (longest / GRAIN).max(2_000);
     let doublings = u64::from((grains / 1_000).ilog2()) + 1;
     let least = 1_000 << draw.below(doublings);

@@ -8,7 +8,7 @@ mod table;
 
 use crate::disk::{self, Disk, Fsync, Handle, OPERATION};
 use crate::process::{Point, Process};
-use aftermath_still::files::{
+use aftermath_interpose::files::{
     At, Caller, Descriptor, Entry, Files, Kind, Lock, Open, Stat, Target,
 };
 use std::io::{Error, ErrorKind, Result, SeekFrom};
@@ -19,7 +19,7 @@ use std::time::Duration;
 use table::{Listing, OpenFile};
 
 pub(super) fn install() {
-    aftermath_still::files::install(&NodeFiles);
+    aftermath_interpose::files::install(&NodeFiles);
 }
 
 struct NodeFiles;

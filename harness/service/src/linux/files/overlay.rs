@@ -4,7 +4,7 @@
 //! copied to the disk, as if it had been part of the machine's image.
 
 use crate::disk::{At, Disk, Entry, Handle, Kind, Target};
-use aftermath_still::unsimulated;
+use aftermath_interpose::unsimulated;
 use std::fs;
 use std::io::Result;
 use std::os::unix::fs::{DirEntryExt, PermissionsExt};

@@ -4,7 +4,7 @@
 
 use crate::disk::Handle;
 use crate::process::Process;
-use aftermath_still::files::{Descriptor, Entry, FIRST_DESCRIPTOR};
+use aftermath_interpose::files::{Descriptor, Entry, FIRST_DESCRIPTOR};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Error, Result};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

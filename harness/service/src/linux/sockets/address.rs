@@ -4,7 +4,7 @@
 
 use super::{error, unsupported};
 use crate::kernel::IPV6_LOOPBACK;
-use aftermath_still::sockets::Address;
+use aftermath_interpose::sockets::Address;
 use std::io::Result;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4};
 

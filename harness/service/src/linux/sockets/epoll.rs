@@ -2,7 +2,7 @@
 //! wait looks at no idle descriptor.
 
 use super::{CLOSED, FAILED, error, lock};
-use aftermath_still::sockets::{Event, Fd};
+use aftermath_interpose::sockets::{Event, Fd};
 use std::collections::{BTreeMap, VecDeque};
 use std::io::Result;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};

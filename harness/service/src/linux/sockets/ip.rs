@@ -7,7 +7,7 @@ use super::{error, lock, scatter, unsupported, when};
 use crate::kernel::{ANY_ADDRESS, DATAGRAM_BYTES_MAX, EndId, IPV6_LOOPBACK, Stack, Waiting};
 use crate::net::record_send;
 use crate::process::Process;
-use aftermath_still::sockets::{Address, Received};
+use aftermath_interpose::sockets::{Address, Received};
 use std::io::{ErrorKind, IoSlice, IoSliceMut, Result};
 use std::net::SocketAddrV4;
 use std::sync::{Mutex, MutexGuard};

@@ -12,7 +12,9 @@ mod pipe;
 mod table;
 
 use crate::process::{Idle, Process};
-use aftermath_still::sockets::{Address, DESCRIPTORS, Event, Fd, Received, Sockets, Status, errno};
+use aftermath_interpose::sockets::{
+    Address, DESCRIPTORS, Event, Fd, Received, Sockets, Status, errno,
+};
 use epoll::{Epoll, Watched};
 use ip::IpSocket;
 use pipe::{Counter, End};
@@ -32,7 +34,7 @@ const FAILED: u32 = libc::EPOLLERR as u32;
 const TYPE_MASK: i32 = 0xf;
 
 pub(super) fn install() {
-    aftermath_still::sockets::install(&Simulated);
+    aftermath_interpose::sockets::install(&Simulated);
 }
 
 struct Simulated;

@@ -5,7 +5,7 @@ use super::ip::IpSocket;
 use super::options::Options;
 use super::pipe::{Counter, End};
 use super::{CLOSED, WRITABLE, error, lock, unix_socket, when};
-use aftermath_still::sockets::{Address, DESCRIPTORS, Fd, Received, Status};
+use aftermath_interpose::sockets::{Address, DESCRIPTORS, Fd, Received, Status};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::io::{IoSlice, IoSliceMut, Result};

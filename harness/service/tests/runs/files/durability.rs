@@ -2,7 +2,7 @@
 
 use crate::{MS, alone, fault, on, plan};
 use aftermath_core::hosts::{Hosts, HostsPlan};
-use aftermath_still::REPLACES;
+use aftermath_interpose::REPLACES;
 use rustix::fs::OFlags;
 use std::fs::{self, File};
 use std::io::{Error, Result, Write};

@@ -2,7 +2,7 @@
 
 use super::{program, real_dir, result};
 use aftermath_core::seed::{Draw, Seed};
-use aftermath_still::REPLACES;
+use aftermath_interpose::REPLACES;
 use rustix::fs::{AtFlags, CWD, FallocateFlags, FlockOperation, Mode, OFlags, RenameFlags};
 use std::fmt::Debug;
 use std::fs::{self, File, FileTimes, Metadata, Permissions};

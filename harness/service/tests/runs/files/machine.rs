@@ -3,8 +3,8 @@
 use super::{program, real_dir, result};
 use crate::plan;
 use aftermath_core::hosts::Hosts;
+use aftermath_interpose::REPLACES;
 use aftermath_service::{Service, System};
-use aftermath_still::REPLACES;
 use std::fs::{self, File};
 use std::io::{Read, Result, Write};
 
@@ -44,7 +44,7 @@ fn the_working_directory_is_the_root_and_falls_back_to_the_real_one() {
         let before = fs::read_dir(".")?.count();
         let manifest = fs::read_to_string("Cargo.toml")?;
         let same = manifest == fs::read_to_string(here.join("Cargo.toml"))?;
-        let above = fs::exists("../still/Cargo.toml")?;
+        let above = fs::exists("../interpose/Cargo.toml")?;
         Ok(format!("{} {before} {} {same} {above}", here.display(), &manifest[..9]))
     });
     if REPLACES {

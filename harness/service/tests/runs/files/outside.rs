@@ -3,7 +3,7 @@
 use super::real_dir;
 use crate::{alone, plan};
 use aftermath_core::hosts::{Hosts, NoRun, Seen};
-use aftermath_still::REPLACES;
+use aftermath_interpose::REPLACES;
 use std::fs::{self, File};
 use std::io::{Result, Write};
 use std::sync::mpsc::channel;

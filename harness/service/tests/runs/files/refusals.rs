@@ -3,7 +3,7 @@
 use super::real_dir;
 use crate::{alone, fault, on, plan};
 use aftermath_core::hosts::{Hosts, HostsPlan};
-use aftermath_still::REPLACES;
+use aftermath_interpose::REPLACES;
 use rustix::fs::{CWD, FileType, Mode, RenameFlags};
 use std::fs::{self, File};
 use std::io::{Result, Write};

@@ -17,7 +17,7 @@ mod facade {
 #[path = "."]
 mod unmodified {
     use tokio::net;
-    const IS_SIMULATED: bool = aftermath_still::REPLACES;
+    const IS_SIMULATED: bool = aftermath_interpose::REPLACES;
 
     #[cfg(target_os = "linux")]
     mod calls;

@@ -5,8 +5,8 @@ use super::ServiceScenario;
 use crate::Explored;
 use aftermath_core::faults;
 use aftermath_runner::explore::exploration::{Budget, explore};
-use aftermath_runner::scenario::config::Swarm;
-use aftermath_runner::scenario::diagnostic::nearest;
+use aftermath_scenario::config::Swarm;
+use aftermath_tables::diagnostic::nearest;
 
 /// The largest budget. The records of all runs are kept in memory.
 const RUNS_MAX: usize = 1_000_000;

@@ -84,7 +84,7 @@ fn a_node_that_exits_before_the_fault_does_not_stand_in_for_an_expected_loss() {
     let mut recorded = without_final_read();
     recorded.faults[0].at = None;
     let (host, why) = ("n1".to_string(), "exited with status 1".to_string());
-    recorded.ended.push(crate::hosts::HostEnd { at: 1_000 * MS, host, why });
+    recorded.ended.push(aftermath_core::hosts::HostEnd { at: 1_000 * MS, host, why });
     let expect = "status = 'broken', lost = { min = 1 }";
     assert_eq!(case(SET, expect, vec![recorded]), Status::Inconclusive);
 }
@@ -116,7 +116,7 @@ fn a_busy_machine_leaves_a_missed_time_open_and_excuses_no_count() {
     let judge = |expect: &str, late_ns, run| {
         let (engine, cores) = (String::new(), 2);
         let computer =
-            crate::hosts::Computer { engine, cores, late_ns, cpu_ns: 0, outputs_per_s: 0 };
+            aftermath_core::hosts::Computer { engine, cores, late_ns, cpu_ns: 0, outputs_per_s: 0 };
         Test::new(SET, expect).judge(Recorded { computer: Some(computer), ..run })
     };
     let (quiet, busy) = (MS, 30 * MS);

@@ -1,6 +1,6 @@
 use super::*;
-use crate::hosts::HostEnd;
 use aftermath_core::check::Verdict;
+use aftermath_core::hosts::HostEnd;
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::{record, words};
 

@@ -1,0 +1,201 @@
+//! Excuses: each claim below exactly once, with the outputs that its cause can explain.
+//!
+//! Reports lost, duplicated and wrong outputs that the joined claim of the run allows, but that no
+//! excuse covers. `docs/strategies.md` lists the excuses and their bounds.
+
+use crate::dataflow::judge::checkers::Comparison;
+use crate::dataflow::judge::outages::{Outage, passed_by};
+use crate::dataflow::plan::reach::{leads_to, span_ns};
+use crate::dataflow::world::Ended;
+use crate::judge::ledger::WITNESSES_MAX;
+use crate::judge::outputs::Delivery;
+use crate::judge::signature::UNEXPLAINED;
+use aftermath_record::record::{Checker, Witness};
+use aftermath_record::words;
+use aftermath_systems::claim::{Answer, Claim, Value};
+use aftermath_systems::operator::Span;
+use aftermath_systems::plan::{OperatorPlan, Plan};
+use aftermath_systems::protocol::{Nanos, OperatorId, SemanticId};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The outputs to which an excuse is limited, in addition to its outage.
+#[derive(Clone, PartialEq, Eq)]
+pub enum Scope {
+    Outage,
+    /// Exactly these outputs may be lost.
+    Lost(BTreeSet<SemanticId>),
+    /// Only outputs that reached a table and were replaced by older ones may be lost.
+    Overwritten,
+    /// Only outputs with these keys are affected.
+    Keys(BTreeSet<u32>),
+    /// Only the outputs of sinks among these operators are affected.
+    Sinks(BTreeSet<OperatorId>),
+}
+
+#[derive(PartialEq)]
+struct Excuse {
+    answer: Answer,
+    outage: Outage,
+    scope: Scope,
+}
+
+pub struct Excuses<'a> {
+    case: &'a Comparison<'a>,
+    /// The weakest of all claims.
+    pub joined: Answer,
+    list: Vec<Excuse>,
+}
+
+impl<'a> Excuses<'a> {
+    pub fn new(case: &'a Comparison<'a>, standing: Claim) -> Excuses<'a> {
+        Excuses { case, joined: Answer::Claim(standing), list: Vec::new() }
+    }
+
+    /// Lowers the claim for the outage around `at`. Outside all outages no output is excused.
+    pub fn add(&mut self, answer: Answer, at: Nanos) {
+        self.add_scoped(answer, at, Scope::Outage);
+    }
+
+    pub fn add_scoped(&mut self, answer: Answer, at: Nanos, scope: Scope) {
+        self.joined = self.joined.join(answer);
+        self.allow(answer, at, scope);
+    }
+
+    /// Excuses outputs of the outage around `at`, as far as the joined claim allows.
+    pub fn allow(&mut self, answer: Answer, at: Nanos, scope: Scope) {
+        let excuse = self.case.outage(at).map(|outage| Excuse { answer, outage, scope });
+        if let Some(excuse) = excuse.filter(|excuse| !self.list.contains(excuse)) {
+            self.list.push(excuse);
+        }
+    }
+
+    /// The outputs that no excuse covers: one sentence for each kind, and witnesses.
+    pub fn unexplained(&self) -> (Vec<String>, Vec<Witness>) {
+        let (case, ledger) = (self.case, &self.case.ledger);
+        let kinds: [(_, _, _, Vec<&Delivery>); 4] = [
+            (Checker::Lost, "gap", "lost", ledger.lost().collect()),
+            (Checker::Duplicate, "duplicates", "duplicated", ledger.duplicates().to_vec()),
+            (Checker::WrongValue, "value", "wrong", ledger.wrong_copies().to_vec()),
+            (Checker::Unexpected, "value", "unexpected", ledger.unexpected().to_vec()),
+        ];
+        let (mut sentences, mut witnesses) = (Vec::new(), Vec::new());
+        for (kind, respect, adjective, mut outputs) in kinds {
+            // An error that the joined claim forbids is reported as a violation of that claim.
+            if outputs.is_empty() || !allows(self.joined, kind) {
+                continue;
+            }
+            for excuse in self.list.iter().filter(|excuse| allows(excuse.answer, kind)) {
+                excuse.remove_explained(case, kind, &mut outputs);
+            }
+            let Some(first) = outputs.iter().map(|output| output.scheduled).min() else { continue };
+            sentences.push(format!(
+                "{UNEXPLAINED} {respect}: no injected fault explains {}, starting with the input \
+                 at {}",
+                words::plural(outputs.len() as u64, &format!("{adjective} output")),
+                words::seconds(first)
+            ));
+            let shown = outputs.into_iter().take(WITNESSES_MAX);
+            witnesses.extend(shown.map(|output| ledger.witness(kind, output)));
+        }
+        (sentences, witnesses)
+    }
+}
+
+fn allows(answer: Answer, kind: Checker) -> bool {
+    let Answer::Claim(claim) = answer else { return true };
+    match kind {
+        Checker::Lost => claim.delivery.gap,
+        Checker::Duplicate => claim.delivery.duplicates,
+        _ => claim.value != Value::Same,
+    }
+}
+
+/// The operators that decide by state which outputs exist: joins and windows that close. The others
+/// name each output after its one input.
+pub fn fanning_out(systems: &Plan) -> impl Iterator<Item = &OperatorPlan> {
+    systems.operators.iter().filter(|plan| plan.operator().is_some_and(|it| it.fans_out()))
+}
+
+/// Whether wrong values can change which outputs exist, because a custom dataflow has an operator
+/// that may drop tuples behind one with state.
+fn filters_by_state(systems: &Plan) -> bool {
+    const KEEP_ALL: [&str; 5] = ["map", "union", "count", "sum", "sliding-window"];
+    let specs = (0..).map(OperatorId).zip(&systems.graph.operators);
+    let tasks = specs.filter_map(|(id, spec)| Some((id, spec, systems.operator(id).operator()?)));
+    let mut filters = tasks.clone().filter(|(_, spec, _)| !KEEP_ALL.contains(&spec.kind.name));
+    systems.output_paths.is_custom()
+        && filters.any(|(filter, ..)| {
+            let mut stateful = tasks.clone().filter(|(.., own)| own.span() != Span::Stateless);
+            stateful.any(|(id, ..)| leads_to(systems, id, filter))
+        })
+}
+
+impl Excuse {
+    fn remove_explained(&self, case: &Comparison, kind: Checker, outputs: &mut Vec<&Delivery>) {
+        let run = case.run;
+        let systems = &run.plan.systems;
+        if kind == Checker::Unexpected
+            && fanning_out(systems).next().is_none()
+            && !filters_by_state(systems)
+        {
+            return;
+        }
+        // A stale write to a table undoes outputs that had arrived.
+        let rewritten: BTreeSet<SemanticId> = run.rewrites.iter().map(|it| it.semantic).collect();
+        let is_overwritten = |output: &Delivery| rewritten.contains(&output.semantic);
+        let first = passed_by(run, self.outage.start);
+        let (last, closing) = self.last_input(case, kind);
+        let last = |output: &Delivery| last.max(*closing.get(&output.semantic.kind).unwrap_or(&0));
+        let is_in_outage = |output: &Delivery| match kind {
+            Checker::Lost => {
+                output.scheduled <= last(output)
+                    && (output.scheduled >= first || is_overwritten(output))
+            }
+            _ => output.at >= self.outage.start && output.scheduled <= last(output),
+        };
+        outputs.retain(|output| match &self.scope {
+            Scope::Outage => !is_in_outage(output),
+            Scope::Lost(ids) => kind != Checker::Lost || !ids.contains(&output.semantic),
+            Scope::Overwritten => !(is_in_outage(output) && is_overwritten(output)),
+            Scope::Sinks(sinks) => {
+                let sink = run.plan.systems.output_paths.sink(&output.semantic);
+                !is_in_outage(output) || sink.is_some_and(|sink| !sinks.contains(&sink))
+            }
+            Scope::Keys(keys) => {
+                !is_in_outage(output)
+                    || output.payload.key(0).is_some_and(|key| !keys.contains(&key))
+            }
+        });
+    }
+
+    /// When the last input was due for which this kind of error is excused, ns; and later times
+    /// for the windows that close late, by the semantic kind of their outputs.
+    fn last_input(&self, case: &Comparison, kind: Checker) -> (Nanos, BTreeMap<u16, Nanos>) {
+        let systems = &case.run.plan.systems;
+        let value = match self.answer {
+            Answer::Claim(claim) if claim.settles || case.run.ended == Ended::Drained => {
+                claim.value
+            }
+            _ => return (Nanos::MAX, BTreeMap::new()),
+        };
+        let last = self.outage.last_input(case.run);
+        let each = fanning_out(systems).map(|plan| plan.instances.len());
+        // In a custom dataflow, the path of an output tells its operator.
+        let is_custom = systems.output_paths.is_custom();
+        let instances = if is_custom { each.max().unwrap_or(0) } else { each.sum() };
+        let depends_on_state =
+            kind == Checker::WrongValue || instances > 0 || filters_by_state(systems);
+        if value == Value::Same || !depends_on_state {
+            return (last, BTreeMap::new());
+        }
+        // A window closes with the next input of its instance, and an output does not say which
+        // instance made it.
+        if value == Value::Any || instances > 1 {
+            return (Nanos::MAX, BTreeMap::new());
+        }
+        let forgotten = last.saturating_add(span_ns(systems));
+        let inputs = case.twin.deliveries.iter().map(|output| output.scheduled);
+        let next = inputs.filter(|due| *due > forgotten).min().unwrap_or(Nanos::MAX);
+        (next, case.windows_closing_after(forgotten))
+    }
+}

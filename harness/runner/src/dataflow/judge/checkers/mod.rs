@@ -1,0 +1,231 @@
+//! The checkers: pure functions of a run and the same run without faults. Each has a file, which
+//! begins with the violations that it reports. A new checker is such a file and its line in
+//! [`judge`].
+
+mod claims;
+mod comparison;
+mod durability;
+mod evidence;
+mod leader;
+mod memory;
+mod pair;
+mod reference;
+mod state;
+mod value;
+
+pub use comparison::Comparison;
+pub use memory::shortest_stretch;
+
+use crate::dataflow::judge::impact::{FaultFacts, idle, unreached};
+use crate::dataflow::judge::metrics::idle;
+use crate::dataflow::judge::metrics::load::is_overloaded;
+use crate::dataflow::judge::metrics::normal::normal_lag;
+use crate::dataflow::judge::outages::gave_up;
+use crate::dataflow::judge::stopped;
+use crate::dataflow::judge::timeouts::{is_out_of_time, lost_to_timeouts};
+use crate::dataflow::world::Ended;
+use crate::dataflow::world::run::RunLog;
+use crate::judge::lag::{NormalLag, worst_lag};
+use crate::judge::ledger::WITNESSES_MAX;
+use crate::judge::signature::broken_respects;
+use crate::judge::status::{AfterHealing, Findings};
+use aftermath_record::record::{
+    Checker, Claimed, Counts, Guarantee, LAG_MARGIN, Unreached, Witness,
+};
+use aftermath_record::words;
+use aftermath_systems::protocol::Nanos;
+
+/// Facts about a run without faults. They are the same for all runs that are compared with it.
+pub struct TwinFacts {
+    /// Lag up to which a run is back to normal, ns.
+    pub lag_normal_ns: Nanos,
+    /// Up to which lag an output is on time, by when its input was due.
+    pub normal_lag: NormalLag,
+    /// Whether the input is faster than the system.
+    pub overloaded: bool,
+    /// The number of outputs.
+    outputs: u64,
+    /// Whether `drain_within` ended the reference run early.
+    out_of_time: bool,
+    /// The outputs that it loses to `sink.transaction_timeout`.
+    lost_to_timeouts: u64,
+    /// The first output that differs from the answer computed from the input.
+    wrong: Option<Witness>,
+    /// Its memory over the whole stream, if that is long enough.
+    memory: Option<memory::Stretch>,
+    /// Why it is no reference for one of the sinks.
+    silent_sink: Option<String>,
+    /// Whether the dataflow itself may keep ever more tuples.
+    has_idle_branch: bool,
+}
+
+impl TwinFacts {
+    pub fn of(twin: &RunLog) -> TwinFacts {
+        let (lag, silent_sink) = (worst_lag(&twin.deliveries), idle::silent_sink(twin));
+        let out_of_time = is_out_of_time(twin);
+        // The answer to the whole input may be far larger than a run that was ended early.
+        let is_whole = !out_of_time && !matches!(twin.ended, Ended::Panicked | Ended::Limit(_));
+        TwinFacts {
+            has_idle_branch: silent_sink.is_some() || idle::stalls(twin, lag),
+            silent_sink,
+            lag_normal_ns: lag + LAG_MARGIN,
+            normal_lag: normal_lag(twin),
+            overloaded: is_overloaded(twin),
+            outputs: twin.deliveries.len() as u64,
+            out_of_time,
+            lost_to_timeouts: lost_to_timeouts(twin),
+            wrong: if is_whole { reference::check(twin) } else { None },
+            memory: memory::stretch(twin, twin, 0, twin.plan.systems.workload.end_at),
+        }
+    }
+}
+
+/// All that the checkers found in a run.
+pub struct RunVerdict {
+    pub findings: Findings,
+    pub counts: Counts,
+    pub witnesses: Vec<Witness>,
+    /// Faults that never struck, because no machine reached their point.
+    pub unreached: Vec<Unreached>,
+    /// Largest retained memory while a pair was incomplete.
+    pub retained_unpaired: u64,
+}
+
+pub fn judge(case: &Comparison) -> RunVerdict {
+    let run = case.run;
+    let counts = case.ledger.counts();
+    let memory = memory::check(case);
+    let unfinished = unfinished(case);
+    // A run that was ended early has no final state.
+    let stopped = stopped::reason(run, case.twin);
+    let is_cut_short = unfinished.is_some()
+        || stopped.is_some()
+        || case.out_of_time
+        || run.ended == Ended::Panicked;
+    let state = if is_cut_short { Vec::new() } else { state::check(case) };
+    let drained = run.ended == Ended::Drained || is_cut_short;
+    let observed = Guarantee {
+        gap: counts.lost > 0,
+        duplicates: counts.duplicates > 0,
+        value: value::classify(case),
+        state_same: state.is_empty(),
+        memory_bounded: memory.bounded,
+        settles: drained,
+    };
+    let excuses = claims::excuses(case);
+    let claimed = claims::claimed(case, &excuses);
+    let mut evidence = evidence::collect(case, &counts, &claimed);
+
+    let said = |w: &Witness| format!("{}: {}", w.checker, w.subject);
+    // No claim excuses these: they are bugs of aftermath.
+    let mut violations = case.ledger.broken_identities();
+    let mut witnesses = Vec::from_iter(case.twin_facts.wrong.clone());
+    violations.extend(witnesses.iter().map(said));
+    // Every strategy promises these.
+    let mut unkept = durability::check(case);
+    let mut unprotected = [pair::check(case), leader::check(case)].concat();
+    if let Some((gave_up, _)) = gave_up(run, &case.outages) {
+        unprotected.retain(|witness| witness.at_ns.is_some_and(|at| at < gave_up));
+    }
+    unkept.extend(unprotected);
+    let mut broken: Vec<String> = unkept.iter().map(said).collect();
+    witnesses.extend(unkept);
+
+    if let Claimed::Guarantee(promise) = &claimed {
+        let mut evidence = case.ledger.witnesses(WITNESSES_MAX);
+        evidence.extend(state.into_iter().take(WITNESSES_MAX));
+        evidence.extend(memory.witness);
+        evidence.extend((!drained).then(|| stuck(run)));
+        let (sentences, evidence) = broken_respects(promise, &observed, &counts, evidence);
+        witnesses.extend(evidence);
+        broken.extend(sentences);
+    }
+    let (unexplained, examples) = excuses.unexplained();
+    if let (Some(first), Some(at)) = (unexplained.first(), claims::late_timeout(case)) {
+        evidence.after_healing = AfterHealing::NotSeen(format!(
+            "transactions still timed out at {}, from a backlog or a bug; raise \
+             `sink.transaction_timeout` ({first})",
+            words::seconds(at)
+        ));
+    } else {
+        broken.extend(unexplained);
+        witnesses.extend(examples);
+    }
+    // An incomplete reference run does not say which outputs are right.
+    let TwinFacts { out_of_time, lost_to_timeouts, .. } = *case.twin_facts;
+    if out_of_time
+        || lost_to_timeouts > 0
+        || matches!(case.twin.ended, Ended::Panicked | Ended::Limit(_))
+    {
+        violations.clear();
+        broken.clear();
+        witnesses.clear();
+    }
+    witnesses.truncate(10);
+
+    let drawn = run.plan.drawn.as_ref();
+    let beyond_claims = drawn.is_some_and(|drawn| drawn.beyond_claims);
+    // A violation stands however the run would have gone on. Nothing else does.
+    if violations.is_empty()
+        && evidence.system_failures.is_empty()
+        && (broken.is_empty() || beyond_claims)
+    {
+        evidence.harness_failure = stopped;
+    } else {
+        evidence.undecided.extend(stopped);
+    }
+    let unreached = unreached(run);
+    let planned = drawn.is_some() || !run.plan.faults.is_empty();
+    let idle = planned.then(|| idle(run, &case.faults)).flatten();
+    let idle = idle.map_or(Vec::new(), |why| {
+        std::iter::once(why).chain(unreached.iter().map(words::unreached)).collect()
+    });
+    let findings = Findings {
+        violations,
+        broken_promises: broken,
+        beyond_claims,
+        idle,
+        unfinished,
+        evidence,
+        claimed,
+        observed,
+    };
+    let retained_unpaired = memory.unpaired_max;
+    RunVerdict { findings, counts, witnesses, unreached, retained_unpaired }
+}
+
+/// Why nothing can be said about a run that was ended before its stream: a fault that still lasts
+/// makes replicas depose each other. Without such a fault the strategy itself is the cause.
+fn unfinished(case: &Comparison) -> Option<String> {
+    let run = case.run;
+    let lasts = |fault: &FaultFacts| {
+        let over = fault.hit.healed.is_some_and(|healed| healed <= run.length_ns);
+        !fault.kind.kills() && fault.counts() && !over
+    };
+    let blamed = case.faults.iter().find(|fault| lasts(fault))?;
+    (run.ended == Ended::Restarts).then(|| {
+        format!(
+            "the run was stopped at {}: replicas keep deposing each other while {} lasts; give \
+             the fault a shorter `for`",
+            words::seconds(run.length_ns),
+            aftermath_core::faults::of(blamed.kind).name
+        )
+    })
+}
+
+fn stuck(run: &RunLog) -> Witness {
+    let observed = match run.ended {
+        Ended::Livelock => "livelock: a node keeps handling events without time advancing",
+        Ended::Restarts => "a machine is in a restart loop",
+        Ended::Stuck | Ended::Drained | Ended::Panicked | Ended::Limit(_) => {
+            "output is still in flight, or a node has not settled"
+        }
+    };
+    Witness {
+        checker: Checker::Stuck,
+        subject: "the stream".into(),
+        expected: "drained after all faults ended".into(),
+        observed: observed.into(),
+        at_ns: Some(run.length_ns),
+    }
+}

@@ -1,0 +1,31 @@
+//! Branches of a custom dataflow that carry few or no tuples in the reference run.
+
+use crate::dataflow::world::run::RunLog;
+use aftermath_systems::plan::OperatorRole;
+use aftermath_systems::protocol::{Nanos, OperatorId};
+use std::collections::BTreeSet;
+
+/// Why faults on the way to a sink would test nothing, if one gets no output.
+pub fn silent_sink(twin: &RunLog) -> Option<String> {
+    let systems = &twin.plan.systems;
+    if !systems.output_paths.is_custom() {
+        return None;
+    }
+    let sinks = twin.deliveries.iter().filter_map(|own| systems.output_paths.sink(&own.semantic));
+    let reached: BTreeSet<usize> = sinks.map(OperatorId::index).collect();
+    let (_, silent) = systems.operators.iter().enumerate().find(|(index, operator)| {
+        matches!(operator.role, OperatorRole::Sink) && !reached.contains(index)
+    })?;
+    Some(format!(
+        "the sink `{}` gets no output even without a fault; let more tuples pass, or remove its \
+         branch",
+        silent.name
+    ))
+}
+
+/// Whether outputs wait for an eighth of the stream or longer, as behind a merge with an idle
+/// channel. The merge then needs ever more inputs, under any strategy.
+pub fn stalls(twin: &RunLog, worst_lag: Nanos) -> bool {
+    let systems = &twin.plan.systems;
+    systems.output_paths.is_custom() && worst_lag > systems.workload.end_at / 8
+}

@@ -1,0 +1,70 @@
+//! Whether a system keeps up with its input. One that does not teaches nothing about memory or
+//! about how long anything takes: queues grow, whatever the strategy does.
+
+use super::back_pressure::source_lag;
+use crate::dataflow::world::run::RunLog;
+use crate::judge::lag::{lag, worst_lag};
+use aftermath_systems::protocol::Nanos;
+
+/// Growth below this is none, ns.
+const MARGIN: Nanos = 1_000_000;
+
+/// Whether more comes in than operators and their links work off, without any fault: a machine
+/// needs more CPU time for the stream than its strategy leaves it, or the lag of outputs grows from
+/// the second to the last quarter of it, both the largest and the median. Of what has hardly any
+/// outputs only the former can be seen. Of events that come at their own times, a burst is an
+/// overload that takes longer than an interval to be worked off. So is back-pressure that holds up
+/// a source for longer than an interval.
+pub fn is_overloaded(twin: &RunLog) -> bool {
+    let end = twin.plan.systems.workload.end_at;
+    let lags = twin.deliveries.iter().map(|delivery| (delivery.scheduled, lag(delivery)));
+    let piles_up = match twin.plan.is_uneven {
+        true => {
+            let least = twin.deliveries.iter().map(lag).min().unwrap_or(0);
+            let systems = &twin.plan.systems;
+            // Without any burst, outputs that a sink commits wait for up to an interval.
+            let commits = systems.edges.iter().any(|edge| edge.contract.commits);
+            let normal = systems.settings.interval * (1 + Nanos::from(commits));
+            worst_lag(&twin.deliveries) - least > normal
+        }
+        false => grows(lags, end),
+    };
+    let is_held_up = source_lag(twin) > twin.plan.systems.settings.interval;
+    // Copies take longer as the state grows, so those of the last quarter count.
+    let mut loads = twin.nodes.iter().map(|node| {
+        node.log.cpu_ns.saturating_add(4 * stalled_ns(&node.log.stalls, end - end / 4, end))
+    });
+    loads.any(|load| load > end) || piles_up || is_held_up
+}
+
+/// The processor time that the stalls which reach into [from, to) ask for within it, ns.
+fn stalled_ns(stalls: &[(Nanos, Nanos)], from: Nanos, to: Nanos) -> Nanos {
+    stalls.iter().map(|(at, until)| to.min(*until).saturating_sub(from.max(*at))).sum()
+}
+
+/// The machine whose tuples still waited at the end of a run, because each stall of its processor
+/// began before the previous one was over.
+pub fn starved(run: &RunLog) -> Option<&str> {
+    let mut machines = run.plan.systems.nodes.iter().zip(&run.nodes);
+    let found = machines.find(|(_, machine)| match machine.log.stalls[..] {
+        [.., (_, over), (at, until)] => machine.queued > 0 && at <= over && until >= run.length_ns,
+        _ => false,
+    });
+    found.map(|(node, _)| node.name.as_str())
+}
+
+/// Whether values with their instants grow over [0, end).
+fn grows(values: impl Iterator<Item = (Nanos, Nanos)>, end: Nanos) -> bool {
+    let mut quarters: [Vec<Nanos>; 4] = Default::default();
+    for (at, value) in values.filter(|(at, _)| *at < end) {
+        quarters[(4 * u128::from(at) / u128::from(end)) as usize].push(value);
+    }
+    let [_, second, _, last] = &mut quarters;
+    second.sort_unstable();
+    last.sort_unstable();
+    let more = |before: Option<&Nanos>, after: Option<&Nanos>| match (before, after) {
+        (Some(before), Some(after)) => *after > before + before / 4 + MARGIN,
+        _ => false,
+    };
+    more(second.last(), last.last()) && more(second.get(second.len() / 2), last.get(last.len() / 2))
+}

@@ -1,0 +1,86 @@
+//! The record of a run of a strategy.
+
+use crate::dataflow::judge::checkers::{self, Comparison, TwinFacts};
+use crate::dataflow::judge::coverage::coverage;
+use crate::dataflow::judge::impact::{FaultFacts, rate};
+use crate::dataflow::judge::metrics::back_pressure::back_pressure;
+use crate::dataflow::judge::metrics::overhead::overhead;
+use crate::dataflow::judge::metrics::rescaling::rescaling;
+use crate::dataflow::world::run::RunLog;
+use crate::judge::record::{Measurements, RunDescription, RunId, build, option};
+use aftermath_record::record::{Counts, Fault, Record};
+use aftermath_scenario::config::{Case, Scenario, Worlds};
+use aftermath_scenario::{case_setting, write_faults};
+use aftermath_systems::planted_bugs;
+
+/// The case of a run, and the worlds in which it ran.
+pub struct Context<'a> {
+    pub scenario: &'a Scenario,
+    pub case: &'a Case,
+    pub worlds: Worlds,
+}
+
+/// Judges a run of a strategy against its reference run.
+pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Record {
+    let (scenario, case) = (context.scenario, context.case);
+    let twin_facts = TwinFacts::of(twin);
+    let comparison = Comparison::new(run, twin, &twin_facts);
+    let verdict = checkers::judge(&comparison);
+    let config = &case.config;
+    let planted = planted_bugs::ALL.iter().find(|entry| Some(entry.bug) == config.plant);
+    let mut description = RunDescription {
+        options: case.fixed_options(),
+        planted: planted.map(|entry| entry.name.to_string()),
+        world: context.worlds.name(),
+        setting: case_setting(case, scenario.folder()),
+        warnings: case.warnings.clone(),
+        schedule: drawn_of(case, run),
+        ..RunDescription::of_case(scenario, case.into(), id)
+    };
+    if context.worlds != scenario.worlds.of_seed(id.seed) || context.worlds != Worlds::default() {
+        description.replay += &option("world", context.worlds.name());
+    }
+    let measured = Measurements {
+        counts: Counts { outdated_ns: run.outdated_ns, ..verdict.counts },
+        faults: comparison.faults.iter().map(|facts| fault(&comparison, facts)).collect(),
+        unreached: verdict.unreached,
+        coverage: coverage(config, &comparison).map(Box::new),
+        restarts: run.restarts(),
+        rescaling: rescaling(run),
+        back_pressure: back_pressure(run),
+        overhead: overhead(twin),
+        witnesses: verdict.witnesses,
+        retained_unpaired: verdict.retained_unpaired,
+        handlers: run.handlers(),
+        length_ns: run.length_ns,
+        trace_hash: format!("{:016x}", run.hash),
+        twin_hash: format!("{:016x}", twin.hash),
+        ..Measurements::default()
+    };
+    build(description, measured, verdict.findings)
+}
+
+/// The settings and faults that the seed drew, as a scenario would write them.
+fn drawn_of(case: &Case, run: &RunLog) -> Option<String> {
+    let faults = run.plan.drawn.as_ref().map(|drawn| write_faults(&drawn.faults));
+    let all = [case.drawn.clone(), faults].into_iter().flatten();
+    all.reduce(|settings, faults| format!("{settings}\n{faults}"))
+}
+
+fn fault(comparison: &Comparison, facts: &FaultFacts) -> Fault {
+    let (run, hit) = (comparison.run, facts.hit);
+    let entry = aftermath_core::faults::of(facts.kind);
+    let effects = facts.reported();
+    let recovery = comparison.recovery(hit.fault).filter(|_| !effects.is_empty());
+    Fault {
+        kind: entry.name.into(),
+        node: run.place(facts.node, hit).to_string(),
+        at_ns: hit.at,
+        healed_ns: hit.healed.unwrap_or(run.length_ns),
+        met: effects.to_vec(),
+        rate: rate(run, hit),
+        recovery: recovery.map(|recovery| recovery.recovery),
+        noun: entry.noun.into(),
+        point: run.plan.faults[hit.fault].trigger.as_ref().map(|trigger| trigger.text.clone()),
+    }
+}

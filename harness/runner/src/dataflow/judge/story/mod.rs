@@ -1,0 +1,183 @@
+//! Tells a run around its fault, for diagrams: which machines took part, and the messages between
+//! them. A run that has not kept its messages gets no diagram.
+
+mod follow;
+mod lanes;
+mod messages;
+mod moments;
+
+use crate::dataflow::judge::checkers::Comparison;
+use crate::dataflow::judge::impact::FaultFacts;
+use crate::dataflow::world::machine::Passage;
+use crate::dataflow::world::run::RunLog;
+use crate::judge::ledger::show;
+use crate::judge::outputs::Delivery;
+use crate::judge::surplus::{micros, surplus};
+use aftermath_record::story::{Dataflow, Micros, Operator, Phase, Said, Story, Values};
+use aftermath_systems::plan::{OperatorRole, Plan};
+use aftermath_systems::protocol::{Nanos, NodeId};
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+/// Before the fault, a diagram shows this share of the time that it shows after it, or up to the
+/// second share if the last state was sent then.
+const BEFORE: (f64, f64) = (0.35, 0.8);
+
+/// The run, its fault, and the stretch of time around it.
+pub(super) struct Scene<'a> {
+    case: &'a Comparison<'a>,
+    fault: &'a FaultFacts<'a>,
+    /// The instants between which a diagram shows messages, ns.
+    from: Nanos,
+    to: Nanos,
+}
+
+impl Scene<'_> {
+    fn run(&self) -> &RunLog {
+        self.case.run
+    }
+
+    fn micros(&self, at: Nanos) -> Micros {
+        micros(at, self.fault.hit.at)
+    }
+
+    fn has(&self, at: Nanos) -> bool {
+        (self.from..=self.to).contains(&at)
+    }
+
+    /// The messages that reached a machine.
+    fn arrived(&self, node: NodeId) -> &[Passage] {
+        let passages = &self.run().nodes[node.index()].log.passages;
+        passages.as_ref().map_or(&[], |passages| &passages.arrived)
+    }
+}
+
+/// `stretch`: the instants between which messages are told; around the last fault, if left out.
+pub fn story(case: &Comparison, stretch: Option<&Range<Nanos>>) -> Story {
+    // The last fault that had an effect, as in tables.
+    let last = case.faults.iter().rev();
+    let fault = last.clone().find(|fault| fault.counts()).or(last.clone().next());
+    let zero = fault.map_or(0, |fault| fault.hit.at);
+    let wrong: Vec<Nanos> = case.ledger.wrong().map(|output| output.at).collect();
+    let wrong = wrong.iter().min().zip(wrong.iter().max());
+    let mut expected = &case.twin.deliveries[..];
+    if case.run.exceeded().is_some() {
+        expected = &expected[..expected.partition_point(|output| output.at <= case.run.length_ns)];
+    }
+    let mut story = Story {
+        dataflow: dataflow(&case.run.plan.systems, &case.faults),
+        surplus: surplus(&case.run.deliveries, expected, zero),
+        wrong: wrong.map(|(first, last)| (micros(*first, zero), micros(*last, zero))),
+        ..Story::default()
+    };
+    let has_messages = case.run.nodes.iter().all(|node| node.log.passages.is_some());
+    let Some(fault) = fault.filter(|_| has_messages) else { return story };
+    let (from, to) = match stretch {
+        Some(Range { start, end }) => (*start, *end.min(&case.run.length_ns)),
+        None => around(case, fault),
+    };
+    let scene = Scene { case, fault, from, to };
+    let lanes = lanes::choose(&scene);
+    story.stretch = (scene.micros(from), scene.micros(to));
+    story.lanes = lanes.iter().map(|node| lanes::lane(&scene, &lanes, *node)).collect();
+    story.messages = messages::messages(&scene, &lanes);
+    story.moments = moments::moments(&scene, &lanes);
+    story.phases = phases(&scene);
+    story.followed = follow::follow(&scene, &lanes);
+    story.values = around_first_wrong(&scene);
+    story
+}
+
+/// From somewhat before the fault until outputs are normal again.
+fn around(case: &Comparison, fault: &FaultFacts) -> (Nanos, Nanos) {
+    let settings = &case.run.plan.systems.settings;
+    let recovery = case.recovery(fault.hit.fault).map(|recovery| recovery.recovery);
+    let measured = recovery.and_then(|recovery| recovery.r3.ns());
+    let silent = recovery.map_or(0, |recovery| recovery.silence_ns);
+    let least = 4 * case.run.plan.tick_ns.max(silent / 4);
+    let noticed = settings.suspect_after() + settings.redirect;
+    let after = measured.unwrap_or(noticed).max(least);
+    let after = after + after / 4;
+    let share = |share: f64| (after as f64 * share) as Nanos;
+    let state = moments::last_state(case.run, fault).map(|(_, state)| fault.hit.at - state.at);
+    let state = state.map(|age| age + after / 20).filter(|age| *age < share(BEFORE.1));
+    let before = state.unwrap_or(0).max(share(BEFORE.0));
+    (fault.hit.at.saturating_sub(before), (fault.hit.at + after).min(case.run.length_ns))
+}
+
+/// The measured parts of the recovery.
+fn phases(scene: &Scene) -> Vec<Phase> {
+    let Some(recovery) = scene.case.recovery(scene.fault.hit.fault) else { return Vec::new() };
+    let recovery = recovery.recovery;
+    let mut until = 0;
+    let parts = [
+        ("down", recovery.down),
+        ("detecting", recovery.detect),
+        ("redirecting", recovery.redirect),
+        ("restoring", recovery.restore),
+        ("recomputing", recovery.replay),
+        ("catching up", recovery.catch_up),
+    ];
+    let parts = parts.into_iter().filter_map(|(name, time)| Some((name, time.ns()? / 1_000)));
+    let phase = |(name, micros): (&str, Nanos)| {
+        until += micros as Micros;
+        Phase { name: name.into(), until }
+    };
+    parts.filter(|(_, micros)| *micros > 0).map(phase).collect()
+}
+
+/// The operators and edges of a plan, and which operators the faults struck.
+pub fn dataflow(systems: &Plan, faults: &[FaultFacts]) -> Dataflow {
+    let is_shown = |role: &OperatorRole| !matches!(role, OperatorRole::Coordinator);
+    let shown = systems.operators.iter().enumerate().filter(|(_, own)| is_shown(&own.role));
+    let places: BTreeMap<usize, usize> =
+        shown.clone().enumerate().map(|(place, (index, _))| (index, place)).collect();
+    let struck = |index: usize| {
+        faults.iter().filter(|fault| fault.counts()).any(|fault| {
+            systems.instance(systems.node(fault.node).instance).operator.index() == index
+        })
+    };
+    let operator = |(index, own): (usize, &aftermath_systems::plan::OperatorPlan)| Operator {
+        name: own.name.clone(),
+        spares: systems.instance(own.instances[0]).replicas.len() as u16 - 1,
+        struck: struck(index),
+    };
+    let edge = |edge: &aftermath_systems::plan::EdgePlan| {
+        Some((*places.get(&edge.from.index())?, *places.get(&edge.to.index())?))
+    };
+    Dataflow {
+        operators: shown.map(operator).collect(),
+        edges: systems.edges.iter().filter_map(edge).collect(),
+    }
+}
+
+/// What came of the key whose value was wrong first, beside what was due: a few outputs before the
+/// wrong one, and some from it on.
+fn around_first_wrong(scene: &Scene) -> Option<Values> {
+    let (run, ledger) = (scene.run(), &scene.case.ledger);
+    let first = ledger.wrong().min_by_key(|output| output.at)?;
+    let symbols = &run.plan.systems.workload.symbols;
+    let key = |output: &Delivery| output.payload.key(0).unwrap_or(output.semantic.key);
+    let is_same = |output: &&Delivery| {
+        output.semantic.kind == first.semantic.kind && key(output) == key(first)
+    };
+    let twin = scene.case.twin.deliveries.iter().filter(is_same);
+    let due: BTreeMap<_, _> = twin.map(|output| (output.semantic, &output.payload)).collect();
+    let came = run.deliveries.iter().filter(is_same).filter(|output| scene.has(output.at));
+    let came: Vec<&Delivery> = came.collect();
+    let place = came.iter().position(|output| std::ptr::eq(*output, first))?;
+    let said = came[place.saturating_sub(3)..].iter().take(8).map(|output| Said {
+        at: scene.micros(output.at),
+        value: value(&show(&output.payload, symbols)),
+        due: due.get(&output.semantic).map_or("nothing".into(), |due| value(&show(due, symbols))),
+    });
+    let shown = show(&first.payload, symbols);
+    let key = shown.split_once(": ").map(|(key, _)| key.to_string());
+    let key = key.unwrap_or_else(|| run.plan.systems.output_name(&first.semantic));
+    Some(Values { key, said: said.collect() })
+}
+
+/// The value without its key.
+fn value(shown: &str) -> String {
+    shown.split_once(": ").map_or(shown, |(_, value)| value).to_string()
+}

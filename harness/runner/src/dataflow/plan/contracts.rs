@@ -1,0 +1,88 @@
+//! The contract of each edge: retention, acknowledgements, deduplication, and the replicas that are
+//! fed.
+//!
+//! A contract joins the demands of the strategies at both ends. So one source and one sink serve
+//! every strategy, strategies can be mixed within a dataflow, and an unprotected operator is just
+//! `amnesia` without a spare. Within a region that is rolled back as a whole, nothing is retained.
+
+use super::Assignment;
+use aftermath_core::seed::Seed;
+use aftermath_scenario::config::RunConfig;
+use aftermath_scenario::sections::{Cluster, Reads, SinkKind};
+use aftermath_scenario::values::Span;
+use aftermath_systems::plan::{Dedup, EdgeContract, Feed, OperatorPlan, OperatorRole, Plan};
+use aftermath_systems::protocol::{Nanos, OperatorId};
+use aftermath_systems::strategies::{Demand, Strategy};
+
+/// Retention implies acknowledgements, because the sender must learn when it may delete.
+pub(super) fn agree(
+    plan: &Plan,
+    from: OperatorId,
+    to: OperatorId,
+    config: &RunConfig,
+    assigned: &Assignment,
+    seed: Seed,
+) -> EdgeContract {
+    let (sender, receiver) = (plan.operator(from), plan.operator(to));
+    let region = |operator: &OperatorPlan| plan.instance(operator.instances[0]).region;
+    let internal = region(sender).is_some() && region(sender) == region(receiver);
+    let is_task = |operator: &OperatorPlan| matches!(operator.role, OperatorRole::Task(_));
+    let demand = |operator: &OperatorPlan, of: fn(&dyn Strategy) -> Demand| match operator {
+        operator if is_task(operator) && !internal => of(&*assigned.of(&operator.name)),
+        _ => Demand::NONE,
+    };
+    let output = demand(sender, |strategy| strategy.output_demand());
+    let input = demand(receiver, |strategy| strategy.input_demand());
+    let all = [output.feed, input.feed].contains(&Feed::AllReplicas);
+    let is_source = matches!(sender.role, OperatorRole::Source);
+    let can_replay = !is_source || config.cluster.source.replayable;
+    let ack = output.ack || input.ack || output.retain || input.retain;
+    let every = config.cluster.timing.interval.ns();
+    let piggyback = |operator: &OperatorPlan| match is_task(operator) {
+        true => assigned.of(&operator.name).piggyback_bytes(),
+        false => 0,
+    };
+    EdgeContract {
+        feed: if all { Feed::AllReplicas } else { Feed::Primary },
+        retain: (output.retain || input.retain) && can_replay,
+        ack_every: ack.then_some(every),
+        ack_phase: offset(plan, sender, output, every)
+            .or(offset(plan, receiver, input, every))
+            .unwrap_or_else(|| {
+                let name = format!("ack/{}/{}", sender.name, receiver.name);
+                seed.phase(&name, every, config.cluster.timing.phases.ack.map(Span::ns))
+            }),
+        dedup: dedup(receiver, &config.cluster),
+        commits: commits(receiver, &config.cluster),
+        fences: fences(receiver, &config.cluster),
+        piggyback_bytes: piggyback(sender).min(piggyback(receiver)),
+    }
+}
+
+/// Who drops the duplicates that this operator is sent.
+fn dedup(receiver: &OperatorPlan, cluster: &Cluster) -> Dedup {
+    let between_operators = cluster.protection.dedup;
+    match (&receiver.role, cluster.sink.reads) {
+        // Its writers tell it where they continue, so they need not ask.
+        (OperatorRole::Sink, Reads::Idempotent) if commits(receiver, cluster) => Dedup::Receiver,
+        (OperatorRole::Sink, Reads::Idempotent) => between_operators.max(Dedup::Receiver),
+        (OperatorRole::Sink, _) => Dedup::Off,
+        _ => between_operators,
+    }
+}
+
+fn commits(receiver: &OperatorPlan, cluster: &Cluster) -> bool {
+    matches!(receiver.role, OperatorRole::Sink) && cluster.sink.kind == SinkKind::Transactional
+}
+
+/// Whether an operator or sink refuses what a replaced leader still sends.
+fn fences(receiver: &OperatorPlan, cluster: &Cluster) -> bool {
+    let of_sink = cluster.sink.fencing.filter(|_| matches!(receiver.role, OperatorRole::Sink));
+    of_sink.unwrap_or(cluster.protection.fencing)
+}
+
+/// The phase of acknowledgements, if the strategy wants them a certain time after its checkpoints.
+fn offset(plan: &Plan, operator: &OperatorPlan, demand: Demand, every: Nanos) -> Option<Nanos> {
+    let checkpoint = plan.instance(operator.instances[0]).checkpoint_phase;
+    demand.ack_phase.map(|later| (checkpoint + later) % every)
+}

@@ -1,0 +1,174 @@
+//! A run of a service after reading, and what cases of services and of strategies have in common.
+
+use super::{Case, Draws, Engine, Expect, FaultConfig, InputConfig, Kept, Pace, Swarm};
+use crate::system::System;
+use aftermath_core::ServiceEntry;
+use aftermath_core::claims::Claims;
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::hosts::Capabilities;
+use aftermath_core::workload::Workload;
+use aftermath_systems::protocol::Nanos;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// One case under one variant of a service.
+#[derive(Clone, Debug)]
+pub struct ServiceCase {
+    pub name: String,
+    pub config: ServiceConfig,
+    pub expect: Expect,
+    /// The settings that each seed draws, if there are any. `config` has the first value of each.
+    pub draws: Option<Arc<dyn Draws<ServiceConfig>>>,
+    /// Set if `config` was generated for one run.
+    pub generated: Option<Generated>,
+}
+
+impl ServiceCase {
+    /// The reasons of a run whose swarm generated no fault.
+    pub fn no_faults(&self) -> Option<Vec<String>> {
+        Some(vec![self.generated.as_ref()?.no_faults.clone()?])
+    }
+}
+
+/// The origin of a configuration whose settings or faults were generated.
+#[derive(Clone, Debug)]
+pub struct Generated {
+    /// The settings of the case as it is written, which all of its records share.
+    pub setting: BTreeMap<String, Vec<String>>,
+    /// What the seed drew, as a scenario would write it.
+    pub schedule: Option<String>,
+    /// Why a swarm generated no fault. The run then tests nothing.
+    pub no_faults: Option<String>,
+}
+
+/// Everything that determines a run of a service, but for the seed.
+#[derive(Clone, Debug)]
+pub struct ServiceConfig {
+    pub service: ServiceEntry,
+    /// Set if it is an engine.
+    pub engine: Option<Engine>,
+    /// The options of the engine or service that the scenario gives.
+    pub options: BTreeMap<String, String>,
+    /// One of its variants; `None` if it has none.
+    pub variant: Option<&'static str>,
+    pub claims: Claims,
+    /// Whether it drops some inputs on purpose.
+    pub filters: bool,
+    /// Whether it combines several inputs into one output.
+    pub aggregates: bool,
+    /// The first input is due then, ns.
+    pub warm_up_ns: Nanos,
+    /// An input is given up after so long, ns.
+    pub patience_ns: Nanos,
+    /// A run ends when nothing has come out for so long and everything is over, ns.
+    pub drain_within_ns: Option<Nanos>,
+    pub latency_ns: Nanos,
+    pub input: InputConfig,
+    /// Which inputs of it; they keep their instants.
+    pub kept: Kept,
+    pub pace: Pace,
+    /// The faults, in the order of the file.
+    pub faults: Vec<FaultConfig>,
+    /// How faults are drawn from the seed instead; then `faults` is empty.
+    pub swarm: Option<Swarm>,
+    /// Set if runs are judged by their history. Then `input` is empty.
+    pub workload: Option<Workload>,
+    /// Set if it is a cluster of real processes.
+    pub cluster: Option<ClusterSpec>,
+    /// How the comparison of systems names it.
+    pub system: Option<System>,
+}
+
+impl ServiceConfig {
+    /// The options that tables show beside the label. Those of a service are among its settings.
+    pub fn shown_options(&self) -> BTreeMap<String, String> {
+        self.engine.as_ref().map(|_| self.options.clone()).unwrap_or_default()
+    }
+
+    /// How tables call it: its variant, or the service if that has none.
+    pub fn label(&self) -> &'static str {
+        self.variant.unwrap_or(self.service.name)
+    }
+}
+
+/// A case of either kind.
+#[derive(Clone, Copy, Debug)]
+pub enum AnyCase<'a> {
+    Strategy(&'a Case),
+    Service(&'a ServiceCase),
+}
+
+impl<'a> AnyCase<'a> {
+    pub fn name(self) -> &'a str {
+        match self {
+            AnyCase::Strategy(case) => &case.name,
+            AnyCase::Service(case) => &case.name,
+        }
+    }
+
+    /// How tables call the strategies or the variant.
+    pub fn label(self) -> &'a str {
+        match self {
+            AnyCase::Strategy(case) => &case.strategy,
+            AnyCase::Service(case) => case.config.label(),
+        }
+    }
+
+    /// Whether `name` is a strategy at work, or the service or its variant.
+    pub fn uses(self, name: &str) -> bool {
+        match self {
+            AnyCase::Strategy(case) => case.config.uses(name),
+            AnyCase::Service(case) => {
+                [case.config.label(), case.config.service.name].contains(&name)
+            }
+        }
+    }
+
+    /// What its backend can do.
+    pub fn capabilities(self) -> Capabilities {
+        match self {
+            AnyCase::Strategy(_) => Capabilities::STRATEGIES,
+            AnyCase::Service(case) => case.config.service.hosts.capabilities(),
+        }
+    }
+
+    pub fn expect(self) -> &'a Expect {
+        match self {
+            AnyCase::Strategy(case) => &case.expect,
+            AnyCase::Service(case) => &case.expect,
+        }
+    }
+
+    pub fn system(self) -> Option<&'a System> {
+        match self {
+            AnyCase::Strategy(case) => case.config.system.as_ref(),
+            AnyCase::Service(case) => case.config.system.as_ref(),
+        }
+    }
+
+    pub fn input(self) -> &'a InputConfig {
+        match self {
+            AnyCase::Strategy(case) => &case.config.input,
+            AnyCase::Service(case) => &case.config.input,
+        }
+    }
+
+    pub fn faults(self) -> &'a [FaultConfig] {
+        match self {
+            AnyCase::Strategy(case) => &case.config.faults,
+            AnyCase::Service(case) => &case.config.faults,
+        }
+    }
+}
+
+impl<'a> From<&'a Case> for AnyCase<'a> {
+    fn from(case: &'a Case) -> AnyCase<'a> {
+        AnyCase::Strategy(case)
+    }
+}
+
+impl<'a> From<&'a ServiceCase> for AnyCase<'a> {
+    fn from(case: &'a ServiceCase) -> AnyCase<'a> {
+        AnyCase::Service(case)
+    }
+}

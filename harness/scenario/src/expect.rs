@@ -1,0 +1,282 @@
+//! `expect = { … }`: the expected results of the runs of a case.
+
+use crate::settings::Settings;
+use crate::values::{FormulaName, OneOrMore, Span, Tolerance, tolerance};
+use aftermath_core::Registry;
+pub use aftermath_record::quantity::Quantity;
+use aftermath_record::record::{Status, ValueClass};
+use aftermath_tables::diagnostic::Mistake;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::{Map, Value, json};
+use std::borrow::Cow;
+
+/// The expected results of a case. If empty: every claimed guarantee that covers the faults holds,
+/// and each run settles and is not inconclusive.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Expect {
+    /// How the observed guarantee of each run must compare with the claimed guarantee. Default: at
+    /// least as strong.
+    pub observed: Option<Observed>,
+    /// The expected verdict of each run. Default: held or not covered.
+    #[schemars(with = "Option<String>", extend("enum" = ["held", "not-covered", "inconclusive", "broken"]))]
+    pub status: Option<Status>,
+    /// Whether outputs are lost or duplicated, over all runs of the case.
+    pub delivery: Option<DeliveryWord>,
+    /// How output values compare with the reference run, in the worst run.
+    #[schemars(with = "Option<String>", extend("enum" = ["same", "converges", "diverges"]))]
+    pub value: Option<ValueClass>,
+    /// Whether the tuples retained for replay stay bounded, in all runs that can judge this.
+    pub memory: Option<MemoryWord>,
+    /// Bounds on the mean of each quantity over all runs.
+    #[serde(deserialize_with = "bounds")]
+    #[schemars(with = "Quantities")]
+    pub mean: Vec<(Quantity, Bound)>,
+    /// Bounds on the minimum of each quantity over all runs.
+    #[serde(deserialize_with = "bounds")]
+    #[schemars(with = "Quantities")]
+    pub min: Vec<(Quantity, Bound)>,
+    /// Bounds on the maximum of each quantity over all runs.
+    #[serde(deserialize_with = "bounds")]
+    #[schemars(with = "Quantities")]
+    pub max: Vec<(Quantity, Bound)>,
+    /// Bounds that every run must meet.
+    #[serde(flatten, deserialize_with = "bounds")]
+    #[schemars(with = "Quantities")]
+    pub run: Vec<(Quantity, Bound)>,
+    /// Additional expectations for one strategy.
+    #[serde(skip)]
+    pub under: Vec<(&'static str, Expect)>,
+}
+
+impl Expect {
+    /// The expectations under a strategy. Those of the strategy itself are stronger than those of
+    /// all.
+    #[must_use]
+    pub fn under(&self, strategy: &str) -> Expect {
+        let mut all = Expect { under: Vec::new(), ..self.clone() };
+        let own = self.under.iter().filter(|(name, _)| *name == strategy);
+        for own in own.map(|(_, own)| own.clone()) {
+            for (list, own) in [
+                (&mut all.run, own.run),
+                (&mut all.mean, own.mean),
+                (&mut all.min, own.min),
+                (&mut all.max, own.max),
+            ] {
+                list.retain(|(quantity, _)| own.iter().all(|(other, _)| other != quantity));
+                list.extend(own);
+            }
+            all.delivery = own.delivery.or(all.delivery);
+            all.value = own.value.or(all.value);
+            all.memory = own.memory.or(all.memory);
+            all.observed = own.observed.or(all.observed);
+            all.status = own.status.or(all.status);
+        }
+        all
+    }
+
+    /// The bounds on single runs, and on the mean, minimum and maximum.
+    pub fn bounds(&self) -> impl Iterator<Item = &(Quantity, Bound)> {
+        [&self.run, &self.mean, &self.min, &self.max].into_iter().flatten()
+    }
+
+    /// The error for a quantity that only a history has, in a case without a workload.
+    pub(super) fn needs_history(&self) -> Option<Mistake> {
+        let (quantity, _) = self.bounds().find(|(quantity, _)| quantity.is_history_only())?;
+        let message = format!("`{}` is measured only under a [workload]", quantity.name());
+        Some(Mistake::new(message).help("remove it from `expect`"))
+    }
+}
+
+/// How the observed guarantee of a run compares with the claimed one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Observed {
+    // This is checked anyway.
+    AtLeastAsGood,
+    Exactly,
+}
+
+/// The limits of a quantity. Times in ns.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Bound {
+    Exact(u64),
+    /// The minimum and the maximum, both optional.
+    Range(Option<u64>, Option<u64>),
+    Formula {
+        /// The formula's name, looked up in [`crate::formulas::ALL`].
+        name: String,
+        /// The multiplier: the number of failures.
+        times: u64,
+        /// Relative tolerance, parts per million.
+        within_ppm: u64,
+        /// Absolute tolerance, thousandths of a tuple: of a count, or of the time between tuples.
+        within_milli_tuples: u64,
+    },
+    /// A formula that the scenario writes out, with tolerances as above.
+    Written {
+        formula: String,
+        within_ppm: u64,
+        within_milli_tuples: u64,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum DeliveryWord {
+    None,
+    Gap,
+    Duplicates,
+    Both,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum MemoryWord {
+    Bounded,
+    Grows,
+}
+
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(untagged)]
+#[schemars(rename = "BoundOf{T}")]
+enum BoundKeys<T> {
+    Exact(T),
+    Formula {
+        /// The formula that predicts the value, see `aftermath list formulas`.
+        of: FormulaName,
+        /// The allowed deviation. Of several tolerances, the widest applies.
+        within: Option<OneOrMore<Tolerance>>,
+        /// The number of failures to multiply the prediction by. Default: 1.
+        #[schemars(range(min = 1, max = 1000))]
+        times: Option<u64>,
+    },
+    Written {
+        /// Arithmetic on the settings of a service or a cluster that predicts the value.
+        formula: String,
+        /// The allowed deviation. Of several tolerances, the widest applies.
+        within: Option<OneOrMore<Tolerance>>,
+    },
+    Range {
+        /// The lower bound, inclusive.
+        min: Option<T>,
+        /// The upper bound, inclusive.
+        max: Option<T>,
+    },
+}
+
+impl<T> BoundKeys<T> {
+    fn bound(self, number: impl Fn(T) -> u64) -> Bound {
+        match self {
+            BoundKeys::Exact(exact) => Bound::Exact(number(exact)),
+            BoundKeys::Range { min, max } => Bound::Range(min.map(&number), max.map(&number)),
+            BoundKeys::Formula { of, within, times } => {
+                let (within_ppm, within_milli_tuples) = widest(within);
+                let times = times.unwrap_or(1);
+                Bound::Formula { name: of.0, times, within_ppm, within_milli_tuples }
+            }
+            BoundKeys::Written { formula, within } => {
+                let (within_ppm, within_milli_tuples) = widest(within);
+                Bound::Written { formula, within_ppm, within_milli_tuples }
+            }
+        }
+    }
+}
+
+/// The widest relative and absolute tolerance.
+fn widest(within: Option<OneOrMore<Tolerance>>) -> (u64, u64) {
+    let within = within.as_ref().map_or(&[][..], OneOrMore::as_slice);
+    let within = within.iter().filter_map(|text| tolerance(&text.0));
+    within.fold((0, 0), |(a, b), (c, d)| (a.max(c), b.max(d)))
+}
+
+/// Reads bounds by the name of their quantity: `recovery.r2`.
+fn bounds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<(Quantity, Bound)>, D::Error> {
+    let mut found = Vec::new();
+    for (outer, value) in Map::deserialize(deserializer)? {
+        let inner = match &value {
+            Value::Object(table) if Quantity::named(&outer).is_none() => table.clone(),
+            value => Map::from_iter([(String::new(), value.clone())]),
+        };
+        for (key, value) in inner {
+            let name = format!("{outer}.{key}");
+            let quantity = Quantity::named(name.trim_end_matches('.'));
+            let bound = quantity.and_then(|quantity| bound(quantity, value));
+            found.extend(quantity.zip(bound));
+        }
+    }
+    Ok(found)
+}
+
+fn bound(quantity: Quantity, value: Value) -> Option<Bound> {
+    if quantity.is_time() {
+        let keys: BoundKeys<Span> = serde_json::from_value(value).ok()?;
+        return Some(keys.bound(Span::ns));
+    }
+    let keys: BoundKeys<u64> = serde_json::from_value(value).ok()?;
+    Some(keys.bound(|number| quantity.unit().of_whole(number)))
+}
+
+/// The schema of bounds. A name with a dot is a table and a key, or a key in quotes.
+struct Quantities;
+
+impl JsonSchema for Quantities {
+    fn schema_name() -> Cow<'static, str> {
+        "Quantities".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let mut properties = Map::new();
+        for quantity in Quantity::ALL {
+            let name = quantity.name();
+            let mut schema = match quantity.is_time() {
+                true => generator.subschema_for::<BoundKeys<Span>>(),
+                false => generator.subschema_for::<BoundKeys<u64>>(),
+            };
+            schema.insert("description".into(), quantity.meaning().into());
+            if let Some((outer, inner)) = name.split_once('.') {
+                let table = properties.entry(outer);
+                let table = table.or_insert_with(|| json!({ "type": "object", "properties": {} }));
+                table["properties"][inner] = schema.clone().to_value();
+            }
+            properties.insert(name.to_string(), schema.to_value());
+        }
+        json_schema!({ "type": "object", "properties": properties })
+    }
+}
+
+/// Reads the expectations at a path, and those of single strategies in them.
+pub fn read(settings: &Settings, path: &str, registry: &Registry) -> Expect {
+    let under = registry.labels().map(|name| (name, format!("{path}.{name}")));
+    let under = under.filter(|(_, path)| settings.get(path).is_some());
+    let under = under.map(|(name, path)| (name, one(settings, &path))).collect();
+    Expect { under, ..one(settings, path) }
+}
+
+fn one(settings: &Settings, path: &str) -> Expect {
+    let said: Expect = settings.read(path).unwrap_or_default();
+    for (key, own) in
+        [("", &said.run), (".mean", &said.mean), (".min", &said.min), (".max", &said.max)]
+    {
+        for (quantity, bound) in own {
+            let path = format!("{path}{key}.{}", quantity.name());
+            match bound {
+                Bound::Range(Some(min), Some(max)) if min > max => {
+                    let wrong = "`min` is greater than `max`, so no value can satisfy both";
+                    settings.error(&path, Mistake::new(wrong));
+                }
+                Bound::Range(None, None) if settings.get(&path) == Some(&json!({})) => {
+                    let help = match quantity.is_time() {
+                        true => "a duration, { min = \"1ms\", max = \"2s\" } or { of = FORMULA }",
+                        false => "a number, { min = 1, max = 2 } or { of = FORMULA }",
+                    };
+                    let wrong = Mistake::new(format!("`{path}` has no bound"));
+                    settings.error(&path, wrong.help(help));
+                }
+                _ => {}
+            }
+        }
+    }
+    said
+}

@@ -1,0 +1,115 @@
+//! The faults of a run: as `[[fault]]` tables write them, or how `[faults]` lets each seed draw
+//! them.
+
+mod context;
+mod place;
+mod swarm;
+mod when;
+
+pub use context::FaultContext;
+pub use place::reject_groups;
+pub use swarm::of_service as service_swarm;
+pub use when::instant;
+
+use crate::config::{FaultAt, FaultConfig};
+use crate::settings::Settings;
+use crate::swarm::Swarm;
+use aftermath_core::faults::ALL;
+use aftermath_core::hosts::{Capabilities, FaultLimit, Feature};
+use aftermath_systems::options::format_duration;
+use aftermath_systems::protocol::{Nanos, SECOND};
+use aftermath_tables::diagnostic::Mistake;
+use serde_json::Value;
+
+/// A fault may last until so long after the stream, ns.
+const AFTER_END_MAX: Nanos = 600 * SECOND;
+
+/// The faults of a case, or how they are drawn.
+pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, Option<Swarm>) {
+    let written = settings.get("fault").and_then(Value::as_array);
+    let swarm = swarm::of_strategy(settings, context);
+    let mut faults: Vec<FaultConfig> = Vec::new();
+    let mut has_strata = false;
+    for number in 0..written.map_or(0, Vec::len) {
+        let Some(fault) = fault(settings, number, context) else { continue };
+        let path = format!("fault.{number}");
+        if matches!(fault.at, FaultAt::Strata { .. }) {
+            if has_strata {
+                let wrong = "a case can have only one fault with `strata`";
+                settings.key_error(&path, Mistake::new(wrong));
+            }
+            has_strata = true;
+        }
+        let clash = |other: &FaultConfig| {
+            let target = other.clash(&fault, |operator| context.replicas(operator))?;
+            Some((other.clone(), target))
+        };
+        if let Some((other, target)) = faults.iter().find_map(clash) {
+            let at = match other.at {
+                FaultAt::Instant(at) => format_duration(at.ns()),
+                _ => "a time that depends on the run".to_string(),
+            };
+            let message =
+                format!("conflicting faults: `{target}` already has a fault at that time");
+            let help = format!(
+                "the other is `{}` at {at}; end it earlier with `for`, or name another machine",
+                other.settings.entry().name
+            );
+            settings.key_error(&path, Mistake::new(message).help(help));
+        }
+        if let Some(wrong) = far_away(&fault, number, context.stream_ns) {
+            settings.key_error("fault", wrong);
+        }
+        faults.push(fault);
+    }
+    (faults, swarm)
+}
+
+fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<FaultConfig> {
+    let path = format!("fault.{number}");
+    let entry = ALL.iter().find(|fault| {
+        settings.get(&format!("{path}.{}", fault.name)).is_some_and(Value::is_object)
+    });
+    let place = entry.filter(|fault| Capabilities::STRATEGIES.injects(fault));
+    let place = place.and_then(|fault| {
+        place::read(settings, &format!("{path}.{}", fault.name), fault.place, context)
+    });
+    let at = when::read(settings, number, place.as_ref(), context);
+    let said: FaultConfig = settings.read(&path)?;
+    let (backend, feature) = (Capabilities::STRATEGIES, Feature::fault(&said.settings));
+    if let Err(error) = backend.require(feature) {
+        let mut offending = format!("{path}.{}", feature.name());
+        if let Some(FaultLimit::Setting { key, .. }) = (backend.fault_limit)(said.settings.effect())
+        {
+            offending = format!("{offending}.{key}");
+        }
+        settings.key_error(&offending, Mistake::new(error.message).help(error.hint));
+        return None;
+    }
+    Some(FaultConfig { place: place?, at: at?, ..said })
+}
+
+/// The instant of the fault before this one is known only if it waits for nothing.
+fn awaits(settings: &Settings, number: usize) -> bool {
+    let at = settings.read(&format!("fault.{number}.at"));
+    at.is_some_and(|at: FaultAt| at.is_awaited())
+}
+
+/// A fault long after the end of the stream has no effect, and heartbeats go on until then.
+pub fn far_away(fault: &FaultConfig, number: usize, stream_ns: Option<Nanos>) -> Option<Mistake> {
+    let end = stream_ns?;
+    let start = match fault.at {
+        FaultAt::Instant(at) | FaultAt::Between { between: [_, at] } => at.ns(),
+        FaultAt::Strata { start, span, .. } => start.ns().saturating_add(span.ns()),
+        FaultAt::After { after } => after.ns(),
+        _ => 0,
+    };
+    let last = start.saturating_add(fault.for_ns.unwrap_or(0));
+    let message = format!(
+        "fault {number} lasts until {}, and the stream ends at {}",
+        format_duration(last),
+        format_duration(end)
+    );
+    let help = "remove `for` to heal the fault when the stream ends";
+    (last > end.saturating_add(AFTER_END_MAX)).then(|| Mistake::new(message).help(help))
+}

@@ -1,0 +1,113 @@
+//! Reads `[faults.swarm]` and checks its keys against the backend.
+
+use super::FaultContext;
+use crate::settings::Settings;
+use crate::swarm::Swarm;
+use crate::values::{FaultName, Time};
+use aftermath_core::hosts::{Capabilities, Feature};
+use aftermath_systems::options::format_duration;
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use aftermath_tables::diagnostic::Mistake;
+
+/// Reads the swarm of a strategy, if there is one.
+pub fn of_strategy(settings: &Settings, context: &FaultContext) -> Option<Swarm> {
+    let swarm = read(settings, Capabilities::STRATEGIES, context.tick_ns, context.stream_ns)?;
+    let of_services =
+        [("at_most_down", swarm.at_most_down.is_some()), ("targets", swarm.targets.is_some())];
+    for (key, _) in of_services.into_iter().filter(|(_, is_set)| *is_set) {
+        let error = Mistake::new(format!("`{key}` is for services"));
+        let help = "the fault model of a strategy limits its faults: remove it";
+        settings.key_error(&format!("faults.swarm.{key}"), error.help(help));
+    }
+    for key in ["overlap", "sources"].into_iter().filter(|_| swarm.aimed) {
+        let path = format!("faults.swarm.{key}");
+        if settings.get(&path).is_some_and(|value| *value == false) {
+            let error = Mistake::new(format!("`{key}` cannot be off in an aimed swarm"));
+            let help = format!("`aimed` includes `{key}`: remove one of the two keys");
+            settings.key_error(&path, error.help(&*help));
+        }
+    }
+    Some(swarm)
+}
+
+/// Reads the swarm of a service, if there is one. `end` is the end of its inputs or its load, ns.
+pub fn of_service(settings: &Settings, end: Option<Nanos>) -> Option<Swarm> {
+    let mut swarm = read(settings, Capabilities::SERVICES, MILLISECOND, end)?;
+    for (key, is_set, help) in [
+        (
+            "aimed",
+            swarm.aimed,
+            "a service has no protocol points; `aftermath sweep` aims at its steps",
+        ),
+        ("overlap", swarm.overlap, "the faults of a service overlap, up to `at_most_down`"),
+        ("sources", swarm.sources, "the client and the sink of a service never fail"),
+        ("beyond_claims", swarm.beyond_claims, "`kinds` is the fault model of a service"),
+    ] {
+        if is_set {
+            let error = Mistake::new(format!("`{key}` is for strategies, and this is a service"));
+            let help = format!("remove it: {help}");
+            settings.key_error(&format!("faults.swarm.{key}"), error.help(&*help));
+        }
+    }
+    let default = Swarm::SERVICE_KINDS.iter().map(|name| FaultName(name.to_string()));
+    swarm.kinds.get_or_insert_with(|| default.collect());
+    swarm.at_most_down.get_or_insert(1);
+    Some(swarm)
+}
+
+fn read(
+    settings: &Settings,
+    backend: Capabilities,
+    tick_ns: Nanos,
+    end: Option<Nanos>,
+) -> Option<Swarm> {
+    if settings.get("fault").is_some_and(|faults| faults.is_array())
+        && settings.get("faults").is_some()
+    {
+        let wrong = Mistake::new("`faults` and [[fault]] are mutually exclusive");
+        let help = "a swarm generates the whole fault schedule: keep one of the two";
+        settings.key_error("faults", wrong.help(help));
+    }
+    settings.get("faults.swarm").filter(|value| value.is_object())?;
+    let said: Swarm = settings.read("faults.swarm")?;
+    for fault in said.kinds().iter().filter(|_| said.kinds.is_some()) {
+        if let Err(error) = backend.require(Feature::fault(&(fault.default)())) {
+            let help = format!("a swarm cannot draw `{}` here: remove it from `kinds`", fault.name);
+            settings.error("faults.swarm.kinds", Mistake::new(error.message).help(&*help));
+        }
+    }
+    let is_wrong =
+        |key: &str| settings.get(&format!("faults.swarm.{key}")).is_some_and(|v| v.is_null());
+    if is_wrong("from") || is_wrong("until") {
+        return None;
+    }
+    let (from_ns, until_ns) =
+        (said.from.map_or(tick_ns, |from| from.ns()), said.until.map(|until| until.ns()).or(end)?);
+    if let Some(end) = end.filter(|end| until_ns > *end) {
+        let message = format!(
+            "`faults.swarm.until` is after the end of the stream ({})",
+            format_duration(end)
+        );
+        let wrong =
+            Mistake::new(message).help("remove it to inject faults until the end of the stream");
+        settings.error("faults.swarm.until", wrong);
+    } else if from_ns >= until_ns {
+        let message = format!(
+            "no fault can start at or after {} and before {}",
+            format_duration(from_ns),
+            format_duration(until_ns)
+        );
+        let wrong = Mistake::new(message);
+        match (said.until, said.from) {
+            (None, None) => {
+                settings.key_error("faults.swarm", wrong.help("the stream is too short"))
+            }
+            (until, _) => {
+                let key = if until.is_some() { "until" } else { "from" };
+                let wrong = wrong.help("`from` must be before `until`");
+                settings.error(&format!("faults.swarm.{key}"), wrong);
+            }
+        }
+    }
+    Some(Swarm { from: Some(Time(from_ns)), until: Some(Time(until_ns)), ..said })
+}

@@ -1,0 +1,225 @@
+//! Scenarios: TOML files with a dataflow, its faults and the expected results.
+//!
+//! Spans of time are strings (`"250ms"`, `"1.5s"`), all other quantities whole numbers.
+//! `sections.rs` has all keys with their values, limits and defaults; `aftermath list keys` prints
+//! them.
+//!
+//! A fault at a point or address occurs once. If its target is the machine that reaches the point,
+//! the fault begins at once, between two effects of the handler. A crash drops the remaining
+//! effects; after the begin of a pause or a slow node, the handler still carries them out. Other
+//! machines and links are hit a tick later, so messages sent until then arrive. `node = "count"` is
+//! the leader at the end of the tick before, or the machine that was about to lead. Each machine
+//! counts its own points, and the first to reach the number triggers the fault; within one tick, a
+//! target of the fault comes first. A fault whose point was not reached when everything heals does
+//! not occur.
+//!
+//! A value in `set` replaces the file's value at that path, a table as a whole; so do the keys of
+//! `matrix`. All mistakes of a file are reported at once.
+
+mod cases;
+mod check;
+mod cluster;
+pub mod config;
+mod document;
+pub mod draw;
+mod errors;
+mod events;
+mod expect;
+pub mod fault_table;
+mod faults;
+pub mod formulas;
+mod graph;
+mod graph_rules;
+pub mod help;
+mod input;
+mod length;
+mod misplaced;
+mod overrides;
+mod pace;
+pub mod parameter;
+mod pipeline;
+pub mod recording;
+pub mod regions;
+mod rescale;
+mod run;
+pub mod schema;
+pub mod sections;
+mod service;
+mod setting;
+mod settings;
+mod sink;
+mod strategy;
+mod swarm;
+mod symbols;
+pub mod system;
+#[cfg(test)]
+mod tests;
+pub mod values;
+mod version;
+pub mod workload_sections;
+mod worlds;
+mod write;
+
+pub use aftermath_core::claims;
+
+pub use aftermath_tables::diagnostic::{Diagnostic, Diagnostics};
+pub use help::table_of_faults;
+pub use service::unknown_engine;
+pub use setting::{case_setting, service_setting, setting, without_folders};
+pub use values::SEEDS_MAX;
+pub use write::{
+    Heading, expect as write_expect, faults as write_faults, scenario as write,
+    service as write_service,
+};
+
+use crate::config::Scenario;
+use aftermath_core::Registry;
+use aftermath_tables::diagnostic::{Source, utf8, whole};
+use cases::Contents;
+use document::Document;
+use errors::Errors;
+use input::Recordings;
+use parameter::Setting;
+use run::Reader;
+use schema::Schema;
+use std::hash::Hasher;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The JSON schema of scenarios with these strategies, as text.
+pub fn schema(registry: &Registry) -> String {
+    format!("{:#}\n", Schema::new(registry).whole())
+}
+
+/// The keys of scenarios with these strategies, as a table of Markdown.
+pub fn table_of_keys(registry: &Registry) -> String {
+    help::table_of_keys(&Schema::new(registry))
+}
+
+/// Larger scenarios are refused: no person wrote them.
+const FILE_MAX: u64 = 4 << 20;
+
+/// Reads a scenario file.
+///
+/// # Errors
+/// All mistakes in the file and in the recorded streams that it names.
+pub fn load_file(path: &Path, registry: &Registry) -> Result<Scenario, Diagnostics> {
+    load_with(path, registry, None)
+}
+
+/// [`load_file`] with the signature of release ab02119. All formulas are always available.
+///
+/// # Errors
+/// Those of [`load_file`].
+#[deprecated(note = "use `aftermath::Scenario::load`, or `load_file`")]
+pub fn load(path: &Path, registry: &Registry, _formulas: &[&str]) -> Result<Scenario, Diagnostics> {
+    load_file(path, registry)
+}
+
+/// Reads a scenario file, with a setting laid over its cases.
+///
+/// # Errors
+/// Those of [`load_file`], and a setting that there is not or that cannot have such a value.
+pub fn load_with(
+    path: &Path,
+    registry: &Registry,
+    setting: Option<&Setting>,
+) -> Result<Scenario, Diagnostics> {
+    let (name, bytes) = bytes(path)?;
+    let source = utf8(&name, &bytes).map_err(Diagnostics::new)?;
+    let base_dir = path.parent().unwrap_or(Path::new(""));
+    parse_with(source, &name, base_dir, registry, setting)
+}
+
+/// Reads a scenario about an engine, with another engine in its place.
+///
+/// # Errors
+/// Those of [`load_file`], and what the file says and this engine does not know.
+pub fn load_under(path: &Path, registry: &Registry, engine: &str) -> Result<Scenario, Diagnostics> {
+    let setting = Setting { path: "engine.name".to_string(), value: engine.into(), case: None };
+    let scenario = load_with(path, registry, Some(&setting))?;
+    let name = format!("{} ({engine})", scenario.name);
+    Ok(Scenario { name, engine: Some(engine.to_string()), ..scenario })
+}
+
+fn bytes(path: &Path) -> Result<(String, Vec<u8>), Diagnostics> {
+    let name = path.display().to_string();
+    match aftermath_tables::files::bytes(path, FILE_MAX) {
+        Ok(bytes) => Ok((name, bytes)),
+        Err(why) => Err(whole(&name, format!("cannot read the scenario: {why}")).into()),
+    }
+}
+
+/// The paths of all settings in a scenario file, or of one case, of which there is a more and a
+/// less.
+///
+/// # Errors
+/// A file that cannot be read or is not TOML.
+pub fn parameters(path: &Path, case: Option<&str>) -> Result<Vec<String>, Diagnostics> {
+    let (name, bytes) = bytes(path)?;
+    let text = utf8(&name, &bytes).map_err(Diagnostics::new)?;
+    let source = Source { file: &name, text };
+    let document = Document::parse(&source).map_err(Diagnostics::new)?;
+    Ok(parameter::paths(&document.value, case))
+}
+
+/// Reads a scenario's text. `path` is its name in messages, recorded streams are relative to
+/// `base_dir`.
+///
+/// # Errors
+/// All mistakes in the text and in the recorded streams that it names.
+pub fn parse(
+    source: &str,
+    path: &str,
+    base_dir: &Path,
+    registry: &Registry,
+) -> Result<Scenario, Diagnostics> {
+    parse_with(source, path, base_dir, registry, None)
+}
+
+fn parse_with(
+    text: &str,
+    path: &str,
+    base_dir: &Path,
+    registry: &Registry,
+    search: Option<&Setting>,
+) -> Result<Scenario, Diagnostics> {
+    let source = Source { file: path, text };
+    let document = Document::parse(&source).map_err(Diagnostics::new)?;
+    if let Some(error) = version::unsupported(&source, &document) {
+        return Err(error.into());
+    }
+    let errors = Errors::default();
+    for path in &document.twice {
+        let wrong =
+            aftermath_tables::diagnostic::Mistake::new(format!("`{path}` is written twice"));
+        errors.note(&document.place(path).key, wrong);
+    }
+    let schema = Arc::new(Schema::new(registry));
+    let recordings = Arc::new(Recordings::new(base_dir));
+    let reader = Reader { errors: &errors, registry, schema, recordings, search };
+    let Contents { header, cases, services } = cases::read(&reader, &document);
+    let mut hash = document.hash();
+    reader.recordings.hash(&mut hash);
+    drop(reader);
+    let extents = document.value["case"].as_array().map_or(0, Vec::len);
+    let extents: Vec<_> = (0..extents).map(|n| document.extent(&format!("case.{n}"))).collect();
+    let mistakes = errors.into_list(&source, &extents);
+    if !mistakes.is_empty() {
+        return Err(Diagnostics::new(mistakes));
+    }
+    let stem = Path::new(path).file_stem().map(|stem| stem.to_string_lossy().into_owned());
+    let seeds = header.seeds.and_then(|seeds| values::seeds(&seeds.0).ok());
+    Ok(Scenario {
+        name: header.name.map(|name| name.0).or(stem).unwrap_or_else(|| "scenario".to_string()),
+        about: header.about,
+        path: path.to_string(),
+        engine: None,
+        registry: registry.clone(),
+        content: format!("{:016x}", hash.finish()),
+        seeds: seeds.unwrap_or(0..1),
+        worlds: header.world,
+        cases,
+        services,
+    })
+}

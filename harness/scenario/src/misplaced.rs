@@ -1,0 +1,28 @@
+//! Errors for keys of clusters and workloads in files about something else.
+
+use crate::settings::Settings;
+use aftermath_tables::diagnostic::Mistake;
+use std::fmt;
+
+/// The keys of a run that only clusters have.
+const CLUSTER_KEYS: &[&str] = &["nodes", "client", "vars", "needs"];
+
+/// Rejects the keys of clusters and workloads in a file about strategies.
+pub fn reject_workload(settings: &Settings) {
+    for key in CLUSTER_KEYS.iter().chain(&["workload"]) {
+        if let Some(error) = settings.get(key).and_then(|_| misplaced(key, "a dataflow")) {
+            settings.key_error(key, error);
+        }
+    }
+}
+
+/// The error for a key of clusters or workloads in a file about `subject`; `None` for other keys.
+pub fn misplaced(key: &str, subject: impl fmt::Display) -> Option<Mistake> {
+    let (users, help) = match key {
+        "workload" => ("clusters and services", "write [input], or test [[nodes]] or a [service]"),
+        "nodes" => ("clusters", "put [[nodes]] in a separate scenario file"),
+        _ if CLUSTER_KEYS.contains(&key) => ("clusters", "remove it, or add [[nodes]]"),
+        _ => return None,
+    };
+    Some(Mistake::new(format!("`{key}` is for {users}, and this is {subject}")).help(help))
+}

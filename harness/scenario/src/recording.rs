@@ -1,0 +1,130 @@
+//! Recorded streams with the fixed, typed columns of a pipeline.
+
+use crate::config::Recording;
+use crate::sections::TUPLES_MAX;
+use crate::symbols::{self, Symbols};
+use aftermath_systems::pipelines::{Column, ColumnType};
+use aftermath_systems::protocol::{Field, Symbol};
+use aftermath_tables::diagnostic::{Diagnostic, Mistake, whole};
+use aftermath_tables::files::Unread;
+use aftermath_tables::{Layout, Row, meaning};
+use chrono::NaiveDateTime;
+use std::path::Path;
+
+/// A wrong file is wrong in every row: the first mistakes say it.
+const MISTAKES_MAX: usize = 10;
+
+/// Why a recorded stream cannot be had.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ReadError {
+    /// The file cannot be opened or read.
+    File(String),
+    /// Its header or rows are wrong.
+    Data(Vec<Diagnostic>),
+}
+
+impl From<Unread> for ReadError {
+    fn from(unread: Unread) -> ReadError {
+        match unread {
+            Unread::File(error) => ReadError::File(error.message),
+            Unread::Content(error) => ReadError::Data(vec![error]),
+        }
+    }
+}
+
+/// Reads the first `take` rows, or all.
+///
+/// # Errors
+/// The first mistakes in the file, each with line and column.
+pub fn read(path: &Path, columns: &[Column], take: Option<u64>) -> Result<Recording, ReadError> {
+    let names: Vec<&str> = columns.iter().map(|column| column.name).collect();
+    let header = format!("the header must be {}", names.join(","));
+    let refused = |message: &str, help: Option<String>| {
+        let wrong = whole(&path.display().to_string(), format!("the recorded stream {message}"));
+        Err(ReadError::Data(vec![Diagnostic { help, ..wrong }]))
+    };
+    let (mut rows, mut symbols, mut mistakes) = (Vec::new(), Symbols::default(), Vec::new());
+    let (mut left, mut is_empty) = (take.unwrap_or(TUPLES_MAX + 1), true);
+    for table in aftermath_tables::tables(path, Layout { key: names[0], columns: &[] })? {
+        let table = table?;
+        is_empty = false;
+        if let Some(name) = names.iter().find(|name| table.head.count(name) != 1) {
+            let how = if table.head.count(name) == 0 { "missing" } else { "named twice" };
+            let wrong = Mistake::new(format!("column `{name}` is {how}"))
+                .help(table.head.doubt().unwrap_or(header));
+            return Err(ReadError::Data(vec![table.head.at(wrong)]));
+        }
+        let read = table.rows(&names, &mut |row| {
+            match row {
+                Ok(row) => rows.push(fields(row, columns, &mut symbols, &mut mistakes)),
+                Err(error) => mistakes.push(error()),
+            }
+            left = left.saturating_sub(1);
+            left > 0 && mistakes.len() < MISTAKES_MAX
+        });
+        mistakes.extend(read.err());
+        if left == 0 || !mistakes.is_empty() {
+            break;
+        }
+    }
+    mistakes.truncate(MISTAKES_MAX);
+    if !mistakes.is_empty() {
+        Err(ReadError::Data(mistakes))
+    } else if is_empty {
+        refused("is empty", Some(header))
+    } else if rows.is_empty() {
+        refused("has a header but no rows", None)
+    } else if rows.len() as u64 > TUPLES_MAX {
+        let help = format!("write take = {TUPLES_MAX} or less next to `recorded`");
+        refused(&format!("has more than {TUPLES_MAX} rows"), Some(help))
+    } else {
+        let symbols = symbols.into_list();
+        Ok(Recording {
+            rows,
+            warnings: symbols::warnings(&symbols),
+            symbols,
+            ..Recording::default()
+        })
+    }
+}
+
+fn fields(
+    row: &Row,
+    columns: &[Column],
+    symbols: &mut Symbols,
+    mistakes: &mut Vec<Diagnostic>,
+) -> Vec<Field> {
+    let mut fields = Vec::with_capacity(columns.len());
+    for (nth, column) in columns.iter().enumerate() {
+        match field(column.kind, row.cell(nth), symbols) {
+            Ok(field) => fields.push(field),
+            Err(wrong) => mistakes.push(row.wrong(nth, wrong)),
+        }
+    }
+    fields
+}
+
+fn field(kind: ColumnType, value: &str, symbols: &mut Symbols) -> Result<Field, Mistake> {
+    let is_not = |what: &str| Mistake::new(format!("`{value}` is not {what}"));
+    match kind {
+        ColumnType::Integer => meaning::number(value)
+            .as_deref()
+            .unwrap_or(value)
+            .parse()
+            .map(Field::Integer)
+            .map_err(|_| is_not("a whole number")),
+        ColumnType::Minute => minute(value)
+            .map(Field::Integer)
+            .ok_or_else(|| is_not("a timestamp of the form YYYY-MM-DDTHH:MM")),
+        ColumnType::Text => Ok(Field::Text(Symbol(symbols.number(value)?))),
+    }
+}
+
+/// Minutes from 1970-01-01T00:00 to an instant `YYYY-MM-DDTHH:MM`, without a zone.
+fn minute(text: &str) -> Option<i64> {
+    const FORM: &str = "%Y-%m-%dT%H:%M";
+    let instant = NaiveDateTime::parse_from_str(text, FORM).ok()?;
+    // The parser also takes numbers without their leading zeros.
+    let is_exact = instant.format(FORM).to_string() == text;
+    is_exact.then(|| instant.and_utc().timestamp() / 60)
+}

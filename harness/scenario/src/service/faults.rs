@@ -1,0 +1,111 @@
+//! Faults of a service, an engine or a cluster.
+
+use super::{Subject, nodes, targets};
+use crate::config::{FaultConfig, FaultPlace};
+use crate::faults::{far_away, instant, reject_groups};
+use crate::settings::Settings;
+use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER};
+use aftermath_core::faults::ALL;
+use aftermath_core::hosts::{Capabilities, FaultLimit, Feature};
+use aftermath_systems::protocol::Nanos;
+use aftermath_tables::diagnostic::Mistake;
+use serde_json::Value;
+
+/// Reads the faults. `backend`, `cluster` and `ends`, the end of the inputs in ns, are `None` if the
+/// file has none or has an error in them.
+pub fn read(
+    settings: &Settings,
+    backend: Option<Capabilities>,
+    cluster: Option<&ClusterSpec>,
+    ends: Option<Nanos>,
+) -> Vec<FaultConfig> {
+    let written = settings.get("fault").and_then(Value::as_array).map_or(0, Vec::len);
+    let mut faults = Vec::new();
+    for number in 0..written {
+        let Some(fault) = fault(settings, backend, cluster, number) else { continue };
+        if let Some(wrong) = far_away(&fault, number, ends) {
+            settings.key_error("fault", wrong);
+        }
+        faults.push(fault);
+    }
+    faults
+}
+
+fn fault(
+    settings: &Settings,
+    backend: Option<Capabilities>,
+    cluster: Option<&ClusterSpec>,
+    number: usize,
+) -> Option<FaultConfig> {
+    let path = format!("fault.{number}");
+    let mut tables = ALL.iter().map(|fault| format!("{path}.{}", fault.name));
+    let names = tables.find(|table| settings.get(table).is_some());
+    let are_hosts = names.as_ref().is_none_or(|table| match Subject::of(settings) {
+        Subject::Cluster => cluster.is_some_and(|spec| targets::are_nodes(settings, table, spec)),
+        Subject::Service | Subject::Engine => targets::are_hosts(settings, table),
+    });
+    nodes::check_script(settings, &format!("{path}.command.run"));
+    let said: FaultConfig = settings.read(&path)?;
+    if let Some(error) = rejection(settings, backend, Feature::fault(&said.settings)) {
+        let table = names?;
+        let limit = Subject::of(settings).capabilities().fault_limit;
+        let setting = match limit(said.settings.effect()) {
+            Some(FaultLimit::Setting { key, .. }) => Some(format!("{table}.{key}")),
+            _ => None,
+        };
+        let written = setting.filter(|setting| settings.get(setting).is_some());
+        settings.key_error(&written.unwrap_or(table), error);
+        return None;
+    }
+    if Subject::of(settings) == Subject::Engine
+        && let FaultPlace::GroupsBothWays { .. } | FaultPlace::GroupsOneWay { .. } = said.place
+    {
+        reject_groups(settings, &names?, "engines");
+        return None;
+    }
+    if said.settings.effect().starts_with_run() && settings.get(&format!("{path}.at")).is_some() {
+        let name = said.settings.entry().name;
+        let wrong = Mistake::new(format!("`{name}` starts with the run, so it has no `at`"));
+        let help = "remove `at`, or use `clock-jump` for a later step";
+        settings.key_error(&format!("{path}.at"), wrong.help(help));
+        return None;
+    }
+    if let Some(feature) = said.at.feature()
+        && let Some(error) = rejection(settings, backend, feature)
+    {
+        settings.key_error(&format!("{path}.{}", feature.name()), error);
+        return None;
+    }
+    if let Some(feature @ (Feature::AtSend | Feature::AtFileOperation)) = said.at.feature()
+        && !names_hosts(&said.place)
+    {
+        let key = feature.name();
+        let wrong = Mistake::new(format!("`{key}` counts the steps of the host that is targeted"));
+        let help = "name that host with node = \"NAME\"; for a link, `leader` or `follower`, write \
+                    at = { mark = \"NAME\" } or a time";
+        settings.key_error(&format!("{path}.{key}"), wrong.help(help));
+        return None;
+    }
+    let at = instant(settings, number, said.at.clone(), true)?;
+    are_hosts.then_some(FaultConfig { at, ..said })
+}
+
+/// Whether a fault targets hosts that are known before the run. The first of them triggers it.
+fn names_hosts(place: &FaultPlace) -> bool {
+    place.targets().first().is_some_and(|host| ![LEADER, FOLLOWER].contains(&&*host.operator))
+}
+
+/// The error for a feature that no file of this kind can use. It is worded for the backend if that
+/// lacks the feature too, so that it lists what this backend supports.
+fn rejection(
+    settings: &Settings,
+    backend: Option<Capabilities>,
+    feature: Feature,
+) -> Option<Mistake> {
+    let general = Subject::of(settings).rejects(feature)?;
+    Some(
+        backend
+            .and_then(|backend| backend.require(feature).err())
+            .map_or(general, super::unsupported),
+    )
+}

@@ -1,0 +1,246 @@
+//! `[[nodes]]`, `[client]`, `[vars]` and `[needs]`: a cluster of real processes.
+
+use crate::run::Reader;
+use crate::settings::Settings;
+use crate::values::Span;
+use crate::workload_sections::{Client, Nodes};
+use aftermath_core::ServiceEntry;
+use aftermath_core::cluster::{
+    ClientSpec, ClusterSpec, FOLLOWER, HOSTS_MAX, LEADER, OTHERS, RESERVED_VARS, Role,
+};
+use aftermath_core::workload::Workload;
+use aftermath_tables::diagnostic::{Mistake, suggest};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::{Component, Path};
+
+/// The keys of a run that clusters have.
+pub const KEYS: &[&str] =
+    &["system", "nodes", "client", "vars", "needs", "workload", "fault", "drain_within"];
+
+/// The longest name of a role. A host name has at most 63 characters.
+const ROLE_MAX: usize = 32;
+
+/// Reads the cluster; `None` if its roles have an error.
+pub fn read(settings: &Settings, reader: &Reader) -> Option<ClusterSpec> {
+    for (table, example) in [("client", "run = \"SCRIPT\""), ("workload", "kind = \"set\"")] {
+        if settings.get(table).is_none() {
+            let error = Mistake::new(format!("a cluster needs the table [{table}]"));
+            settings.key_error("nodes", error.help(format!("add [{table}] with {example}")));
+        }
+    }
+    let (vars, needs) = (vars(settings), needs(settings));
+    let client: Client = settings.read("client").unwrap_or_default();
+    check_script(settings, "client.run");
+    check_script(settings, "system.version_from");
+    let version_from = settings.text("system.version_from").map(str::to_string);
+    let tables = settings.get("nodes").and_then(Value::as_array)?;
+    if tables.is_empty() {
+        let help = "write a table [[nodes]] with `start`";
+        settings.error("nodes", Mistake::new("a cluster needs at least one node").help(help));
+    }
+    let roles: Vec<Option<Role>> = (0..tables.len()).map(|number| role(settings, number)).collect();
+    let roles: Vec<Role> = roles.into_iter().collect::<Option<_>>()?;
+    let count = client.count.unwrap_or(roles.first()?.count);
+    let client = ClientSpec { run: client.run.unwrap_or_default(), count };
+    let folder = reader.recordings.folder().to_path_buf();
+    let spec = ClusterSpec { folder, roles, client, vars, needs, version_from };
+    has_distinct_names(settings, &spec).then_some(spec)
+}
+
+/// The backend of a cluster, which tables call by its workload.
+pub fn entry(
+    settings: &Settings,
+    reader: &Reader,
+    spec: &ClusterSpec,
+    workload: &Workload,
+) -> Option<ServiceEntry> {
+    if workload.single_leader && spec.roles.iter().all(|role| role.leads.is_none()) {
+        let error = Mistake::new("`single_leader` cannot be checked without a leader probe");
+        let help = "add `leads` to [[nodes]]: a script that succeeds while the node leads";
+        settings.key_error("workload.single_leader", error.help(help));
+    }
+    let Some(backend) = reader.registry.clusters() else {
+        let help = if cfg!(target_os = "linux") {
+            "use the program `aftermath` with its feature `real`"
+        } else {
+            "clusters run on Linux only, because each node needs its own namespaces"
+        };
+        settings.key_error("nodes", Mistake::new("this program cannot run clusters").help(help));
+        return None;
+    };
+    Some(ServiceEntry {
+        name: workload.model.name(),
+        summary: "A cluster of real processes.",
+        variants: &[],
+        hosts: backend(spec.clone()),
+    })
+}
+
+/// Reads one table `[[nodes]]`; `None` if the names of its nodes are not known.
+fn role(settings: &Settings, number: usize) -> Option<Role> {
+    let path = format!("nodes.{number}");
+    let parsed: Nodes = settings.read(&path)?;
+    for key in ["start", "ready", "leads", "setup", "prepare"] {
+        check_script(settings, &format!("{path}.{key}"));
+    }
+    for (nth, folder) in parsed.private.iter().enumerate() {
+        if !is_plain_absolute(folder) {
+            let error = Mistake::new(format!("`{folder}` cannot be a private folder"));
+            let help = "write an absolute path below the root, without `..`: \"/var/lib/app\"";
+            settings.error(&format!("{path}.private.{nth}"), error.help(help));
+        }
+    }
+    if let Some(error) = invalid_role(&parsed.role) {
+        settings.error(&format!("{path}.role"), error);
+        return None;
+    }
+    let is_wrong = |key| settings.get(&format!("{path}.{key}")).is_some_and(Value::is_null);
+    if ["role", "count", "leads"].into_iter().any(is_wrong) {
+        return None;
+    }
+    Some(Role {
+        name: parsed.role,
+        count: parsed.count,
+        start: parsed.start.unwrap_or_default(),
+        ready: parsed.ready,
+        leads: parsed.leads,
+        setup: parsed.setup,
+        prepare: parsed.prepare,
+        uid: parsed.uid,
+        private: parsed.private,
+        restart_ns: parsed.restart.map(Span::ns),
+        ready_within_ns: parsed.ready_within.ns(),
+    })
+}
+
+fn is_plain_absolute(folder: &str) -> bool {
+    let path = Path::new(folder);
+    folder.starts_with('/')
+        && !folder.contains('\0')
+        && path.file_name().is_some()
+        && path.components().all(|part| part != Component::ParentDir)
+}
+
+fn invalid_role(name: &str) -> Option<Mistake> {
+    let is_host_name = name.len() <= ROLE_MAX
+        && name.starts_with(|c: char| c.is_ascii_lowercase())
+        && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-');
+    let help = if !is_host_name {
+        format!(
+            "nodes are named after their role, so use at most {ROLE_MAX} lowercase letters, digits \
+             and hyphens, and start with a letter"
+        )
+    } else if [LEADER, FOLLOWER, OTHERS].contains(&name) {
+        "faults use this word for the nodes that they find when they start: choose another".into()
+    } else if name == "c" {
+        "clients are called c1, c2 and so on: choose another name".into()
+    } else {
+        return None;
+    };
+    Some(Mistake::new(format!("a role cannot be called `{name}`")).help(help))
+}
+
+/// Whether there are few enough nodes, and each name means one role, node or client.
+fn has_distinct_names(settings: &Settings, spec: &ClusterSpec) -> bool {
+    let clients = (1..=spec.client.count).map(|number| (format!("c{number}"), "a client".into()));
+    let mut owners: BTreeMap<String, String> = clients.collect();
+    let mut total = 0;
+    for (number, role) in spec.roles.iter().enumerate() {
+        total += role.count;
+        if total > HOSTS_MAX {
+            let error = Mistake::new(format!("a cluster has at most {HOSTS_MAX} nodes"));
+            settings.error(&format!("nodes.{number}.count"), error);
+            return false;
+        }
+        let name = &role.name;
+        let nodes = (1..=role.count).map(|i| (format!("{name}{i}"), format!("a node of `{name}`")));
+        for (name, owner) in [(name.clone(), "a role".to_string())].into_iter().chain(nodes) {
+            if let Some(earlier) = owners.insert(name.clone(), owner) {
+                let error = Mistake::new(format!("`{name}` is already the name of {earlier}"));
+                let help = "give each [[nodes]] its own `role`, such as role = \"worker\"";
+                settings.error(&format!("nodes.{number}.role"), error.help(help));
+                return false;
+            }
+        }
+    }
+    true
+}
+
+/// Rejects a script that no shell can run, or that would succeed without doing anything.
+pub fn check_script(settings: &Settings, path: &str) {
+    let error = match settings.text(path) {
+        Some(script) if script.trim().is_empty() => {
+            Mistake::new(format!("`{path}` is empty")).help("write a script for `sh`")
+        }
+        Some(script) if script.contains('\0') => {
+            Mistake::new(format!("`{path}` contains a NUL character")).help("remove it")
+        }
+        _ => return,
+    };
+    settings.error(path, error);
+}
+
+fn vars(settings: &Settings) -> BTreeMap<String, String> {
+    let mut vars = BTreeMap::new();
+    for (name, value) in settings.get("vars").and_then(Value::as_object).into_iter().flatten() {
+        let path = format!("vars.{name}");
+        if let Some(error) = invalid_var(settings, name) {
+            settings.key_error(&path, error);
+        } else if let Some(text) = var_text(settings, &path, value) {
+            vars.insert(name.clone(), text);
+        } else {
+            let message = format!("`{path}` must be a number, a boolean or a string without NUL");
+            let help = "write a list as one string: \"a b c\"";
+            settings.error(&path, Mistake::new(message).help(help));
+        }
+    }
+    vars
+}
+
+fn invalid_var(settings: &Settings, name: &str) -> Option<Mistake> {
+    let is_identifier = name.starts_with(|c: char| !c.is_ascii_digit())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    if !is_identifier {
+        let help = "use letters, digits and underscores, and do not start with a digit";
+        return Some(Mistake::new(format!("`{name}` is not a valid variable name")).help(help));
+    }
+    if RESERVED_VARS.contains(&name) {
+        let help = format!("choose another name; reserved are {}", RESERVED_VARS.join(", "));
+        return Some(Mistake::new(format!("aftermath sets the variable `{name}`")).help(help));
+    }
+    // A misspelt name in `set` would silently test the file's own setting again.
+    let declared = settings.document.value["vars"].as_object();
+    if settings.is_set("vars") || declared.is_some_and(|vars| vars.contains_key(name)) {
+        return None;
+    }
+    let names = declared.into_iter().flatten().map(|(name, _)| name.as_str());
+    let known = declared.and_then(|_| suggest(name, names, "it has"));
+    let help = "a case can set only variables that have a default in [vars]";
+    let help = known.map_or(help.to_string(), |known| format!("{help}; {known}"));
+    Some(Mistake::new(format!("[vars] has no variable `{name}`")).help(help))
+}
+
+fn var_text(settings: &Settings, path: &str, value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => (!text.contains('\0')).then(|| text.clone()),
+        Value::Bool(flag) => Some(flag.to_string()),
+        Value::Number(number) if number.is_i64() => Some(number.to_string()),
+        // The document keeps no value of a float or of an integer beyond 64 bits.
+        Value::Number(_) => {
+            let written = settings.document.source.text.get(settings.place(path).value)?;
+            Some(written.replace('_', ""))
+        }
+        _ => None,
+    }
+}
+
+fn needs(settings: &Settings) -> BTreeMap<String, String> {
+    let needs: BTreeMap<String, String> = settings.read("needs").unwrap_or_default();
+    for name in needs.keys().filter(|name| name.trim().is_empty() || name.contains('\0')) {
+        let error = Mistake::new("this is not the name of a program or a file");
+        let help = "write for example etcd = \"apt install etcd-server\"";
+        settings.key_error(&format!("needs.{name}"), error.help(help));
+    }
+    needs
+}

@@ -1,0 +1,140 @@
+//! The names in the target of a fault. The nodes of a cluster are known from the file; the hosts of
+//! a service only when it has run.
+
+use crate::settings::Settings;
+use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER, OTHERS};
+use aftermath_tables::diagnostic::{Mistake, list, suggest};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// A name, and its path in the settings.
+type Name<'a> = (String, &'a str);
+
+/// The name or the list of names at a path.
+fn names<'a>(settings: &'a Settings, path: &str) -> Vec<Name<'a>> {
+    let one = settings.text(path).map(|name| (path.to_string(), name));
+    let list = settings.get(path).and_then(Value::as_array).into_iter().flatten().enumerate();
+    let list = list.filter_map(|(nth, name)| Some((format!("{path}.{nth}"), name.as_str()?)));
+    one.into_iter().chain(list).collect()
+}
+
+/// The paths of the two ends of the link fault whose table is at `table`.
+fn end_paths(settings: &Settings, table: &str) -> [String; 2] {
+    let is_both_ways = settings.get(&format!("{table}.between")).is_some();
+    let keys = if is_both_ways { ["between.0", "between.1"] } else { ["from", "to"] };
+    keys.map(|key| format!("{table}.{key}"))
+}
+
+/// Whether the target at `table` names hosts, each once.
+pub fn are_hosts(settings: &Settings, table: &str) -> bool {
+    let [from, to] = end_paths(settings, table);
+    let all = [format!("{table}.node"), from, to].map(|path| names(settings, &path)).concat();
+    for (place, (path, name)) in all.iter().enumerate() {
+        let error = if let Some((host, _)) = name.split_once('/') {
+            let error = Mistake::new(format!("`{name}` names no host: hosts have no replicas"));
+            error.help(format!("write \"{host}\""))
+        } else if all[..place].iter().any(|(_, other)| other == name) {
+            Mistake::new(format!("`{name}` is named twice")).help("name another host")
+        } else {
+            continue;
+        };
+        settings.error(path, error);
+        return false;
+    }
+    true
+}
+
+/// Whether the target at `table` names nodes of the cluster, with links between its ends.
+pub fn are_nodes(settings: &Settings, table: &str, spec: &ClusterSpec) -> bool {
+    let node = names(settings, &format!("{table}.node"));
+    let [from, to] = end_paths(settings, table).map(|path| names(settings, &path));
+    let checked = group(spec, &node, false).and_then(|_| link(spec, table, &from, &to));
+    checked.map_err(|(path, error)| settings.error(&path, error)).is_ok()
+}
+
+/// An error, and the path at which it is shown.
+type Located = (String, Mistake);
+
+/// The nodes of a list, with roles expanded. `leader` and the like stand for themselves.
+fn group(spec: &ClusterSpec, names: &[Name], is_link: bool) -> Result<BTreeSet<String>, Located> {
+    let mut group = BTreeSet::new();
+    for (path, name) in names {
+        if let Some(error) = unknown(spec, name, is_link) {
+            return Err((path.clone(), error));
+        }
+        if *name == OTHERS && names.len() > 1 {
+            let error = Mistake::new("`others` cannot be part of a list");
+            return Err((path.clone(), error.help("write it as one whole end of the link")));
+        }
+        for node in spec.expand(name) {
+            if !group.insert(node.clone()) {
+                let error = Mistake::new(format!("`{node}` is named twice"));
+                return Err((path.clone(), error.help("name each node or its role once")));
+            }
+        }
+    }
+    Ok(group)
+}
+
+fn unknown(spec: &ClusterSpec, name: &str, is_link: bool) -> Option<Mistake> {
+    let probed = spec.nodes().filter(|(_, role)| role.leads.is_some()).count();
+    let (message, help) = match name {
+        LEADER | FOLLOWER if probed == 0 => (
+            format!("`{name}` cannot be found without a leader probe"),
+            Some("add `leads` to [[nodes]]: a script that succeeds while the node leads".into()),
+        ),
+        FOLLOWER if probed == 1 => (
+            "there is no `follower`: only one node has a leader probe".to_string(),
+            Some("name a node, or raise `count`".into()),
+        ),
+        OTHERS if !is_link => (
+            "`others` can only be one end of a link".to_string(),
+            Some("name nodes, a role, `leader` or `follower`".into()),
+        ),
+        LEADER | FOLLOWER | OTHERS => return None,
+        _ => {
+            let roles = spec.roles.iter().map(|role| role.name.clone());
+            let mut known: Vec<String> = spec.nodes().map(|(node, _)| node).chain(roles).collect();
+            if known.iter().any(|known| known == name) {
+                return None;
+            }
+            let help = nodes_of_role(spec, name);
+            known.extend([LEADER, FOLLOWER].map(String::from));
+            known.extend(is_link.then(|| OTHERS.to_string()));
+            let help = help.or_else(|| suggest(name, known.iter().map(String::as_str), "targets"));
+            (format!("the cluster has no node or role `{name}`"), help)
+        }
+    };
+    Some(Mistake { message, help })
+}
+
+/// Lists the nodes of a role if `name` is that role with a number. They are all equally near to it.
+fn nodes_of_role(spec: &ClusterSpec, name: &str) -> Option<String> {
+    let is_number = |text: &str| text.parse::<u64>().is_ok();
+    let mut roles = spec.roles.iter().map(|role| role.name.as_str());
+    let role = roles.find(|role| name.strip_prefix(role).is_some_and(is_number))?;
+    let nodes = spec.expand(role);
+    let nodes: Vec<&str> = nodes.iter().map(String::as_str).collect();
+    Some(format!("the nodes of the role `{role}` are {}", list(&nodes)))
+}
+
+fn link(spec: &ClusterSpec, table: &str, from: &[Name], to: &[Name]) -> Result<(), Located> {
+    let (senders, receivers) = (group(spec, from, true)?, group(spec, to, true)?);
+    let Some((path, _)) = to.first() else { return Ok(()) };
+    // Delay and loss may affect all links within a role, but a partition has two sides.
+    let needs_sides = table.ends_with(".partition") || senders.len().max(receivers.len()) == 1;
+    if let Some(shared) = senders.intersection(&receivers).next().filter(|_| needs_sides) {
+        let error = Mistake::new(format!("`{shared}` is at both ends of the link"));
+        let help = "name different nodes, or write \"others\" for all nodes but those at one end";
+        return Err((path.clone(), error.help(help)));
+    }
+    let all = spec.nodes().count();
+    let is_all_against_others = |one: &BTreeSet<String>, other: &BTreeSet<String>| {
+        one.contains(OTHERS) && other.len() >= all
+    };
+    if is_all_against_others(&senders, &receivers) || is_all_against_others(&receivers, &senders) {
+        let error = Mistake::new("`others` is empty: the other end has all nodes");
+        return Err((path.clone(), error.help("name fewer nodes, or raise `count`")));
+    }
+    Ok(())
+}

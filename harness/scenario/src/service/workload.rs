@@ -1,0 +1,74 @@
+//! `[workload]`: the operations of the clients, and what the system claims about them.
+
+use crate::sections::TUPLES_MAX;
+use crate::settings::Settings;
+use crate::workload_sections as sections;
+use aftermath_core::check::{Model, Rules};
+use aftermath_core::claims::Claims;
+use aftermath_core::workload::Workload;
+use aftermath_systems::protocol::SECOND;
+use aftermath_tables::diagnostic::{Mistake, list};
+
+/// Whether acknowledged values can be counted as lost or duplicated.
+fn has_claims(model: Model) -> bool {
+    matches!(model, Model::Set | Model::Queue | Model::Counter)
+}
+
+/// Reads the workload and its claimed guarantee, which is `claims` unless the table has its own.
+pub fn read(settings: &Settings, claims: Claims, clients: u32) -> Option<(Workload, Claims)> {
+    settings.get("workload")?;
+    let parsed: sections::Workload = settings.read("workload")?;
+    let model = parsed.kind?.0;
+    reject_unused_keys(settings, &parsed, model);
+    check_size(settings, &parsed, clients);
+    let claims = parsed.claims.unwrap_or(claims);
+    let claims = if has_claims(model) { claims } else { Claims::ExactlyOnce };
+    let workload = Workload {
+        model,
+        rules: Rules {
+            may_lose: claims == Claims::AtMostOnce,
+            may_duplicate: claims == Claims::AtLeastOnce,
+            may_reorder: !parsed.ordered,
+        },
+        rate_per_s: parsed.rate_per_s,
+        reads: parsed.reads,
+        keys: parsed.keys,
+        single_leader: parsed.single_leader,
+        length_ns: parsed.length.ns(),
+        after_ns: parsed.after.ns(),
+        steady_ppm: parsed.steady.0,
+    };
+    Some((workload, claims))
+}
+
+/// Rejects keys that would have no effect on this model. A default is accepted, so that a case that
+/// changes the kind can reset a key.
+fn reject_unused_keys(settings: &Settings, parsed: &sections::Workload, model: Model) {
+    let check = |key: &str, is_default: bool, applies: fn(Model) -> bool| {
+        if is_default || applies(model) {
+            return;
+        }
+        let models = Model::ALL.into_iter().filter(|model| applies(*model));
+        let names: Vec<&str> = models.map(Model::name).collect();
+        let message = format!("`{key}` does not apply to the workload `{}`", model.name());
+        let help = format!("remove it; it applies to {}", list(&names));
+        settings.key_error(&format!("workload.{key}"), Mistake::new(message).help(help));
+    };
+    check("reads", !parsed.reads, |model| matches!(model, Model::Set | Model::Counter));
+    check("keys", parsed.keys == 1, Model::has_keys);
+    check("claims", parsed.claims.unwrap_or_default() == Claims::default(), has_claims);
+    check("ordered", parsed.ordered, |model| model == Model::Queue);
+}
+
+/// A history is kept in memory, so its length is limited like that of an input.
+fn check_size(settings: &Settings, parsed: &sections::Workload, clients: u32) {
+    let per_s = u128::from(parsed.rate_per_s) * u128::from(clients);
+    let length_ns = parsed.length.ns().max(parsed.after.ns());
+    let operations = per_s * u128::from(length_ns) / u128::from(SECOND);
+    if operations > u128::from(TUPLES_MAX) {
+        let message =
+            format!("the workload has up to {operations} operations; the maximum is {TUPLES_MAX}");
+        let help = "lower `rate_per_s`, `length` or `after`";
+        settings.key_error("workload", Mistake::new(message).help(help));
+    }
+}

@@ -1,0 +1,97 @@
+//! Refuses a sink that cannot work or cannot be judged, and warns about a sink that hides
+//! duplicates by default.
+
+use crate::config::RunConfig;
+use crate::pipeline::Dataflow;
+use crate::sections::{Reads, SinkKind};
+use crate::settings::Settings;
+use aftermath_systems::dataflow::Graph;
+use aftermath_systems::options::format_duration;
+use aftermath_systems::pipelines::VertexRole;
+use aftermath_tables::diagnostic::Mistake;
+
+/// Messages between the end of a transaction and its commit, one after the other.
+const HOPS: u64 = 4;
+
+pub fn check(settings: &Settings, flow: &Dataflow, config: &RunConfig) {
+    if let Some(wrong) = has_no_rows(flow, config) {
+        settings.error("sink.reads", wrong);
+    }
+    if config.cluster.sink.kind == SinkKind::Append {
+        return;
+    }
+    let into_sinks = flow.topology.connections.iter();
+    let into_sinks = into_sinks.filter(|edge| matches!(flow.role(edge.to), Some(VertexRole::Sink)));
+    if let Some(wrong) = into_sinks.filter_map(|edge| takes_no_part(config, edge.from)).next() {
+        settings.error("sink.kind", wrong);
+    }
+    if let Some(wrong) = too_short(config) {
+        settings.error("sink.transaction_timeout", wrong);
+    }
+}
+
+/// Warns if deduplication is off and the default sink still drops duplicates. Before `sink.reads`
+/// existed, such a scenario showed them.
+pub fn warning(settings: &Settings) -> Option<&'static str> {
+    let hides_duplicates = settings.text("protection.dedup") == Some("off")
+        && settings.get("sink.reads").is_none()
+        && settings.text("sink.kind") != Some("transactional");
+    hides_duplicates.then_some(
+        "`protection.dedup = \"off\"` applies between operators only, and the sink still drops \
+         duplicates. To count them, as earlier versions did, add `reads = \"every-write\"` under \
+         `[sink]`. To keep this result without the warning, add `reads = \"idempotent\"`.",
+    )
+}
+
+/// An upsert table tells old values from new ones by the order of their ids, which only operators
+/// with one output for each input keep.
+fn has_no_rows(flow: &Dataflow, config: &RunConfig) -> Option<Mistake> {
+    if config.cluster.sink.reads != Reads::Upsert || config.pipeline != Graph::CUSTOM {
+        return None;
+    }
+    let fans_out =
+        |name: &&str| matches!(flow.role(name), Some(VertexRole::Task(it)) if it.fans_out());
+    let name = flow.tasks().find(fans_out)?;
+    let message = format!("the outputs of `{name}` cannot be judged as upserts of one row per key");
+    Some(Mistake::new(message).help("with joins and windows, write reads = \"idempotent\""))
+}
+
+/// Why the checkpoints of an operator cannot commit what it writes.
+fn takes_no_part(config: &RunConfig, writer: &str) -> Option<Mistake> {
+    if !config.protect.iter().any(|name| name == writer) {
+        let message = format!(
+            "a transactional sink commits with checkpoints, and `{writer}`, which writes to it, takes \
+             none: it is not protected"
+        );
+        let help = format!("add `{writer}` to `pipeline.protect`");
+        return Some(Mistake::new(message).help(help));
+    }
+    let (entry, options) = config.strategy_of(writer);
+    let message = format!(
+        "a transactional sink commits with checkpoints, and those of strategy `{}` cannot commit \
+         what `{writer}` writes",
+        entry.name
+    );
+    let help = "restrict the case with strategies = [\"checkpoint-rollback\"]";
+    (!(entry.build)(options).commits_outputs()).then(|| Mistake::new(message).help(help))
+}
+
+/// A transaction lasts for an interval, until the next barrier. Its commit then takes a save of the
+/// sink and one of the coordinator.
+fn too_short(config: &RunConfig) -> Option<Mistake> {
+    let (cluster, network) = (&config.cluster, &config.cluster.network);
+    let timeout = cluster.sink.transaction_timeout.ns();
+    let hop = network.latencies().into_values().fold(network.latency.ns(), u64::min);
+    let (interval, save) = (cluster.timing.interval.ns(), cluster.storage.latency.ns());
+    let needed = interval.saturating_add(save.saturating_mul(2)).saturating_add(HOPS * hop);
+    let message = format!(
+        "every transaction would time out: a commit takes up to {}, for `timing.interval` ({}), \
+         two saves (`storage.latency`, {}) and {HOPS} messages",
+        format_duration(needed),
+        format_duration(interval),
+        format_duration(save)
+    );
+    let help = "set the timeout to that time plus the longest outage that outputs must survive, or \
+         remove it";
+    (timeout > 0 && timeout < needed).then(|| Mistake::new(message).help(help))
+}

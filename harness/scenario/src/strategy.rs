@@ -1,0 +1,83 @@
+//! Options of strategies, and operators that have a strategy of their own.
+
+use crate::config::Mixed;
+use crate::pipeline::Dataflow;
+use crate::settings::Settings;
+use crate::write::plain;
+use aftermath_core::Registry;
+use aftermath_systems::options::Options;
+use aftermath_systems::strategies::StrategyEntry;
+use aftermath_tables::diagnostic::Mistake;
+use std::collections::BTreeMap;
+
+/// The options of a strategy, filled in, and those that the scenario gives.
+///
+/// `[strategy.NAME]` is for one strategy, `[strategy]` for each that knows the option.
+pub fn options(
+    settings: &Settings,
+    strategy: &StrategyEntry,
+) -> (Options, BTreeMap<String, String>) {
+    let value = |option: &str| {
+        let (shared, own) =
+            (format!("strategy.{option}"), format!("strategy.{}.{option}", strategy.name));
+        // A case is stronger than the file, and options of one strategy are stronger than shared
+        // ones.
+        let is_stronger = settings.is_set(&shared) && !settings.is_set(&own);
+        let (first, second) = if is_stronger { (shared, own) } else { (own, shared) };
+        let value = settings.get(&first).or_else(|| settings.get(&second));
+        value.filter(|value| !value.is_null()).map(plain)
+    };
+    let names = strategy.options.iter().map(|option| option.name);
+    let given = names.filter_map(|name| Some((name.to_string(), value(name)?))).collect();
+    (Options::resolve(strategy.options, &given), given)
+}
+
+/// Reads `[mixture]`: protected operators with a strategy of their own.
+pub fn mixture(
+    settings: &Settings,
+    registry: &Registry,
+    flow: Option<&Dataflow>,
+) -> BTreeMap<String, Mixed> {
+    let mut mixture = BTreeMap::new();
+    for operator in settings.keys("mixture") {
+        let path = format!("mixture.{operator}");
+        if let Some(flow) = flow.filter(|flow| !flow.protect.contains(&operator)) {
+            let wrong = Mistake::new(format!("`{operator}` is not a protected operator"));
+            let help = format!("protected operators: {}", flow.protect.join(", "));
+            settings.key_error(&path, wrong.help(help));
+        }
+        let entry = settings.text(&path).and_then(|name| registry.find(name));
+        if let Some(strategy) = entry.copied() {
+            let (options, given) = options(settings, &strategy);
+            mixture.insert(operator, Mixed { strategy, options, given });
+        }
+    }
+    mixture
+}
+
+/// Refuses an option that a case sets for all and that none of its strategies has.
+pub fn check_options(
+    settings: &Settings,
+    registry: &Registry,
+    strategy: &StrategyEntry,
+    mixture: &BTreeMap<String, Mixed>,
+) {
+    let has = |entry: &StrategyEntry, name: &str| entry.options.iter().any(|o| o.name == name);
+    for name in settings.keys("strategy") {
+        let path = format!("strategy.{name}");
+        let used = has(strategy, &name) || mixture.values().any(|own| has(&own.strategy, &name));
+        if used || registry.find(&name).is_some() || !settings.is_set(&path) {
+            continue;
+        }
+        let others = registry.iter().filter(|entry| has(entry, &name));
+        let others: Vec<String> = others.map(|entry| format!("`{}`", entry.name)).collect();
+        if !others.is_empty() {
+            let message = format!("strategy `{}` has no option `{name}`", strategy.name);
+            let help = format!(
+                "it is an option of {}: add that to the case's `strategies`",
+                others.join(" or ")
+            );
+            settings.key_error(&path, Mistake::new(message).help(help));
+        }
+    }
+}

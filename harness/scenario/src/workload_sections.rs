@@ -1,0 +1,184 @@
+//! The tables of scenarios that are judged by their history: `[workload]`, and for a cluster
+//! `[[nodes]]`, `[client]` and `[vars]`. They work like those of [`super::sections`].
+
+use crate::values::{Positive, Share, Span, Time};
+use aftermath_core::check::Model;
+use aftermath_core::claims::Claims;
+use aftermath_core::cluster::{ClientSpec, HOSTS_MAX, Role};
+use aftermath_core::workload;
+use aftermath_systems::protocol::Nanos;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+use smart_default::SmartDefault;
+use std::borrow::Cow;
+
+#[derive(Clone, Debug, SmartDefault, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Workload {
+    /// The data type, which decides the operations and the checker.
+    #[schemars(required, example = &"set")]
+    pub kind: Option<WorkloadKind>,
+    /// The most operations that each client starts per second.
+    #[default = 20]
+    #[schemars(range(min = 1, max = 100_000))]
+    pub rate_per_s: u32,
+    /// Whether clients also read during the load, which reveals stale reads. For `set` and
+    /// `counter`.
+    pub reads: bool,
+    /// The number of keys in use at a time. For `cas-register` and `kv`.
+    #[default = 1]
+    #[schemars(range(min = 1, max = 10_000))]
+    pub keys: u32,
+    /// The guarantee claimed for acknowledged writes. For `set`, `queue` and `counter`. Default:
+    /// exactly-once, or `service.claims`.
+    pub claims: Option<Claims>,
+    /// Whether the system claims to deliver in order. For `queue`.
+    #[default = true]
+    pub ordered: bool,
+    /// Whether the system claims that two nodes never lead at the same time.
+    pub single_leader: bool,
+    /// The minimum duration of the load.
+    #[default(Positive::ms(5_000))]
+    pub length: Positive,
+    /// How long the load continues after the last fault has healed.
+    #[default(Span::ms(3_000))]
+    pub after: Span,
+    /// The share of its level before the first fault at which throughput counts as recovered.
+    #[default(Share::percent(80))]
+    pub steady: Share,
+}
+
+impl Workload {
+    /// The table that describes a workload.
+    pub fn of(workload: &workload::Workload, claims: Claims) -> Workload {
+        Workload {
+            kind: Some(WorkloadKind(workload.model)),
+            rate_per_s: workload.rate_per_s,
+            reads: workload.reads,
+            keys: workload.keys,
+            claims: (claims != Claims::default()).then_some(claims),
+            ordered: !workload.rules.may_reorder,
+            single_leader: workload.single_leader,
+            length: Time(workload.length_ns),
+            after: Time(workload.after_ns),
+            steady: Share(workload.steady_ppm),
+        }
+    }
+}
+
+/// The name of a [`Model`].
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct WorkloadKind(pub Model);
+
+impl JsonSchema for WorkloadKind {
+    fn schema_name() -> Cow<'static, str> {
+        "WorkloadKind".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "type": "string", "enum": Model::ALL.map(Model::name) })
+    }
+}
+
+#[derive(Clone, Debug, SmartDefault, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Nodes {
+    /// The name of the role. Its nodes are called by it and their number: n1, n2.
+    #[default = "n"]
+    pub role: String,
+    /// The number of nodes with this role.
+    #[default = 1]
+    #[schemars(range(min = 1, max = HOSTS_MAX))]
+    pub count: u32,
+    /// The script that runs a node in the foreground. The node is down when it exits.
+    #[schemars(required, example = &"redis-server --bind $IP")]
+    pub start: Option<String>,
+    /// The readiness probe: a script that succeeds when the node is ready.
+    pub ready: Option<String>,
+    /// The leader probe: a script that succeeds while the node leads or holds the shared address.
+    pub leads: Option<String>,
+    /// A script that runs once, node by node, when all nodes are ready.
+    pub setup: Option<String>,
+    /// A script that runs before each start, as root of the node's namespaces.
+    pub prepare: Option<String>,
+    /// The user id of the other scripts, for servers that reject root. Default: root of the node's
+    /// namespaces.
+    #[schemars(range(min = 0, max = 65_534))]
+    pub uid: Option<u32>,
+    /// Absolute paths of folders of which each node gets an empty one of its own.
+    #[schemars(extend("uniqueItems" = true))]
+    pub private: Vec<String>,
+    /// The delay after which a supervisor restarts a node that exited by itself. Default: never.
+    pub restart: Option<Span>,
+    /// The timeout for becoming ready, and for `setup`.
+    #[default(Positive::ms(60_000))]
+    pub ready_within: Positive,
+}
+
+impl Nodes {
+    /// The table that describes a role.
+    pub fn of(role: &Role) -> Nodes {
+        let role = role.clone();
+        Nodes {
+            role: role.name,
+            count: role.count,
+            start: Some(role.start),
+            ready: role.ready,
+            leads: role.leads,
+            setup: role.setup,
+            prepare: role.prepare,
+            uid: role.uid,
+            private: role.private,
+            restart: role.restart_ns.map(Time),
+            ready_within: Time(role.ready_within_ns),
+        }
+    }
+}
+
+#[derive(Clone, Debug, SmartDefault, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Client {
+    /// The script that runs a client, which reads requests and writes answers as JSON lines.
+    #[schemars(required, example = &"python3 $HERE/client.py")]
+    pub run: Option<String>,
+    /// The number of clients. Default: one for each node of the first role.
+    #[schemars(range(min = 1, max = HOSTS_MAX))]
+    pub count: Option<u32>,
+    /// The timeout of an operation. After it the outcome is unknown, and the client is replaced.
+    #[default(Positive::ms(5_000))]
+    pub timeout: Positive,
+}
+
+impl Client {
+    /// The table that describes the clients.
+    pub fn of(client: &ClientSpec, timeout_ns: Nanos) -> Client {
+        let ClientSpec { run, count } = client.clone();
+        Client { run: Some(run), count: Some(count), timeout: Time(timeout_ns) }
+    }
+}
+
+/// Environment variables by name. The reader checks them itself, to keep numbers as written.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Vars(pub Map<String, Value>);
+
+impl JsonSchema for Vars {
+    fn schema_name() -> Cow<'static, str> {
+        "Vars".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({
+            "type": "object",
+            "additionalProperties": {
+                "anyOf": [
+                    { "type": "string" },
+                    { "title": "a number", "type": "number" },
+                    { "type": "boolean" },
+                ],
+            },
+        })
+    }
+}

@@ -1,0 +1,385 @@
+//! Budgets: limits that people set on the numbers of the runs of a case.
+
+use super::value::{Value, of_causes, rank, unit, unmentioned};
+use super::{Row, Run};
+use aftermath_record::quantity::{Number, Quantity};
+use aftermath_record::record::CaseName;
+use aftermath_record::words::{plural, seed_name};
+use aftermath_runner::judge::limit::{Limit, LimitError};
+use aftermath_tables::diagnostic::nearest;
+use std::fmt;
+
+/// A limit on a quantity, for all cases and strategies of a pattern.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Budget {
+    /// "SCENARIO / CASE / STRATEGY", in which `*` stands for any characters.
+    pub pattern: String,
+    pub text: String,
+    quantity: String,
+    aggregate: Aggregate,
+    limit: Limit,
+}
+
+/// The number that is held against the limit.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Aggregate {
+    /// That of every run.
+    Each,
+    Sum,
+    Mean,
+    Min,
+    Max,
+    Percentile(usize),
+}
+
+/// The ends that names of quantities may have.
+const AGGREGATES: [(&str, Aggregate); 8] = [
+    ("sum", Aggregate::Sum),
+    ("mean", Aggregate::Mean),
+    ("min", Aggregate::Min),
+    ("max", Aggregate::Max),
+    ("p50", Aggregate::Percentile(50)),
+    ("p90", Aggregate::Percentile(90)),
+    ("p95", Aggregate::Percentile(95)),
+    ("p99", Aggregate::Percentile(99)),
+];
+
+/// A text that is no budget.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct BudgetError {
+    pattern: String,
+    text: String,
+    mistake: Mistake,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+enum Mistake {
+    Limit(LimitError),
+    Quantity { name: String, nearest: Option<String> },
+}
+
+const FORM: &str = "write a quantity, a comparison operator and a limit: \
+                    \"recovery.r2.p99 <= 1s\", \"lost = 0\"; `aftermath list quantities` lists the \
+                    quantities";
+
+impl fmt::Display for BudgetError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the budget \"{}\" of \"{}\": {}", self.text, self.pattern, self.reason())
+    }
+}
+
+impl BudgetError {
+    /// What is wrong with the text, and what to write.
+    pub fn reason(&self) -> String {
+        match &self.mistake {
+            Mistake::Limit(LimitError::NoSign) => FORM.to_string(),
+            Mistake::Limit(error) => error.to_string(),
+            Mistake::Quantity { name, nearest } => {
+                let help = nearest.as_ref().map(|near| format!("did you mean `{near}`?"));
+                format!("unknown quantity `{name}`; {}", help.as_deref().unwrap_or(FORM))
+            }
+        }
+    }
+}
+
+impl std::error::Error for BudgetError {}
+
+impl Budget {
+    /// Reads `recovery.r2.p99 <= 1s`, or `recovery_ms.r2.p99 <= 1000`, which is the same.
+    ///
+    /// # Errors
+    /// A text that is no budget.
+    pub fn parse(pattern: &str, text: &str) -> Result<Budget, BudgetError> {
+        Budget::parse_with(pattern, text, &[])
+    }
+
+    /// The same, with further names for quantities.
+    ///
+    /// # Errors
+    /// A text that is no budget.
+    pub fn parse_with(
+        pattern: &str,
+        text: &str,
+        aliases: &[(&str, Quantity)],
+    ) -> Result<Budget, BudgetError> {
+        let (pattern, text) = (pattern.to_string(), text.to_string());
+        let wrong = |mistake| BudgetError { pattern: pattern.clone(), text: text.clone(), mistake };
+        let Some(at) = text.find(['<', '>', '=']) else {
+            return Err(wrong(Mistake::Limit(LimitError::NoSign)));
+        };
+        let (mut left, mut right) = (text[..at].trim().to_string(), text[at..].to_string());
+        // Of the two spellings of a name, the one with the unit takes plain numbers.
+        let in_ms = left.strip_prefix("recovery_ms.").map(|rest| format!("recovery.{rest}"));
+        if let Some(name) = &in_ms {
+            left.clone_from(name);
+            right += "ms";
+        }
+        let aggregated = left.rsplit_once('.').and_then(|(name, end)| {
+            let (_, aggregate) = AGGREGATES.iter().find(|(known, _)| *known == end)?;
+            Some((name.to_string(), *aggregate))
+        });
+        // `latency.p99` is a quantity, not a percentile over runs.
+        let aggregated = aggregated.filter(|_| Quantity::named(&left).is_none());
+        let (mut quantity, aggregate) = aggregated.unwrap_or((left, Aggregate::Each));
+        if let Some((_, meant)) = aliases.iter().find(|(alias, _)| *alias == quantity) {
+            quantity = meant.name().to_string();
+        }
+        let known: Vec<String> =
+            Quantity::ALL.iter().map(|known| known.name().to_string()).chain(of_causes()).collect();
+        if !known.contains(&quantity) {
+            let names = known.iter().map(String::as_str).chain(aliases.iter().map(|own| own.0));
+            let nearest = nearest(&quantity, names);
+            let nearest = nearest.map(str::to_string);
+            return Err(wrong(Mistake::Quantity { name: quantity, nearest }));
+        }
+        let limit = Limit::parse(unit(&quantity), &right);
+        let limit = limit.map_err(|error| match error {
+            LimitError::NoNumber { text, .. } if in_ms.is_some() => LimitError::NoNumber {
+                text: text.trim_end_matches("ms").to_string(),
+                wanted: "a number of milliseconds",
+            },
+            error => error,
+        });
+        let limit = limit.map_err(|error| wrong(Mistake::Limit(error)))?;
+        Ok(Budget { pattern, text, quantity, aggregate, limit })
+    }
+
+    /// Whether it is about a case under a strategy.
+    pub fn is_about(&self, name: &CaseName) -> bool {
+        matches(&self.pattern, &name.to_string())
+    }
+
+    /// By how much the runs of a case exceed it, for people; `None` if they keep it.
+    pub fn exceeded(&self, name: &CaseName, row: &Row) -> Option<String> {
+        let (values, unmentioned) =
+            (row.values.get(&self.quantity), unmentioned(&self.quantity).number());
+        let number = |nth: usize| {
+            let value = values.and_then(|values| values.get(nth));
+            value.and_then(Value::number).or(unmentioned)
+        };
+        let runs = row.runs().enumerate().filter_map(|(nth, run)| Some((run, number(nth)?)));
+        let runs: Vec<(Run, Number)> = runs.collect();
+        let quantity = &self.quantity;
+        let what = if runs.is_empty() {
+            format!("no run has `{quantity}`")
+        } else if self.aggregate == Aggregate::Each {
+            let mut wrong = runs.iter().filter(|(_, number)| !self.limit.admits_number(*number));
+            let (run, number) = wrong.next()?;
+            let more = match wrong.count() {
+                0 => String::new(),
+                more => format!(" and {}", plural(more as u64, "more run")),
+            };
+            let shown = Value::Number(*number).shown(quantity);
+            format!("{quantity} is {shown}, {}{more}", seed_name(*run))
+        } else {
+            let (number, run) = self.aggregated(&runs);
+            if self.limit.admits_number(number) {
+                return None;
+            }
+            let end = AGGREGATES.iter().find(|(_, aggregate)| *aggregate == self.aggregate);
+            let end = end.map_or("", |(name, _)| name);
+            let run = run.map_or(String::new(), |run| format!(", {}", seed_name(run)));
+            format!("{quantity}.{end} is {}{run}", Value::Number(number).shown(quantity))
+        };
+        Some(format!("{name}: over budget: {what} ({})", self.text))
+    }
+
+    /// Its quantity; `None` for the traffic of one cause.
+    pub fn quantity(&self) -> Option<Quantity> {
+        Quantity::named(&self.quantity)
+    }
+
+    /// The number that is furthest outside the limit, with its distance as a share of the limit.
+    /// The distance of a lower bound is infinite. `None` if the runs, at least one, keep the budget.
+    pub fn excess(&self, runs: &[(Run, Number)]) -> Option<(Number, f64)> {
+        let numbers: Vec<Number> = match self.aggregate {
+            Aggregate::Each => runs.iter().map(|(_, number)| *number).collect(),
+            _ => vec![self.aggregated(runs).0],
+        };
+        let outside = numbers.into_iter().filter(|number| !self.limit.admits_number(*number));
+        let distances = outside.map(|number| match (number, &self.limit) {
+            (Number::Exactly(value), Limit::Range(min, max)) => {
+                let bound = max.filter(|max| value > *max).or(*min).unwrap_or(0);
+                (number, value.abs_diff(bound) as f64 / bound.max(1) as f64)
+            }
+            _ => (number, f64::INFINITY),
+        });
+        distances.max_by(|a, b| a.1.total_cmp(&b.1))
+    }
+
+    /// The number that is held against the limit, and the run that has it.
+    fn aggregated(&self, runs: &[(Run, Number)]) -> (Number, Option<Run>) {
+        let mut sorted = runs.to_vec();
+        // A run that ended early may have taken longer than any other: it comes last.
+        sorted.sort_by_key(|(_, number)| *number);
+        let at = match self.aggregate {
+            Aggregate::Min => Some(0),
+            Aggregate::Max => Some(sorted.len() - 1),
+            Aggregate::Percentile(percent) => Some(rank(sorted.len(), percent)),
+            Aggregate::Each | Aggregate::Sum | Aggregate::Mean => None,
+        };
+        if let Some((run, number)) = at.map(|at| sorted[at]) {
+            return (number, Some(run));
+        }
+        let sum: u128 = runs.iter().map(|(_, number)| u128::from(number.at_least())).sum();
+        // Rounded away from the side that would keep the budget.
+        let made = match (self.aggregate, &self.limit) {
+            (Aggregate::Mean, Limit::Range(_, None)) => sum / runs.len() as u128,
+            (Aggregate::Mean, _) => sum.div_ceil(runs.len() as u128),
+            _ => sum,
+        };
+        let made = u64::try_from(made).unwrap_or(u64::MAX);
+        let is_exact = runs.iter().all(|(_, number)| number.exact().is_some());
+        (if is_exact { Number::Exactly(made) } else { Number::MoreThan(made) }, None)
+    }
+}
+
+/// Whether a pattern fits a name; `*` stands for any characters, also none.
+fn matches(pattern: &str, name: &str) -> bool {
+    let mut parts = pattern.split('*');
+    let first = parts.next().unwrap_or_default();
+    let Some(mut rest) = name.strip_prefix(first) else { return false };
+    let mut parts = parts.peekable();
+    if parts.peek().is_none() {
+        return rest.is_empty();
+    }
+    while let Some(part) = parts.next() {
+        if parts.peek().is_none() {
+            return rest.ends_with(part);
+        }
+        match rest.find(part) {
+            Some(at) => rest = &rest[at + part.len()..],
+            None => return false,
+        }
+    }
+    true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeMap;
+
+    fn name() -> CaseName {
+        CaseName { scenario: "flights".into(), case: "base".into(), strategy: "amnesia".into() }
+    }
+
+    fn exactly(number: u64) -> Value {
+        Value::Number(Number::Exactly(number))
+    }
+
+    fn judged(budget: &str, quantity: &str, values: &[Value]) -> Result<(), String> {
+        let values = BTreeMap::from([(quantity.to_string(), values.to_vec())]);
+        let seeds = 0..values[quantity].len() as u64;
+        let row = Row { seeds, strata: None, values };
+        let budget = Budget::parse("*", budget).expect("a budget");
+        budget.exceeded(&name(), &row).map_or(Ok(()), Err)
+    }
+
+    #[test]
+    fn a_budget_is_kept_or_says_by_how_much_it_is_not() {
+        let ms = |list: &[u64]| -> Vec<Value> {
+            list.iter().map(|ms| exactly(ms * 1_000_000)).collect()
+        };
+        let times = ms(&[900, 1000, 800]);
+        for kept in [
+            "recovery.r2 <= 1s",
+            "recovery.r2<=1000ms",
+            "recovery.r2.max = 1s",
+            "recovery.r2.p99 <= 1000ms",
+            "recovery_ms.r2.p99 <= 1000",
+            "recovery_ms.r2.p50 == 900",
+            "recovery.r2.mean <= 900ms",
+            "recovery.r2.sum <= 2.7s",
+            "recovery.r2 > 799.999ms",
+            "recovery.r2.min >= 800ms",
+        ] {
+            assert_eq!(judged(kept, "recovery.r2", &times), Ok(()), "{kept}");
+        }
+        for (broken, words) in [
+            ("recovery.r2 < 1s", "recovery.r2 is 1s, seed 1"),
+            ("recovery.r2 <= 850ms", "recovery.r2 is 900ms, seed 0 and 1 more run"),
+            ("recovery.r2.p99 < 1s", "recovery.r2.p99 is 1s, seed 1"),
+            ("recovery_ms.r2.mean <= 899.9", "recovery.r2.mean is 900ms"),
+            ("recovery.r2.min > 800ms", "recovery.r2.min is 800ms, seed 2"),
+            ("recovery.r3 <= 1s", "no run has `recovery.r3`"),
+        ] {
+            let said = judged(broken, "recovery.r2", &times).expect_err(broken);
+            let whole = format!("flights / base / amnesia: over budget: {words} ({broken})");
+            assert_eq!(said, whole);
+        }
+    }
+
+    #[test]
+    fn a_run_that_ended_too_early_keeps_no_budget_from_above() {
+        let values = [exactly(5), Value::Number(Number::MoreThan(7)), Value::Nothing];
+        for broken in ["recovery.r3.max <= 1s", "recovery.r3.mean <= 1s", "recovery.r3 <= 1s"] {
+            let said = judged(broken, "recovery.r3", &values).expect_err(broken);
+            assert!(said.contains("> "), "{said}");
+        }
+        assert_eq!(judged("recovery.r3.max > 6ns", "recovery.r3", &values), Ok(()));
+        assert_eq!(judged("recovery.r3.min <= 5ns", "recovery.r3", &values), Ok(()));
+    }
+
+    #[test]
+    fn a_cause_of_which_nothing_was_sent_counts_as_zero() {
+        let (name, values) = ("overhead.messages.state", [Value::Nothing, exactly(2)]);
+        for kept in ["overhead.messages.state.mean <= 1", "overhead.messages.state.min = 0"] {
+            assert_eq!(judged(kept, name, &values), Ok(()), "{kept}");
+        }
+        assert_eq!(judged("overhead.bytes.state = 0", name, &values), Ok(()), "in no run");
+        let said = judged("overhead.messages.state = 0", name, &values);
+        assert!(said.expect_err("2 were sent").contains(" is 2, seed 1 ("));
+    }
+
+    #[test]
+    fn every_unit_is_read() {
+        let milli = [exactly(12_500)];
+        let per_checkpoint = "overhead.messages_per_checkpoint";
+        assert_eq!(judged(&format!("{per_checkpoint} <= 12.5"), per_checkpoint, &milli), Ok(()));
+        let said = judged(&format!("{per_checkpoint}.mean <= 12"), per_checkpoint, &milli);
+        assert!(said.expect_err("too many").contains(".mean is 12.5 ("));
+        assert_eq!(judged("latency.p99 <= 5ns", "latency.p99", &[exactly(5)]), Ok(()));
+        assert!(judged("latency.p99.max < 5ns", "latency.p99", &[exactly(5)]).is_err());
+        let ppm = [exactly(40_000)];
+        let bytes = "overhead.bytes_per_hop_ppm";
+        assert_eq!(judged(&format!("{bytes} <= 4%"), bytes, &ppm), Ok(()));
+        assert!(judged(&format!("{bytes} <= 39999"), bytes, &ppm).is_err());
+    }
+
+    #[test]
+    fn what_is_no_budget_is_told_with_what_was_meant() {
+        for (text, words) in [
+            ("recovery.r2", "write a quantity, a comparison operator and a limit"),
+            ("recovery.r4 <= 1s", "did you mean `recovery.r1`?"),
+            ("recovery.r2.p98 <= 1s", "unknown quantity `recovery.r2.p98`"),
+            ("overhead.messages.stat = 1", "did you mean `overhead.messages.state`?"),
+            ("recovery.r2 <= 1000", "\"1000\" is not a duration"),
+            ("recovery_ms.r2 <= 1s", "\"1s\" is not a number of milliseconds"),
+            ("lost <= -1", "\"-1\" is not a whole number"),
+            ("overhead.messages_per_checkpoint < 1.2345", "three decimals"),
+        ] {
+            let said = Budget::parse("*", text).expect_err(text).to_string();
+            assert!(said.contains(words), "{said}");
+        }
+    }
+
+    #[test]
+    fn patterns_stand_for_cases_and_strategies() {
+        for (pattern, fits) in [
+            ("*", true),
+            ("flights / base / amnesia", true),
+            ("flights / * / amnesia", true),
+            ("* / amnesia", true),
+            ("flights*", true),
+            ("*base*", true),
+            ("flights", false),
+            ("* / amnesi", false),
+            ("flights / * / *standby", false),
+            ("", false),
+        ] {
+            assert_eq!(matches(pattern, "flights / base / amnesia"), fits, "{pattern}");
+        }
+        assert!(!matches("aa*aa", "aaa"), "no character counts twice");
+    }
+}

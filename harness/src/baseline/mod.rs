@@ -1,0 +1,94 @@
+//! A baseline: the values of a scenario's runs in a file, for comparison with later runs; and
+//! budgets, which are limits that people set.
+//!
+//! A run is a function of scenario and seed, so a different value is a change of the program or of
+//! the scenario, and never chance. The file holds the values of every run, not means, so each
+//! change is reported for its seed. Hashes are in the file for information and decide nothing.
+
+mod budget;
+mod changes;
+mod file;
+mod lines;
+mod upgrade;
+mod value;
+mod verdict;
+
+pub use budget::Budget;
+pub use changes::{Change, Compared, compare};
+pub use file::{Baseline, MARKER, RUNS_MAX};
+pub use value::{Value, of_causes};
+
+use aftermath_record::record::{CaseName, Record};
+use aftermath_runner::explore::campaign::Block;
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+/// Which run of a case: its seed, and its stratum if the case is stratified.
+pub type Run = (u64, Option<u32>);
+
+/// A file that is no baseline, or cannot be read; the text says why.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct BaselineError(String);
+
+/// All runs of a case under a strategy.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Row {
+    /// From the first seed up to but not including the last.
+    pub seeds: Range<u64>,
+    /// The strata of each seed, if there are any.
+    pub strata: Option<u32>,
+    /// By the name of the quantity: the value of each run, by seed and then by stratum.
+    pub values: BTreeMap<String, Vec<Value>>,
+}
+
+pub type Rows = BTreeMap<CaseName, Row>;
+
+impl Row {
+    /// That of a block, of all its runs in their order.
+    pub fn of(block: &Block, records: &[&Record]) -> Row {
+        let mut values: BTreeMap<String, Vec<Value>> = BTreeMap::new();
+        for (nth, record) in records.iter().enumerate() {
+            for (name, value) in value::values(record) {
+                // Earlier runs may lack a quantity.
+                values.entry(name).or_insert_with(|| vec![Value::Nothing; nth]).push(value);
+            }
+            for list in values.values_mut() {
+                list.resize(nth + 1, Value::Nothing);
+            }
+        }
+        Row { seeds: block.seeds.clone(), strata: block.strata, values }
+    }
+
+    /// Its runs, in the order of the values.
+    pub fn runs(&self) -> impl Iterator<Item = Run> {
+        let strata = self.strata;
+        self.seeds.clone().flat_map(move |seed| {
+            (0..strata.unwrap_or(1)).map(move |stratum| (seed, strata.map(|_| stratum)))
+        })
+    }
+
+    /// How many runs it has.
+    pub fn len(&self) -> u64 {
+        let seeds = self.seeds.end.saturating_sub(self.seeds.start);
+        seeds.saturating_mul(u64::from(self.strata.unwrap_or(1)))
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+}
+
+/// The rows of these runs; every block has all of its.
+pub fn rows(blocks: &[Block], records: &[Record]) -> Rows {
+    let mut of: BTreeMap<CaseName, Vec<&Record>> = BTreeMap::new();
+    for record in records {
+        of.entry(record.run.case_name()).or_default().push(record);
+    }
+    let row = |block: &Block| {
+        let name = block.name();
+        let row = Row::of(block, of.get(&name).map_or(&[], |runs| runs));
+        (name, row)
+    };
+    blocks.iter().filter(|block| block.runs() > 0).map(row).collect()
+}

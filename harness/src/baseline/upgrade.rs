@@ -1,0 +1,89 @@
+//! Converts the rows of a format 1 baseline, which releases ab02119 and 26e94f0 wrote.
+//!
+//! Format 1 omits a quantity that no run had a value for. The current format writes "nothing", so
+//! that an omitted quantity can only be one that was added to aftermath later.
+
+use super::Row;
+use super::value::Value;
+use super::verdict::{self, NOT_COVERED};
+use aftermath_record::record::ValueClass::{self, Converges, Diverges, Same};
+
+/// Quantities that both releases measured, and that a run may lack.
+const OPTIONAL: [&str; 4] =
+    ["recovery.r1", "recovery.r2", "recovery.detect", "overhead.messages_per_checkpoint"];
+
+/// The same for quantities that only 26e94f0 measured. `restarts` is not listed, because a row
+/// without a recovery does not show which release wrote it.
+const OPTIONAL_SINCE_26E94F0: [&str; 6] = [
+    "outdated",
+    "output.stopped",
+    "output.normal_again",
+    "rescaling.stopped",
+    "rescaling.catch_up",
+    "rescaling.moved_bytes",
+];
+
+/// The guarantees of ab02119: text, gap, duplicates, values.
+const GUARANTEES: [(&str, bool, bool, ValueClass); 11] = [
+    ("each once, values converge", false, false, Converges),
+    ("each once, values diverge", false, false, Diverges),
+    ("duplicates (repeating)", false, true, Same),
+    ("duplicates (convergent)", false, true, Converges),
+    ("duplicates (divergent)", false, true, Diverges),
+    ("gap", true, false, Same),
+    ("gap, values converge", true, false, Converges),
+    ("gap, values diverge", true, false, Diverges),
+    ("gap + duplicates", true, true, Same),
+    ("gap + duplicates, converges", true, true, Converges),
+    ("gap + duplicates, diverges", true, true, Diverges),
+];
+
+pub fn from_format_1(row: &mut Row) {
+    let mut measured = OPTIONAL.to_vec();
+    // Only ab02119 stored this quantity.
+    if !row.values.contains_key("recovery.silence") {
+        measured.extend(OPTIONAL_SINCE_26E94F0);
+    }
+    let runs = row.len() as usize;
+    for name in measured {
+        row.values.entry(name.to_string()).or_insert_with(|| vec![Value::Nothing; runs]);
+    }
+    for name in ["claimed", "observed"] {
+        for value in row.values.get_mut(name).into_iter().flatten() {
+            if let Value::Text(text) = value {
+                *text = guarantee(text);
+            }
+        }
+    }
+}
+
+fn guarantee(text: &str) -> String {
+    if text.starts_with(NOT_COVERED) {
+        return NOT_COVERED.to_string();
+    }
+    let (outputs, suffixes) = text.split_at(text.find(';').unwrap_or(text.len()));
+    match GUARANTEES.iter().find(|(old, ..)| *old == outputs) {
+        Some(&(_, gap, duplicates, value)) => verdict::outputs(gap, duplicates, value) + suffixes,
+        None => text.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn earlier_wordings_keep_their_meaning() {
+        for (old, new) in [
+            ("exactly once; stuck", "exactly once; stuck"),
+            ("gap", "at most once"),
+            ("gap, values diverge; state differs", "at most once, wrong values; state differs"),
+            ("each once, values diverge", "wrong values"),
+            ("duplicates (convergent)", "at least once, wrong values for a while"),
+            ("gap + duplicates", "some lost, some twice"),
+            ("not covered: no spare; none left", "not covered"),
+        ] {
+            assert_eq!(guarantee(old), new);
+        }
+    }
+}

@@ -1,0 +1,222 @@
+//! The values of a run that a baseline holds, by name, and how each is written.
+
+use super::verdict;
+use aftermath_record::quantity::{Number, Quantity, Unit};
+use aftermath_record::record::Record;
+use aftermath_systems::options::{format_duration, parse_duration};
+use aftermath_systems::protocol::Cause;
+
+/// The value of a quantity in one run.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Value {
+    /// The run has no such number.
+    Nothing,
+    Number(Number),
+    Text(String),
+}
+
+/// Quantities that are words; all others are numbers.
+const TEXTS: [&str; 3] = ["status", "claimed", "observed"];
+
+/// The names of two values: the hashes of all events of the run, and of its twin. They show that
+/// something changed.
+pub const HASHES: [&str; 2] = ["hash.run", "hash.twin"];
+
+/// Parts of a recovery that no baseline holds. R1, R2, detection and the two times of the output
+/// are enough to see a change.
+const LEFT_OUT: [Quantity; 8] = [
+    Quantity::R3,
+    Quantity::Silence,
+    Quantity::PeakLag,
+    Quantity::Down,
+    Quantity::Redirect,
+    Quantity::Restore,
+    Quantity::Replay,
+    Quantity::CatchUp,
+];
+
+/// The quantity with this name, also that of an earlier recovery (`fault.0.recovery.r2`).
+pub fn quantity(name: &str) -> Option<Quantity> {
+    let earlier = name.strip_prefix("fault.").and_then(|rest| rest.split_once('.'));
+    Quantity::named(earlier.map_or(name, |(_, name)| name))
+}
+
+/// Whether a baseline holds the values with this name.
+pub fn is_held(name: &str) -> bool {
+    !quantity(name).is_some_and(|quantity| LEFT_OUT.contains(&quantity))
+}
+
+/// The unit of the values with this name.
+pub fn unit(name: &str) -> Unit {
+    quantity(name).map_or(Unit::Count, Quantity::unit)
+}
+
+/// The value of a run that does not mention a quantity. A cause without traffic is left out of
+/// records, and counts as zero.
+pub fn unmentioned(name: &str) -> Value {
+    match ["overhead.messages.", "overhead.bytes."].iter().any(|of| name.starts_with(of)) {
+        true => Value::Number(Number::Exactly(0)),
+        false => Value::Nothing,
+    }
+}
+
+/// Messages and bytes of each cause, which budgets may name beside every [`Quantity`].
+pub fn of_causes() -> impl Iterator<Item = String> {
+    let named = |what: &'static str| {
+        Cause::ALL.iter().map(move |cause| format!("overhead.{what}.{}", cause.name()))
+    };
+    named("messages").chain(named("bytes"))
+}
+
+/// All values of a run.
+pub fn values(record: &Record) -> Vec<(String, Value)> {
+    let texts = [
+        ("status", verdict::status(record.status).to_string()),
+        ("claimed", verdict::claimed(&record.claimed)),
+        ("observed", verdict::observed(record)),
+        ("hash.run", record.trace_hash.clone()),
+        ("hash.twin", record.twin_hash.clone()),
+    ];
+    let mut list: Vec<_> =
+        texts.into_iter().map(|(name, text)| (name.to_string(), Value::Text(text))).collect();
+    // "Nothing" is stored too: a baseline then shows which quantities existed when it was written.
+    let has_history = record.history.is_some();
+    let has_credits = record.back_pressure.is_some();
+    let quantities = Quantity::ALL.iter().filter(|own| has_credits || !own.needs_credits());
+    for quantity in quantities.filter(|own| has_history || !own.is_history_only()) {
+        let value = quantity.read(record).map_or(Value::Nothing, Value::Number);
+        list.push((quantity.name().to_string(), value));
+    }
+    let mut put = |name: String, number: Number| list.push((name, Value::Number(number)));
+    for (cause, traffic) in &record.overhead.traffic {
+        put(format!("overhead.messages.{cause}"), Number::Exactly(traffic.messages));
+        put(format!("overhead.bytes.{cause}"), Number::Exactly(traffic.bytes));
+    }
+    // The last recovery has the plain names; earlier ones are numbered.
+    let recovered = record.faults.iter().enumerate().filter_map(|(n, f)| Some((n, f.recovery?)));
+    let mut recovered: Vec<_> = recovered.collect();
+    recovered.pop();
+    for (nth, earlier) in &recovered {
+        for quantity in Quantity::ALL {
+            let number = quantity.of_recovery(earlier);
+            number.into_iter().for_each(|n| put(format!("fault.{nth}.{}", quantity.name()), n));
+        }
+    }
+    list
+}
+
+/// Stands where a run has no such number.
+const NOTHING: &str = "nothing";
+
+impl Value {
+    /// Its form in the file: times as scenarios write them.
+    pub fn toml(&self, name: &str) -> toml::Value {
+        let Value::Number(Number::Exactly(number)) = self else {
+            return toml::Value::String(self.shown(name));
+        };
+        match (unit(name), i64::try_from(*number)) {
+            (Unit::Thousandths, _) => toml::Value::Float(*number as f64 / 1e3),
+            (Unit::Count | Unit::Millionths, Ok(number)) => toml::Value::Integer(number),
+            _ => toml::Value::String(self.shown(name)),
+        }
+    }
+
+    /// Reads the value of a quantity; `None` if it is none.
+    pub fn read(name: &str, value: &toml::Value) -> Option<Value> {
+        let exactly = |number| Some(Value::Number(Number::Exactly(number)));
+        let time = |text: &str| parse_duration(text).ok();
+        match (value, unit(name)) {
+            (toml::Value::Integer(number), Unit::Thousandths) => {
+                exactly(u64::try_from(*number).ok()?.checked_mul(1000)?)
+            }
+            (toml::Value::Integer(number), _) => exactly(u64::try_from(*number).ok()?),
+            (toml::Value::Float(number), _) if *number >= 0.0 && number.is_finite() => {
+                exactly((number * 1e3).round() as u64)
+            }
+            (toml::Value::String(text), _) if is_text(name) => Some(Value::Text(text.clone())),
+            (toml::Value::String(text), _) if text == NOTHING => Some(Value::Nothing),
+            (toml::Value::String(text), Unit::Nanoseconds) => match text.strip_prefix("> ") {
+                Some(bound) => Some(Value::Number(Number::MoreThan(time(bound)?))),
+                None => exactly(time(text)?),
+            },
+            (toml::Value::String(text), _) => exactly(text.parse().ok()?),
+            _ => None,
+        }
+    }
+
+    pub fn number(&self) -> Option<Number> {
+        match self {
+            Value::Number(number) => Some(*number),
+            Value::Nothing | Value::Text(_) => None,
+        }
+    }
+
+    /// The value of a quantity, for people.
+    pub fn shown(&self, name: &str) -> String {
+        match self {
+            Value::Nothing => NOTHING.to_string(),
+            Value::Number(Number::Exactly(number)) => shown(name, *number),
+            Value::Number(Number::MoreThan(bound)) => format!("> {}", shown(name, *bound)),
+            Value::Text(text) => text.clone(),
+        }
+    }
+}
+
+fn is_text(name: &str) -> bool {
+    TEXTS.contains(&name) || HASHES.contains(&name)
+}
+
+/// A number of a quantity, for people.
+pub fn shown(name: &str, number: u64) -> String {
+    match unit(name) {
+        Unit::Nanoseconds => span(number),
+        Unit::Thousandths => format!("{}", number as f64 / 1e3),
+        Unit::Count | Unit::Millionths => number.to_string(),
+    }
+}
+
+/// An exact span of time, in milliseconds unless it is whole or tiny: so a column of them can be
+/// compared by eye.
+fn span(ns: u64) -> String {
+    match (ns / 1_000_000, ns % 1_000_000) {
+        (_, 0) => format_duration(ns),
+        (0, rest) if rest < 1_000 => format_duration(ns),
+        (ms, rest) => format!("{ms}.{rest:06}").trim_end_matches('0').to_string() + "ms",
+    }
+}
+
+/// The place of a percentile among so many sorted values: the smallest that so many percent of them
+/// do not exceed.
+pub fn rank(of: usize, percent: usize) -> usize {
+    (of * percent).div_ceil(100).max(1) - 1
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_come_back_from_the_file_as_they_were() {
+        let exactly = |number| Value::Number(Number::Exactly(number));
+        for (name, value) in [
+            ("lost", exactly(0)),
+            ("handlers", exactly(u64::MAX)),
+            ("recovery.r2", exactly(301_234_567)),
+            ("recovery.r2", exactly(0)),
+            ("recovery.r2", exactly(7)),
+            ("fault.0.recovery.r2", exactly(1_000)),
+            ("recovery.r3", Value::Number(Number::MoreThan(9_000_000_000))),
+            ("recovery.r1", Value::Nothing),
+            ("overhead.messages_per_checkpoint", exactly(12_000)),
+            ("overhead.messages_per_checkpoint", exactly(12_345)),
+            ("observed", Value::Text("> 1s".into())),
+            ("hash.run", Value::Text("0000000000000012".into())),
+        ] {
+            assert_eq!(Value::read(name, &value.toml(name)), Some(value), "{name}");
+        }
+        for (name, text) in [("lost", "-1"), ("lost", "'many'"), ("lost", "true")] {
+            let table: toml::Table = format!("v = {text}").parse().expect("TOML");
+            assert_eq!(Value::read(name, &table["v"]), None, "{text}");
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! Statuses and guarantees as a baseline stores them. These texts are part of the file format and
+//! separate from those of reports, so that rewording a report does not fail `aftermath check`.
+
+use aftermath_record::record::{Claimed, Guarantee, Record, Status, ValueClass};
+
+pub const NOT_COVERED: &str = "not covered";
+
+pub fn status(status: Status) -> &'static str {
+    match status {
+        Status::Held => "held",
+        Status::NotCovered => NOT_COVERED,
+        Status::Inconclusive => "inconclusive",
+        Status::Broken => "broken",
+    }
+}
+
+/// The claimed guarantee. The reason for not covering a run is free text, and is not stored.
+pub fn claimed(claimed: &Claimed) -> String {
+    match claimed {
+        Claimed::Guarantee(claim) => guarantee(claim),
+        Claimed::NotCovered(_) => NOT_COVERED.to_string(),
+    }
+}
+
+/// The observed guarantee, unless evidence for it is missing.
+pub fn observed(record: &Record) -> String {
+    if record.unproven.is_some() { "unknown".to_string() } else { guarantee(&record.observed) }
+}
+
+pub fn guarantee(guarantee: &Guarantee) -> String {
+    let mut text = outputs(guarantee.gap, guarantee.duplicates, guarantee.value);
+    for (applies, suffix) in [
+        (!guarantee.state_same, "; state differs"),
+        (guarantee.memory_bounded == Some(false), "; unbounded memory"),
+        (!guarantee.settles, "; stuck"),
+    ] {
+        if applies {
+            text.push_str(suffix);
+        }
+    }
+    text
+}
+
+/// The part of a guarantee that is about delivery and values.
+pub fn outputs(gap: bool, duplicates: bool, value: ValueClass) -> String {
+    let delivery = match (gap, duplicates) {
+        (false, false) => "exactly once",
+        (false, true) => "at least once",
+        (true, false) => "at most once",
+        (true, true) => "some lost, some twice",
+    };
+    match value {
+        ValueClass::Same => delivery.to_string(),
+        ValueClass::Converges => format!("{delivery}, wrong values for a while"),
+        ValueClass::Diverges if gap || duplicates => format!("{delivery}, wrong values"),
+        ValueClass::Diverges => "wrong values".to_string(),
+    }
+}

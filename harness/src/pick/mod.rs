@@ -1,0 +1,169 @@
+//! Picks the cheapest case and strategy that meets the requirements, and confirms it on fresh seeds.
+//!
+//! The cheapest of many candidates may have met a limit by luck. Each confirmation therefore uses
+//! seeds that no earlier step has used, and a candidate that fails it gives way to the next.
+
+mod measurable;
+mod requirements;
+
+pub use measurable::why_unmeasurable;
+pub use requirements::{Fit, Miss, Requirements};
+
+use aftermath_record::frontier::conditions;
+use aftermath_record::measure::Extent;
+use aftermath_record::record::Record;
+use aftermath_record::summary::{Report, Row};
+use aftermath_runner::explore::campaign::{Block, Outcome};
+use aftermath_scenario::config::AnyCase;
+use aftermath_scenario::{case_setting, service_setting};
+use std::ops::Range;
+
+/// The runs of one case and strategy over a range of seeds, judged by the requirements.
+pub struct Trial {
+    pub row: Row,
+    pub seeds: Range<u64>,
+    pub fit: Fit,
+}
+
+pub struct Candidate {
+    pub first: Trial,
+    /// The trial on fresh seeds, if the candidate got that far.
+    pub confirmation: Option<Trial>,
+}
+
+impl Candidate {
+    /// The trial that decides about the candidate.
+    pub fn last(&self) -> &Trial {
+        self.confirmation.as_ref().unwrap_or(&self.first)
+    }
+}
+
+/// Checks that all cases with faults are alternatives to each other. Otherwise the pick of one case
+/// could be a strategy that loses data in another.
+///
+/// # Errors
+/// Names two cases that differ, with a hint.
+pub fn check_alternatives(blocks: &[Block]) -> Result<(), String> {
+    let draws_all = |block: &&Block| match block.case {
+        AnyCase::Strategy(case) => case.draws.as_ref().is_some_and(|draws| draws.draws_all()),
+        AnyCase::Service(_) => false,
+    };
+    if let Some(block) = blocks.iter().find(draws_all) {
+        return Err(format!(
+            "the case \"{}\" has `all = true`, which draws another job for each strategy, so they \
+             are no alternatives; remove it, and describe your job in [pipeline] and [input]",
+            block.case.name()
+        ));
+    }
+    let settings = blocks.iter().map(|block| {
+        let folder = block.scenario.folder();
+        let setting = match block.case {
+            AnyCase::Strategy(case) => case_setting(case, folder),
+            AnyCase::Service(case) => service_setting(case, folder),
+        };
+        (block.case.name(), setting)
+    });
+    let mut tested = settings.filter(|(_, setting)| {
+        let drawn = setting.get("draw").into_iter().flatten();
+        setting.keys().chain(drawn).any(|key| key.trim_start_matches('"').starts_with("fault"))
+    });
+    let Some((one, first)) = tested.next() else { return Ok(()) };
+    match tested.find(|(_, setting)| conditions(setting) != conditions(&first)) {
+        Some((other, _)) => Err(format!(
+            "the cases \"{one}\" and \"{other}\" differ in their job, load or faults, so they are \
+             no alternatives; select the cases of one comparison with --case"
+        )),
+        None => Ok(()),
+    }
+}
+
+/// All candidates, the cheapest first.
+pub struct Ranking {
+    pub candidates: Vec<Candidate>,
+}
+
+impl Ranking {
+    /// Judges the rows of the report of `records`, which are the runs of `seeds`.
+    pub fn of(
+        requirements: &Requirements,
+        report: &Report,
+        records: &[Record],
+        seeds: &Range<u64>,
+    ) -> Ranking {
+        let mut candidates = Vec::new();
+        for row in &report.rows {
+            let mut fit = requirements.fit(report, row, records);
+            let shares_case =
+                |other: &&Row| (&other.case, &other.strategy) == (&row.case, &row.strategy);
+            if report.rows.iter().filter(shares_case).count() > 1 {
+                fit = Fit::Excluded(DRAWN.to_owned());
+            }
+            let first = Trial { row: row.clone(), seeds: seeds.clone(), fit };
+            candidates.push(Candidate { first, confirmation: None });
+        }
+        let cost = |candidate: &Candidate| {
+            let extent = Extent::of(&candidate.first.row, requirements.least);
+            extent.map_or([f64::INFINITY; 2], |extent| [extent.worst, extent.mean])
+        };
+        candidates.sort_by(|a, b| {
+            let (a, b) = (cost(a), cost(b));
+            a[0].total_cmp(&b[0]).then(a[1].total_cmp(&b[1]))
+        });
+        Ranking { candidates }
+    }
+
+    /// Tries the candidates that meet the requirements on `count` fresh seeds each, from seed
+    /// `from` on, until one is confirmed. `run` runs the case of a row, and returns `None` to stop.
+    pub fn confirm(
+        &mut self,
+        requirements: &Requirements,
+        (mut from, count): (u64, u64),
+        mut run: impl FnMut(&Row, Range<u64>) -> Option<Outcome>,
+    ) {
+        for candidate in self.candidates.iter_mut().filter(|own| own.first.fit == Fit::Meets) {
+            let (row, seeds) = (&candidate.first.row, from..from.saturating_add(count));
+            from = seeds.end;
+            let Some(outcome) = run(row, seeds.clone()) else { return };
+            let report = Report::of(&outcome.records, &outcome.cases);
+            let (row, fit) = match &report.rows[..] {
+                [fresh] if fresh.label() == row.label() && report.case_of(fresh).is_some() => {
+                    (fresh, requirements.fit(&report, fresh, &outcome.records))
+                }
+                [fresh] if fresh.label() != row.label() => (row, Fit::Excluded(DRAWN.to_owned())),
+                [] | [_] => (row, Fit::Undecided("some runs could not be made".to_owned())),
+                _ => (row, Fit::Excluded(DRAWN.to_owned())),
+            };
+            let is_confirmed = fit == Fit::Meets;
+            candidate.confirmation = Some(Trial { row: row.clone(), seeds, fit });
+            if is_confirmed {
+                return;
+            }
+        }
+    }
+
+    /// The confirmed candidate.
+    pub fn pick(&self) -> Option<&Candidate> {
+        let is_confirmed =
+            |own: &&Candidate| own.confirmation.is_some() && own.last().fit == Fit::Meets;
+        self.candidates.iter().find(is_confirmed)
+    }
+
+    /// The candidate that misses its limits by the least, preferring those that give the guarantee.
+    pub fn nearest_miss(&self) -> Option<(&Candidate, &Miss)> {
+        let misses = self.candidates.iter().filter_map(|own| match &own.last().fit {
+            Fit::Misses(miss) => Some((own, miss)),
+            _ => None,
+        });
+        misses.min_by(|(_, a), (_, b)| {
+            a.of_guarantee.cmp(&b.of_guarantee).then(a.excess.total_cmp(&b.excess))
+        })
+    }
+
+    /// The candidates that lack the evidence for a decision.
+    pub fn undecided(&self) -> impl Iterator<Item = &Candidate> {
+        self.candidates.iter().filter(|own| matches!(own.last().fit, Fit::Undecided(_)))
+    }
+}
+
+/// Why a case with `draw` is no candidate.
+const DRAWN: &str = "each seed draws other options";

@@ -1,0 +1,197 @@
+//! What a user requires of a strategy, and whether the runs of one case meet it.
+
+use super::measurable::why_unmeasurable;
+use crate::baseline::{Budget, Run};
+use aftermath_core::claims::Claims;
+use aftermath_record::frontier::{Objection, Observed};
+use aftermath_record::measure::{
+    Certainty, Extent, Measure, SHORT_NAMES, is_benefit, rounded_up, title,
+};
+use aftermath_record::quantity::{Number, Quantity};
+use aftermath_record::record::{Record, Status};
+use aftermath_record::summary::{Report, Row};
+use aftermath_runner::explore::campaign::Block;
+
+pub struct Requirements {
+    /// `None`: whatever the workload of a history claims.
+    pub guarantee: Option<Claims>,
+    pub limits: Vec<(Quantity, Budget)>,
+    /// The cost to minimise.
+    pub least: Quantity,
+}
+
+/// Whether the runs of a case meet the requirements.
+#[derive(Clone, PartialEq, Debug)]
+pub enum Fit {
+    Meets,
+    Misses(Miss),
+    /// The runs are inconclusive, or did not measure a quantity; the text says which.
+    Undecided(String),
+    /// The case is no candidate, such as one without faults; the text says why.
+    Excluded(String),
+}
+
+#[derive(Clone, PartialEq, Debug)]
+pub struct Miss {
+    pub reasons: Vec<String>,
+    /// Whether the guarantee is missed, and not only limits.
+    pub of_guarantee: bool,
+    /// The largest distance from a limit, as a share of that limit.
+    pub excess: f64,
+}
+
+impl Requirements {
+    /// `limits` are written as budgets are, and can use short names. Without a history, the default
+    /// guarantee is exactly once.
+    ///
+    /// # Errors
+    /// A limit that cannot be read, or a `least` that is no cost; the text says what to write.
+    pub fn new(
+        guarantee: Option<Claims>,
+        limits: &[String],
+        least: Measure,
+        has_history: bool,
+    ) -> Result<Requirements, String> {
+        let aliases = SHORT_NAMES.map(|own| (own.name, Measure::Short(own).quantity(has_history)));
+        let limit = |text: &String| {
+            let place = format!("--require '{text}'");
+            let budget = Budget::parse_with("*", text, &aliases);
+            let budget = budget.map_err(|error| format!("{place}: {}", error.reason()))?;
+            let quantity = budget.quantity().ok_or_else(|| {
+                format!("{place}: only `check` can limit the traffic of one cause; use `network`")
+            })?;
+            Ok((quantity, budget))
+        };
+        let limits = limits.iter().map(limit).collect::<Result<_, String>>()?;
+        let least = least.quantity(has_history);
+        if is_benefit(least) {
+            let name = least.name();
+            return Err(format!(
+                "--least {name}: more is better here; name a cost, and write --require '{name} >= N'"
+            ));
+        }
+        let guarantee = guarantee.or((!has_history).then_some(Claims::ExactlyOnce));
+        Ok(Requirements { guarantee, limits, least })
+    }
+
+    /// The quantities that decide, each once: those of the limits, and then the cost.
+    pub fn quantities(&self) -> Vec<Quantity> {
+        let mut all = Vec::new();
+        for (quantity, _) in &self.limits {
+            if *quantity != self.least && !all.contains(quantity) {
+                all.push(*quantity);
+            }
+        }
+        all.push(self.least);
+        all
+    }
+
+    /// Checks that some case can measure each quantity.
+    ///
+    /// # Errors
+    /// Names a quantity that none can, with the reason and a hint.
+    pub fn check_measurable(&self, blocks: &[Block]) -> Result<(), String> {
+        for quantity in self.quantities() {
+            let reasons: Option<Vec<&str>> =
+                blocks.iter().map(|block| why_unmeasurable(quantity, block.case)).collect();
+            if let Some([why, ..]) = reasons.as_deref() {
+                let flag = if quantity == self.least { "--least" } else { "--require" };
+                let (path, name) = (&blocks[0].scenario.path, quantity.name());
+                return Err(format!("{flag}: {path} cannot measure `{name}`: {why}"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Judges a row of the report of `records`.
+    pub fn fit(&self, report: &Report, row: &Row, records: &[Record]) -> Fit {
+        let mut miss = Miss { reasons: Vec::new(), of_guarantee: false, excess: 0.0 };
+        let mut undecided = None;
+        let unmeasured = |quantity| unmeasured(row, quantity);
+        match Observed::of(row) {
+            Err(Objection::Broken) => miss.reasons.push(broken(report, row)),
+            Err(Objection::Inconclusive) => {
+                let why = row.inconclusive.as_deref().unwrap_or("evidence is missing");
+                return Fit::Undecided(format!("inconclusive: {why}"));
+            }
+            Err(Objection::NoGuarantee) => miss.reasons.push(row.observed_words()),
+            Err(objection) => return Fit::Excluded(objection.words().to_owned()),
+            Ok(_) if report.verdict_of(row) == Status::Broken => {
+                miss.reasons.push(broken(report, row));
+            }
+            Ok(_) if report.verdict_of(row) == Status::Inconclusive => {
+                return Fit::Undecided("inconclusive: an expectation was not checked".to_owned());
+            }
+            Ok(observed) => {
+                let mut forbidden = self.forbidden().iter().copied();
+                if forbidden.clone().any(|quantity| row[quantity].above_zero > 0) {
+                    miss.reasons.push(observed.words().to_owned());
+                }
+                undecided = forbidden.find(|quantity| row[*quantity].n < row.runs).map(unmeasured);
+            }
+        }
+        miss.of_guarantee = !miss.reasons.is_empty();
+        for (quantity, budget) in &self.limits {
+            match Extent::of(row, *quantity).map(|extent| extent.certainty) {
+                None | Some(Certainty::Partial) => undecided = Some(unmeasured(*quantity)),
+                Some(Certainty::Never) => {
+                    miss.reasons.push("never recovers".to_owned());
+                    miss.excess = f64::INFINITY;
+                }
+                Some(certainty) => {
+                    let numbers = numbers(row, *quantity, records);
+                    if let Some((number, excess)) = budget.excess(&numbers) {
+                        let value = number.exact().map_or_else(
+                            || "a run that ended too early".to_owned(),
+                            |value| rounded_up(*quantity, value as f64),
+                        );
+                        miss.reasons.push(format!("{value} misses {}", budget.text));
+                        miss.excess = miss.excess.max(excess);
+                    } else if certainty == Certainty::LowerBound {
+                        undecided = Some(unmeasured(*quantity));
+                    }
+                }
+            }
+        }
+        if Extent::of(row, self.least).is_none_or(|cost| cost.certainty != Certainty::Exact) {
+            undecided = Some(unmeasured(self.least));
+        }
+        if miss.reasons.is_empty() {
+            undecided.map_or(Fit::Meets, Fit::Undecided)
+        } else {
+            Fit::Misses(miss)
+        }
+    }
+
+    /// The counts that the guarantee needs to be zero.
+    fn forbidden(&self) -> &'static [Quantity] {
+        match self.guarantee {
+            None => &[],
+            Some(Claims::AtLeastOnce) => &[Quantity::Lost],
+            Some(Claims::AtMostOnce) => &[Quantity::Duplicates],
+            Some(Claims::ExactlyOnce) => &[Quantity::Lost, Quantity::Duplicates],
+        }
+    }
+}
+
+/// The value of each run of a row whose [`Extent`] covers all runs. A run without a value then had
+/// no downtime.
+fn numbers(row: &Row, quantity: Quantity, records: &[Record]) -> Vec<(Run, Number)> {
+    let number = |record: &Record| {
+        let number = quantity.read(record).unwrap_or(Number::Exactly(0));
+        ((record.run.seed, record.run.stratum), number)
+    };
+    records.iter().filter(|record| row.has(&record.run)).map(number).collect()
+}
+
+fn broken(report: &Report, row: &Row) -> String {
+    let reason = report.broken_in(row).next().and_then(|record| record.reasons.first());
+    format!("broken: {}", reason.map_or("an expectation does not hold", String::as_str))
+}
+
+fn unmeasured(row: &Row, quantity: Quantity) -> String {
+    if quantity.is_of_last_fault() && row.recovered_again > 0 {
+        return format!("{} is measured only for the last of several faults", title(quantity));
+    }
+    format!("{} was not measured in every run", title(quantity))
+}

@@ -1,0 +1,310 @@
+//! Files of records as one: runs of campaigns in the order in which the campaign shows them,
+//! however they were split, and other runs behind them. Memory holds 16 bytes a run.
+
+use super::RecordsError;
+use super::failures::{FailureGroup, FailureGroups};
+use super::pictured::{Candidates, pictured_runs};
+use super::plan::{CampaignPlan, RunNumbers};
+use aftermath_core::hash::TraceHash;
+use aftermath_record::load::{self, LineError};
+use aftermath_record::record::{CaseResult, OBSERVED, Record, RunIdentity, WORLDS_DIFFER};
+use aftermath_record::story::ToldRun;
+use aftermath_record::summary::{Report, Summary};
+use aftermath_reports::write::STORIES;
+use aftermath_runner::judge::judgement::CaseVerdict;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::hash::{Hash, Hasher};
+use std::io::{self, BufRead, BufReader, Seek, Write};
+use std::path::{Path, PathBuf};
+
+/// Files that are open at once.
+const OPEN_MAX: usize = 64;
+
+/// Runs from this number on belong to no campaign: their number is a hash.
+const OUTSIDE: u64 = 1 << 63;
+
+pub struct MergedRecords {
+    files: Vec<PathBuf>,
+    /// Where each file begins, if all are one text, bytes.
+    starts: Vec<u64>,
+    plans: Vec<CampaignPlan>,
+    numbers: RunNumbers,
+    /// The number of each run, and where its line begins.
+    runs: Vec<(u64, u64)>,
+    /// Verdicts that came with files of no campaign.
+    cases: Vec<CaseResult>,
+    /// Told runs that lie beside the files.
+    stories: Vec<ToldRun>,
+}
+
+pub struct MergedSummary {
+    pub report: Report,
+    /// Failing runs of campaigns, by kind.
+    pub failures: Vec<FailureGroup>,
+    /// How many runs differ between two worlds, and the command that repeats the first of them.
+    pub disagreements: u64,
+    pub first_disagreement: Option<String>,
+    /// The runs that figures may show once all shards of their campaign are joined.
+    pub candidates: Vec<RunIdentity>,
+}
+
+/// Two records with the same identity are of the same run, in any world.
+fn identity(record: &Record) -> RunIdentity {
+    RunIdentity { world: String::new(), ..record.run.clone() }
+}
+
+/// The part of a record that is the same in all records of a run. The path of the scenario may
+/// differ.
+fn result_of(record: &Record) -> Record {
+    Record { replay: String::new(), ..record.clone() }
+}
+
+impl MergedRecords {
+    /// # Errors
+    /// When a file cannot be read, when two records of one run differ, and when scenarios of two
+    /// campaigns have the same name.
+    pub fn read(paths: &[PathBuf]) -> Result<MergedRecords, RecordsError> {
+        let (mut plans, mut cases, mut stories) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut folders, mut told) = (BTreeSet::new(), BTreeSet::new());
+        for path in paths {
+            if path.metadata().is_ok_and(|file| !file.is_file() && !file.is_dir()) {
+                return Err(RecordsError::Conflict(format!(
+                    "{}: not a regular file (records are read twice); save the input to a file \
+                     first",
+                    path.display()
+                )));
+            }
+            let has_plan = read_plans(path, &mut plans)?;
+            let verdicts = path.with_file_name("cases.jsonl");
+            if !has_plan && verdicts.is_file() && folders.insert(verdicts.canonicalize().ok()) {
+                cases.extend(load::read_cases(&verdicts)?);
+            }
+            let own = path.with_file_name(STORIES);
+            if own.is_file() && told.insert(own.canonicalize().ok()) {
+                stories.extend(load::read_stories(&own)?);
+            }
+        }
+        let (numbers, files) = (RunNumbers::of(&plans), paths.to_vec());
+        stories.sort_by(|a, b| a.run.cmp(&b.run));
+        stories.dedup_by(|a, b| a.run == b.run);
+        // Cases of campaigns are judged again.
+        cases.retain(|case| !numbers.has(&case.name()));
+        let (mut starts, mut runs) = (Vec::new(), Vec::new());
+        let mut start = 0;
+        for path in paths {
+            starts.push(start);
+            let mut end = start;
+            load::each_line(path, |offset, line| {
+                end = start + offset + line.len() as u64 + 1;
+                if load::planned(line).is_none() {
+                    let record = load::record(line)?;
+                    if record.run.world == OBSERVED {
+                        let why = "written by `aftermath compare`, which produces its own report";
+                        return Err(LineError(why.to_string()));
+                    }
+                    let number = numbers.find(&record).next().map(|number| number.run);
+                    runs.push((number.unwrap_or_else(|| outside(&record)), start + offset));
+                }
+                Ok(())
+            })?;
+            start = end;
+        }
+        let mut merged = MergedRecords { files, starts, plans, numbers, runs, cases, stories };
+        merged.runs.sort_unstable();
+        merged.remove_repeated()?;
+        merged.runs.sort_by_key(
+            |(number, at)| if *number < OUTSIDE { (*number, 0) } else { (OUTSIDE, *at) },
+        );
+        Ok(merged)
+    }
+
+    /// Keeps one record of each run.
+    fn remove_repeated(&mut self) -> Result<(), RecordsError> {
+        let mut kept: Vec<(u64, u64)> = Vec::with_capacity(self.runs.len());
+        let mut lines = Lines::of(self);
+        for &(number, at) in &self.runs {
+            if let Some(last) = kept.last().filter(|(last, _)| *last == number) {
+                let (first, second) = (lines.record(last.1)?, lines.record(at)?);
+                if result_of(&first) == result_of(&second) {
+                    continue;
+                }
+                // Two runs outside of campaigns may have the same hash.
+                if number < OUTSIDE || identity(&first) == identity(&second) {
+                    return Err(RecordsError::Conflict(format!(
+                        "{} and {} contain the same run with different results; the cause is a \
+                         different version of aftermath, a different scenario with the same name, \
+                         or a bug in aftermath\n{}",
+                        lines.place(last.1),
+                        lines.place(at),
+                        first.replay
+                    )));
+                }
+            }
+            kept.push((number, at));
+        }
+        self.runs = kept;
+        Ok(())
+    }
+
+    pub fn runs(&self) -> usize {
+        self.runs.len()
+    }
+
+    /// # Errors
+    /// When a file cannot be read any more.
+    pub fn summary(&self) -> Result<MergedSummary, RecordsError> {
+        self.summary_with(|_, _| Ok(()))
+    }
+
+    /// As [`MergedRecords::summary`], but `prepare` first gets each record with its file.
+    ///
+    /// # Errors
+    /// When a file cannot be read any more, and those of `prepare`.
+    pub fn summary_with(
+        &self,
+        mut prepare: impl FnMut(&Path, &mut Record) -> Result<(), RecordsError>,
+    ) -> Result<MergedSummary, RecordsError> {
+        let cases: Vec<_> = self.plans.iter().flat_map(CampaignPlan::cases).collect();
+        let mut verdicts = vec![CaseVerdict::default(); cases.len()];
+        let mut summary = Summary::default();
+        let mut candidates = Candidates::default();
+        let mut failures = FailureGroups::default();
+        let (mut disagreements, mut first_disagreement) = (0, None);
+        let mut lines = Lines::of(self);
+        for (_, at) in &self.runs {
+            let mut record = lines.record(*at)?;
+            prepare(&self.files[lines.find(*at).0], &mut record)?;
+            summary.add(&record);
+            if record.reasons.iter().any(|reason| reason == WORLDS_DIFFER) {
+                disagreements += 1;
+                first_disagreement.get_or_insert_with(|| record.replay.clone());
+            }
+            let mut fails = false;
+            for number in self.numbers.find(&record) {
+                let expected = &cases[number.case].1.expected;
+                verdicts[number.case].add(expected, &record);
+                candidates.add(&record, number.within_case);
+                fails |= expected.fails(&record);
+            }
+            if fails {
+                failures.add(record);
+            }
+        }
+        let (mut results, mut missing) = (Vec::new(), 0);
+        let planned = RunNumbers::planned(&self.plans);
+        for (((scenario, case), verdict), planned) in cases.iter().zip(&verdicts).zip(planned) {
+            missing += planned - verdict.runs();
+            // A case that is not finished gets no verdict.
+            if verdict.runs() == planned {
+                results.push(verdict.result(&case.expected, scenario.name_of(case)));
+            }
+        }
+        results.extend(self.cases.iter().cloned());
+        let planned = (missing > 0).then_some(self.runs.len() as u64 + missing);
+        let mut report = summary.finish(results, planned);
+        report.stories.clone_from(&self.stories);
+        if missing == 0 {
+            self.drop_unused_stories(&mut report);
+        }
+        let (failures, candidates) = (failures.groups, candidates.runs);
+        Ok(MergedSummary { report, failures, disagreements, first_disagreement, candidates })
+    }
+
+    /// Drops the candidates of shards that the whole campaign does not show. Shards of earlier
+    /// versions may lack a chosen run; then all stay, and figures show the nearest.
+    fn drop_unused_stories(&self, report: &mut Report) {
+        let is_planned = |run: &RunIdentity| self.numbers.has(&run.case_name());
+        let pictured = pictured_runs(report);
+        if pictured.iter().all(|run| !is_planned(run) || report.story(run).is_some()) {
+            report.stories.retain(|told| !is_planned(&told.run) || pictured.contains(&told.run));
+        }
+    }
+
+    /// Writes the plans, then the records in order.
+    ///
+    /// # Errors
+    /// When they cannot be read or written.
+    pub fn write(&self, file: &mut dyn Write) -> io::Result<()> {
+        self.plans.iter().try_for_each(|plan| writeln!(file, "{}", plan.line()))?;
+        let mut lines = Lines::of(self);
+        self.runs.iter().try_for_each(|(_, at)| writeln!(file, "{}", lines.line(*at)?.trim()))
+    }
+}
+
+/// Adds the plans of a file; whether it has one.
+fn read_plans(path: &Path, plans: &mut Vec<CampaignPlan>) -> Result<bool, RecordsError> {
+    let mut found = false;
+    load::each_line(path, |_, line| {
+        let Some(plan) = CampaignPlan::read(line).transpose()? else { return Ok(()) };
+        found = true;
+        if let Some(conflict) = plans.iter().find_map(|other| other.conflict(&plan)) {
+            return Err(conflict.into());
+        }
+        if !plans.contains(&plan) {
+            plans.push(plan);
+        }
+        Ok(())
+    })?;
+    Ok(found)
+}
+
+fn outside(record: &Record) -> u64 {
+    let mut hash = TraceHash::default();
+    identity(record).hash(&mut hash);
+    hash.finish() | OUTSIDE
+}
+
+/// Reads lines in any order.
+struct Lines<'a> {
+    files: &'a [PathBuf],
+    starts: &'a [u64],
+    open: BTreeMap<usize, BufReader<File>>,
+}
+
+impl Lines<'_> {
+    fn of(merged: &MergedRecords) -> Lines<'_> {
+        Lines { files: &merged.files, starts: &merged.starts, open: BTreeMap::new() }
+    }
+
+    /// The file of a line, and the line's offset in it.
+    fn find(&self, at: u64) -> (usize, u64) {
+        let file = self.starts.partition_point(|start| *start <= at) - 1;
+        (file, at - self.starts[file])
+    }
+
+    fn line(&mut self, at: u64) -> io::Result<String> {
+        let (number, offset) = self.find(at);
+        if !self.open.contains_key(&number) {
+            if self.open.len() >= OPEN_MAX {
+                self.open.clear();
+            }
+            self.open.insert(number, BufReader::new(File::open(&self.files[number])?));
+        }
+        let file = self.open.get_mut(&number).expect("it was opened just now");
+        // Unlike `seek`, this keeps the buffer where the next line is in it.
+        let here = file.stream_position()?;
+        file.seek_relative(offset as i64 - here as i64)?;
+        let mut text = String::new();
+        file.read_line(&mut text)?;
+        Ok(text)
+    }
+
+    fn record(&mut self, at: u64) -> Result<Record, RecordsError> {
+        let text = self.line(at).map_err(|error| LineError(error.to_string()));
+        let record = text.and_then(|text| load::record(text.trim()));
+        record.map_err(|error| RecordsError::Conflict(format!("{}: {error}", self.place(at))))
+    }
+
+    /// File and line number, for messages.
+    fn place(&self, at: u64) -> String {
+        let (file, wanted) = self.find(at);
+        let mut line = 0;
+        // The file was read before. If that fails now, the number is wrong and the name is right.
+        let _ = load::each_line(&self.files[file], |offset, _| {
+            line += u32::from(offset <= wanted);
+            Ok(())
+        });
+        format!("{}:{line}", self.files[file].display())
+    }
+}

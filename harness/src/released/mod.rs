@@ -1,0 +1,41 @@
+//! The paths under which programs for earlier releases import the other crates. Our own code uses
+//! the real paths.
+
+pub mod campaign;
+
+pub use aftermath_core::{
+    EngineEntry, OptionDoc, OptionKind, Options, Program, Registry, ServiceEntry, check, cluster,
+    faults, hosts, seed, units, workload,
+};
+pub use aftermath_runner::dataflow::world;
+pub use aftermath_scenario::formulas;
+
+pub mod explore {
+    pub use crate::{baseline, pick, records, search, shrink, sweep};
+    pub use aftermath_runner::explore::*;
+}
+
+pub mod judge {
+    pub use aftermath_runner::dataflow::judge::*;
+    pub use aftermath_runner::judge::*;
+
+    pub mod record {
+        pub use aftermath_runner::dataflow::judge::record::*;
+        pub use aftermath_runner::judge::record::*;
+    }
+}
+
+pub mod plan {
+    pub use aftermath_runner::dataflow::plan::*;
+    pub use aftermath_runner::plan::*;
+
+    pub mod swarm {
+        pub use aftermath_runner::dataflow::plan::swarm::*;
+        pub use aftermath_runner::plan::swarm::*;
+    }
+}
+
+pub mod scenario {
+    pub use aftermath_scenario::*;
+    pub use aftermath_tables::{self as table, diagnostic};
+}

@@ -1,0 +1,353 @@
+//! The value of one setting from which on something is no longer as it was: a coarse grid first, so
+//! that a curve that goes up and down is noticed, then halving around the first crossing. The seeds
+//! are the same at each value.
+
+use aftermath_core::Registry;
+use aftermath_record::quantity::Number;
+use aftermath_record::record::Record;
+use aftermath_record::summary::Spread;
+use aftermath_runner::explore::campaign::{Campaign, Disagreement, KEPT_MAX};
+use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_runner::judge::judgement::Expected;
+use aftermath_runner::judge::limit::{Limit, LimitError};
+use aftermath_scenario as scenario;
+use aftermath_scenario::config::{AnyCase, Quantity, Scenario, Worlds};
+use aftermath_scenario::parameter::{Amount, Setting};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::Range;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// Halving ends after so many parts of the whole range, if its unit is finer.
+const PARTS: u64 = 4096;
+
+/// The property of a run that a search looks for.
+#[derive(Clone, PartialEq, Debug)]
+pub enum Until {
+    /// The run is not as its case expects.
+    Broken,
+    /// A number of the run is within a limit; the text is as people wrote it.
+    Number { quantity: Quantity, limit: Limit, text: String },
+}
+
+/// A text that no search can look for.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum UntilError {
+    #[error(transparent)]
+    Limit(#[from] LimitError),
+    #[error(
+        "cannot search for `{0}`; write `broken`, a quantity, or a quantity with a limit \
+         (\"recovery.r2 > 500ms\"); `aftermath list quantities` lists the quantities"
+    )]
+    Form(String),
+}
+
+impl Until {
+    /// Reads `broken`, `lost`, or `recovery.r2 > 500ms`.
+    ///
+    /// # Errors
+    /// Any other text.
+    pub fn parse(text: &str) -> Result<Until, UntilError> {
+        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        if text == "broken" {
+            return Ok(Until::Broken);
+        }
+        let (name, limit) = text.split_at(text.find(['<', '>', '=']).unwrap_or(text.len()));
+        let Some(quantity) = Quantity::named(name.trim()) else {
+            return Err(UntilError::Form(text));
+        };
+        if limit.is_empty() {
+            return Until::parse(&format!("{text} > 0"));
+        }
+        let limit = Limit::parse(quantity.unit(), limit)?;
+        Ok(Until::Number { quantity, limit, text })
+    }
+
+    pub fn quantity(&self) -> Option<Quantity> {
+        match self {
+            Until::Broken => None,
+            Until::Number { quantity, .. } => Some(*quantity),
+        }
+    }
+
+    fn found(&self, expected: &Expected, record: &Record) -> bool {
+        match self {
+            Until::Broken => expected.fails(record),
+            // The limit of a run is no threshold of the system.
+            Until::Number { .. } if record.was_stopped() => false,
+            Until::Number { quantity, limit, .. } => {
+                quantity.read(record).is_some_and(|number| limit.admits_number(number))
+            }
+        }
+    }
+}
+
+impl fmt::Display for Until {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Until::Broken => "broken",
+            Until::Number { text, .. } => text,
+        })
+    }
+}
+
+pub struct Search<'a> {
+    pub registry: &'a Registry,
+    pub path: &'a Path,
+    /// The setting, as in a case's `set`.
+    pub parameter: String,
+    pub from: Amount,
+    /// Its last value, larger and of the same kind.
+    pub to: Amount,
+    /// How many parts the grid has.
+    pub parts: u64,
+    pub until: Until,
+    /// Seeds, if not the scenario's own.
+    pub seeds: Option<Range<u64>>,
+    /// Only these strategies; all if empty.
+    pub strategies: Vec<String>,
+    pub case: Option<String>,
+    /// How many runs at once.
+    pub jobs: usize,
+    /// Where they are run, if not where the scenario says.
+    pub worlds: Option<Worlds>,
+}
+
+/// A case under a strategy.
+pub type Name = (String, String);
+
+/// The runs at one value.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Seen {
+    pub runs: u64,
+    /// Runs that have the property.
+    pub found: u64,
+    /// Runs that do not show the property, but failed or lack evidence.
+    pub doubtful: u64,
+    /// The number that it is about, over the runs that have it.
+    pub number: Spread,
+}
+
+impl Seen {
+    /// Whether it was found in at least one run.
+    pub fn any(&self) -> bool {
+        self.found > 0
+    }
+}
+
+/// One case under one strategy, over all values that were tried.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Curve {
+    /// The case and the strategy.
+    pub name: Name,
+    /// The runs at each value, in its unit.
+    pub seen: BTreeMap<u64, Seen>,
+    /// The two values next to each other at which it is first another than at the first value.
+    pub border: Option<(u64, u64)>,
+    /// How often it changes along the grid.
+    pub crossings: usize,
+}
+
+/// The result of a search.
+pub struct Found {
+    /// The curves in the order of the scenario.
+    pub curves: Vec<Curve>,
+    /// It was stopped; values are missing, and borders may be wider than they could be.
+    pub interrupted: bool,
+    /// Runs in which two worlds differ.
+    pub disagreements: Vec<Disagreement>,
+}
+
+/// A scenario, parameter or value that cannot be searched; the text says why.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct SearchError(String);
+
+impl Search<'_> {
+    /// Searches, until it is done or told to stop.
+    ///
+    /// # Errors
+    /// A scenario, parameter or value that is wrong.
+    pub fn run(&self, stop: &AtomicBool) -> Result<Found, SearchError> {
+        self.search(stop).map_err(SearchError)
+    }
+
+    fn search(&self, stop: &AtomicBool) -> Result<Found, String> {
+        let (mut curves, mut interrupted) = (Vec::<Curve>::new(), false);
+        let mut disagreements = Vec::new();
+        // Before hours of work, not after.
+        for units in self.grid() {
+            self.check(&self.scenario(units, None)?)?;
+        }
+        let mut at = |units, only| self.at(units, only, stop, &mut disagreements);
+        for units in self.grid() {
+            let Some(all) = at(units, None)? else {
+                interrupted = true;
+                break;
+            };
+            for (name, seen) in all {
+                let at = curves.iter().position(|curve| curve.name == name);
+                let at = at.unwrap_or_else(|| {
+                    let seen = BTreeMap::new();
+                    curves.push(Curve { name, seen, border: None, crossings: 0 });
+                    curves.len() - 1
+                });
+                curves[at].seen.insert(units, seen);
+            }
+        }
+        for curve in &mut curves {
+            let grid: Vec<(u64, bool)> = curve.seen.iter().map(|(at, s)| (*at, s.any())).collect();
+            let mut crossed = grid.windows(2).filter(|pair| pair[0].1 != pair[1].1);
+            let Some(&[(mut low, before), (mut high, _)]) = crossed.next() else { continue };
+            curve.crossings = 1 + crossed.count();
+            while !interrupted && let Some(middle) = self.between(low, high) {
+                let Some(seen) = at(middle, Some(&curve.name))? else {
+                    interrupted = true;
+                    break;
+                };
+                let Some((_, seen)) = seen.into_iter().next() else { break };
+                curve.seen.insert(middle, seen);
+                if seen.any() == before {
+                    low = middle;
+                } else {
+                    high = middle;
+                }
+            }
+            curve.border = Some((low, high));
+        }
+        Ok(Found { curves, interrupted, disagreements })
+    }
+
+    fn grain(&self) -> u64 {
+        self.from.grain(self.to)
+    }
+
+    /// The values that are tried first: whole multiples of the grain, the ends among them.
+    fn grid(&self) -> Vec<u64> {
+        let (from, to, grain) = (self.from.units(), self.to.units(), self.grain());
+        let steps = (to - from) / grain;
+        let parts = self.parts.clamp(1, steps.max(1));
+        let at = |nth: u64| {
+            from + (u128::from(steps) * u128::from(nth) / u128::from(parts)) as u64 * grain
+        };
+        (0..=parts).map(at).collect()
+    }
+
+    /// The value in the middle, if the two are far enough apart.
+    fn between(&self, low: u64, high: u64) -> Option<u64> {
+        let grain = self.grain();
+        let whole = (self.to.units() - self.from.units()) / PARTS;
+        let middle = low + (high - low) / grain / 2 * grain;
+        (high - low > whole.max(grain) && middle > low).then_some(middle)
+    }
+
+    /// What is seen at one value, of all or of one; nothing if it was told to stop before all runs
+    /// were done.
+    fn at(
+        &self,
+        units: u64,
+        only: Option<&Name>,
+        stop: &AtomicBool,
+        disagreements: &mut Vec<Disagreement>,
+    ) -> Result<Option<Vec<(Name, Seen)>>, String> {
+        let scenario = self.scenario(units, only)?;
+        let campaign = self.campaign(&scenario);
+        let real = RealRuns::default();
+        let outcome = campaign.run_with(Some(&real), &|_| (), stop);
+        disagreements.extend(outcome.disagreements);
+        if stop.load(Ordering::Relaxed) && (outcome.records.len() as u64) < campaign.runs() {
+            return Ok(None);
+        }
+        if let Some(error) = real.errors().first() {
+            let (parameter, value) = (&self.parameter, self.from.with(units));
+            return Err(format!("with {parameter} = {value}: {error}"));
+        }
+        let mut list = Vec::new();
+        for case in scenario.every_case() {
+            let (name, label) = (case.name().to_string(), case.label().to_string());
+            let expected = Expected::of(case);
+            let mut seen = Seen::default();
+            let own = |record: &&Record| record.run.case == name && record.run.strategy == label;
+            for record in outcome.records.iter().filter(own) {
+                seen.runs += 1;
+                let found = self.until.found(&expected, record);
+                seen.found += u64::from(found);
+                seen.doubtful +=
+                    u64::from(!found && (record.casts_doubt() || record.was_stopped()));
+                let number = self.until.quantity().and_then(|quantity| quantity.read(record));
+                // A bound counts as if it were the number.
+                let number = number.map(|number| Number::Exactly(number.at_least()));
+                number.into_iter().for_each(|number| seen.number.add(number));
+            }
+            if outcome.records.iter().filter(own).all(Record::is_unproven) {
+                seen.doubtful = seen.runs - seen.found;
+            }
+            list.push(((name, label), seen));
+        }
+        Ok(Some(list))
+    }
+
+    fn campaign<'a>(&self, scenario: &'a Scenario) -> Campaign<'a> {
+        Campaign {
+            scenarios: std::slice::from_ref(scenario),
+            seeds: self.seeds.clone(),
+            strategies: Vec::new(),
+            jobs: self.jobs,
+            worlds: self.worlds,
+        }
+    }
+
+    /// Whether it can be run.
+    fn check(&self, scenario: &Scenario) -> Result<(), String> {
+        let campaign = self.campaign(scenario);
+        campaign.check().map_err(|error| error.to_string())?;
+        let runs = campaign.runs();
+        if runs > KEPT_MAX {
+            return Err(format!(
+                "{runs} runs per value exceed the limit of {KEPT_MAX}; select fewer seeds with \
+                 --seeds"
+            ));
+        }
+        Ok(())
+    }
+
+    /// The scenario with the parameter at one value, and only the cases that are searched.
+    fn scenario(&self, units: u64, only: Option<&Name>) -> Result<Scenario, String> {
+        let mut scenario = self.whole(units)?;
+        let is_wanted = |case: AnyCase| {
+            let named =
+                self.strategies.is_empty() || self.strategies.iter().any(|name| case.uses(name));
+            let of_case = self.case.as_ref().is_none_or(|name| *name == case.name());
+            let of_name =
+                only.is_none_or(|(name, label)| *name == case.name() && *label == case.label());
+            named && of_case && of_name
+        };
+        scenario.cases.retain(|case| is_wanted(case.into()));
+        scenario.services.retain(|case| is_wanted(case.into()));
+        Ok(scenario)
+    }
+
+    /// The scenario with the parameter at one value.
+    fn whole(&self, units: u64) -> Result<Scenario, String> {
+        let (path, case) = (self.parameter.clone(), self.case.clone());
+        let amount = self.from.with(units);
+        let setting = Setting { path, value: amount.value(), case };
+        let path = self.path;
+        scenario::load_with(path, self.registry, Some(&setting)).map_err(|mistakes| {
+            // A scenario with its own mistakes fails without the parameter, too.
+            if let Err(own) = scenario::load_file(path, self.registry) {
+                return own.to_string();
+            }
+            let paths = scenario::parameters(path, self.case.as_deref()).unwrap_or_default();
+            format!(
+                "cannot set `{}` to {}:\n{mistakes}\nthe parameters in {} are {}; keys with a \
+                 default (`timing.redirect`) also work: see docs/exploration.md",
+                self.parameter,
+                amount,
+                path.display(),
+                paths.join(", ")
+            )
+        })
+    }
+}

@@ -1,0 +1,155 @@
+//! The rows in a block of CSV, or of a table of psql.
+
+use crate::blocks::{Blocks, LINE_MAX, lines};
+use crate::diagnostic::{Diagnostic, Mistake, whole};
+use crate::head::Head;
+use crate::meaning::trimmed;
+use crate::row::{Scan, Visitor};
+use crate::{header, json, quotes};
+use aftermath_record::words::plural;
+use csv::StringRecord;
+use memchr::{memchr, memchr3_iter};
+
+/// Visits the rows from byte `begin` on. Returns where they end, unless the visitor stopped. A row
+/// that goes on in the next block is left.
+pub fn rows(
+    head: &Head,
+    separator: u8,
+    blocks: &Blocks,
+    begin: usize,
+    scan: &mut Scan,
+    go_on: Visitor,
+) -> Result<Option<usize>, Diagnostic> {
+    let text = blocks.text.as_str();
+    if separator == b';' {
+        scan.commas.look(text)?;
+    }
+    let above = blocks.above + lines(&text.as_bytes()[..begin]);
+    let columns = scan.columns.iter().map(|name| head.column(name)).collect();
+    let mut rows = Rows { head, separator, blocks, columns, scan, go_on };
+    match memchr(b'"', text.as_bytes()) {
+        None => Ok(rows.plain(begin, above)),
+        Some(_) => rows.quoted(begin, above),
+    }
+}
+
+struct Rows<'r, 's, 'v> {
+    head: &'r Head,
+    separator: u8,
+    blocks: &'r Blocks,
+    /// The number of each wanted column, and the path into its JSON.
+    columns: Vec<Option<(usize, Option<&'s str>)>>,
+    scan: &'r mut Scan<'s>,
+    go_on: Visitor<'v>,
+}
+
+impl Rows<'_, '_, '_> {
+    /// Without quotes, the fields are parts of the text, and splitting it is twice as fast as parsing.
+    fn plain(&mut self, begin: usize, above: u64) -> Option<usize> {
+        let text = self.blocks.text.as_str();
+        let (mut at, mut line, mut from, mut ends) = (begin, above + 1, begin, Vec::new());
+        let found = memchr3_iter(self.separator, b'\n', b'\r', &text.as_bytes()[begin..]);
+        for end in found.map(|end| begin + end).chain([text.len()]) {
+            let byte = text.as_bytes().get(end).copied();
+            ends.push((from as u32, end as u32));
+            from = end + 1;
+            if byte == Some(self.separator) {
+                continue;
+            }
+            let field = |nth: usize| &text[ends[nth].0 as usize..ends[nth].1 as usize];
+            if end > at && !self.visit(at, line, ends.len(), field) {
+                return None;
+            }
+            ends.clear();
+            (at, line) = (from, line + u64::from(byte == Some(b'\n')));
+        }
+        Some(text.len())
+    }
+
+    fn quoted(&mut self, begin: usize, above: u64) -> Result<Option<usize>, Diagnostic> {
+        let (blocks, text) = (self.blocks, self.blocks.text.as_str());
+        let (mut reader, mut row) =
+            (quotes::reader(&text[begin..], self.separator), StringRecord::new());
+        loop {
+            // The reader's position is before the blank lines that it skips.
+            let (mut at, mut line) = (reader.position().byte() as usize, reader.position().line());
+            at += begin;
+            while let Some(end @ (b'\n' | b'\r')) = text.as_bytes().get(at) {
+                (at, line) = (at + 1, line + u64::from(*end == b'\n'));
+            }
+            let failed = |error| whole(&blocks.file, format!("not CSV: {error}"));
+            if !reader.read_record(&mut row).map_err(failed)? {
+                return Ok(Some(text.len()));
+            }
+            let end = begin + reader.position().byte() as usize;
+            if let Some(field) = quotes::unclosed(text, at..end, self.separator) {
+                if end == text.len() && !blocks.is_last && end - at <= LINE_MAX {
+                    return Ok(Some(at));
+                }
+                let mut wrong = blocks.at(field, quotes::mistake());
+                let note = || format!("a row may have {} MiB", LINE_MAX >> 20);
+                wrong.notes.extend((end - at > LINE_MAX).then(note));
+                return Err(wrong);
+            }
+            if !self.visit(at, above + line, row.len(), |nth| &row[nth]) {
+                return Ok(None);
+            }
+        }
+    }
+
+    /// Visits the row at byte `at`, which has `found` fields. Returns whether to go on.
+    #[inline]
+    fn visit<'f>(
+        &mut self,
+        at: usize,
+        line: u64,
+        found: usize,
+        field: impl Fn(usize) -> &'f str,
+    ) -> bool {
+        let Rows { head, separator, blocks, ref columns, .. } = *self;
+        let cell = |nth: usize| trimmed(field(nth));
+        if is_decoration(head, found, cell) {
+            return true;
+        }
+        let place = |column: usize| {
+            let last =
+                quotes::fields(&blocks.text, at, separator).take(column + 1).enumerate().last();
+            last.map_or(at..at, |(nth, span)| if nth == column { span } else { span.end..span.end })
+        };
+        let wanted = head.names.len();
+        if found < wanted || (wanted..found).any(|nth| head.is_psql || !cell(nth).is_empty()) {
+            let error = || blocks.at(place(wanted.min(found)), wrong_length(head, found));
+            return (self.go_on)(Err(&error));
+        }
+        let cell = |nth: usize| match columns[nth] {
+            None => Ok(None),
+            Some((number, None)) => Ok(Some(cell(number).into())),
+            Some((number, Some(path))) => json::within(cell(number), path),
+        };
+        let place = |nth: usize| place(columns[nth].map_or(0, |(number, _)| number));
+        self.scan.visit(cell, blocks, line, &place, self.go_on)
+    }
+}
+
+/// Whether a row is no data: the header, which joined files repeat, or a line around a table.
+#[inline]
+fn is_decoration<'f>(head: &Head, found: usize, cell: impl Fn(usize) -> &'f str) -> bool {
+    let (first, cells) = (cell(0), || (0..found).map(&cell));
+    let is_markdown = || head.separator == Some(b'|') && head.names[0].is_empty();
+    // Spreadsheets write rows of separators below the last one.
+    (first.is_empty() && !head.is_psql && cells().all(str::is_empty))
+        || (first == head.names[0] && cells().eq(&head.names))
+        || (first.is_empty() && is_markdown() && cells().all(header::is_markdown_rule))
+        || (head.is_psql && found == 1 && (header::is_rule(first) || header::is_footer(first)))
+}
+
+fn wrong_length(head: &Head, found: usize) -> Mistake {
+    let wanted = head.names.len();
+    let wrong =
+        Mistake::new(format!("{} expected, found {found}", plural(wanted as u64, "column")));
+    match (head.is_psql, found > wanted) {
+        (true, _) => wrong.help("export the table with `psql --csv`"),
+        (false, true) => wrong.help("quote any field that contains the separator"),
+        (false, false) => wrong,
+    }
+}

@@ -1,0 +1,165 @@
+//! The files of users' data: one file, a folder of part files, or standard input.
+
+use crate::decode::{self, Chunks, SAVE_AS_UTF8};
+use crate::diagnostic::{Diagnostic, Mistake, utf8, whole};
+use crate::progress::Progress;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+/// The name of standard input.
+pub const STDIN: &str = "-";
+
+/// Folders are searched this deep, which also ends a cycle of links.
+const DEPTH_MAX: u32 = 16;
+
+/// Why a file gives no text.
+pub enum Unread {
+    /// It cannot be opened, or is too large.
+    File(Diagnostic),
+    Content(Diagnostic),
+}
+
+impl From<Unread> for Diagnostic {
+    fn from((Unread::File(error) | Unread::Content(error)): Unread) -> Diagnostic {
+        error
+    }
+}
+
+/// A file, or all finished files below a folder.
+pub(super) struct Files {
+    paths: std::vec::IntoIter<PathBuf>,
+    progress: Progress,
+}
+
+impl Files {
+    pub fn list(path: &Path) -> Result<Files, Unread> {
+        let name = path.display().to_string();
+        let failed = |why: String| Unread::File(whole(&name, why));
+        let mut paths = Vec::new();
+        list(path, 0, &mut paths).map_err(|error| failed(error.to_string()))?;
+        if paths.is_empty() {
+            return Err(failed("the folder has no files but hidden and unfinished ones".into()));
+        }
+        let progress = Progress::start(&name, paths.iter().map(|path| size(path)).sum());
+        Ok(Files { paths: paths.into_iter(), progress })
+    }
+}
+
+impl Iterator for Files {
+    type Item = Result<(PathBuf, Chunks), Unread>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let path = self.paths.next()?;
+        Some(chunks(&path, &self.progress).map(|chunks| (path, chunks)))
+    }
+}
+
+/// Whether a path is standard input, or else neither a regular file nor a folder.
+pub fn is_pipe(path: &Path) -> bool {
+    path == Path::new(STDIN) || path.metadata().is_ok_and(|own| !own.is_file() && !own.is_dir())
+}
+
+/// The size of a regular file; a pipe has none.
+fn size(path: &Path) -> Option<u64> {
+    let file = path.metadata().ok().filter(|file| file.is_file() && path != Path::new(STDIN));
+    file.map(|file| file.len())
+}
+
+fn list(path: &Path, depth: u32, files: &mut Vec<PathBuf>) -> io::Result<()> {
+    if path == Path::new(STDIN) || !path.is_dir() {
+        files.push(path.to_path_buf());
+        return Ok(());
+    }
+    if depth == DEPTH_MAX {
+        return Err(io::Error::other(format!("it is more than {DEPTH_MAX} folders deep")));
+    }
+    let names = std::fs::read_dir(path)?.map(|entry| entry.map(|entry| entry.file_name()));
+    let mut names = names.collect::<Result<Vec<_>, _>>()?;
+    names.retain(|name| is_finished(&name.to_string_lossy()));
+    names.sort_by_cached_key(|name| (natural(&name.to_string_lossy()), name.clone()));
+    names.iter().try_for_each(|name| list(&path.join(name), depth + 1, files))
+}
+
+/// Flink, Spark and Hadoop hide their markers and the files that they have not committed.
+fn is_finished(name: &str) -> bool {
+    let is_unfinished = [".tmp", ".pending", ".in-progress"].iter().any(|end| name.ends_with(end));
+    !(name.starts_with(['.', '_']) || name.contains(".inprogress") || is_unfinished)
+}
+
+/// A key by which `part-2` comes before `part-10`.
+fn natural(name: &str) -> Vec<(usize, Vec<u8>)> {
+    let runs = name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
+    runs.map(|run| (if run[0].is_ascii_digit() { run.len() } else { 0 }, run.to_vec())).collect()
+}
+
+fn open(path: &Path) -> Result<File, String> {
+    match File::open(path) {
+        Ok(_) if path.is_dir() => Err("it is a directory".to_string()),
+        Ok(file) => Ok(file),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            Err("there is no such file".to_string())
+        }
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+struct Watched(Box<dyn Read>, Progress);
+
+impl Read for Watched {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        self.0.read(out).inspect(|bytes| self.1.add(*bytes as u64))
+    }
+}
+
+fn content(path: &Path, wrong: Mistake) -> Unread {
+    let error = whole(&path.display().to_string(), wrong.message);
+    Unread::Content(Diagnostic { help: wrong.help, ..error })
+}
+
+fn chunks(path: &Path, progress: &Progress) -> Result<Chunks, Unread> {
+    let stream: Box<dyn Read> = if path == Path::new(STDIN) {
+        Box::new(io::stdin())
+    } else {
+        let file =
+            open(path).map_err(|why| Unread::File(whole(&path.display().to_string(), why)))?;
+        #[cfg(feature = "parquet")]
+        if let Some(size) = size(path).filter(|_| super::parquet::is_parquet(&file)) {
+            let chunks = super::parquet::chunks(file, size, progress.clone());
+            return chunks.map_err(|wrong| content(path, wrong));
+        }
+        Box::new(file)
+    };
+    decode::chunks(Watched(stream, progress.clone())).map_err(|wrong| content(path, wrong))
+}
+
+fn too_large(max: u64) -> String {
+    format!("it is larger than {} MiB", max >> 20)
+}
+
+/// The bytes of a file, as they are.
+pub fn bytes(path: &Path, max: u64) -> Result<Vec<u8>, String> {
+    let mut bytes = Vec::new();
+    open(path)?.take(max + 1).read_to_end(&mut bytes).map_err(|error| error.to_string())?;
+    if bytes.len() as u64 > max { Err(too_large(max)) } else { Ok(bytes) }
+}
+
+/// The whole text of one file, with at most `max` bytes.
+///
+/// # Errors
+/// If it cannot be read, or is no text.
+pub fn text(path: &Path, max: u64) -> Result<String, Unread> {
+    let name = path.display().to_string();
+    let mut chunks = chunks(path, &Progress::start(&name, size(path)))?;
+    let mut bytes = Vec::new();
+    while chunks(&mut bytes).map_err(|wrong| content(path, wrong))? {
+        if bytes.len() as u64 > max {
+            return Err(Unread::File(whole(&name, too_large(max))));
+        }
+    }
+    bytes.shrink_to_fit();
+    String::from_utf8(bytes).map_err(|error| {
+        let first = utf8(&name, error.as_bytes()).expect_err("it is not UTF-8").remove(0);
+        Unread::Content(Diagnostic { help: Some(SAVE_AS_UTF8.to_string()), ..first })
+    })
+}

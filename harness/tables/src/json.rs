@@ -1,0 +1,135 @@
+//! JSON that keeps its numbers as they are written, since parsing them would lose digits.
+
+use crate::blocks::Blocks;
+use crate::diagnostic::{Diagnostic, Mistake};
+use crate::meaning::trimmed;
+use serde::de::{Deserializer, MapAccess, Visitor};
+use serde_json::value::RawValue;
+use std::borrow::Cow;
+
+/// With more lookups than this in one object, sorting its keys is faster than searching them.
+const SEARCHES_MAX: usize = 32;
+
+/// A path leads through a text that is no JSON object.
+pub struct NoObject;
+
+/// A value as CSV would have it; `None` if there is none.
+pub type Cell<'t> = Result<Option<Cow<'t, str>>, NoObject>;
+
+/// A string that is copied only if it has escapes.
+#[derive(serde::Deserialize)]
+struct Text<'t>(#[serde(borrow)] Cow<'t, str>);
+
+/// The keys of an object, with their values as text. Of equal keys the last counts.
+#[derive(Default)]
+pub struct Object<'t> {
+    entries: Vec<(Cow<'t, str>, &'t str)>,
+    is_sorted: bool,
+}
+
+impl<'t> Visitor<'t> for &mut Object<'t> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut std::fmt::Formatter) -> std::fmt::Result {
+        f.write_str("a map")
+    }
+
+    fn visit_map<A: MapAccess<'t>>(self, mut map: A) -> Result<(), A::Error> {
+        while let Some((Text(key), value)) = map.next_entry::<Text, &RawValue>()? {
+            self.entries.push((key, value.get()));
+        }
+        Ok(())
+    }
+}
+
+impl<'t> Object<'t> {
+    /// Replaces the content, and keeps the allocation.
+    pub fn parse(&mut self, text: &'t str) -> serde_json::Result<()> {
+        self.entries.clear();
+        self.is_sorted = false;
+        let mut parser = serde_json::Deserializer::from_str(text);
+        parser.deserialize_map(self)?;
+        parser.end()
+    }
+
+    pub fn len(&self) -> usize {
+        self.entries.len()
+    }
+
+    pub fn keys(&self) -> impl Iterator<Item = &str> {
+        self.entries.iter().map(|(key, _)| &**key)
+    }
+
+    /// Prepares for so many lookups.
+    pub fn prepare(&mut self, lookups: usize) {
+        if lookups > SEARCHES_MAX {
+            self.entries.sort_by(|a, b| a.0.cmp(&b.0));
+            self.is_sorted = true;
+        }
+    }
+
+    fn get(&self, key: &str) -> Option<&'t str> {
+        let mut candidates = &self.entries[..];
+        if self.is_sorted {
+            let end = candidates.partition_point(|(own, _)| **own <= *key);
+            candidates = &candidates[end.saturating_sub(1)..end];
+        }
+        candidates.iter().rfind(|(own, _)| own == key).map(|(_, value)| *value)
+    }
+
+    /// The value of a key or of a dotted path.
+    pub fn cell(&self, path: &str) -> Cell<'t> {
+        if let Some(value) = self.get(path) {
+            return Ok(Some(text(value)));
+        }
+        match splits(path).find_map(|(key, rest)| Some((text(self.get(key)?), rest))) {
+            None => Ok(None),
+            Some((Cow::Borrowed(text), rest)) => within(text, rest),
+            Some((Cow::Owned(text), rest)) => {
+                Ok(within(&text, rest)?.map(|cell| cell.into_owned().into()))
+            }
+        }
+    }
+}
+
+/// The value at a path within the text of a JSON object. An empty text and null have none.
+pub fn within<'t>(text: &'t str, path: &str) -> Cell<'t> {
+    if matches!(text, "" | "null") {
+        return Ok(None);
+    }
+    let mut object = Object::default();
+    object.parse(text).map_err(|_| NoObject)?;
+    object.cell(path)
+}
+
+/// Each way to cut a path at one of its dots, since a key can contain dots too.
+pub fn splits(path: &str) -> impl Iterator<Item = (&str, &str)> {
+    path.rmatch_indices('.').map(|(at, _)| (&path[..at], &path[at + 1..]))
+}
+
+fn text(value: &str) -> Cow<'_, str> {
+    match value.strip_prefix('"').and_then(|value| value.strip_suffix('"')) {
+        None if value == "null" => "".into(),
+        None => value.into(),
+        Some(text) if !text.contains('\\') => trimmed(text).into(),
+        Some(_) => match serde_json::from_str::<String>(value) {
+            Ok(text) if text.trim().len() == text.len() => text.into(),
+            Ok(text) => text.trim().to_string().into(),
+            // Half of a surrogate pair.
+            Err(_) => value.into(),
+        },
+    }
+}
+
+/// The error for the line that starts at byte `begin`.
+pub fn not_an_object(blocks: &Blocks, begin: usize, error: &serde_json::Error) -> Diagnostic {
+    let at = begin + error.column().saturating_sub(1);
+    let message = error.to_string();
+    let message = message.split(" at line ").next().unwrap_or_default();
+    let rest = blocks.text.get(at..).unwrap_or_default();
+    let help = match rest.starts_with("NaN") || rest.starts_with("Infinity") {
+        true => "JSON has no NaN and no Infinity: write null, or put the word in quotes",
+        false => "write one object per line: {\"id\": \"a\", \"value\": 1.5}",
+    };
+    blocks.at(at..at, Mistake::new(format!("not a JSON object: {message}")).help(help))
+}

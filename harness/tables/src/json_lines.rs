@@ -1,0 +1,49 @@
+//! The rows in a block of JSON Lines.
+
+use crate::blocks::Blocks;
+use crate::head::{COLUMNS_MAX, Head, too_wide};
+use crate::json::{Object, not_an_object};
+use crate::row::{Scan, Visitor};
+use serde_json::Value;
+
+/// Visits the rows. Returns where they end, unless the visitor stopped.
+pub fn rows(head: &Head, blocks: &Blocks, scan: &mut Scan, go_on: Visitor) -> Option<usize> {
+    let (mut object, mut end, columns) = (Object::default(), 0, scan.columns);
+    // A row may lack a key with a dot, which is then no path.
+    let is_key = Vec::from_iter(
+        columns.iter().map(|name| head.names.binary_search_by(|own| (**own).cmp(name)).is_ok()),
+    );
+    for (line, text) in (blocks.above + 1..).zip(blocks.text.split_inclusive('\n')) {
+        let begin = end;
+        end += text.len();
+        let text = text.trim_end();
+        if text.is_empty() {
+            continue;
+        }
+        let place = |nth: usize| {
+            let key = Value::from(columns[nth]).to_string();
+            match text.find(&key) {
+                Some(at) => begin + at..begin + at + key.len(),
+                None => begin..begin + text.len(),
+            }
+        };
+        let goes_on = match object.parse(text) {
+            Err(error) => go_on(Err(&|| not_an_object(blocks, begin, &error))),
+            Ok(()) if object.len() > COLUMNS_MAX => {
+                go_on(Err(&|| blocks.at(begin..begin, too_wide())))
+            }
+            Ok(()) => {
+                object.prepare(columns.len());
+                let cell = |nth: usize| match object.cell(columns[nth]) {
+                    Err(_) if is_key[nth] => Ok(None),
+                    cell => cell,
+                };
+                scan.visit(cell, blocks, line, &place, go_on)
+            }
+        };
+        if !goes_on {
+            return None;
+        }
+    }
+    Some(end)
+}

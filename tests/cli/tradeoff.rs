@@ -1,0 +1,326 @@
+//! The trade-off figure and `aftermath pick`.
+
+use crate::support::{Ran, SMALL, Scratch, aftermath, parse, root, text_of};
+use aftermath_core::claims::Claims;
+use aftermath_harness::pick::{Fit, Ranking, Requirements};
+use aftermath_record::load::read_records;
+use aftermath_record::measure::{Extent, Measure};
+use aftermath_record::quantity::Quantity;
+use aftermath_record::record::{Record, Status, Time};
+use aftermath_record::summary::{Report, Row};
+use aftermath_runner::explore::campaign::{Campaign, Outcome};
+use serde_json::Value;
+use std::ops::Range;
+use std::sync::LazyLock;
+
+const SCENARIO: &str = "scenarios/tradeoff.toml";
+const FIGURE: &str = "reports/pictures/tradeoff.svg";
+
+const LOSS: &str = r#"
+[[fault]]
+machine-loss = { node = "count" }
+at = { between = ["100ms", "150ms"] }
+"#;
+
+fn small(rest: &str) -> String {
+    let strategies = r#"["amnesia", "active-standby", "passive-standby", "upstream-backup"]"#;
+    format!("seeds = \"0..2\"\nstrategies = {strategies}\n{SMALL}{rest}")
+}
+
+fn run(text: &str, seeds: Range<u64>) -> Outcome {
+    let scenarios = [parse(text, "small.toml")];
+    Campaign { seeds: Some(seeds), ..Campaign::of(&scenarios) }.run(&|_| ())
+}
+
+/// Recovery takes longer, and the overhead falls, from active standby to upstream backup.
+static FIRST: LazyLock<Outcome> = LazyLock::new(|| run(&small(LOSS), 0..2));
+
+fn requirements(guarantee: Claims, limits: &[&str]) -> Requirements {
+    let limits: Vec<String> = limits.iter().map(|limit| limit.to_string()).collect();
+    let least = Measure::named("network").expect("a short name");
+    Requirements::new(Some(guarantee), &limits, least, false).expect("valid limits")
+}
+
+fn rank(requirements: &Requirements, records: &[Record]) -> Ranking {
+    Ranking::of(requirements, &Report::of(records, &FIRST.cases), records, &(0..2))
+}
+
+/// The first runs of a row's strategy, standing in for fresh ones.
+fn again(row: &Row) -> Outcome {
+    let records = FIRST.records.iter().filter(|record| row.has(&record.run)).cloned().collect();
+    Outcome { records, cases: FIRST.cases.clone(), ..Outcome::default() }
+}
+
+fn set_recovery(record: &mut Record, time: Time) {
+    record.faults[0].recovery.as_mut().expect("the fault had an effect").r3 = time;
+}
+
+fn picked(ranking: &Ranking) -> Option<&str> {
+    ranking.pick().map(|pick| &*pick.first.row.strategy)
+}
+
+#[test]
+fn a_candidate_that_fails_on_fresh_seeds_gives_way_to_the_next() {
+    let requirements = requirements(Claims::ExactlyOnce, &["recovery < 10s"]);
+    let mut ranking = rank(&requirements, &FIRST.records);
+    assert_eq!(picked(&ranking), None, "nothing is picked before it is confirmed");
+    let mut tried = Vec::new();
+    ranking.confirm(&requirements, (2, 2), |row, seeds| {
+        tried.push(format!("{} {seeds:?}", row.strategy));
+        let mut outcome = again(row);
+        match &*row.strategy {
+            "upstream-backup" => set_recovery(&mut outcome.records[1], Time::Ns(10_000_000_000)),
+            "passive-standby" => outcome.records[1].status = Status::Inconclusive,
+            _ => {}
+        }
+        Some(outcome)
+    });
+    assert_eq!(tried, ["upstream-backup 2..4", "passive-standby 4..6", "active-standby 6..8"]);
+    assert_eq!(picked(&ranking), Some("active-standby"));
+}
+
+#[test]
+fn one_doubtful_run_rules_a_candidate_out() {
+    let changes: [fn(&mut Record); 9] = [
+        |run| run.status = Status::Inconclusive,
+        |run| run.status = Status::Broken,
+        |run| run.status = Status::NotCovered,
+        |run| run.counts.wrong = 1,
+        |run| run.counts.lost = 1,
+        |run| run.counts.duplicates = 1,
+        |run| run.faults[0].met.clear(),
+        |run| set_recovery(run, Time::MoreThanNs(1)),
+        |run| set_recovery(run, Time::None),
+    ];
+    let pick = |requirements: &Requirements, change: fn(&mut Record)| {
+        let mut records = FIRST.records.clone();
+        let cheapest = records.iter_mut().find(|run| run.run.strategy == "upstream-backup");
+        change(cheapest.expect("it ran"));
+        let mut ranking = rank(requirements, &records);
+        ranking.confirm(requirements, (2, 2), |row, _| Some(again(row)));
+        picked(&ranking).expect("a pick").to_owned()
+    };
+    for limit in ["recovery < 10s", "recovery.min < 10s", "recovery.p50 < 10s"] {
+        let exactly_once = requirements(Claims::ExactlyOnce, &[limit]);
+        assert_eq!(pick(&exactly_once, |_| ()), "upstream-backup");
+        for (nth, change) in changes.into_iter().enumerate() {
+            assert_eq!(pick(&exactly_once, change), "passive-standby", "{limit}, change {nth}");
+        }
+    }
+    let (lose, duplicate) = (changes[4], changes[5]);
+    let [at_least, at_most] =
+        [Claims::AtLeastOnce, Claims::AtMostOnce].map(|own| requirements(own, &[]));
+    assert_eq!(pick(&at_least, duplicate), "upstream-backup");
+    assert_eq!(pick(&at_least, lose), "passive-standby");
+    assert_eq!(pick(&at_most, lose), "upstream-backup", "amnesia has wrong values");
+    assert_eq!(pick(&at_most, duplicate), "passive-standby");
+}
+
+#[test]
+fn a_confirmation_with_missing_runs_confirms_nothing() {
+    let requirements = requirements(Claims::ExactlyOnce, &[]);
+    let mut ranking = rank(&requirements, &FIRST.records);
+    ranking.confirm(&requirements, (2, 2), |row, _| Some(Outcome { cases: vec![], ..again(row) }));
+    assert_eq!((picked(&ranking), ranking.undecided().count()), (None, 3));
+    assert!(matches!(ranking.candidates[0].first.fit, Fit::Misses(_)), "amnesia");
+}
+
+fn pick(scratch: &Scratch, text: &str, args: &[&str]) -> Ran {
+    let (path, out) = (scratch.write("small.toml", text), scratch.at("out"));
+    aftermath(&[&["pick", &path, "--out", &out], args].concat())
+}
+
+#[test]
+fn pick_confirms_on_fresh_seeds_and_report_redraws_with_other_axes() {
+    let scratch = Scratch::new("pick");
+    let args = ["--require", "memory < 250", "--confirm", "3", "--format", "json"];
+    let ran = pick(&scratch, &small(LOSS), &args).exits(0);
+    let result: Value = serde_json::from_str(&ran.stdout).expect("one JSON object");
+    assert_eq!(result["pick"]["strategy"], "passive-standby", "{result:#}");
+    assert_eq!(result["pick"]["confirmation"]["seeds"], "2..5");
+    let read = |name: &str| std::fs::read_to_string(scratch.at(name)).expect("it was written");
+    let seed = |line| serde_json::from_str::<Record>(line).expect("a record").run.seed;
+    assert_eq!(read("out/confirmation.jsonl").lines().map(seed).collect::<Vec<_>>(), [2, 3, 4]);
+    let (records, again) = (scratch.at("out/records.jsonl"), scratch.at("again"));
+    aftermath(&["report", &records, "--x", "memory", "--out", &again]).exits(0);
+    assert_eq!(read("again/tradeoff.svg"), read("out/tradeoff.svg"));
+    assert!(read("again/report.html").contains("network overhead against peak tuples retained"));
+}
+
+#[test]
+fn pick_names_the_nearest_miss() {
+    let ran = pick(&Scratch::new("miss"), &small(LOSS), &["--require", "recovery < 1ms"]).exits(1);
+    assert!(ran.stdout.contains("nearest miss: active-standby"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("misses recovery < 1ms"), "{}", ran.stdout);
+}
+
+#[test]
+fn pick_is_inconclusive_without_a_fault_or_a_measurement() {
+    let unmeasured =
+        ["--least", "overhead.messages_per_checkpoint", "--strategy", "upstream-backup"];
+    for (faults, args, why) in
+        [("", &[][..], "not tested by a fault"), (LOSS, &unmeasured, "was not measured")]
+    {
+        let ran = pick(&Scratch::new("undecided"), &small(faults), args).exits(3);
+        assert!(ran.stdout.contains(why) && ran.stdout.contains("no pick"), "{}", ran.stdout);
+    }
+}
+
+#[test]
+fn wrong_requirements_are_rejected_before_any_run() {
+    let scratch = Scratch::new("usage");
+    for (args, hint) in [
+        (["--require", "recovry < 1s"], "did you mean `recovery`?"),
+        (["--require", "recovery < 1"], "is not a duration"),
+        (["--require", "recovery"], "a comparison operator"),
+        (["--require", "overhead.bytes.state < 5"], "use `network`"),
+        (["--least", "netwrk"], "did you mean `network`?"),
+        (["--least", "throughput.per_s"], "more is better"),
+        (["--require", "latency.p99 < 1s"], "measures it; use `latency`"),
+        (["--least", "checkpoint.duration"], "set `network.credits`"),
+        (["--confirm", "0"], "not a positive integer"),
+        (["--confirm", "99999999"], "exceed the limit"),
+        (["--seeds", "18446744073709551614"], "no fresh seeds"),
+    ] {
+        pick(&scratch, &small(LOSS), &args).exits(2).complains(hint);
+        assert!(!scratch.path().join("out").exists(), "{args:?}");
+    }
+}
+
+/// The shapes are those of Hwang et al. `AFTERMATH_BLESS=1` writes the figure again.
+#[test]
+#[cfg_attr(debug_assertions, ignore = "takes long unless built with --release")]
+fn the_scenario_has_the_shapes_of_the_theory_and_the_results_of_the_readme() {
+    let scratch = Scratch::new("tradeoff");
+    let limit = ["--guarantee", "exactly-once", "--require", "recovery < 1s", "--least", "network"];
+    let ran = aftermath(&[&["pick", SCENARIO, "--out", &scratch.at("out")], &limit[..]].concat());
+    let stdout = ran.exits(0).stdout;
+    let result = stdout.split("\n\n").find(|part| part.starts_with("pick: ")).expect("a pick");
+    for page in ["README.md", "docs/tradeoffs.md"] {
+        assert!(text_of(page).contains(result), "{page} should show:\n{result}");
+    }
+    let records = read_records(&scratch.path().join("out/records.jsonl")).expect("records");
+    assert!(records.iter().all(|record| record.status == Status::Held));
+    let rows = Report::of(&records, &[]).rows;
+    let curve = |strategy: &str, quantity: Quantity| -> Vec<f64> {
+        let own = rows.iter().filter(|row| row.strategy == strategy);
+        own.map(|row| quantity.unit().shown(row[quantity].mean().expect("measured"))).collect()
+    };
+    let (time, percent) = (Quantity::NormalAgain, Quantity::BytesPerHopPpm);
+    for strategy in ["passive-standby", "upstream-backup", "checkpoint-rollback"] {
+        assert!(curve(strategy, time).is_sorted_by(|a, b| a < b), "{strategy}");
+        assert!(curve(strategy, percent).is_sorted_by(|a, b| a > b), "{strategy}");
+    }
+    // Beyond the window's span, twice the interval halves the overhead.
+    let passive = curve("passive-standby", percent);
+    assert!((1.9..2.2).contains(&(passive[2] / passive[3])), "{passive:?}");
+    assert!(curve("upstream-backup", percent).iter().all(|own| *own < 2.0));
+    assert!(curve("active-standby", percent).iter().all(|own| (100.0..101.0).contains(own)));
+    let active = curve("active-standby", time);
+    assert!(active.iter().all(|own| (own - active[0]).abs() < 5.0), "{active:?}");
+    assert_eq!(curve("amnesia", percent), [0.0]);
+    let drawn = std::fs::read_to_string(scratch.at("out/tradeoff.svg")).expect("the figure");
+    if std::env::var_os("AFTERMATH_BLESS").is_some() {
+        std::fs::write(root().join(FIGURE), &drawn).expect("the figure can be written");
+    }
+    assert!(drawn == text_of(FIGURE), "{FIGURE} is out of date; see the comment of this test");
+}
+
+#[test]
+fn pick_refuses_jobs_that_are_drawn_for_each_strategy() {
+    let text = "[draw]\nall = true\n[faults.swarm]\n";
+    pick(&Scratch::new("drawn"), text, &[]).exits(2).complains("`all = true`");
+}
+
+#[test]
+fn pick_refuses_cases_with_different_faults() {
+    let cases = "[[case]]\nname = 'hiccup'\n\
+                 fault = [{ pause = { node = 'count' }, at = '100ms', for = '2ms' }]\n\
+                 [[case]]\nname = 'loss'\n\
+                 fault = [{ machine-loss = { node = 'count' }, at = '100ms' }]\n";
+    let scratch = Scratch::new("mixed");
+    let ran = pick(&scratch, &small(cases), &["--strategy", "amnesia"]).exits(2);
+    assert!(!scratch.path().join("out").exists(), "nothing has run");
+    ran.complains("the cases \"hiccup\" and \"loss\" differ");
+}
+
+#[test]
+#[cfg(all(feature = "real", unix))]
+fn no_quantity_is_refused_that_a_run_measures() {
+    use aftermath_core::Registry;
+    use aftermath_harness::pick::why_unmeasurable;
+    use aftermath_scenario::load_file;
+
+    let registry = aftermath_queue::with_simulated_queue(Registry::built_in());
+    let mut queues = load_file(&root().join("scenarios/queues.toml"), &registry).expect("valid");
+    queues.services.truncate(1);
+    let credits = parse(&small(&format!("[network]\ncredits = 20\n{LOSS}")), "credits.toml");
+    for scenario in [queues, credits, parse(&small(LOSS), "small.toml")] {
+        let scenarios = [scenario];
+        let campaign = Campaign { seeds: Some(0..1), ..Campaign::of(&scenarios) };
+        let rows = Report::of(&campaign.run(&|_| ()).records, &[]).rows;
+        let case = campaign.blocks()[0].case;
+        let refused = Quantity::ALL.iter().filter(|own| why_unmeasurable(**own, case).is_some());
+        let refused = Vec::from_iter(refused.copied());
+        assert!(refused.contains(&Quantity::SplitBrain) && !refused.contains(&Quantity::LagP99));
+        for quantity in refused {
+            assert!(rows.iter().all(|row| Extent::of(row, quantity).is_none()), "{quantity:?}");
+        }
+    }
+}
+
+#[test]
+fn records_of_a_release_have_no_storage_or_latency_axis() {
+    let scratch = Scratch::new("old-axes");
+    let old = "tests/released/26e94f0/records/simulated/records.jsonl";
+    for (axis, name) in [("storage", "overhead.saved_bytes"), ("latency", "overhead.lag_p99")] {
+        let ran = aftermath(&["report", old, "--y", axis, "--out", &scratch.at(axis)]).exits(0);
+        ran.complains(&format!("`{name}` was not measured"));
+        let quantity = Measure::named(axis).expect("a short name").quantity(false);
+        assert_eq!(quantity.name(), name);
+        let rows = Report::of(&FIRST.records, &[]).rows;
+        assert!(rows.iter().all(|row| Extent::of(row, quantity).is_some()), "new records have it");
+    }
+}
+
+#[test]
+#[cfg(all(feature = "real", unix))]
+fn pick_chooses_among_the_consumers_of_a_queue() {
+    let scratch = Scratch::new("pick-queue");
+    let pick = |least: &str| {
+        let one = ["--case", "confirms what is synced", "--seeds", "0..1", "--least", least];
+        aftermath(
+            &[&["pick", "scenarios/queues.toml", "--out", &scratch.at("out")], &one[..]].concat(),
+        )
+    };
+    pick("storage").exits(2).complains("only recovery strategies measure it");
+    let stdout = pick("latency").exits(0).stdout;
+    assert!(stdout.contains("pick: exactly-once") && stdout.contains("p99 latency"), "{stdout}");
+}
+
+#[test]
+fn other_axes_say_their_unit_and_when_they_were_measured() {
+    let figure = |x: &str| {
+        let mut report = Report::of(&FIRST.records, &FIRST.cases);
+        report.axes.x = Some(Measure::named(x).expect("a short name"));
+        aftermath_reports::html::render(&report).expect("a page")
+    };
+    assert!(figure("latency").contains("p99 latency without faults, ms"));
+    assert!(figure("storage").contains("≤ 0 bytes"));
+}
+
+#[test]
+fn a_point_that_loses_data_lies_under_those_that_it_coincides_with() {
+    let mut records = FIRST.records.clone();
+    records.iter_mut().for_each(|run| run.overhead.clone_from(&FIRST.records[0].overhead));
+    let mut report = Report::of(&records, &FIRST.cases);
+    report.axes.x = Some(Measure::named("storage").expect("a short name"));
+    let scratch = Scratch::new("coincide");
+    aftermath_reports::write::write_report(scratch.path(), &report, |_| Ok(())).expect("a report");
+    let figure = std::fs::read_to_string(scratch.at("tradeoff.svg")).expect("the figure");
+    let plot = figure.split("Pareto frontier").next().expect("the part above the frontiers");
+    let is_ring = |line: &&str| line.starts_with("<circle") && line.contains("#AD2415");
+    let mut over_the_ring = plot.lines().rev().take_while(|line| !is_ring(line));
+    assert!(plot.lines().any(|line| is_ring(&line)), "{plot}");
+    assert!(over_the_ring.any(|line| line.starts_with("<polygon")), "{plot}");
+}

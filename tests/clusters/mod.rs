@@ -1,0 +1,6 @@
+//! Clusters of real processes.
+
+mod reader;
+#[cfg(all(feature = "real", target_os = "linux"))]
+mod recipes;
+mod scenarios;

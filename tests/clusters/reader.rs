@@ -1,0 +1,284 @@
+//! What the scenario of a cluster is read and planned as, and its errors.
+
+use crate::support::reader::{self, count, good, minimal, wrong};
+use aftermath_core::check::{Model, Rules};
+use aftermath_core::hosts::{Capabilities, HostAt, HostPlace, Hosts, HostsPlan, NoRun, Seen};
+use aftermath_core::seed::Seed;
+use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::{Registry, ServiceEntry};
+use aftermath_runner::plan::workload_run;
+use aftermath_scenario::config::{Scenario, ServiceConfig};
+use aftermath_scenario::{Heading, parse, service_setting, write_service};
+use aftermath_systems::protocol::SECOND;
+use std::path::Path;
+use std::sync::Arc;
+
+const CLUSTER: &str = r#"
+[vars]
+READS = "linearizable"
+
+[[nodes]]
+count = 3
+start = "serve"
+leads = "probe"
+
+[[nodes]]
+role = "worker"
+count = 2
+start = "work"
+
+[client]
+run = "client"
+
+[workload]
+kind = "set"
+"#;
+
+const SERVICE: &str = "[service]\nname = \"store\"\n[workload]\nkind = \"queue\"\n";
+
+struct Unused(Capabilities);
+
+impl Hosts for Unused {
+    fn run(&self, _: &HostsPlan) -> Result<Seen, NoRun> {
+        Err("reading a scenario makes no run".into())
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        self.0
+    }
+}
+
+fn read(text: &str) -> Result<Scenario, String> {
+    let hosts = Arc::new(Unused(Capabilities::SERVICES));
+    let registry = Registry::built_in()
+        .with_service(ServiceEntry { name: "store", summary: "", variants: &[], hosts })
+        .with_clusters(|_| Arc::new(Unused(Capabilities::CLUSTERS)));
+    parse(text, "test.toml", Path::new("here"), &registry).map_err(|errors| errors.to_string())
+}
+
+#[track_caller]
+fn config(text: &str) -> ServiceConfig {
+    good(read(text)).services.remove(0).config
+}
+
+#[track_caller]
+fn plan(text: &str, seed: u64) -> WorkloadPlan {
+    let config = config(text);
+    workload_run(&config, config.workload.as_ref().unwrap(), Seed(seed), 0)
+}
+
+fn with_fault(fault: &str) -> String {
+    format!("{CLUSTER}[[fault]]\n{fault}\nat = \"1s\"\n")
+}
+
+/// Asserts that the text has exactly one error, which contains `expected`.
+#[track_caller]
+fn rejects(text: &str, expected: &str) {
+    let errors = wrong(read(text), &[expected, "test.toml:"]);
+    assert_eq!(count(&errors), 1, "{errors}");
+}
+
+#[test]
+fn a_cluster_gets_its_defaults() {
+    let config = config(CLUSTER);
+    let spec = config.cluster.as_ref().unwrap();
+    assert_eq!(config.label(), "set");
+    let nodes: Vec<String> = spec.nodes().map(|(name, _)| name).collect();
+    assert_eq!(nodes, ["n1", "n2", "n3", "worker1", "worker2"]);
+    assert_eq!((spec.client.count, spec.roles[0].ready_within_ns), (3, 60 * SECOND));
+    assert_eq!(spec.folder, Path::new("here"));
+    let plan = plan(CLUSTER, 7);
+    assert_eq!((plan.seed, plan.start_ns, plan.timeout_ns), (7, 0, 5 * SECOND));
+    assert_eq!((plan.drain_ns, plan.default_drain), (30 * SECOND, true));
+    let workload = plan.workload;
+    assert_eq!((workload.model, workload.rules), (Model::Set, Rules::default()));
+    assert_eq!((workload.rate_per_s, workload.steady_ppm), (20, 800_000));
+    assert_eq!((workload.length_ns, workload.after_ns), (5 * SECOND, 3 * SECOND));
+}
+
+#[test]
+fn cases_reach_nodes_and_variables_and_numbers_stay_as_written() {
+    let case = "[[case]]\nset = { \"nodes.0.count\" = 5 }\n\
+                matrix = { \"vars.READS\" = [\"a b\", -3, 0.25, 1_000, true] }\n";
+    let services = good(read(&format!("{CLUSTER}{case}"))).services;
+    let specs: Vec<_> = services.iter().map(|case| case.config.cluster.as_ref().unwrap()).collect();
+    let values: Vec<&str> = specs.iter().map(|spec| &*spec.vars["READS"]).collect();
+    assert_eq!(values, ["a b", "-3", "0.25", "1000", "true"]);
+    assert!(specs.iter().all(|spec| (spec.roles[0].count, spec.client.count) == (5, 5)));
+    let misspelt = format!("{CLUSTER}[[case]]\nset = {{ \"vars.REDS\" = 1 }}\n");
+    rejects(&misspelt, "did you mean `READS`?");
+}
+
+#[test]
+fn each_error_of_a_cluster_is_reported_once() {
+    for (old, new, expected) in [
+        ("\"worker\"", "\"Worker 1\"", "a role cannot be called `Worker 1`"),
+        ("\"worker\"", "\"leader\"", "a role cannot be called `leader`"),
+        ("\"worker\"", "\"c\"", "clients are called c1"),
+        ("\"worker\"", "\"n\"", "`n` is already the name of a role"),
+        ("\"worker\"", "\"n2\"", "`n2` is already the name of a node of `n`"),
+        ("count = 2", "count = 0", "`nodes.1.count` must be from 1 to 64"),
+        ("count = 2", "count = 62", "at most 64 nodes"),
+        ("count = 2", "private = [\"var/lib\"]", "cannot be a private folder"),
+        ("count = 2", "private = [\"/a/../b\"]", "cannot be a private folder"),
+        ("start = \"work\"", "", "`nodes.1.start` is missing"),
+        ("start = \"work\"", "strat = \"work\"", "did you mean `start`?"),
+        ("\"probe\"", "\" \"", "`nodes.0.leads` is empty"),
+        ("[client]\nrun = \"client\"", "", "needs the table [client]"),
+        ("[workload]\nkind = \"set\"", "", "needs the table [workload]"),
+        ("READS =", "IP =", "aftermath sets the variable `IP`"),
+        ("READS =", "\"A-B\" =", "not a valid variable name"),
+        ("\"linearizable\"", "[1]", "must be a number, a boolean or a string"),
+        ("\"set\"", "\"sett\"", "did you mean `set`?"),
+        ("\"set\"", "\"set\"\nkeys = 2", "`keys` does not apply to the workload `set`"),
+        ("\"set\"", "\"set\"\nordered = false", "it applies to `queue`"),
+        ("\"set\"", "\"kv\"\nreads = true", "`reads` does not apply"),
+        ("\"set\"", "\"kv\"\nclaims = \"at-most-once\"", "`claims` does not apply"),
+        ("\"set\"", "\"set\"\nlength = \"100000s\"", "the maximum is 5000000"),
+        ("[client]", "[input]\nrate_per_s = 1\n[client]", "`input` does not apply"),
+        ("[client]", "[network]\njitter = \"1ms\"\n[client]", "the fault `slow-link`"),
+        ("[client]", "[faults.swarm]\n[client]", "is not supported for clusters"),
+    ] {
+        rejects(&CLUSTER.replacen(old, new, 1), expected);
+    }
+    wrong(reader::read(CLUSTER), &["this program cannot run clusters"]);
+    wrong(minimal("[expect]\nstale = 0\n"), &["`stale` is measured only under a [workload]"]);
+    wrong(minimal("[vars]\nA = 1\n"), &["`vars` is for clusters, and this is a dataflow"]);
+    wrong(minimal("[workload]\nkind = \"set\"\n"), &["`workload` is for clusters and services"]);
+}
+
+#[test]
+fn faults_that_a_cluster_cannot_have_are_rejected() {
+    for (fault, expected) in [
+        ("pause = { node = \"n4\" }", "the cluster has no node or role `n4`"),
+        ("pause = { node = \"leeder\" }", "did you mean `leader`?"),
+        ("pause = { node = \"others\" }", "`others` can only be one end of a link"),
+        ("pause = { node = [\"n\", \"n2\"] }", "`n2` is named twice"),
+        ("partition = { between = [\"n1\", \"n\"] }", "`n1` is at both ends"),
+        ("slow-link = { between = [\"others\", \"others\"] }", "is at both ends"),
+        ("partition = { from = [\"n\", \"worker\"], to = \"others\" }", "`others` is empty"),
+        ("partition = { between = [\"n1\", [\"n2\", \"others\"]] }", "part of a list"),
+        ("partition = { between = [\"n1\", []] }", "needs at least one element"),
+        ("partition = { between = [\"n1\", \"n2\"], in_flight = \"held\" }", "remove `in_flight`"),
+        ("power-loss = { node = \"n1\" }", "the page cache survives"),
+        ("command = { node = \"n1\" }", "`fault.0.command.run` is missing"),
+        ("command = { run = \"true\" }", "`fault.0.command.node` is missing"),
+        ("command = { node = \"n1\", run = \"\" }", "is empty"),
+    ] {
+        rejects(&with_fault(fault), expected);
+    }
+    let unprobed = |text: String| text.replace("leads = \"probe\"", "");
+    rejects(&unprobed(with_fault("pause = { node = \"leader\" }")), "without a leader probe");
+    rejects(&unprobed(format!("{CLUSTER}single_leader = true")), "without a leader probe");
+}
+
+#[test]
+fn hints_for_a_fault_name_only_what_the_cluster_has() {
+    let pause = |more: &str| with_fault(&format!("pause = {{ node = \"n1\" }}\n{more}"));
+    rejects(&pause("duration = \"5s\""), "did you mean `for`?");
+    for text in [pause("severity = 1"), with_fault("")] {
+        let errors = wrong(read(&text), &["`process-stop`", "`partition`", "`command`"]);
+        assert!(!errors.contains("power-loss") && !errors.contains("storage-"), "{errors}");
+    }
+    let errors = wrong(minimal("[[fault]]\nat = \"1s\"\n"), &["`storage-tear`"]);
+    assert!(!errors.contains("`command`"), "{errors}");
+    let nodes = "the nodes of the role `n` are `n1`, `n2`, `n3`\n";
+    rejects(&with_fault("pause = { node = \"n4\" }"), nodes);
+    rejects(&with_fault("pause = { node = \"worker0\" }"), "are `worker1`, `worker2`\n");
+    rejects(&with_fault("pause = { node = \"wroker2\" }"), "did you mean `worker2`?");
+}
+
+#[test]
+fn scripts_of_a_file_with_crlf_get_line_feeds() {
+    let text = CLUSTER
+        .replace("\"serve\"", "'''\nserve \\\n  --fast\n'''")
+        .replace("\"linearizable\"", "\"\"\"\nPING\\r\\n\nQUIT\"\"\"");
+    let spec = config(&text.replace('\n', "\r\n")).cluster.unwrap();
+    assert_eq!(spec.roles[0].start, "serve \\\n  --fast\n");
+    assert_eq!(spec.vars["READS"], "PING\r\n\nQUIT");
+}
+
+#[test]
+fn a_plan_expands_roles_and_leaves_the_ends_of_links_to_the_backend() {
+    let text = with_fault("process-stop = { node = [\"worker\", \"leader\"] }")
+        + "[[fault]]\npartition = { from = [\"n1\", \"worker\"], to = \"others\" }\n\
+           at = { between = [\"2s\", \"3s\"] }\n\
+           [[fault]]\ncommand = { node = \"n2\", run = \"promote\" }\nat = { after = \"1s\" }\n";
+    let faults = plan(&text, 0).faults;
+    let (from, to) = (vec!["n1".into(), "worker".into()], vec!["others".into()]);
+    let expected = [
+        HostPlace::Host("worker1".into()),
+        HostPlace::Host("worker2".into()),
+        HostPlace::Marked("leader".into()),
+        HostPlace::Link { from, to, both_ways: false },
+        HostPlace::Host("n2".into()),
+    ];
+    assert_eq!(Vec::from_iter(faults.iter().map(|fault| fault.place.clone())), expected);
+    assert!(faults[..3].iter().all(|fault| fault.at == HostAt::Instant(SECOND)));
+    let HostAt::Instant(drawn) = faults[3].at else { panic!("{faults:?}") };
+    assert!((2 * SECOND..=3 * SECOND).contains(&drawn));
+    assert_eq!(faults[4].at, HostAt::Instant(drawn + SECOND));
+    assert_eq!(faults[4].settings.command(), Some("promote"));
+    assert_ne!(plan(&text, 1).faults[3].at, faults[3].at);
+}
+
+#[test]
+fn other_backends_reject_what_only_clusters_have() {
+    let fault = |fault: &str| format!("[[fault]]\n{fault}\nat = \"1s\"\n");
+    for text in
+        ["process-stop = { node = \"count\" }", "command = { node = \"count\", run = \"a\" }"]
+    {
+        wrong(minimal(&fault(text)), &["is not supported for strategies"]);
+    }
+    let command = fault("command = { node = \"count\", run = \"a\" }");
+    rejects(&format!("{SERVICE}{command}"), "is not supported for services");
+    let stop = fault("process-stop = { node = \"count\" }");
+    assert_eq!(plan(&format!("{SERVICE}{stop}"), 0).faults.len(), 1);
+    wrong(minimal("[faults.swarm]\nkinds = [\"command\"]\n"), &["unknown fault `command`"]);
+    let groups = fault("partition = { between = [[\"source\"], \"count\"] }");
+    wrong(minimal(&groups), &["a list as the end of a link is not supported for strategies"]);
+    assert_eq!(plan(&format!("{SERVICE}{groups}"), 0).faults.len(), 1);
+}
+
+#[test]
+fn a_service_takes_a_workload_in_place_of_an_input() {
+    let default = plan(SERVICE, 0);
+    assert_eq!((default.start_ns, default.timeout_ns), (SECOND / 2, SECOND));
+    let text = SERVICE.replace("[workload]", "claims = \"at-least-once\"\n[workload]");
+    let rules = plan(&format!("{text}ordered = false"), 0).workload.rules;
+    assert_eq!(rules, Rules { may_lose: false, may_duplicate: true, may_reorder: true });
+    let rules = plan(&format!("{text}claims = \"at-most-once\""), 0).workload.rules;
+    assert_eq!(rules, Rules { may_lose: true, ..Rules::default() });
+    rejects(&format!("{SERVICE}[input]\nrate_per_s = 1"), "`input` does not apply");
+    rejects(&format!("{SERVICE}[client]\nrun = \"a\""), "`client` is for clusters");
+}
+
+#[test]
+fn a_written_case_is_read_back_unchanged() {
+    let service = SERVICE.replace("[workload]", "patience = \"10s\"\n[workload]");
+    let cluster = with_fault("partition = { between = [[\"n1\", \"n2\"], \"others\"] }").replace(
+        "run = \"client\"",
+        "run = \"client\"\ntimeout = \"1s\"\n[needs]\n\"a.b\" = \"c\"",
+    );
+    for text in [service + "claims = \"at-most-once\"\nordered = false", cluster] {
+        let (expect, directory) = (&Default::default(), Path::new("here"));
+        let heading = Heading { about: "", seeds: 0..1, expect, directory };
+        let written = write_service(&heading, &config(&text));
+        assert_eq!(plan(&written, 3), plan(&text, 3), "{written}");
+        assert_eq!(config(&written).cluster, config(&text).cluster, "{written}");
+    }
+}
+
+#[test]
+fn the_setting_of_a_record_has_no_absolute_path() {
+    let text =
+        with_fault("command = { node = \"n1\", run = \"/opt/db/bin/ctl -D=/srv/data/ $DIR/a\" }")
+            .replace("\"serve\"", "\"/opt/db/bin/serve\"\nprivate = [\"/opt/x\"]")
+            .replace("READS = ", "URL = \"http://n1/a\"\nBIN = \"/opt/db/bin\"\nREADS = ");
+    let setting = service_setting(&good(read(&text)).services[0], Path::new("here"));
+    assert_eq!(setting["nodes"], ["role = \"n\", count = 3", "role = \"worker\", count = 2"]);
+    let vars = ["BIN = \"bin\"", "READS = \"linearizable\"", "URL = \"http://n1/a\""];
+    assert_eq!(setting["vars"], vars);
+    assert!(setting["fault"][0].contains("\"ctl -D=data/ $DIR/a\""), "{setting:?}");
+    assert!(!format!("{setting:?}").contains("/opt"), "{setting:?}");
+}

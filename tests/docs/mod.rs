@@ -1,0 +1,6 @@
+//! The manual and its pictures agree with the program.
+
+mod capabilities;
+mod cli_page;
+mod documents;
+mod pictures;

@@ -1,0 +1,4 @@
+//! Rules for the source text and the dependencies.
+
+mod dependencies;
+mod tidy;

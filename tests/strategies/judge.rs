@@ -1,0 +1,212 @@
+//! The judge finds each mistake that a log shows, and excuses none for longer than it must. These
+//! tests change the logs of honest runs, or time a second fault by the repair after the first.
+
+use crate::support::{SMALL, judge, judge_logs, parse, run_one, twin_of};
+use aftermath_record::record::{Checker, Claimed, Record, Status};
+use aftermath_runner::dataflow::world::Ended;
+use aftermath_runner::dataflow::world::run::RunLog;
+use aftermath_systems::protocol::{MILLISECOND, Payload};
+
+/// A scenario of one strategy with these faults.
+fn scenario(strategy: &str, sections: &str) -> String {
+    format!("strategies = [\"{strategy}\"]\n{SMALL}{sections}")
+}
+
+/// Judges a run after changing its log.
+fn judged(text: &str, change: impl FnOnce(&mut RunLog)) -> Record {
+    let scenario = parse(text, "scenarios/judge.toml");
+    let config = &scenario.cases[0].config;
+    let mut run = run_one(config, 0, false);
+    change(&mut run);
+    judge_logs(&scenario, &scenario.cases[0], 0, &run, &twin_of(config, 0, false))
+}
+
+#[test]
+fn an_output_that_another_of_its_key_overtook_is_reordered() {
+    let text = scenario("active-standby", "");
+    assert_eq!(judged(&text, |_| ()).counts.reordered, 0);
+    let record = judged(&text, |run| {
+        let key = run.deliveries[0].payload.key(0);
+        let next = run.deliveries.iter().skip(1).position(|it| it.payload.key(0) == key);
+        let next = next.expect("a key comes twice") + 1;
+        let (first, second) = (run.deliveries[0].semantic, run.deliveries[next].semantic);
+        assert!(first.index < second.index);
+        run.deliveries.swap(0, next);
+    });
+    assert_eq!(record.counts.reordered, 1);
+}
+
+#[test]
+fn a_wrong_state_is_found_in_every_instance() {
+    let text = scenario("active-standby", "")
+        .replace("protect =", "parallelism = { count = 3 }\nprotect =");
+    for wrong in 0..3 {
+        let mut name = String::new();
+        let record = judged(&text, |run| {
+            let plan = run.plan.clone();
+            let counts = plan
+                .systems
+                .instances
+                .iter()
+                .filter(|instance| plan.systems.operator(instance.operator).name == "count");
+            let instance = counts.clone().nth(wrong).expect("three instances");
+            name = format!("count/{}", instance.index);
+            let leader = &mut run.nodes[instance.replicas[0].index()];
+            leader.digest.as_mut().expect("a task has a state").state ^= 1;
+        });
+        assert_eq!(record.status, Status::Broken);
+        let found: Vec<_> = record.witnesses.iter().map(|it| (it.checker, &it.subject)).collect();
+        assert_eq!(found, [(Checker::State, &name)]);
+    }
+}
+
+/// After a crash upstream backup may repeat outputs of a plain sink, and must not change them.
+#[test]
+fn evidence_is_about_the_promise_that_was_broken() {
+    let crash = "[sink]\nreads = \"every-write\"\n\
+                 [[fault]]\nmachine-loss = { node = \"format\" }\nat = \"150ms\"\n";
+    let text = scenario("upstream-backup", crash).replace("[\"count\"]", "[\"format\"]");
+    let honest = judged(&text, |_| ());
+    assert_eq!(honest.status, Status::Held, "{:?}", honest.reasons);
+    assert!(honest.counts.duplicates > 3);
+    let record = judged(&text, |run| {
+        let Payload::Pair { value, .. } = &mut run.deliveries[280].payload else {
+            panic!("keyed-count delivers pairs")
+        };
+        *value += 1;
+    });
+    assert_eq!(record.status, Status::Broken);
+    let checkers: Vec<_> = record.witnesses.iter().map(|witness| witness.checker).collect();
+    assert_eq!(checkers, [Checker::WrongValue]);
+}
+
+/// The replicas live and hear no heartbeats of each other, so each deposes the other in turn.
+const DEPOSED: &str = r#"
+strategies = ["amnesia"]
+pipeline = { name = "keyed-count", protect = ["count"] }
+input = { generated = { tuples = 400, keys = 5 }, rate_per_s = 2 }
+timing = { heartbeat = "1ms", misses = 1, redirect = "1ms", interval = "10s" }
+[[fault]]
+heartbeat-loss = { between = ["count", "count"], probability = "100%" }
+at = "1s"
+"#;
+
+#[test]
+fn a_run_whose_replicas_depose_each_other_for_ever_is_ended_and_says_why() {
+    let record = judged(DEPOSED, |run| assert_eq!(run.ended, Ended::Restarts));
+    assert_eq!(record.status, Status::Inconclusive);
+    let [why] = &record.reasons[..] else { panic!("{:?}", record.reasons) };
+    assert!(why.contains("keep deposing each other while heartbeat-loss lasts"), "{why}");
+    assert!(record.counts.expected < 400, "outputs after the end are not lost");
+}
+
+#[test]
+fn replicas_that_depose_each_other_without_a_fault_break_their_promise() {
+    let found = found(&scenario("active-standby", ""), |run| {
+        run.ended = Ended::Restarts;
+        run.deliveries.remove(10);
+    });
+    // The stream that stands still comes first: it explains the others.
+    assert_eq!(found, [Checker::Stuck, Checker::Lost]);
+}
+
+/// What the evidence of a changed run is about. The run must hold without the change.
+fn found(text: &str, change: impl FnOnce(&mut RunLog)) -> Vec<Checker> {
+    let honest = judged(text, |_| ());
+    assert_eq!(honest.status, Status::Held, "{:?}", honest.reasons);
+    let record = judged(text, change);
+    assert_eq!(record.status, Status::Broken);
+    record.witnesses.iter().map(|witness| witness.checker).collect()
+}
+
+/// Removes every mark of this point.
+fn without(run: &mut RunLog, point: &str) {
+    run.nodes.iter_mut().for_each(|node| node.log.marks.retain(|mark| mark.name != point));
+}
+
+#[test]
+fn an_output_that_nobody_expects_is_a_wrong_value() {
+    let found = found(&scenario("active-standby", ""), |run| {
+        let mut more = run.deliveries[250].clone();
+        more.semantic.index += 1_000_000;
+        run.deliveries.push(more);
+    });
+    assert_eq!(found, [Checker::Unexpected]);
+}
+
+#[test]
+fn a_trim_of_inputs_that_no_save_covers_is_found_without_any_loss() {
+    let found = found(&scenario("passive-standby", ""), |run| {
+        run.nodes.iter_mut().for_each(|node| node.log.durable.clear());
+    });
+    assert_eq!(found, [Checker::ConfirmedBeforeDurable]);
+}
+
+/// A longer scenario of passive standby, so that repairs are over before its end.
+fn long(faults: &str) -> String {
+    scenario("passive-standby", faults).replace("tuples = 300", "tuples = 3000")
+}
+
+#[test]
+fn a_pair_that_stays_incomplete_is_found() {
+    let lost = "[[fault]]\nmachine-loss = { node = \"count\" }\nat = \"80ms\"\nfor = \"20ms\"\n";
+    let found = found(&long(lost), |run| without(run, "pair-complete"));
+    assert_eq!(found, [Checker::Pair]);
+}
+
+#[test]
+fn a_machine_that_comes_back_must_lead_if_no_other_can() {
+    let lost = "[[fault]]\nmachine-loss = { node = \"count/0/1\" }\nat = \"80ms\"\nfor = \"1500ms\"\n\
+                [[fault]]\nmachine-loss = { node = \"count/0/0\" }\nat = \"100ms\"\n";
+    let leaderless =
+        |record: &Record| record.witnesses.iter().any(|witness| witness.checker == Checker::Leader);
+    assert!(!leaderless(&judged(&long(lost), |_| ())));
+    assert!(leaderless(&judged(&long(lost), |run| without(run, "took-over"))));
+}
+
+#[test]
+fn memory_that_grows_without_a_fault_is_found() {
+    let record = judged(&format!("plant = \"never-trims\"\n{}", long("")), |_| ());
+    let checkers: Vec<_> = record.witnesses.iter().map(|witness| witness.checker).collect();
+    assert_eq!((record.status, &checkers[..]), (Status::Broken, &[Checker::Memory][..]));
+}
+
+#[test]
+fn memory_that_grows_after_a_repair_is_found() {
+    let lost = "[[fault]]\nmachine-loss = { node = \"count\" }\nat = \"80ms\"\nfor = \"20ms\"\n";
+    let found = found(&long(lost), |run| {
+        run.retained.iter_mut().zip(0..).for_each(|(retained, more)| *retained += more);
+    });
+    assert_eq!(found, [Checker::Memory]);
+}
+
+/// Whether passive standby promises anything for two lost machines.
+fn is_covered(second: &str, at_ms: u64) -> bool {
+    let faults = format!(
+        "[[fault]]\nmachine-loss = {{ node = \"count\" }}\nat = \"80ms\"\nfor = \"20ms\"\n\
+         [[fault]]\nmachine-loss = {{ node = \"{second}\" }}\nat = \"{at_ms}ms\"\n"
+    );
+    let protect = "protect = [\"count\", \"format\"]";
+    let text = scenario("passive-standby", &faults)
+        .replace("protect = [\"count\"]", protect)
+        .replace("tuples = 300", "tuples = 600");
+    let scenario = parse(&text, "scenarios/judge.toml");
+    let record = judge(&scenario, &scenario.cases[0], 0);
+    matches!(record.claimed, Claimed::Guarantee(_))
+}
+
+#[test]
+fn a_pair_is_under_repair_until_it_is_complete_and_no_longer() {
+    let first = "[[fault]]\nmachine-loss = { node = \"count\" }\nat = \"80ms\"\nfor = \"20ms\"\n";
+    let mut complete = 0;
+    judged(&scenario("passive-standby", first), |run| {
+        let marks = run.nodes.iter().flat_map(|node| &node.log.marks);
+        let repairs = marks.filter(|mark| mark.name == "pair-complete");
+        complete = repairs.map(|mark| mark.at).min().expect("a repair") / MILLISECOND;
+    });
+    assert!(!is_covered("count", complete));
+    assert!(is_covered("count", complete + 1));
+    // The next operator has saved twice since then: intervals of 50 ms, and some time for saves.
+    assert!(!is_covered("format", complete + 100));
+    assert!(is_covered("format", complete + 140));
+}

@@ -1,0 +1,118 @@
+//! Four queries of NEXMark: the stream of a seed, the answers computed from it, and the effect of a
+//! lost machine on each.
+
+use crate::support::{campaign, case, judge_logs, load, plan, run_one, twin_of};
+use aftermath_record::record::{Record, Status};
+use aftermath_runner::dataflow::world::run::RunLog;
+use aftermath_scenario::config::{Case, Expect};
+use aftermath_systems::nexmark::Event;
+use aftermath_systems::operator::mix;
+use aftermath_systems::protocol::{Field, Payload};
+use std::collections::BTreeMap;
+
+const PATH: &str = "scenarios/nexmark.toml";
+const Q1: &str = "q1: currency conversion";
+const Q3: &str = "q3: local item suggestion";
+const Q8: &str = "q8: monitor new users";
+const Q12: &str = "q12: bids by the clock";
+
+#[test]
+fn the_streams_of_two_seeds_have_not_changed() {
+    let scenario = load(PATH);
+    let config = &case(&scenario, Q1, "amnesia").config;
+    let hash = |seed| {
+        let inputs = &plan(config, seed, 0).systems.workload.inputs;
+        let text = inputs[..1_000].iter().map(|input| format!("{:?}\n", input.payload));
+        text.flat_map(String::into_bytes).fold(0, |hash, byte| mix(hash, byte.into()))
+    };
+    let label = "the generator makes other streams: has its version changed?";
+    assert_eq!([hash(0), hash(1)], STREAMS, "{label}");
+}
+
+const STREAMS: [u64; 2] = [14_455_227_679_509_417_194, 11_687_713_278_755_648_213];
+
+#[test]
+fn a_twin_that_differs_from_the_direct_answer_is_reported() {
+    let scenario = load(PATH);
+    for name in [Q1, Q3, Q8, Q12] {
+        // The expectations of the scenario are for runs with a fault, and these have none.
+        let case = Case { expect: Expect::default(), ..case(&scenario, name, "amnesia").clone() };
+        let run = twin_of(&case.config, 1, false);
+        let status = |run: &RunLog, twin: &RunLog| {
+            let record = judge_logs(&scenario, &case, 1, run, twin);
+            (record.status, record.witnesses.iter().any(|w| w.checker.name() == "reference"))
+        };
+        let mut twin = twin_of(&case.config, 1, false);
+        assert!(twin.deliveries.len() > 10, "{name}: {} answers", twin.deliveries.len());
+        assert_eq!(status(&run, &twin), (Status::Held, false), "{name}");
+        twin.deliveries.remove(7);
+        assert_eq!(status(&run, &twin), (Status::Broken, true), "{name}");
+    }
+}
+
+/// The records of two seeds.
+fn records() -> Vec<Record> {
+    let mut scenario = load(PATH);
+    scenario.seeds = 0..2;
+    campaign(&scenario).records
+}
+
+#[test]
+fn only_amnesia_loses_answers_of_queries_without_a_clock() {
+    let mut lost: BTreeMap<String, u64> = BTreeMap::new();
+    for record in records().iter().filter(|record| record.run.case != Q12) {
+        let (label, counts) =
+            (format!("{}, {}", record.run.case, record.run.strategy), record.counts);
+        assert_eq!(record.status, Status::Held, "{label}: {:?}", record.reasons);
+        assert_eq!((counts.duplicates, counts.wrong, counts.unexpected), (0, 0, 0), "{label}");
+        if record.run.strategy == "amnesia" {
+            *lost.entry(record.run.case.clone()).or_default() += counts.lost;
+        } else {
+            assert_eq!(counts.lost, 0, "{label}");
+        }
+        let grows = record.run.case == Q3 && record.run.strategy == "upstream-backup";
+        assert_eq!(record.observed.memory_bounded, Some(!grows), "{label}");
+    }
+    assert!(lost.len() == 3 && lost.values().all(|lost| *lost > 0), "{lost:?}");
+}
+
+/// Adds up the counts of each bidder over all windows. Returns how many bids are counted too often,
+/// and how many are missing.
+fn over_and_under(strategy: &str, seed: u64) -> (i64, i64) {
+    let scenario = load(PATH);
+    let log = run_one(&case(&scenario, Q12, strategy).config, seed, false);
+    let mut balance: BTreeMap<u32, i64> = BTreeMap::new();
+    for input in &log.plan.systems.workload.inputs {
+        if let Some(Event::Bid { bidder, .. }) = Event::read(&input.payload) {
+            *balance.entry(bidder).or_default() -= 1;
+        }
+    }
+    for delivery in &log.deliveries {
+        let Payload::Record(fields) = &delivery.payload else { panic!("{delivery:?}") };
+        let [Field::Integer(_), Field::Integer(count)] = fields[..] else { panic!("{delivery:?}") };
+        *balance.entry(delivery.semantic.key).or_default() += count;
+    }
+    let over = balance.values().filter(|difference| **difference > 0).sum();
+    let under = -balance.values().filter(|difference| **difference < 0).sum::<i64>();
+    (over, under)
+}
+
+#[test]
+fn a_rollback_loses_no_bid_but_counts_some_in_two_windows() {
+    for seed in [0, 1] {
+        assert_eq!(
+            over_and_under("active-standby", seed),
+            (0, 0),
+            "both replicas count each bid once"
+        );
+        let (over, under) = over_and_under("amnesia", seed);
+        assert!(over == 0 && under > 0, "amnesia: {over} over, {under} under");
+    }
+    for strategy in ["passive-standby", "upstream-backup", "checkpoint-rollback"] {
+        // Under seed 0 no window ends between the restored state and the crash, so no bid is
+        // counted twice.
+        assert_eq!(over_and_under(strategy, 0), (0, 0), "{strategy}");
+        let (over, under) = over_and_under(strategy, 1);
+        assert!(over > 0 && under == 0, "{strategy}: {over} over, {under} under");
+    }
+}
