@@ -5,7 +5,7 @@
 //! | all files of a report | [`write`](mod@write) |
 //! | the page | [`html`] and `templates/` |
 //! | figures | [`figures`], with scales from `axis` and colours from `style` |
-//! | painting a figure as SVG or PNG | `scene`, `paint`, `font` |
+//! | painting a figure as SVG or PNG | the crate `aftermath-canvas` |
 //! | CSV, JUnit XML and Markdown | [`summary_csv`], [`systems_csv`], [`junit`], [`markdown`] |
 //! | the results of `sweep`, `search` and `compare` | [`sweep`], [`search`], [`comparison`] |
 //!
@@ -14,12 +14,9 @@
 mod axis;
 pub mod comparison;
 pub mod figures;
-mod font;
 pub mod html;
 pub mod junit;
 pub mod markdown;
-mod paint;
-mod scene;
 pub mod search;
 mod sections;
 mod style;
@@ -27,6 +24,8 @@ pub mod summary_csv;
 pub mod sweep;
 pub mod systems_csv;
 pub mod write;
+
+use aftermath_canvas::{font, paint, scene};
 
 // The paths under which programs for earlier releases import them.
 #[doc(hidden)]

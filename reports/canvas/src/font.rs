@@ -16,10 +16,10 @@ fn font(bytes: &'static [u8]) -> FontRef<'static> {
 
 /// The fonts of SVG text. Verdana is as wide as DejaVu Sans and the others are narrower, so text
 /// that fits in the embedded font fits in all of them.
-pub(crate) const FAMILY: &str = "DejaVu Sans, Verdana, Helvetica, Arial, sans-serif";
+pub const FAMILY: &str = "DejaVu Sans, Verdana, Helvetica, Arial, sans-serif";
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Weight {
+pub enum Weight {
     Regular,
     Bold,
 }
@@ -41,18 +41,18 @@ impl Weight {
 }
 
 /// The width of a text, pixels.
-pub(crate) fn width(text: &str, size: u32) -> i32 {
+pub fn width(text: &str, size: u32) -> i32 {
     width_in(Weight::Regular, text, size)
 }
 
-pub(crate) fn width_in(weight: Weight, text: &str, size: u32) -> i32 {
+pub fn width_in(weight: Weight, text: &str, size: u32) -> i32 {
     let font = weight.scaled(size as f32);
     text.chars().map(|c| font.h_advance(font.glyph_id(c))).sum::<f32>().ceil() as i32
 }
 
 /// Calls `ink` with every pixel that a text covers, to the right of and above (0, 0), which is the
 /// start of its base line, and with how much of it is covered.
-pub(crate) fn draw(weight: Weight, text: &str, size: f32, mut ink: impl FnMut(i32, i32, f32)) {
+pub fn draw(weight: Weight, text: &str, size: f32, mut ink: impl FnMut(i32, i32, f32)) {
     let font = weight.scaled(size);
     let mut x = 0.0;
     for c in text.chars() {
@@ -68,11 +68,11 @@ pub(crate) fn draw(weight: Weight, text: &str, size: f32, mut ink: impl FnMut(i3
 }
 
 /// A text cut to a width, in its middle: long names differ most at their ends.
-pub(crate) fn shorten(text: &str, size: u32, most: i32) -> String {
+pub fn shorten(text: &str, size: u32, most: i32) -> String {
     shorten_in(Weight::Regular, text, size, most)
 }
 
-pub(crate) fn shorten_in(weight: Weight, text: &str, size: u32, most: i32) -> String {
+pub fn shorten_in(weight: Weight, text: &str, size: u32, most: i32) -> String {
     let width = |text: &str, size: u32| width_in(weight, text, size);
     if width(text, size) <= most {
         return text.to_owned();

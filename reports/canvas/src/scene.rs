@@ -4,18 +4,18 @@
 use crate::font::{self, Weight};
 use aftermath_record::grid::clean;
 
-pub(crate) type Colour = (u8, u8, u8);
+pub type Colour = (u8, u8, u8);
 
 /// Which point of a text its position means, on its base line.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Anchor {
+pub enum Anchor {
     Start,
     Middle,
     End,
 }
 
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) enum Shape {
+pub enum Shape {
     Line {
         points: Vec<(i32, i32)>,
         colour: Colour,
@@ -43,7 +43,7 @@ pub(crate) enum Shape {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Rect(pub i32, pub i32, pub i32, pub i32);
+pub struct Rect(pub i32, pub i32, pub i32, pub i32);
 
 impl Rect {
     pub fn overlap(self, other: Rect) -> i64 {
@@ -58,7 +58,7 @@ impl Rect {
 }
 
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct Scene {
+pub struct Scene {
     pub width: i32,
     pub height: i32,
     /// A description for people who cannot see it.

@@ -12,7 +12,7 @@ pub const DENSITY: i32 = 2;
 /// Painted so many times larger again and then averaged, which smooths edges.
 const SMOOTH: usize = 2;
 
-pub(crate) fn svg(scene: &Scene) -> Result<String, String> {
+pub fn svg(scene: &Scene) -> Result<String, String> {
     let mut svg = String::new();
     {
         let size = (scene.width as u32, scene.height as u32);
@@ -36,7 +36,7 @@ pub(crate) fn svg(scene: &Scene) -> Result<String, String> {
     )))
 }
 
-pub(crate) fn png(scene: &Scene) -> Result<Vec<u8>, String> {
+pub fn png(scene: &Scene) -> Result<Vec<u8>, String> {
     let scale = DENSITY * SMOOTH as i32;
     let large = ((scene.width * scale) as u32, (scene.height * scale) as u32);
     let mut pixels = vec![255; large.0 as usize * large.1 as usize * 3];
