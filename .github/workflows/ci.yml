@@ -19,7 +19,6 @@ env:
   CARGO_TERM_COLOR: always
   # Lints differ between toolchains, so a newer one may need changes in the code.
   RUST: "1.95.0"
-  MSRV: "1.88.0"
 
 jobs:
   all:
@@ -32,6 +31,8 @@ jobs:
       - run: rustup default "$RUST"
       # Clusters run in user namespaces, which Ubuntu restricts through AppArmor.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      # For cargo-deny, actionlint and the oldest supported Rust.
+      - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
 
   wide:
@@ -102,30 +103,13 @@ jobs:
           target/release/aftermath run scenarios/real/queue.toml --engine rabbitmq
           --strategy at-least-once --seeds 0..2 || [ $? -eq 3 ]
 
-  dependencies:
-    name: dependencies
+  advisories:
+    name: security advisories
     runs-on: ubuntu-latest
     timeout-minutes: 10
-    strategy:
-      fail-fast: false
-      matrix:
-        # Separate jobs, so that a new advisory does not hide a new licence.
-        include:
-          - { arguments: --features axum, checks: bans licenses sources }
-          - { arguments: --all-features --config .ci/engines-deny.toml, checks: bans licenses sources }
-          - { arguments: --all-features, checks: advisories }
     steps:
       - uses: actions/checkout@v4
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
-          command: check ${{ matrix.checks }}
-          arguments: ${{ matrix.arguments }}
-
-  msrv:
-    name: oldest supported toolchain
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v4
-      - run: rustup toolchain install "$MSRV" --profile minimal --no-self-update
-      - run: cargo +"$MSRV" check --workspace --all-targets --locked
+          command: check advisories
+          arguments: --all-features

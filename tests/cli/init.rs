@@ -62,6 +62,7 @@ fn the_data_template_runs() {
 }
 
 #[test]
+#[ignore = "gate"]
 #[cfg(all(feature = "real", target_os = "linux"))]
 fn the_consumer_template_runs() {
     let scratch = Scratch::new("init-consumer");

@@ -1,13 +1,13 @@
 //! `--strategy` chooses among all registered strategies, unless the scenario names some.
 
 use super::{LOSS, file, run_text};
+use crate::support::json_lines;
 use crate::support::{Ran, SMALL, Scratch, aftermath, text_of};
 use aftermath_record::record::Record;
 use aftermath_systems::strategies::DEFAULT;
 
 fn records(ran: Ran) -> Vec<Record> {
-    let ran = ran.exits(0);
-    ran.stdout.lines().map(|line| serde_json::from_str(line).expect("a record")).collect()
+    json_lines(&ran.exits(0).stdout)
 }
 
 #[test]

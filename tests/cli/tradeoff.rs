@@ -1,5 +1,6 @@
 //! The trade-off figure and `aftermath pick`.
 
+use crate::support::bless::committed;
 use crate::support::{Ran, SMALL, Scratch, aftermath, parse, root, text_of};
 use aftermath_core::claims::Claims;
 use aftermath_harness::pick::{Fit, Ranking, Requirements};
@@ -189,7 +190,7 @@ fn wrong_requirements_are_rejected_before_any_run() {
 
 /// The shapes are those of Hwang et al. `AFTERMATH_BLESS=1` writes the figure again.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "takes long unless built with --release")]
+#[ignore = "gate"]
 fn the_scenario_has_the_shapes_of_the_theory_and_the_results_of_the_readme() {
     let scratch = Scratch::new("tradeoff");
     let limit = ["--guarantee", "exactly-once", "--require", "recovery < 1s", "--least", "network"];
@@ -220,10 +221,7 @@ fn the_scenario_has_the_shapes_of_the_theory_and_the_results_of_the_readme() {
     assert!(active.iter().all(|own| (own - active[0]).abs() < 5.0), "{active:?}");
     assert_eq!(curve("amnesia", percent), [0.0]);
     let drawn = std::fs::read_to_string(scratch.at("out/tradeoff.svg")).expect("the figure");
-    if std::env::var_os("AFTERMATH_BLESS").is_some() {
-        std::fs::write(root().join(FIGURE), &drawn).expect("the figure can be written");
-    }
-    assert!(drawn == text_of(FIGURE), "{FIGURE} is out of date; see the comment of this test");
+    committed(FIGURE, &drawn);
 }
 
 #[test]
@@ -284,6 +282,7 @@ fn records_of_a_release_have_no_storage_or_latency_axis() {
 }
 
 #[test]
+#[ignore = "gate"]
 #[cfg(all(feature = "real", unix))]
 fn pick_chooses_among_the_consumers_of_a_queue() {
     let scratch = Scratch::new("pick-queue");

@@ -1,5 +1,6 @@
 //! The choice of the world: the flag, the key of a scenario, the record, and the limits of turmoil.
 
+use crate::support::json_lines;
 use crate::support::{Ran, SMALL, Scratch, aftermath, parse};
 use aftermath_record::record::{Record, RunIdentity};
 use aftermath_scenario::config::Worlds;
@@ -13,8 +14,7 @@ fn records(name: &str, text: &str, more: &[&str]) -> Vec<Record> {
     let path = scratch.write("small.toml", text);
     let out = scratch.at("out");
     let args = [&["run", &path, "--format", "json", "--out", &out], more].concat();
-    let ran = aftermath(&args).exits(0);
-    ran.stdout.lines().map(|line| serde_json::from_str(line).expect("a record")).collect()
+    json_lines(&aftermath(&args).exits(0).stdout)
 }
 
 /// A record without the name of the world.

@@ -1,9 +1,10 @@
 //! The cluster recipes. All are read, and the embedded pair is run; `.ci/run` and `.ci/wide` run
 //! those that need a server.
 
+use crate::support::records_in;
 use crate::support::{PROGRAM, Ran, Scratch, aftermath, command, finish, root, text_of};
 use aftermath_core::Registry;
-use aftermath_record::record::{Record, Status};
+use aftermath_record::record::{Status};
 use aftermath_scenario as scenario;
 use std::fs;
 
@@ -36,11 +37,6 @@ fn is_permitted(ran: &Ran) -> bool {
     assert!(matches!(ran.code, Some(2 | 3)), "{printed}");
     assert!(printed.contains("sysctl"), "{printed}");
     false
-}
-
-fn records(out: &str) -> Vec<Record> {
-    let lines = fs::read_to_string(format!("{out}/records.jsonl")).unwrap();
-    lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
 #[test]
@@ -79,6 +75,7 @@ fn the_installer_knows_every_recipe_and_checks_names_before_it_installs() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn the_pair_loses_acknowledged_writes_only_if_it_is_asynchronous() {
     let scratch = Scratch::new("clusters-pair");
     let (recipe, out) = (format!("{FOLDER}/embedded.toml"), scratch.at("out"));
@@ -87,7 +84,7 @@ fn the_pair_loses_acknowledged_writes_only_if_it_is_asynchronous() {
         return;
     }
     ran.exits(0);
-    let records = records(&out);
+    let records = records_in(&out);
     assert_eq!(records.len(), 4);
     for record in records {
         let (case, history) = (record.run.case.as_str(), record.history.as_ref().unwrap());
@@ -108,6 +105,7 @@ fn the_pair_loses_acknowledged_writes_only_if_it_is_asynchronous() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn the_template_runs_and_adds_only_its_results_to_the_folder() {
     let scratch = Scratch::new("clusters-init");
     let run = |args: &[&str]| {
@@ -122,7 +120,7 @@ fn the_template_runs_and_adds_only_its_results_to_the_folder() {
         return;
     }
     ran.exits(0);
-    let records = records(&scratch.at("aftermath-out"));
+    let records = records_in(&scratch.at("aftermath-out"));
     let statuses: Vec<_> = records.iter().map(|r| (r.run.case.as_str(), r.status)).collect();
     assert_eq!(statuses, [("fenced", Status::Held), ("asynchronous", Status::Broken)]);
     assert_eq!(fs::read_dir(scratch.path()).unwrap().count(), 4);
@@ -189,7 +187,7 @@ workload = { kind = "ping", length = "200ms" }
         return;
     }
     ran.exits(0);
-    let system = records(&out).remove(0).system.unwrap();
+    let system = records_in(&out).remove(0).system.unwrap();
     assert_eq!(system.version.as_deref(), Some("echo 7 on n1"));
     run("exit 3").exits(2).complains("`system.version_from` of the node n1 exited with status 3");
     run("echo 1 >&2").exits(2).complains("`system.version_from` of the node n1 printed nothing");

@@ -1,22 +1,18 @@
 //! The pictures of every scenario are whole and legible, whatever users' text is in them, and so are
 //! the colours of the page.
 
+use crate::support::pictures::assert_pictures_are_whole;
 use crate::support::{Scratch, aftermath, load, scenarios, text_of};
-use aftermath_record::summary::Report;
-use aftermath_reports::figures::{Figure, figures, of_dataflow};
-use aftermath_reports::html;
 use aftermath_runner::explore::campaign::Campaign;
-use aftermath_runner::explore::tell::tell;
 use aftermath_scenario::config::Worlds;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Debug builds are slow: they look at every eighth scenario.
-const EVERY: usize = if cfg!(debug_assertions) { 8 } else { 1 };
-
 #[test]
+#[ignore = "gate"]
 fn no_text_of_a_picture_is_cut_off_or_covered_in_any_scenario() {
-    let (mut flaws, mut seen) = (Vec::new(), 0);
-    for path in scenarios().iter().step_by(EVERY) {
+    let mut seen = 0;
+    // `regressions` looks at the pictures of its scenarios.
+    for path in scenarios().iter().filter(|path| !path.starts_with("scenarios/regressions")) {
         let scenario = load(path);
         let first = scenario.seeds.start;
         let campaign = Campaign {
@@ -24,23 +20,8 @@ fn no_text_of_a_picture_is_cut_off_or_covered_in_any_scenario() {
             worlds: Some(Worlds::Events),
             ..Campaign::of(std::slice::from_ref(&scenario))
         };
-        let outcome = campaign.run(&|_| ());
-        let mut report = Report::of(&outcome.records, &outcome.cases);
-        tell(&mut report, &campaign.blocks(), campaign.jobs);
-        let mut look = |figure: &Figure| {
-            seen += 1;
-            flaws.extend(
-                figure.flaws().iter().map(|flaw| format!("{path}, {}: {flaw}", figure.name)),
-            );
-        };
-        figures(&report).iter().for_each(&mut look);
-        for told in &report.stories {
-            look(&of_dataflow(&told.story, "a fault with a long name"));
-        }
-        let page = html::render(&report).expect("the page can be made");
-        assert!(page.len() < 5_000_000, "{path}: the page has {} bytes", page.len());
+        seen += assert_pictures_are_whole(path, &campaign, &campaign.run(&|_| ()));
     }
-    assert!(flaws.is_empty(), "{} flaws:\n{}", flaws.len(), flaws.join("\n"));
     assert!(seen > 20, "{seen}");
 }
 

@@ -2,6 +2,7 @@
 //!
 //! `AFTERMATH_SEEDS=500` tries more seeds of the swarm.
 
+use crate::support::effort::seeds;
 use crate::support::{SMALL, campaign, case, judge, parse, run_one, text_of};
 use aftermath_harness::sweep::{Lengths, Sweep};
 use aftermath_record::record::{BackPressure, Record, Status};
@@ -184,12 +185,11 @@ fn a_source_that_catches_up_at_one_instant_is_in_no_livelock() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn no_drawn_schedule_breaks_or_deadlocks_a_strategy_in_either_world() {
-    let seeds = std::env::var("AFTERMATH_SEEDS");
-    let seeds = seeds.map_or(2, |text| text.parse().expect("AFTERMATH_SEEDS is a number"));
     let draw = "\n[draw]\n\"network.credits\" = [2, 4, 8, 30]\n";
     let mut swarm = scenario(&text_of("scenarios/swarm.toml").replace("\n[draw]\n", draw));
-    (swarm.seeds, swarm.worlds) = (0..seeds, Worlds::Both);
+    (swarm.seeds, swarm.worlds) = (0..seeds(2), Worlds::Both);
     let records = campaign(&swarm).records;
     for record in &records {
         let run = format!("{} / {} / {}", record.run.case, record.run.strategy, record.run.seed);

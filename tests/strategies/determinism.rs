@@ -2,6 +2,7 @@
 //! and in a release build; and when it is not, the first event that differs is named.
 
 use crate::support;
+use crate::support::bless::committed;
 use crate::support::{SMALL, Scratch, aftermath, case, files_of, load, plan, run_one, text_of};
 use aftermath_core::Registry;
 use aftermath_runner::dataflow::world::machine::TraceEvent;
@@ -89,29 +90,13 @@ fn the_same_seed_gives_the_same_hash_twice_in_one_process() {
     assert_eq!(different.len(), RUNS.len(), "two runs have one hash: {forwards:x?}");
 }
 
+/// If only one build fails, or no run was meant to change, that is a bug. `aftermath replay --trace`
+/// before and after the change shows the first event that differs.
 #[test]
 fn hashes_are_the_committed_ones_in_every_build() {
     let lines =
         RUNS.iter().zip(&*HASHES).map(|(run, hash)| format!("{} | {hash:016x}\n", name(run)));
-    let found: String = lines.collect();
-    if std::env::var_os("AFTERMATH_BLESS").is_some() {
-        std::fs::write(support::root().join(COMMITTED), found).expect("the file can be written");
-        return;
-    }
-    let committed = text_of(COMMITTED);
-    let changed: Vec<_> =
-        found.lines().filter(|line| !committed.lines().any(|old| old == *line)).collect();
-    assert!(
-        found == committed,
-        "{COMMITTED} differs.\n\
-         If only a debug or only a release build says so, or a change that should not change any \
-         run was made, this is a bug: `aftermath replay SCENARIO --case CASE --strategy STRATEGY \
-         --seed N --trace` before and after shows the first event that differs.\n\
-         If runs were meant to change, write the file anew and review it:\n\
-         AFTERMATH_BLESS=1 cargo test determinism::\n\n\
-         new or changed:\n{}",
-        changed.join("\n")
-    );
+    committed(COMMITTED, &lines.collect::<String>());
 }
 
 /// Runs the program into a directory; stdout and all files.
@@ -145,6 +130,7 @@ fn assert_same(
 }
 
 #[test]
+#[ignore = "gate"]
 fn two_processes_with_one_worker_and_with_two_write_the_same_bytes() {
     let scratch = Scratch::new("two-processes");
     let fault = "machine-loss = { node = \"count\" }";

@@ -1,6 +1,7 @@
 //! `[draw] all = true`: nothing that is registered is left out, what the scenario gives is kept,
 //! and a drawn run can be pasted and shrunk. `AFTERMATH_SEEDS` is the number of seeds that are run.
 
+use crate::support::effort::seeds;
 use crate::support::{Scratch, aftermath, every_strategy, judge, parse, root};
 use aftermath_core::Registry;
 use aftermath_record::record::Status;
@@ -134,6 +135,7 @@ fn every_key_about_the_dataflow_and_its_machines_is_drawn() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn delays_are_drawn_below_and_beyond_the_interval_and_the_timeout() {
     let mut found = BTreeSet::new();
     for config in DRAWN.iter() {
@@ -238,9 +240,8 @@ fn statuses(scenario: &Scenario, seeds: u64) -> BTreeMap<Status, Vec<(&str, u64)
 
 #[test]
 fn no_strategy_is_broken_and_most_runs_are_held() {
-    let seeds = std::env::var("AFTERMATH_SEEDS").map_or(12, |text| text.parse().expect("a number"));
     let scenario = parse(&format!("{}{ALL}{SWARM}", every_strategy()), PATH);
-    let all = statuses(&scenario, seeds);
+    let all = statuses(&scenario, seeds(12));
     assert_eq!(all.get(&Status::Broken), None);
     let runs: usize = all.values().map(Vec::len).sum();
     assert!(3 * all[&Status::Held].len() > 2 * runs, "{all:?}");

@@ -7,6 +7,7 @@ use aftermath_record::record::{Check, Status};
 use std::sync::atomic::AtomicBool;
 
 #[test]
+#[ignore = "gate"]
 fn every_output_arrives_once_whatever_fails_and_latency_is_as_predicted() {
     let scenario = load("scenarios/exactly-once.toml");
     let outcome = campaign(&scenario);

@@ -195,6 +195,7 @@ fn a_fault_of_an_idle_spare_is_inconclusive() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn every_scenario_of_faults_meets_its_expectations() {
     let folder = std::fs::read_dir(root().join("scenarios/faults")).expect("the folder");
     let names = folder.map(|entry| entry.expect("an entry").file_name().into_string());

@@ -1,8 +1,9 @@
 //! Checkpoint modes and sinks, and simulated failures beside those of a real Flink: the table and
 //! the figure of docs/results.md, and the back-pressure table of docs/flink-kafka.md.
-//! `AFTERMATH_BLESS=1 cargo test flink::` writes them again.
+//! `AFTERMATH_BLESS=1 cargo test flink:: -- --include-ignored` writes them again.
 
-use crate::support::{campaign, judge_logs, load, root, run_one, text_of, twin_of};
+use crate::support::bless::{committed, committed_between};
+use crate::support::{campaign, judge_logs, load, run_one, text_of, twin_of};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::{Record, Status};
 use aftermath_reports::figures::points::{Series, points};
@@ -17,32 +18,14 @@ const FLINK_PAGE: &str = "docs/flink-kafka.md";
 const BACK_PRESSURE_MARKS: [&str; 2] =
     ["<!-- back-pressure -->\n", "<!-- end of back-pressure -->"];
 
-/// Compares a generated text with the one in a file, or writes it there.
-fn compare(path: &str, expected: &str, generated: &str, whole: impl FnOnce() -> String) {
-    if std::env::var_os("AFTERMATH_BLESS").is_some() {
-        std::fs::write(root().join(path), whole()).expect("the file can be written");
-    } else {
-        let help = "if that was meant: AFTERMATH_BLESS=1 cargo test flink::";
-        assert_eq!(expected, generated, "{path} is out of date; {help}");
-    }
-}
-
 #[test]
-#[cfg_attr(debug_assertions, ignore = "takes long unless built with --release")]
+#[ignore = "gate"]
 fn the_table_of_checkpoint_modes_and_sinks_is_true() {
     let outcome = campaign(&load("scenarios/checkpoint-modes.toml"));
     for record in &outcome.records {
         assert_eq!(record.status, Status::Held, "{}: {:?}", record.replay, record.reasons);
     }
-    compare_table(PAGE, MARKS, &table(&outcome));
-}
-
-/// Compares a table with the one between two marks of a page, or writes it there.
-fn compare_table(path: &str, [start, end]: [&str; 2], table: &str) {
-    let page = text_of(path);
-    let (before, rest) = page.split_once(start).expect("the page has a table");
-    let (old, after) = rest.split_once(end).expect("the table ends");
-    compare(path, old, table, || [before, start, table, end, after].concat());
+    committed_between(PAGE, MARKS, &table(&outcome));
 }
 
 fn mean(runs: &[&Record], quantity: Quantity) -> f64 {
@@ -73,7 +56,7 @@ fn under_back_pressure_aligned_checkpoints_lengthen_and_unaligned_ones_grow() {
             mean(&runs, Quantity::CheckpointBytes) / 1e3,
         );
     }
-    compare_table(FLINK_PAGE, BACK_PRESSURE_MARKS, &table);
+    committed_between(FLINK_PAGE, BACK_PRESSURE_MARKS, &table);
 }
 
 fn table(outcome: &Outcome) -> String {
@@ -114,7 +97,7 @@ fn table(outcome: &Outcome) -> String {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "takes long unless built with --release")]
+#[ignore = "gate"]
 fn a_plain_sink_repeats_the_output_since_the_checkpoint_as_with_a_real_engine() {
     let scenario = load("scenarios/flink.toml");
     let cases = scenario.cases.iter().filter(|case| case.name.starts_with("killed, sink appends"));
@@ -151,7 +134,7 @@ fn a_plain_sink_repeats_the_output_since_the_checkpoint_as_with_a_real_engine() 
     );
     assert_eq!(figure.flaws(), [""; 0]);
     let svg = figure.svg().expect("the figure can be painted");
-    compare(FIGURE, &text_of(FIGURE), &svg, || svg.clone());
+    committed(FIGURE, &svg);
 }
 
 /// From the trigger of the checkpoint that was restored until the kill, ms.

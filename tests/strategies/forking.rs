@@ -65,6 +65,7 @@ fn steps_of(config: &RunConfig, seed: u64) -> u64 {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_fork_ends_as_the_run_that_was_never_forked() {
     let honest = load("scenarios/honest.toml");
     for (number, case) in honest.cases.iter().enumerate() {

@@ -1,6 +1,8 @@
 //! Honest strategies keep their claims under every seed. A second failure after a complete repair
 //! has the same result as the first.
 
+use crate::support::assert_passed;
+use crate::support::effort::seeds;
 use crate::support::{campaign, every_strategy, parse, text_of};
 use aftermath_record::record::{Guarantee, Record, Status, ValueClass};
 use aftermath_runner::explore::campaign::Outcome;
@@ -24,12 +26,12 @@ fn class(observed: &Guarantee) -> (bool, bool, ValueClass, bool, bool) {
 }
 
 #[test]
+#[ignore = "gate"]
 fn every_strategy_is_clean_and_a_second_failure_ends_as_the_first() {
-    // `.ci/run` takes many more seeds.
-    let seeds = if cfg!(debug_assertions) { 8 } else { 20 };
     let mut scenario = parse(&(every_strategy() + &text_of(PATH)), PATH);
-    scenario.seeds = 0..seeds;
+    scenario.seeds = 0..seeds(50);
     let both = campaign(&scenario);
+    assert_passed(&both.cases);
     for record in &both.records {
         assert_ne!(record.status, Status::Broken, "{}: {:?}", record.replay, record.reasons);
     }
@@ -45,7 +47,7 @@ fn every_strategy_is_clean_and_a_second_failure_ends_as_the_first() {
     }
 
     let mut first_only = scenario.clone();
-    first_only.seeds = 0..seeds * 3 / 4;
+    first_only.seeds = 0..scenario.seeds.end.min(15);
     first_only.cases.retain(|case| case.config.faults.len() == 2);
     assert!(first_only.cases.len() >= 12, "most cases have a second failure");
     for case in &mut first_only.cases {

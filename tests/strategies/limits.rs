@@ -1,6 +1,7 @@
 //! The limits of a simulated run, scaled down with `memory_limit_mb`. `limits/simulation.sh` tries
 //! the default limits under a memory cap.
 
+use crate::support::effort;
 use crate::support::{Scratch, aftermath, judge, judge_logs, load, parse, plan, run_one, twin_of};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::dataflow::world::agreement;
@@ -163,8 +164,7 @@ fn the_numbers_of_a_stopped_run_meet_no_expectation_and_no_search() {
 /// `AFTERMATH_SEEDS` sets the number of seeds.
 #[test]
 fn a_correct_strategy_is_inconclusive_wherever_its_run_is_ended() {
-    let seeds =
-        std::env::var("AFTERMATH_SEEDS").map_or(2, |seeds| seeds.parse().expect("a number"));
+    let seeds = effort::seeds(2);
     let scenario = load("scenarios/explore.toml");
     let mut ended = 0;
     for (case, seed) in scenario.cases.iter().flat_map(|c| (0..seeds).map(move |seed| (c, seed))) {

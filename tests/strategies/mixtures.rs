@@ -1,15 +1,14 @@
 //! Two strategies on neighbouring operators: every pair keeps the claims that cover its failures.
 
-use crate::support::{SMALL, campaign, load, parse};
+use crate::support::{SMALL, assert_passed, campaign, load, parse};
 use aftermath_record::record::Status;
 use aftermath_systems::strategies::{ALL, DEFAULT};
 use std::collections::BTreeSet;
 
 #[test]
+#[ignore = "gate"]
 fn all_ordered_pairs_keep_their_claims_and_most_runs_are_covered() {
-    let mut scenario = load("scenarios/mixed.toml");
-    // One seed is enough here; the scenario has more.
-    scenario.seeds = 0..1;
+    let scenario = load("scenarios/mixed.toml");
     let pair = |case: &aftermath_scenario::config::Case| {
         let strategy = |operator| case.config.strategy_of(operator).0.name;
         (strategy("clean"), strategy("delays"))
@@ -17,7 +16,8 @@ fn all_ordered_pairs_keep_their_claims_and_most_runs_are_covered() {
     let pairs: BTreeSet<_> = scenario.cases.iter().map(pair).collect();
     assert_eq!(pairs.len(), DEFAULT.len() * DEFAULT.len());
     let outcome = campaign(&scenario);
-    assert_eq!(outcome.records.len(), 4 * pairs.len());
+    assert_passed(&outcome.cases);
+    assert_eq!(outcome.records.len(), 4 * pairs.len() * scenario.seeds.clone().count());
     for record in &outcome.records {
         let covered = record.status == Status::Held || record.status == Status::NotCovered;
         assert!(covered, "{}: {:?}", record.replay, record.reasons);

@@ -31,6 +31,7 @@ fn every_planted_bug_has_its_scenario_and_every_scenario_its_bug() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn every_planted_bug_is_found_with_evidence_and_a_line_that_reproduces_it() {
     for bug in ALL {
         let outcome = campaign(&load(&path_of(bug.name)));
@@ -63,6 +64,7 @@ fn reproduces(record: &Record) {
 }
 
 #[test]
+#[ignore = "gate"]
 fn honest_code_passes_in_the_same_situations() {
     for bug in ALL {
         let path = path_of(bug.name);

@@ -103,6 +103,7 @@ fn disturbed(strategy: &str) -> Vec<&'static str> {
 }
 
 #[test]
+#[ignore = "gate"]
 fn strategies_reach_exactly_the_points_that_they_list() {
     let listed: BTreeSet<_> = points().into_iter().map(|(s, p, by)| (s, p, by as u8)).collect();
     let mut marked = BTreeSet::new();
@@ -133,6 +134,7 @@ fn strategies_reach_exactly_the_points_that_they_list() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn both_worlds_hit_every_point_of_every_strategy_at_the_same_instant() {
     let mut hit = BTreeSet::new();
     for (strategy, point, by) in points() {

@@ -1,6 +1,7 @@
 //! Honest strategies keep their claims when any of their machines is killed at any of their
 //! protocol points.
 
+use crate::support::effort;
 use crate::support::{SMALL, judge_logs, parse, run_one, text_of, twin_of};
 use aftermath_core::Registry;
 use aftermath_record::record::Status;
@@ -11,9 +12,6 @@ use std::collections::BTreeMap;
 
 /// Faults that kill a process.
 const KILLS: [&str; 2] = ["process-crash", "machine-loss"];
-
-/// Number of seeds; AFTERMATH_SEEDS overrides it. `.ci/run` takes three.
-const SEEDS: u64 = if cfg!(debug_assertions) { 1 } else { 3 };
 
 /// Earlier faults that make a strategy reach its points.
 const BEFORE: [(&str, &str); 5] = [
@@ -40,12 +38,9 @@ const BEFORE: [(&str, &str); 5] = [
 /// Machines that are killed, and machines that reach a point.
 const REPLICAS: [&str; 2] = ["count/0/0", "count/0/1"];
 
-fn seeds() -> u64 {
-    std::env::var("AFTERMATH_SEEDS").map_or(SEEDS, |text| text.parse().expect("a number"))
-}
-
 /// Kills each machine at each point of a strategy.
 fn sweep(strategy: &str, kill: &str) {
+    let seeds = effort::seeds(3);
     let registry = Registry::built_in();
     let entry = registry.find(strategy).expect("the strategy is registered");
     let coordinated = entry.points().any(|point| point.by == By::Coordinator);
@@ -68,16 +63,13 @@ fn sweep(strategy: &str, kill: &str) {
                 );
                 let label =
                     format!("{strategy}: {kill} of {target} at {nth}. {name} of {by}, {before}");
-                sweep.check(&label, &text);
+                sweep.check(&label, &text, seeds);
             }
         }
     }
     let Sweep { runs, struck, statuses, broken, .. } = sweep;
     println!("{strategy}, {kill}: {struck} of {runs} runs struck: {statuses:?}");
-    assert!(
-        struck > 17 * seeds() && statuses.contains_key("held"),
-        "{struck} struck: {statuses:?}"
-    );
+    assert!(struck > 17 * seeds && statuses.contains_key("held"), "{struck} struck: {statuses:?}");
     assert!(broken.is_empty(), "{} broken:\n{}", broken.len(), broken.join("\n"));
 }
 
@@ -95,10 +87,10 @@ struct Sweep {
 
 impl Sweep {
     /// Runs all seeds of one scenario.
-    fn check(&mut self, label: &str, text: &str) {
+    fn check(&mut self, label: &str, text: &str, seeds: u64) {
         let scenario = parse(text, "scenarios/points.toml");
         let case = &scenario.cases[0];
-        for seed in 0..seeds() {
+        for seed in 0..seeds {
             self.runs += 1;
             let run = run_one(&case.config, seed, false);
             if !run.unreached().is_empty() {
@@ -117,36 +109,43 @@ impl Sweep {
 }
 
 #[test]
+#[ignore = "gate"]
 fn amnesia() {
     KILLS.iter().for_each(|kill| sweep("amnesia", kill));
 }
 
 #[test]
+#[ignore = "gate"]
 fn active_standby() {
     KILLS.iter().for_each(|kill| sweep("active-standby", kill));
 }
 
 #[test]
+#[ignore = "gate"]
 fn passive_standby() {
     KILLS.iter().for_each(|kill| sweep("passive-standby", kill));
 }
 
 #[test]
+#[ignore = "gate"]
 fn upstream_backup() {
     KILLS.iter().for_each(|kill| sweep("upstream-backup", kill));
 }
 
 #[test]
+#[ignore = "gate"]
 fn checkpoint_rollback() {
     KILLS.iter().for_each(|kill| sweep("checkpoint-rollback", kill));
 }
 
 #[test]
+#[ignore = "gate"]
 fn uncoordinated() {
     KILLS.iter().for_each(|kill| sweep("uncoordinated", kill));
 }
 
 #[test]
+#[ignore = "gate"]
 fn communication_induced() {
     KILLS.iter().for_each(|kill| sweep("communication-induced", kill));
 }

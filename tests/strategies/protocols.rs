@@ -1,5 +1,6 @@
 //! Uncoordinated and communication-induced checkpoints, and local recovery.
 
+use crate::support::effort::seeds;
 use crate::support::{SMALL, campaign, case, judge, judge_logs, load, parse, run_one, twin_of};
 use aftermath_harness::sweep::{Lengths, Sweep};
 use aftermath_record::record::{Overhead, Record, Status, Traffic};
@@ -12,11 +13,6 @@ use std::sync::atomic::AtomicBool;
 const COORDINATED: &str = "checkpoint-rollback";
 const UNCOORDINATED: &str = "uncoordinated";
 const INDUCED: &str = "communication-induced";
-
-/// Seeds of the swarm; `AFTERMATH_SEEDS` overrides it.
-fn seeds() -> u64 {
-    std::env::var("AFTERMATH_SEEDS").map_or(5, |text| text.parse().expect("a number"))
-}
 
 /// [`SMALL`] with both operators protected, under one strategy.
 fn small(strategy: &str, rest: &str) -> Scenario {
@@ -50,7 +46,7 @@ fn loss(node: &str) -> String {
 
 #[test]
 fn the_swarm_breaks_no_guarantee_and_most_runs_are_covered() {
-    let scenario = Scenario { seeds: 0..seeds(), ..load("scenarios/protocols-swarm.toml") };
+    let scenario = Scenario { seeds: 0..seeds(5), ..load("scenarios/protocols-swarm.toml") };
     let records = campaign(&scenario).records;
     for record in &records {
         assert_ne!(record.status, Status::Broken, "{}: {:?}", record.replay, record.reasons);
@@ -67,7 +63,7 @@ fn the_sweep_breaks_no_guarantee() {
             seed: 0,
             lengths: Lengths { first_ns: 40_000_000, last_ns: 40_000_000 },
             audit_millionths: 0,
-            limit: Some(4 * seeds() as usize),
+            limit: Some(4 * seeds(5) as usize),
             pairs: None,
             jobs: 2,
         };

@@ -1,9 +1,13 @@
 //! Fixed bugs stay fixed: every scenario of the folder ends with the status that it expects.
 
+use crate::support::effort::{Effort, quick_and_gate};
+use crate::support::pictures::assert_pictures_are_whole;
 use crate::support::{campaign, load, parse, root};
 use aftermath_record::record::Status;
 use aftermath_record::words;
+use aftermath_runner::explore::campaign::Campaign;
 use std::collections::BTreeSet;
+use std::path::Path;
 
 /// All scenarios of the folder. Regressions are never deleted.
 const NAMES: &[&str] = &[
@@ -106,8 +110,9 @@ fn the_list_has_exactly_the_scenarios_of_the_folder() {
     assert_eq!(names, NAMES.iter().map(|name| format!("{name}.toml")).collect());
 }
 
-#[test]
-fn every_regression_ends_with_its_expected_status() {
+/// The records are kept in `target/tmp`, where the gate compares those of its two builds.
+fn every_regression_ends_with_its_expected_status(effort: Effort) {
+    let mut records = String::new();
     for name in NAMES {
         let scenario = load(&format!("scenarios/regressions/{name}.toml"));
         let outcome = campaign(&scenario);
@@ -124,9 +129,18 @@ fn every_regression_ends_with_its_expected_status() {
         }
         for record in &outcome.records {
             assert!(record.observed.settles, "{}: it does not drain", record.replay);
+            records += &(serde_json::to_string(record).expect("a record is JSON") + "\n");
+        }
+        if effort == Effort::Gate {
+            let campaign = Campaign::of(std::slice::from_ref(&scenario));
+            assert_pictures_are_whole(name, &campaign, &outcome);
         }
     }
+    let file = format!("regressions-{}.jsonl", effort.pick("quick", "gate"));
+    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(file);
+    std::fs::write(path, records).expect("the records can be written");
 }
+quick_and_gate!(every_regression_ends_with_its_expected_status);
 
 /// The store loses the savepoint's pointer, so the restarted coordinator commands in a term that
 /// the members have left. The run is stuck, and so cannot be among those of the folder.

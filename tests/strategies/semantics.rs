@@ -1,10 +1,15 @@
-//! The effect of each strategy on each class of operator, against theory. The sweeps of
-//! scenarios/relations.toml take longer and run only in .ci/run.
+//! The effect of each strategy on each class of operator, against theory.
 
-use crate::support::{campaign, load};
-use aftermath_record::record::Status;
+use crate::support::{assert_passed, campaign, load};
 
 #[test]
+#[ignore = "gate"]
+fn measurements_follow_the_relations_of_theory() {
+    all_as_expected("scenarios/relations.toml", 1);
+}
+
+#[test]
+#[ignore = "gate"]
 fn every_strategy_affects_every_operator_class_as_theory_says() {
     all_as_expected("scenarios/semantics.toml", 5);
 }
@@ -17,15 +22,8 @@ fn all_as_expected(path: &str, cases_min: usize) {
     for case in &outcome.cases {
         let checks: Vec<_> = case.checks.iter().filter(|check| !check.held).collect();
         assert!(checks.is_empty(), "{}, {}: {checks:?}", case.case, case.strategy);
-        assert_ne!(
-            case.status,
-            Status::Broken,
-            "{}, {}: {:?}",
-            case.case,
-            case.strategy,
-            case.runs
-        );
     }
+    assert_passed(&outcome.cases);
     let compared = outcome.cases.iter().map(|case| case.checks.len()).sum::<usize>();
     assert!(compared >= cases_min, "{compared} comparisons");
 }

@@ -146,6 +146,7 @@ fn a_planted_bug_stays_the_cause() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn planted_bugs_that_swarms_find_shrink_to_two_faults_at_most() {
     for bug in [
         "dedup-not-in-checkpoint",
@@ -284,6 +285,7 @@ fn the_expectations_of_a_case_stay_in_its_regression() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn every_case_is_written_as_it_was_read() {
     let mut cases = 0;
     for path in scenarios() {

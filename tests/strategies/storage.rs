@@ -2,6 +2,7 @@
 //! refused saves cost no output, whenever a machine is killed. A lost save matters only to a
 //! recovery that reads it.
 
+use crate::support::effort::{Effort, quick_and_gate};
 use crate::support::{SMALL, judge_logs, parse, plan, run_one, standard_errors, twin_of};
 use aftermath_core::Registry;
 use aftermath_record::record::{Claimed, Record, Status};
@@ -302,16 +303,9 @@ const KILLS: [(&str, &str, &str); 5] = [
     ("machine-loss", "count", "200ms"),
 ];
 
-/// Number of seeds of each combination; AFTERMATH_SEEDS overrides it.
-const SEEDS: u64 = 8;
-
-fn seeds() -> u64 {
-    std::env::var("AFTERMATH_SEEDS").map_or(SEEDS, |text| text.parse().expect("a number"))
-}
-
 /// Runs every strategy, with every option that changes where state is saved. The two worlds must
 /// agree, and no claim may be broken.
-fn no_claim_is_broken_with(name: &str) {
+fn no_claim_is_broken_with(name: &str, effort: Effort) {
     let setting = FAULTS.iter().find(|(fault, _)| *fault == name).expect("a fault of storage").1;
     let savers = SAVERS.map(|(strategy, options, _)| (strategy, options));
     let all = [("amnesia", ""), ("active-standby", ""), ("upstream-backup", "")];
@@ -323,7 +317,7 @@ fn no_claim_is_broken_with(name: &str) {
     for (strategy, options) in all {
         let other = if strategy == "checkpoint-rollback" { "coordinator" } else { "count/0/1" };
         for (crash, node, at) in KILLS {
-            for seed in 0..seeds() {
+            for seed in 0..effort.seeds(1, 10) {
                 let ill = if seed % 2 == 0 { "count" } else { other };
                 let mut faults = fault(name, ill, setting, "60ms", "120ms");
                 if !crash.is_empty() {
@@ -346,22 +340,22 @@ fn no_claim_is_broken_with(name: &str) {
     }
 }
 
-#[test]
-fn every_strategy_tolerates_slow_storage() {
-    no_claim_is_broken_with("storage-slow");
+fn every_strategy_tolerates_slow_storage(effort: Effort) {
+    no_claim_is_broken_with("storage-slow", effort);
 }
+quick_and_gate!(every_strategy_tolerates_slow_storage);
 
-#[test]
-fn every_strategy_tolerates_refused_saves() {
-    no_claim_is_broken_with("storage-refuse");
+fn every_strategy_tolerates_refused_saves(effort: Effort) {
+    no_claim_is_broken_with("storage-refuse", effort);
 }
+quick_and_gate!(every_strategy_tolerates_refused_saves);
 
-#[test]
-fn every_strategy_tolerates_lost_saves_or_claims_nothing() {
-    no_claim_is_broken_with("storage-lose");
+fn every_strategy_tolerates_lost_saves_or_claims_nothing(effort: Effort) {
+    no_claim_is_broken_with("storage-lose", effort);
 }
+quick_and_gate!(every_strategy_tolerates_lost_saves_or_claims_nothing);
 
-#[test]
-fn every_strategy_tolerates_torn_saves() {
-    no_claim_is_broken_with("storage-tear");
+fn every_strategy_tolerates_torn_saves(effort: Effort) {
+    no_claim_is_broken_with("storage-tear", effort);
 }
+quick_and_gate!(every_strategy_tolerates_torn_saves);

@@ -75,6 +75,7 @@ fn pasted_is_the_same(swarm: &str, seeds: std::ops::Range<u64>) {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_schedule_pasted_in_place_of_the_swarm_gives_the_identical_trace() {
     pasted_is_the_same("[faults.swarm]\n", 0..100);
     pasted_is_the_same("[faults.swarm]\nmost = 12\nbeyond_claims = true\n", 100..120);
@@ -110,6 +111,7 @@ fn every_kind_is_drawn_by_some_seed_and_most_seeds_lack_some() {
 /// Measured over 200 seeds: 0.1 % of the runs are inconclusive, and 2.3 % are not covered, most of
 /// them where failures overlap.
 #[test]
+#[ignore = "gate"]
 fn a_small_swarm_breaks_nothing_and_is_covered() {
     let outcome = campaign(&load(PATH));
     let runs = outcome.records.len();
@@ -280,6 +282,7 @@ fn any_fault() -> impl Strategy<Value = FaultConfig> {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_written_schedule_is_read_unchanged() {
     let config = Config { cases: 2_000, failure_persistence: None, ..Config::default() };
     let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);

@@ -40,6 +40,7 @@ fn broken(swept: &Swept) -> Vec<&SweptRun> {
 }
 
 #[test]
+#[ignore = "gate"]
 fn honest_strategies_pass_and_early_ends_agree_with_whole_runs() {
     let faults = Faults::new(&FAULTS, &FAULTS, true).expect("a sweep has these kinds");
     let scenario = load(SCENARIO);

@@ -1,10 +1,13 @@
 //! Helpers of the tests: scenarios, single runs, campaigns, and the program itself.
 
+pub mod bless;
+pub mod effort;
+pub mod pictures;
 pub mod reader;
 
 use aftermath_core::Registry;
 use aftermath_core::seed::Seed;
-use aftermath_record::record::Record;
+use aftermath_record::record::{CaseResult, Record, Status};
 use aftermath_runner::dataflow::judge::record::{Context, record};
 use aftermath_runner::dataflow::plan::RunPlan;
 use aftermath_runner::dataflow::world::run::{RunLog, run};
@@ -14,6 +17,7 @@ use aftermath_runner::judge::record::RunId;
 use aftermath_runner::plan::strata;
 use aftermath_scenario as scenario;
 use aftermath_scenario::config::{Case, RunConfig, Scenario};
+use serde::de::DeserializeOwned;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::rc::Rc;
@@ -172,6 +176,27 @@ pub fn campaign(scenario: &Scenario) -> Outcome {
     let outcome = campaign.run(&|_| ());
     assert_eq!(outcome.disagreements, [], "{}", scenario.name);
     outcome
+}
+
+/// Asserts that the command would end with exit code 0 for these cases.
+#[track_caller]
+pub fn assert_passed(cases: &[CaseResult]) {
+    for case in cases {
+        let missed = Vec::from_iter(case.checks.iter().filter(|check| !check.held));
+        let passed = !matches!(case.status, Status::Broken | Status::Inconclusive);
+        assert!(passed, "{}, {}: {:?} {missed:?}", case.case, case.strategy, case.runs);
+    }
+}
+
+/// The values of a text in JSON Lines, such as the records in `records.jsonl`.
+pub fn json_lines<T: DeserializeOwned>(text: &str) -> Vec<T> {
+    let value = |line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}"));
+    text.lines().map(value).collect()
+}
+
+/// The records in the folder of a run.
+pub fn records_in(folder: &str) -> Vec<Record> {
+    json_lines(&text_of(&format!("{folder}/records.jsonl")))
 }
 
 /// The exit code and the output of a finished program.

@@ -40,6 +40,7 @@ fn assert_finds(scenario: ServiceScenario, exploration: Exploration, kind: &str)
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_lock_manager_and_a_shared_store_hold() {
     let pair = pair();
     for policy in ["lock-manager", "shared-store"] {

@@ -54,6 +54,7 @@ fn the_bitmap_loses_nothing_when_one_lan_fails() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_long_vector_delivers_exactly_once() {
     let vector = long_vector();
     vector.explore(delays(RUNS_TO_HOLD)).assert_held();
@@ -86,6 +87,7 @@ fn the_vector_passes_a_copy_that_arrives_after_its_reset() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_history_of_two_loses_frames_that_arrive_on_both_paths() {
     assert!(matches!(found(model("vector"), delays), (1.., 0)));
 }

@@ -35,12 +35,14 @@ fn assert_finds_only_stale_reads(scenario: &ServiceScenario, exploration: Explor
 }
 
 #[test]
+#[ignore = "gate"]
 fn lease_reads_hold_while_leaders_hand_over() {
     // The load outlasts an election, or an early crash would leave no read to check.
     tikv(ms(1500)).option("shuffle_leader", "50ms").explore(Exploration::runs(24)).assert_held();
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_lease_that_is_kept_in_a_transfer_gives_stale_reads() {
     let scenario =
         tikv(ms(600)).option("shuffle_leader", "50ms").option("bug", "lease-kept-in-transfer");
@@ -49,6 +51,7 @@ fn a_lease_that_is_kept_in_a_transfer_gives_stale_reads() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_lease_as_long_as_the_election_timeout_gives_stale_reads() {
     let scenario = tikv(ms(600))
         .option("base_tick_interval", "200ms")
@@ -62,6 +65,7 @@ fn a_lease_as_long_as_the_election_timeout_gives_stale_reads() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn clock_drift_gives_stale_lease_reads() {
     // With these timers, more of the drawn partitions outlast an election.
     let scenario = tikv(ms(300))

@@ -1,6 +1,8 @@
 //! Every strategy with every fault, for several seeds.
 
 use super::agreed;
+use crate::support::effort::seeds;
+use crate::support::effort::{Effort, quick_and_gate};
 use crate::support::{SMALL, every_strategy, load, parse, plan};
 use aftermath_core::Registry;
 use aftermath_core::seed::Seed;
@@ -10,14 +12,6 @@ use aftermath_runner::plan::strata;
 use aftermath_scenario::config::{Case, FaultAt, InputConfig};
 use aftermath_scenario::values::Time;
 use std::rc::Rc;
-
-/// Number of seeds of each case; AFTERMATH_SEEDS overrides it. `.ci/run` takes ten.
-const SEEDS: u64 = if cfg!(debug_assertions) { 1 } else { 3 };
-
-fn seeds() -> u64 {
-    let given = std::env::var("AFTERMATH_SEEDS");
-    given.map_or(SEEDS, |text| text.parse().expect("AFTERMATH_SEEDS is a number"))
-}
 
 /// Faults: a name, and their TOML.
 const FAULTS: [(&str, &str); 19] = [
@@ -163,7 +157,7 @@ fn check(case: &Case, seeds: u64) {
 }
 
 /// Every strategy with every fault, on the network of that name.
-fn every_fault_on(name: &str) {
+fn every_fault_on(name: &str, seeds: u64) {
     let network = NETWORKS.iter().find(|(found, _)| *found == name).expect("a network's name").1;
     let every = every_strategy();
     let all_strategies = FAULTS.map(|fault| (fault, &*every));
@@ -180,34 +174,36 @@ fn every_fault_on(name: &str) {
         for case in &scenario.cases {
             let mut case = case.clone();
             case.name = format!("{name}, {fault}");
-            check(&case, seeds());
+            check(&case, seeds);
         }
     }
 }
 
 #[test]
+#[ignore = "gate"]
 fn the_worlds_agree_on_links_of_a_tick() {
-    every_fault_on("links of a tick");
+    every_fault_on("links of a tick", seeds(10));
 }
 
 #[test]
+#[ignore = "gate"]
 fn the_worlds_agree_on_links_longer_than_an_outage() {
-    every_fault_on("links longer than an outage");
+    every_fault_on("links longer than an outage", seeds(10));
 }
 
-#[test]
-fn the_worlds_agree_with_two_instances_and_jitter() {
-    every_fault_on("two instances, jitter");
+fn the_worlds_agree_with_two_instances_and_jitter(effort: Effort) {
+    every_fault_on("two instances, jitter", effort.seeds(1, 10));
 }
+quick_and_gate!(the_worlds_agree_with_two_instances_and_jitter);
 
 #[test]
+#[ignore = "gate"]
 fn the_worlds_agree_with_a_tick_of_5_ms_and_slow_links() {
-    every_fault_on("a tick of 5 ms, slow links");
+    every_fault_on("a tick of 5 ms, slow links", seeds(10));
 }
 
 /// Options that change where state is saved and which messages replicas exchange.
-#[test]
-fn the_worlds_agree_with_other_options() {
+fn the_worlds_agree_with_other_options(effort: Effort) {
     let fault = FAULTS[2].1;
     for (strategy, options) in [
         ("passive-standby", "store_at = \"primary\""),
@@ -220,10 +216,11 @@ fn the_worlds_agree_with_other_options() {
                 "strategies = [\"{strategy}\"]\n{SMALL}[strategy]\n{options}\n\
                  [protection]\ndedup = \"{dedup}\"\n{fault}"
             );
-            check(&parse(&text, "scenarios/agreement.toml").cases[0], seeds());
+            check(&parse(&text, "scenarios/agreement.toml").cases[0], effort.seeds(1, 10));
         }
     }
 }
+quick_and_gate!(the_worlds_agree_with_other_options);
 
 /// The event world skips the many ticks without an event. Both worlds must still give up the run at
 /// the same tick, here 1.5 ms after all faults have ended.
@@ -243,6 +240,7 @@ fn both_worlds_give_up_a_stuck_run_at_the_same_tick() {
 /// Runs on turmoil are the same to the nanosecond, so the closed formulas hold there too. These are
 /// the basic cases of the golden scenario, on a shorter stream.
 #[test]
+#[ignore = "gate"]
 fn the_worlds_agree_on_golden_cases_at_five_phases() {
     let golden = load("scenarios/golden.toml");
     let base = golden.cases.iter().filter(|case| {

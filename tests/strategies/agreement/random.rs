@@ -2,6 +2,8 @@
 //! ticks, service times, deduplication, and faults of every kind at any time or point.
 
 use super::agreed;
+use crate::support::effort::number;
+use crate::support::effort::{Effort, quick_and_gate};
 use crate::support::{LINK_FAULTS, NODE_FAULTS, parse, plan};
 use aftermath_core::Registry;
 use aftermath_systems::points::By;
@@ -198,10 +200,8 @@ fn plans() -> impl Strategy<Value = Plan> {
     (what, network, (service, dedup, faults, 0..1_000u64))
 }
 
-#[test]
-fn the_worlds_agree_on_random_plans() {
-    let given = std::env::var_os("PROPTEST_CASES").is_some();
-    let cases = if given { Config::default().cases } else { CASES };
+fn the_worlds_agree_on_random_plans(effort: Effort) {
+    let cases = number("PROPTEST_CASES").map_or(effort.pick(CASES, 500), |cases| cases as u32);
     let config = Config { cases, failure_persistence: None, ..Config::default() };
     let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     let mut runner = TestRunner::new_with_rng(config, random);
@@ -230,3 +230,4 @@ fn the_worlds_agree_on_random_plans() {
     assert!(coordinators >= runs / 40, "{coordinators} faults of coordinators");
     assert!(struck >= runs && lost >= runs / 2, "the plans are too tame: {struck}, {lost}");
 }
+quick_and_gate!(the_worlds_agree_on_random_plans);

@@ -4,6 +4,7 @@
 //! `AFTERMATH_SEEDS` is the number of graphs, and `AFTERMATH_FIRST_SEED` the first of them.
 
 use super::{PATH, SETTINGS};
+use crate::support::effort::{number, seeds};
 use crate::support::{judge_logs, parse, plan, twin_of};
 use aftermath_core::Registry;
 use aftermath_core::seed::{Draw, Seed};
@@ -14,10 +15,6 @@ use aftermath_scenario::config::Worlds;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::Path;
-
-fn number(variable: &str, default: u64) -> u64 {
-    std::env::var(variable).map_or(default, |text| text.parse().expect("a number"))
-}
 
 fn pick<T: Clone>(draw: &mut Draw, values: &[T]) -> T {
     values[draw.below(values.len() as u64) as usize].clone()
@@ -121,12 +118,12 @@ fn random_scenario(seed: u64) -> String {
 
 #[test]
 fn no_strategy_is_broken_on_random_dataflows_and_the_worlds_agree() {
-    let first = number("AFTERMATH_FIRST_SEED", 0);
+    let first = number("AFTERMATH_FIRST_SEED").unwrap_or(0);
     let mut statuses: BTreeMap<Status, u64> = BTreeMap::new();
     let (mut failures, mut compared) = (String::new(), 0);
     // These were false alarms: an index that changed the jitter of another branch, a union that
     // starts after the end, and a filter behind wrong values.
-    for seed in (first..first + number("AFTERMATH_SEEDS", 12)).chain([93, 237, 255, 377]) {
+    for seed in (first..first + seeds(12)).chain([93, 237, 255, 377]) {
         let text = random_scenario(seed);
         let scenario = parse(&text, PATH);
         let mut found = String::new();

@@ -1,7 +1,7 @@
 //! Measurements against closed formulas. Every case of the golden scenario holds and compares all
 //! quantities, and a wrong formula fails.
 
-use crate::support::{campaign, load, parse, text_of};
+use crate::support::{Scratch, aftermath, campaign, json_lines, load, parse, records_in, text_of};
 use aftermath_core::Registry;
 use aftermath_record::record::{CaseResult, Status};
 use aftermath_runner::explore::campaign::Outcome;
@@ -23,18 +23,14 @@ const COMPARED: &[&str] = &[
 /// faults, so cases with a second failure need not repeat it.
 const BANDWIDTH: &str = "mean overhead.bytes_per_hop_ppm";
 
-/// Debug builds run every third case. `.ci/run` runs all of them.
-const EVERY: usize = if cfg!(debug_assertions) { 3 } else { 1 };
-
 #[test]
-fn every_formula_predicts_the_measurement() {
-    let mut scenario = load(PATH);
-    let mut nth = 0;
-    scenario.cases.retain(|_| {
-        nth += 1;
-        nth % EVERY == 0
-    });
-    let outcome = campaign(&scenario);
+#[ignore = "gate"]
+fn every_formula_predicts_the_measurement_and_the_results_equal_the_baseline() {
+    let (scenario, scratch) = (load(PATH), Scratch::new("golden"));
+    let (baseline, out) = ("scenarios/baselines/golden.toml", scratch.at("out"));
+    aftermath(&["check", PATH, "--baseline", baseline, "--out", &out]).exits(0);
+    let cases = json_lines(&text_of(&format!("{out}/cases.jsonl")));
+    let outcome = Outcome { records: records_in(&out), cases, ..Outcome::default() };
     assert_eq!(outcome.cases.len(), scenario.cases.len());
     let broken: Vec<_> = outcome
         .cases

@@ -9,6 +9,7 @@
 
 mod uniform;
 
+use crate::support::effort::number;
 use crate::support::{campaign, load, parse, text_of};
 use aftermath_core::seed::Seed;
 use aftermath_harness::sweep::{Lengths, Sweep, SweptRun};
@@ -26,10 +27,8 @@ use std::sync::atomic::AtomicBool;
 const SEARCH: &str = "scenarios/explore.toml";
 /// The runs that a bug may take.
 const RUNS_MAX: u64 = 1_000;
-/// The same in a debug build, which finds only the bugs that are easy to find.
-const RUNS_OF_DEBUG: u64 = 8;
 /// Seeds of each strategy under which honest code must pass.
-const HONEST_SEEDS: u64 = if cfg!(debug_assertions) { 10 } else { 100 };
+const HONEST_SEEDS: u64 = 100;
 
 /// Duration of the second failure, ms: longer than detection.
 const LAST_MS: u64 = 40;
@@ -106,10 +105,6 @@ fn strategies(bug: &str) -> BTreeSet<&'static str> {
     used.collect()
 }
 
-fn number(variable: &str) -> Option<u64> {
-    std::env::var(variable).ok().map(|number| number.parse().expect(variable))
-}
-
 fn first_seed() -> u64 {
     number("AFTERMATH_FIRST_SEED").unwrap_or(0)
 }
@@ -156,14 +151,12 @@ fn hunt(bug: &str, runs_max: u64, alarms: &mut Vec<String>) -> Option<String> {
 }
 
 #[test]
+#[ignore = "gate"]
 fn one_search_finds_every_planted_bug() {
     let chosen = std::env::var("AFTERMATH_BUGS").ok();
     let names = || ALL.iter().map(|bug| bug.name);
     let bugs: Vec<&str> = chosen.as_ref().map_or(names().collect(), |it| it.split(',').collect());
-    let (runs_max, escapes_max) = match number("AFTERMATH_RUNS") {
-        None if cfg!(debug_assertions) => (RUNS_OF_DEBUG, 2 * bugs.len() / 3),
-        runs => (runs.unwrap_or(RUNS_MAX), 0),
-    };
+    let runs_max = number("AFTERMATH_RUNS").unwrap_or(RUNS_MAX);
     let (mut escaped, mut alarms) = (Vec::new(), Vec::new());
     for bug in bugs {
         match hunt(bug, runs_max, &mut alarms) {
@@ -172,10 +165,11 @@ fn one_search_finds_every_planted_bug() {
         }
     }
     assert!(alarms.is_empty(), "honest code is broken: {alarms:#?}\nnot found: {escaped:?}");
-    assert!(escaped.len() <= escapes_max, "not found in {runs_max} runs: {escaped:?}");
+    assert!(escaped.is_empty(), "not found in {runs_max} runs: {escaped:?}");
 }
 
 #[test]
+#[ignore = "gate"]
 fn honest_code_passes_the_same_search() {
     let seeds = first_seed()..first_seed() + HONEST_SEEDS;
     let records = campaign(&Scenario { seeds, ..load(SEARCH) }).records;
@@ -188,6 +182,7 @@ fn honest_code_passes_the_same_search() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_sweep_of_two_failures_finds_its_three_bugs_and_honest_code_passes() {
     for pairs in &PAIRS {
         let (broken, runs) = pairs.swept(false);

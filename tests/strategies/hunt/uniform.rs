@@ -9,10 +9,6 @@ use aftermath_systems::planted_bugs::ALL;
 
 /// Seeds run before the results are looked at.
 const STEP: u64 = 10;
-/// Debug builds skip hunts that need more seeds.
-const SEEDS_MAX: u64 = if cfg!(debug_assertions) { 100 } else { 1_000 };
-/// Seeds of each hunt under which honest code must pass.
-const HONEST_MAX: u64 = if cfg!(debug_assertions) { 10 } else { 1_000 };
 
 /// A planted bug, the settings of the swarm that finds it, and the number of seeds that suffice.
 struct Hunt {
@@ -134,17 +130,19 @@ fn every_planted_bug_is_hunted_once() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn swarms_find_most_planted_bugs() {
-    for hunt in HUNTS.iter().filter(|hunt| hunt.seeds <= SEEDS_MAX) {
+    for hunt in HUNTS {
         let (record, runs) = hunt.found().unwrap_or_else(|| panic!("{} escapes", hunt.bug));
         println!("{}: by a swarm, after {runs} runs: {}", hunt.bug, record.reasons.join("; "));
     }
 }
 
 #[test]
+#[ignore = "gate"]
 fn honest_code_passes_under_the_same_schedules() {
-    for hunt in HUNTS.iter().filter(|hunt| hunt.seeds <= SEEDS_MAX) {
-        for record in campaign(&hunt.scenario(true, 0..hunt.seeds.min(HONEST_MAX))).records {
+    for hunt in HUNTS {
+        for record in campaign(&hunt.scenario(true, 0..hunt.seeds)).records {
             let reasons = record.reasons.join("; ");
             assert_ne!(record.status, Status::Broken, "{}: {}: {reasons}", hunt.bug, record.replay);
         }

@@ -1,8 +1,9 @@
 //! The two checks of a buggy service and its corrected version: under the fault that shows the bug,
 //! and under an exploration that is given no fault. The second is a long search, which runs if
-//! `AFTERMATH_EXPLORE_RUNS` is set, as in `.ci/wide explore`.
+//! `AFTERMATH_EXPLORE_RUNS` is set: for some pairs in the gate, and for all in `.ci/wide explore`.
 
 use super::{assert_verdict, inject, with_inputs};
+use crate::support::effort::number;
 use aftermath::builder::Fault;
 use aftermath::{
     Exploration, Guarantee, Record, Scenario, ServiceEntry, ServiceScenario, Status, System,
@@ -17,8 +18,7 @@ const QUICK: usize = 10;
 
 /// The budget of a corrected service; `None` if no pair is explored.
 fn requested_runs() -> Option<usize> {
-    let runs = std::env::var("AFTERMATH_EXPLORE_RUNS").ok()?;
-    Some(runs.parse().expect("AFTERMATH_EXPLORE_RUNS is a number"))
+    number("AFTERMATH_EXPLORE_RUNS").map(|runs| runs as usize)
 }
 
 pub(super) struct Pair {

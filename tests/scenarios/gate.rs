@@ -1,0 +1,112 @@
+//! The scenarios of the repository through the command, at the sizes of the gate. Each scenario
+//! states what it expects, so exit code 0 is the check.
+
+use crate::support::{Ran, Scratch, aftermath, root, text_of};
+
+/// Runs a command line, whose words contain no spaces. Its results are in the folder `out`.
+fn run_into(out: &str, line: &str) -> Ran {
+    aftermath(&Vec::from_iter(line.split_whitespace().chain(["--out", out])))
+}
+
+/// Asserts that a command line ends with exit code 0, and writes these files.
+#[track_caller]
+fn passes(line: &str, files: &[&str]) {
+    let scratch = Scratch::new("gate");
+    let out = scratch.at("out");
+    run_into(&out, line).exits(0);
+    for file in files {
+        assert!(!text_of(&format!("{out}/{file}")).is_empty(), "{file}");
+    }
+}
+
+/// The paths of the scenarios directly in a folder, for a command line.
+fn all_in(folder: &str) -> String {
+    let entries = std::fs::read_dir(root().join(folder)).expect("the folder can be read");
+    let names = entries.map(|entry| entry.expect("an entry").file_name().into_string());
+    let paths = names.map(|name| format!("{folder}/{}", name.expect("the name is UTF-8")));
+    let mut paths = Vec::from_iter(paths.filter(|path| path.ends_with(".toml")));
+    paths.sort();
+    paths.join(" ")
+}
+
+/// Tests that consist of one command line.
+macro_rules! commands_pass {
+    ($($name:ident: $line:literal,)*) => {$(
+        #[test]
+        #[ignore = "gate"]
+        fn $name() {
+            passes($line, &[]);
+        }
+    )*};
+}
+
+commands_pass! {
+    both_worlds_agree_on_random_schedules:
+        "run scenarios/swarm.toml --world both --seeds 0..20",
+    both_worlds_agree_on_nexmark:
+        "run scenarios/nexmark.toml --world both --seeds 0..2",
+    both_worlds_agree_on_the_main_example:
+        "run scenarios/flights.toml --world both --seeds 0..2",
+    the_main_example_equals_its_baseline:
+        "check scenarios/flights.toml --seeds 0..2 --baseline scenarios/baselines/flights.toml",
+    random_schedules_break_no_claim:
+        "run scenarios/swarm.toml --seeds 20..150",
+    a_failure_at_every_protocol_point_breaks_no_claim:
+        "sweep scenarios/sweep.toml",
+    two_failures_break_no_claim:
+        "sweep scenarios/sweep.toml --second --pairs 4000",
+    a_long_failure_and_a_second_one_break_no_claim:
+        "sweep scenarios/sweep.toml --second --first-for 1s --pairs 1000",
+    other_faults_break_no_claim:
+        "sweep scenarios/faults-sweep.toml --sources --limit 100 --audit 10% \
+         --faults process-crash,pause,storage-refuse,redelivery",
+    pairs_of_other_faults_break_no_claim:
+        "sweep scenarios/faults-sweep.toml --sources --second --pairs 3000 \
+         --faults process-crash,pause,storage-refuse,redelivery",
+    the_simulation_agrees_with_a_real_flink:
+        "run scenarios/flink.toml",
+    a_custom_dataflow_back_pressure_and_the_other_protocols_hold:
+        "run scenarios/dataflow.toml scenarios/back-pressure.toml scenarios/protocols.toml",
+    sources_coordinators_and_rescaling_hold:
+        "run scenarios/source.toml scenarios/coordinators.toml scenarios/rescale.toml",
+}
+
+#[test]
+#[ignore = "gate"]
+fn every_fault_has_its_effect_in_both_worlds() {
+    passes(&format!("run {} --world both --seeds 0..6", all_in("scenarios/faults")), &[]);
+}
+
+#[test]
+#[ignore = "gate"]
+fn random_settings_with_aimed_faults_break_no_claim() {
+    passes("campaign scenarios/explore.toml --seeds 100..130", &["coverage.csv"]);
+}
+
+#[cfg(all(feature = "models", target_os = "linux"))]
+#[test]
+#[ignore = "gate"]
+fn the_models_meet_their_formulas() {
+    passes(&format!("run {} --seeds 0..5", all_in("scenarios/ha")), &["systems.svg"]);
+}
+
+#[test]
+#[ignore = "gate"]
+fn the_parts_of_a_campaign_have_a_joint_report() {
+    let scratch = Scratch::new("gate-shards");
+    let [first, second] = [1, 2].map(|part| {
+        let out = scratch.at(&format!("part-{part}"));
+        let line = format!("campaign scenarios/campaign.toml --seeds 0..100 --shard {part}/2");
+        run_into(&out, &line).exits(0);
+        format!("{out}/records.jsonl")
+    });
+    aftermath(&["report", &first, &second, "--out", &scratch.at("joined")]).exits(0);
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_planted_bug_fails_the_command_which_prints_how_to_run_it_again() {
+    let scratch = Scratch::new("gate-planted");
+    let ran = run_into(&scratch.at("out"), "run scenarios/planted/static-role.toml").exits(1);
+    assert!(ran.stdout.contains("aftermath replay "), "{}", ran.stdout);
+}
