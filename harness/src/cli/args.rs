@@ -20,14 +20,14 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Finds the outputs that a service, message queue or stream processor loses, duplicates or gets
-/// wrong under faults.
+/// Injects crashes, network faults and disk faults into a system, and reports what it lost,
+/// duplicated or got wrong, and how long it was down.
 ///
-/// Injects crashes, network faults and disk faults, and compares the outputs with a reference run
-/// without faults. Tokio services and the recovery strategies of stream processors run in a
-/// deterministic simulation, where a seed reproduces a run exactly. Message queues and your
-/// consumers run as real processes in real time, so their runs vary. `compare` checks the output
-/// files of any other system.
+/// Each run is compared with the same run without faults, or judged by the history of its clients.
+/// Tokio services and the recovery strategies of stream processors run in a deterministic
+/// simulation, where a seed reproduces a run exactly. Clusters, message queues and your consumers
+/// run as real processes in real time, so their runs vary. `compare` checks the output files of any
+/// other system, and `history` checks a recorded history, such as one from Jepsen.
 #[derive(Parser, Debug)]
 #[command(name = "aftermath", version, after_help = help::PROGRAM)]
 pub struct Args {
