@@ -23,7 +23,7 @@ const EFFECTS: &[Effects] = &[
     Effects {
         fault: "process-crash",
         strategies: "The process dies and its connections close. The disk survives; memory and unfinished saves are lost.",
-        services: "The process dies and its connections close. Every completed write survives, even without fsync.",
+        services: "The process dies and its connections close.",
         real: Some("`kill -9`, and the same command again after `for`."),
     },
     Effects {
@@ -35,7 +35,7 @@ const EFFECTS: &[Effects] = &[
     Effects {
         fault: "power-loss",
         strategies: "The machine goes silent. Its disk keeps only completed saves.",
-        services: "The host goes silent. Its disk keeps fsynced data, and a seeded part of the rest.",
+        services: "The host goes silent, and loses its page cache.",
         real: Some(
             "Engine only. It is killed, its disk keeps only fsynced data, and it restarts after `for`.",
         ),

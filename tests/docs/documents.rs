@@ -1,18 +1,27 @@
-//! The documents are correct: their Rust code is in a source file that is compiled, their links
-//! lead to existing headings, and the commands of README and tutorial print the shown output.
+//! The documents are correct: their Rust code is a whole file that is compiled, their links lead to
+//! existing headings, and the commands of README and tutorial print the shown output.
+//!
+//! `AFTERMATH_BLESS=1 cargo test documents::` copies the examples into the documents again.
 
 use crate::support;
 use crate::support::{command, finish, root, text_of};
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::ops::Range;
+use std::path::Path;
 
-/// The Markdown files at the top, in `docs/` and beside the bundled data.
+/// The Markdown files at the top, beside the bundled data, and anywhere below `docs/`.
 fn documents() -> Vec<String> {
     let mut found = Vec::new();
-    for folder in ["", "docs/", "scenarios/data/"] {
-        for entry in std::fs::read_dir(root().join(folder)).expect("the folder can be read") {
+    let mut folders = ["", "docs/", "scenarios/data/"].map(String::from).to_vec();
+    while let Some(folder) = folders.pop() {
+        for entry in std::fs::read_dir(root().join(&folder)).expect("the folder can be read") {
             let name = entry.expect("an entry").file_name().into_string().expect("a UTF-8 name");
-            found.extend(name.ends_with(".md").then(|| format!("{folder}{name}")));
+            let path = format!("{folder}{name}");
+            if path.ends_with(".md") {
+                found.push(path);
+            } else if path.starts_with("docs/") && root().join(&path).is_dir() {
+                folders.push(path + "/");
+            }
         }
     }
     found.sort();
@@ -23,7 +32,7 @@ fn documents() -> Vec<String> {
 fn the_readme_links_to_every_page_of_the_manual() {
     let readme = text_of("README.md");
     let pages: Vec<_> = documents().into_iter().filter(|page| page.starts_with("docs/")).collect();
-    assert!(pages.len() > 10, "{pages:?}");
+    assert!(pages.iter().any(|page| page.starts_with("docs/models/")), "{pages:?}");
     for page in pages {
         assert!(readme.contains(&format!("]({page})")), "README.md does not link to {page}");
     }
@@ -34,6 +43,19 @@ struct Block {
     language: String,
     line: usize,
     text: String,
+}
+
+impl Block {
+    /// The indices of the lines between the fences.
+    fn lines(&self) -> Range<usize> {
+        self.line..self.line + self.text.lines().count()
+    }
+
+    /// What `<!-- example: SOURCE -->` names in the line above the block.
+    fn source<'t>(&self, document: &'t str) -> Option<&'t str> {
+        let above = document.lines().nth(self.line.checked_sub(2)?)?;
+        above.strip_prefix("<!-- example: ")?.strip_suffix(" -->")
+    }
 }
 
 fn blocks(text: &str) -> Vec<Block> {
@@ -58,49 +80,96 @@ fn blocks(text: &str) -> Vec<Block> {
     blocks
 }
 
-/// Rust code without comments and white space, so that texts with equal code are equal.
-fn code_of(text: &str) -> String {
-    let without = text.lines().map(|line| line.split("//").next().unwrap_or(line));
-    without
-        .flat_map(str::chars)
-        .filter(|c| !c.is_whitespace())
-        .collect::<String>()
-        .replace(",}", "}")
+/// The pages that may show a marked region of a file. All others show whole files.
+const REFERENCE_PAGES: [&str; 3] =
+    ["docs/histories.md", "docs/service-faults.md", "docs/service-reference.md"];
+
+/// Whether a Rust file is the root of a Cargo target, or a module that such a root declares.
+fn is_compiled(file: &Path) -> bool {
+    let text = |path: &Path| std::fs::read_to_string(root().join(path)).unwrap_or_default();
+    let folder = file.parent().expect("the file is in a folder");
+    let manifest = text(&folder.with_file_name("Cargo.toml"));
+    let is_root = if folder.ends_with("src") {
+        file.ends_with("lib.rs") || file.ends_with("main.rs")
+    } else if folder.ends_with("tests") && manifest.contains("autotests = false") {
+        manifest.contains(&format!("path = \"tests/{}\"", stem(file) + ".rs"))
+    } else {
+        folder.ends_with("tests") || folder.ends_with("examples")
+    };
+    if is_root && !manifest.is_empty() {
+        return root().join(file).is_file();
+    }
+    let module = if file.ends_with("mod.rs") { folder } else { file };
+    let declaration = format!("mod {};", stem(module));
+    let parents = ["mod.rs", "lib.rs", "main.rs", "all.rs"].map(|name| module.with_file_name(name));
+    parents.iter().any(|parent| text(parent).contains(&declaration) && is_compiled(parent))
 }
 
-/// All Rust files of the repository, as [`code_of`] gives them.
-fn sources() -> Vec<String> {
-    let mut found = Vec::new();
-    let mut open: Vec<PathBuf> = ["harness", "reports", "scenarios", "systems-under-test", "tests"]
-        .map(|f| root().join(f))
-        .into();
-    while let Some(path) = open.pop() {
-        if path.is_dir() {
-            let entries = std::fs::read_dir(&path).expect("the folder can be read");
-            let paths = entries.map(|entry| entry.expect("an entry").path());
-            open.extend(
-                paths.filter(|path| !path.ends_with("target") && !path.ends_with(".tools")),
-            );
-        } else if path.extension().is_some_and(|ending| ending == "rs") {
-            found.push(code_of(&std::fs::read_to_string(&path).expect("an entry")));
-        }
-    }
-    found
+fn stem(path: &Path) -> String {
+    path.file_stem().expect("the path has a name").to_string_lossy().into_owned()
+}
+
+/// The text of a file without its `//!` header, or its lines between `// ANCHOR: NAME` and
+/// `// ANCHOR_END: NAME`. The marks are not indented, so a region consists of whole items.
+fn example(file: &str, region: Option<&str>) -> Option<String> {
+    let Some(name) = region else {
+        let code = file.lines().skip_while(|line| line.starts_with("//!") || line.is_empty());
+        return Some(code.flat_map(|line| [line, "\n"]).collect());
+    };
+    let (_, rest) = file.split_once(&format!("\n// ANCHOR: {name}\n"))?;
+    let (items, _) = rest.split_once(&format!("\n// ANCHOR_END: {name}\n"))?;
+    Some(format!("{items}\n"))
 }
 
 #[test]
-fn rust_in_documents_is_part_of_a_source_file() {
-    let sources = sources();
+fn an_example_is_a_whole_file_or_a_region_of_whole_items() {
+    let items =
+        "// ANCHOR: f\nfn f() {\n    // ANCHOR: call\n    g();\n    // ANCHOR_END: call\n}\n";
+    let code = format!("use a::g;\n{items}// ANCHOR_END: f\n");
+    let file = format!("//! Header.\n\n{code}");
+    assert_eq!(example(&file, None), Some(code));
+    assert_eq!(example(&file, Some("f")).as_deref(), items.strip_prefix("// ANCHOR: f\n"));
+    assert_eq!((example(&file, Some("call")), example(&file, Some("g"))), (None, None));
+
+    assert!(is_compiled(Path::new("tests/docs/documents.rs")));
+    assert!(!is_compiled(Path::new("tests/docs/undeclared.rs")));
+    assert!(!is_compiled(Path::new("scenarios/templates/service/src/tests.rs")));
+}
+
+/// A document with the current text of each example that it names.
+fn with_current_examples(document: &str) -> String {
+    let text = text_of(document);
+    let mut lines: Vec<String> = text.lines().map(String::from).collect();
+    for block in blocks(&text).iter().rev() {
+        let place = format!("{document}:{}", block.line);
+        let is_rust = block.language.starts_with("rust") || block.language == "rs";
+        let Some(source) = block.source(&text) else {
+            assert!(!is_rust, "{place}: write `<!-- example: FILE -->` above the block");
+            continue;
+        };
+        let (file, region) = source.split_once('#').map_or((source, None), |(a, b)| (a, Some(b)));
+        assert!(!is_rust || is_compiled(Path::new(file)), "{place}: {file} is not compiled");
+        let is_allowed = region.is_none() || REFERENCE_PAGES.contains(&document);
+        assert!(is_allowed, "{place}: only a reference page may show a part of a file");
+        let code = example(&text_of(file), region);
+        let code = code.unwrap_or_else(|| panic!("{place}: {source} is not marked"));
+        lines.splice(block.lines(), code.lines().map(String::from));
+    }
+    lines.join("\n") + "\n"
+}
+
+#[test]
+fn rust_in_documents_is_a_compiled_file() {
     let mut examples = 0;
     for document in &documents() {
-        let blocks = blocks(&text_of(document));
-        for block in blocks.iter().filter(|block| block.language == "rust") {
-            // A line `// …` stands for code that the document leaves out.
-            for part in block.text.split("// …\n").map(code_of).filter(|part| !part.is_empty()) {
-                let known = sources.iter().any(|source| source.contains(&part));
-                assert!(known, "{document}:{}: in no source file:\n{}", block.line, block.text);
-                examples += 1;
-            }
+        let (text, current) = (text_of(document), with_current_examples(document));
+        examples += blocks(&current).iter().filter(|block| block.language == "rust").count();
+        if !text.lines().eq(current.lines()) {
+            assert!(
+                std::env::var_os("AFTERMATH_BLESS").is_some(),
+                "an example of {document} is out of date; run `AFTERMATH_BLESS=1 cargo test documents::`"
+            );
+            std::fs::write(root().join(document), current).expect("the page can be written");
         }
     }
     assert!(examples > 10, "{examples}");
@@ -202,7 +271,7 @@ fn the_table_of_faults_of_services_has_every_fault() {
 
 /// The program of the tutorial's crate: the one that `RESEND_ALL` names, or a fresh build.
 #[cfg(unix)]
-fn tutorial_program() -> PathBuf {
+fn tutorial_program() -> std::path::PathBuf {
     if let Some(built) = std::env::var_os("RESEND_ALL") {
         return built.into();
     }

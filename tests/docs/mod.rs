@@ -3,4 +3,5 @@
 mod capabilities;
 mod cli_page;
 mod documents;
+pub mod examples;
 mod pictures;

@@ -22,16 +22,21 @@ fn assert_same(built: &ServiceScenario, file: &str) {
     assert_eq!(format!("{:?}", read(&built.text())), format!("{:?}", read(file)));
 }
 
-#[test]
-fn the_documented_example() {
-    let queue = Scenario::of(entry());
+// ANCHOR: builder
+fn with_faults(queue: ServiceScenario) -> ServiceScenario {
     let ms = Duration::from_millis;
-    let queue = queue
+    queue
         .inject(Fault::process_crash("a").lasting(ms(300)), ms(1000)..ms(1500))
         .inject(Fault::message_loss(Link::between("a", "b"), 0.2), At::mark("leads", 2))
         .drain_within(Duration::from_secs(300))
         .expect(Expect::default().each(Quantity::Refused, 0..=0))
-        .matrix("latency", [ms(1), ms(20)], ServiceScenario::latency);
+        .matrix("latency", [ms(1), ms(20)], ServiceScenario::latency)
+}
+// ANCHOR_END: builder
+
+#[test]
+fn the_documented_example() {
+    let queue = with_faults(Scenario::of(entry()));
     let file = r#"
         drain_within = "300s"
         expect.refused = { min = 0, max = 0 }

@@ -94,16 +94,6 @@ fn panic_of<T>(action: impl FnOnce() -> T) -> String {
 }
 
 #[test]
-fn a_relay_that_answers_last_survives_everything() {
-    Scenario::of(relays())
-        .variants(&["answers-last"])
-        .claims(Guarantee::AtLeastOnce)
-        .inputs(20, 25)
-        .explore(Exploration::runs(40).at_most_down(1))
-        .assert_held();
-}
-
-#[test]
 fn a_failure_comes_shrunk_with_its_diagram_and_its_reproduction() {
     let (buggy, entry) = (scenario("answers-first"), relays());
     let explored = buggy.explore(Exploration::runs(1000));

@@ -11,10 +11,12 @@ use std::io;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
+// ANCHOR: options
 const OPTIONS: &[OptionDoc] = &[
     OptionDoc { name: "copies", kind: OptionKind::Number(1, 9), default: "1", doc: "Outputs." },
     OptionDoc { name: "cost", kind: OptionKind::Duration, default: "2ms", doc: "CPU time." },
 ];
+// ANCHOR_END: options
 
 async fn relay(host: Host, copies: u64, cost: Duration) -> io::Result<()> {
     let listener = TcpListener::bind("0.0.0.0:7000").await?;

@@ -105,8 +105,9 @@ pub struct Run {
     /// The progress timeout: a run is stuck if it makes no progress for this long after all faults
     /// have healed. Default: 10 s plus ten times the time for failure detection, recovery queries
     /// and trimming. A run of a service or an engine ends after this long without output;
-    /// docs/services.md and docs/real-systems.md give their defaults. Under a workload it is the
-    /// time for recovery and the final read; default: 30 s for a cluster, 130 s for a service.
+    /// docs/service-reference.md and docs/real-systems.md give their defaults. Under a workload it
+    /// is the time for recovery and the final read; default: 30 s for a cluster, 130 s for a
+    /// service.
     pub drain_within: Option<Positive>,
     /// The memory that one run of a strategy may use, in MB; default: 2048. A run that needs more
     /// ends early. The other limits of a run grow in proportion; docs/simulation.md lists them.

@@ -46,7 +46,9 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
     });
     let mut services: Vec<String> = services.collect();
     if services.is_empty() {
-        services.push("  none: register services in your own program; see docs/services.md".into());
+        services.push(
+            "  none: register services in your own program; see docs/service-reference.md".into(),
+        );
     }
     section(What::Services, "Services", services);
     let engines = registry.engines().iter();

@@ -1,4 +1,4 @@
-//! `docs/reports.md` documents every field that a record or a case has on disk, and no other.
+//! `docs/records.md` documents every field that a record or a case has on disk, and no other.
 
 use crate::coverage::{Covered, RunCoverage};
 use crate::record::{
@@ -10,7 +10,7 @@ use crate::system::System;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reports.md");
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/records.md");
 
 /// Records that together have every field.
 fn full() -> Vec<Record> {

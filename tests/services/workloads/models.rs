@@ -78,6 +78,7 @@ fn ids_may_come_in_any_order_but_only_once() {
     assert_caught(&under_a_crash(twins(counter), short(Model::UniqueIds)), "duplicated");
 }
 
+// ANCHOR: checker
 fn ids_increase(history: &[Operation]) -> Verdict {
     let id = |index: usize| history[index].result()?.as_int();
     for later in 0..history.len() {
@@ -90,6 +91,7 @@ fn ids_increase(history: &[Operation]) -> Verdict {
     }
     Verdict::Valid
 }
+// ANCHOR_END: checker
 
 #[test]
 fn a_custom_checker_decides_and_its_finding_is_printed() {

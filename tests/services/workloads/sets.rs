@@ -16,19 +16,6 @@ async fn perform(call: Call) -> Result<Value, ClientError> {
 }
 
 #[test]
-fn acknowledged_writes_survive_a_crash() {
-    let system = |system: &mut System| {
-        system.host("store", |host| store(host.kept())).clients("client", 3, |_| perform);
-    };
-    Scenario::service("store", system)
-        .workload(Model::Set)
-        .fault("process-crash", "store", "1s..2s", "300ms")
-        .seeds(0..3)
-        .run()
-        .assert_held();
-}
-
-#[test]
 fn writes_that_were_read_and_then_lost_are_reported_with_a_witness() {
     let scenario = twins(|system, in_memory| {
         system

@@ -1,38 +1,9 @@
-//! An operator of the user's, written and registered through the public API only.
+//! The operator of the manual with a bug, registered through the public API only.
 
+use crate::docs::examples::operator::Maximum;
 use crate::support::Scratch;
 use aftermath::operator::*;
 use aftermath::{Scenario, Status};
-use std::collections::BTreeMap;
-
-/// Emits the largest value of each key so far.
-#[derive(Clone, Default)]
-struct Maximum(BTreeMap<u32, i64>);
-
-impl Operator for Maximum {
-    fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
-        let Payload::Pair { key, value } = input.payload else { return };
-        let largest = self.0.entry(key).or_insert(value);
-        *largest = value.max(*largest);
-        out.emit(input.semantic, Payload::Pair { key, value: *largest });
-    }
-
-    fn state(&mut self) -> Vec<&mut dyn StatePart> {
-        vec![&mut self.0]
-    }
-
-    fn class(&self) -> OperatorClass {
-        OperatorClass::Deterministic
-    }
-
-    fn digest(&self) -> u64 {
-        self.0.iter().fold(0, |hash, (key, value)| mix(mix(hash, (*key).into()), *value as u64))
-    }
-}
-
-const MAXIMUM: OperatorKind =
-    OperatorKind::new("maximum", "the largest value per key", |_| Box::new(Maximum::default()))
-        .keyed();
 
 /// [`Maximum`] with a bug: it leaves its table out of checkpoints.
 #[derive(Clone, Default)]
@@ -67,13 +38,6 @@ fn write(scratch: &Scratch) -> String {
         out = { kind = "sink", from = "x" }
     "#;
     scratch.write("own.toml", format!("{pipeline}{}{}", super::SETTINGS, super::LOSS))
-}
-
-#[test]
-fn a_registered_operator_survives_the_loss_of_its_machine() {
-    let scratch = Scratch::new("own-operator");
-    let path = write(&scratch);
-    Scenario::load(path).with_operator(MAXIMUM).run().assert_held();
 }
 
 #[test]

@@ -182,6 +182,5 @@ fn data_in_a_static_is_a_documented_blind_spot() {
     let results = stores.inject(Fault::machine_loss("a").lasting(ms(300)), ms(1_010)).run();
     assert_eq!(runs_with_losses(&results), 1);
     let page = crate::support::text_of("docs/services.md");
-    let quick_start = page.split("\n## ").find(|section| section.starts_with("Quick start"));
-    assert!(quick_start.expect("a quick start").contains("`static`"));
+    assert!(page.contains("**A `static` survives every fault.**"));
 }

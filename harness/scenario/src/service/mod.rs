@@ -362,7 +362,7 @@ fn entry<'r>(settings: &Settings, name: &str, registry: &'r Registry) -> Option<
             ),
             [] => Some(
                 "register it with `Registry::with_service` in your own program: see \
-                 docs/services.md"
+                 docs/service-reference.md"
                     .to_string(),
             ),
             services => suggest(name, services.iter().map(|own| own.name), "it has"),

@@ -1,0 +1,39 @@
+//! An operator that a crate registers, and its test.
+
+use aftermath::Scenario;
+use aftermath::operator::*;
+use std::collections::BTreeMap;
+
+/// Emits the largest value of each key so far.
+#[derive(Clone, Default)]
+pub struct Maximum(BTreeMap<u32, i64>);
+
+impl Operator for Maximum {
+    fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
+        let Payload::Pair { key, value } = input.payload else { return };
+        let largest = self.0.entry(key).or_insert(value);
+        *largest = value.max(*largest);
+        out.emit(input.semantic, Payload::Pair { key, value: *largest });
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        vec![&mut self.0]
+    }
+
+    fn class(&self) -> OperatorClass {
+        OperatorClass::Deterministic
+    }
+
+    fn digest(&self) -> u64 {
+        self.0.iter().fold(0, |hash, (key, value)| mix(mix(hash, (*key).into()), *value as u64))
+    }
+}
+
+const MAXIMUM: OperatorKind =
+    OperatorKind::new("maximum", "the largest value per key", |_| Box::new(Maximum::default()))
+        .keyed();
+
+#[test]
+fn the_operator_survives_the_loss_of_its_machine() {
+    Scenario::load("tests/docs/examples/operator.toml").with_operator(MAXIMUM).run().assert_held();
+}
