@@ -20,7 +20,6 @@ pub(crate) mod history;
 mod labels;
 mod outcome;
 mod panel;
-mod placement;
 pub mod points;
 mod search;
 pub(crate) mod systems;

@@ -5,7 +5,7 @@ mod foot;
 mod moments;
 
 use super::curve::Scale;
-use super::labels::{Label, Labels};
+use super::labels::{Label, Pixel, Placer};
 use crate::axis::Axis;
 use crate::font::{Weight, shorten_in, width_in};
 use crate::scene::{Anchor, Colour, Rect, Scene};
@@ -25,7 +25,7 @@ const TEXT: u32 = 12;
 pub(super) struct Diagram<'a> {
     story: &'a Story,
     scene: Scene,
-    labels: Labels,
+    labels: Placer,
     scale: Scale,
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn diagram(story: &Story, title: &str) -> Option<Scene> {
     let below = TOP + LANE * (story.lanes.len() as i32 - 1) + 44;
     let foot = if story.values.is_some() { 64 } else { 112 };
     let scene = Scene::new(WIDTH, below + foot + 26, title);
-    let labels = Labels::new(Rect(LEFT - 20, 0, WIDTH - 2, below + foot));
+    let labels = Placer::new(Rect(LEFT - 20, 0, WIDTH - 2, below + foot), TEXT);
     let scale = Scale::over(story, story.stretch);
     let mut diagram = Diagram { story, scene, labels, scale };
     diagram.grid(below + foot);
@@ -143,7 +143,7 @@ impl Diagram<'_> {
             self.scene.bold((LEFT - 14, y + 1), &name, TEXT, INK, Anchor::End);
             self.scene.text((LEFT - 14, y + 16), lane.role(), SMALL, SOFT, Anchor::End);
             // Above and below the line there is room for labels.
-            self.labels.keep_free(Rect(LEFT, y - 4, RIGHT, y + 4));
+            self.labels.solid.push(Rect(LEFT, y - 4, RIGHT, y + 4));
         }
         if self.has(0) {
             let (x, end) = (self.x(0), Self::y(self.story.lanes.len() - 1) + 30);
@@ -204,7 +204,7 @@ impl Diagram<'_> {
                 self.scene.circle((x, y), 11, PAPER, true);
                 self.scene.circle((x, y), 9, colour, true);
                 self.scene.bold((x, y + 4), &(nth + 1).to_string(), TEXT, PAPER, Anchor::Middle);
-                self.labels.keep_free(Rect(x - 11, y - 11, x + 11, y + 11));
+                self.labels.solid.push(Rect(x - 11, y - 11, x + 11, y + 11));
             }
             let text = match (nth, last.lost) {
                 (_, true) => format!("{name}: lost"),
@@ -215,19 +215,12 @@ impl Diagram<'_> {
             let sides = [Anchor::Middle, Anchor::End, Anchor::Start];
             let mut places: Vec<_> = sides.map(|anchor| ((x, below), anchor)).to_vec();
             places.push(((x, below + 15), Anchor::Middle));
-            self.label(&text, if last.lost { RED } else { colour }, Weight::Bold, places);
+            self.label(text, if last.lost { RED } else { colour }, Weight::Bold, &places);
         }
     }
 
-    fn label(
-        &mut self,
-        text: &str,
-        colour: Colour,
-        weight: Weight,
-        places: Vec<((i32, i32), Anchor)>,
-    ) {
-        let label = Label { text: text.to_owned(), colour, weight, places };
-        self.labels.place(&mut self.scene, &label);
+    fn label(&mut self, text: String, colour: Colour, weight: Weight, places: &[(Pixel, Anchor)]) {
+        self.labels.at_first(&mut self.scene, &Label { lines: vec![text], colour, weight }, places);
     }
 
     /// How many messages had each fate, beside their lines.
@@ -254,7 +247,7 @@ impl Diagram<'_> {
                     ((last, y), Anchor::End),
                 ]
             });
-            self.label(&text, colour, Weight::Bold, places.collect());
+            self.label(text, colour, Weight::Bold, &Vec::from_iter(places));
         }
         let each = self.story.messages.iter().map(|messages| messages.each).max().unwrap_or(1);
         if each > 1 {

@@ -41,7 +41,7 @@ impl Diagram<'_> {
         match &moment.what {
             What::Fault(_) => {
                 fault_sign(&mut self.scene, (x, y), 11);
-                self.labels.keep_free(Rect(x - 11, y - 11, x + 11, y + 11));
+                self.labels.solid.push(Rect(x - 11, y - 11, x + 11, y + 11));
             }
             What::MissingHeartbeat => {
                 for angle in 0..8 {
@@ -52,7 +52,7 @@ impl Diagram<'_> {
                     };
                     self.scene.line(&[point(0.0), point(0.5)], RED, 1);
                 }
-                self.labels.keep_free(Rect(x - 6, y - 20, x + 6, y - 8));
+                self.labels.solid.push(Rect(x - 6, y - 20, x + 6, y - 8));
             }
             What::Suspects => {
                 self.scene.circle((x, y), 8, INK, true);
@@ -127,7 +127,7 @@ impl Diagram<'_> {
                 ((x + 12, y - 12), Anchor::Start),
             ],
         };
-        self.label(&text, colour, weight, places);
+        self.label(text, colour, weight, &places);
     }
 }
 

@@ -1,7 +1,7 @@
 //! A lane for each node under the timeline: who led when, and events such as fencing.
 
 use super::frame::Clock;
-use crate::figures::labels::{Label, Labels, SIZE};
+use crate::figures::labels::{Label, Placer};
 use crate::font::{self, Weight};
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{AGAIN, GONE, INK, LINE, RED, SMALL, SOFT, TEXT, VIOLET};
@@ -76,7 +76,7 @@ impl<'a> Lanes<'a> {
     }
 
     pub fn draw(&self, scene: &mut Scene, clock: &Clock, top: i32) {
-        let mut labels = Labels::new(Rect(clock.left, top, clock.right, top + self.height()));
+        let mut labels = Placer::new(Rect(clock.left, top, clock.right, top + self.height()), TEXT);
         let middles = (0..).map(|nth| top + nth * LANE + 24);
         for (node, y) in self.nodes.iter().zip(middles.clone()) {
             let name = font::shorten(node, TEXT, clock.left - 28);
@@ -97,17 +97,14 @@ impl<'a> Lanes<'a> {
             for event in self.history.events.iter().filter(|event| event.node == *node) {
                 let x = clock.x(event.at_ns);
                 event_mark(scene, (x, y - 6));
-                labels.keep_free(Rect(x - 5, y - 16, x + 5, y - 6));
-                texts.push(Label {
-                    text: font::shorten(&event.what, SIZE, 340),
-                    colour: VIOLET,
-                    weight: Weight::Regular,
-                    places: vec![((x + 9, y - 10), Anchor::Start), ((x - 9, y - 10), Anchor::End)],
-                });
+                labels.solid.push(Rect(x - 5, y - 16, x + 5, y - 6));
+                texts.push((font::shorten(&event.what, TEXT, 340), x, y - 10));
             }
         }
-        for text in &texts {
-            labels.place(scene, text);
+        for (text, x, y) in texts {
+            let label = Label { lines: vec![text], colour: VIOLET, weight: Weight::Regular };
+            let places = [((x + 9, y), Anchor::Start), ((x - 9, y), Anchor::End)];
+            labels.at_first(scene, &label, &places);
         }
         self.label_split_brain(scene, clock, top);
     }

@@ -3,8 +3,8 @@
 
 mod point;
 
+use super::labels::{Label, Pixel, Placer};
 use super::panel::Panel;
-use super::placement::{self, Label, Obstacles};
 use super::tradeoff::note;
 use crate::axis::Axis;
 use crate::font::{self, Weight};
@@ -45,10 +45,9 @@ pub(crate) fn systems(systems: &Systems<'_>) -> Scene {
     let area = Rect(PLOT.0, PLOT.1, PLOT.2, PLOT.3 + if has_strip { STRIP } else { 0 });
     frame(&mut scene, &panel, area);
     let pixels: Vec<(i32, i32)> = points.iter().map(|point| pixel(&panel, point)).collect();
-    let solid = points.iter().zip(&pixels).map(|(point, at)| point.draw(&mut scene, *at)).collect();
-    let labels = labels(&points, &pixels);
-    let obstacles = Obstacles { inside: area, points: pixels, solid, lines: Vec::new() };
-    placement::draw_with_leaders(&mut scene, labels, obstacles);
+    let mut placer = Placer::new(area, SMALL);
+    placer.solid.extend(points.iter().zip(&pixels).map(|(point, at)| point.draw(&mut scene, *at)));
+    placer.with_leaders(&mut scene, &labels(&points, &pixels), &pixels);
     legend(&mut scene, &points);
     let y = style::legend(&mut scene, (20, area.3 + 64), &signs(&points));
     scene.height = note(&mut scene, y + 6, &notes(systems, &points)) + 14;
@@ -94,7 +93,7 @@ fn frame(scene: &mut Scene, panel: &Panel, area: Rect) {
 
 /// The numbers of the points, and the name of each system beside its point with the most downtime.
 /// Points of one system that look alike and cover each other share a label.
-fn labels(points: &[Point<'_>], pixels: &[(i32, i32)]) -> Vec<Label> {
+fn labels(points: &[Point<'_>], pixels: &[Pixel]) -> Vec<(Pixel, Label)> {
     let mut crowds: Vec<Vec<usize>> = Vec::new();
     for (at, point) in points.iter().enumerate() {
         let crowd = crowds.iter().position(|crowd| {
@@ -116,14 +115,14 @@ fn labels(points: &[Point<'_>], pixels: &[(i32, i32)]) -> Vec<Label> {
             Form::Simulated | Form::Model => point.group.title(),
         };
         let lines = vec![font::shorten_in(Weight::Bold, &name, SMALL, 220)];
-        labels.push(Label { at: **at, lines, weight: Weight::Bold, colour: INK });
+        labels.push((**at, Label { lines, weight: Weight::Bold, colour: INK }));
     }
     for crowd in crowds {
         let first = &points[crowd[0]];
         let numbers = ranges(crowd.iter().map(|at| points[*at].line.number)).join(", ");
         let text = format!("{numbers}{}", if first.is_open { " ?" } else { "" });
         let (lines, colour) = (vec![font::shorten(&text, SMALL, 160)], first.harm.colour());
-        labels.push(Label { at: pixels[crowd[0]], lines, weight: Weight::Regular, colour });
+        labels.push((pixels[crowd[0]], Label { lines, weight: Weight::Regular, colour }));
     }
     labels
 }

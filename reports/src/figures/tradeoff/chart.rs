@@ -4,8 +4,8 @@ use super::labels;
 use super::mark::Mark;
 use super::names::Names;
 use crate::axis::Axis;
+use crate::figures::labels::{Pixel, Placer};
 use crate::figures::panel::Panel;
-use crate::figures::placement::{self, Obstacles};
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{self, EXTRA, INK, LOSS, MARKER, MISSING, RED, SMALL, SOFT, TEXT};
 use aftermath_record::frontier::{Frontier, Point};
@@ -18,8 +18,6 @@ const NEVER: (i32, i32) = (156, 64);
 /// An axis is logarithmic only if the largest value is this many times the median.
 const OUTLIER: f64 = 10.0;
 const BYTE_UNITS: [(f64, &str); 3] = [(1e9, ", GB"), (1e6, ", MB"), (1e3, ", kB")];
-
-type Pixel = (i32, i32);
 
 /// The colour and the line width of the nth frontier. Frontiers share points, so a later one is
 /// narrower and leaves the earlier ones visible.
@@ -115,27 +113,28 @@ impl<'a> Chart<'a> {
 
     pub fn draw(&self, scene: &mut Scene, frontiers: &[Frontier]) {
         self.frame(scene);
-        let mut lines = Vec::new();
+        let mut placer = Placer::new(self.area, SMALL);
         for (nth, frontier) in frontiers.iter().enumerate() {
             let (colour, width) = band(nth);
             for bar in self.staircase(frontier, width as i32 / 2) {
                 scene.rect(bar, colour);
-                lines.push(bar);
+                placer.lines.push(bar);
             }
         }
-        lines.extend(self.curves(scene));
+        placer.lines.extend(self.curves(scene));
         for point in self.points {
-            lines.extend(self.whiskers(scene, point));
+            placer.lines.extend(self.whiskers(scene, point));
         }
         let mut order: Vec<&Point<'_>> = self.points.iter().collect();
         order.sort_by_key(|point| (!self.would_hide(point), std::cmp::Reverse(Mark::of(point))));
         let markers = order.into_iter().map(|point| {
             Mark::of(point).draw(scene, self.at(point), self.names.series_of(point.row))
         });
-        let solid = markers.collect();
+        placer.solid.extend(markers);
         let points: Vec<Pixel> = self.points.iter().map(|point| self.at(point)).collect();
-        let labels = labels::of(self.points, &points, frontiers, self.names);
-        placement::draw(scene, labels, Obstacles { inside: self.area, points, solid, lines });
+        for (at, label) in labels::of(self.points, &points, frontiers, self.names) {
+            placer.beside(scene, &label, at, &points);
+        }
     }
 
     /// Whether a point loses data and overlaps one that the reader might pick.

@@ -2,7 +2,7 @@
 
 use super::mark::{self, Mark};
 use super::names::Names;
-use crate::figures::placement::Label;
+use crate::figures::labels::{Label, Pixel};
 use crate::font::{self, Weight};
 use crate::style::{INK, MARKER, RED, SMALL, SOFT};
 use aftermath_record::frontier::{Frontier, Point};
@@ -19,10 +19,10 @@ const WIDTH_MAX: i32 = 260;
 /// The labels of points at these pixels, the most important first.
 pub(super) fn of(
     points: &[Point<'_>],
-    pixels: &[(i32, i32)],
+    pixels: &[Pixel],
     frontiers: &[Frontier],
     names: &Names,
-) -> Vec<Label> {
+) -> Vec<(Pixel, Label)> {
     let mut labels = Vec::new();
     for group in groups(points, pixels, names) {
         let own: Vec<&Point<'_>> = group.iter().map(|at| &points[*at]).collect();
@@ -36,14 +36,15 @@ pub(super) fn of(
         };
         let lines = lines(&own, points, names).into_iter().filter(|line| !line.is_empty());
         let lines = lines.map(|line| font::shorten_in(weight, &clean(&line), SMALL, WIDTH_MAX));
-        labels.push(Label { at: pixels[group[0]], lines: lines.collect(), weight, colour });
+        labels.push((pixels[group[0]], Label { lines: lines.collect(), weight, colour }));
     }
-    labels.sort_by_key(|label| (label.colour != RED, label.weight != Weight::Bold));
+    labels.retain(|(_, label)| !label.lines.is_empty());
+    labels.sort_by_key(|(_, label)| (label.colour != RED, label.weight != Weight::Bold));
     labels
 }
 
 /// The indices of the points that share a label: consecutive ones of a series that cover each other.
-fn groups(points: &[Point<'_>], pixels: &[(i32, i32)], names: &Names) -> Vec<Vec<usize>> {
+fn groups(points: &[Point<'_>], pixels: &[Pixel], names: &Names) -> Vec<Vec<usize>> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
     let mut last_group: BTreeMap<_, usize> = BTreeMap::new();
     for (at, point) in points.iter().enumerate() {
