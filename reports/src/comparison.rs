@@ -4,7 +4,8 @@
 //! `duplicated` is the number of outputs with duplicates; the record counts their further copies.
 
 use crate::html;
-use crate::markdown::{escaped, line};
+use crate::markdown::{self, escaped};
+use aftermath_record::fields::{Field, Table};
 use aftermath_record::files::RenderError;
 use aftermath_record::grid::{BOLD, clean, paint};
 use aftermath_record::outcome::{Badge, Outcome, UNEXPECTED};
@@ -28,16 +29,10 @@ struct Told {
     broken: bool,
     /// What was not compared, or may differ only in notation.
     warnings: Vec<String>,
-    tables: Vec<Table>,
+    /// Each with its name.
+    tables: Vec<(&'static str, Table)>,
     /// "… and 153 more lost: see compare.csv"
     more: Vec<String>,
-}
-
-#[derive(Serialize)]
-struct Table {
-    name: &'static str,
-    titles: Vec<&'static str>,
-    rows: Vec<Vec<String>>,
 }
 
 /// What the evidence leaves out, for each kind of it.
@@ -75,23 +70,17 @@ fn tell(record: &Record, duplicated: u64) -> Told {
         ("unexpected", counts.unexpected),
         ("reordered", counts.reordered),
     ];
-    let evidence = record.witnesses.iter().map(|own| {
+    let evidence = record.witnesses.iter().map(|witness| {
         vec![
-            own.checker.to_string(),
-            own.subject.clone(),
-            own.expected.clone(),
-            own.observed.clone(),
+            Field::text("evidence", witness.checker.to_string()),
+            Field::text("output", witness.subject.clone()),
+            Field::text("expected", witness.expected.clone()),
+            Field::text("observed", witness.observed.clone()),
         ]
     });
-    let mut tables = vec![Table {
-        name: "Numbers of outputs",
-        titles: numbers.map(|(title, _)| title).to_vec(),
-        rows: vec![numbers.map(|(_, number)| amount(number as f64)).to_vec()],
-    }];
-    if !record.witnesses.is_empty() {
-        let titles = vec!["evidence", "output", "expected", "observed"];
-        tables.push(Table { name: "Evidence", titles, rows: evidence.collect() });
-    }
+    let numbers = numbers.map(|(title, number)| Field::text(title, amount(number as f64)));
+    let mut tables = vec![("Numbers of outputs", vec![numbers.to_vec()])];
+    tables.extend((!record.witnesses.is_empty()).then(|| ("Evidence", evidence.collect())));
     let broken = record.status == Status::Broken;
     Told {
         said: format!("{} {said}.", record.run.strategy),
@@ -128,9 +117,7 @@ pub fn text(record: &Record, duplicated: u64, colour: bool) -> String {
         text += &format!("{}\n", paint(&clean(&verdict), style, colour));
     }
     text.extend(told.warnings.iter().map(|own| format!("{}\n", paint(&clean(own), "33", colour))));
-    for Table { titles, rows, .. } in told.tables {
-        text += &format!("\n{}", table::plain(&titles, &rows));
-    }
+    text.extend(told.tables.iter().map(|(_, rows)| format!("\n{}", table::write(rows, false))));
     text.extend(told.more.iter().map(|more| format!("{more}\n")));
     text
 }
@@ -141,14 +128,7 @@ pub fn markdown(record: &Record, duplicated: u64) -> String {
     let mut text = format!("## aftermath: {}\n", escaped(&told.said));
     text += &told.verdict.map_or(String::new(), |verdict| format!("\n{}\n", escaped(&verdict)));
     text.extend(told.warnings.iter().map(|own| format!("\n{}\n", escaped(own))));
-    for Table { titles, rows, .. } in told.tables {
-        text += &format!(
-            "\n{}|{}\n",
-            line(titles.iter().map(|title| (*title).to_owned())),
-            "---|".repeat(titles.len())
-        );
-        text.extend(rows.into_iter().map(|row| line(row.iter().map(|cell| escaped(cell)))));
-    }
+    text.extend(told.tables.iter().map(|(_, rows)| format!("\n{}", markdown::write(rows))));
     text.extend(told.more.iter().map(|more| format!("\n{more}\n")));
     text
 }

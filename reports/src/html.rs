@@ -5,14 +5,16 @@ mod systems;
 
 use crate::figures::tradeoff::tradeoff;
 use crate::figures::{self, Figure, svg_for_page};
+use crate::scene::Scene;
 use crate::sections::{has_histories, only_histories, sections};
 use aftermath_record::cells;
 use aftermath_record::cost::{self, Cost};
 use aftermath_record::coverage::Coverage;
 use aftermath_record::explain::explain;
+use aftermath_record::failure::Failure;
+use aftermath_record::fields::{Field, Role, Table, means, means_and_ranges};
 use aftermath_record::files::RenderError;
 use aftermath_record::grid::valid_markup;
-use aftermath_record::outcome::Outcome;
 use aftermath_record::overview::{Line, Overview, drawn_verdicts, headline};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{CaseResult, Record, RunIdentity, Status};
@@ -34,7 +36,18 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
     let (rows, cases) = (&report.rows, &report.cases);
     let sections = sections(rows);
     let scenarios = sections.iter().map(|rows| {
-        if has_histories(rows) { history::scenario(rows, report) } else { scenario(rows, report) }
+        let scenario = if has_histories(rows) { history::scenario } else { scenario };
+        let (said, worst) = headline(rows);
+        Ok::<_, RenderError>(context! {
+            name => scenario_title(rows),
+            model => has_model(rows),
+            said,
+            worst,
+            runs => plural(rows.iter().map(|row| row.runs).sum(), "run"),
+            several => rows.iter().any(|row| row.runs > 1),
+            setting => Serde(Setting::of(rows)),
+            ..scenario(rows, report)?
+        })
     });
     let scenarios: Vec<Value> = scenarios.collect::<Result<_, _>>()?;
     // Cases without a single run belong to no scenario above, and must not vanish.
@@ -47,8 +60,6 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
         systems => Systems::of(report).map(|own| systems::values(&own, &sections)).transpose()?,
         scenarios,
         silent,
-        phases => titles(&PHASES),
-        costs => titles(&COSTS),
         missing => cells::missing(report),
         cross_checked => cells::cross_checked(report),
         warnings => report.warnings.clone(),
@@ -64,6 +75,7 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
 pub(crate) fn fill(template: &str, values: Value) -> Result<String, RenderError> {
     let mut environment = Environment::new();
     environment.add_filter("seconds", words::seconds);
+    environment.add_filter("capital", words::capital);
     // The names end in .html: every value is escaped, except those marked as safe.
     let templates = [
         ("report.html", include_str!("../templates/report.html")),
@@ -81,11 +93,12 @@ pub(crate) fn fill(template: &str, values: Value) -> Result<String, RenderError>
     Ok(valid_markup(&page))
 }
 
+/// The values that only a scenario with reference runs has.
 fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     let name = &rows[0].scenario;
     let overview = Overview::of(rows, LINES_MAX);
-    let (said, worst) = headline(rows);
     let (causes, columns) = (causes(rows), cells::columns(rows));
+    let one_case = one_case(rows, &report.cases);
     let told: Vec<Value> = report
         .broken_runs(name)
         .filter(|record| record.history.is_none())
@@ -94,26 +107,16 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
         .collect::<Result<_, _>>()?;
     let cases: Vec<_> =
         report.cases.iter().filter(|c| c.scenario == *name && !c.checks.is_empty()).collect();
-    let notes: Vec<Value> = rows
-        .iter()
-        .flat_map(|row| cells::notes(row).into_iter().map(move |note| (row, note)))
-        .map(|(row, note)| context! { case => row.case.clone(), strategy => row.label(), note })
-        .collect();
     let inconclusive = rows.iter().filter_map(|row| inconclusive(report, row));
     let example = report.example(rows);
     let example = example.map(|told| picture(&told.run, &told.story)).transpose()?.flatten();
-    let runs = rows.iter().map(|row| row.runs).sum();
     let covered = report.coverage.iter().filter(|own| own.scenario == *name);
     Ok(context! {
-        name => scenario_title(rows),
-        model => has_model(rows),
-        said,
-        worst,
         verdicts => drawn_verdicts(rows),
         coverage => covered.map(coverage).collect::<Vec<_>>(),
-        one_case => one_case(rows, &report.cases),
-        runs => plural(runs, "run"),
-        several => rows.iter().any(|r| r.runs > 1),
+        phases => Serde(by_row(rows, one_case.is_none(), |row| means(row, &PHASES))),
+        costs => Serde(by_row(rows, one_case.is_none(), |row| costs(row, &causes))),
+        one_case,
         dataflow => dataflow(report, &overview)?,
         cheapest_first => overview.cheapest_first,
         cases_beside => overview.columns.iter().map(|case| (*case).to_owned()).collect::<Vec<_>>(),
@@ -121,18 +124,14 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
         cost => cost::of(rows).title,
         simulated => !rows.iter().any(Row::is_real),
         commits => rows.iter().any(Row::commits),
-        columns => titles(&columns),
         left_out => overview.left_out,
         alerts => rows.iter().filter_map(|row| alert(report, row)).take(3).collect::<Vec<_>>(),
         inconclusive => inconclusive.take(3).collect::<Vec<_>>(),
         more_alerts => rows.iter().filter(|row| is_broken(report, row)).count().saturating_sub(3),
         example,
-        rows => rows.iter().map(|r| row(report, r, &columns, &causes)).collect::<Vec<_>>(),
-        causes => causes.iter().map(|c| (*c).to_owned()).collect::<Vec<_>>(),
+        rows => rows.iter().map(|r| row(report, r, &columns)).collect::<Vec<_>>(),
         cases => Serde(cases),
-        notes,
-        setting => Serde(Setting::of(rows)),
-        tradeoff => Value::from_safe_string(svg_for_page(&tradeoff(rows, report.axes))?),
+        tradeoff => svg(&tradeoff(rows, report.axes))?,
         compares => rows.len() > 1 && told.is_empty(),
         broken => told,
         broken_left_out => report.broken_of.get(name).map_or(0, Failures::left_out),
@@ -149,8 +148,8 @@ fn coverage(own: &Coverage) -> Value {
     context! { headline => own.headline(), kinds => own.kinds.clone(), points }
 }
 
-fn svg(figure: &Figure) -> Result<Value, RenderError> {
-    figure.svg_for_page().map(Value::from_safe_string)
+fn svg(scene: &Scene) -> Result<Value, RenderError> {
+    svg_for_page(scene).map(Value::from_safe_string)
 }
 
 /// A picture that keeps to the left where its place is wider than it.
@@ -168,7 +167,7 @@ fn dataflow(report: &Report, overview: &Overview) -> Result<Option<Value>, Rende
         [noun] => noun.strip_prefix("a ").unwrap_or(noun).to_owned(),
         _ => "faults".to_owned(),
     };
-    told.map(|(row, story)| svg(&figures::of_dataflow(story, &struck(row)))).transpose()
+    told.map(|(row, story)| svg(&figures::of_dataflow(story, &struck(row)).scene)).transpose()
 }
 
 /// The lines of the overview, with the curves of their typical runs.
@@ -191,10 +190,8 @@ fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>
             .map(|row| {
                 let curve = curves.next().flatten();
                 Ok(context! {
-                    badges => badges(row.outcome()),
-                    harms => row.harms().into_iter().map(|harm| {
-                        context! { number => harm.number, words => harm.words, class => harm.class }
-                    }).collect::<Vec<_>>(),
+                    badges => Serde(row.outcome().badges()),
+                    harms => Serde(row.harms()),
                     unproven => row.is_unproven(),
                     curve => curve.as_ref().map(left_aligned).transpose()?,
                 })
@@ -219,13 +216,6 @@ fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>
     overview.lines.iter().map(line).collect()
 }
 
-fn badges(outcome: Outcome) -> Vec<Value> {
-    let badge = |badge: aftermath_record::outcome::Badge| {
-        context! { sign => badge.sign.to_string(), words => badge.words, class => badge.class }
-    };
-    outcome.badges().into_iter().map(badge).collect()
-}
-
 fn is_broken(report: &Report, row: &Row) -> bool {
     report.verdict_of(row) == Status::Broken
 }
@@ -235,14 +225,13 @@ fn alert(report: &Report, row: &Row) -> Option<Value> {
     if !is_broken(report, row) {
         return None;
     }
-    let runs = row.count(Status::Broken);
-    let record = report.broken_in(row).next();
-    let reason = record.and_then(|record| record.reasons.first());
-    let what = match reason {
-        Some(reason) => format!("{reason} ({runs} of {})", plural(row.runs, "run")),
-        None => "an expectation over all runs does not hold".to_owned(),
-    };
-    let title = record.map_or("Unmet expectation", cells::failure_title);
+    let failure = Failure::of(report, row);
+    let title = failure.as_ref().map_or("Unmet expectation", |failure| failure.title);
+    let what = failure
+        .and_then(|failure| {
+            Some(format!("{} ({})", failure.record.reasons.first()?, failure.share))
+        })
+        .unwrap_or_else(|| "an expectation over all runs does not hold".to_owned());
     Some(context! { row => format!("{}, {}", row.case, row.label()), what, title })
 }
 
@@ -262,7 +251,7 @@ fn picture(run: &RunIdentity, story: &Story) -> Result<Option<Value>, RenderErro
         .collect();
     let (name, about) = (words::run_name(run), story.strategy.clone());
     let strategy = run.strategy.clone();
-    Ok(Some(context! { name, strategy, about, svg => svg(&figure)?, steps }))
+    Ok(Some(context! { name, strategy, about, svg => svg(&figure.scene)?, steps }))
 }
 
 /// The name of the scenario's case, if it has only one and tables need not name it.
@@ -274,65 +263,62 @@ fn one_case(rows: &[Row], cases: &[CaseResult]) -> Option<String> {
 
 /// The parts of recovery time, with their titles.
 const PHASES: [(Quantity, &str); 7] = [
-    (Quantity::Down, "machine down"),
-    (Quantity::Detect, "detecting"),
-    (Quantity::Redirect, "redirecting"),
-    (Quantity::Restore, "restoring"),
-    (Quantity::Replay, "recomputing"),
-    (Quantity::CatchUp, "catching up"),
-    (Quantity::R2, "first new output (R2)"),
+    (Quantity::Down, "Machine down"),
+    (Quantity::Detect, "Detecting"),
+    (Quantity::Redirect, "Redirecting"),
+    (Quantity::Restore, "Restoring"),
+    (Quantity::Replay, "Recomputing"),
+    (Quantity::CatchUp, "Catching up"),
+    (Quantity::R2, "First new output (R2)"),
 ];
 
 /// The costs beside bytes by cause, with their titles.
 const COSTS: [(Quantity, &str); 6] = [
-    (Quantity::BytesPpm, "all"),
-    (Quantity::Saves, "saves"),
-    (Quantity::SavedBytes, "bytes saved"),
+    (Quantity::BytesPpm, "All"),
+    (Quantity::Saves, "Saves"),
+    (Quantity::SavedBytes, "Bytes saved"),
     (Quantity::Cpu, "CPU time"),
-    (Quantity::LagMean, "mean lag"),
-    (Quantity::LagP99, "p99 lag"),
+    (Quantity::LagMean, "Mean lag"),
+    (Quantity::LagP99, "P99 lag"),
 ];
 
-fn cells(row: &Row, columns: &[(Quantity, &str)]) -> Vec<String> {
-    columns.iter().map(|(quantity, _)| cells::cell(row, *quantity)).collect()
+fn costs(row: &Row, causes: &[&str]) -> Vec<Field> {
+    let shares = causes.iter().map(|cause| Field::number(cause, cells::cause_percent(row, cause)));
+    let retained = words::amount(row[Quantity::RetainedMax].max as f64);
+    let retained = Field::number("Peak tuples retained", retained);
+    shares.chain(means(row, &COSTS)).chain([retained]).collect()
 }
 
-/// The titles of columns, each with a capital.
-fn titles(columns: &[(Quantity, &str)]) -> Vec<String> {
-    columns.iter().map(|(_, title)| words::capital(title)).collect()
-}
-
-fn row(report: &Report, row: &Row, columns: &[(Quantity, &str)], causes: &[&str]) -> Value {
-    let spread = |(quantity, title): &(Quantity, &str)| {
-        let quantity = *quantity;
-        let (numbers, mean) = (&row[quantity], cells::cell(row, quantity));
-        let differ = numbers.n > 1 && numbers.min < numbers.max && mean != cells::NEVER;
-        let range = differ.then(|| cells::range(row, quantity));
-        context! { title => words::capital(title), mean, range }
+/// A table that has these numbers beside the name of each row.
+fn by_row(rows: &[Row], has_cases: bool, numbers: impl Fn(&Row) -> Vec<Field>) -> Table {
+    let fields = |row: &Row| {
+        let case = has_cases.then(|| Field::text("Case", row.case.clone()));
+        let strategy = Field::new("Strategy", Role::Name, vec![row.label().into()]);
+        case.into_iter().chain([strategy]).chain(numbers(row)).collect()
     };
+    rows.iter().map(fields).collect()
+}
+
+fn row(report: &Report, row: &Row, columns: &[(Quantity, &str)]) -> Value {
     context! {
         case => row.case.clone(),
         strategy => row.label(),
-        badges => badges(row.outcome()),
-        numbers => columns.iter().map(spread).collect::<Vec<_>>(),
+        badges => Serde(row.outcome().badges()),
+        numbers => Serde(means_and_ranges(row, columns)),
         promise => cells::promise(report.verdict_of(row), row),
-        phases => cells(row, &PHASES),
-        shares => causes.iter().map(|c| cells::cause_percent(row, c)).collect::<Vec<_>>(),
-        costs => cells(row, &COSTS),
-        retained => words::amount(row[Quantity::RetainedMax].max as f64),
+        notes => cells::notes(row),
     }
 }
 
 fn failure(report: &Report, record: &Record, nth: usize) -> Result<Value, RenderError> {
     let story = report.story(&record.run).filter(|_| nth < TOLD_MAX);
     let shown = story.map(|story| picture(&record.run, story)).transpose()?.flatten();
-    let happened = words::capital(&words::happened(record));
     let mut told = explain(record);
     if let Some(point) = words::crash_point(record) {
         let name = words::run_name(&RunIdentity { stratum: None, ..record.run.clone() });
         told.name = format!("{name}: {point}");
     }
-    Ok(context! { told => Serde(told), record => Serde(record), happened, shown })
+    Ok(context! { told => Serde(told), record => Serde(record), shown })
 }
 
 #[cfg(test)]

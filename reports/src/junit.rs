@@ -1,16 +1,15 @@
 //! The verdicts as JUnit XML, for CI test viewers: one suite per scenario, one test per case and
 //! strategy. It says nothing of wall time or host, so the same runs give the same bytes.
 
-mod history;
-
 use aftermath_record::cells::{self, claimed, statuses};
 use aftermath_record::explain::explain;
+use aftermath_record::failure::Failure;
 use aftermath_record::files::RenderError;
 use aftermath_record::history_summary;
 use aftermath_record::quantity::Quantity;
-use aftermath_record::record::{CaseResult, Record, Status};
+use aftermath_record::record::{CaseResult, Check, Record, Status};
 use aftermath_record::summary::{Report, Row};
-use aftermath_record::words::{self, plural, seed_name};
+use aftermath_record::words::{self, failed_check, plural, seed_name};
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite};
 
 /// Broken runs of a test that are told with their evidence.
@@ -108,7 +107,7 @@ fn status(report: &Report, row: &Row) -> TestCaseStatus {
         }
         Status::Inconclusive => {
             let (fallback, text) = match &row.history {
-                Some(runs) => (history_summary::verdict(row), history::evidence(report, row, runs)),
+                Some(_) => (history_summary::verdict(row), evidence(report, row)),
                 None => ("no run was conclusive".to_owned(), String::new()),
             };
             let why = row.inconclusive.as_ref().unwrap_or(&fallback);
@@ -130,45 +129,45 @@ fn said(mut status: TestCaseStatus, message: &str, kind: &str, text: &str) -> Te
     status
 }
 
-/// Why a test has failed, in one line.
+/// Why a test has failed, in one line. A run that is broken as expected is not the reason.
 fn reason(report: &Report, row: &Row) -> String {
-    if let Some(runs) = &row.history {
-        return history::reason(report, row, runs);
-    }
-    let of_run = report.broken_in(row).next().map(|record| {
-        let reason = record.reasons.first().map_or("broken", |reason| reason);
-        format!("{}: {reason}", seed_name((record.run.seed, record.run.stratum)))
+    let of_run = Failure::of(report, row).and_then(|Failure { record, .. }| {
+        let first = record.reasons.first().cloned();
+        let reason = match record.history {
+            Some(_) if history_summary::is_as_expected(record) => return None,
+            Some(_) => unmet(&record.checks).next().or(first)?,
+            None => first.unwrap_or_else(|| "broken".to_owned()),
+        };
+        Some(format!("{}: {reason}", seed_name((record.run.seed, record.run.stratum))))
     });
-    let of_case = || {
-        let check = report.case_of(row)?.checks.iter().find(|check| !check.held)?;
-        Some(words::failed_check(check))
-    };
-    of_run
-        .or_else(of_case)
-        .unwrap_or_else(|| "the result differs from what the case expects".to_owned())
+    let of_case = || unmet(&report.case_of(row)?.checks).next();
+    of_run.or_else(of_case).unwrap_or_else(|| match row.history {
+        Some(_) => history_summary::verdict(row),
+        None => "the result differs from what the case expects".to_owned(),
+    })
 }
 
-/// The claimed and the observed guarantee, the checks that failed, and the first broken runs with
-/// their replay commands.
+/// The expectations that were not met, one line each.
+fn unmet(checks: &[Check]) -> impl Iterator<Item = String> {
+    checks.iter().filter(|check| !check.held).map(failed_check)
+}
+
+/// The claimed and the observed guarantee, the checks that failed, and runs with their replay
+/// commands: the one that stands for a row with histories, or else the first broken ones.
 fn evidence(report: &Report, row: &Row) -> String {
+    let (claim, observed) = match row.history {
+        Some(_) => ("checked", history_summary::outcome(row)),
+        None => ("claimed", row.observed_words()),
+    };
+    let mut text = format!("{}\n{claim}: {}\nobserved: {observed}\n", statuses(row), claimed(row));
+    let checks = report.case_of(row).into_iter().flat_map(|case| unmet(&case.checks));
+    text.extend(checks.map(|check| check + "\n"));
     if let Some(runs) = &row.history {
-        return history::evidence(report, row, runs);
+        text.extend(runs.example().map(run));
+        return text;
     }
-    let mut text = format!(
-        "{}\nclaimed: {}\nobserved: {}\n",
-        statuses(row),
-        claimed(row),
-        row.observed_words()
-    );
-    let checks = report.case_of(row).into_iter().flat_map(|case| &case.checks);
-    for check in checks.filter(|check| !check.held) {
-        text += &format!("{}\n", words::failed_check(check));
-    }
-    for record in report.broken_in(row).take(TOLD) {
-        text += &run(record);
-    }
-    let broken = row.count(Status::Broken);
-    let more = broken.saturating_sub(TOLD as u64);
+    text.extend(report.broken_in(row).take(TOLD).map(run));
+    let more = row.count(Status::Broken).saturating_sub(TOLD as u64);
     if more > 0 {
         text += &format!("\nand {}\n", plural(more, "more broken run"));
     }
@@ -176,12 +175,19 @@ fn evidence(report: &Report, row: &Row) -> String {
 }
 
 fn run(record: &Record) -> String {
-    let told = explain(record);
-    let mut text = format!("\n{}\n", told.name);
-    for sentence in told.reasons.iter().chain(told.evidence.iter().take(TOLD)) {
-        text += &format!("  {sentence}\n");
-    }
-    text + &format!("  replay: {}\n", told.replay)
+    let run = explain(record);
+    let (title, lines): (_, Vec<&str>) = if record.history.is_some() {
+        let sentences = run.reasons.iter().chain(&run.evidence).chain(&run.faults);
+        let lines = sentences.flat_map(|sentence| sentence.lines());
+        (format!("{}: {}", run.name, run.happened), lines.collect())
+    } else {
+        let sentences = run.reasons.iter().chain(run.evidence.iter().take(TOLD));
+        (run.name, sentences.map(String::as_str).collect())
+    };
+    let mut text = format!("\n{title}\n");
+    text.extend(lines.iter().map(|line| format!("  {line}\n")));
+    text.extend(run.logs.map(|folder| format!("  history and logs: {folder}\n")));
+    text + &format!("  replay: {}\n", run.replay)
 }
 
 /// Numbers of the runs. Times are virtual, so they are no `time` of a test.
@@ -199,13 +205,16 @@ fn properties(row: &Row) -> Vec<Property> {
     let pending = row[Quantity::Pending].total;
     list.extend((pending > 0).then(|| Property::new("pending", pending.to_string())));
     list.extend(row.rejected_share().map(|share| Property::new("inputs rejected", share)));
-    if row.history.is_some() {
-        let numbers = history::properties(row).into_iter();
-        list.extend(numbers.map(|(name, value)| Property::new(name, plain(&value))));
-    } else if row[Quantity::Stopped].n > 0 {
-        let mean = cells::cell(row, Quantity::Stopped);
-        let clock = if row.is_real() { "" } else { "virtual time, " };
-        list.push(Property::new(format!("downtime ({clock}mean)"), mean));
+    let columns = if row.history.is_some() {
+        list.push(Property::new("verdict", plain(&history_summary::verdict(row))));
+        history_summary::columns(std::slice::from_ref(row))
+    } else {
+        Vec::from_iter((row[Quantity::Stopped].n > 0).then_some((Quantity::Stopped, "downtime")))
+    };
+    for (quantity, title) in columns {
+        let clock = if quantity.is_time() && !row.is_real() { "virtual time, " } else { "" };
+        let mean = plain(&cells::cell(row, quantity));
+        list.push(Property::new(format!("{title} ({clock}mean)"), mean));
     }
     list
 }

@@ -1,26 +1,27 @@
 //! The report as Markdown, for the summary of a step on GitHub and for issues.
 
-mod history;
+mod results;
 mod systems;
 mod text;
 
 use crate::sections::{has_histories, only_histories, sections};
 use aftermath_record::explain::explain;
-use aftermath_record::history_summary::is_broken_as_expected;
+use aftermath_record::failure::Failure;
+use aftermath_record::history_summary::{self, is_broken_as_expected};
 use aftermath_record::record::{Record, Status};
 use aftermath_record::setting::Setting;
-use aftermath_record::summary::{BaselineCheck, Report, Row, by_scenario};
+use aftermath_record::summary::{BROKEN_MAX, BaselineCheck, Report, Row, by_scenario};
 use aftermath_record::systems::{Systems, scenario_title};
 use aftermath_record::words::{self, plural};
 use aftermath_record::{cells, overview};
-use text::{ROWS_MAX, fenced, item, other_rows};
-pub(crate) use text::{escaped, line};
+pub(crate) use text::{escaped, write};
+use text::{fenced, item};
 
 /// GitHub refuses a summary of more than 1 MiB for a step, and several commands of a step may write
 /// into it.
 const BYTES_MAX: usize = 900_000;
 
-/// Reasons and pieces of evidence that are shown of each run, of each kind.
+/// Reasons and pieces of evidence that are shown of a run without a history, of each kind.
 const EVIDENCE: usize = 3;
 
 /// The tables, expectations that failed, and broken runs with the commands that repeat them.
@@ -45,11 +46,8 @@ pub fn render(report: &Report) -> String {
     let sections = sections(&report.rows);
     for rows in &sections {
         page.add(&title(rows));
-        page.add(&if has_histories(rows) {
-            history::table(report, rows)
-        } else {
-            table(report, rows) + &coverage(report, &rows[0].scenario)
-        });
+        let coverage = (!has_histories(rows)).then(|| coverage(report, &rows[0].scenario));
+        page.add(&(results::render(report, rows) + &coverage.unwrap_or_default()));
     }
     let checks = checks(report);
     if !checks.is_empty() {
@@ -62,14 +60,17 @@ pub fn render(report: &Report) -> String {
     if count > 0 {
         page.add(&format!("### {}\n\n", plural(count, "broken run")));
         let shown: Vec<_> = report.broken.shown().filter(|run| run.history.is_none()).collect();
-        shown.iter().for_each(|record| page.add(&broken(record)));
+        for record in &shown {
+            let name = format!("{}: {}", record.run.scenario, words::run_name(&record.run));
+            page.add(&broken(&name, record));
+        }
         let left_out = count.saturating_sub(shown.len() as u64);
         if left_out > 0 {
             page.add(&format!("and {left_out} more, see records.jsonl\n\n"));
         }
     }
-    for rows in &sections {
-        let parts = history::broken(rows);
+    for rows in sections.iter().filter(|rows| has_histories(rows)) {
+        let parts = broken_cases(report, rows);
         if !parts.is_empty() {
             page.add(&format!("### Broken cases of {}\n\n", escaped(&scenario_title(rows))));
             parts.iter().for_each(|part| page.add(part));
@@ -148,40 +149,9 @@ fn strategies(report: &Report) -> String {
 
 /// The name of a scenario, and a sentence about all of its runs.
 fn title(rows: &[Row]) -> String {
-    let runs = rows.iter().map(|row| row.runs).sum();
-    let (said, worst) = overview::headline(rows);
-    let mut text = format!("### {} ({})\n\n", escaped(&scenario_title(rows)), plural(runs, "run"));
-    let verdicts = overview::drawn_verdicts(rows).filter(|_| !has_histories(rows));
-    let sentences = Vec::from_iter([said].into_iter().chain(worst).chain(verdicts));
-    text += &format!("{}\n\n", escaped(&sentences.join(" ")));
-    text
-}
-
-/// The table of one scenario and the notes below it.
-fn table(report: &Report, rows: &[Row]) -> String {
-    let mut text = String::new();
-    let titles = ["case", "strategy", "outcome"].into_iter();
-    let columns = cells::columns(rows);
-    let titles = titles.chain(columns.iter().map(|(_, title)| *title)).chain(["guarantee"]);
-    text += &line(titles.map(str::to_owned));
-    text += &format!("|---|---|---|{}---|\n", "--:|".repeat(columns.len()));
-    for row in rows.iter().take(ROWS_MAX) {
-        let verdict = report.verdict_of(row);
-        let mark = if verdict == Status::Broken { "❌ " } else { "" };
-        let promise = format!("{mark}{}", cells::promise(verdict, row));
-        let numbers = columns.iter().map(|(number, _)| cells::cell(row, *number));
-        let cells = [row.case.clone(), row.label(), row.outcome().signs_and_words()].into_iter();
-        text += &line(cells.chain(numbers).chain([promise]).map(|cell| escaped(&cell)));
-    }
-    text += "\n";
-    text += &other_rows(rows.len());
-    for row in rows.iter().take(ROWS_MAX) {
-        for note in cells::notes(row) {
-            text += &item(&format!("{} / {}: {note}", row.case, row.label()));
-        }
-    }
-    text.truncate(text.trim_end().len());
-    text + "\n\n"
+    let runs = plural(rows.iter().map(|row| row.runs).sum(), "run");
+    let sentences = escaped(&overview::sentences(rows).join(" "));
+    format!("### {} ({runs})\n\n{sentences}\n\n", escaped(&scenario_title(rows)))
 }
 
 /// The coverage of the aimed swarms of one scenario.
@@ -230,17 +200,40 @@ fn checks(report: &Report) -> Vec<String> {
     line.collect()
 }
 
-/// A broken run, its evidence, and the command that repeats it.
-fn broken(record: &Record) -> String {
-    let told = explain(record);
-    let name = format!("{}: {}", record.run.scenario, told.name);
-    let mut text = format!("**{}**\n\n", escaped(&name));
-    let evidence = told.evidence.iter().take(EVIDENCE);
-    text += &item(&words::happened(record));
-    for sentence in told.reasons.iter().take(EVIDENCE).chain(evidence) {
-        text += &item(sentence);
+/// One run of each broken case. Cases that are broken as expected come last.
+fn broken_cases(report: &Report, rows: &[Row]) -> Vec<String> {
+    let mut failures: Vec<_> = rows.iter().filter_map(|row| Failure::of(report, row)).collect();
+    failures.sort_by_key(|failure| failure.is_expected);
+    let mut parts = Vec::new();
+    for Failure { row, record, is_expected, .. } in failures.iter().take(BROKEN_MAX) {
+        let seed = words::seed_name((record.run.seed, record.run.stratum));
+        let expected = if *is_expected { ", as expected" } else { "" };
+        let name = history_summary::name(row, rows);
+        parts.push(broken(&format!("Broken{expected}: {name}, {seed}"), record));
     }
-    text + &format!("\n{}\n", fenced("sh", &[told.replay]))
+    if failures.len() > BROKEN_MAX {
+        let more = plural((failures.len() - BROKEN_MAX) as u64, "more broken case");
+        parts.push(format!("and {more}, see records.jsonl\n\n"));
+    }
+    parts
+}
+
+/// A broken run, its evidence, and the command that repeats it.
+fn broken(title: &str, record: &Record) -> String {
+    let run = explain(record);
+    let mut text = format!("**{}**\n\n", escaped(title));
+    if record.history.is_some() {
+        text.extend(run.reasons.iter().chain(&run.faults).map(|sentence| item(sentence)));
+        text.extend(run.logs.map(|folder| item(&format!("history and logs: {folder}"))));
+        if !run.evidence.is_empty() {
+            text += &format!("\n{}", fenced("text", &run.evidence));
+        }
+    } else {
+        text += &item(&run.happened);
+        let sentences = run.reasons.iter().take(EVIDENCE).chain(run.evidence.iter().take(EVIDENCE));
+        text.extend(sentences.map(|sentence| item(sentence)));
+    }
+    text + &format!("\n{}\n", fenced("sh", &[run.replay]))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! The results of a search over one setting: for each case and strategy the runs at each value, and
 //! the two values between which the answer changes. As JSON lines, CSV, a table and curves.
 
+use aftermath_record::fields::{Field, Table};
 use aftermath_record::files;
 pub use aftermath_record::quantity::Unit;
 use aftermath_record::table;
@@ -141,10 +142,15 @@ pub fn csv(search: &Search) -> String {
 /// For a terminal: up to which value the answer holds, and from which on another. A note says where
 /// it changes several times.
 pub fn table(search: &Search) -> String {
-    let row = |curve: &Curve| vec![curve.case.clone(), curve.strategy.clone(), answer(curve)];
-    let rows: Vec<Vec<String>> = search.curves.iter().map(row).collect();
-    let titles = ["case", "strategy", &*search.until];
-    let mut text = format!("{}\n{}", search.title(), table::plain(&titles, &rows));
+    let fields = |curve: &Curve| {
+        vec![
+            Field::text("case", curve.case.clone()),
+            Field::text("strategy", curve.strategy.clone()),
+            Field::text(&search.until, answer(curve)),
+        ]
+    };
+    let rows: Table = search.curves.iter().map(fields).collect();
+    let mut text = format!("{}\n{}", search.title(), table::write(&rows, false));
     for curve in search.curves.iter().filter(|curve| curve.crossings > 1) {
         let Some((_, after)) = &curve.border else { continue };
         text += &format!(

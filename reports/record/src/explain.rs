@@ -21,9 +21,13 @@ pub struct Explanation {
     pub faults: Vec<String>,
     pub claimed: String,
     pub observed: String,
+    /// What was observed, with its numbers.
+    pub happened: String,
     /// The reasons for its status.
     pub reasons: Vec<String>,
     pub evidence: Vec<String>,
+    /// The folder of its history and logs, relative to the report.
+    pub logs: Option<String>,
     /// The command that runs it again.
     pub replay: String,
 }
@@ -45,8 +49,10 @@ pub fn explain(record: &Record) -> Explanation {
             Claimed::NotCovered(why) => format!("not covered ({why})"),
         },
         observed: words::observed(record),
+        happened: words::happened(record),
         reasons: record.reasons.clone(),
         evidence: record.witnesses.iter().map(words::witness).collect(),
+        logs: None,
         replay: record.replay.clone(),
     }
 }
@@ -102,7 +108,7 @@ pub fn in_full(record: &Record, story: &Story) -> String {
     let mut text = format!("{}\n{}", full_run_name(&record.run), schedule(record, 2));
     let mut line = |indent: usize, words: &str| text += &format!("{:indent$}{words}\n", "");
     let outcome = Outcome::of(record).signs_and_words();
-    line(2, &format!("{outcome}: {}", words::happened(record)));
+    line(2, &format!("{outcome}: {}", told.happened));
     if let Some(felt) = record.felt_recovery() {
         let stopped = time(record.stopped_ns().unwrap_or_default() as f64);
         line(

@@ -1,6 +1,8 @@
 //! Aligned columns of plain text. Cells of columns that may wrap do so at spaces and after
 //! hyphens until the table fits. A no-break space holds words together and is shown as a space.
 
+use serde::Serialize;
+
 /// The width that tables try to keep to.
 pub(crate) const WIDTH: usize = 120;
 
@@ -16,7 +18,7 @@ pub enum Column {
 }
 
 /// One cell: its text and the ANSI style to paint it in, if any.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize)]
 pub struct Cell {
     pub text: String,
     pub style: &'static str,
@@ -28,8 +30,24 @@ impl From<String> for Cell {
     }
 }
 
+impl Cell {
+    /// A text in the colour of a class of badges.
+    pub fn of_class(text: String, class: &str) -> Cell {
+        let style = match class {
+            "same" => GREEN,
+            "more" => "33",
+            "fewer" => "31",
+            "wrong" => "35",
+            _ => DIM,
+        };
+        Cell { text, style }
+    }
+}
+
 pub const BOLD: &str = "1";
 pub const DIM: &str = "2";
+pub const ITALIC: &str = "3";
+pub(crate) const GREEN: &str = "32";
 
 /// Paints a text, if it is to be painted.
 pub fn paint(text: &str, style: &str, colour: bool) -> String {

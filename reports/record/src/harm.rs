@@ -5,9 +5,10 @@ use crate::record::Status;
 use crate::row::Row;
 use crate::spread::Spread;
 use crate::words::{self, amount, plural};
+use serde::Serialize;
 
 /// A number of outputs that were lost, duplicated or wrong.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Harm {
     /// The mean over the runs that had any: "13,010".
     pub number: String,

@@ -15,6 +15,7 @@
 //! | the system of a run; comparing systems across scenarios | [`system`], [`systems`] |
 //! | the faults that met each protocol point | [`coverage`] |
 //! | the explanation of one run | [`explain`](mod@explain) |
+//! | tables and failures, before they have a format | [`fields`], [`failure`] |
 //! | tables for the terminal | [`table`], laid out by [`grid`] |
 //!
 //! Everything is a function of records: equal records give equal bytes. Nothing here knows how a
@@ -28,6 +29,8 @@ mod covered;
 pub mod difference;
 pub mod evidence;
 pub mod explain;
+pub mod failure;
+pub mod fields;
 pub mod files;
 pub mod frontier;
 pub mod grid;

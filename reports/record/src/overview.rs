@@ -131,6 +131,13 @@ pub fn headline(rows: &[Row]) -> (String, Option<String>) {
     (first, worst.into_iter().chain(rejected).reduce(|a, b| format!("{a} {b}")))
 }
 
+/// The sentences above the table of these rows, which are of one kind; the headline comes first.
+pub fn sentences(rows: &[Row]) -> Vec<String> {
+    let (first, worst) = headline(rows);
+    let verdicts = drawn_verdicts(rows).filter(|_| rows[0].history.is_none());
+    [first].into_iter().chain(worst).chain(verdicts).collect()
+}
+
 /// The verdicts of the simulated runs whose faults a swarm drew, if there are any. Each has a claim
 /// of its own, so their worst outcome does not say whether a guarantee was broken.
 pub fn drawn_verdicts(rows: &[Row]) -> Option<String> {

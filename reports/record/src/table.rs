@@ -1,33 +1,32 @@
 //! The report for the terminal: for each scenario a sentence, the dataflow, and outcomes beside
 //! their cost; then expectations, and broken runs with the command that repeats each.
 
+mod failure;
 mod history;
 mod systems;
+mod text;
 
-use crate::explain::{explain, schedule};
-use crate::grid::{BOLD, Cell, Column, DIM, WIDTH, clean, layout, paint, wrap};
-use crate::history_summary::is_broken_as_expected;
-use crate::overview::{Overview, drawn_verdicts, headline};
+use crate::explain::schedule;
+use crate::failure::Failure;
+use crate::fields::{Field, Role, Table};
+use crate::grid::{BOLD, Cell, DIM, GREEN, clean, paint};
+use crate::overview::{Line, Overview, sentences};
 use crate::quantity::Quantity;
 use crate::record::{CaseResult, Record, Status};
 use crate::story::Dataflow;
 use crate::summary::{Report, Row, by_scenario};
 use crate::systems::{Systems, scenario_title};
-use crate::words::{self, full_run_name, plural};
-use crate::{cells, cost};
+use crate::words::{full_run_name, plural};
+use crate::{cells, cost, history_summary};
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::slice::from_ref;
+pub use text::write;
+use text::{RED, paragraph, subtitle};
 
-/// Reasons and pieces of evidence that are shown of each, of each kind.
-const EVIDENCE: usize = 3;
 /// Rows with broken runs that are shown.
 const BROKEN_MAX: usize = 10;
 /// Lines of a scenario's table.
 const LINES_MAX: usize = 40;
-const GREEN: &str = "32";
-const RED: &str = "1;31";
-const YELLOW: &str = "1;33";
 
 /// Everything as text of at most 120 columns, painted with ANSI colours or not.
 pub fn render(report: &Report, colour: bool) -> String {
@@ -41,8 +40,12 @@ pub fn render_in(report: &Report, folder: &Path, colour: bool) -> String {
     for rows in by_scenario(&report.rows) {
         let (histories, streams): (Vec<Row>, Vec<Row>) =
             rows.iter().cloned().partition(|row| row.history.is_some());
-        text.push_str(&scenario(report, &streams, colour));
-        text.push_str(&history::scenario(&histories, folder, colour));
+        if !streams.is_empty() {
+            text += &(heading(&streams, colour) + &results(report, &streams, colour));
+        }
+        if !histories.is_empty() {
+            text += &(heading(&histories, colour) + &history::results(&histories, folder, colour));
+        }
         text.push_str(&coverage(report, &rows[0].scenario, colour));
         text.push('\n');
     }
@@ -58,32 +61,39 @@ pub fn render_in(report: &Report, folder: &Path, colour: bool) -> String {
     text
 }
 
-/// What happened in one scenario. All rows are of that scenario.
-fn scenario(report: &Report, rows: &[Row], colour: bool) -> String {
-    if rows.is_empty() {
-        return String::new();
-    }
-    let overview = Overview::of(rows, LINES_MAX);
-    let runs: u64 = rows.iter().map(|row| row.runs).sum();
+/// The name of a scenario, and what happened in its rows of one kind.
+fn heading(rows: &[Row], colour: bool) -> String {
+    let means = match rows[0].history {
+        _ if rows.iter().all(|row| row.runs <= 1) => "",
+        None => "; numbers are means",
+        Some(_) if history_summary::columns(rows).is_empty() => "",
+        Some(_) => "; numbers are means, with the range of the runs below",
+    };
     let name = paint(&clean(&scenario_title(rows)), BOLD, colour);
-    let means = if rows.iter().any(|r| r.runs > 1) { "; numbers are means" } else { "" };
-    let mut text = format!("{name}: {}{means}\n", plural(runs, "run"));
-    let (said, worst) = headline(rows);
-    text += &paragraph(&said, 2, BOLD, colour);
-    let more = worst.into_iter().chain(drawn_verdicts(rows));
-    text.extend(more.map(|sentence| paragraph(&sentence, 2, "", colour)));
+    let runs = plural(rows.iter().map(|row| row.runs).sum(), "run");
+    let mut text = format!("{name}: {runs}{means}\n");
+    for (nth, sentence) in sentences(rows).iter().enumerate() {
+        text += &paragraph(sentence, 2, if nth == 0 { BOLD } else { "" }, colour);
+    }
+    text + "\n"
+}
+
+/// The dataflow, the table and the notes of one scenario whose runs have a reference run.
+fn results(report: &Report, rows: &[Row], colour: bool) -> String {
+    let overview = Overview::of(rows, LINES_MAX);
+    let mut text = String::new();
     let mut shown = overview.lines.iter().flat_map(|line| &line.rows);
     if let Some(story) = shown.find_map(|row| report.typical(row).map(|told| &told.story)) {
-        text += &format!("\n  {}\n", clean(&dataflow(&story.dataflow)));
+        text += &format!("  {}\n\n", clean(&dataflow(&story.dataflow)));
     }
-    text += &format!("\n{}", outcomes(&overview, rows, colour));
+    text += &write(&outcomes(&overview, rows), colour);
     if overview.left_out > 0 {
         let lines = plural(overview.left_out as u64, "more line");
         text += &format!("  and {lines}, none worse: see the report\n");
     }
     for row in overview.lines.iter().flat_map(|line| &line.rows) {
         for note in cells::notes(row).into_iter().chain(cells::back_pressure(row)) {
-            let note = clean(&format!("* {} / {}: {note}", row.case, row.label()));
+            let note = format!("* {} / {}: {note}", row.case, row.label());
             text += &paragraph(&note, 2, DIM, colour);
         }
     }
@@ -98,8 +108,8 @@ fn coverage(report: &Report, scenario: &str, colour: bool) -> String {
             let title = "faults covered at each protocol point (all pairs are in coverage.csv)";
             text = format!("\n{}", paragraph(title, 2, BOLD, colour));
         }
-        text += &paragraph(&clean(&own.headline()), 2, "", colour);
-        text.extend(own.gaps().iter().map(|gap| paragraph(&clean(gap), 4, DIM, colour)));
+        text += &paragraph(&own.headline(), 2, "", colour);
+        text.extend(own.gaps().iter().map(|gap| paragraph(gap, 4, DIM, colour)));
     }
     text
 }
@@ -120,143 +130,87 @@ fn dataflow(flow: &Dataflow) -> String {
     }
 }
 
-fn outcomes(overview: &Overview, rows: &[Row], colour: bool) -> String {
+fn outcomes(overview: &Overview, rows: &[Row]) -> Table {
     // Otherwise the first line is taken for the best one.
-    let order = if overview.cheapest_first && overview.lines.len() > 1 {
-        "least overhead first"
-    } else {
-        ""
-    };
-    let mut columns = vec![(order, Column::Text)];
-    let titles = overview.columns.iter().map(|case| if case.is_empty() { "outcome" } else { case });
-    columns.extend(titles.map(|title| (title, Column::Text)));
-    let cost = cost::of(rows);
-    columns.extend(["downtime", "recovery time", cost.title].map(|title| (title, Column::Number)));
-    let commits = rows.iter().any(Row::commits);
-    columns.extend(commits.then_some(("latency", Column::Number)));
-    let mut body: Vec<Vec<Cell>> = Vec::new();
-    let mut case = None;
+    let is_sorted = overview.cheapest_first && overview.lines.len() > 1;
+    let order = if is_sorted { "least overhead first" } else { "" };
+    let (mut table, mut case) = (Table::new(), None);
     for line in &overview.lines {
-        // Strategies of one case stand below its name.
-        if line.case.is_some() && line.case != case {
-            case = line.case;
-            let mut title = vec![Cell::default(); columns.len()];
-            title[0] = Cell { text: case.unwrap_or_default().to_owned(), style: BOLD };
-            body.push(title);
-        }
         let indent = if line.case.is_some() { "\u{a0}\u{a0}" } else { "" };
-        let height = line.rows.iter().map(|row| arrived(row).len()).max().unwrap_or(1);
-        for nth in 0..height {
-            let only_first = |text: &str| if nth == 0 { text.to_owned() } else { String::new() };
-            let mut cells = vec![Cell::from(only_first(&format!("{indent}{}", line.name)))];
-            for row in &line.rows {
-                cells.push(arrived(row).into_iter().nth(nth).unwrap_or_default());
-            }
-            let felt = line.rows.iter().find(|row| row[Quantity::Stopped].n > 0);
-            let time = |quantity| cells::cell(felt.unwrap_or(&line.rows[0]), quantity);
-            let (stopped, normal) = (time(Quantity::Stopped), time(Quantity::NormalAgain));
-            let cost = cells::cell(line.rows[0], cost.quantity);
-            let latency = commits.then(|| cells::latency(&line.rows));
-            let numbers = [stopped, normal, cost].into_iter().chain(latency);
-            cells.extend(numbers.map(|text| Cell::from(only_first(&text))));
-            body.push(cells);
+        let mut fields = vec![Field::text(order, format!("{indent}{}", line.name))];
+        for (case, row) in overview.columns.iter().zip(&line.rows) {
+            let title = if case.is_empty() { "outcome" } else { case };
+            fields.push(Field::new(title, Role::Text, arrived(row)));
         }
+        fields.extend(costs(line, rows));
+        // Strategies of one case stand below its name.
+        if line.case != case {
+            case = line.case;
+            table.extend(case.map(|case| subtitle(&fields, 0, case.to_owned())));
+        }
+        table.push(fields);
     }
-    layout(&columns, &body, 2, colour)
+    table
+}
+
+/// The numbers that the cases of a line share. `rows` are those of its scenario.
+fn costs(line: &Line, rows: &[Row]) -> Vec<Field> {
+    let (first, cost) = (line.rows[0], cost::of(rows));
+    let stopped = line.rows.iter().find(|row| row[Quantity::Stopped].n > 0).unwrap_or(&first);
+    let mut fields = vec![
+        Field::number("downtime", cells::cell(stopped, Quantity::Stopped)),
+        Field::number("recovery time", cells::cell(stopped, Quantity::NormalAgain)),
+        Field::number(cost.title, cells::cell(first, cost.quantity)),
+    ];
+    if rows.iter().any(Row::commits) {
+        fields.push(Field::number("latency", cells::latency(&line.rows)));
+    }
+    fields
 }
 
 /// The lines of a cell: the badges, and below them the numbers.
 fn arrived(row: &Row) -> Vec<Cell> {
-    let badges = row
-        .outcome()
-        .badges()
-        .into_iter()
-        .map(|badge| Cell { text: badge.to_string(), style: style(badge.class) });
+    let badges = row.outcome().badges().into_iter();
+    let badges = badges.map(|badge| Cell::of_class(badge.to_string(), badge.class));
     let numbers = row.harms().into_iter().map(|harm| {
         // No-break spaces: a wrapped number would look like another line.
-        let text = format!("\u{a0}\u{a0}{} {}", harm.number, harm.words).replace(' ', "\u{a0}");
-        Cell { text, style: "" }
+        Cell::from(format!("  {} {}", harm.number, harm.words).replace(' ', "\u{a0}"))
     });
     badges.chain(numbers).collect()
 }
 
-fn style(class: &str) -> &'static str {
-    match class {
-        "same" => GREEN,
-        "more" => "33",
-        "fewer" => "31",
-        "wrong" => "35",
-        _ => DIM,
-    }
-}
-
 fn checks(cases: &[CaseResult], colour: bool) -> String {
-    let body: Vec<Vec<Cell>> = cases
-        .iter()
-        .flat_map(|case| case.checks.iter().map(move |check| (case, check)))
-        .map(|(case, check)| {
+    let mut table = Table::new();
+    for case in cases {
+        for check in &case.checks {
             let (result, style) = if check.held { ("holds", GREEN) } else { ("fails", RED) };
-            vec![
-                Cell::from(case.case.clone()),
-                Cell::from(case.strategy.clone()),
-                Cell::from(check.what.clone()),
-                Cell::from(check.expected.clone()),
-                Cell::from(check.measured.clone()),
-                Cell { text: result.to_owned(), style },
-            ]
-        })
-        .collect();
-    if body.is_empty() {
+            table.push(vec![
+                Field::text("case", case.case.clone()),
+                Field::text("strategy", case.strategy.clone()),
+                Field::text("what", check.what.clone()),
+                Field::text("predicted", check.expected.clone()),
+                Field::text("measured", check.measured.clone()),
+                Field::text("", Cell { text: result.to_owned(), style }),
+            ]);
+        }
+    }
+    if table.is_empty() {
         return String::new();
     }
-    let columns =
-        ["case", "strategy", "what", "predicted", "measured", ""].map(|t| (t, Column::Text));
     let title = paint("expectations over all runs of a case", BOLD, colour);
-    format!("{title}\n{}\n", layout(&columns, &body, 2, colour))
+    format!("{title}\n{}\n", write(&table, colour))
 }
 
-/// The rows that broke a guarantee, each with its first broken run.
+/// The rows that broke a guarantee, each with one broken run.
 fn failures(report: &Report, folder: &Path, colour: bool) -> String {
     let rows: Vec<&Row> = report.rows.iter().filter(|row| row.status == Status::Broken).collect();
-    let mut text = String::new();
-    for row in rows.iter().take(BROKEN_MAX) {
-        if row.history.is_some() {
-            text += &history::failure(row, folder, colour);
-            continue;
-        }
-        let Some(record) = report.broken_in(row).next() else { continue };
-        let told = explain(record);
-        let runs = row.count(Status::Broken);
-        let name = format!("{}, {}, {}", scenario_title(from_ref(row)), row.case, row.label());
-        let share = format!("{runs} of {}", plural(row.runs, "run"));
-        let (expected, style) =
-            if is_broken_as_expected(row) { (", AS EXPECTED", YELLOW) } else { ("", RED) };
-        let title = format!("✕ {}{expected}", cells::failure_title(record).to_uppercase());
-        let title = paint(&title, style, colour);
-        text += &format!("{title}  {}: {share}\n", clean(&name));
-        text += &paragraph(&clean(&format!("claimed   {}", told.claimed)), 4, "", colour);
-        let happened = format!("observed  {} (seed {})", words::happened(record), record.run.seed);
-        text += &paragraph(&happened, 4, "", colour);
-        text.push_str(&first(told.reasons, "reason", colour));
-        text.push_str(&first(told.evidence, "witness", colour));
-        // One line however long: it is there to be pasted.
-        text.push_str(&format!("    {}\n", clean(&told.replay)));
-        text.push_str(&schedule(record, 4));
-        text.push('\n');
-    }
+    let shown = rows.iter().take(BROKEN_MAX).filter_map(|row| Failure::of(report, row));
+    let mut text: String = shown.map(|failure| failure::write(&failure, folder, colour)).collect();
     if rows.len() > BROKEN_MAX {
         let more = rows.len() - BROKEN_MAX;
         text.push_str(&format!("and {more} more with broken runs, see the report\n"));
     }
     text
-}
-
-/// A table of words with these titles.
-pub fn plain(titles: &[&str], rows: &[Vec<String>]) -> String {
-    let columns: Vec<_> = titles.iter().map(|title| (*title, Column::Text)).collect();
-    let cells = |row: &Vec<String>| row.iter().map(|text| Cell::from(text.clone())).collect();
-    let body: Vec<Vec<Cell>> = rows.iter().map(cells).collect();
-    layout(&columns, &body, 2, false)
 }
 
 /// The schedules of the first run of each case under each strategy, if they were drawn.
@@ -272,30 +226,10 @@ pub fn schedules(records: &[Record]) -> String {
     text
 }
 
-fn first(lines: Vec<String>, noun: &str, colour: bool) -> String {
-    let mut text: String =
-        lines.iter().take(EVIDENCE).map(|l| paragraph(&clean(l), 4, "", colour)).collect();
-    if lines.len() > EVIDENCE {
-        let more = (lines.len() - EVIDENCE) as u64;
-        let noun = if noun == "witness" && more > 1 { "witnesse" } else { noun };
-        text.push_str(&format!("    … and {}\n", plural(more, noun).replacen(' ', " more ", 1)));
-    }
-    text
-}
-
-/// A text in lines that fit; all but the first are indented two further.
-fn paragraph(text: &str, indent: usize, style: &str, colour: bool) -> String {
-    let lines = wrap(text, WIDTH - indent - 2);
-    let lines = lines.iter().enumerate().map(|(nth, line)| {
-        let indent = " ".repeat(if nth == 0 { indent } else { indent + 2 });
-        format!("{indent}{}\n", paint(line, style, colour))
-    });
-    lines.collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::grid::WIDTH;
     use crate::sample;
 
     fn three_strategies() -> Report {
@@ -335,6 +269,15 @@ mod tests {
         assert!(text.contains("✕ GUARANTEE BROKEN  s, c, a0: 1 of 1 run\n"), "{text}");
         assert_eq!(text.matches("… and 2 more reasons").count(), 10);
         assert!(text.ends_with("and 3 more with broken runs, see the report\n"), "{text}");
+    }
+
+    #[test]
+    fn a_name_cannot_put_control_characters_into_the_headline() {
+        let mut records = sample::three_strategies();
+        records.iter_mut().for_each(|record| record.run.strategy += "\t\u{1b}[2J");
+        let text = render(&Report::of(&records, &[]), false);
+        assert!(text.lines().nth(1).is_some_and(|line| line.contains("[2J")), "{text}");
+        assert!(!text.contains(['\t', '\u{1b}']), "{text}");
     }
 
     #[test]

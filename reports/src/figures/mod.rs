@@ -57,7 +57,7 @@ const KINDS: [&str; 11] = [
 pub struct Figure {
     /// Its kind, with a number from the second one on.
     pub name: String,
-    scene: Scene,
+    pub(crate) scene: Scene,
 }
 
 impl Figure {

@@ -1,19 +1,18 @@
 //! The values of `templates/history.html`, the section of a scenario whose runs are judged by their
 //! histories.
 
+use super::svg;
 use crate::figures::history::{self as scenes, CaseScenes};
-use crate::figures::{svg_for_page, tradeoff};
-use crate::scene::Scene;
+use crate::figures::tradeoff;
 use aftermath_record::cells::verdict_badge;
 use aftermath_record::explain::explain;
+use aftermath_record::fields::means_and_ranges;
 use aftermath_record::files::RenderError;
 use aftermath_record::history_summary::{self as summary, ListedRun};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{Record, Status};
-use aftermath_record::setting::Setting;
 use aftermath_record::summary::{Report, Row};
-use aftermath_record::systems::{has_model, scenario_title};
-use aftermath_record::words::{self, capital, plural, seed_name};
+use aftermath_record::words::{self, capital, seed_name};
 use minijinja::context;
 use minijinja::value::{Serde, Value};
 
@@ -23,7 +22,6 @@ const LISTED_MAX: usize = 2_000;
 const ALERTS_MAX: usize = 3;
 
 pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
-    let (said, worst) = summary::headline(rows);
     let columns = summary::columns(rows);
     let pictured = scenes::cases(rows);
     let names: Vec<String> = rows.iter().map(|row| summary::name(row, rows)).collect();
@@ -38,16 +36,9 @@ pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderErr
     let listed = (LISTED_MAX / rows.len()).max(1);
     Ok(context! {
         history => true,
-        name => scenario_title(rows),
-        model => has_model(rows),
-        said,
-        worst,
-        runs => plural(rows.iter().map(|row| row.runs).sum(), "run"),
         more_alerts => failing.len().saturating_sub(ALERTS_MAX),
         alerts => failing.into_iter().take(ALERTS_MAX).collect::<Vec<_>>(),
-        columns => columns.iter().map(|(_, title)| capital(title)).collect::<Vec<_>>(),
         lines => lines.collect::<Vec<_>>(),
-        several => rows.iter().any(|row| row.runs > 1),
         has_bound => rows.iter().any(|row| summary::confidence(row).is_some()),
         notes => notes(named()),
         downtimes => scenes::downtimes(rows).as_ref().map(svg).transpose()?,
@@ -55,12 +46,7 @@ pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderErr
         cases => cases.collect::<Result<Vec<_>, _>>()?,
         left_out => rows.len() - pictured.len(),
         run_lists => named().map(|(row, name)| run_list(row, name, listed)).collect::<Vec<_>>(),
-        setting => Serde(Setting::of(rows)),
     })
-}
-
-fn svg(scene: &Scene) -> Result<Value, RenderError> {
-    svg_for_page(scene).map(Value::from_safe_string)
 }
 
 /// Each distinct note once, with the names of the cases that have it.
@@ -85,20 +71,13 @@ fn line(
     columns: &[(Quantity, &str)],
     place: Option<usize>,
 ) -> Value {
-    let numbers = columns.iter().map(|(quantity, title)| {
-        context! {
-            title => capital(title),
-            mean => summary::cell(row, *quantity),
-            range => summary::spread(row, *quantity),
-        }
-    });
     context! {
         name => name.to_owned(),
         place => place.map(|at| at + 1),
         badge => Serde(verdict_badge(report, row)),
         verdict => summary::verdict(row),
         findings => Serde(summary::findings(row)),
-        numbers => numbers.collect::<Vec<_>>(),
+        numbers => Serde(means_and_ranges(row, columns)),
         runs => row.runs,
     }
 }
@@ -121,7 +100,6 @@ fn case(report: &Report, scenes: &CaseScenes, rows: &[Row]) -> Result<Value, Ren
         badge => Serde(verdict_badge(report, row)),
         which => which(row, record),
         told => Serde(explain(record)),
-        happened => capital(&words::happened(record)),
         timeline => scenes.timeline.as_ref().map(svg).transpose()?,
         witnesses => scenes.witnesses.iter().map(svg).collect::<Result<Vec<_>, _>>()?,
         allowed => allowed.map(|anomaly| anomaly.text.clone()).collect::<Vec<_>>(),

@@ -1,10 +1,10 @@
 //! The values of `templates/systems.html`, the comparison of systems at the top of the page.
 
-use crate::figures::{self, svg_for_page};
+use super::svg;
+use crate::figures;
 use aftermath_record::files::RenderError;
 use aftermath_record::row::Row;
 use aftermath_record::systems::{Group, KEY, Line, Metric, Systems};
-use aftermath_record::words::capital;
 use minijinja::context;
 use minijinja::value::{Serde, Value};
 use std::borrow::Cow;
@@ -19,8 +19,7 @@ pub(super) fn values(
         headline => systems.headline(),
         summary => systems.summary(),
         key => KEY,
-        plot => Value::from_safe_string(svg_for_page(&figures::systems::systems(systems))?),
-        columns => Metric::ALL.map(|metric| capital(metric.title())).to_vec(),
+        plot => svg(&figures::systems::systems(systems))?,
         groups => groups.collect::<Vec<_>>(),
     })
 }
@@ -60,7 +59,7 @@ fn number(line: &Line<'_>, metric: Metric) -> Value {
         Metric::Downtime | Metric::Overhead => None,
     };
     context! {
-        title => capital(metric.title()),
+        title => metric.title(),
         mean => line.mean(metric),
         range => line.range(metric),
         class => class.filter(|_| line.has(metric)),

@@ -1,13 +1,34 @@
 //! The elements of Markdown. Whatever a user has named stays text in them.
 
-use aftermath_record::grid::clean;
+use aftermath_record::fields::{Field, Role};
+use aftermath_record::grid::{BOLD, ITALIC, clean};
 
 /// Rows of a table.
 pub(super) const ROWS_MAX: usize = 500;
 
-/// A line of a table.
-pub(crate) fn line(cells: impl Iterator<Item = String>) -> String {
-    format!("| {} |\n", cells.collect::<Vec<_>>().join(" | "))
+/// A table. The details of a field follow its value in parentheses.
+pub(crate) fn write(table: &[Vec<Field>]) -> String {
+    let Some(first) = table.first() else { return String::new() };
+    let line = |fields: &[Field], cell: fn(&Field) -> String| {
+        format!("| {} |\n", fields.iter().map(cell).collect::<Vec<_>>().join(" | "))
+    };
+    let rule = |field: &Field| if field.role == Role::Number { "--:|" } else { "---|" };
+    let mut text = line(first, |field| escaped(&field.title));
+    text += &format!("|{}\n", first.iter().map(rule).collect::<String>());
+    text.extend(table.iter().map(|fields| line(fields, cell)));
+    text
+}
+
+fn cell(field: &Field) -> String {
+    let Some((value, details)) = field.lines.split_first() else { return String::new() };
+    let emphasis = match value.style {
+        BOLD => "**",
+        ITALIC => "*",
+        _ => "",
+    };
+    let mut text = format!("{emphasis}{}{emphasis}", escaped(&value.text));
+    text.extend(details.iter().map(|detail| format!(" ({})", escaped(&detail.text))));
+    text
 }
 
 /// The paragraph under a table that cannot show all its rows; empty if it can.

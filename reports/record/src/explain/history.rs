@@ -18,8 +18,10 @@ pub fn explain(record: &Record, own: &History) -> Explanation {
         faults: faults.chain(record.unreached.iter().map(words::not_injected)).collect(),
         claimed: history::claimed(own),
         observed: words::observed(record),
+        happened: words::happened(record),
         reasons: record.reasons.clone(),
         evidence: history::evidence(own),
+        logs: own.folder.clone(),
         replay: record.replay.clone(),
     }
 }

@@ -1,0 +1,50 @@
+//! The elements of terminal text. They replace the control characters in what a user has named.
+
+use crate::fields::{Field, Role};
+use crate::grid::{BOLD, Cell, Column, WIDTH, clean, layout, paint, wrap};
+
+pub(super) const RED: &str = "1;31";
+pub(super) const YELLOW: &str = "1;33";
+/// The lines of one text that are printed. A reason may end with the tail of a log.
+const TEXT_LINES_MAX: usize = 25;
+
+/// A table. The details of a field stand below its value.
+pub fn write(table: &[Vec<Field>], colour: bool) -> String {
+    let Some(first) = table.first() else { return String::new() };
+    let column = |role| if role == Role::Number { Column::Number } else { Column::Text };
+    let columns: Vec<_> = first.iter().map(|field| (&*field.title, column(field.role))).collect();
+    let mut body: Vec<Vec<Cell>> = Vec::new();
+    for fields in table {
+        for nth in 0..fields.iter().map(|field| field.lines.len()).max().unwrap_or(0) {
+            let cell = |field: &Field| field.lines.get(nth).cloned().unwrap_or_default();
+            body.push(fields.iter().map(cell).collect());
+        }
+    }
+    layout(&columns, &body, 2, colour)
+}
+
+/// A row with the columns of `fields` that has only a title, in the column `at`.
+pub(super) fn subtitle(fields: &[Field], at: usize, text: String) -> Vec<Field> {
+    let mut row = fields.to_vec();
+    row.iter_mut().for_each(|field| field.lines.clear());
+    row[at].lines.push(Cell { text, style: BOLD });
+    row
+}
+
+/// A text in lines that fit; all but the first are indented two further.
+pub(super) fn paragraph(text: &str, indent: usize, style: &str, colour: bool) -> String {
+    let lines = wrap(&clean(text), WIDTH - indent - 2);
+    let lines = lines.iter().enumerate().map(|(nth, line)| {
+        let indent = " ".repeat(if nth == 0 { indent } else { indent + 2 });
+        format!("{indent}{}\n", paint(line, style, colour))
+    });
+    lines.collect()
+}
+
+/// A text that may have several lines; the later ones are indented further.
+pub(super) fn lines(text: &str, indent: usize, style: &str, colour: bool) -> String {
+    let shown = text.lines().take(TEXT_LINES_MAX).enumerate().map(|(nth, line)| {
+        paragraph(line, if nth == 0 { indent } else { indent + 4 }, style, colour)
+    });
+    shown.collect()
+}
