@@ -9,8 +9,6 @@ use aftermath_core::hosts::{
 use aftermath_harness::shrink::{Limits, shrink};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::explore::campaign::Campaign;
-use aftermath_runner::explore::service::ServiceSubject;
-use aftermath_runner::explore::subject::Subject;
 use aftermath_runner::judge::record::RunId;
 use aftermath_scenario::config::{self, Worlds};
 use aftermath_scenario::parse;
@@ -200,8 +198,9 @@ fn a_diagram_shows_every_fault_that_had_an_effect() {
     let crash = |at: &str| CRASH.replace(r#"{ between = ["700ms", "900ms"] }"#, at);
     let faults = format!("{}{}", crash("\"700ms\""), crash("\"1.2s\""));
     let scenario = scenario(&text("keeps", &faults));
-    let subject = ServiceSubject { scenario: &scenario, case: &scenario.services[0] };
-    let story = subject.tell(RunId { seed: 0, stratum: None }, &subject.expected(0), None);
+    let campaign = Campaign::of(std::slice::from_ref(&scenario));
+    let story = campaign.blocks()[0].timeline(RunId { seed: 0, stratum: None });
+    let story = story.expect("a service has timelines");
     assert_eq!(story.moments.len(), 2, "{:?}", story.stretch);
 }
 

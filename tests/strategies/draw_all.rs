@@ -5,7 +5,7 @@ use crate::support::effort::seeds;
 use crate::support::{Scratch, aftermath, every_strategy, judge, parse, root};
 use aftermath_core::Registry;
 use aftermath_record::record::Status;
-use aftermath_runner::explore::drawn::drawn_case;
+use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_scenario::config::{Expect, RunConfig, Scenario};
 use aftermath_scenario::{self as scenario, Heading};
 use aftermath_systems::kinds::{OperatorKind, Role};

@@ -4,9 +4,9 @@
 use crate::support::effort;
 use crate::support::{Scratch, aftermath, judge, judge_logs, load, parse, plan, run_one, twin_of};
 use aftermath_record::record::{Record, Status};
+use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_runner::dataflow::world::agreement;
 use aftermath_runner::dataflow::world::run::run;
-use aftermath_runner::explore::drawn::drawn_case;
 use aftermath_scenario::config::Worlds;
 use std::rc::Rc;
 

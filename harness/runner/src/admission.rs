@@ -56,7 +56,7 @@ pub fn take_turn<T>(jobs: usize, work: impl FnOnce() -> T) -> T {
 }
 
 /// Waits until this thread's run may have so many bytes.
-pub(crate) fn reserve(run_bytes: u64) {
+pub fn reserve(run_bytes: u64) {
     let needed = run_bytes.saturating_mul(FACTOR);
     let Turn::Small { jobs } = TURN.get() else { return };
     if needed <= SHARE_MIN {

@@ -5,7 +5,7 @@ use aftermath_record::explain::explain;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::words::{self, plural};
 use aftermath_runner::explore::campaign::Outcome;
-use aftermath_runner::explore::exploration::{Example, Findings, Shrinking};
+use aftermath_runner::explore::fault_search::{Example, Findings, Shrinking};
 use aftermath_scenario::config::{self, FaultConfig, FaultPlace, Kept};
 use aftermath_scenario::write_faults;
 use std::fmt;

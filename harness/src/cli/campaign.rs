@@ -21,9 +21,9 @@ use aftermath_runner::explore::campaign::{
     Block, Disagreement, Unit, run_units_with, threads, units_by_seed,
 };
 use aftermath_runner::explore::real_runs::RealRuns;
-use aftermath_runner::explore::subject::JudgedRun;
 use aftermath_runner::explore::tell::stories;
 use aftermath_runner::judge::judgement::Expected;
+use aftermath_runner::subject::JudgedRun;
 use std::mem;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -174,7 +174,7 @@ fn repeat(record: &Record, block: &Block) -> Result<(Story, String), Unwritten> 
         }
         Err(why) => format!("the run produced no trace: {why}\n"),
     };
-    Ok((block.tell(id), events))
+    Ok((block.timeline(id).unwrap_or_default(), events))
 }
 
 /// Removes `1.txt`, `1.toml` and so on, also those that are not whole.

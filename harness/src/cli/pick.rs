@@ -33,7 +33,7 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
     known(&args.selection.strategy, &scenarios, registry)?;
     let (scenario, campaign) = (&scenarios[0], args.selection.campaign(&scenarios));
     let blocks = campaign.blocks();
-    let has_history = blocks.iter().any(|block| block.workload().is_some());
+    let has_history = blocks.iter().any(|block| block.case.has_workload());
     let requirements = Requirements::new(args.guarantee, &args.require, args.least, has_history);
     let requirements = requirements.map_err(|error| wrong(harmless(&error)))?;
     let checked = requirements.check_measurable(&blocks).and_then(|()| check_alternatives(&blocks));
@@ -125,8 +125,8 @@ fn run(campaign: &Campaign, real: &RealRuns, stop: &AtomicBool) -> Outcome {
 fn only_case(scenario: &Scenario, row: &Row) -> Scenario {
     let is_its = |case: AnyCase| case.name() == row.case && case.label() == row.strategy;
     let mut only = scenario.clone();
-    only.cases.retain(|case| is_its(AnyCase::Strategy(case)));
-    only.services.retain(|case| is_its(AnyCase::Service(case)));
+    only.cases.retain(|case| is_its(case.into()));
+    only.services.retain(|case| is_its(case.into()));
     only
 }
 

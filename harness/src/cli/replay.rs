@@ -8,18 +8,19 @@ use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, harmless, wrong};
 use aftermath_core::Registry;
+use aftermath_runner::dataflow::aim;
+use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_runner::dataflow::judge::record::{Context, record};
-use aftermath_runner::explore::aim;
-use aftermath_runner::explore::campaign::{Disagreement, check_size, require_world};
-use aftermath_runner::explore::drawn::drawn_case;
-use aftermath_runner::explore::generated::of_seed;
+use aftermath_runner::dataflow::subject::StrategySubject;
+use aftermath_runner::explore::campaign::{Disagreement, require_world};
 use aftermath_runner::explore::real_runs::RealRuns;
-use aftermath_runner::explore::service::ServiceSubject;
-use aftermath_runner::explore::subject::{StrategySubject, Subject};
-use aftermath_runner::explore::twins::Twins;
-use aftermath_runner::explore::workload::WorkloadSubject;
 use aftermath_runner::judge::record::RunId;
 use aftermath_runner::judge::status::mark_different;
+use aftermath_runner::subject::Subject;
+use aftermath_runner::subject::generated::of_seed;
+use aftermath_runner::subject::service::ServiceSubject;
+use aftermath_runner::subject::twins::Twins;
+use aftermath_runner::subject::workload::WorkloadSubject;
 
 use aftermath_core::seed::Seed;
 use aftermath_record::explain::in_full;
@@ -28,7 +29,7 @@ use aftermath_record::story::Story;
 use aftermath_record::words::seconds;
 use aftermath_reports::figures;
 use aftermath_runner::dataflow::world::{agreement, trace};
-use aftermath_scenario::config::{AnyCase, Worlds};
+use aftermath_scenario::config::{AnyCase, Case, Scenario, Worlds};
 use std::fmt::Display;
 use std::fs;
 use std::path::Path;
@@ -46,24 +47,33 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
         complain(&missing);
         return Ok(Exit::NothingRan);
     }
-    let case = match case {
-        AnyCase::Strategy(case) => drawn_case(case, id.seed),
-        AnyCase::Service(case) => {
-            if args.world.is_some() {
-                require_world(scenario, case).map_err(wrong)?;
-            }
-            let case = &of_seed(scenario, case, id.seed, &Twins::default());
-            return match WorkloadSubject::of(scenario, case) {
-                Some(subject) => workload(args, &subject, id),
-                None => service(args, &ServiceSubject { scenario, case }, id),
-            };
-        }
-    };
-    let case = &*case;
-    let worlds = args.world.unwrap_or(scenario.worlds).of_seed(id.seed);
-    if worlds != Worlds::Events {
-        check_size(case).map_err(wrong)?;
+    if args.world.is_some() {
+        require_world(scenario, case).map_err(wrong)?;
     }
+    // Each kind of subject supports other options.
+    match case {
+        AnyCase::Strategy(case) => strategy(args, scenario, &drawn_case(case, id.seed), id),
+        AnyCase::Service(case) => {
+            let twins = &Twins::default();
+            let case = &of_seed(scenario, case, id.seed, twins);
+            match WorkloadSubject::of(scenario, case) {
+                Some(subject) => workload(args, &subject, id),
+                None => service(args, &ServiceSubject { scenario, case, twins }, id),
+            }
+        }
+    }
+}
+
+/// Replays a run of a strategy, with the debug log if one is asked for.
+fn strategy(
+    args: &ReplayArgs,
+    scenario: &Scenario,
+    case: &Case,
+    id: RunId,
+) -> Result<Exit, UsageError> {
+    let worlds = args.world.unwrap_or(scenario.worlds).of_seed(id.seed);
+    let subject = StrategySubject::new(scenario, case, worlds);
+    subject.preflight(id).map_err(wrong)?;
     let plan = || {
         let mut plan = aim::plan(&case.config, Seed(id.seed), id.stratum.unwrap_or(0));
         let own = Rc::get_mut(&mut plan).expect("no run has the plan");
@@ -90,15 +100,14 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     drop((second, logged));
     let events = args.trace.as_ref().map(|instants| trace::render(&first, instants));
     first.nodes.iter_mut().for_each(|node| node.log.trace = None);
-    let subject = StrategySubject { scenario, case, worlds };
-    let twin = subject.expected(id.seed);
+    let twin = subject.reference(id.seed);
     let mut record = record(&Context { scenario, case, worlds }, id, &first, &twin.log);
     drop(first);
     if differs.is_some() || twin.difference.is_some() {
         mark_different(&mut record);
     }
     check_stretch(args, &record)?;
-    let story = subject.tell(id, &twin, args.stretch.as_ref());
+    let story = subject.timeline(id, args.stretch.as_ref()).unwrap_or_default();
     if let Some(file) = &args.diagram {
         if let Some(why) =
             aftermath_runner::dataflow::judge::stopped::of("the reference run", &twin.log)
@@ -116,7 +125,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
         draw(file, &record.run, &story)?;
     }
     let output = print(args, &record, &story, events);
-    if let Some(difference) = differs.or(twin.difference) {
+    if let Some(difference) = differs.or_else(|| twin.difference.clone()) {
         return Ok(disagree(&Disagreement { replay: record.replay, difference }, 1));
     }
     Ok(output.exit(exit(&record)))
@@ -142,7 +151,7 @@ fn workload(args: &ReplayArgs, subject: &WorkloadSubject, id: RunId) -> Result<E
              traced; `--trace` prints the history, and the report of `aftermath run` draws it",
         ));
     }
-    subject.rehearse(id).map_err(wrong)?;
+    subject.preflight(id).map_err(wrong)?;
     let real = RealRuns::in_folder(&args.out);
     let folder = real.folder(subject, id);
     let _out = folder.as_ref().map(|_| Folder::of_report(&args.out)).transpose()?;

@@ -132,7 +132,7 @@ pub fn known(
         offered.extend(registry.iter().map(|entry| entry.name.to_string()));
     }
     let services = scenarios.iter().flat_map(|scenario| &scenario.services);
-    offered.extend(services.map(|case| AnyCase::Service(case).label().to_string()));
+    offered.extend(services.map(|case| case.config.label().to_string()));
     let offered = distinct(offered.into_iter());
     let known = offered.join(", ");
     let near = nearest(unknown, offered.iter().map(String::as_str));

@@ -12,10 +12,10 @@ use aftermath_core::seed::Seed;
 use aftermath_core::{Registry, faults};
 use aftermath_record::files::write_whole;
 use aftermath_record::words::{distinct, plural};
-use aftermath_reports::sweep::{SweepCell, table};
+use aftermath_reports::sweep::{SweepCell, rows_max, table};
 use aftermath_reports::write::write_sweep;
+use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_runner::dataflow::plan::RunPlan;
-use aftermath_runner::explore::drawn::drawn_case;
 use aftermath_runner::judge::record::path_word;
 use aftermath_runner::plan::settled;
 use aftermath_scenario::config::{Case, Expect, FaultConfig, Scenario};
@@ -27,8 +27,6 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
-/// Rows of the table without `--all`.
-const ROWS: usize = 20;
 /// Disagreements that are printed.
 const SHOWN: usize = 5;
 /// The default of `--pairs`.
@@ -283,7 +281,7 @@ impl Total {
         scenario: &Scenario,
         output: &mut Output,
     ) -> Result<Exit, UsageError> {
-        let rows = if args.all { usize::MAX } else { ROWS };
+        let rows = rows_max(args.all);
         for case in distinct(self.cells.iter().map(|cell| cell.case.clone())) {
             let cells: Vec<_> =
                 self.cells.iter().filter(|cell| cell.case == case).cloned().collect();

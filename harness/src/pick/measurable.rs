@@ -6,11 +6,7 @@ use aftermath_scenario::config::{AnyCase, Case};
 
 /// Why no run of `case` has a value of `quantity`, and what to do. `None` if a run can have one.
 pub fn why_unmeasurable(quantity: Quantity, case: AnyCase) -> Option<&'static str> {
-    let service = match case {
-        AnyCase::Strategy(_) => None,
-        AnyCase::Service(service) => Some(service),
-    };
-    if service.is_some_and(|service| service.config.workload.is_some()) {
+    if case.has_workload() {
         let why = "a `[workload]` does not measure it; use `network`, `latency`, `recovery` or \
                    `downtime`";
         return (!quantity.fits_histories()).then_some(why);

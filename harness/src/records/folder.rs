@@ -10,7 +10,7 @@ use aftermath_record::load;
 use aftermath_record::record::Record;
 use aftermath_reports::write::{RECORDS, is_file_of_report};
 use aftermath_runner::explore::campaign::Unit;
-use aftermath_runner::explore::subject::JudgedRun;
+use aftermath_runner::subject::JudgedRun;
 use fd_lock::RwLock;
 use serde::{Deserialize, Serialize};
 use std::fmt;

@@ -12,7 +12,15 @@ pub use aftermath_scenario::formulas;
 
 pub mod explore {
     pub use crate::{baseline, pick, records, search, shrink, sweep};
+    pub use aftermath_runner::dataflow::{aim, drawn};
+    pub use aftermath_runner::explore::fault_search as exploration;
     pub use aftermath_runner::explore::*;
+    pub use aftermath_runner::subject::{activity, generated, service, twins, workload};
+
+    pub mod subject {
+        pub use aftermath_runner::dataflow::subject::{StrategySubject, Twin};
+        pub use aftermath_runner::subject::{JudgedRun, Subject};
+    }
 }
 
 pub mod judge {

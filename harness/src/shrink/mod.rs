@@ -3,5 +3,8 @@
 
 mod schedule;
 
-pub use aftermath_runner::explore::shrink::{Limits, Shrunk, Size, Unshrunk, judge, shrink};
+pub use aftermath_runner::dataflow::subject::judge;
+pub use aftermath_runner::explore::choice::shrink;
+pub use aftermath_runner::shrink::{Limits, Shrunk, Unshrunk};
+pub use aftermath_runner::subject::Size;
 pub use schedule::{ScheduleTree, Schedules, schedules};

@@ -1,8 +1,8 @@
 //! Schedules of faults for property tests: drawn as swarms draw them, and shrunk.
 
 use aftermath_core::seed::Seed;
-use aftermath_runner::explore::aim;
-use aftermath_runner::explore::shrink::{TreeShrinker, document};
+use aftermath_runner::dataflow::aim;
+use aftermath_runner::shrink::{TreeShrinker, document};
 use aftermath_scenario::config::{Case, Expect, FaultConfig, RunConfig, Scenario, Swarm};
 use aftermath_scenario::values::Time;
 use aftermath_scenario::{Heading, write_faults};

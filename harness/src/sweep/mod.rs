@@ -8,6 +8,8 @@
 //! forked, once for each failure. The fork runs until its state equals the run without faults
 //! again, or to its end, and is judged like any run. A sample of the runs is repeated from the
 //! start, and both verdicts must be the same.
+//!
+//! A [`service`] cannot be forked, so its sweep makes every run from the start.
 
 mod cells;
 mod failure;
@@ -17,6 +19,7 @@ mod pairs;
 mod points;
 mod rejoin;
 mod run;
+pub mod service;
 mod twin;
 mod verdict;
 

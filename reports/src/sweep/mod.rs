@@ -1,15 +1,17 @@
 //! The results of a sweep: for each kind of places at which a machine failed, each strategy and
 //! each way to fail, the number of runs by result and by claim. As JSON lines, CSV, a table and a
-//! heat map.
+//! heat map. The sweep of a service has ordinary records, and a [`CrashTable`].
 
 mod cell;
+mod crashes;
 mod spreadsheet;
 mod table;
 
 pub use cell::{Seen, SweepCell, Tally};
+pub use crashes::{Crash, CrashTable};
 pub use spreadsheet::csv;
-pub use table::table;
 pub(crate) use table::{ColumnOf, FEW_FAULTS, columns, rows};
+pub use table::{rows_max, table};
 
 #[cfg(test)]
 pub(crate) mod tests {

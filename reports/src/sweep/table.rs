@@ -9,6 +9,11 @@ use std::collections::BTreeMap;
 /// With more ways to fail than these, most rows lack some, and the heat map needs more room.
 pub(crate) const FEW_FAULTS: usize = 3;
 
+/// The most rows of a sweep's table in a terminal. `all`: whether `--all` was given.
+pub fn rows_max(all: bool) -> usize {
+    if all { usize::MAX } else { 20 }
+}
+
 /// The rows of the table, worst first: name and cells.
 pub(crate) fn rows(cells: &[SweepCell]) -> Vec<(String, Vec<&SweepCell>)> {
     let mut rows: Vec<(String, Vec<&SweepCell>)> = Vec::new();

@@ -14,11 +14,12 @@ use crate::support::{campaign, load, parse, text_of};
 use aftermath_core::seed::Seed;
 use aftermath_harness::sweep::{Lengths, Sweep, SweptRun};
 use aftermath_record::record::{Record, Status};
+use aftermath_runner::dataflow::aim::aim;
+use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_runner::dataflow::judge::record::{Context, record};
-use aftermath_runner::explore::aim::aim;
-use aftermath_runner::explore::drawn::drawn_case;
-use aftermath_runner::explore::subject::{StrategySubject, Subject};
+use aftermath_runner::dataflow::subject::StrategySubject;
 use aftermath_runner::judge::record::RunId;
+use aftermath_runner::subject::Subject;
 use aftermath_scenario::config::{Case, Scenario, Worlds};
 use aftermath_systems::planted_bugs::ALL;
 use std::collections::BTreeSet;
@@ -110,8 +111,7 @@ fn first_seed() -> u64 {
 }
 
 fn judged(scenario: &Scenario, case: &Case, id: RunId) -> Record {
-    let subject = StrategySubject { scenario, case, worlds: Worlds::Events };
-    subject.run(id, &subject.expected(id.seed)).record
+    StrategySubject::new(scenario, case, Worlds::Events).run(id).record
 }
 
 /// Runs the search until a run is broken, and says how long that took. The strategies of the bug
@@ -126,10 +126,10 @@ fn hunt(bug: &str, runs_max: u64, alarms: &mut Vec<String>) -> Option<String> {
     for (nth, (case, seed)) in (1..=runs_max).zip(runs) {
         let (case, worlds) = (&*drawn_case(case, seed), Worlds::Events);
         let (id, config) = (RunId { seed, stratum: None }, &case.config);
-        let twin = StrategySubject { scenario, case, worlds }.expected(seed).log;
-        let aimed = aim(config, config.aimed_swarm().expect("it is aimed"), Seed(seed), &twin);
+        let twin = &StrategySubject::new(scenario, case, worlds).reference(seed).log;
+        let aimed = aim(config, config.aimed_swarm().expect("it is aimed"), Seed(seed), twin);
         probes += aimed.probes;
-        let found = record(&Context { scenario, case, worlds }, id, &aimed.log, &twin);
+        let found = record(&Context { scenario, case, worlds }, id, &aimed.log, twin);
         if found.status != Status::Broken {
             continue;
         }

@@ -5,11 +5,11 @@ use super::{relay, retrying, under};
 use aftermath::builder::Fault;
 use aftermath::{Registry, Scenario, Status, service};
 use aftermath_core::hosts::{Output, Seen};
-use aftermath_runner::explore::service::ServiceSubject;
-use aftermath_runner::explore::subject::Subject;
 use aftermath_runner::judge::record::RunId;
 use aftermath_runner::judge::service::{ServiceRun, record};
 use aftermath_runner::judge::status::AfterHealing;
+use aftermath_runner::subject::service::ServiceSubject;
+use aftermath_runner::subject::twins::{Twin, Twins};
 use aftermath_scenario::parse;
 use std::path::Path;
 
@@ -20,8 +20,8 @@ fn one_tampered_output_breaks_the_run() {
     let registry = Registry::built_in().with_service(entry.clone());
     let scenario = &parse(&text, "relay", Path::new("."), &registry).expect("a scenario");
     let (case, id) = (&scenario.services[0], RunId { seed: 0, stratum: None });
-    let subject = ServiceSubject { scenario, case };
-    let twin = &subject.expected(id.seed);
+    let subject = ServiceSubject { scenario, case, twins: &Twins::default() };
+    let twin = &subject.with_reference(id.seed, Twin::clone);
     let plan = &subject.plan(id, twin);
     let status = |run: Seen| {
         let after_healing = AfterHealing::Served;

@@ -1,6 +1,11 @@
 //! Recovery strategies in a simulated dataflow: the [`plan`] of a run, the [`world`] that runs it,
-//! and its [`judge`]. The plans and judges of other subjects import nothing from here.
+//! and its [`judge`]. Campaigns reach them through [`subject`] and [`shrink`], and nothing else in
+//! this crate imports from here.
 
+pub mod aim;
+pub mod drawn;
 pub mod judge;
 pub mod plan;
+pub mod shrink;
+pub mod subject;
 pub mod world;

@@ -4,25 +4,18 @@
 //! A campaign keeps hashes and outputs, but no traces. `replay` runs one run again with its trace.
 
 use crate::admission::take_turn;
-use crate::dataflow::plan::RunPlan;
-use crate::dataflow::world::{HOSTS_MAX, agreement, trace};
-use crate::explore::aim;
-use crate::explore::drawn::drawn_case;
-use crate::explore::generated::{of_seed, rehearse};
+use crate::explore::choice::with_subject;
 use crate::explore::real_runs::RealRuns;
-use crate::explore::service::ServiceSubject;
-use crate::explore::subject::{JudgedRun, StrategySubject, Subject};
 use crate::explore::threads::at_once;
-use crate::explore::twins::Twins;
-use crate::explore::workload::WorkloadSubject;
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
 use crate::plan::strata;
+use crate::subject::twins::Twins;
+use crate::subject::{Cleared, JudgedRun};
 use aftermath_core::hosts::{Feature, NoRun};
-use aftermath_core::seed::Seed;
 use aftermath_record::record::{CaseName, CaseResult, Record};
 use aftermath_record::story::{Story, ToldRun};
-use aftermath_scenario::config::{AnyCase, Case, Scenario, ServiceCase, Worlds};
+use aftermath_scenario::config::{AnyCase, Scenario, Worlds};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Mutex;
@@ -89,41 +82,13 @@ pub struct Unit<'a> {
     seed: u64,
 }
 
-/// Why a campaign cannot be run.
-#[derive(Debug, thiserror::Error)]
-pub enum Refused {
-    #[error(transparent)]
-    TooLarge(#[from] TooLarge),
-    /// `--world` for a backend that has no choice of simulator: the text names the scenario and
-    /// says what to do.
-    #[error("{0}")]
-    NoWorld(String),
-    /// A service that cannot be judged: the text says why and what to do.
-    #[error("{0}")]
-    Service(NoRun),
-}
-
 /// Checks that the backend of a case supports `--world`.
 ///
 /// # Errors
-/// [`Refused::NoWorld`] if it has no choice of simulator.
-pub fn require_world(scenario: &Scenario, case: &ServiceCase) -> Result<(), Refused> {
-    let backend = case.config.service.hosts.capabilities();
-    backend.require(Feature::World).map_err(|error| {
-        Refused::NoWorld(format!("{}: {}; omit `--world`", scenario.path, error.message))
-    })
-}
-
-/// A case has more machines than turmoil can simulate.
-#[derive(Debug, thiserror::Error)]
-#[error(
-    "case `{case}` under {strategy} has {machines} machines, but the turmoil world supports at \
-     most {HOSTS_MAX} (the cost of a tick is cubic in their number); use `--world events`"
-)]
-pub struct TooLarge {
-    case: String,
-    strategy: String,
-    machines: usize,
+/// Returns the reason with a hint if it has no choice of simulator.
+pub fn require_world(scenario: &Scenario, case: AnyCase) -> Result<(), NoRun> {
+    let required = case.capabilities().require(Feature::World);
+    required.map_err(|error| format!("{}: {}; omit `--world`", scenario.path, error.message).into())
 }
 
 impl<'a> Campaign<'a> {
@@ -169,24 +134,13 @@ impl Campaign<'_> {
     ///
     /// # Errors
     /// The first case that cannot, and what to do.
-    pub fn check(&self) -> Result<(), Refused> {
+    pub fn check(&self) -> Result<(), NoRun> {
         let twins = Twins::default();
         for block in self.blocks().iter().filter(|block| block.runs() > 0) {
-            let (scenario, seeds) = (block.scenario, &block.seeds);
-            match block.case {
-                AnyCase::Service(case) => {
-                    if self.worlds.is_some() {
-                        require_world(scenario, case)?;
-                    }
-                    let case = &of_seed(scenario, case, seeds.start, &twins);
-                    rehearse(scenario, case, seeds.start, &twins).map_err(Refused::Service)?;
-                }
-                AnyCase::Strategy(_) if block.worlds == Worlds::Events => {}
-                AnyCase::Strategy(case) if case.draws.is_some() => {
-                    seeds.clone().try_for_each(|seed| check_size(&drawn_case(case, seed)))?;
-                }
-                AnyCase::Strategy(case) => check_size(case)?,
+            if self.worlds.is_some() {
+                require_world(block.scenario, block.case)?;
             }
+            block.preflight(&twins)?;
         }
         Ok(())
     }
@@ -215,8 +169,10 @@ impl Campaign<'_> {
             runs.iter().for_each(|run| done(&run.record));
             finished.lock().expect("no run panicked").insert(unit.number, runs);
         };
-        let is_service = |block: &Block| matches!(block.case, AnyCase::Service(_));
-        let units: Box<dyn Iterator<Item = Unit> + Send> = match blocks.iter().any(is_service) {
+        let units: Box<dyn Iterator<Item = Unit> + Send> = match blocks
+            .iter()
+            .any(Block::is_service)
+        {
             // Cases of a service share the runs of a seed without faults.
             true => Box::new(units_by_seed(&blocks)),
             false => Box::new(blocks.iter().enumerate().flat_map(|(at, block)| block.units(at))),
@@ -264,56 +220,42 @@ impl Block<'_> {
         }
     }
 
-    /// Its subject, if its runs are judged by their history.
-    pub fn workload(&self) -> Option<WorkloadSubject<'_>> {
-        let AnyCase::Service(case) = self.case else { return None };
-        WorkloadSubject::of(self.scenario, case)
+    fn is_service(&self) -> bool {
+        matches!(self.case, AnyCase::Service(_))
     }
 
-    /// Runs one run again, in the event world, and tells what went between its machines. Under a
-    /// workload the timeline is empty, since the record has all that reports draw.
-    pub fn tell(&self, id: RunId) -> Story {
-        if self.workload().is_some() {
-            return Story::default();
-        }
-        let (scenario, worlds) = (self.scenario, Worlds::Events);
-        match self.case {
-            AnyCase::Strategy(case) => {
-                let subject =
-                    StrategySubject { scenario, case: &drawn_case(case, id.seed), worlds };
-                subject.tell(id, &subject.expected(id.seed), None)
-            }
-            AnyCase::Service(case) => {
-                let case = &of_seed(scenario, case, id.seed, &Twins::default());
-                let subject = ServiceSubject { scenario, case };
-                subject.tell(id, &subject.expected(id.seed), None)
+    fn preflight(&self, twins: &Twins) -> Result<(), NoRun> {
+        let &Block { scenario, case, worlds, .. } = self;
+        for seed in self.seeds.clone() {
+            let id = RunId { seed, stratum: None };
+            let cleared =
+                with_subject(scenario, case, seed, worlds, twins, |subject| subject.preflight(id))?;
+            if cleared == Cleared::AllSeeds {
+                break;
             }
         }
+        Ok(())
     }
 
-    /// Runs one run again. Returns its hash and all of its events.
+    /// Makes one run again, in the event world, and returns its timeline if it has one.
+    pub fn timeline(&self, id: RunId) -> Option<Story> {
+        // A workload has none, and drawing the faults of its swarm would cost two runs.
+        if self.case.has_workload() {
+            return None;
+        }
+        let (&Block { scenario, case, .. }, twins) = (self, &Twins::default());
+        with_subject(scenario, case, id.seed, Worlds::Events, twins, |subject| {
+            subject.timeline(id, None)
+        })
+    }
+
+    /// Makes one run again. Returns its hash and all of its events.
     ///
     /// # Errors
-    /// When a service told nothing.
+    /// Returns an error if the run has no result.
     pub fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
-        match self.case {
-            AnyCase::Strategy(case) => {
-                let (config, seed) = (&drawn_case(case, id.seed).config, Seed(id.seed));
-                let plan = aim::plan(config, seed, id.stratum.unwrap_or(0));
-                let (log, _) = agreement::run(self.worlds.of_seed(id.seed), &plan, true);
-                Ok((format!("{:016x}", log.hash), trace::render(&log, &trace::WHOLE)))
-            }
-            AnyCase::Service(case) => {
-                let scenario = self.scenario;
-                let case = &of_seed(scenario, case, id.seed, &Twins::default());
-                let Some(subject) = WorkloadSubject::of(scenario, case) else {
-                    return ServiceSubject { scenario, case }.trace(id);
-                };
-                let run = subject.run(id, None);
-                let events = run.trace(&trace::WHOLE);
-                run.result.map(|_| (run.record.trace_hash, events))
-            }
-        }
+        let (&Block { scenario, case, worlds, .. }, twins) = (self, &Twins::default());
+        with_subject(scenario, case, id.seed, worlds, twins, |subject| subject.trace(id))
     }
 
     fn runs_of_seed(&self) -> u64 {
@@ -350,10 +292,8 @@ pub fn units_by_seed<'a>(blocks: &'a [Block<'a>]) -> impl Iterator<Item = Unit<'
 
 /// How many of `jobs` threads the memory allows for the runs of these blocks.
 pub fn threads(blocks: &[Block], jobs: usize) -> usize {
-    let inputs = blocks.iter().map(|block| match block.case {
-        AnyCase::Strategy(case) => case.config.input.tuples(),
-        AnyCase::Service(_) => 0,
-    });
+    let strategies = blocks.iter().filter(|block| !block.is_service());
+    let inputs = strategies.map(|block| block.case.input().tuples());
     crate::admission::threads(jobs, inputs.max().unwrap_or(0))
 }
 
@@ -394,43 +334,17 @@ pub fn run_units_with<'a>(
 impl Unit<'_> {
     fn run(&self, twins: &Twins, real: Option<&RealRuns>) -> Option<Vec<JudgedRun>> {
         let &Block { scenario, case, worlds, .. } = self.of;
-        Some(match case {
-            AnyCase::Strategy(case) => {
-                let case = &drawn_case(case, self.seed);
-                let subject = StrategySubject { scenario, case, worlds };
-                self.compared(&subject, &subject.expected(self.seed))
-            }
-            AnyCase::Service(case) => {
-                let case = &of_seed(scenario, case, self.seed, twins);
-                if let Some(subject) = WorkloadSubject::of(scenario, case) {
-                    let runs = self.ids().map(|id| match real {
-                        Some(real) => real.run(&subject, id),
-                        None => Some(subject.run(id, None)),
-                    });
-                    return runs.map(|run| Some(JudgedRun::of(run?.record))).collect();
-                }
-                let subject = ServiceSubject { scenario, case };
-                twins.with(&subject, self.seed, |twin| self.compared(&subject, twin))
-            }
+        with_subject(scenario, case, self.seed, worlds, twins, |subject| {
+            let run = |id| match real.zip(subject.as_workload()) {
+                Some((real, workload)) => Some(workload.judged(real.run(workload, id)?)),
+                None => Some(subject.run(id)),
+            };
+            self.ids().map(run).collect()
         })
-    }
-
-    fn compared<S: Subject>(&self, subject: &S, expected: &S::Expected) -> Vec<JudgedRun> {
-        self.ids().map(|id| subject.run(id, expected)).collect()
     }
 
     fn ids(&self) -> impl Iterator<Item = RunId> {
         let (seed, strata) = (self.seed, self.of.strata);
         (0..strata.unwrap_or(1)).map(move |nth| RunId { seed, stratum: strata.map(|_| nth) })
     }
-}
-
-/// Whether turmoil can run a case.
-///
-/// # Errors
-/// When it has too many machines.
-pub fn check_size(case: &Case) -> Result<(), TooLarge> {
-    let machines = RunPlan::twin(&case.config, Seed(0)).systems.nodes.len();
-    let (case, strategy) = (case.name.clone(), case.strategy.clone());
-    if machines > HOSTS_MAX { Err(TooLarge { case, strategy, machines }) } else { Ok(()) }
 }

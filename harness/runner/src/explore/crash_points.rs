@@ -1,8 +1,8 @@
 //! The crash points of a service: every send, file operation and mark of a run, with each kind of
 //! crash. A sweep makes one run for each, from the start.
 
-use super::activity::Activity;
 use crate::plan::swarm::hosts::{end, host};
+use crate::subject::activity::Activity;
 use aftermath_core::faults::{Effect, FaultEntry};
 use aftermath_core::hosts::PointKind;
 use aftermath_scenario::config::{FaultAt, FaultConfig, PointNodes};

@@ -1,8 +1,8 @@
 //! Real runs of workloads. They cannot be repeated, so each is written to its own folder as soon as
 //! it ends. They are slow, so a set-up that fails is not tried again for every seed.
 
-use super::workload::{WorkloadRun, WorkloadSubject};
 use crate::judge::record::RunId;
+use crate::subject::workload::{WorkloadRun, WorkloadSubject};
 use aftermath_core::check::write_json_lines;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hash::TraceHash;
@@ -59,13 +59,13 @@ impl RealRuns {
     /// verdict but an entry in [`RealRuns::errors`]. A simulated run is only made.
     pub fn run(&self, subject: &WorkloadSubject, id: RunId) -> Option<WorkloadRun> {
         if subject.capabilities().deterministic {
-            return Some(subject.run(id, None));
+            return Some(subject.run_with_history(id, None));
         }
         let case = case_folder(subject);
         if self.state().skips(&case, subject) {
             return None;
         }
-        let run = subject.run(id, self.out.as_ref().map(|_| run_folder(subject, id)));
+        let run = subject.run_with_history(id, self.out.as_ref().map(|_| run_folder(subject, id)));
         let folder = self.folder(subject, id);
         if let Some(folder) = &folder
             && let Err(error) = write(folder, &run)

@@ -32,11 +32,11 @@ pub fn stories(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<Tol
         while let Some(run) = wanted.get(next.fetch_add(1, Ordering::Relaxed)) {
             let name = run.case_name();
             let Some(block) = blocks.iter().find(|block| block.name() == name) else { continue };
-            if !block.case.capabilities().deterministic || block.workload().is_some() {
+            if !block.case.capabilities().deterministic {
                 continue;
             }
-            let story =
-                take_turn(jobs, || block.tell(RunId { seed: run.seed, stratum: run.stratum }));
+            let id = RunId { seed: run.seed, stratum: run.stratum };
+            let Some(story) = take_turn(jobs, || block.timeline(id)) else { continue };
             let run = run.clone();
             told.lock().expect("no run panicked").push(ToldRun { run, story });
         }

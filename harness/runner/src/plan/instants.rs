@@ -5,6 +5,10 @@ use aftermath_scenario::config::{FaultAt, FaultConfig, Pace, RunConfig};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::Nanos;
 use std::fmt;
+use std::ops::Range;
+
+/// All instants of a run.
+pub const WHOLE: Range<Nanos> = 0..Nanos::MAX;
 
 /// Writes a schedule anew without anything that the seed decides: instants are drawn, and chances
 /// are numbered. Sorted by start; faults with a trigger come last.

@@ -14,5 +14,5 @@ mod service;
 pub mod swarm;
 pub(crate) mod workload;
 
-pub use instants::{settled, strata};
+pub use instants::{WHOLE, settled, strata};
 pub use service::{awaited, service_run, service_twin, settled_service, workload_run};

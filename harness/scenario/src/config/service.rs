@@ -132,6 +132,11 @@ impl<'a> AnyCase<'a> {
         }
     }
 
+    /// Whether it runs a workload, and so is judged by its history.
+    pub fn has_workload(self) -> bool {
+        matches!(self, AnyCase::Service(case) if case.config.workload.is_some())
+    }
+
     pub fn expect(self) -> &'a Expect {
         match self {
             AnyCase::Strategy(case) => &case.expect,

@@ -23,10 +23,8 @@ mod reader;
 pub mod run;
 mod store;
 pub mod trace;
-#[cfg(feature = "dataflows")]
 mod turmoil;
 
-#[cfg(feature = "dataflows")]
 pub use self::turmoil::TurmoilWorld;
 pub use ending::Ended;
 pub use events::EventWorld;
@@ -63,10 +61,7 @@ pub struct Finished {
 pub fn run(world: World, plan: &Rc<RunPlan>, traced: bool) -> Finished {
     match world {
         World::Events => EventWorld::new(plan, traced).finish(),
-        #[cfg(feature = "dataflows")]
         World::Turmoil => TurmoilWorld::new(plan, traced).finish(),
-        #[cfg(not(feature = "dataflows"))]
-        World::Turmoil => panic!("the turmoil world needs the feature `dataflows`"),
     }
 }
 

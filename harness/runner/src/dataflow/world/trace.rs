@@ -7,8 +7,7 @@ use aftermath_systems::protocol::{Nanos, NodeId};
 use std::fmt::Write;
 use std::ops::Range;
 
-/// All instants of a run.
-pub const WHOLE: Range<Nanos> = 0..Nanos::MAX;
+pub use crate::plan::WHOLE;
 
 /// All events of a traced run, by (time, node, handler).
 fn events(run: &RunLog) -> Vec<&TraceEvent> {

@@ -4,7 +4,7 @@ use super::super::values::{Keys, strings};
 use super::ServiceScenario;
 use crate::Explored;
 use aftermath_core::faults;
-use aftermath_runner::explore::exploration::{Budget, explore};
+use aftermath_runner::explore::fault_search::{Budget, explore};
 use aftermath_scenario::config::Swarm;
 use aftermath_tables::diagnostic::nearest;
 

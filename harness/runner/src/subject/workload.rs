@@ -1,15 +1,19 @@
-//! The third kind of subject: a cluster or a service under a workload. A run is judged by its
-//! history, so there is no reference run.
+//! A cluster or a service under a workload. A run is judged by its history, so there is no
+//! reference run.
 
+use super::preflight::{located, require_faults};
+use super::{Cleared, JudgedRun, Size, Subject};
 use crate::judge::history::{HistoryRun, record};
 use crate::judge::record::RunId;
-use crate::plan::workload_run;
+use crate::plan::{WHOLE, workload_run};
 use aftermath_core::check::Operation;
-use aftermath_core::hosts::{Capabilities, Feature, NoRun};
+use aftermath_core::hosts::{Capabilities, NoRun};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
 use aftermath_record::record::Record;
+use aftermath_record::story::Story;
 use aftermath_scenario::config::{Scenario, ServiceCase};
+use aftermath_scenario::{Heading, write_service};
 use aftermath_systems::protocol::Nanos;
 use std::ops::Range;
 
@@ -27,6 +31,37 @@ pub struct WorkloadRun {
     pub result: Result<Recorded, NoRun>,
 }
 
+impl Subject for WorkloadSubject<'_> {
+    fn preflight(&self, id: RunId) -> Result<Cleared, NoRun> {
+        let checked = self.try_plan(&self.plan(id));
+        checked.map_err(|why| located(self.scenario, self.case, id.seed, &why))?;
+        Ok(Cleared::AllSeeds)
+    }
+
+    fn run(&self, id: RunId) -> JudgedRun {
+        self.judged(self.run_with_history(id, None))
+    }
+
+    fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
+        let run = self.run_with_history(id, None);
+        let events = run.trace(&WHOLE);
+        run.result.map(|_| (run.record.trace_hash, events))
+    }
+
+    /// The record has all that reports draw.
+    fn timeline(&self, _id: RunId, _stretch: Option<&Range<Nanos>>) -> Option<Story> {
+        None
+    }
+
+    fn to_toml(&self, heading: &Heading) -> String {
+        write_service(heading, &self.case.config)
+    }
+
+    fn as_workload(&self) -> Option<&WorkloadSubject<'_>> {
+        Some(self)
+    }
+}
+
 impl<'a> WorkloadSubject<'a> {
     /// The subject of a case; `None` if the case has an input instead of a workload.
     pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<WorkloadSubject<'a>> {
@@ -42,7 +77,7 @@ impl<'a> WorkloadSubject<'a> {
     }
 
     /// Makes a run and judges it. `folder` is where its files will be, relative to the report.
-    pub fn run(&self, id: RunId, folder: Option<String>) -> WorkloadRun {
+    pub fn run_with_history(&self, id: RunId, folder: Option<String>) -> WorkloadRun {
         let plan = &self.plan(id);
         let result = self.case.config.service.hosts.record(plan);
         let run =
@@ -50,26 +85,24 @@ impl<'a> WorkloadSubject<'a> {
         WorkloadRun { record: record(&run, id), result }
     }
 
-    /// Checks before the first run that the backend supports the plan. A deterministic backend also
-    /// makes the run twice.
-    ///
-    /// # Errors
-    /// Returns the reason with a hint.
-    pub fn rehearse(&self, id: RunId) -> Result<(), NoRun> {
-        self.try_plan(&self.plan(id)).map_err(|why| {
-            let (path, name, label) =
-                (&self.scenario.path, &self.case.name, self.case.config.label());
-            format!("{path}: case {name} under {label}, seed {}: {why}", id.seed).into()
-        })
+    /// The record and the size of a run, without its history.
+    pub fn judged(&self, WorkloadRun { record, result }: WorkloadRun) -> JudgedRun {
+        let run = result.unwrap_or_default();
+        let size = Size {
+            faults: self.case.config.faults.len() as u64,
+            tuples: run.history.len() as u64,
+            keys: None,
+            operators: 0,
+            machines: (run.nodes.len() + run.clients.len()) as u64,
+            length_ns: record.length_ns,
+        };
+        JudgedRun { record, size, difference: None, story: None }
     }
 
+    /// Checks that the backend supports the plan. A deterministic backend also makes the run twice.
     fn try_plan(&self, plan: &WorkloadPlan) -> Result<(), NoRun> {
         let (hosts, capabilities) = (&self.case.config.service.hosts, self.capabilities());
-        for fault in &plan.faults {
-            for feature in [Feature::fault(&fault.settings)].into_iter().chain(fault.at.feature()) {
-                capabilities.require(feature).map_err(|error| error.to_string())?;
-            }
-        }
+        require_faults(capabilities, &plan.faults)?;
         hosts.check_workload(plan)?;
         if !capabilities.deterministic {
             return Ok(());

@@ -1,39 +1,62 @@
-//! Everything that is tried to make a scenario smaller, in rounds, until a round changes nothing.
+//! Everything that is tried to make the scenario of a strategy smaller.
 
 use super::operators;
-use super::tree::{TreeShrinker, reduce_list};
-use super::trial::Trials;
-use aftermath_scenario::config::{Kept, RunConfig};
+use crate::shrink::tree::{TreeShrinker, document, reduce_list};
+use crate::shrink::trials::Trials;
+use aftermath_scenario::config::{FaultAt, Kept, RunConfig};
+use aftermath_scenario::write;
 use aftermath_systems::dataflow::Graph;
 use aftermath_systems::options::Options;
 use aftermath_systems::pipelines::{self, InputSchema, Pipeline};
+use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeMap;
 use toml::{Table, Value};
 
-/// Makes the scenario as small as possible. `None`: the search was ended, and more may be left out.
-pub fn shrink(trials: &mut Trials) -> Option<()> {
-    loop {
-        let before = trials.text("", &trials.best);
-        settings(trials)?;
-        smaller_pipelines(trials)?;
-        fewer_operators(trials)?;
-        tuples(trials)?;
-        if trials.text("", &trials.best) == before {
-            return Some(());
-        }
+/// Tries each step once. `None`: the search is over.
+pub fn round(trials: &mut Trials) -> Option<()> {
+    settings(trials)?;
+    smaller_pipelines(trials)?;
+    fewer_operators(trials)?;
+    tuples(trials)
+}
+
+fn best<'a>(trials: &'a Trials) -> &'a RunConfig {
+    &trials.best.cases[0].config
+}
+
+/// Tries a candidate in the form that aftermath would write it in.
+fn shows(trials: &mut Trials, tree: &Table) -> Option<bool> {
+    if trials.is_over() {
+        return None;
     }
+    match trials.admitted(&tree.to_string()) {
+        Some(mut scenario) => shows_config(trials, scenario.cases.remove(0).config),
+        None => Some(false),
+    }
+}
+
+fn shows_config(trials: &mut Trials, mut config: RunConfig) -> Option<bool> {
+    let tuples = config.input.tuples();
+    let kept = config.kept.of(tuples);
+    config.kept = if kept.len() as u64 == tuples { Kept::default() } else { Kept::numbers(&kept) };
+    // As they happen, for readers.
+    config.faults.sort_by_key(|fault| match fault.at {
+        FaultAt::Instant(at) => at.ns(),
+        _ => Nanos::MAX,
+    });
+    trials.shows(&write(&trials.heading(""), &config))
 }
 
 fn settings(trials: &mut Trials) -> Option<()> {
     let tree = best_tree(trials);
-    TreeShrinker { tree, shows: &mut |tree| trials.shows(tree) }.round()
+    TreeShrinker { tree, shows: &mut |tree| shows(trials, tree) }.round()
 }
 
 fn smaller_pipelines(trials: &mut Trials) -> Option<()> {
-    let (config, mut tree) = (trials.best.clone(), best_tree(trials));
+    let (config, mut tree) = (best(trials).clone(), best_tree(trials));
     for pipeline in pipelines::ALL {
         if let Some(candidate) = moved(&tree, &config, pipeline)
-            && trials.shows(&candidate)?
+            && shows(trials, &candidate)?
         {
             tree = candidate;
         }
@@ -42,12 +65,12 @@ fn smaller_pipelines(trials: &mut Trials) -> Option<()> {
 }
 
 fn fewer_operators(trials: &mut Trials) -> Option<()> {
-    if trials.best.pipeline != Graph::CUSTOM {
+    if best(trials).pipeline != Graph::CUSTOM {
         return Some(());
     }
-    for spec in trials.best.graph.operators.clone().iter().rev() {
-        for candidate in operators::without(&trials.best, spec.name) {
-            if trials.shows(&document(&trials.text("", &candidate)))? {
+    for spec in best(trials).graph.operators.clone().iter().rev() {
+        for candidate in operators::without(best(trials), spec.name) {
+            if shows(trials, &document(&write(&trials.heading(""), &candidate)))? {
                 break;
             }
         }
@@ -57,27 +80,23 @@ fn fewer_operators(trials: &mut Trials) -> Option<()> {
 
 /// Leaves out single tuples. The others keep their times, keys and values.
 fn tuples(trials: &mut Trials) -> Option<()> {
-    let config = trials.best.clone();
+    let config = best(trials).clone();
     let kept = config.kept.of(config.input.tuples());
     reduce_list(kept, |kept| match kept {
         // No numbers would mean all tuples.
         [] => Some(false),
-        _ => trials.shows_config(RunConfig { kept: Kept::numbers(kept), ..config.clone() }),
+        _ => shows_config(trials, RunConfig { kept: Kept::numbers(kept), ..config.clone() }),
     })
 }
 
 /// The smallest scenario so far, with the defaults that can shrink as well: a file leaves them out.
 fn best_tree(trials: &Trials) -> Table {
-    let mut tree = document(&trials.text("", &trials.best));
-    let protected = trials.best.protect.iter().map(|name| Value::from(name.as_str()));
+    let mut tree = document(&trials.best_text(""));
+    let protected = best(trials).protect.iter().map(|name| Value::from(name.as_str()));
     insert(&mut tree, "pipeline", "protect", Value::Array(protected.collect()));
-    let spares = i64::from(trials.best.cluster.protection.spares);
+    let spares = i64::from(best(trials).cluster.protection.spares);
     insert(&mut tree, "protection", "spares", spares.into());
     tree
-}
-
-pub fn document(text: &str) -> Table {
-    text.parse().expect("a scenario that was written is TOML")
 }
 
 fn insert(tree: &mut Table, section: &str, key: &str, value: Value) {

@@ -1,6 +1,6 @@
 //! A sequence diagram in plain text: the messages, file operations and marks around each fault.
 
-use crate::explore::activity::Activity;
+use crate::subject::activity::Activity;
 use aftermath_core::hosts::{PacketKind, PointKind};
 use aftermath_record::grid::clean;
 use aftermath_record::record::Fault;

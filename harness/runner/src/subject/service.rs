@@ -1,32 +1,32 @@
-//! The second kind of subject: a service or an engine, whose hosts run their own code.
+//! A service or an engine with inputs, whose hosts run their own code.
 
 use super::liveness::after_healing;
+use super::preflight::{located, require_faults};
 use super::service_trace::trace;
-use super::subject::{JudgedRun, Subject};
-use crate::dataflow::world::trace::WHOLE;
+use super::twins::{Twin, Twins};
+use super::{Cleared, JudgedRun, Size, Subject};
 use crate::judge::record::RunId;
 use crate::judge::service::{ServiceRun, ended, hash, record, story};
 use crate::judge::status::AfterHealing;
-use crate::plan::{service_run, service_twin};
+use crate::plan::{WHOLE, service_run};
 use aftermath_core::cluster::{FOLLOWER, LEADER, OTHERS};
-use aftermath_core::hosts::{Feature, HostsPlan, NoRun, OUTSIDE, Seen, Sent};
+use aftermath_core::hosts::{HostsPlan, NoRun, OUTSIDE, Seen, Sent};
 use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
 use aftermath_record::story::Story;
 use aftermath_record::words::{client_error, plural};
-use aftermath_scenario::config::{FaultPlace, Scenario, ServiceCase};
+use aftermath_scenario::config::{FaultPlace, InputConfig, Scenario, ServiceCase};
+use aftermath_scenario::{Heading, write_service};
 use aftermath_systems::protocol::Nanos;
 use aftermath_tables::diagnostic::{list, nearest};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// The result of the reference run, or why it has none.
-pub type Twin = Result<Seen, NoRun>;
-
 /// A case under one variant of a service.
 pub struct ServiceSubject<'a> {
     pub scenario: &'a Scenario,
     pub case: &'a ServiceCase,
+    pub twins: &'a Twins,
 }
 
 /// A traced run: its record, timeline and trace.
@@ -38,30 +38,65 @@ pub struct ToldService {
 }
 
 impl Subject for ServiceSubject<'_> {
-    type Expected = Twin;
-
-    fn expected(&self, seed: u64) -> Twin {
-        self.without_faults(&service_twin(&self.case.config, Seed(seed)))
+    fn preflight(&self, id: RunId) -> Result<Cleared, NoRun> {
+        let checked = self.with_reference(id.seed, |twin| self.try_plan(id, twin));
+        checked.map_err(|why| located(self.scenario, self.case, id.seed, &why))?;
+        Ok(Cleared::AllSeeds)
     }
 
-    fn run(&self, id: RunId, twin: &Twin) -> JudgedRun {
-        let plan = &self.plan(id, twin);
-        let run = &self.make(plan);
-        let judged = self.judged(plan, run, twin);
-        let record = record(&judged, id);
-        let story = (!self.is_deterministic()).then(|| story(&judged, &record, None));
-        JudgedRun { story, ..JudgedRun::of(record) }
+    fn run(&self, id: RunId) -> JudgedRun {
+        self.with_reference(id.seed, |twin| {
+            let plan = &self.plan(id, twin);
+            let run = &self.make(plan);
+            let judged = self.judged(plan, run, twin);
+            let record = record(&judged, id);
+            let story = (!self.is_deterministic()).then(|| story(&judged, &record, None));
+            JudgedRun { size: self.size(&record, twin), record, difference: None, story }
+        })
     }
 
-    fn tell(&self, id: RunId, twin: &Twin, stretch: Option<&Range<Nanos>>) -> Story {
-        let plan = &self.plan(id, twin);
-        let run = &self.make(plan);
-        let judged = self.judged(plan, run, twin);
-        story(&judged, &record(&judged, id), stretch)
+    fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
+        let plan = self.with_reference(id.seed, |twin| self.plan(id, twin));
+        let run = self.make(&plan)?;
+        Ok((hash(&run), trace(&plan, &run, &WHOLE)))
+    }
+
+    fn timeline(&self, id: RunId, stretch: Option<&Range<Nanos>>) -> Option<Story> {
+        self.with_reference(id.seed, |twin| {
+            let plan = &self.plan(id, twin);
+            let run = &self.make(plan);
+            let judged = self.judged(plan, run, twin);
+            Some(story(&judged, &record(&judged, id), stretch))
+        })
+    }
+
+    fn to_toml(&self, heading: &Heading) -> String {
+        write_service(heading, &self.case.config)
     }
 }
 
 impl ServiceSubject<'_> {
+    /// Calls `then` with the reference run of a seed, which is made if the cache does not have it.
+    pub fn with_reference<T>(&self, seed: u64, then: impl FnOnce(&Twin) -> T) -> T {
+        let make = |plan: &HostsPlan| self.without_faults(plan);
+        self.twins.with(self.scenario, &self.case.config, seed, make, then)
+    }
+
+    fn size(&self, record: &Record, twin: &Twin) -> Size {
+        let config = &self.case.config;
+        Size {
+            faults: config.faults.len() as u64,
+            tuples: config.kept.of(config.input.tuples()).len() as u64,
+            keys: match config.input {
+                InputConfig::Generated { keys, .. } => Some(u64::from(keys)),
+                _ => None,
+            },
+            operators: 0,
+            machines: twin.as_ref().map_or(0, |twin| twin.hosts.len() as u64),
+            length_ns: record.length_ns,
+        }
+    }
+
     fn is_deterministic(&self) -> bool {
         self.case.config.service.hosts.capabilities().deterministic
     }
@@ -70,7 +105,7 @@ impl ServiceSubject<'_> {
         self.case.config.service.hosts.run(plan)
     }
 
-    pub(super) fn without_faults(&self, plan: &HostsPlan) -> Twin {
+    fn without_faults(&self, plan: &HostsPlan) -> Twin {
         self.case.config.service.hosts.without_faults(plan)
     }
 
@@ -95,16 +130,6 @@ impl ServiceSubject<'_> {
         ServiceRun { scenario: self.scenario, case: self.case, plan, run, twin, after_healing }
     }
 
-    /// Runs a seed again. Returns the hash of the run, and each of its events.
-    ///
-    /// # Errors
-    /// Returns an error if the run has no result.
-    pub fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
-        let plan = self.plan(id, &self.expected(id.seed));
-        let run = self.make(&plan)?;
-        Ok((hash(&run), trace(&plan, &run, &WHOLE)))
-    }
-
     /// Runs a seed twice and traces it. `stretch` is the time range of the timeline, and `shown`
     /// that of the trace.
     ///
@@ -116,7 +141,7 @@ impl ServiceSubject<'_> {
         stretch: Option<&Range<Nanos>>,
         shown: &Range<Nanos>,
     ) -> Result<ToldService, NoRun> {
-        let twin = &self.expected(id.seed);
+        let twin = &self.with_reference(id.seed, Twin::clone);
         let plan = &self.plan(id, twin);
         let run = &self.twice(plan)?;
         let judged = self.judged(plan, run, twin);
@@ -142,39 +167,27 @@ impl ServiceSubject<'_> {
 
     /// Checks that the service can be judged: the reference run has outputs, the faults are
     /// supported and their targets exist, and a deterministic backend repeats a run exactly.
-    ///
-    /// # Errors
-    /// Returns the reason with a hint.
-    pub fn rehearse(&self, seed: u64, twin: &Twin) -> Result<(), NoRun> {
-        let ServiceCase { name, config, .. } = self.case;
-        let wrong = |why: NoRun| {
-            let (path, label) = (&self.scenario.path, config.label());
-            NoRun::from(format!("{path}: case {name} under {label}, seed {seed}: {why}"))
-        };
-        let hosts = &config.service.hosts;
+    fn try_plan(&self, id: RunId, twin: &Twin) -> Result<(), NoRun> {
+        let hosts = &self.case.config.service.hosts;
         let capabilities = hosts.capabilities();
         // If runs are deterministic, this one reference run stands for those to come.
-        let seen = twin.as_ref().map_err(|why| wrong(why.clone()))?;
+        let seen = twin.as_ref().map_err(NoRun::clone)?;
         if seen.impossible.is_some() && capabilities.deterministic {
             // Each run is inconclusive, and says why.
             return Ok(());
         }
         if seen.outputs.is_empty() && seen.pending.is_none() && capabilities.deterministic {
-            return Err(wrong(silence(seen).into()));
+            return Err(silence(seen).into());
         }
         if let Some(why) = self.misplaced(seen) {
-            return Err(wrong(why.into()));
+            return Err(why.into());
         }
-        let plan = self.plan(RunId { seed, stratum: None }, twin);
-        for fault in &plan.faults {
-            for feature in [Feature::fault(&fault.settings)].into_iter().chain(fault.at.feature()) {
-                capabilities.require(feature).map_err(|error| wrong(error.to_string().into()))?;
-            }
-        }
+        let plan = self.plan(id, twin);
+        require_faults(capabilities, &plan.faults)?;
         if !capabilities.deterministic {
-            return hosts.check(&plan).map_err(wrong);
+            return hosts.check(&plan);
         }
-        self.twice(&plan).map(drop).map_err(wrong)
+        self.twice(&plan).map(drop)
     }
 
     /// The mistake of a fault that no host can have. A name may also be that of a mark, which is

@@ -2,20 +2,14 @@
 //! everything written out, so planning, judging and shrinking see ordinary faults.
 
 use super::activity::Activity;
-use super::service::ServiceSubject;
-use super::subject::Subject;
 use super::twins::Twins;
-use super::workload::WorkloadSubject;
-use crate::judge::record::RunId;
 use crate::plan::swarm::hosts;
-use aftermath_core::hosts::NoRun;
 use aftermath_core::seed::Seed;
-use aftermath_record::record::Record;
 use aftermath_scenario::config::{FaultConfig, Generated, Scenario, ServiceCase, ServiceConfig};
 use aftermath_scenario::{service_setting, write_faults};
 use std::borrow::Cow;
 
-pub(super) const NO_TARGET: &str = "no kind of fault has a target in the reference run: storage \
+pub(crate) const NO_TARGET: &str = "no kind of fault has a target in the reference run: storage \
     faults need files, and `duplicate` and `reorder` need UDP; choose other kinds";
 
 /// The case with the settings and the faults that a seed draws.
@@ -64,30 +58,4 @@ pub fn with_faults(
         generated: Some(Generated { setting, schedule: None, no_faults: None }),
         ..case.clone()
     }
-}
-
-/// Makes one run of a case that is written out, and judges it by its history or its reference run.
-pub fn judge(scenario: &Scenario, case: &ServiceCase, id: RunId, twins: &Twins) -> Record {
-    if let Some(subject) = WorkloadSubject::of(scenario, case) {
-        return subject.run(id, None).record;
-    }
-    let subject = ServiceSubject { scenario, case };
-    twins.with(&subject, id.seed, |twin| subject.run(id, twin).record)
-}
-
-/// Checks that a case that is written out can be run and judged.
-///
-/// # Errors
-/// Returns the reason with a hint.
-pub fn rehearse(
-    scenario: &Scenario,
-    case: &ServiceCase,
-    seed: u64,
-    twins: &Twins,
-) -> Result<(), NoRun> {
-    if let Some(subject) = WorkloadSubject::of(scenario, case) {
-        return subject.rehearse(RunId { seed, stratum: None });
-    }
-    let subject = ServiceSubject { scenario, case };
-    twins.with(&subject, seed, |twin| subject.rehearse(seed, twin))
 }

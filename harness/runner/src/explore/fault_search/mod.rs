@@ -8,15 +8,17 @@ mod diagram;
 
 pub use coverage::Coverage;
 
-use super::activity::Activity;
 use super::crash_points::{CrashPoint, DOWN_NS, crash_points};
-use super::generated::{NO_TARGET, judge, rehearse, with_faults};
-use super::shrink::{Limits, shrink_schedule};
 use super::threads::in_order;
-use super::twins::Twins;
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
 use crate::plan::swarm::hosts::{self, Topology};
+use crate::shrink::Limits;
+use crate::shrink::service::shrink_schedule;
+use crate::subject::activity::Activity;
+use crate::subject::generated::{NO_TARGET, with_faults};
+use crate::subject::of_service;
+use crate::subject::twins::Twins;
 use aftermath_core::hosts::NoRun;
 use aftermath_core::seed::Seed;
 use aftermath_record::record::{CaseResult, Record, Status};
@@ -98,14 +100,15 @@ pub fn explore(
     }
     let (twins, seed) = (Twins::default(), budget.seeds.start);
     let calm = with_faults(scenario, case, Vec::new());
-    rehearse(scenario, &calm, seed, &twins)?;
+    let id = RunId { seed, stratum: None };
+    of_service(scenario, &calm, &twins).preflight(id)?;
     let seeds = (budget.seeds.end - seed).min(SEEDS_MAX);
     let topologies = (0..seeds).map(|_| OnceLock::new()).collect();
     let mut search =
         Search { scenario, calm: &calm, swarm, seed, twins, points: Vec::new(), topologies };
     // The expectations are about runs with faults.
     let plain = ServiceCase { expect: Expect::default(), ..calm.clone() };
-    let record = judge(scenario, &plain, RunId { seed, stratum: None }, &search.twins);
+    let record = search.judge(&plain, seed);
     let (reference, mut expected) =
         (Run { faults: Vec::new(), point: None, record }, Expected::default());
     let mut coverage = Coverage::default();
@@ -205,8 +208,12 @@ impl Search<'_> {
 
     fn run(&self, seed: u64, faults: Vec<FaultConfig>, point: Option<usize>) -> Run {
         let case = with_faults(self.scenario, self.calm, faults);
-        let record = judge(self.scenario, &case, RunId { seed, stratum: None }, &self.twins);
+        let record = self.judge(&case, seed);
         Run { faults: case.config.faults, point, record }
+    }
+
+    fn judge(&self, case: &ServiceCase, seed: u64) -> Record {
+        of_service(self.scenario, case, &self.twins).run(RunId { seed, stratum: None }).record
     }
 
     /// Writes a run out, shrunk if it is broken.
@@ -214,7 +221,7 @@ impl Search<'_> {
         let (scenario, mut record) = (self.scenario, run.record.clone());
         let mut case = with_faults(scenario, self.calm, run.faults.clone());
         case.generated = None;
-        let (id, mut shrinking) = (RunId { seed: record.run.seed, stratum: None }, None);
+        let (seed, mut shrinking) = (record.run.seed, None);
         if record.status == Status::Broken {
             let (path, stop) = (Path::new(&scenario.path), &AtomicBool::new(false));
             let limits = Limits { budget: shrink_runs, path, stop, progress: &|_| () };
@@ -223,7 +230,7 @@ impl Search<'_> {
                 shrink_schedule(scenario, &case, &record, limit, &limits);
             shrinking = Some(Shrinking { faults_before: run.faults.len(), runs, is_smallest });
             let small = ServiceCase { config, ..case.clone() };
-            let again = judge(scenario, &small, id, &self.twins);
+            let again = self.judge(&small, seed);
             if again.status == Status::Broken {
                 (case, record) = (small, again);
             } else {
@@ -232,7 +239,7 @@ impl Search<'_> {
             }
         }
         let activity = (record.status != Status::Held && !record.faults.is_empty())
-            .then(|| Activity::of(scenario, &case, id.seed, &self.twins).ok());
+            .then(|| Activity::of(scenario, &case, seed, &self.twins).ok());
         let diagram = activity.flatten().map(|activity| diagram::draw(&activity, &record.faults));
         Example { case, record, diagram: diagram.unwrap_or_default(), shrinking }
     }

@@ -45,8 +45,8 @@ impl Activity {
             let (nodes, active_until) = (run.nodes.len(), run.load_end_ns);
             return Ok(Activity { hosts, nodes, has_source: false, packets, points, active_until });
         }
-        let subject = ServiceSubject { scenario, case };
-        let (plan, run) = twins.with(&subject, seed, |twin| {
+        let subject = ServiceSubject { scenario, case, twins };
+        let (plan, run) = subject.with_reference(seed, |twin| {
             let plan = subject.plan(id, twin);
             let run = if plan.faults.is_empty() { twin.clone() } else { backend.run(&plan) };
             (plan, run)

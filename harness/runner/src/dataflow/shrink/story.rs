@@ -1,103 +1,23 @@
-//! The story of a shrunk run, as a comment of its scenario: the pipeline, the claim, the faults and
-//! the points that machines reached, the outputs, and the origin.
+//! Describes the shrunk run of a strategy: the pipeline, the claim, the faults and the points that
+//! machines reached.
 
-use super::Size;
 use crate::dataflow::world::machine::FaultHit;
 use crate::dataflow::world::run::RunLog;
+use crate::shrink::story::Description;
 use aftermath_record::explain::{Explanation, effects, explain};
-use aftermath_record::record::{Fault, Record, Status, Time};
-use aftermath_record::words::{self, capital, milliseconds, plural};
-use aftermath_scenario::config::{Case, Expect, InputConfig, Pace, ServiceCase};
-use aftermath_scenario::write_expect;
+use aftermath_record::record::{Fault, Record};
+use aftermath_record::words::{self, milliseconds, plural};
+use aftermath_scenario::config::{Case, InputConfig, Pace};
 use aftermath_systems::planted_bugs;
 use aftermath_systems::protocol::{Nanos, NodeId, SECOND};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-/// Most reached points that are told.
+/// The most reached points that are listed.
 const POINTS_MAX: usize = 16;
-const COLUMNS: usize = 100;
-const HEADLINE_MAX: usize = 200;
 
-/// The origin of a shrunk scenario.
-pub struct Origin<'a> {
-    /// The expectations in the file.
-    pub expect: &'a Expect,
-    /// The record of the run that was shrunk.
-    pub record: &'a Record,
-    pub before: Size,
-    pub after: Size,
-    pub evaluations: u32,
-    /// Whether nothing more could be left out.
-    pub is_smallest: bool,
-}
-
-/// The violation in one line.
-pub fn headline(record: &Record) -> String {
-    record.reasons.join("; ").chars().take(HEADLINE_MAX).collect()
-}
-
-/// The story, each line a comment.
-pub fn story(found: &Origin, case: &Case, record: &Record, log: &RunLog) -> String {
-    told(found, record, setting(case, log, record), events(record, log))
-}
-
-/// The same of a service.
-pub fn service_story(found: &Origin, case: &ServiceCase, record: &Record) -> String {
-    let Explanation { claimed, observed, faults, .. } = explain(record);
-    let (service, label) = (case.config.service.name, case.config.label());
-    let noun = if case.config.workload.is_some() { "operation" } else { "input" };
-    let inputs = plural(found.after.tuples, noun);
-    let setting = vec![
-        format!("The service is {service}, run as {label}, with {inputs}."),
-        format!("Claimed: {claimed}. Observed: {observed}."),
-    ];
-    let events = faults.iter().map(|fault| format!("{}.", capital(fault))).collect();
-    told(found, record, setting, events)
-}
-
-fn told(found: &Origin, record: &Record, setting: Vec<String>, events: Vec<String>) -> String {
-    let mut text = String::new();
-    let mut paragraph = |sentences: Vec<String>| {
-        if !sentences.is_empty() {
-            let gap = if text.is_empty() { "" } else { "#\n" };
-            text += gap;
-            sentences.iter().for_each(|sentence| text += &comment(sentence));
-        }
-    };
-    let wrong = record.reasons.iter().map(|reason| format!("{}.", capital(reason)));
-    paragraph(wrong.collect());
-    paragraph(setting);
-    paragraph(events);
-    paragraph(outcome(record));
-    paragraph(origin(found));
-    // A file has one `expect` line.
-    let place = match write_expect(found.expect) {
-        Some(_) => "replace the `expect` line with this one",
-        None => "add this line",
-    };
-    let mended = Expect { status: Some(Status::Held), ..found.expect.clone() };
-    let line = write_expect(&mended).unwrap_or_default();
-    let end = format!("Once the bug is fixed, {place} to make the file a regression test:");
-    text += &format!("#\n{}# {line}\n", comment(&end));
-    text
-}
-
-/// A sentence in lines that are not too long; those that follow are indented.
-fn comment(sentence: &str) -> String {
-    let mut text = String::new();
-    let mut line = "#".to_string();
-    // A recorded stream may have characters that no comment can have.
-    let sentence = sentence.replace(char::is_control, " ");
-    for word in sentence.split_whitespace() {
-        if line.chars().count() + 1 + word.chars().count() > COLUMNS && line.len() > 3 {
-            let _ = writeln!(text, "{line}");
-            line = "#  ".to_string();
-        }
-        let _ = write!(line, " {word}");
-    }
-    let _ = writeln!(text, "{line}");
-    text
+pub fn describe(case: &Case, record: &Record, log: &RunLog) -> Description {
+    Description { setting: setting(case, log, record), events: events(record, log) }
 }
 
 /// The pipeline, its input and the claim.
@@ -221,59 +141,4 @@ fn befell(fault: &Fault, node: NodeId, hit: &FaultHit, log: &RunLog) -> String {
     }
     let _ = write!(text, ": {}", effects(fault));
     text
-}
-
-/// Outputs that were delivered, lost, repeated or wrong, and the times of recovery.
-fn outcome(record: &Record) -> Vec<String> {
-    let c = &record.counts;
-    let arrive = if c.unique == 1 { "arrives" } else { "arrive" };
-    let mut counts = vec![format!("{} of {} {arrive}", c.unique, plural(c.expected, "output"))];
-    let others = [
-        (c.lost, "lost"),
-        (c.duplicates, "duplicated"),
-        (c.wrong, "with a wrong value"),
-        (c.unexpected, "not in the reference run"),
-    ];
-    let others = others.iter().filter(|(count, _)| *count > 0);
-    counts.extend(others.map(|(count, how)| format!("{count} {how}")));
-    let mut lines = vec![format!("{}.", counts.join(", "))];
-    lines.extend(explain(record).evidence.iter().map(|sentence| format!("- {sentence}")));
-    for fault in &record.faults {
-        let Some(recovery) = fault.recovery else { continue };
-        let name = format!("{} of {}", fault.kind, fault.node);
-        lines.push(match recovery.r3 {
-            Time::Ns(ns) => format!(
-                "Recovery from {name} takes {} and ends at {}.",
-                milliseconds(ns),
-                milliseconds(fault.at_ns.saturating_add(ns))
-            ),
-            Time::MoreThanNs(_) => format!("The stream ends before recovery from {name}."),
-            Time::None => format!("No output shows a recovery from {name}."),
-        });
-    }
-    lines
-}
-
-fn origin(found: &Origin) -> Vec<String> {
-    let Origin { record, before, after, evaluations, is_smallest, .. } = found;
-    let run = &record.run;
-    let stratum = run.stratum.map_or(String::new(), |stratum| format!(", stratum {stratum}"));
-    let size = |size: &Size| {
-        format!("{} and {}", plural(size.faults, "fault"), plural(size.tuples, "tuple"))
-    };
-    let end = match is_smallest {
-        true => "Nothing more can be removed.",
-        false => "It may shrink further: shrinking was interrupted or used up its budget.",
-    };
-    vec![format!(
-        "Found by seed {}{stratum} of scenario {}, case {}, under {}, with {}; shrunk to {} in {}. \
-         {end}",
-        run.seed,
-        run.scenario,
-        run.case,
-        run.strategy,
-        size(before),
-        size(after),
-        plural(u64::from(*evaluations), "run"),
-    )]
 }

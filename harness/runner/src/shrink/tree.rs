@@ -40,6 +40,11 @@ const ASSUMED: [[&str; 2]; 4] = [
 /// example, collide differently.
 const FEW: u64 = 4;
 
+/// The tree of a scenario that aftermath wrote.
+pub fn document(text: &str) -> Table {
+    text.parse().expect("a scenario that was written is TOML")
+}
+
 pub struct TreeShrinker<'a> {
     pub tree: Table,
     /// Whether a candidate is valid and still shows it. `None` ends the search at once.

@@ -1,0 +1,109 @@
+//! Shrinks a broken run of a strategy, in the event world. No candidate may be larger than the
+//! smallest one so far in any respect.
+//!
+//! With a planted bug, a candidate that would be kept also runs without the bug, and is dropped if
+//! that run is broken, too: then something else than the bug breaks it. A strategy of one's own has
+//! no such control run: a built-in strategy promises something else, and a strategy that fails
+//! without any fault is the best result of all.
+
+mod operators;
+mod steps;
+mod story;
+
+use super::drawn::drawn_case;
+use super::plan::RunPlan;
+use super::subject::{LastReference, StrategySubject};
+use crate::judge::record::RunId;
+use crate::judge::signature::Signature;
+use crate::plan::settled;
+use crate::shrink::story::Description;
+use crate::shrink::trials::{Reducer, Trials};
+use crate::shrink::{Limits, Shrunk, Unshrunk, smallest};
+use crate::subject::{JudgedRun, Subject};
+use aftermath_core::seed::Seed;
+use aftermath_scenario::config::{Case, Expect, RunConfig, Scenario, Worlds};
+use aftermath_scenario::{Heading, write};
+use std::cell::RefCell;
+use std::rc::Rc;
+
+/// Shrinks the whole scenario of a run.
+///
+/// # Errors
+/// When it is not broken, or cannot be written out.
+pub fn shrink(
+    scenario: &Scenario,
+    case: &Case,
+    id: RunId,
+    limits: &Limits,
+) -> Result<Shrunk, Unshrunk> {
+    let mut case = drawn_case(case, id.seed).into_owned();
+    let (found, log) = StrategySubject::new(scenario, &case, Worlds::Events).run_and_log(id);
+    case.config = written_out(&case.config, &log.plan, id);
+    drop(log);
+    let is_planted = case.config.plant.is_some();
+    let written = Scenario { cases: vec![case], ..scenario.clone() };
+    let reducer = StrategyReducer::default();
+    let mut trials = Trials::new(&reducer, limits, written, &found.record)?;
+    trials.size_max = Some(found.size);
+    // Beyond the claims of a swarm the run may show more once its faults are written out.
+    let text = trials.best_text("");
+    let wanted = Signature::of(&trials.repeat(&text)?);
+    let wanted = wanted.filter(|shown| shown.includes(&trials.wanted));
+    trials.wanted = wanted.ok_or(Unshrunk::Different(text))?;
+    if is_planted && trials.passes(&without_bug(&trials.best, &trials.heading(""))) == Some(true) {
+        trials.control = Some(without_bug);
+    }
+    smallest(trials, &found)
+}
+
+/// The configuration with the drawn faults written down.
+fn written_out(config: &RunConfig, plan: &RunPlan, id: RunId) -> RunConfig {
+    let written = plan.drawn.as_ref().map_or(&config.faults, |drawn| &drawn.faults);
+    let faults = settled(written, config, Seed(id.seed), id.stratum.unwrap_or(0));
+    RunConfig { faults, swarm: None, ..config.clone() }
+}
+
+fn without_bug(scenario: &Scenario, heading: &Heading) -> String {
+    write(heading, &RunConfig { plant: None, ..scenario.cases[0].config.clone() })
+}
+
+#[derive(Default)]
+struct StrategyReducer {
+    /// The last scenario without its faults, and its reference run: most trials change faults only.
+    last: RefCell<(String, LastReference)>,
+}
+
+impl StrategyReducer {
+    fn strategy<'a>(&self, scenario: &'a Scenario) -> StrategySubject<'a> {
+        let (case, expect, directory) = (&scenario.cases[0], &Expect::default(), scenario.folder());
+        let heading = Heading { about: "", seeds: 0..1, expect, directory };
+        let text = write(&heading, &RunConfig { faults: Vec::new(), ..case.config.clone() });
+        let mut last = self.last.borrow_mut();
+        if last.0 != text {
+            *last = (text, LastReference::default());
+        }
+        let mut subject = StrategySubject::new(scenario, case, Worlds::Events);
+        subject.last_reference = Rc::clone(&last.1);
+        subject
+    }
+}
+
+impl Reducer for StrategyReducer {
+    fn subject<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn Subject + 'a> {
+        Box::new(self.strategy(scenario))
+    }
+
+    fn admits(&self, scenario: &Scenario) -> bool {
+        scenario.cases.len() == 1
+    }
+
+    fn round(&self, trials: &mut Trials) -> Option<()> {
+        steps::round(trials)
+    }
+
+    fn describe(&self, scenario: &Scenario, id: RunId) -> (JudgedRun, Description) {
+        let (run, log) = self.strategy(scenario).run_and_log(id);
+        let description = story::describe(&scenario.cases[0], &run.record, &log);
+        (run, description)
+    }
+}

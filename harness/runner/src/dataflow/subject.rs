@@ -1,0 +1,168 @@
+//! A case under one recovery strategy, as a [`Subject`].
+
+use super::aim::{self, aim};
+use super::judge::checkers::{Comparison, TwinFacts};
+use super::judge::record::{Context, record};
+use super::judge::story::{dataflow, story};
+use super::plan::RunPlan;
+use super::world::run::{RunLog, run_with_passages};
+use super::world::{HOSTS_MAX, agreement, trace};
+use crate::judge::record::RunId;
+use crate::judge::status::mark_different;
+use crate::plan::WHOLE;
+use crate::subject::{Cleared, JudgedRun, Size, Subject};
+use aftermath_core::hosts::NoRun;
+use aftermath_core::seed::Seed;
+use aftermath_record::record::Record;
+use aftermath_record::story::Story;
+use aftermath_scenario::Heading;
+use aftermath_scenario::config::{Case, InputConfig, RunConfig, Scenario, Worlds};
+use aftermath_systems::protocol::Nanos;
+use std::cell::RefCell;
+use std::ops::Range;
+use std::rc::Rc;
+
+/// A case under one strategy. Its settings are taken as they are: see
+/// [`drawn_case`](super::drawn::drawn_case).
+pub struct StrategySubject<'a> {
+    scenario: &'a Scenario,
+    case: &'a Case,
+    worlds: Worlds,
+    pub(super) last_reference: LastReference,
+}
+
+/// The most recent reference run, with its seed. Subjects that differ only in their faults may
+/// share it.
+pub(super) type LastReference = Rc<RefCell<Option<(u64, Rc<Twin>)>>>;
+
+/// The run without faults.
+pub struct Twin {
+    pub log: RunLog,
+    /// How the two worlds differ, if both ran it and do.
+    pub difference: Option<String>,
+}
+
+/// Makes one run in the event world and judges it.
+pub fn judge(scenario: &Scenario, case: &Case, id: RunId) -> (Record, RunLog) {
+    let (run, log) = StrategySubject::new(scenario, case, Worlds::Events).run_and_log(id);
+    (run.record, log)
+}
+
+impl Subject for StrategySubject<'_> {
+    /// Checks that turmoil can run so many machines.
+    fn preflight(&self, _id: RunId) -> Result<Cleared, NoRun> {
+        if self.worlds == Worlds::Events {
+            return Ok(Cleared::AllSeeds);
+        }
+        let Case { name, strategy, config, draws, .. } = self.case;
+        let machines = RunPlan::twin(config, Seed(0)).systems.nodes.len();
+        if machines > HOSTS_MAX {
+            return Err(NoRun::from(format!(
+                "case `{name}` under {strategy} has {machines} machines, but the turmoil world \
+                 supports at most {HOSTS_MAX} (the cost of a tick is cubic in their number); use \
+                 `--world events`"
+            )));
+        }
+        Ok(if draws.is_some() { Cleared::ThisSeed } else { Cleared::AllSeeds })
+    }
+
+    fn run(&self, id: RunId) -> JudgedRun {
+        self.run_and_log(id).0
+    }
+
+    fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
+        let plan = aim::plan(&self.case.config, Seed(id.seed), id.stratum.unwrap_or(0));
+        let (log, _) = agreement::run(self.worlds.of_seed(id.seed), &plan, true);
+        Ok((format!("{:016x}", log.hash), trace::render(&log, &WHOLE)))
+    }
+
+    fn timeline(&self, id: RunId, stretch: Option<&Range<Nanos>>) -> Option<Story> {
+        let twin = &self.reference(id.seed);
+        let story = if twin.log.exceeded().is_some() {
+            Story { dataflow: dataflow(&twin.log.plan.systems, &[]), ..Story::default() }
+        } else {
+            let facts = TwinFacts::of(&twin.log);
+            let run = run_with_passages(&self.plan(id, twin));
+            story(&Comparison::new(&run, &twin.log, &facts), stretch)
+        };
+        let summary = self.case.config.strategy.summary;
+        let strategy = summary.split_once(": ").map_or(summary, |(short, _)| short).to_string();
+        Some(Story { strategy, ..story })
+    }
+
+    fn to_toml(&self, heading: &Heading) -> String {
+        aftermath_scenario::write(heading, &self.case.config)
+    }
+}
+
+impl<'a> StrategySubject<'a> {
+    pub fn new(scenario: &'a Scenario, case: &'a Case, worlds: Worlds) -> StrategySubject<'a> {
+        StrategySubject { scenario, case, worlds, last_reference: LastReference::default() }
+    }
+
+    /// The reference run of a seed. It is made once for consecutive runs of that seed.
+    pub fn reference(&self, seed: u64) -> Rc<Twin> {
+        let last = self.last_reference.take().filter(|(last_seed, _)| *last_seed == seed);
+        let twin = last.map_or_else(|| Rc::new(self.without_faults(seed)), |(_, twin)| twin);
+        self.last_reference.replace(Some((seed, Rc::clone(&twin))));
+        twin
+    }
+
+    fn without_faults(&self, seed: u64) -> Twin {
+        let plan = Rc::new(RunPlan::twin(&self.case.config, Seed(seed)));
+        let (log, difference) = agreement::run(self.worlds.of_seed(seed), &plan, false);
+        let difference = difference.map(|text| format!("in the reference run:\n{text}"));
+        Twin { log, difference }
+    }
+
+    fn plan(&self, id: RunId, twin: &Twin) -> Rc<RunPlan> {
+        let (config, seed) = (&self.case.config, Seed(id.seed));
+        let build = || {
+            let workload = twin.log.plan.systems.workload.clone();
+            Rc::new(RunPlan::with_workload(config, seed, id.stratum.unwrap_or(0), None, workload))
+        };
+        self.aimed(id, twin).map_or_else(build, |log| log.plan)
+    }
+
+    /// The run in the event world, if the swarm is aimed: it comes with the schedule.
+    fn aimed(&self, id: RunId, twin: &Twin) -> Option<RunLog> {
+        let config = &self.case.config;
+        Some(aim(config, config.aimed_swarm()?, Seed(id.seed), &twin.log).log)
+    }
+
+    /// Makes a run and judges it. Also returns its log.
+    pub fn run_and_log(&self, id: RunId) -> (JudgedRun, RunLog) {
+        let &StrategySubject { scenario, case, worlds, .. } = self;
+        let twin = &self.reference(id.seed);
+        let worlds = worlds.of_seed(id.seed);
+        let known = if worlds == Worlds::Events { self.aimed(id, twin) } else { None };
+        let (log, difference) = match known {
+            Some(log) => (log, None),
+            None => agreement::run(worlds, &self.plan(id, twin), false),
+        };
+        let context = Context { scenario, case, worlds };
+        let mut record = record(&context, id, &log, &twin.log);
+        let difference = difference.or_else(|| twin.difference.clone());
+        if difference.is_some() {
+            mark_different(&mut record);
+        }
+        let size = size(&case.config, &log.plan, record.length_ns);
+        (JudgedRun { record, size, difference, story: None }, log)
+    }
+}
+
+fn size(config: &RunConfig, plan: &RunPlan, length_ns: u64) -> Size {
+    let written = plan.drawn.as_ref().map_or(&config.faults, |drawn| &drawn.faults);
+    let tasks = plan.systems.operators.iter().filter(|operator| operator.operator().is_some());
+    Size {
+        faults: written.len() as u64,
+        tuples: plan.systems.workload.inputs.len() as u64,
+        keys: match config.input {
+            InputConfig::Generated { keys, .. } => Some(u64::from(keys)),
+            _ => None,
+        },
+        operators: tasks.count() as u64,
+        machines: plan.systems.nodes.len() as u64,
+        length_ns,
+    }
+}

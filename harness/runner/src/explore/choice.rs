@@ -1,0 +1,60 @@
+//! Chooses the code for a case of any kind: its [`Subject`], and the steps that shrink it.
+
+#[cfg(feature = "dataflows")]
+use crate::dataflow::{self, drawn::drawn_case, subject::StrategySubject};
+use crate::judge::record::RunId;
+use crate::shrink::{self, Limits, Shrunk, Unshrunk};
+use crate::subject::generated::of_seed;
+use crate::subject::twins::Twins;
+use crate::subject::{Subject, of_service};
+use aftermath_scenario::config::{AnyCase, Scenario, Worlds};
+
+/// Calls `then` with the subject of a case, under the settings that a seed draws. `worlds` is for
+/// strategies, and `twins` for services.
+///
+/// # Panics
+/// If the case is of a strategy, and the feature `dataflows` is off.
+pub fn with_subject<T>(
+    scenario: &Scenario,
+    case: AnyCase,
+    seed: u64,
+    worlds: Worlds,
+    twins: &Twins,
+    then: impl FnOnce(&dyn Subject) -> T,
+) -> T {
+    match case {
+        AnyCase::Service(case) => {
+            then(&*of_service(scenario, &of_seed(scenario, case, seed, twins), twins))
+        }
+        #[cfg(feature = "dataflows")]
+        AnyCase::Strategy(case) => {
+            then(&StrategySubject::new(scenario, &drawn_case(case, seed), worlds))
+        }
+        #[cfg(not(feature = "dataflows"))]
+        AnyCase::Strategy(_) => {
+            panic!("the world `{}` needs the feature `dataflows`", worlds.name())
+        }
+    }
+}
+
+/// Shrinks a run; of a strategy, in the event world.
+///
+/// # Errors
+/// When it is not broken, or cannot be written out.
+///
+/// # Panics
+/// As [`with_subject`].
+pub fn shrink<'a>(
+    scenario: &Scenario,
+    case: impl Into<AnyCase<'a>>,
+    id: RunId,
+    limits: &Limits,
+) -> Result<Shrunk, Unshrunk> {
+    match case.into() {
+        AnyCase::Service(case) => shrink::service::shrink(scenario, case, id, limits),
+        #[cfg(feature = "dataflows")]
+        AnyCase::Strategy(case) => dataflow::shrink::shrink(scenario, case, id, limits),
+        #[cfg(not(feature = "dataflows"))]
+        AnyCase::Strategy(_) => panic!("strategies need the feature `dataflows`"),
+    }
+}

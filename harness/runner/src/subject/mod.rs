@@ -1,0 +1,105 @@
+//! The [`Subject`] of a case: all that campaigns, sweeps, searches, shrinking and reports need of it.
+//!
+//! | subject | judged by | file |
+//! |---|---|---|
+//! | a service or an engine with inputs | its reference run | [`service`] |
+//! | a service or a cluster under a workload | its history | [`workload`] |
+//! | a recovery strategy | its reference run | `dataflow/subject.rs` |
+//!
+//! `explore/choice.rs` chooses the subject of any case, and [`of_service`] between the first two.
+
+pub mod activity;
+pub mod generated;
+mod liveness;
+mod preflight;
+pub mod service;
+mod service_trace;
+pub mod twins;
+pub mod workload;
+
+use crate::judge::record::RunId;
+use aftermath_core::hosts::NoRun;
+use aftermath_record::record::Record;
+use aftermath_record::story::Story;
+use aftermath_scenario::Heading;
+use aftermath_scenario::config::{Scenario, ServiceCase};
+use aftermath_systems::protocol::Nanos;
+use service::ServiceSubject;
+use std::ops::Range;
+use twins::Twins;
+use workload::WorkloadSubject;
+
+/// A case whose settings are drawn, with the means to run and judge it.
+pub trait Subject {
+    /// Checks, before the first run, that the case can be run and judged.
+    ///
+    /// # Errors
+    /// Returns the reason with a hint.
+    fn preflight(&self, id: RunId) -> Result<Cleared, NoRun>;
+
+    /// Makes a run and judges it.
+    fn run(&self, id: RunId) -> JudgedRun;
+
+    /// Makes a run again. Returns its hash, and all of its events, one a line.
+    ///
+    /// # Errors
+    /// Returns an error if the run has no result.
+    fn trace(&self, id: RunId) -> Result<(String, String), NoRun>;
+
+    /// Makes a run again, and returns the messages between its machines around its faults, or in
+    /// `stretch`. Returns `None` if the subject has no timelines.
+    fn timeline(&self, id: RunId, stretch: Option<&Range<Nanos>>) -> Option<Story>;
+
+    /// The case as a scenario file. The faults of a swarm must have been written out.
+    fn to_toml(&self, heading: &Heading) -> String;
+
+    /// The subject itself, if its runs have histories and logs that a caller can store.
+    fn as_workload(&self) -> Option<&WorkloadSubject<'_>> {
+        None
+    }
+}
+
+/// The seeds of a case for which a preflight check holds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Cleared {
+    AllSeeds,
+    /// Each further seed needs its own check.
+    ThisSeed,
+}
+
+pub struct JudgedRun {
+    pub record: Record,
+    pub size: Size,
+    /// How the two worlds differ, if both ran it and do.
+    pub difference: Option<String>,
+    /// The timeline of a real run, which cannot be repeated to draw it.
+    pub story: Option<Story>,
+}
+
+/// How large a run is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Size {
+    pub faults: u64,
+    /// Tuples that the source emits.
+    pub tuples: u64,
+    /// Different keys of generated tuples.
+    pub keys: Option<u64>,
+    pub operators: u64,
+    /// Machines, including sources, sinks and coordinators.
+    pub machines: u64,
+    /// Length of the run, ns.
+    pub length_ns: u64,
+}
+
+/// The subject of a case of a service, an engine or a cluster. What its seed draws must be written
+/// out, as [`generated::of_seed`] does.
+pub fn of_service<'a>(
+    scenario: &'a Scenario,
+    case: &'a ServiceCase,
+    twins: &'a Twins,
+) -> Box<dyn Subject + 'a> {
+    match WorkloadSubject::of(scenario, case) {
+        Some(subject) => Box::new(subject),
+        None => Box::new(ServiceSubject { scenario, case, twins }),
+    }
+}

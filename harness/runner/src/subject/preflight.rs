@@ -1,0 +1,20 @@
+//! What the preflight checks of all subjects on a backend have in common.
+
+use aftermath_core::hosts::{Capabilities, Feature, HostFault, NoRun};
+use aftermath_scenario::config::{Scenario, ServiceCase};
+
+/// Checks that a backend can inject these faults, and start them as they ask.
+pub fn require_faults(backend: Capabilities, faults: &[HostFault]) -> Result<(), NoRun> {
+    for fault in faults {
+        for feature in [Feature::fault(&fault.settings)].into_iter().chain(fault.at.feature()) {
+            backend.require(feature).map_err(|error| error.to_string())?;
+        }
+    }
+    Ok(())
+}
+
+/// Puts the file, the case and the seed before the reason of a failed check.
+pub fn located(scenario: &Scenario, case: &ServiceCase, seed: u64, why: &NoRun) -> NoRun {
+    let (path, name, label) = (&scenario.path, &case.name, case.config.label());
+    format!("{path}: case {name} under {label}, seed {seed}: {why}").into()
+}
