@@ -8,3 +8,4 @@ mod services;
 mod sinks;
 mod strategies;
 mod tamper;
+mod wording;

@@ -3,7 +3,9 @@
 //! happen in another process.
 
 pub use crate::capabilities::{Capabilities, FaultLimit, Feature, Unsupported};
-pub use crate::injection::{HostAt, HostEnd, HostFault, HostPlace, HostPoint, PointKind, Struck};
+pub use crate::injection::{
+    Exit, HostAt, HostEnd, HostFault, HostPlace, HostPoint, PointKind, Struck,
+};
 use crate::workload::{Recorded, WorkloadPlan};
 use aftermath_check::Checker;
 pub use aftermath_record::record::Computer;
@@ -220,10 +222,8 @@ impl Seen {
 
     /// The first rejected input from this one on, with the reason.
     pub fn rejection_from(&self, input: usize) -> Option<(usize, &str)> {
-        self.sent.iter().enumerate().skip(input).find_map(|(input, sent)| match sent {
-            Sent::Refused { why, .. } => Some((input, why.as_str())),
-            _ => None,
-        })
+        let mut later = self.sent.iter().enumerate().skip(input);
+        later.find_map(|(input, sent)| Some((input, sent.rejection()?)))
     }
 }
 
@@ -237,9 +237,6 @@ pub struct Survey {
     /// All packets between hosts, in the order in which they were sent.
     pub packets: Vec<Packet>,
 }
-
-/// The reason of an input that was never offered, because the client had exited, starts with this.
-pub const CLIENT_EXITED: &str = "the client ";
 
 /// Work that the system had not finished when the run ended.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -266,8 +263,21 @@ pub enum Sent {
     Accepted { at: Nanos },
     /// It was rejected or timed out, and no guarantee covers it.
     Refused { at: Nanos, why: String },
+    /// The client exited before it had an answer. No guarantee covers the input, and the system may
+    /// never have seen it.
+    ClientExited { at: Nanos, why: String },
     /// The run ended first.
     Unanswered,
+}
+
+impl Sent {
+    /// Why the input counts as rejected, if it does.
+    pub fn rejection(&self) -> Option<&str> {
+        match self {
+            Sent::Refused { why, .. } | Sent::ClientExited { why, .. } => Some(why),
+            Sent::Accepted { .. } | Sent::Unanswered => None,
+        }
+    }
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

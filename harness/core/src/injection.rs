@@ -107,10 +107,34 @@ pub struct Struck {
     pub effects: Vec<String>,
 }
 
+/// How a process, or one of its tasks, ended.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Exit {
+    /// `main` returned `Ok`, or the process exited with status 0.
+    Success,
+    /// `main` returned an error, or the process exited with another status or by a signal.
+    Error,
+    /// `main` panicked.
+    Panic,
+    /// Another task panicked, and the process went on.
+    TaskPanic,
+    /// The process did not become ready after its restart.
+    Hang,
+}
+
+impl Exit {
+    /// Whether the process chose to end.
+    pub fn is_deliberate(self) -> bool {
+        matches!(self, Exit::Success | Exit::Error)
+    }
+}
+
+/// A host that ended, or in which a task panicked.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct HostEnd {
     pub at: Nanos,
     pub host: String,
-    /// "returned Err(AddrInUse)", "panicked: …", "returned".
+    pub exit: Exit,
+    /// For people only: "returned Err(AddrInUse)", "panicked: …", "returned".
     pub why: String,
 }

@@ -30,8 +30,9 @@ const ASKED: &str = "AFTERMATH_RUN";
 /// Set to repeat the run of one seed. Then the output of the service is printed too.
 const ONE_SEED: &str = "AFTERMATH_SEED";
 
-/// Stands between the output of the service and the answer.
-const ANSWER: &[u8] = b"\naftermath run:";
+/// Stands between the output of the service and the answer. It is not UTF-8, so that no text of a
+/// host is taken for it.
+const ANSWER: &[u8] = b"\n\xffaftermath run:";
 
 /// Values of options, by name.
 pub(crate) type Given = BTreeMap<String, String>;
@@ -132,8 +133,7 @@ impl Way {
             }
         };
         let end = output.stdout.windows(ANSWER.len()).position(|bytes| bytes == ANSWER);
-        let stdout = String::from_utf8_lossy(&output.stdout[..end.unwrap_or(output.stdout.len())]);
-        let (stdout, excused) = exit::split(&stdout);
+        let (stdout, excused) = exit::split(&output.stdout[..end.unwrap_or(output.stdout.len())]);
         let text = stdout + &String::from_utf8_lossy(&output.stderr);
         if std::env::var_os(ONE_SEED).is_some() {
             let (seed, faults) = match request {
@@ -152,7 +152,7 @@ impl Way {
             return answer;
         }
         let (status, last) = (output.status, last_lines(&text));
-        match exit::undecided(status, excused) {
+        match exit::undecided(status, &excused) {
             Some(why) => T::impossible(format!("{why}. Its last output:\n{last}")),
             None => Err(NoRun::from(format!(
                 "the process of the run exited without a result ({status}). Its last output:\n{last}"

@@ -9,7 +9,8 @@ use std::os::fd::AsFd;
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
-const EXCUSED: &str = "\naftermath: hit by a fault: ";
+/// Starts a line with the excused hosts. It is not UTF-8, so that no text of a host is taken for it.
+const EXCUSED: &[u8] = b"\n\xffaftermath: hit by a fault: ";
 const SIGABRT: i32 = 6;
 
 /// Writes to the standard output, but not through `Stdout`: a suspended thread of a host may hold
@@ -21,18 +22,19 @@ pub(crate) fn write_out(bytes: &[u8]) -> std::io::Result<()> {
 /// From now on, a fault excuses an exit of these hosts.
 pub(crate) fn note_excused(hosts: &[&str]) {
     let hosts: Vec<String> = hosts.iter().map(|host| format!("`{host}`")).collect();
-    let _ = write_out(format!("{EXCUSED}{}\n", hosts.join(", ")).as_bytes());
+    let _ = write_out(&[EXCUSED, hosts.join(", ").as_bytes(), b"\n"].concat());
 }
 
 /// Splits the output of a run into the service's own, and the hosts that were excused last.
-pub(crate) fn split(stdout: &str) -> (String, &str) {
-    let mut parts = stdout.split(EXCUSED);
-    let (mut own, mut hosts) = (parts.next().unwrap_or_default().to_string(), "");
-    for part in parts {
-        let (line, rest) = part.split_once('\n').unwrap_or((part, ""));
-        (own, hosts) = (own + rest, line);
+pub(crate) fn split(mut stdout: &[u8]) -> (String, String) {
+    let (mut printed, mut hosts) = (Vec::new(), &[][..]);
+    while let Some(at) = stdout.windows(EXCUSED.len()).position(|bytes| bytes == EXCUSED) {
+        printed.extend_from_slice(&stdout[..at]);
+        let mut parts = stdout[at + EXCUSED.len()..].splitn(2, |byte| *byte == b'\n');
+        (hosts, stdout) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
     }
-    (own, hosts)
+    printed.extend_from_slice(stdout);
+    (String::from_utf8_lossy(&printed).into_owned(), String::from_utf8_lossy(hosts).into_owned())
 }
 
 /// Why a run that ended this way cannot be judged, if one of the `excused` hosts may have ended it.

@@ -132,11 +132,11 @@ impl Entries {
         chosen.then(|| self.draw.below(again.within_ns))
     }
 
-    /// Refuses all inputs that have no answer, since their client has ended.
-    pub fn refuse_rest(&mut self, why: &str) {
+    /// Gives up all inputs that have no answer, since their client has ended.
+    pub fn client_exited(&mut self, why: &str) {
         let at = self.now;
         for sent in self.sent.iter_mut().filter(|sent| sent.is_none()) {
-            *sent = Some(Sent::Refused { at, why: why.to_string() });
+            *sent = Some(Sent::ClientExited { at, why: why.to_string() });
         }
     }
 }

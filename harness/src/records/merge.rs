@@ -7,7 +7,7 @@ use super::pictured::{Candidates, pictured_runs};
 use super::plan::{CampaignPlan, RunNumbers};
 use aftermath_core::hash::TraceHash;
 use aftermath_record::load::{self, LineError};
-use aftermath_record::record::{CaseResult, OBSERVED, Record, RunIdentity, WORLDS_DIFFER};
+use aftermath_record::record::{CaseResult, OBSERVED, Record, RunIdentity};
 use aftermath_record::story::ToldRun;
 use aftermath_record::summary::{Report, Summary};
 use aftermath_reports::write::STORIES;
@@ -176,7 +176,7 @@ impl MergedRecords {
             let mut record = lines.record(*at)?;
             prepare(&self.files[lines.find(*at).0], &mut record)?;
             summary.add(&record);
-            if record.reasons.iter().any(|reason| reason == WORLDS_DIFFER) {
+            if record.grounds().worlds_differ {
                 disagreements += 1;
                 first_disagreement.get_or_insert_with(|| record.replay.clone());
             }

@@ -85,7 +85,7 @@ pub fn judge(run: &RunLog, own: usize, twin: &Twin) -> Verdict {
     let RunVerdict { findings, counts, .. } = checkers::judge(&comparison);
     let covered = matches!(findings.claimed, Claimed::Guarantee(_));
     let observed = findings.observed;
-    let Decision { status, reasons, unproven, .. } = findings.decide(|_| Vec::new());
+    let Decision { status, reasons, unproven, .. } = findings.decide(None);
     Verdict {
         status,
         unproven,

@@ -3,7 +3,7 @@
 use crate::history_summary::Finding;
 use crate::outcome::Outcome;
 use crate::quantity::Quantity;
-use crate::record::{Checker, Claimed, Guarantee, Record, Status, ValueClass, WORLDS_DIFFER};
+use crate::record::{Checker, Claimed, Guarantee, Record, Status, ValueClass};
 use crate::row::{Row, worse};
 use crate::summary::Report;
 use crate::words::{guarantee, in_unit, percent, plural, status, time};
@@ -296,16 +296,15 @@ pub fn broke_promise(record: &Record) -> bool {
         }
         Claimed::NotCovered(_) => false,
     };
-    let unexcused = |reason: &String| {
-        let of = |checker: &Checker| reason.starts_with(&format!("{checker}:"));
-        reason == WORLDS_DIFFER || Checker::UNEXCUSED.iter().any(of)
-    };
-    unkept || record.reasons.iter().any(unexcused)
+    let grounds = record.grounds();
+    let is_unexcused = Checker::UNEXCUSED.iter().any(|checker| grounds.has_violation(*checker));
+    unkept || is_unexcused || grounds.worlds_differ
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::grounds::{Grounds, Violation};
     use crate::sample;
 
     #[test]
@@ -313,7 +312,8 @@ mod tests {
         let mut record = sample::record("s", "c", "a", 1);
         record.status = Status::Broken;
         record.claimed = Claimed::NotCovered("no spare".to_owned());
-        record.reasons = vec!["pair: no standby".to_owned()];
+        let violations = vec![Violation { checker: Checker::Pair, property: None }];
+        record.grounds = Some(Grounds { violations, ..Grounds::default() });
         assert_eq!(failure_title(&record), "Invariant violated");
         record.claimed = sample::record("s", "c", "a", 1).claimed;
         assert_eq!(failure_title(&record), "Guarantee broken");

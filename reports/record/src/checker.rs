@@ -31,8 +31,7 @@ pub enum Checker {
 }
 
 impl Checker {
-    /// No claim excuses a violation that these find. Its reason in a record begins with the name of
-    /// the checker.
+    /// No claim excuses a violation that these find.
     pub const UNEXCUSED: [Checker; 5] = [
         Checker::Ledger,
         Checker::Reference,

@@ -1,6 +1,7 @@
 //! `docs/records.md` documents every field that a record or a case has on disk, and no other.
 
 use crate::coverage::{Covered, RunCoverage};
+use crate::grounds::{Grounds, Property, Violation};
 use crate::record::{
     BackPressure, CaseResult, Check, Checker, Claimed, Computer, Rate, Record, Rescaling, Time,
     Unreached, Witness,
@@ -45,6 +46,8 @@ fn full() -> Vec<Record> {
     record.unreached.push(Unreached { kind: text(), node: text(), point: text() });
     record.checks.push(check());
     record.reasons.push(text());
+    let violations = vec![Violation { checker: Checker::Lost, property: Some(Property::Gap) }];
+    record.grounds = Some(Grounds { violations, ..Grounds::default() });
     record.schedule = Some(text());
     let (version, timeouts) = (Some(text()), Some(text()));
     record.system = Some(Box::new(System { name: text(), version, model: true, timeouts }));

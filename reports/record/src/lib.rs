@@ -3,6 +3,7 @@
 //! | task | module |
 //! |---|---|
 //! | the record of one run; its numbers | [`record`], [`quantity`] |
+//! | why a run is not held, as values | [`grounds`], [`evidence`] |
 //! | reading and writing files | [`load`], [`files`] |
 //! | the timeline of one run; as text | [`story`], [`steps`] |
 //! | adding up the runs of one case and strategy | [`summary`], [`row`] |
@@ -34,6 +35,7 @@ pub mod fields;
 pub mod files;
 pub mod frontier;
 pub mod grid;
+pub mod grounds;
 pub mod harm;
 pub mod history;
 mod history_runs;

@@ -5,6 +5,7 @@
 pub use crate::checker::Checker;
 use crate::covered::RunCoverage;
 use crate::evidence::Unproven;
+use crate::grounds::Grounds;
 use crate::history::History;
 use crate::system::System;
 pub use crate::time::Time;
@@ -17,13 +18,6 @@ use std::fmt;
 pub const FORMAT_VERSION: u32 = 3;
 /// The oldest version that can still be read: version 3 has removed fields that nothing needs.
 pub const OLDEST_FORMAT: u32 = 2;
-
-/// Whether a reason says that a run was ended early.
-pub fn is_stop(reason: &str) -> bool {
-    ["the run was stopped at", "the reference run was stopped at"]
-        .iter()
-        .any(|own| reason.starts_with(own))
-}
 
 /// The reason recorded for a run in which two worlds differ.
 pub const WORLDS_DIFFER: &str = "the two worlds differ";
@@ -364,6 +358,10 @@ pub struct Record {
     pub status: Status,
     /// Why the run is broken, inconclusive or not covered; empty when held.
     pub reasons: Vec<String>,
+    /// The same for programs, which read it with [`Record::grounds`]. `None` when held, and in
+    /// records of earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grounds: Option<Grounds>,
     /// The evidence that is missing. If set, `observed` is no guarantee.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unproven: Option<Unproven>,
@@ -501,9 +499,19 @@ impl Record {
         self.unproven.is_some() || self.counts.delivered == 0 || is_stuck
     }
 
+    /// The grounds of the verdict, also of a record of an earlier release.
+    pub fn grounds(&self) -> Grounds {
+        match &self.grounds {
+            Some(grounds) => grounds.clone(),
+            // Its reasons may be those of a custom checker, and `history` has its violations.
+            None if self.history.is_some() => Grounds::default(),
+            None => Grounds::of_old_reasons(&self.reasons),
+        }
+    }
+
     /// Whether the run or its reference run was ended early, so that its numbers are partial.
     pub fn was_stopped(&self) -> bool {
-        self.reasons.iter().any(|reason| is_stop(reason))
+        self.grounds().cut_short
     }
 
     /// Whether this run keeps its case from showing a guarantee, whatever the other runs show.

@@ -5,7 +5,7 @@ use crate::outcome::{NO_GUARANTEE, Outcome};
 use crate::quantity::Quantity;
 use crate::record::{
     BOTH, CaseResult, Claimed, Computer, Guarantee, REAL, Record, RunIdentity, SERVICE, Status,
-    Traffic, WORLDS_DIFFER,
+    Traffic,
 };
 use crate::spread::Spread;
 use crate::system_runs::SystemRuns;
@@ -283,7 +283,7 @@ impl Row {
                 self.not_covered.insert(reason.clone());
             }
         }
-        if self.differ.is_none() && r.reasons.iter().any(|reason| reason == WORLDS_DIFFER) {
+        if self.differ.is_none() && r.grounds().worlds_differ {
             self.differ = Some(r.replay.clone());
         }
         let is_first = self.inconclusive.is_none() || (r.casts_doubt() && !self.in_doubt);

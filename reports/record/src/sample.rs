@@ -38,6 +38,7 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
         system: None,
         status: Status::Held,
         reasons: Vec::new(),
+        grounds: None,
         claimed: Claimed::Guarantee(exactly_once()),
         observed: exactly_once(),
         counts: Counts { expected: 800, delivered: 800, unique: 800, ..Counts::default() },

@@ -10,6 +10,7 @@ mod queue;
 mod shutdown;
 mod storage;
 mod tampered;
+mod wording;
 
 use aftermath::builder::Fault;
 use aftermath::net::{TcpListener, TcpStream};

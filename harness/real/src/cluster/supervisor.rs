@@ -3,7 +3,7 @@
 use super::node::Node;
 use super::protocol::{End, Exit};
 use super::run::Run;
-use aftermath_core::hosts::HostEnd;
+use aftermath_core::hosts::{self, HostEnd};
 use std::time::Duration;
 
 const PERIOD: Duration = Duration::from_millis(10);
@@ -41,7 +41,9 @@ fn report(run: &Run, node: &Node, end: &End, command: Option<usize>) {
     } else if has_load && restarts {
         run.report(node, &format!("{end} and was restarted"));
     } else if has_load && command.is_none() {
-        let ended = HostEnd { at: run.now_ns(), host: name, why: end.to_string() };
+        let has_succeeded = matches!(end, End::Start(Exit::SUCCESS));
+        let exit = if has_succeeded { hosts::Exit::Success } else { hosts::Exit::Error };
+        let ended = HostEnd { at: run.now_ns(), host: name, exit, why: end.to_string() };
         run.recorded.lock().ended.push(ended);
     }
 }

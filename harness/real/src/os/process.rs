@@ -82,6 +82,11 @@ impl Process {
         !self.identity.is_alive()
     }
 
+    /// Whether a process that has ended did so with status 0.
+    pub fn has_succeeded(&mut self) -> bool {
+        self.child.wait().is_ok_and(|status| status.success())
+    }
+
     /// How a process has ended, with the last line that it wrote: "exit status: 1; last output: …".
     pub fn end(&mut self) -> String {
         self.kill();

@@ -11,6 +11,7 @@ use crate::power::Disk;
 use crate::proxy::{Port, Proxy};
 use crate::sink::{Row, Sink};
 use aftermath_core::claims::Claims;
+use aftermath_core::hosts::Exit;
 use aftermath_core::{Options, Program};
 use rustix::process::Signal;
 use std::io;
@@ -94,7 +95,7 @@ impl<'p, E: Engine> Processes<'p, E> {
         all.start_engine().await?;
         let mut started = Instant::now();
         while !all.has_consumer_connected() {
-            if let Some((part, end)) = all.attend().await {
+            if let Some((part, _, end)) = all.attend().await {
                 return Err(io::Error::other(format!("during set-up, {} {end}", all.party(part))));
             }
             if all.is_ready && all.consumers.is_empty() {
@@ -259,20 +260,25 @@ impl<'p, E: Engine> Processes<'p, E> {
     }
 
     /// Looks whether the engine answers. Tells the first process that has ended by itself, and how.
-    pub async fn attend(&mut self) -> Option<(Part, String)> {
-        if let Some(mut engine) = self.engine.take_if(|engine| engine.has_ended()) {
-            self.spent_ns += engine.identity().cpu_ns();
-            return Some((Part::Engine, format!("ended: {}", engine.end())));
+    pub async fn attend(&mut self) -> Option<(Part, Exit, String)> {
+        if let Some(engine) = self.engine.take_if(|engine| engine.has_ended()) {
+            return Some(self.reap(Part::Engine, engine));
         }
         if let Some(nth) = self.consumers.iter().position(|own| own.process.has_ended()) {
-            let mut consumer = self.consumers.remove(nth).process;
-            self.spent_ns += consumer.identity().cpu_ns();
-            return Some((Part::Consumer, format!("ended: {}", consumer.end())));
+            let consumer = self.consumers.remove(nth).process;
+            return Some(self.reap(Part::Consumer, consumer));
         }
         if self.engine.is_some() && !self.is_ready {
             self.is_ready = self.count().await.is_some();
         }
         None
+    }
+
+    /// Books the CPU time of a process that has ended, and says how it did.
+    fn reap(&mut self, part: Part, mut process: Process) -> (Part, Exit, String) {
+        self.spent_ns += process.identity().cpu_ns();
+        let how = format!("ended: {}", process.end());
+        (part, if process.has_succeeded() { Exit::Success } else { Exit::Error }, how)
     }
 
     /// Sends a request over the control connection, which is opened again after an error.

@@ -4,7 +4,7 @@ use super::World;
 use super::drain::SECOND;
 use super::fault::Part;
 use crate::engine::Engine;
-use aftermath_core::hosts::HostEnd;
+use aftermath_core::hosts::{Exit, HostEnd};
 use std::io;
 
 /// The delay before a restart, ns. It doubles with each exit in a row, four times at most.
@@ -43,11 +43,11 @@ impl<E: Engine> World<'_, E> {
     /// If the built-in consumer fails, which says nothing about the engine.
     pub(super) async fn supervise(&mut self) -> io::Result<()> {
         match self.processes.attend().await {
-            Some((Part::Consumer, how)) => {
+            Some((Part::Consumer, exit, how)) => {
                 self.read_outputs(true).await?;
-                self.consumer_exited(&how)?;
+                self.consumer_exited(exit, &how)?;
             }
-            Some((Part::Engine, how)) => self.fail(Part::Engine, how)?,
+            Some((Part::Engine, exit, how)) => self.fail(Part::Engine, exit, how)?,
             None => {}
         }
         let now = self.now();
@@ -72,24 +72,24 @@ impl<E: Engine> World<'_, E> {
         for (part, since) in [Part::Engine, Part::Consumer].into_iter().zip(since) {
             if now - since >= self.timeouts.start {
                 let why = self.processes.not_ready(part, self.timeouts.start);
-                self.fail(part, format!("hangs after its restart: it {why}"))?;
+                self.fail(part, Exit::Hang, format!("hangs after its restart: it {why}"))?;
             }
         }
         Ok(())
     }
 
-    fn consumer_exited(&mut self, how: &str) -> io::Result<()> {
+    fn consumer_exited(&mut self, exit: Exit, how: &str) -> io::Result<()> {
         let now = self.now();
         let is_complete = (0..self.plan.inputs.len() as u64)
             .all(|id| self.written.contains(&id) || self.baseline.filtered.contains(&id));
-        if is_complete && how.contains("exit status: 0") && self.processes.has_custom_consumer() {
+        if is_complete && exit == Exit::Success && self.processes.has_custom_consumer() {
             self.supervisor =
                 Supervisor { is_finished: true, restart_at: u64::MAX, ..Supervisor::default() };
             return Ok(());
         }
         let is_after_fault = self.faults.iter().any(|fault| fault.struck.at.is_some());
         if !is_after_fault || !self.processes.has_custom_consumer() {
-            return self.fail(Part::Consumer, how.to_string());
+            return self.fail(Part::Consumer, exit, how.to_string());
         }
         let supervisor = &mut self.supervisor;
         if supervisor.exits == 0 {
@@ -104,16 +104,16 @@ impl<E: Engine> World<'_, E> {
         if exits >= CRASH_LOOP_EXITS && length >= self.timeouts.crash_loop {
             let why =
                 format!("failed {exits} restarts in {} s, and finally {how}", length / SECOND);
-            return self.fail(Part::Consumer, why);
+            return self.fail(Part::Consumer, exit, why);
         }
         Ok(())
     }
 
-    fn fail(&mut self, part: Part, why: String) -> io::Result<()> {
+    fn fail(&mut self, part: Part, exit: Exit, why: String) -> io::Result<()> {
         if part == Part::Consumer && !self.processes.has_custom_consumer() {
             return Err(io::Error::other(format!("{} {why}", self.processes.party(part))));
         }
-        self.ended.push(HostEnd { at: self.now(), host: part.name().to_string(), why });
+        self.ended.push(HostEnd { at: self.now(), host: part.name().to_string(), exit, why });
         Ok(())
     }
 }

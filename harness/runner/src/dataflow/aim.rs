@@ -115,7 +115,7 @@ enum Finding {
 fn examine(case: &Comparison, faults: &[FaultConfig], swarm: &Swarm) -> Finding {
     let findings = judge(case).findings;
     let is_covered = swarm.beyond_claims || matches!(findings.claimed, Claimed::Guarantee(_));
-    let Decision { status, unproven, .. } = findings.decide(|_| Vec::new());
+    let Decision { status, unproven, .. } = findings.decide(None);
     if status == Status::Broken || unproven.is_some_and(Unproven::may_hide_a_violation) {
         return Finding::Failure;
     }

@@ -31,6 +31,12 @@ pub fn check_run(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
     checks
 }
 
+/// Whether a check of a run had no number to compare. A run with a history has no such checks.
+pub(super) fn lacks_number(check: &Check, record: &Record) -> bool {
+    let is_missing = |quantity: Quantity| quantity.read(record).and_then(Number::exact).is_none();
+    record.history.is_none() && Quantity::named(&check.what).is_some_and(is_missing)
+}
+
 /// Whether a case expects its runs to be broken, and says more about them.
 pub fn describes_a_break(case: AnyCase) -> bool {
     let expect = case.expect();

@@ -4,7 +4,7 @@
 use crate::judge::limit::{Limit, resolve};
 use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{
-    CaseName, CaseResult, Check, FORMAT_VERSION, Record, Status, ValueClass, WORLDS_DIFFER,
+    CaseName, CaseResult, Check, FORMAT_VERSION, Record, Status, ValueClass,
 };
 use aftermath_record::summary::Spread;
 use aftermath_record::words::{self, plural};
@@ -94,7 +94,7 @@ impl Expected {
     /// Whether a run has the status that is expected ("held" or "not covered" unless it says
     /// otherwise). One in which two worlds differ has not, not even where a broken one is expected.
     pub fn as_expected(&self, record: &Record) -> bool {
-        if record.reasons.iter().any(|reason| reason == WORLDS_DIFFER) {
+        if record.grounds().worlds_differ {
             return false;
         }
         // A run that misses a bound is broken too, but not in the way that `status` asks for.

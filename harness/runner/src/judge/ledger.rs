@@ -3,6 +3,7 @@
 //! Reports expected outputs that are missing, outputs that arrive more than once or that are not
 //! expected, and sums that do not add up.
 
+use crate::judge::finding::Finding;
 use crate::judge::outputs::{Delivery, Outputs};
 use aftermath_record::record::{Checker, Counts, Witness};
 use aftermath_record::words::plural;
@@ -162,13 +163,12 @@ impl<'a> Ledger<'a> {
     }
 
     /// The sums that do not add up, and outputs that the twin delivers more than once.
-    pub fn broken_identities(&self) -> Vec<String> {
+    pub fn broken_identities(&self) -> Vec<Finding> {
         let mut broken = broken_sums(&self.counts());
         if self.twin_repeats > 0 {
-            broken.push(format!(
-                "ledger: the reference run duplicates {}",
-                plural(self.twin_repeats, "output")
-            ));
+            let outputs = plural(self.twin_repeats, "output");
+            let text = format!("ledger: the reference run duplicates {outputs}");
+            broken.push(Finding::new(Checker::Ledger, text));
         }
         broken
     }
@@ -213,7 +213,7 @@ impl<'a> Ledger<'a> {
 
 /// `unique + lost + pending = expected` and `delivered = unique + duplicates + unexpected`: counted
 /// in different ways, so that a slip shows.
-pub fn broken_sums(c: &Counts) -> Vec<String> {
+pub fn broken_sums(c: &Counts) -> Vec<Finding> {
     let mut broken = Vec::new();
     if c.unique + c.lost + c.pending != c.expected {
         broken.push(format!(
@@ -227,7 +227,7 @@ pub fn broken_sums(c: &Counts) -> Vec<String> {
             c.delivered, c.unique, c.duplicates, c.unexpected
         ));
     }
-    broken
+    broken.into_iter().map(|text| Finding::new(Checker::Ledger, text)).collect()
 }
 
 /// How many outputs come after one of the same kind and key with a larger index.

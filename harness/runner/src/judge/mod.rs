@@ -11,6 +11,7 @@
 //! | Is a case as its scenario expects? | [`expect`] for one run, [`judgement`] for all |
 
 pub mod expect;
+pub mod finding;
 pub mod history;
 pub mod judgement;
 pub mod lag;

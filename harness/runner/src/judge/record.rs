@@ -6,7 +6,7 @@ use aftermath_record::coverage::RunCoverage;
 use aftermath_record::history::History;
 use aftermath_record::record::{
     BackPressure, Check, Checker, Computer, Counts, FORMAT_VERSION, Fault, Overhead, Record,
-    Rescaling, RunIdentity, Status, Unreached, Witness, is_stop,
+    Rescaling, RunIdentity, Status, Unreached, Witness,
 };
 use aftermath_scenario::config::{AnyCase, Scenario};
 use aftermath_scenario::without_folders;
@@ -107,6 +107,7 @@ pub(crate) fn build(run: RunDescription, measured: Measurements, mut findings: F
         // Expectations read the record, so the decision is filled in below.
         status: Status::Held,
         reasons: Vec::new(),
+        grounds: None,
         unproven: None,
         checks: Vec::new(),
         claimed: findings.claimed.clone(),
@@ -142,18 +143,10 @@ pub(crate) fn build(run: RunDescription, measured: Measurements, mut findings: F
     if let Some(history) = &mut record.history {
         history.unchecked = unmeasured.iter().map(|own| own.name().to_string()).collect();
     }
-    // A run that broke and was then stopped stays broken, but its numbers meet no expectation.
-    let stop = findings.evidence.undecided.iter().find(|why| is_stop(why)).cloned();
-    if run.expectations.is_some_and(expect::describes_a_break) {
-        findings.evidence.harness_failure = findings.evidence.harness_failure.or(stop.clone());
-    }
-    let checked = run.expectations.filter(|_| stop.is_none());
-    let Decision { status, mut reasons, unproven, checks } = findings.decide(|status| {
-        checked.map_or_else(Vec::new, |case| expect::check_run(case, &record, status))
-    });
-    reasons.extend(stop.filter(|_| status == Status::Broken));
+    let expected = run.expectations.map(|case| (case, &record));
+    let Decision { status, reasons, grounds, unproven, checks } = findings.decide(expected);
     record.witnesses.extend(failed(&checks));
-    Record { status, reasons, unproven, checks, ..record }
+    Record { status, reasons, grounds, unproven, checks, ..record }
 }
 
 /// The evidence of expectations that do not hold.

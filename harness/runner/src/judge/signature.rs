@@ -1,18 +1,13 @@
 //! The respects in which a run is broken, without numbers and times. Two runs with the same
 //! signature show the same violation, as far as the judge can tell.
 
+use crate::judge::expect::lacks_number;
+use crate::judge::finding::Finding;
 use aftermath_record::evidence::Unproven;
-use aftermath_record::record::{
-    Checker, Claimed, Counts, Guarantee, Record, Status, WORLDS_DIFFER, Witness,
-};
+use aftermath_record::grounds::Property;
+use aftermath_record::record::{Checker, Claimed, Counts, Guarantee, Record, Status, Witness};
 use aftermath_record::words;
 use std::fmt;
-
-/// Stands for a missing number, which is another violation than a wrong one.
-const NOTHING: &str = "nothing";
-
-/// Begins the reason for outputs that a claim allows and no fault explains. Their respect follows.
-pub const UNEXPLAINED: &str = "unexplained";
 
 /// Respects in which a run is broken, the leading one first: `gap + state`, `settles`, `pair`,
 /// `expectation:lost`.
@@ -25,8 +20,8 @@ impl Signature {
         if record.status != Status::Broken {
             return None;
         }
-        let mut kinds = Vec::new();
-        if record.reasons.iter().any(|reason| reason == WORLDS_DIFFER) {
+        let (grounds, mut kinds) = (record.grounds(), Vec::new());
+        if grounds.worlds_differ {
             kinds.push("worlds".to_string());
         }
         match record.unproven {
@@ -34,26 +29,23 @@ impl Signature {
             Some(Unproven::NoRecovery) => kinds.push("no-recovery".to_string()),
             _ => {}
         }
-        let found = |checker: &&Checker| {
-            let start = format!("{checker}:");
-            record.reasons.iter().any(|reason| reason.starts_with(&start))
-        };
+        let found = |checker: &&Checker| grounds.has_violation(**checker);
         kinds.extend(Checker::UNEXCUSED.iter().filter(found).map(Checker::to_string));
         if let Claimed::Guarantee(claimed) = &record.claimed {
             let broken = broken_promises(claimed, &record.observed).into_iter();
-            kinds.extend(broken.map(str::to_string));
+            kinds.extend(broken.map(|property| property.to_string()));
         }
         let violations = record.history.iter().flat_map(|history| history.violations());
         kinds.extend(violations.map(|anomaly| anomaly.kind.clone()));
-        for reason in &record.reasons {
-            let rest = reason.strip_prefix(UNEXPLAINED).and_then(|rest| rest.split_once(':'));
-            let respect = rest.map(|(respect, _)| respect.trim().to_string());
-            kinds.extend(respect.filter(|respect| !kinds.contains(respect)));
+        // The claim may allow an error that no fault explains.
+        for property in grounds.violations.iter().filter_map(|violation| violation.property) {
+            kinds.extend(Some(property.to_string()).filter(|name| !kinds.contains(name)));
         }
         let failed = record.checks.iter().filter(|check| !check.held);
-        kinds.extend(failed.map(|check| match check.measured.as_str() {
-            NOTHING => format!("expectation:{}:{NOTHING}", check.what),
-            _ => format!("expectation:{}", check.what),
+        kinds.extend(failed.map(|check| {
+            // A missing number is another violation than a wrong one.
+            let missing = if lacks_number(check, record) { ":nothing" } else { "" };
+            format!("expectation:{}{missing}", check.what)
         }));
         Some(Signature(kinds))
     }
@@ -79,64 +71,66 @@ impl Signature {
 }
 
 /// The respects in which a run was worse than promised. The most telling one comes first.
-pub fn broken_promises(promise: &Guarantee, observed: &Guarantee) -> Vec<&'static str> {
+pub fn broken_promises(promise: &Guarantee, observed: &Guarantee) -> Vec<Property> {
     let memory = observed.memory_bounded == Some(false) && promise.memory_bounded == Some(true);
     let respects = [
-        (!observed.settles && promise.settles, "settles"),
-        (observed.gap && !promise.gap, "gap"),
-        (observed.duplicates && !promise.duplicates, "duplicates"),
-        (observed.value > promise.value, "value"),
-        (!observed.state_same && promise.state_same, "state"),
-        (memory, "memory"),
+        (!observed.settles && promise.settles, Property::Settles),
+        (observed.gap && !promise.gap, Property::Gap),
+        (observed.duplicates && !promise.duplicates, Property::Duplicates),
+        (observed.value > promise.value, Property::Value),
+        (!observed.state_same && promise.state_same, Property::State),
+        (memory, Property::Memory),
     ];
     respects.into_iter().filter(|(worse, _)| *worse).map(|(_, respect)| respect).collect()
 }
 
-/// The broken respects of a promise as sentences, and the evidence for them; both begin with the
+/// The broken respects of a promise as findings, and the evidence for them; both begin with the
 /// most telling respect.
 pub fn broken_respects(
     promise: &Guarantee,
     observed: &Guarantee,
     counts: &Counts,
     mut evidence: Vec<Witness>,
-) -> (Vec<String>, Vec<Witness>) {
+) -> (Vec<Finding>, Vec<Witness>) {
     let respects = broken_promises(promise, observed);
     // Without its promise broken, a repeated output is no evidence.
     let rank = |witness: &Witness| {
-        let respect = respect_of(witness.checker);
+        let respect = Property::checked_by(witness.checker);
         respects.iter().position(|broken| Some(*broken) == respect)
     };
     evidence.retain(|witness| rank(witness).is_some());
     evidence.sort_by_key(rank);
-    let sentences = respects.iter().map(|respect| sentence(respect, promise, counts));
-    (sentences.collect(), evidence)
+    let findings = respects.iter().map(|property| {
+        Finding::of_claim(checker_of(*property, counts), sentence(*property, promise, counts))
+    });
+    (findings.collect(), evidence)
 }
 
-/// The respect for which a checker's evidence speaks.
-fn respect_of(checker: Checker) -> Option<&'static str> {
-    match checker {
-        Checker::Stuck => Some("settles"),
-        Checker::Lost => Some("gap"),
-        Checker::Duplicate => Some("duplicates"),
-        Checker::WrongValue | Checker::Unexpected => Some("value"),
-        Checker::State => Some("state"),
-        Checker::Memory => Some("memory"),
-        _ => None,
+/// The checker that finds a property broken.
+fn checker_of(property: Property, counts: &Counts) -> Checker {
+    match property {
+        Property::Settles => Checker::Stuck,
+        Property::Gap => Checker::Lost,
+        Property::Duplicates => Checker::Duplicate,
+        Property::Value if counts.wrong == 0 && counts.unexpected > 0 => Checker::Unexpected,
+        Property::Value => Checker::WrongValue,
+        Property::State => Checker::State,
+        Property::Memory => Checker::Memory,
     }
 }
 
 /// A broken respect as a sentence: "49 outputs are missing; exactly once was claimed".
-fn sentence(respect: &str, promise: &Guarantee, counts: &Counts) -> String {
+fn sentence(property: Property, promise: &Guarantee, counts: &Counts) -> String {
     let promised = words::guarantee(&Guarantee { memory_bounded: None, ..*promise });
     let outputs = |count: u64| match count {
         1 => "1 output".to_string(),
         count => format!("{} outputs", words::amount(count as f64)),
     };
-    let happened = match respect {
-        "settles" => "the stream is stuck".to_string(),
-        "gap" => format!("{} missing", are(outputs(counts.lost))),
-        "duplicates" => format!("{} duplicated", are(outputs(counts.duplicates))),
-        "value" => match (counts.wrong, counts.unexpected) {
+    let happened = match property {
+        Property::Settles => "the stream is stuck".to_string(),
+        Property::Gap => format!("{} missing", are(outputs(counts.lost))),
+        Property::Duplicates => format!("{} duplicated", are(outputs(counts.duplicates))),
+        Property::Value => match (counts.wrong, counts.unexpected) {
             (wrong, 0) => format!("{} wrong", are(outputs(wrong))),
             (0, unexpected) => format!("{} unexpected", are(outputs(unexpected))),
             (wrong, unexpected) => {
@@ -145,8 +139,10 @@ fn sentence(respect: &str, promise: &Guarantee, counts: &Counts) -> String {
                 format!("{} wrong, {unexpected} {verb} unexpected", are(outputs(wrong)))
             }
         },
-        "state" => return "the final state is wrong; the correct state was claimed".to_string(),
-        _ => return "retained memory grows; bounded memory was claimed".to_string(),
+        Property::State => {
+            return "the final state is wrong; the correct state was claimed".to_string();
+        }
+        Property::Memory => return "retained memory grows; bounded memory was claimed".to_string(),
     };
     format!("{happened}; {promised} was claimed")
 }
@@ -181,14 +177,14 @@ mod tests {
             settles: true,
         };
         let observed = Guarantee { gap: true, duplicates: true, ..promise };
-        assert_eq!(broken_promises(&promise, &observed), ["gap", "duplicates"]);
+        assert_eq!(broken_promises(&promise, &observed), [Property::Gap, Property::Duplicates]);
         let counts =
             Counts { lost: 49, duplicates: 1, wrong: 2, unexpected: 1, ..Counts::default() };
         let said = |respect| sentence(respect, &promise, &counts);
-        assert_eq!(said("gap"), "49 outputs are missing; exactly once was claimed");
-        assert_eq!(said("duplicates"), "1 output is duplicated; exactly once was claimed");
+        assert_eq!(said(Property::Gap), "49 outputs are missing; exactly once was claimed");
+        assert_eq!(said(Property::Duplicates), "1 output is duplicated; exactly once was claimed");
         let wrong = "2 outputs are wrong, 1 is unexpected; exactly once was claimed";
-        assert_eq!(said("value"), wrong);
+        assert_eq!(said(Property::Value), wrong);
     }
 
     #[test]

@@ -3,17 +3,21 @@
 //! A violation makes a run broken. The absence of one does not make it held: that needs a fault
 //! with an effect and all of [`Evidence`]. Anything less is inconclusive.
 
+use crate::judge::expect;
+use crate::judge::finding::Finding;
 use aftermath_record::evidence::Unproven;
+use aftermath_record::grounds::Grounds;
 use aftermath_record::record::{Check, Claimed, Counts, Guarantee, Record, Status, WORLDS_DIFFER};
 use aftermath_record::words;
+use aftermath_scenario::config::AnyCase;
 use aftermath_systems::protocol::{Nanos, SECOND};
 
-/// The findings that decide the status of a run, as sentences.
+/// The findings that decide the status of a run. No decision reads their texts.
 pub struct Findings {
     /// Violations that no claim excuses.
-    pub violations: Vec<String>,
+    pub violations: Vec<Finding>,
     /// Broken promises of the strategy.
-    pub broken_promises: Vec<String>,
+    pub broken_promises: Vec<Finding>,
     /// Whether the faults were drawn without regard to claims: then broken promises are no failure.
     pub beyond_claims: bool,
     /// The reasons why no fault had an effect; none if one had.
@@ -29,10 +33,14 @@ pub struct Findings {
 pub struct Evidence {
     /// Why the harness could not make or observe the run. The system is not to blame.
     pub harness_failure: Option<String>,
+    /// At which limit the run or its reference run was cut short, if one was.
+    pub cut_at_limit: Option<String>,
     /// Processes of the system that panicked, exited or hung. Each is a violation.
     pub system_failures: Vec<String>,
     /// Why the reference run does not say which outputs are right.
     pub reference_problem: Option<String>,
+    /// Whether the reference run lacks outputs, so that nothing that a checker found counts.
+    pub reference_is_partial: bool,
     /// Whether the run has a history. Then its inputs are writes and its outputs are responses.
     pub is_history: bool,
     /// The number of accepted inputs.
@@ -72,8 +80,10 @@ impl Evidence {
     pub fn of_stream(counts: &Counts) -> Evidence {
         Evidence {
             harness_failure: None,
+            cut_at_limit: None,
             system_failures: Vec::new(),
             reference_problem: None,
+            reference_is_partial: false,
             is_history: false,
             accepted: counts.expected,
             rejection: None,
@@ -84,7 +94,8 @@ impl Evidence {
         }
     }
 
-    fn violations(&self) -> Vec<String> {
+    /// The failures of the system that need no checker.
+    fn failures(&self) -> Vec<String> {
         match &self.after_healing {
             AfterHealing::Never(why) if self.system_failures.is_empty() => vec![why.clone()],
             _ => self.system_failures.clone(),
@@ -121,7 +132,8 @@ impl Evidence {
         if self.accepted > 0 && self.delivered == 0 {
             missing.push((Unproven::NoOutput, "no output was observed".to_string()));
         }
-        missing.extend(self.undecided.into_iter().map(|why| (Unproven::Undecided, why)));
+        let undecided = self.undecided.into_iter().chain(self.cut_at_limit);
+        missing.extend(undecided.map(|why| (Unproven::Undecided, why)));
         missing
     }
 }
@@ -130,41 +142,65 @@ pub struct Decision {
     pub status: Status,
     /// The reasons if it is not "held".
     pub reasons: Vec<String>,
+    /// `None` if it is "held".
+    pub grounds: Option<Grounds>,
     pub unproven: Option<Unproven>,
     pub checks: Vec<Check>,
 }
 
 impl Decision {
     /// For a run of which no number can be checked.
-    fn unjudged(unproven: Unproven, why: String) -> Decision {
+    fn unjudged(unproven: Unproven, why: String, cut_short: bool) -> Decision {
         let (reasons, unproven) = (vec![why], Some(unproven));
-        Decision { status: Status::Inconclusive, reasons, unproven, checks: Vec::new() }
+        let grounds = Some(Grounds { cut_short, ..Grounds::default() });
+        Decision { status: Status::Inconclusive, reasons, grounds, unproven, checks: Vec::new() }
     }
 }
 
 impl Findings {
-    /// Decides. `expectations` checks those of the case; they depend on the status without them.
-    pub fn decide(mut self, expectations: impl FnOnce(Status) -> Vec<Check>) -> Decision {
+    /// Decides. `expected` is the case whose expectations are checked, with the numbers of the run.
+    pub fn decide(mut self, expected: Option<(AnyCase, &Record)>) -> Decision {
         if let Some(why) = self.evidence.harness_failure {
-            return Decision::unjudged(Unproven::Failed, why);
+            return Decision::unjudged(Unproven::Failed, why, false);
         }
-        if let Some(why) = self.unfinished {
-            return Decision::unjudged(Unproven::RecoveryUntested, why);
-        }
-        self.violations.extend(self.evidence.violations());
-        let (gaps, mut missing): (Vec<_>, Vec<_>) = self.evidence.missing().into_iter().unzip();
-        let doubt = gaps.iter().copied().find(|gap| gap.may_hide_a_violation());
-        let is_covered = matches!(self.claimed, Claimed::Guarantee(_));
         if !self.beyond_claims {
             self.violations.append(&mut self.broken_promises);
         }
-        let (status, mut reasons) = if !self.violations.is_empty() {
-            (Status::Broken, self.violations)
+        if self.evidence.reference_is_partial {
+            self.violations.clear();
+            self.broken_promises.clear();
+        }
+        let failures = self.evidence.failures();
+        let is_broken = !self.violations.is_empty() || !failures.is_empty();
+        // A violation stands however a run that was cut would have gone on. Nothing else does: its
+        // numbers meet no expectation, so they cannot show that it broke in the expected way.
+        let cut = self.evidence.cut_at_limit.clone();
+        if let Some(why) = &cut
+            && (!is_broken || expected.is_some_and(|(case, _)| expect::describes_a_break(case)))
+        {
+            return Decision::unjudged(Unproven::Failed, why.clone(), true);
+        }
+        if let Some(why) = self.unfinished {
+            return Decision::unjudged(Unproven::RecoveryUntested, why, true);
+        }
+        let mut grounds = Grounds { cut_short: cut.is_some(), ..Grounds::default() };
+        let expected = expected.filter(|_| cut.is_none());
+        let (gaps, mut missing): (Vec<_>, Vec<_>) = self.evidence.missing().into_iter().unzip();
+        let doubt = gaps.iter().copied().find(|gap| gap.may_hide_a_violation());
+        let is_covered = matches!(self.claimed, Claimed::Guarantee(_));
+        let (status, mut reasons) = if is_broken {
+            for finding in &self.violations {
+                if !grounds.violations.contains(&finding.violation) {
+                    grounds.violations.push(finding.violation);
+                }
+            }
+            let found = self.violations.into_iter().map(|finding| finding.text);
+            (Status::Broken, found.chain(failures).chain(cut).collect())
         } else if !self.broken_promises.is_empty() {
             let observed = words::guarantee(&self.observed);
-            let excused = self.broken_promises.iter();
-            let excused =
-                excused.map(|p| format!("outside the fault model: {p}; observed: {observed}"));
+            let excused = self.broken_promises.iter().map(|Finding { text, .. }| {
+                format!("outside the fault model: {text}; observed: {observed}")
+            });
             (Status::NotCovered, excused.collect())
         } else if !self.idle.is_empty() || (is_covered && !missing.is_empty()) {
             missing.append(&mut self.idle);
@@ -179,16 +215,19 @@ impl Findings {
             Status::Broken => doubt,
             Status::Held | Status::NotCovered => None,
         };
-        let checks = expectations(status);
+        let checks = expected
+            .map_or_else(Vec::new, |(case, record)| expect::check_run(case, record, status));
         let failed: Vec<&Check> = checks.iter().filter(|check| !check.held).collect();
         let status = if failed.is_empty() { status } else { Status::Broken };
         reasons.extend(failed.into_iter().map(words::failed_check));
-        Decision { status, reasons, unproven, checks }
+        let grounds = (status != Status::Held).then_some(grounds);
+        Decision { status, reasons, grounds, unproven, checks }
     }
 }
 
 /// Marks the record of a run that differs between two worlds, or whose run without faults does.
 pub fn mark_different(record: &mut Record) {
     record.status = Status::Broken;
+    record.grounds = Some(Grounds { worlds_differ: true, ..record.grounds() });
     record.reasons.push(WORLDS_DIFFER.to_string());
 }

@@ -5,7 +5,7 @@
 //! They answer this one question and appear in no record.
 
 use crate::judge::status::AfterHealing;
-use aftermath_core::hosts::{CLIENT_EXITED, Capabilities, Hosts, HostsPlan, Input, Seen, Sent};
+use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, Input, Seen, Sent};
 use aftermath_record::words::{client_error, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 
@@ -44,7 +44,9 @@ pub fn after_healing(
     let last = tail.first().filter(|input| is_after(input) && !is_served(input));
     let symptom = match last.and_then(|input| run.sent.get(*input as usize)) {
         Some(Sent::Accepted { .. }) => "had no output".to_string(),
-        Some(Sent::Refused { at, why }) if *at > healed + RECONNECT => {
+        Some(Sent::Refused { at, why } | Sent::ClientExited { at, why })
+            if *at > healed + RECONNECT =>
+        {
             format!("was rejected ({})", client_error(why))
         }
         _ if has_output_since(run, healed) => return AfterHealing::Served,
@@ -114,6 +116,8 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &Seen, healed: Nanos) -> Afte
     let control = hosts.run(&HostsPlan { faults: Vec::new(), ..late });
     let control = control.map_or(Response::default(), |seen| Response::of(&seen));
     let rejection = seen.rejection_from(plan.inputs.len()).map_or("no answer", |(_, why)| why);
+    let first_rejected =
+        seen.sent.iter().skip(plan.inputs.len()).find(|sent| sent.rejection().is_some());
     let when =
         format!("the faults healed at {}, and new inputs at {}", seconds(healed), seconds(at));
     let Response { accepted, delivered } = response;
@@ -129,7 +133,7 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &Seen, healed: Nanos) -> Afte
     } else if accepted >= control.accepted && control.delivered == 0 && is_complete(run) {
         // The sink saw its last output before healing, and sees no probe without a fault either.
         untested(healed)
-    } else if rejection.starts_with(CLIENT_EXITED) {
+    } else if matches!(first_rejected, Some(Sent::ClientExited { .. })) {
         AfterHealing::NotSeen(format!(
             "{when} were not sent, because {rejection}; let it reconnect"
         ))

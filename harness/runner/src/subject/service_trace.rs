@@ -29,7 +29,9 @@ fn processes(run: &Seen) -> Vec<(Nanos, String)> {
         run.marks.iter().map(|mark| (mark.at, format!("{} marks {}", mark.host, mark.name)));
     let answers = run.sent.iter().enumerate().filter_map(|(input, sent)| match sent {
         Sent::Accepted { at } => Some((*at, format!("input {input} is accepted"))),
-        Sent::Refused { at, why } => Some((*at, format!("input {input} is rejected: {why}"))),
+        Sent::Refused { at, why } | Sent::ClientExited { at, why } => {
+            Some((*at, format!("input {input} is rejected: {why}")))
+        }
         Sent::Unanswered => None,
     });
     let outputs = run.outputs.iter().map(|Output { at, input, what, value }| {

@@ -28,7 +28,7 @@ use crate::process::{self, PointLog};
 use crate::system::{Client, Main, Watch};
 use crate::watch::Progress;
 use crate::{Sink, System, panics};
-use aftermath_core::hosts::{HostEnd, HostsPlan, Packet, Seen, Sent, Survey};
+use aftermath_core::hosts::{Exit, HostEnd, HostsPlan, Packet, Seen, Sent, Survey};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::Event;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
@@ -125,7 +125,7 @@ struct World<'p> {
     /// By then TCP has repeated or probed for all packets that the faults so far have taken away.
     repaired_at: u64,
     /// When and how the sink returned, if it did after a fault.
-    sink_exit: Option<(Nanos, String)>,
+    sink_exit: Option<HostEnd>,
     /// Why the run cannot be judged, if a fault could not be injected as planned.
     undecided: Option<String>,
 }
@@ -254,13 +254,15 @@ impl<'p> World<'p> {
         self.check_calls(host, &panics)?;
         let end = match ended {
             None => None,
-            Some(Ok(Ok(()))) => Some("returned".to_string()),
-            Some(Ok(Err(why))) => Some(format!("returned Err({why})")),
-            Some(Err(_)) => panics.pop(),
+            Some(Ok(Ok(()))) => Some((Exit::Success, "returned".to_string())),
+            Some(Ok(Err(why))) => Some((Exit::Error, format!("returned Err({why})"))),
+            Some(Err(_)) => panics.pop().map(|panic| (Exit::Panic, panic)),
         };
-        panics.into_iter().for_each(|panic| self.record_end(host, format!("a task {panic}")));
-        if let Some(why) = end {
-            self.end_process(host, why);
+        for panic in panics {
+            self.record_end(host, Exit::TaskPanic, format!("a task {panic}"));
+        }
+        if let Some((exit, why)) = end {
+            self.end_process(host, exit, why);
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ use super::World;
 use super::fault::Fault;
 use super::machine::Role;
 use crate::exit;
-use aftermath_core::hosts::{CLIENT_EXITED, HostEnd, Seen};
+use aftermath_core::hosts::{Exit, HostEnd, Seen};
 use aftermath_core::workload::Event;
 use aftermath_systems::protocol::MILLISECOND;
 
@@ -18,13 +18,13 @@ const DEPENDENT_RESTARTS: u32 = 9;
 
 impl World<'_> {
     /// `main` of a host has ended, and with it the process.
-    pub(super) fn end_process(&mut self, host: usize, why: String) {
+    pub(super) fn end_process(&mut self, host: usize, exit: Exit, why: String) {
         let (now, role) = (self.time(), &self.machines[host].role);
         let last_fault = self.faults.iter().rposition(|fault| fault.started().is_some());
         let after_fault = last_fault.is_some();
         if self.faults.iter().any(|fault| fault.keeps_down(host)) {
             // It has shut down after SIGTERM, and restarts when that fault heals.
-            self.record_end(host, why);
+            self.record_end(host, exit, why);
         } else if *role == Role::Node {
             // An earlier fault on this host does not make it responsible for one elsewhere.
             let elsewhere = |fault: &Fault| fault.started().is_some() && !fault.has_hit(host);
@@ -32,10 +32,7 @@ impl World<'_> {
             let machine = &mut self.machines[host];
             if machine.hit_by.is_some() {
                 machine.restart_at = Some(self.now + RESTART_DELAY_MS);
-            } else if is_dependent
-                && why.starts_with("returned")
-                && machine.exits < DEPENDENT_RESTARTS
-            {
+            } else if is_dependent && exit.is_deliberate() && machine.exits < DEPENDENT_RESTARTS {
                 machine.restart_at = Some(self.now + (RESTART_DELAY_MS << machine.exits));
                 (machine.hit_by, machine.exits) = (last_fault, machine.exits + 1);
             }
@@ -43,15 +40,15 @@ impl World<'_> {
                 let (at_ns, node) = (self.now * MILLISECOND, self.names[host].clone());
                 self.restarts.push(Event { at_ns, node, what: format!("{why} and was restarted") });
             }
-            self.record_end(host, why);
+            self.record_end(host, exit, why);
         } else if *role == Role::Source {
-            self.log.lock().refuse_rest(&format!("{CLIENT_EXITED}{why}"));
-        } else if *role == Role::Sink && after_fault && why.starts_with("returned") {
-            self.sink_exit = (!self.looks_ahead()).then_some((self.now * MILLISECOND, why));
-        } else if why != "returned" {
+            self.log.lock().client_exited(&format!("the client {why}"));
+        } else if *role == Role::Sink && after_fault && exit.is_deliberate() {
+            self.sink_exit = (!self.looks_ahead()).then(|| self.end_of(host, exit, why));
+        } else if exit != Exit::Success {
             // Nothing restarts a sink or a client, and its panic may be an assertion of the test.
             self.machines[host].hit_by = None;
-            self.record_end(host, why);
+            self.record_end(host, exit, why);
         }
         let process = self.machines[host].process().cloned();
         self.machines[host].stop(now);
@@ -61,7 +58,7 @@ impl World<'_> {
     }
 
     /// Records that a process or one of its tasks has ended.
-    pub(super) fn record_end(&mut self, host: usize, why: String) {
+    pub(super) fn record_end(&mut self, host: usize, exit: Exit, why: String) {
         let (name, machine) = (&self.names[host], &self.machines[host]);
         if self.looks_ahead() {
             return;
@@ -69,8 +66,12 @@ impl World<'_> {
         if let Some(fault) = machine.hit_by {
             self.faults[fault].did(format!("later, `{name}` {why}"));
         } else {
-            self.ended.push(HostEnd { at: self.now * MILLISECOND, host: name.clone(), why });
+            self.ended.push(self.end_of(host, exit, why));
         }
+    }
+
+    fn end_of(&self, host: usize, exit: Exit, why: String) -> HostEnd {
+        HostEnd { at: self.now * MILLISECOND, host: self.names[host].clone(), exit, why }
     }
 
     /// Notes the hosts that a fault has hit, in case one of them exits the whole run.
@@ -94,18 +95,18 @@ impl World<'_> {
 
     /// Why the run cannot be judged, if its sink gave up after a fault and may have missed outputs.
     pub(super) fn unobserved(&self, seen: &Seen) -> Option<String> {
-        let (at, why) = self.sink_exit.as_ref()?;
+        let HostEnd { at, host: sink, exit, why } = self.sink_exit.as_ref()?;
         let with_output = seen.inputs_with_output();
         let inputs = (0..).zip(&self.plan.inputs);
         let mut missing = inputs.filter(|(id, _)| seen.accepted(*id) && !with_output.contains(id));
         // A sink that returns after the last input has made its final read.
-        let gave_up = if why == "returned" {
+        let gave_up = if *exit == Exit::Success {
             missing.any(|(_, input)| input.due > *at)
         } else {
             *at < seen.length_ns || missing.next().is_some()
         };
         let has_failure = seen.ended.iter().any(|end| end.at < seen.length_ns);
-        let (sink, ms) = (seen.hosts.last()?, at / MILLISECOND);
+        let ms = at / MILLISECOND;
         (gave_up && !has_failure).then(|| {
             format!("the sink `{sink}` {why} at {ms} ms and saw no later output; let it reconnect")
         })

@@ -1,6 +1,7 @@
 //! Runs the checkers on a history.
 
 use super::load::Load;
+use crate::judge::finding::Finding;
 use aftermath_core::check::{
     self, AnomalyKind, Budget, Checker, Model, Operation, Verdict, check_leaders, split_brain_ns,
 };
@@ -226,8 +227,12 @@ pub fn shorten(text: String) -> String {
     }
 }
 
-fn witness(anomaly: &Anomaly) -> Witness {
-    let checker = match &*anomaly.kind {
+pub fn finding(anomaly: &Anomaly) -> Finding {
+    Finding::new(checker_of(anomaly), anomaly.text.clone())
+}
+
+fn checker_of(anomaly: &Anomaly) -> record::Checker {
+    match &*anomaly.kind {
         kind::LOST => record::Checker::Lost,
         kind::STALE => record::Checker::Stale,
         kind::UNEXPECTED => record::Checker::Unexpected,
@@ -236,10 +241,13 @@ fn witness(anomaly: &Anomaly) -> Witness {
         kind::NOT_LINEARIZABLE => record::Checker::NotLinearizable,
         kind::SPLIT_BRAIN => record::Checker::SplitBrain,
         _ => record::Checker::Custom,
-    };
+    }
+}
+
+fn witness(anomaly: &Anomaly) -> Witness {
     let last = anomaly.witness.last();
     Witness {
-        checker,
+        checker: checker_of(anomaly),
         subject: last.map_or("the run".to_string(), |own| format!("{}, {}", own.client, own.text)),
         expected: guarantee_against(&anomaly.kind).to_string(),
         observed: anomaly.text.clone(),

@@ -17,8 +17,10 @@ pub fn collect(
     let recorded = load.recorded;
     let mut evidence = Evidence {
         harness_failure: None,
+        cut_at_limit: None,
         system_failures: recorded.ended.iter().map(|end| ended(recorded, end)).collect(),
         reference_problem: None,
+        reference_is_partial: false,
         is_history: true,
         accepted: load.acknowledged_writes().count() as u64,
         rejection: writes(load).next().map(|write| shorten(write.to_string())),
@@ -45,7 +47,7 @@ fn writes<'a>(load: &Load<'a>) -> impl Iterator<Item = &'a Operation> + use<'a> 
 }
 
 fn ended(recorded: &Recorded, end: &HostEnd) -> String {
-    let HostEnd { at, host, why } = end;
+    let HostEnd { at, host, why, .. } = end;
     let mut earlier = recorded.faults.iter().filter(|own| own.at.is_some_and(|start| start <= *at));
     if earlier.any(|fault| fault.place.split([' ', ',']).any(|name| name == host)) {
         format!("node {host} failed to recover, at {}: {why}", seconds(*at))

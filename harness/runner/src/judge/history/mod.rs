@@ -96,7 +96,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         settles: !matches!(evidence.after_healing, AfterHealing::Never(_)),
         ..claimed
     };
-    let violations: Vec<String> = history.violations().map(|own| own.text.clone()).collect();
+    let violations: Vec<_> = history.violations().map(anomalies::finding).collect();
     // An idle run is excused from measuring what `expect` bounds. A broken one must not be.
     let is_broken = !violations.is_empty() || !evidence.system_failures.is_empty();
     let is_broken = is_broken || !observed.settles;

@@ -48,7 +48,7 @@ pub fn collect(judged: &ServiceRun, run: &Seen, reference: &Seen, counts: &Count
 fn is_idle_exit(judged: &ServiceRun, seen: &Seen, end: &HostEnd) -> bool {
     let is_idle = |seen: &Seen, own: &HostEnd| {
         let busy_until = seen.outputs.last().map(|output| output.at + judged.plan.quiet_ns);
-        (&own.host, &own.why) == (&end.host, &end.why) && busy_until.is_some_and(|at| own.at >= at)
+        (&own.host, own.exit) == (&end.host, end.exit) && busy_until.is_some_and(|at| own.at >= at)
     };
     let in_reference = |twin: &Seen| twin.ended.iter().any(|own| is_idle(twin, own));
     judged.capabilities().virtual_time
@@ -58,7 +58,7 @@ fn is_idle_exit(judged: &ServiceRun, seen: &Seen, end: &HostEnd) -> bool {
 
 /// "host a ended at 0.500 s although no fault had targeted it: returned Err(AddrInUse)".
 pub fn ended(seen: &Seen, end: &HostEnd) -> String {
-    let HostEnd { at, host, why } = end;
+    let HostEnd { at, host, why, .. } = end;
     let mut earlier = seen.faults.iter().filter(|fault| fault.at.is_some_and(|start| start <= *at));
     if earlier.any(|fault| fault.place.split([' ', ',']).any(|name| name == host)) {
         format!("host {host} failed to recover, at {}: {why}", seconds(*at))

@@ -23,7 +23,7 @@ const REAL_MARGIN: Nanos = 20 * MILLISECOND;
 /// The last output or answer to the client. A later fault tests nothing.
 pub fn over_at(run: &Seen) -> Nanos {
     let answered = |sent: &Sent| match sent {
-        Sent::Accepted { at } | Sent::Refused { at, .. } => *at,
+        Sent::Accepted { at } | Sent::Refused { at, .. } | Sent::ClientExited { at, .. } => *at,
         Sent::Unanswered => Nanos::MAX,
     };
     let outputs = run.outputs.iter().map(|output| output.at);
@@ -95,8 +95,7 @@ fn place(place: &HostPlace) -> String {
 fn last_refused(judged: &ServiceRun, run: &Seen, time: Range<Nanos>) -> Option<Nanos> {
     let twin = judged.twin.as_ref().ok()?;
     let inputs = (0..).zip(&judged.plan.inputs).zip(&run.sent);
-    let refused =
-        inputs.filter(|((id, _), sent)| matches!(sent, Sent::Refused { .. }) && twin.accepted(*id));
+    let refused = inputs.filter(|((id, _), sent)| sent.rejection().is_some() && twin.accepted(*id));
     refused.map(|((_, input), _)| input.due).filter(|due| time.contains(due)).max()
 }
 

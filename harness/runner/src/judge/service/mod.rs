@@ -15,6 +15,7 @@ pub use faults::over_at;
 pub(super) use faults::{injected, unreached};
 pub use story::story;
 
+use crate::judge::finding::Finding;
 use crate::judge::ledger::{Ledger, WITNESSES_MAX};
 use crate::judge::outputs::Outputs;
 use crate::judge::record::{Measurements, RunDescription, RunId, build};
@@ -145,15 +146,17 @@ pub fn hash(seen: &Seen) -> String {
 }
 
 /// The violations of the reference run.
-fn reference_violations(judged: &ServiceRun, outputs: &ServiceOutputs) -> Vec<String> {
+fn reference_violations(judged: &ServiceRun, outputs: &ServiceOutputs) -> Vec<Finding> {
     let mut violations = Vec::new();
     if outputs.repeated_in_twin > 0 && !judged.case.config.claims.guarantee().duplicates {
         let outputs = plural(outputs.repeated_in_twin, "output");
-        violations.push(format!("{outputs} duplicated in the reference run, which has no faults"));
+        let text = format!("{outputs} duplicated in the reference run, which has no faults");
+        violations.push(Finding::new(Checker::Duplicate, text));
     }
     if outputs.invented_in_twin > 0 {
         let outputs = plural(outputs.invented_in_twin, "output");
-        violations.push(format!("the reference run has {outputs} for ids that had not been sent"));
+        let text = format!("the reference run has {outputs} for ids that had not been sent");
+        violations.push(Finding::new(Checker::Unexpected, text));
     }
     violations
 }

@@ -4,6 +4,7 @@
 
 use super::Comparison;
 use crate::dataflow::judge::metrics::load::starved;
+use crate::dataflow::judge::stopped;
 use crate::dataflow::judge::timeouts::keeps_timing_out;
 use crate::dataflow::world::Ended;
 use crate::dataflow::world::run::RunLog;
@@ -52,11 +53,15 @@ pub fn collect(case: &Comparison, counts: &Counts, claimed: &Claimed) -> Evidenc
     // A sweep omits the outputs that a fork shares with the reference run.
     let omitted = case.twin_facts.outputs - case.twin.deliveries.len() as u64;
     Evidence {
+        cut_at_limit: stopped::reason(case.run, case.twin),
         system_failures,
         reference_problem: reference_hangs
             .then(|| "the reference run does not drain".to_string())
             .or(reference_expires)
             .or_else(|| case.twin_facts.silent_sink.clone()),
+        reference_is_partial: case.twin_facts.out_of_time
+            || expired > 0
+            || matches!(case.twin.ended, Ended::Panicked | Ended::Limit(_)),
         accepted: case.twin_facts.outputs,
         delivered: counts.delivered + omitted,
         after_healing: after_healing(case),

@@ -21,10 +21,10 @@ use crate::dataflow::judge::metrics::idle;
 use crate::dataflow::judge::metrics::load::is_overloaded;
 use crate::dataflow::judge::metrics::normal::normal_lag;
 use crate::dataflow::judge::outages::gave_up;
-use crate::dataflow::judge::stopped;
 use crate::dataflow::judge::timeouts::{is_out_of_time, lost_to_timeouts};
 use crate::dataflow::world::Ended;
 use crate::dataflow::world::run::RunLog;
+use crate::judge::finding::Finding;
 use crate::judge::lag::{NormalLag, worst_lag};
 use crate::judge::ledger::WITNESSES_MAX;
 use crate::judge::signature::broken_respects;
@@ -97,9 +97,8 @@ pub fn judge(case: &Comparison) -> RunVerdict {
     let memory = memory::check(case);
     let unfinished = unfinished(case);
     // A run that was ended early has no final state.
-    let stopped = stopped::reason(run, case.twin);
     let is_cut_short = unfinished.is_some()
-        || stopped.is_some()
+        || run.exceeded().or(case.twin.exceeded()).is_some()
         || case.out_of_time
         || run.ended == Ended::Panicked;
     let state = if is_cut_short { Vec::new() } else { state::check(case) };
@@ -116,7 +115,7 @@ pub fn judge(case: &Comparison) -> RunVerdict {
     let claimed = claims::claimed(case, &excuses);
     let mut evidence = evidence::collect(case, &counts, &claimed);
 
-    let said = |w: &Witness| format!("{}: {}", w.checker, w.subject);
+    let said = |w: &Witness| Finding::new(w.checker, format!("{}: {}", w.checker, w.subject));
     // No claim excuses these: they are bugs of aftermath.
     let mut violations = case.ledger.broken_identities();
     let mut witnesses = Vec::from_iter(case.twin_facts.wrong.clone());
@@ -128,7 +127,7 @@ pub fn judge(case: &Comparison) -> RunVerdict {
         unprotected.retain(|witness| witness.at_ns.is_some_and(|at| at < gave_up));
     }
     unkept.extend(unprotected);
-    let mut broken: Vec<String> = unkept.iter().map(said).collect();
+    let mut broken: Vec<Finding> = unkept.iter().map(said).collect();
     witnesses.extend(unkept);
 
     if let Claimed::Guarantee(promise) = &claimed {
@@ -144,36 +143,21 @@ pub fn judge(case: &Comparison) -> RunVerdict {
     if let (Some(first), Some(at)) = (unexplained.first(), claims::late_timeout(case)) {
         evidence.after_healing = AfterHealing::NotSeen(format!(
             "transactions still timed out at {}, from a backlog or a bug; raise \
-             `sink.transaction_timeout` ({first})",
-            words::seconds(at)
+             `sink.transaction_timeout` ({})",
+            words::seconds(at),
+            first.text
         ));
     } else {
         broken.extend(unexplained);
         witnesses.extend(examples);
     }
-    // An incomplete reference run does not say which outputs are right.
-    let TwinFacts { out_of_time, lost_to_timeouts, .. } = *case.twin_facts;
-    if out_of_time
-        || lost_to_timeouts > 0
-        || matches!(case.twin.ended, Ended::Panicked | Ended::Limit(_))
-    {
-        violations.clear();
-        broken.clear();
+    if evidence.reference_is_partial {
         witnesses.clear();
     }
     witnesses.truncate(10);
 
     let drawn = run.plan.drawn.as_ref();
     let beyond_claims = drawn.is_some_and(|drawn| drawn.beyond_claims);
-    // A violation stands however the run would have gone on. Nothing else does.
-    if violations.is_empty()
-        && evidence.system_failures.is_empty()
-        && (broken.is_empty() || beyond_claims)
-    {
-        evidence.harness_failure = stopped;
-    } else {
-        evidence.undecided.extend(stopped);
-    }
     let unreached = unreached(run);
     let planned = drawn.is_some() || !run.plan.faults.is_empty();
     let idle = planned.then(|| idle(run, &case.faults)).flatten();

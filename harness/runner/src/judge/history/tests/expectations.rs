@@ -1,5 +1,6 @@
 use super::*;
 use crate::judge::judgement::{CaseVerdict, Expected};
+use aftermath_core::hosts::{Exit, HostEnd};
 
 const READS: &str = "kind = 'set', reads = true";
 
@@ -84,7 +85,7 @@ fn a_node_that_exits_before_the_fault_does_not_stand_in_for_an_expected_loss() {
     let mut recorded = without_final_read();
     recorded.faults[0].at = None;
     let (host, why) = ("n1".to_string(), "exited with status 1".to_string());
-    recorded.ended.push(aftermath_core::hosts::HostEnd { at: 1_000 * MS, host, why });
+    recorded.ended.push(HostEnd { at: 1_000 * MS, host, exit: Exit::Error, why });
     let expect = "status = 'broken', lost = { min = 1 }";
     assert_eq!(case(SET, expect, vec![recorded]), Status::Inconclusive);
 }

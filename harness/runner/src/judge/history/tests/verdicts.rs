@@ -1,6 +1,6 @@
 use super::*;
 use aftermath_core::check::Verdict;
-use aftermath_core::hosts::HostEnd;
+use aftermath_core::hosts::{Exit, HostEnd};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::{record, words};
 
@@ -71,7 +71,8 @@ fn two_leaders_break_the_run_only_if_one_is_claimed() {
 fn a_node_that_exits_breaks_the_run_and_one_that_is_not_ready_does_not() {
     let exit = |at_ms: u64| {
         let (host, why) = ("n1".to_string(), "exited with status 2".to_string());
-        judged(Recorded { ended: vec![HostEnd { at: at_ms * MS, host, why }], ..failover() })
+        let end = HostEnd { at: at_ms * MS, host, exit: Exit::Error, why };
+        judged(Recorded { ended: vec![end], ..failover() })
     };
     assert_broken(&exit(1_000), "although no fault had targeted it");
     assert_broken(&exit(5_100), "node n1 failed to recover");

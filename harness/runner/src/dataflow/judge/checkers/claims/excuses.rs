@@ -7,9 +7,9 @@ use crate::dataflow::judge::checkers::Comparison;
 use crate::dataflow::judge::outages::{Outage, passed_by};
 use crate::dataflow::plan::reach::{leads_to, span_ns};
 use crate::dataflow::world::Ended;
+use crate::judge::finding::Finding;
 use crate::judge::ledger::WITNESSES_MAX;
 use crate::judge::outputs::Delivery;
-use crate::judge::signature::UNEXPLAINED;
 use aftermath_record::record::{Checker, Witness};
 use aftermath_record::words;
 use aftermath_systems::claim::{Answer, Claim, Value};
@@ -70,7 +70,7 @@ impl<'a> Excuses<'a> {
     }
 
     /// The outputs that no excuse covers: one sentence for each kind, and witnesses.
-    pub fn unexplained(&self) -> (Vec<String>, Vec<Witness>) {
+    pub fn unexplained(&self) -> (Vec<Finding>, Vec<Witness>) {
         let (case, ledger) = (self.case, &self.case.ledger);
         let kinds: [(_, _, _, Vec<&Delivery>); 4] = [
             (Checker::Lost, "gap", "lost", ledger.lost().collect()),
@@ -88,12 +88,13 @@ impl<'a> Excuses<'a> {
                 excuse.remove_explained(case, kind, &mut outputs);
             }
             let Some(first) = outputs.iter().map(|output| output.scheduled).min() else { continue };
-            sentences.push(format!(
-                "{UNEXPLAINED} {respect}: no injected fault explains {}, starting with the input \
+            let text = format!(
+                "unexplained {respect}: no injected fault explains {}, starting with the input \
                  at {}",
                 words::plural(outputs.len() as u64, &format!("{adjective} output")),
                 words::seconds(first)
-            ));
+            );
+            sentences.push(Finding::of_claim(kind, text));
             let shown = outputs.into_iter().take(WITNESSES_MAX);
             witnesses.extend(shown.map(|output| ledger.witness(kind, output)));
         }
