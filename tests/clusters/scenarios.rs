@@ -6,9 +6,9 @@ use aftermath_core::Registry;
 use aftermath_core::check::{Call, Operation, Outcome, Value};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::{
-    Capabilities, HostAt, HostFault, Hosts, HostsPlan, NoRun, Seen, Struck,
+    Capabilities, HostAt, HostFault, Hosts, NoRun, Request, Response, Struck,
 };
-use aftermath_core::workload::{Client, Recorded, WorkloadPlan};
+use aftermath_core::workload::{Client, Recorded};
 use aftermath_harness::shrink::{Limits, shrink};
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::Report;
@@ -45,10 +45,6 @@ impl Mock {
 }
 
 impl Hosts for Mock {
-    fn run(&self, _: &HostsPlan) -> Result<Seen, NoRun> {
-        panic!("a workload has no reference run")
-    }
-
     fn capabilities(&self) -> Capabilities {
         let deterministic = ["claims to repeat", "repeats"].contains(&self.mode());
         let mut capabilities = Capabilities::CLUSTERS;
@@ -56,11 +52,12 @@ impl Hosts for Mock {
         capabilities
     }
 
-    fn check_workload(&self, _: &WorkloadPlan) -> Result<(), NoRun> {
+    fn check(&self, _: &Request) -> Result<(), NoRun> {
         self.0.needs.values().next().map_or(Ok(()), |hint| Err(hint.as_str().into()))
     }
 
-    fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
+    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+        let Request::Workload(plan) = request else { panic!("a workload has no reference run") };
         let calls = self.0.folder.join("calls");
         let mut file = fs::File::options().create(true).append(true).open(calls).expect("it opens");
         file.write_all(b".").expect("it can be written");
@@ -68,7 +65,7 @@ impl Hosts for Mock {
         let mode = self.mode();
         if mode == "never ready" || mode == "flaky" && plan.seed == 1 {
             let impossible = Some("n1 never became ready".to_string());
-            return Ok(Recorded { impossible, logs, ..Recorded::default() });
+            return Ok(Response::Workload(Recorded { impossible, logs, ..Recorded::default() }));
         }
         let operation = |call, at_ns, result| Operation {
             client: 0,
@@ -88,7 +85,7 @@ impl Hosts for Mock {
             Struck { at: Some(at), until: at + 500 * MS, place: "n1".into(), effects }
         };
         let calls = file.metadata().expect("it is open").len();
-        Ok(Recorded {
+        Ok(Response::Workload(Recorded {
             nodes: self.0.nodes().map(|(name, _)| name).collect(),
             clients: vec![Client { name: "c1".into(), is_affected: false }],
             history,
@@ -98,7 +95,7 @@ impl Hosts for Mock {
             startup_ns: if mode == "claims to repeat" { calls } else { 0 },
             logs,
             ..Recorded::default()
-        })
+        }))
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::support::reader::{count, good, wrong};
 use aftermath_core::claims::Claims;
 use aftermath_core::faults::{ClockEffect, Effect};
-use aftermath_core::hosts::{HostAt, Hosts, HostsPlan, NoRun, PointKind, Seen};
+use aftermath_core::hosts::{Capabilities, HostAt, Hosts, NoRun, PointKind, Request, Response};
 use aftermath_core::seed::Seed;
 use aftermath_core::{EngineEntry, OptionDoc, OptionKind, PROMISES, Registry, ServiceEntry};
 use aftermath_scenario::config::{Scenario, ServiceCase, ServiceConfig};
@@ -11,22 +11,20 @@ use aftermath_scenario::{Heading, parse, service_setting, write_service};
 use std::path::Path;
 use std::sync::Arc;
 
-struct Nothing {
-    is_real: bool,
-}
+struct Nothing(Capabilities);
 
 impl Hosts for Nothing {
-    fn run(&self, _: &HostsPlan) -> Result<Seen, NoRun> {
+    fn execute(&self, _: &Request) -> Result<Response, NoRun> {
         Err("a reader runs nothing".into())
     }
 
-    fn is_real(&self) -> bool {
-        self.is_real
+    fn capabilities(&self) -> Capabilities {
+        self.0
     }
 }
 
 fn read(text: &str) -> Result<Scenario, String> {
-    let (variants, hosts) = (&["safe", "fast"][..], Arc::new(Nothing { is_real: false }));
+    let (variants, hosts) = (&["safe", "fast"][..], Arc::new(Nothing(Capabilities::SERVICES)));
     let queue = ServiceEntry { name: "queue", summary: "a queue", variants, hosts };
     let broker = EngineEntry {
         name: "broker",
@@ -39,7 +37,7 @@ fn read(text: &str) -> Result<Scenario, String> {
         }],
         has_client: true,
         missing: || None,
-        hosts: |_, _| Arc::new(Nothing { is_real: true }),
+        hosts: |_, _| Arc::new(Nothing(Capabilities::REAL_PROCESSES)),
     };
     let registry = Registry::built_in().with_service(queue).with_engine(broker);
     let here = Path::new(".");
@@ -56,16 +54,13 @@ fn with(more: &str) -> Result<Scenario, String> {
 }
 
 #[test]
-fn a_backend_that_only_says_that_it_is_real_gets_the_capabilities_of_real_processes() {
-    for is_real in [false, true] {
-        let own = Nothing { is_real }.capabilities();
+fn is_real_of_earlier_releases_follows_from_the_capabilities() {
+    for (own, is_real) in [(Capabilities::SERVICES, false), (Capabilities::REAL_PROCESSES, true)] {
+        let hosts: &dyn Hosts = &Nothing(own);
+        assert_eq!(hosts.is_real(), is_real);
         assert_eq!([own.deterministic, own.virtual_time], [!is_real; 2]);
         assert_eq!([own.supervises, own.custom_consumer], [is_real; 2]);
-        assert!(
-            aftermath_core::hosts::Capabilities::STRATEGIES
-                .faults()
-                .all(|fault| own.injects(fault))
-        );
+        assert!(Capabilities::STRATEGIES.faults().all(|fault| own.injects(fault)));
     }
 }
 

@@ -3,8 +3,8 @@
 
 use aftermath::{Guarantee, Registry, Results, Scenario, ServiceEntry};
 use aftermath_core::hosts::{
-    HostAt, HostFault, HostMark, HostPlace, Hosts, HostsPlan, NoRun, Output, Packet, PacketKind,
-    Seen, Sent, Struck,
+    HostAt, HostFault, HostMark, HostPlace, Hosts, NoRun, Output, Packet, PacketKind, Request,
+    Response, Seen, Sent, Struck,
 };
 use aftermath_harness::shrink::{Limits, shrink};
 use aftermath_record::record::{Record, Status};
@@ -27,7 +27,8 @@ struct Queue {
 }
 
 impl Hosts for Queue {
-    fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+        let plan = request.inputs()?;
         let run = self.runs.fetch_add(1, Ordering::Relaxed);
         let variant = plan.variant.as_str();
         let downs: Vec<Range<u64>> = plan.faults.iter().filter_map(down).collect();
@@ -76,7 +77,7 @@ impl Hosts for Queue {
             Struck { at, until: down.end, place: "a".into(), effects }
         };
         seen.faults = plan.faults.iter().map(struck).collect();
-        Ok(seen)
+        Ok(Response::Inputs(seen))
     }
 }
 

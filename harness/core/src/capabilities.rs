@@ -198,8 +198,8 @@ impl Capabilities {
         Capabilities::CLUSTERS,
     ];
 
-    /// The default of a backend that only says that it is real. Its `Hosts::check` rejects the
-    /// faults that it cannot inject.
+    /// What all backends of real processes share. Their `Hosts::check` rejects the faults that they
+    /// cannot inject.
     pub const REAL_PROCESSES: Capabilities = Capabilities {
         name: "real processes",
         deterministic: false,

@@ -41,64 +41,71 @@ impl NoRun {
     }
 }
 
+/// A run that a backend is asked for.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Request {
+    /// A client sends inputs, and a sink reports outputs.
+    Inputs(HostsPlan),
+    /// Clients perform a workload, and their history is recorded.
+    Workload(WorkloadPlan),
+}
+
+impl Request {
+    /// The plan, for a backend that runs only inputs.
+    ///
+    /// # Errors
+    /// Returns an error for a workload.
+    pub fn inputs(&self) -> Result<&HostsPlan, NoRun> {
+        match self {
+            Request::Inputs(plan) => Ok(plan),
+            Request::Workload(_) => {
+                Err("this system has no clients that run a workload; remove [workload]".into())
+            }
+        }
+    }
+}
+
+/// The result of a [`Request`] of the same kind.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Response {
+    Inputs(Seen),
+    Workload(Recorded),
+}
+
 /// A backend: a system that a scenario can name and run.
 pub trait Hosts: Send + Sync {
     /// Runs the system once, from a fresh state.
     ///
     /// # Errors
-    /// Returns an error if the run ends without a result, such as when its process exits early.
-    fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun>;
+    /// Returns an error if the backend does not support this kind of request, or if the run ends
+    /// without a result, such as when its process exits early.
+    fn execute(&self, request: &Request) -> Result<Response, NoRun>;
+
+    /// Validates a request before the first run, without running it. A deterministic backend also
+    /// gets a trial run.
+    ///
+    /// # Errors
+    /// Returns why it cannot be run, with a hint.
+    fn check(&self, _request: &Request) -> Result<(), NoRun> {
+        Ok(())
+    }
+
+    /// Repeats a run, with or without faults, and lists what its hosts did. Ordinary runs only count
+    /// their points.
+    ///
+    /// # Errors
+    /// As [`Hosts::execute`], or if the backend sees no points.
+    fn survey(&self, _request: &Request) -> Result<Survey, NoRun> {
+        Err(NO_POINTS.into())
+    }
 
     /// The reference run, which has no faults. A backend may compute it if its outputs follow from
     /// its inputs.
     ///
     /// # Errors
-    /// As [`Hosts::run`].
+    /// As [`Hosts::execute`].
     fn without_faults(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
         self.run(plan)
-    }
-
-    /// Validates a plan before the first run. Only backends that are not deterministic are asked;
-    /// the others get a trial run.
-    ///
-    /// # Errors
-    /// Returns why the plan cannot be run, with a hint.
-    fn check(&self, _plan: &HostsPlan) -> Result<(), NoRun> {
-        Ok(())
-    }
-
-    /// Runs a workload once, from a fresh state, and records its history.
-    ///
-    /// # Errors
-    /// Returns an error if the backend has no clients for workloads, or if the run ends without a
-    /// result.
-    fn record(&self, _plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
-        Err("this system has no clients that run a workload; remove [workload]".into())
-    }
-
-    /// Validates the plan of a workload before the first run, without running it.
-    ///
-    /// # Errors
-    /// Returns why the plan cannot be run, with a hint.
-    fn check_workload(&self, _plan: &WorkloadPlan) -> Result<(), NoRun> {
-        Ok(())
-    }
-
-    /// Repeats the run of a plan, with or without faults, and lists what its hosts did. Ordinary
-    /// runs only count their points.
-    ///
-    /// # Errors
-    /// As [`Hosts::run`], or if the backend sees no points.
-    fn survey(&self, _plan: &HostsPlan) -> Result<Survey, NoRun> {
-        Err(NO_POINTS.into())
-    }
-
-    /// As [`Hosts::survey`], for a workload.
-    ///
-    /// # Errors
-    /// As [`Hosts::record`], or if the backend sees no points.
-    fn survey_workload(&self, _plan: &WorkloadPlan) -> Result<Survey, NoRun> {
-        Err(NO_POINTS.into())
     }
 
     /// The options that scenarios can set.
@@ -116,16 +123,10 @@ pub trait Hosts: Send + Sync {
         None
     }
 
-    /// Whether the system runs as processes on this machine, in real time, so that two runs of one
-    /// plan differ. This selects the default of [`Hosts::capabilities`].
-    fn is_real(&self) -> bool {
-        false
-    }
-
     /// What the backend can do. This decides which faults and commands are rejected, and how runs
     /// are judged.
     fn capabilities(&self) -> Capabilities {
-        if self.is_real() { Capabilities::REAL_PROCESSES } else { Capabilities::SERVICES }
+        Capabilities::SERVICES
     }
 
     /// Compares two runs of one plan, which must be equal. Returns the first difference, with its
@@ -133,7 +134,39 @@ pub trait Hosts: Send + Sync {
     fn difference(&self, first: &Seen, second: &Seen) -> Option<String> {
         (first != second).then(|| "two runs of one seed differ".to_string())
     }
+
+    /// Shorthand for [`Hosts::execute`] with inputs. Backends do not override it.
+    ///
+    /// # Errors
+    /// As [`Hosts::execute`].
+    fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+        match self.execute(&Request::Inputs(plan.clone()))? {
+            Response::Inputs(seen) => Ok(seen),
+            Response::Workload(_) => Err(NoRun::unsupported(WRONG_RESPONSE)),
+        }
+    }
+
+    /// Shorthand for [`Hosts::execute`] with a workload. Backends do not override it.
+    ///
+    /// # Errors
+    /// As [`Hosts::execute`].
+    fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
+        match self.execute(&Request::Workload(plan.clone()))? {
+            Response::Workload(recorded) => Ok(recorded),
+            Response::Inputs(_) => Err(NoRun::unsupported(WRONG_RESPONSE)),
+        }
+    }
 }
+
+impl dyn Hosts {
+    /// For programs of earlier releases, which can call it on the field of a `ServiceEntry`.
+    #[doc(hidden)]
+    pub fn is_real(&self) -> bool {
+        !self.capabilities().virtual_time
+    }
+}
+
+const WRONG_RESPONSE: &str = "the backend returned the result of another kind of run";
 
 const NO_POINTS: &str =
     "this system reports no sends or file operations; spread a fault with `strata` instead";

@@ -1,8 +1,8 @@
 //! What the backends of aftermath share with the runner.
 //!
-//! A backend implements [`hosts::Hosts`]: it takes a plan with inputs and [`faults`], and returns
-//! what it observed. It declares its [`capabilities`]. A [`Registry`] lists the strategies, services
-//! and engines that scenarios can name. Nothing here reads scenarios or judges runs.
+//! A backend implements [`hosts::Hosts`]: it takes a request with [`faults`], and returns what it
+//! observed. It declares its [`capabilities`]. A [`Registry`] lists the strategies, services and
+//! engines that scenarios can name. Nothing here reads scenarios or judges runs.
 
 pub mod capabilities;
 pub mod claims;

@@ -6,7 +6,9 @@ use crate::run::fault::action;
 use crate::run::{Baseline, HOSTS, run};
 use crate::source::leaves;
 use crate::values;
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, Input, NoRun, Output, Seen, Sent};
+use aftermath_core::hosts::{
+    Capabilities, Hosts, HostsPlan, Input, NoRun, Output, Request, Response, Seen, Sent,
+};
 use aftermath_core::{Options, Program};
 use std::marker::PhantomData;
 use std::path::Path;
@@ -31,7 +33,7 @@ impl<E: Engine> Runs<E> {
         Runs { options, consumer, references: Mutex::default(), engine: PhantomData }
     }
 
-    fn execute(&self, plan: &HostsPlan, baseline: Option<Baseline>) -> Reference {
+    fn run_once(&self, plan: &HostsPlan, baseline: Option<Baseline>) -> Reference {
         let made = run::<E>(plan, &self.options, self.consumer.as_ref(), baseline);
         made.map_err(|error| error.to_string().into())
     }
@@ -51,27 +53,24 @@ impl<E: Engine> Runs<E> {
             reference
         });
         drop(references);
-        reference.get_or_init(|| self.execute(&plan, None)).clone()
+        reference.get_or_init(|| self.run_once(&plan, None)).clone()
     }
 }
 
 impl<E: Engine> Hosts for Runs<E> {
-    fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+        let plan = request.inputs()?;
         if self.consumer.is_none() {
-            return Ok(self.execute(plan, Some(Baseline::default()))?.0);
+            return Ok(Response::Inputs(self.run_once(plan, Some(Baseline::default()))?.0));
         }
         let (reference, baseline) = self.reference(plan)?;
-        let (mut seen, _) = self.execute(plan, Some(baseline))?;
+        let (mut seen, _) = self.run_once(plan, Some(baseline))?;
         if !values::differing(&reference.outputs, &seen.outputs).is_empty() {
-            let (second, _) = self.execute(&fault_free(plan), None)?;
+            let (second, _) = self.run_once(&fault_free(plan), None)?;
             seen.unstable_values =
                 values::unstable(&reference.outputs, &seen.outputs, &second.outputs);
         }
-        Ok(seen)
-    }
-
-    fn is_real(&self) -> bool {
-        true
+        Ok(Response::Inputs(seen))
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -105,8 +104,8 @@ impl<E: Engine> Hosts for Runs<E> {
         })
     }
 
-    fn check(&self, plan: &HostsPlan) -> Result<(), NoRun> {
-        plan.faults.iter().try_for_each(|fault| action(fault).map(drop))?;
+    fn check(&self, request: &Request) -> Result<(), NoRun> {
+        request.inputs()?.faults.iter().try_for_each(|fault| action(fault).map(drop))?;
         E::check(&self.options)?;
         match &self.consumer {
             Some(Program { command, folder }) if !is_there(&command[0], folder) => {

@@ -13,8 +13,8 @@
 //! [`Service::new`]: crate::Service::new
 
 use crate::exit;
-use aftermath_core::hosts::{HostsPlan, NoRun, Seen, Survey};
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::hosts::{NoRun, Request, Seen, Survey};
+use aftermath_core::workload::Recorded;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::cell::Cell;
@@ -37,17 +37,13 @@ const ANSWER: &[u8] = b"\n\xffaftermath run:";
 /// Values of options, by name.
 pub(crate) type Given = BTreeMap<String, String>;
 
-/// The run that a process is asked for.
-#[derive(Serialize, Deserialize)]
-pub(crate) enum Request {
-    /// Its result is a [`Seen`].
-    Inputs(HostsPlan),
-    /// Its result is a [`Recorded`].
-    Workload(WorkloadPlan),
-    /// Its result is a [`Survey`].
-    SurveyInputs(HostsPlan),
-    /// Its result is a [`Survey`].
-    SurveyWorkload(WorkloadPlan),
+/// What a process returns of the run that it is asked for.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) enum Wanted {
+    /// A [`Seen`] for inputs, and a [`Recorded`] for a workload.
+    Result,
+    /// A [`Survey`].
+    Survey,
 }
 
 /// The result of a run.
@@ -105,7 +101,7 @@ impl Way {
     }
 
     /// The run that this process is asked for, if it is one of this service.
-    pub fn asked(&self) -> Option<(Given, Request)> {
+    pub fn asked(&self) -> Option<(Given, Wanted, Request)> {
         if std::env::var(ASKED).ok()? != self.service {
             return None;
         }
@@ -118,7 +114,7 @@ impl Way {
     ///
     /// # Errors
     /// Returns an error if the child process exits without a result, or reports an error.
-    pub fn run<T: RunResult>(&self, request: &Request) -> Result<T, NoRun> {
+    pub fn run<T: RunResult>(&self, wanted: Wanted, request: &Request) -> Result<T, NoRun> {
         if let Ok(asked) = std::env::var(ASKED) {
             answer::<T>(&Err(NoRun::unsupported(format!(
                 "the process for a run of service {asked} cannot reach it, because service {} runs \
@@ -126,7 +122,7 @@ impl Way {
                 self.service
             ))));
         }
-        let output = match self.start(request) {
+        let output = match self.start(wanted, request) {
             Ok(output) => output,
             Err(error) => {
                 return T::impossible(format!("cannot start a process for the run: {error}"));
@@ -137,10 +133,8 @@ impl Way {
         let text = stdout + &String::from_utf8_lossy(&output.stderr);
         if std::env::var_os(ONE_SEED).is_some() {
             let (seed, faults) = match request {
-                Request::Inputs(plan) | Request::SurveyInputs(plan) => (plan.seed, &plan.faults),
-                Request::Workload(plan) | Request::SurveyWorkload(plan) => {
-                    (plan.seed, &plan.faults)
-                }
+                Request::Inputs(plan) => (plan.seed, &plan.faults),
+                Request::Workload(plan) => (plan.seed, &plan.faults),
             };
             let faults = if faults.is_empty() { "without" } else { "with" };
             println!("--- {}, seed {seed}, {faults} faults:", self.service);
@@ -160,7 +154,7 @@ impl Way {
         }
     }
 
-    fn start(&self, request: &Request) -> std::io::Result<Output> {
+    fn start(&self, wanted: Wanted, request: &Request) -> std::io::Result<Output> {
         let mut process = Command::new(std::env::current_exe()?)
             .args(&self.arguments)
             .env(ASKED, &self.service)
@@ -171,8 +165,8 @@ impl Way {
             .stderr(Stdio::piped())
             .spawn()?;
         let mut stdin = process.stdin.take().expect("it was asked for");
-        let plan =
-            postcard::to_allocvec(&(&self.options, request)).expect("plain values can be written");
+        let plan = postcard::to_allocvec(&(&self.options, wanted, request))
+            .expect("plain values can be written");
         // Beside reading, since the process may print before it reads.
         thread::scope(|scope| {
             scope.spawn(move || stdin.write_all(&plan));

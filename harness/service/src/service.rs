@@ -1,11 +1,10 @@
 //! Runs a service, each time in a new subprocess.
 
-use crate::apart::{self, Request, RunResult, Way};
+use crate::apart::{self, RunResult, Wanted, Way};
 use crate::difference::difference;
 use crate::watch::{self, Progress};
 use crate::{System, panics, run};
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen, Survey};
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::hosts::{Capabilities, Hosts, NoRun, Request, Response, Seen, Survey};
 use aftermath_core::{OptionDoc, Options};
 use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -47,23 +46,23 @@ impl Service {
         describe: impl Fn(&mut System) + Send + Sync + 'static,
     ) -> Service {
         let way = Way::here(name);
-        let Some((given, request)) = way.asked() else { return Service { way, options } };
+        let Some((given, wanted, request)) = way.asked() else { return Service { way, options } };
         let describe = move |system: &mut System| {
             system.options = Options::resolve(options, &given);
             describe(system);
         };
-        match request {
-            Request::Inputs(plan) => {
-                perform(describe, (plan.variant.clone(), plan.seed), plan, run::run)
+        let run_of = match &request {
+            Request::Inputs(plan) => (plan.variant.clone(), plan.seed),
+            Request::Workload(plan) => (plan.variant.clone(), plan.seed),
+        };
+        match (wanted, request) {
+            (Wanted::Result, Request::Inputs(plan)) => perform(describe, run_of, plan, run::run),
+            (Wanted::Result, Request::Workload(plan)) => {
+                perform(describe, run_of, plan, run::record)
             }
-            Request::Workload(plan) => {
-                perform(describe, (plan.variant.clone(), plan.seed), plan, run::record)
-            }
-            Request::SurveyInputs(plan) => {
-                perform(describe, (plan.variant.clone(), plan.seed), plan, run::survey)
-            }
-            Request::SurveyWorkload(plan) => {
-                perform(describe, (plan.variant.clone(), plan.seed), plan, run::survey_workload)
+            (Wanted::Survey, Request::Inputs(plan)) => perform(describe, run_of, plan, run::survey),
+            (Wanted::Survey, Request::Workload(plan)) => {
+                perform(describe, run_of, plan, run::survey_workload)
             }
         }
     }
@@ -89,20 +88,15 @@ fn perform<P: Send + 'static, T: RunResult>(
 }
 
 impl Hosts for Service {
-    fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
-        self.way.run(&Request::Inputs(plan.clone()))
+    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+        match request {
+            Request::Inputs(_) => self.way.run(Wanted::Result, request).map(Response::Inputs),
+            Request::Workload(_) => self.way.run(Wanted::Result, request).map(Response::Workload),
+        }
     }
 
-    fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
-        self.way.run(&Request::Workload(plan.clone()))
-    }
-
-    fn survey(&self, plan: &HostsPlan) -> Result<Survey, NoRun> {
-        self.way.run(&Request::SurveyInputs(plan.clone()))
-    }
-
-    fn survey_workload(&self, plan: &WorkloadPlan) -> Result<Survey, NoRun> {
-        self.way.run(&Request::SurveyWorkload(plan.clone()))
+    fn survey(&self, request: &Request) -> Result<Survey, NoRun> {
+        self.way.run(Wanted::Survey, request)
     }
 
     fn options(&self) -> &'static [OptionDoc] {
@@ -183,7 +177,7 @@ fn run_here<T: RunResult>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use aftermath_core::hosts::Input;
+    use aftermath_core::hosts::{HostsPlan, Input};
 
     #[test]
     fn a_host_that_waits_in_real_time_is_named() {

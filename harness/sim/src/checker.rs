@@ -1,8 +1,7 @@
 //! Attaches a custom checker to a service.
 
 use aftermath_core::check::{Checker, Operation, Verdict};
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen, Survey};
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::hosts::{Capabilities, Hosts, NoRun, Request, Response, Survey};
 use aftermath_core::{OptionDoc, Options, ServiceEntry};
 use std::sync::Arc;
 
@@ -26,20 +25,19 @@ const NO_WORKLOAD: &str = "the service has a checker, but the scenario has no wo
                            history: call `.workload(…)`, or add `[workload]` to the file";
 
 impl Hosts for Checked {
-    fn run(&self, _: &HostsPlan) -> Result<Seen, NoRun> {
-        Err(NO_WORKLOAD.into())
+    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+        match request {
+            Request::Inputs(_) => Err(NO_WORKLOAD.into()),
+            Request::Workload(_) => self.hosts.execute(request),
+        }
     }
 
-    fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
-        self.hosts.record(plan)
+    fn check(&self, request: &Request) -> Result<(), NoRun> {
+        self.hosts.check(request)
     }
 
-    fn check_workload(&self, plan: &WorkloadPlan) -> Result<(), NoRun> {
-        self.hosts.check_workload(plan)
-    }
-
-    fn survey_workload(&self, plan: &WorkloadPlan) -> Result<Survey, NoRun> {
-        self.hosts.survey_workload(plan)
+    fn survey(&self, request: &Request) -> Result<Survey, NoRun> {
+        self.hosts.survey(request)
     }
 
     fn options(&self) -> &'static [OptionDoc] {
@@ -53,10 +51,6 @@ impl Hosts for Checked {
 
     fn checker(&self) -> Option<Checker> {
         Some(Arc::clone(&self.checker))
-    }
-
-    fn is_real(&self) -> bool {
-        self.hosts.is_real()
     }
 
     fn capabilities(&self) -> Capabilities {

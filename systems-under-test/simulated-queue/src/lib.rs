@@ -18,7 +18,7 @@ mod sink;
 mod store;
 
 use aftermath_core::claims::Claims;
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen};
+use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Request, Response, Seen};
 use aftermath_core::{EngineEntry, Registry};
 use aftermath_service::{Service, System};
 use settings::Settings;
@@ -59,8 +59,8 @@ impl Runs {
 }
 
 impl Hosts for Runs {
-    fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
-        service().run(&self.plan(plan))
+    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+        service().execute(&Request::Inputs(self.plan(request.inputs()?)))
     }
 
     fn capabilities(&self) -> Capabilities {

@@ -53,8 +53,8 @@ mod user;
 mod validate;
 
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen};
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::hosts::{Capabilities, Hosts, NoRun, Request, Response};
+use aftermath_core::workload::WorkloadPlan;
 use std::sync::{Arc, OnceLock};
 
 /// The backend for one cluster.
@@ -66,24 +66,25 @@ pub fn backend(mut spec: ClusterSpec) -> Arc<dyn Hosts> {
 
 struct Cluster(ClusterSpec);
 
+fn workload(request: &Request) -> Result<&WorkloadPlan, NoRun> {
+    match request {
+        Request::Workload(plan) => Ok(plan),
+        Request::Inputs(_) => {
+            Err("a cluster runs a workload; write [workload] instead of [input]".into())
+        }
+    }
+}
+
 impl Hosts for Cluster {
-    fn run(&self, _plan: &HostsPlan) -> Result<Seen, NoRun> {
-        Err("a cluster runs a workload; write [workload] instead of [input]".into())
+    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+        self.check(request)?;
+        Ok(Response::Workload(sandbox::run(&self.0, workload(request)?)?))
     }
 
-    fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
-        self.check_workload(plan)?;
-        Ok(sandbox::run(&self.0, plan)?)
-    }
-
-    fn check_workload(&self, plan: &WorkloadPlan) -> Result<(), NoRun> {
+    fn check(&self, request: &Request) -> Result<(), NoRun> {
         static PROBE: OnceLock<Result<(), String>> = OnceLock::new();
-        validate::validate(&self.0, plan)?;
+        validate::validate(&self.0, workload(request)?)?;
         Ok(PROBE.get_or_init(sandbox::probe).clone()?)
-    }
-
-    fn is_real(&self) -> bool {
-        true
     }
 
     fn capabilities(&self) -> Capabilities {

@@ -8,7 +8,9 @@ use crate::judge::record::RunId;
 use crate::judge::service::over_at;
 use crate::plan::swarm::hosts::Topology;
 use aftermath_core::cluster::LEADER;
-use aftermath_core::hosts::{HostPoint, NoRun, OUTSIDE, Packet, PacketKind, PointKind, Survey};
+use aftermath_core::hosts::{
+    HostPoint, NoRun, OUTSIDE, Packet, PacketKind, PointKind, Request, Survey,
+};
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_systems::protocol::Nanos;
 
@@ -41,7 +43,7 @@ impl Activity {
             let plan = subject.plan(id);
             let run = backend.record(&plan)?;
             run.impossible.map_or(Ok(()), Err)?;
-            let Survey { hosts, packets, points, .. } = backend.survey_workload(&plan)?;
+            let Survey { hosts, packets, points, .. } = backend.survey(&Request::Workload(plan))?;
             let (nodes, active_until) = (run.nodes.len(), run.load_end_ns);
             return Ok(Activity { hosts, nodes, has_source: false, packets, points, active_until });
         }
@@ -53,7 +55,7 @@ impl Activity {
         });
         let run = run?;
         run.impossible.clone().map_or(Ok(()), Err)?;
-        let Survey { hosts, packets, points, .. } = backend.survey(&plan)?;
+        let Survey { hosts, packets, points, .. } = backend.survey(&Request::Inputs(plan))?;
         let (nodes, active_until) = (hosts.len().saturating_sub(OUTSIDE), over_at(&run));
         Ok(Activity { hosts, nodes, has_source: true, packets, points, active_until })
     }

@@ -10,7 +10,7 @@ use crate::judge::service::{ServiceRun, ended, hash, record, story};
 use crate::judge::status::AfterHealing;
 use crate::plan::{WHOLE, service_run};
 use aftermath_core::cluster::{FOLLOWER, LEADER, OTHERS};
-use aftermath_core::hosts::{HostsPlan, NoRun, OUTSIDE, Seen, Sent};
+use aftermath_core::hosts::{HostsPlan, NoRun, OUTSIDE, Request, Seen, Sent};
 use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
 use aftermath_record::story::Story;
@@ -185,7 +185,7 @@ impl ServiceSubject<'_> {
         let plan = self.plan(id, twin);
         require_faults(capabilities, &plan.faults)?;
         if !capabilities.deterministic {
-            return hosts.check(&plan);
+            return hosts.check(&Request::Inputs(plan));
         }
         self.twice(&plan).map(drop)
     }

@@ -7,7 +7,7 @@ use crate::judge::history::{HistoryRun, record};
 use crate::judge::record::RunId;
 use crate::plan::{WHOLE, workload_run};
 use aftermath_core::check::Operation;
-use aftermath_core::hosts::{Capabilities, NoRun};
+use aftermath_core::hosts::{Capabilities, NoRun, Request};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
 use aftermath_record::record::Record;
@@ -103,7 +103,7 @@ impl<'a> WorkloadSubject<'a> {
     fn try_plan(&self, plan: &WorkloadPlan) -> Result<(), NoRun> {
         let (hosts, capabilities) = (&self.case.config.service.hosts, self.capabilities());
         require_faults(capabilities, &plan.faults)?;
-        hosts.check_workload(plan)?;
+        hosts.check(&Request::Workload(plan.clone()))?;
         if !capabilities.deterministic {
             return Ok(());
         }

@@ -2,7 +2,7 @@
 
 use super::probe::{marks, probe, run, with};
 use super::{MS, accepted, between, fault, on};
-use aftermath_core::hosts::{HostAt, HostFault, Hosts, PointKind, Seen, Sent};
+use aftermath_core::hosts::{HostAt, HostFault, Hosts, PointKind, Request, Seen, Sent};
 use aftermath_interpose::REPLACES;
 use aftermath_service::net::{TcpListener, TcpStream};
 use aftermath_service::{Host, Service, System};
@@ -170,7 +170,7 @@ fn points_are_counted_over_restarts_and_surveyed() {
     let starts: Vec<_> = seen.faults.iter().map(|fault| fault.at).collect();
     assert_eq!(starts, [Some(0), Some(10 * MS)]);
     assert_eq!(seen.packets.len(), 6, "the send at which it dies still leaves");
-    let survey = service.survey(&plan).unwrap();
+    let survey = service.survey(&Request::Inputs(plan.clone())).unwrap();
     let points = survey.points.iter().map(|point| (point.at / MS, point.nth, &*point.description));
     let send = "send 3 bytes to sink:1";
     assert_eq!(

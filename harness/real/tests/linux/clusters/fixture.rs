@@ -3,7 +3,7 @@
 use aftermath_core::Registry;
 use aftermath_core::check::{Model, Rules};
 use aftermath_core::cluster::{ClientSpec, ClusterSpec, Role};
-use aftermath_core::hosts::{HostAt, HostFault, HostPlace, Hosts, NoRun};
+use aftermath_core::hosts::{HostAt, HostFault, HostPlace, Hosts, NoRun, Request};
 use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -109,7 +109,7 @@ impl Fixture {
     }
 
     pub fn check(&self) -> Result<(), NoRun> {
-        self.backend().check_workload(&self.plan)
+        self.backend().check(&Request::Workload(self.plan.clone()))
     }
 
     /// A run that reaches its end.

@@ -10,7 +10,7 @@ use crate::judge::record::RunId;
 use crate::plan::workload_run;
 use aftermath_core::Registry;
 use aftermath_core::check::{Call, Checker, Operation, Outcome, Tenure, Value};
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Seen, Struck};
+use aftermath_core::hosts::{Capabilities, Hosts, NoRun, Request, Response, Struck};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Client, Recorded};
 use aftermath_record::evidence::Unproven;
@@ -31,7 +31,7 @@ const LOAD_END_MS: u64 = 8_000;
 struct Unused;
 
 impl Hosts for Unused {
-    fn run(&self, _: &HostsPlan) -> Result<Seen, NoRun> {
+    fn execute(&self, _: &Request) -> Result<Response, NoRun> {
         Err("the runs are made by hand".into())
     }
 
