@@ -4,7 +4,7 @@
 use crate::support::records_in;
 use crate::support::{PROGRAM, Ran, Scratch, aftermath, command, finish, root, text_of};
 use aftermath_core::Registry;
-use aftermath_record::record::{Status};
+use aftermath_record::record::Status;
 use aftermath_scenario as scenario;
 use std::fs;
 

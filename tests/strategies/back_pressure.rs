@@ -4,8 +4,8 @@
 
 use crate::support::effort::seeds;
 use crate::support::{SMALL, campaign, case, judge, parse, run_one, text_of};
-use aftermath_harness::sweep::{Lengths, Sweep};
 use aftermath_record::record::{BackPressure, Record, Status};
+use aftermath_runner::dataflow::sweep::{Lengths, Sweep};
 use aftermath_runner::dataflow::world::Ended;
 use aftermath_scenario::config::{Scenario, Worlds};
 use std::sync::atomic::AtomicBool;

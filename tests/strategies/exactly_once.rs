@@ -2,8 +2,8 @@
 //! formulas say.
 
 use crate::support::{campaign, load};
-use aftermath_harness::sweep::{Lengths, Sweep, SweptRun};
 use aftermath_record::record::{Check, Status};
+use aftermath_runner::dataflow::sweep::{Lengths, Sweep, SweptRun};
 use std::sync::atomic::AtomicBool;
 
 #[test]

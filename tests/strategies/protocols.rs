@@ -2,8 +2,8 @@
 
 use crate::support::effort::seeds;
 use crate::support::{SMALL, campaign, case, judge, judge_logs, load, parse, run_one, twin_of};
-use aftermath_harness::sweep::{Lengths, Sweep};
 use aftermath_record::record::{Overhead, Record, Status, Traffic};
+use aftermath_runner::dataflow::sweep::{Lengths, Sweep};
 use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::Scenario;
 use aftermath_systems::protocol::Cause;

@@ -395,6 +395,7 @@ impl<'a> Multiplier<'a> {
             registry: self.reader.registry.clone(),
             schema: Arc::clone(&self.reader.schema),
             recordings: Arc::clone(&self.reader.recordings),
+            setting: Default::default(),
         })
     }
 }

@@ -1,6 +1,6 @@
 //! The settings of a case, for people who have its report and not its file.
 
-use crate::config::{Case, FaultConfig, RunConfig, ServiceCase, ServiceConfig};
+use crate::config::{Case, Draws, FaultConfig, RunConfig, ServiceCase, ServiceConfig};
 use crate::write::{fault_keys, keys, lines, service_keys};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -33,6 +33,10 @@ pub fn setting(config: &RunConfig, folder: &Path) -> BTreeMap<String, Vec<String
 /// The same of a case. All its runs have one setting, also if their seeds draw parts of it.
 pub fn case_setting(case: &Case, folder: &Path) -> BTreeMap<String, Vec<String>> {
     let Some(draws) = &case.draws else { return setting(&case.config, folder) };
+    draws.setting().get_or_init(|| drawn_setting(&**draws, folder)).clone()
+}
+
+fn drawn_setting(draws: &dyn Draws, folder: &Path) -> BTreeMap<String, Vec<String>> {
     let mut all = setting(draws.first(), folder);
     all.retain(|section, lines| {
         let key = |line: &str| format!("{section}.{}", line.split(' ').next().unwrap_or_default());

@@ -97,7 +97,7 @@ fn finish(
 ) -> Result<(), UsageError> {
     if let Some(out) = &args.out {
         let records = &outcome.records;
-        let lines = |file: &mut dyn Write| file.write_all(files::jsonl(records).as_bytes());
+        let lines = |file: &mut dyn Write| file.write_all(files::records_jsonl(records).as_bytes());
         let baseline = Some(told);
         let mut report = Report { baseline, ..Report::of(records, &outcome.cases) };
         tell(&mut report, &campaign.blocks(), campaign.jobs);

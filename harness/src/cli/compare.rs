@@ -5,7 +5,7 @@ use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, colour, wrong};
 use aftermath_core::claims::Claims;
-use aftermath_record::files::jsonl;
+use aftermath_record::files::records_jsonl;
 use aftermath_record::record::Status;
 use aftermath_reports::{comparison, write};
 use aftermath_runner::judge::observed::{self, Comparison, Request};
@@ -39,7 +39,7 @@ pub fn compare(args: &CompareArgs) -> Result<Exit, UsageError> {
     let page = page.map_err(wrong)?;
     let mut output = Output::default();
     output.print(&match args.format {
-        Format::Json => jsonl(&[record]),
+        Format::Json => records_jsonl(std::slice::from_ref(record)),
         Format::Human => {
             let text = comparison::text(record, *duplicated, colour());
             format!("{text}\nreport: {}\n", page.display())

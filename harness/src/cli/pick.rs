@@ -10,7 +10,7 @@ use super::selection::{NO_CASE, describe, keep_cases, known, load};
 use super::{engines, interrupt, progress};
 use crate::pick::{Candidate, Fit, Ranking, Requirements, Trial, check_alternatives};
 use aftermath_core::Registry;
-use aftermath_record::files::jsonl;
+use aftermath_record::files::records_jsonl;
 use aftermath_record::grid::{self, Cell, Column};
 use aftermath_record::measure::{Axes, Certainty, Extent, Measure, title};
 use aftermath_record::quantity::Quantity;
@@ -74,7 +74,8 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
         report.axes = axes(&requirements);
         tell(&mut report, &blocks, campaign.jobs);
         add_recorded(&mut report, &outcome.stories);
-        let lines = |file: &mut dyn Write| file.write_all(jsonl(&outcome.records).as_bytes());
+        let lines =
+            |file: &mut dyn Write| file.write_all(records_jsonl(&outcome.records).as_bytes());
         write::write_report(&args.out, &report, lines).map_err(wrong)?;
         write::write_confirmation(&args.out, &confirmations).map_err(wrong)?;
     }

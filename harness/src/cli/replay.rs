@@ -180,7 +180,9 @@ fn check_stretch(args: &ReplayArgs, record: &Record) -> Result<(), UsageError> {
 fn print(args: &ReplayArgs, record: &Record, story: &Story, events: Option<String>) -> Output {
     let mut output = Output::default();
     match args.format {
-        Format::Json => output.print(&aftermath_record::files::jsonl(std::slice::from_ref(record))),
+        Format::Json => {
+            output.print(&aftermath_record::files::records_jsonl(std::slice::from_ref(record)))
+        }
         Format::Human => {
             events.into_iter().for_each(|events| output.print(&events));
             output.print(&in_full(record, story));

@@ -8,7 +8,7 @@ use super::selection::{NO_CASE, describe, keep_cases, known};
 use super::{engines, interrupt, progress};
 use aftermath_core::Registry;
 use aftermath_record::evidence::Unproven;
-use aftermath_record::files::jsonl;
+use aftermath_record::files::records_jsonl;
 use aftermath_record::record::{CaseResult, Status};
 use aftermath_record::summary::Report;
 use aftermath_record::table;
@@ -83,9 +83,9 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
                 output.print(&format!("\n{}", table::schedules(&outcome.records)));
             }
         }
-        Format::Json => output.print(&jsonl(&outcome.records)),
+        Format::Json => output.print(&records_jsonl(&outcome.records)),
     }
-    let lines = |file: &mut dyn Write| file.write_all(jsonl(&outcome.records).as_bytes());
+    let lines = |file: &mut dyn Write| file.write_all(records_jsonl(&outcome.records).as_bytes());
     let page = write::write_report(&args.out, &report, lines).map_err(wrong)?;
     if human {
         output.print(&format!("\nreport: {}\n", page.display()));

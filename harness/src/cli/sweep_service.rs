@@ -9,7 +9,7 @@ use super::selection::jobs;
 use super::{interrupt, progress};
 use crate::sweep::service::{Crashes, ServiceSweep};
 use aftermath_core::faults::{self, FaultEntry};
-use aftermath_record::files::{jsonl, write_whole};
+use aftermath_record::files::{records_jsonl, write_whole};
 use aftermath_record::record::{Record, Status};
 use aftermath_record::story::ToldRun;
 use aftermath_record::summary::Report;
@@ -73,7 +73,7 @@ pub fn sweep(args: &SweepArgs, scenario: &Scenario) -> Result<Exit, UsageError> 
     }
     report.stories.sort_by(|a, b| a.run.cmp(&b.run));
     output.print(&table::render_in(&report, &args.out, colour()));
-    let lines = |file: &mut dyn Write| file.write_all(jsonl(&records).as_bytes());
+    let lines = |file: &mut dyn Write| file.write_all(records_jsonl(&records).as_bytes());
     let page = write::write_report(&args.out, &report, lines).map_err(wrong)?;
     output.print(&format!("\nreport: {}\n", page.display()));
     if verdicts.len() < sweeps.len() {

@@ -5,9 +5,8 @@
 use super::RecordsError;
 use super::plan::{CampaignPlan, RunNumbers};
 use aftermath_core::hash::TraceHash;
-use aftermath_record::files::{jsonl, torn_of, versioned_jsonl, write_whole};
+use aftermath_record::files::{records_jsonl, torn_of, versioned_jsonl, write_whole};
 use aftermath_record::load;
-use aftermath_record::record::Record;
 use aftermath_reports::write::{RECORDS, is_file_of_report};
 use aftermath_runner::explore::campaign::Unit;
 use aftermath_runner::subject::JudgedRun;
@@ -152,11 +151,12 @@ impl CampaignFolder {
 
     /// Writes records, and says whether that worked; [`CampaignFolder::failure`] has the reason.
     pub fn append(&self, runs: &[JudgedRun]) -> bool {
-        let records: Vec<&Record> = runs.iter().map(|run| &run.record).collect();
+        let line = |run: &JudgedRun| records_jsonl(slice::from_ref(&run.record));
+        let lines: String = runs.iter().map(line).collect();
         let mut appending = self.appending.lock().expect("no run panicked");
         if appending.failure.is_none() {
             let shown = self.records.display();
-            let message = match appending.file.write_all(jsonl(&records).as_bytes()) {
+            let message = match appending.file.write_all(lines.as_bytes()) {
                 Err(error) => Some(format!(
                     "cannot write to {shown}: {error}; finished runs are kept; run the same \
                      command to resume"

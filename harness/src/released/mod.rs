@@ -11,11 +11,17 @@ pub use aftermath_runner::dataflow::world;
 pub use aftermath_scenario::formulas;
 
 pub mod explore {
-    pub use crate::{baseline, pick, records, search, shrink, sweep};
+    pub use crate::{baseline, pick, records, search, shrink};
     pub use aftermath_runner::dataflow::{aim, drawn};
     pub use aftermath_runner::explore::fault_search as exploration;
     pub use aftermath_runner::explore::*;
     pub use aftermath_runner::subject::{activity, generated, service, twins, workload};
+
+    pub mod sweep {
+        pub use crate::sweep::*;
+        pub use aftermath_record::swept::Seen;
+        pub use aftermath_runner::dataflow::sweep::*;
+    }
 
     pub mod subject {
         pub use aftermath_runner::dataflow::subject::{StrategySubject, Twin};

@@ -1,12 +1,10 @@
 //! The runs of a sweep, counted by kind of place.
 
-use super::kinds::{FAULTS, Faults};
-use super::points::PointKind;
-use super::run::SweptRun;
-use super::{Seen, Swept};
 use aftermath_core::faults;
 use aftermath_record::record::Status;
+use aftermath_record::swept::Seen;
 use aftermath_reports::sweep::{SweepCell, Tally};
+use aftermath_runner::dataflow::sweep::{FAULTS, Faults, PointKind, Swept, SweptRun};
 use std::collections::BTreeMap;
 
 pub struct Gathered {

@@ -1,6 +1,7 @@
 //! Atomic file writes, and the JSON lines and CSV formats.
 
 use crate::record::FORMAT_VERSION;
+use crate::record::Record;
 use serde::Serialize;
 use std::fs;
 use std::io::{self, BufWriter, Write};
@@ -33,6 +34,12 @@ pub fn jsonl<T: Serialize>(values: &[T]) -> String {
         text.push('\n');
     }
     text
+}
+
+/// The same of records. This is not generic, so it is compiled here, with optimisation, and not in
+/// its callers.
+pub fn records_jsonl(records: &[Record]) -> String {
+    jsonl(records)
 }
 
 /// Structs as JSON, one a line, each with `format_version` as its first field.

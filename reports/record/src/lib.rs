@@ -52,6 +52,7 @@ mod spread;
 pub mod steps;
 pub mod story;
 pub mod summary;
+pub mod swept;
 pub mod system;
 mod system_runs;
 pub mod systems;

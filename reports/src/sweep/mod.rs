@@ -7,7 +7,8 @@ mod crashes;
 mod spreadsheet;
 mod table;
 
-pub use cell::{Seen, SweepCell, Tally};
+pub use aftermath_record::swept::Seen;
+pub use cell::{SweepCell, Tally};
 pub use crashes::{Crash, CrashTable};
 pub use spreadsheet::csv;
 pub(crate) use table::{ColumnOf, FEW_FAULTS, columns, rows};

@@ -241,7 +241,7 @@ fn only_campaigns_and_sweeps_start_threads() {
     for source in sources(&["harness", "reports"]) {
         let allowed = [
             "harness/runner/src/explore/campaign.rs",
-            "harness/src/sweep/mod.rs",
+            "harness/runner/src/dataflow/sweep/mod.rs",
             "harness/runner/src/explore/tell.rs",
             "harness/runner/src/explore/threads.rs",
             // The first writes to a process while it reads from it, the second watches a run.

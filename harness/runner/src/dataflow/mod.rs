@@ -8,4 +8,5 @@ pub mod judge;
 pub mod plan;
 pub mod shrink;
 pub mod subject;
+pub mod sweep;
 pub mod world;

@@ -175,7 +175,9 @@ impl<'a> Ledger<'a> {
 
     /// Up to `max` pieces of evidence of each kind, the earliest of the stream first.
     pub fn witnesses(&self, max: usize) -> Vec<Witness> {
-        let mut rows: Vec<_> = self.rows.iter().map(|(_, row)| row).collect();
+        let is_flawed =
+            |row: &&Row| self.is_lost(row) || row.second.is_some() || row.wrong.is_some();
+        let mut rows: Vec<_> = self.rows.iter().map(|(_, row)| row).filter(is_flawed).collect();
         rows.sort_by_key(|row| row.expected.at);
         let lost = rows.iter().filter(|row| self.is_lost(row)).map(|row| row.expected);
         let repeated = rows.iter().filter_map(|row| row.second);

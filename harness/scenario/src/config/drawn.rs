@@ -1,6 +1,7 @@
 //! A case whose seeds draw some of its settings.
 
 use super::{Case, RunConfig};
+use std::sync::OnceLock;
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -16,6 +17,9 @@ pub trait Draws<Config = RunConfig>: Debug + Send + Sync {
 
     /// The settings with all their values: the lines of a table `[draw]`.
     fn lines(&self) -> Vec<String>;
+
+    /// Where [`case_setting`](crate::case_setting) keeps its result, which every record repeats.
+    fn setting(&self) -> &OnceLock<BTreeMap<String, Vec<String>>>;
 
     /// The keys of the settings.
     fn keys(&self) -> Vec<&str>;

@@ -87,7 +87,7 @@ pub struct Case {
     pub expect: Expect,
     /// The settings that each seed draws, if there are any. `config` has the first value of each.
     pub draws: Option<Arc<dyn Draws>>,
-    /// The settings that a seed has drawn, as a table `[draw]`: see [`Case::of_seed`].
+    /// The settings that a seed has drawn, as a table `[draw]`.
     pub drawn: Option<String>,
     /// Warnings about settings that are valid but probably not intended.
     pub warnings: Vec<String>,

@@ -33,8 +33,9 @@ use aftermath_systems::strategies::StrategyEntry;
 use aftermath_tables::diagnostic::Source;
 use gaps::Values;
 use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 use std::fmt::Debug;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// After so many refused combinations a seed takes the first value of each setting.
 const TRIES: u32 = 50;
@@ -103,6 +104,7 @@ pub(super) struct DrawnSettings<Config> {
     pub registry: Registry,
     pub schema: Arc<Schema>,
     pub recordings: Arc<Recordings>,
+    pub setting: OnceLock<BTreeMap<String, Vec<String>>>,
 }
 
 impl<Config: Drawable> Draws<Config> for DrawnSettings<Config> {
@@ -144,6 +146,10 @@ impl<Config: Drawable> Draws<Config> for DrawnSettings<Config> {
         let table = drawn.map(|layer| (layer.path.clone(), Value::from(layer.values.clone())));
         let all = self.rest.as_ref().map(|_| (ALL.to_string(), Value::Bool(true)));
         lines(&Value::Object(all.into_iter().chain(table).collect()))
+    }
+
+    fn setting(&self) -> &OnceLock<BTreeMap<String, Vec<String>>> {
+        &self.setting
     }
 
     fn draws_all(&self) -> bool {

@@ -2,8 +2,8 @@
 //! have an effect.
 
 use super::points::{Point, Points, victims};
+use crate::dataflow::world::machine::EffectKind;
 use aftermath_core::faults;
-use aftermath_runner::dataflow::world::machine::EffectKind;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::plan::Plan;
 use aftermath_systems::protocol::NodeId;
@@ -24,9 +24,9 @@ pub const KILLS: usize = 2;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Faults {
     /// The first of two failures.
-    pub(super) first: Vec<usize>,
+    pub first: Vec<usize>,
     /// The second of two failures, or a single one.
-    pub(super) last: Vec<usize>,
+    pub last: Vec<usize>,
     sources: bool,
 }
 
@@ -80,7 +80,7 @@ impl Faults {
 
     /// Whether a kind is injected where kills are, and also counts for the places that are the same
     /// as the one before.
-    pub(super) fn follows_kills(&self, kind: usize) -> bool {
+    pub fn follows_kills(&self, kind: usize) -> bool {
         kind < KILLS || self.is_default()
     }
 

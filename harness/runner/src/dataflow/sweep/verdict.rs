@@ -3,16 +3,16 @@
 
 use super::rejoin::Cut;
 use super::twin::Twin;
+use crate::dataflow::judge::checkers::{self, Comparison, RunVerdict};
+use crate::dataflow::judge::impact::FaultFacts;
+use crate::dataflow::plan::RunPlan;
+use crate::dataflow::world::machine::Stripped;
+use crate::dataflow::world::run::RunLog;
+use crate::dataflow::world::{Ended, EventWorld, Finished};
+use crate::judge::status::Decision;
 use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{Claimed, Guarantee, Status, ValueClass};
-use aftermath_reports::sweep::Seen;
-use aftermath_runner::dataflow::judge::checkers::{self, Comparison, RunVerdict};
-use aftermath_runner::dataflow::judge::impact::FaultFacts;
-use aftermath_runner::dataflow::plan::RunPlan;
-use aftermath_runner::dataflow::world::machine::Stripped;
-use aftermath_runner::dataflow::world::run::RunLog;
-use aftermath_runner::dataflow::world::{Ended, EventWorld, Finished};
-use aftermath_runner::judge::status::Decision;
+use aftermath_record::swept::Seen;
 use aftermath_systems::claim::FaultKind;
 use std::collections::BTreeSet;
 use std::rc::Rc;

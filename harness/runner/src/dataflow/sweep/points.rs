@@ -1,8 +1,8 @@
 //! The places at which machines may fail: between two effects of a handler. A handler with n
 //! effects has n + 1 places: before each effect, and after the last one.
 
-use aftermath_runner::dataflow::plan::{Awaited, RunPlan};
-use aftermath_runner::dataflow::world::machine::{EffectKind, EventKind, Step};
+use crate::dataflow::plan::{Awaited, RunPlan};
+use crate::dataflow::world::machine::{EffectKind, EventKind, Step};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::plan::{OperatorRole, Plan};
 use aftermath_systems::protocol::{Nanos, NodeId};

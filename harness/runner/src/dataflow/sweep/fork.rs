@@ -10,10 +10,10 @@ use super::rejoin::{
 };
 use super::twin::Twin;
 use super::verdict::{End, Verdict, judge_fork};
+use crate::dataflow::plan::RunPlan;
+use crate::dataflow::world::EventWorld;
+use crate::dataflow::world::machine::{Step, Stripped};
 use aftermath_core::seed::Seed;
-use aftermath_runner::dataflow::plan::RunPlan;
-use aftermath_runner::dataflow::world::EventWorld;
-use aftermath_runner::dataflow::world::machine::{Step, Stripped};
 use aftermath_scenario::config::RunConfig;
 use aftermath_systems::protocol::{Nanos, NodeId};
 use std::collections::BTreeMap;

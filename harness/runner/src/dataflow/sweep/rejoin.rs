@@ -14,9 +14,9 @@
 //! verdict than the twin, aftermath has a bug and exits with code 101.
 
 use super::twin::{Twin, leading, trimming};
-use aftermath_runner::dataflow::plan::{PlannedFault, RunPlan};
-use aftermath_runner::dataflow::world::machine::{FaultHit, Machine, Stripped};
-use aftermath_runner::dataflow::world::{Ended, EventWorld};
+use crate::dataflow::plan::{PlannedFault, RunPlan};
+use crate::dataflow::world::machine::{FaultHit, Machine, Stripped};
+use crate::dataflow::world::{Ended, EventWorld};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::operator::OperatorClass;
 use aftermath_systems::protocol::{Nanos, NodeId};

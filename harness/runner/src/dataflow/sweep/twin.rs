@@ -1,13 +1,13 @@
 //! The run without faults. Forks are compared with its states at the same input position, with its
 //! outputs, and with the part of its log that belongs to the fork.
 
+use crate::dataflow::judge::checkers::{TwinFacts, shortest_stretch};
+use crate::dataflow::plan::RunPlan;
+use crate::dataflow::world::machine::{Machine, MachineLog, Stripped};
+use crate::dataflow::world::run::RunLog;
+use crate::dataflow::world::{EventWorld, Finished};
+use crate::judge::outputs::Delivery;
 use aftermath_core::hash::TraceHash;
-use aftermath_runner::dataflow::judge::checkers::{TwinFacts, shortest_stretch};
-use aftermath_runner::dataflow::plan::RunPlan;
-use aftermath_runner::dataflow::world::machine::{Machine, MachineLog, Stripped};
-use aftermath_runner::dataflow::world::run::RunLog;
-use aftermath_runner::dataflow::world::{EventWorld, Finished};
-use aftermath_runner::judge::outputs::Delivery;
 use aftermath_systems::operator::Digest;
 use aftermath_systems::plan::InstancePlan;
 use aftermath_systems::protocol::{ChannelId, Nanos, SemanticId};
