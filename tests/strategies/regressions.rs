@@ -74,6 +74,7 @@ const NAMES: &[&str] = &[
     "registered-before-restart",
     "repeated-in-the-end",
     "repeats-cut-short",
+    "restart-commands-delay-the-pair",
     "restored-without-the-closing-input",
     "retention-bounded",
     "separate-paths",

@@ -7,10 +7,13 @@
 //! recovered. All machines that it talks with must live meanwhile. Overloaded runs are not judged.
 
 use super::Comparison;
+use crate::dataflow::judge::failovers::Failover;
 use crate::dataflow::judge::timeouts::pair_timeout;
 use crate::dataflow::plan::PlannedPlace;
+use crate::dataflow::world::run::RunLog;
 use aftermath_record::record::{Checker, Witness};
 use aftermath_systems::options::format_duration;
+use aftermath_systems::protocol::{Nanos, NodeId};
 
 /// The pairs that were not completed again in time.
 pub fn check(case: &Comparison) -> Vec<Witness> {
@@ -35,7 +38,8 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
             None => Some(back),
         };
         let Some(recovered) = recovered else { continue };
-        let deadline = back.max(recovered).saturating_add(bound);
+        let deadline =
+            back.max(recovered).saturating_add(bound + old_commands_ns(run, failover, back));
         // The machine and all that it talks with must have been up all the while.
         let mut company = run.plan.contacts(node);
         company.push(node);
@@ -68,4 +72,18 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
         });
     }
     witnesses
+}
+
+/// The time in which a replaced member of a region obeys delayed commands to restart, ns. It starts
+/// once for each, and reads the command to retire last. More starts than commands do not count.
+fn old_commands_ns(run: &RunLog, failover: &Failover, back: Nanos) -> Nanos {
+    let systems = &run.plan.systems;
+    let log = |node: &NodeId| &run.nodes[node.index()].log;
+    let marks = systems.coordinators(failover.instance).iter().flat_map(|node| &log(node).marks);
+    let commands = marks
+        .filter(|mark| mark.at <= failover.at && ["suspected", "restart"].contains(&mark.name));
+    let replicas = systems.instance(failover.instance).replicas.iter();
+    let replaced = replicas.filter(|node| !failover.killed && **node != failover.node);
+    let starts = replaced.flat_map(|node| &log(node).activations).filter(|at| **at > back);
+    starts.count().min(commands.count()) as Nanos * systems.settings.redirect
 }
