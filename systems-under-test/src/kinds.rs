@@ -51,6 +51,8 @@ pub struct OperatorKind {
     pub reads_pairs: bool,
     /// Whether the outputs are records, and not pairs.
     pub emits_records: bool,
+    /// Whether no value of an input decides whether it has an output.
+    pub keeps_every_tuple: bool,
 }
 
 impl OperatorKind {
@@ -78,6 +80,7 @@ impl OperatorKind {
             is_keyed: false,
             reads_pairs: false,
             emits_records: false,
+            keeps_every_tuple: false,
         }
     }
 
@@ -92,6 +95,13 @@ impl OperatorKind {
     #[must_use]
     pub const fn keyed(self) -> OperatorKind {
         OperatorKind { is_keyed: true, ..self }
+    }
+
+    /// Declares that each input has one output, whatever its value. Wrong values upstream then
+    /// excuse no unexpected output behind the operator.
+    #[must_use]
+    pub const fn keeping_every_tuple(self) -> OperatorKind {
+        OperatorKind { keeps_every_tuple: true, ..self }
     }
 
     const fn of_pairs(self) -> OperatorKind {
@@ -123,6 +133,7 @@ pub(crate) const SINK: OperatorKind =
 
 pub(crate) const MAP: OperatorKind =
     OperatorKind::new("map", "stateless: doubles each value and adds one", |_| Box::new(Map))
+        .keeping_every_tuple()
         .keyed();
 
 pub(crate) const FILTER: OperatorKind = OperatorKind::new(
@@ -167,11 +178,13 @@ pub(crate) const COUNT: OperatorKind =
     OperatorKind::new("count", "a running count per key", |_| {
         Box::new(Running::new(RunningKind::Count))
     })
+    .keeping_every_tuple()
     .keyed()
     .of_pairs();
 
 const SUM: OperatorKind =
     OperatorKind::new("sum", "a running sum per key", |_| Box::new(Running::new(RunningKind::Sum)))
+        .keeping_every_tuple()
         .keyed()
         .of_pairs();
 
@@ -193,6 +206,7 @@ pub(crate) const SLIDING_WINDOW: OperatorKind = OperatorKind::new(
     "for each tuple, the sum over all keys in the event-time window that ends at it",
     |options| Box::new(SlidingWindow::new(window(options))),
 )
+.keeping_every_tuple()
 .with_options(WINDOW)
 .of_pairs();
 
@@ -220,6 +234,7 @@ const UNION: OperatorKind = OperatorKind {
     ..OperatorKind::new("union", "merges its inputs in event-time order", |_| {
         Box::new(Union::default())
     })
+    .keeping_every_tuple()
     .keyed()
 };
 

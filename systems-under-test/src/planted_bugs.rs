@@ -118,6 +118,8 @@ planted_bugs! {
         "a primary trims upstream for an uncoordinated checkpoint although it may have been replaced"
     ForcingInputCovered "forcing-input-covered"
         "a forced checkpoint counts the input that forced it as processed"
+    ExpiredSilently "expired-silently"
+        "a sink lets a transaction expire and goes on without telling its writer"
 }
 
 /// The bug of that name.

@@ -7,6 +7,7 @@ mod dataflow;
 mod determinism;
 mod draw_all;
 mod exactly_once;
+mod excuses;
 mod faults;
 mod flights;
 mod flink;

@@ -89,6 +89,7 @@ const NAMES: &[&str] = &[
     "stranded-half-way",
     "timer-after-the-input",
     "timer-after-the-savepoint",
+    "transaction-expires-before-its-checkpoint",
     "trigger-dropped",
     "trigger-dropped-chain",
     "two-lead-in-one-term",

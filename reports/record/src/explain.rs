@@ -128,6 +128,7 @@ pub fn in_full(record: &Record, story: &Story) -> String {
     let mut line = |indent: usize, words: &str| text += &format!("{:indent$}{words}\n", "");
     told.faults.iter().for_each(|fault| line(2, fault));
     line(2, &format!("claimed: {}; {}", told.claimed, words::status(record.status)));
+    crate::excuses::of_run(&record.excuses).lines().for_each(|excuses| line(0, excuses));
     told.reasons.iter().chain(&told.evidence).for_each(|sentence| line(4, sentence));
     let length = milliseconds(record.length_ns);
     let end = match record.run.world == REAL {

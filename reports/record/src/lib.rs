@@ -29,6 +29,7 @@ pub mod coverage;
 mod covered;
 pub mod difference;
 pub mod evidence;
+mod excuses;
 pub mod explain;
 pub mod failure;
 pub mod fields;

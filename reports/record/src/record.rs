@@ -367,6 +367,9 @@ pub struct Record {
     pub unproven: Option<Unproven>,
     /// The guarantee that the system claims for the faults of this run.
     pub claimed: Claimed,
+    /// The names of the excuses that withdrew the claim, or allowed something that the run showed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excuses: Vec<String>,
     /// The guarantee that the run showed.
     pub observed: Guarantee,
     /// Numbers of outputs, compared with the reference run.

@@ -43,6 +43,8 @@ pub struct Row {
     pub differ: Option<String>,
     /// Why runs were not covered.
     pub not_covered: BTreeSet<String>,
+    /// The number of runs in which each excuse applied.
+    pub(crate) excuses: BTreeMap<String, u64>,
     /// Inputs of all runs; `None`: a record does not have that number.
     pub(crate) inputs: Option<u64>,
     /// Whether a swarm drew the faults of any run.
@@ -241,6 +243,7 @@ impl Row {
             claimed: None,
             differ: None,
             not_covered: BTreeSet::new(),
+            excuses: BTreeMap::new(),
             inputs: Some(0),
             has_drawn_faults: false,
             has_unproven: false,
@@ -275,6 +278,9 @@ impl Row {
         }
         self.setting.take_if(|setting| *setting != r.setting);
         self.observed = worse(self.observed, r.observed);
+        for excuse in &r.excuses {
+            *self.excuses.entry(excuse.clone()).or_default() += 1;
+        }
         match &r.claimed {
             Claimed::Guarantee(g) => {
                 self.claimed = Some(self.claimed.map_or(*g, |old| worse(old, *g)));

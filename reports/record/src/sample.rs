@@ -53,6 +53,7 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
         },
         checks: Vec::new(),
         witnesses: Vec::new(),
+        excuses: Vec::new(),
         retained_unpaired: 0,
         handlers: 10_000,
         length_ns: 20_000 * MS,

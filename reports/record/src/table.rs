@@ -97,7 +97,7 @@ fn results(report: &Report, rows: &[Row], colour: bool) -> String {
             text += &paragraph(&note, 2, DIM, colour);
         }
     }
-    text
+    text + &crate::excuses::of_runs(rows.iter().map(|row| &row.excuses))
 }
 
 /// How many pairs of protocol point and fault kind an aimed swarm has covered, and which it has not.

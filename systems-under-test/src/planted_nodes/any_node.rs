@@ -57,6 +57,18 @@ const VARIANTS: &[WrongVariant<dyn Node>] = &[
         honest.on(cx, event, fx);
         drop_steps(fx, |step| matches!(step, Transaction::Abort));
     }),
+    WrongVariant::on(Bug::ExpiredSilently, |honest, cx, event, fx| {
+        // A copy handles the timer, so that the sink itself stays open.
+        if matches!(event, Event::Timer(_)) && honest.parts().is_none() {
+            let mut of_copy = Effects::default();
+            honest.fork().on(cx, event.clone(), &mut of_copy);
+            if of_copy.list.iter().any(|effect| matches!(effect, Effect::Transact { .. })) {
+                drop_links(&mut of_copy, |_, link| matches!(link, Link::Expired { .. }));
+                return fx.list.append(&mut of_copy.list);
+            }
+        }
+        honest.on(cx, event, fx);
+    }),
     // A larger term than any: the sender seems to have just taken over.
     WrongVariant::admits(Bug::NoFence, |honest, cx, stamp, channel| {
         honest.admits(cx, SenderStamp { term: Term::MAX, ..stamp }, channel)

@@ -116,7 +116,7 @@ fn every_strategy_pipeline_and_fault_is_on_its_list() {
 fn every_checker_is_asked_by_the_judge() {
     let folder = "harness/runner/src/dataflow/judge/checkers";
     // `judge` receives a `Comparison`, and the findings of the checker `reference`.
-    listed(folder, &["comparison", "reference"], ("pub fn judge(", "\n}\n"), |name| {
+    listed(folder, &["comparison", "reference"], ("pub fn judge_without(", "\n}\n"), |name| {
         format!("{name}::")
     });
     // The ledger is built once for all checkers.

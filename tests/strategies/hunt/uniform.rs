@@ -45,7 +45,10 @@ const TOGETHER: &str = "kinds = [\"machine-loss\"]\nmost = 6\noverlap = true\n";
 /// For bugs of a primary that is replaced and keeps running.
 const ZOMBIES: &str = "kinds = [\"partition\"]\nmost = 6\n";
 
-const HUNTS: [Hunt; 41] = [
+/// For bugs that need checkpoints to fail for a long time.
+const REFUSALS: &str = "kinds = [\"storage-refuse\"]\nmost = 6\n";
+
+const HUNTS: [Hunt; 42] = [
     hunt("acknowledged-alone", CUT_OFF, 100),
     hunt("announce-to-known-only", ANYTHING, 100),
     hunt("commit-when-prepared", ANYTHING, 50),
@@ -53,6 +56,7 @@ const HUNTS: [Hunt; 41] = [
     hunt("cut-at-first-barrier", ANYTHING, 50),
     hunt("dedup-not-in-checkpoint", ANYTHING, 50),
     hunt("delta-skipped", ANYTHING, 50),
+    hunt("expired-silently", REFUSALS, 50),
     hunt("forcing-input-covered", ANYTHING, 20),
     hunt("incomplete-checkpoint", ANYTHING, 50),
     hunt("kept-log-unsent", ANYTHING, 50),

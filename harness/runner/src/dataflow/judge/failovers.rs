@@ -6,7 +6,7 @@
 
 use crate::dataflow::judge::impact::FaultFacts;
 use crate::dataflow::plan::reach;
-use crate::dataflow::world::machine::Mark;
+use crate::dataflow::world::machine::{FaultHit, Mark};
 use crate::dataflow::world::run::RunLog;
 use aftermath_systems::plan::RegionPlan;
 use aftermath_systems::protocol::{InstanceId, Nanos, NodeId};
@@ -29,6 +29,15 @@ pub struct Failover {
     pub killed: bool,
     /// Whether a killed process had been dead already.
     pub already_down: bool,
+}
+
+impl Failover {
+    /// Whether the successor of a killed leader took over while a fault or a queue held up tuples
+    /// of that leader. `hit`: the kill.
+    pub fn is_overtaken(&self, run: &RunLog, hit: &FaultHit) -> bool {
+        let successor = run.mark_after(self.instance, "took-over", hit.at);
+        successor.is_some_and(|at| at < hit.items_leave_until)
+    }
 }
 
 /// When the replicas of each instance reached a point, by time.

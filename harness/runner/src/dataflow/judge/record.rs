@@ -50,6 +50,7 @@ pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Reco
         back_pressure: back_pressure(run),
         overhead: overhead(twin),
         witnesses: verdict.witnesses,
+        excuses: verdict.excuses.iter().map(|excuse| excuse.name().to_string()).collect(),
         retained_unpaired: verdict.retained_unpaired,
         handlers: run.handlers(),
         length_ns: run.length_ns,

@@ -1,6 +1,6 @@
 //! The checkers: pure functions of a run and the same run without faults. Each has a file, which
 //! begins with the violations that it reports. A new checker is such a file and its line in
-//! [`judge`].
+//! [`judge_without`].
 
 mod claims;
 mod comparison;
@@ -13,6 +13,7 @@ mod reference;
 mod state;
 mod value;
 
+pub use claims::Excuse;
 pub use comparison::Comparison;
 pub use memory::shortest_stretch;
 
@@ -34,6 +35,7 @@ use aftermath_record::record::{
 };
 use aftermath_record::words;
 use aftermath_systems::protocol::Nanos;
+use std::collections::BTreeSet;
 
 /// Facts about a run without faults. They are the same for all runs that are compared with it.
 pub struct TwinFacts {
@@ -89,9 +91,16 @@ pub struct RunVerdict {
     pub unreached: Vec<Unreached>,
     /// Largest retained memory while a pair was incomplete.
     pub retained_unpaired: u64,
+    /// The excuses that applied.
+    pub excuses: BTreeSet<Excuse>,
 }
 
 pub fn judge(case: &Comparison) -> RunVerdict {
+    judge_without(case, None)
+}
+
+/// Judges as if one excuse did not exist. That shows whether a run needs it.
+pub fn judge_without(case: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
     let run = case.run;
     let counts = case.ledger.counts();
     let memory = memory::check(case);
@@ -111,7 +120,7 @@ pub fn judge(case: &Comparison) -> RunVerdict {
         memory_bounded: memory.bounded,
         settles: drained,
     };
-    let excuses = claims::excuses(case);
+    let excuses = claims::excuses(case, excuse);
     let claimed = claims::claimed(case, &excuses);
     let mut evidence = evidence::collect(case, &counts, &claimed);
 
@@ -139,8 +148,8 @@ pub fn judge(case: &Comparison) -> RunVerdict {
         witnesses.extend(evidence);
         broken.extend(sentences);
     }
-    let (unexplained, examples) = excuses.unexplained();
-    if let (Some(first), Some(at)) = (unexplained.first(), claims::late_timeout(case)) {
+    let (unexplained, examples, applied) = claims::apply(case, &excuses, &observed);
+    if let (Some(first), Some(at)) = (unexplained.first(), claims::late_timeout(case, &excuses)) {
         evidence.after_healing = AfterHealing::NotSeen(format!(
             "transactions still timed out at {}, from a backlog or a bug; raise \
              `sink.transaction_timeout` ({})",
@@ -175,7 +184,7 @@ pub fn judge(case: &Comparison) -> RunVerdict {
         observed,
     };
     let retained_unpaired = memory.unpaired_max;
-    RunVerdict { findings, counts, witnesses, unreached, retained_unpaired }
+    RunVerdict { findings, counts, witnesses, unreached, retained_unpaired, excuses: applied }
 }
 
 /// Why nothing can be said about a run that was ended before its stream: a fault that still lasts

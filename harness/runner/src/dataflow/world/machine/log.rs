@@ -6,7 +6,9 @@ use super::passages::Passages;
 use super::steps::{EffectKind, EventKind, Step};
 use crate::dataflow::plan::{Limits, LinkImpact};
 use crate::judge::outputs::Delivery;
-use aftermath_systems::protocol::{Cause, ChannelId, Effect, Event, Nanos, Positions, SemanticId};
+use aftermath_systems::protocol::{
+    Cause, ChannelId, Effect, Event, Nanos, Positions, SaveKey, SemanticId,
+};
 use std::collections::BTreeMap;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -37,6 +39,8 @@ pub struct MachineLog {
     pub trims: Vec<(Nanos, ChannelId, Positions)>,
     /// Saves reported durable: the instant, and the input positions that they cover.
     pub durable: Vec<(Nanos, Positions)>,
+    /// The same saves with their keys. Kept if transactions can time out.
+    pub saved_keys: Vec<(Nanos, SaveKey)>,
     /// Faults that targeted this machine.
     pub hits: Vec<FaultHit>,
     pub frames_sent: u64,
@@ -137,6 +141,9 @@ pub struct SaveRequest {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Timeout {
     pub at: Nanos,
+    pub writer: ChannelId,
+    /// The checkpoint whose commit came afterwards, if one did.
+    pub checkpoint: Option<u64>,
     /// The outputs of the transaction, if its commit came afterwards.
     pub lost: Vec<SemanticId>,
 }

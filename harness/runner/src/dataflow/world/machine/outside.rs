@@ -52,7 +52,7 @@ impl Outside {
             Transaction::Commit(number) => {
                 let too_late = self.take_expired(writer, *number).filter_map(|outputs| {
                     let lost = outputs.iter().map(|output| output.semantic).collect();
-                    Some(Timeout { at: expiry(&outputs)?, lost })
+                    Some(Timeout { at: expiry(&outputs)?, writer, checkpoint: Some(*number), lost })
                 });
                 too_late.collect()
             }
@@ -60,7 +60,10 @@ impl Outside {
             Transaction::Abort => {
                 let open = self.open.get(&writer).and_then(expiry);
                 let expired = self.take_expired(writer, u64::MAX).filter_map(|it| expiry(&it));
-                expired.chain(open).map(|at| Timeout { at, lost: Vec::new() }).collect()
+                expired
+                    .chain(open)
+                    .map(|at| Timeout { at, writer, checkpoint: None, lost: Vec::new() })
+                    .collect()
             }
             Transaction::Write(_) | Transaction::Prepare(_) => Vec::new(),
         }

@@ -185,6 +185,9 @@ impl Machine {
         }
         // A lost save counts as durable here: the strategy may rely on the device's report.
         self.log.durable.push((now, covers));
+        if self.plan.systems.settings.transaction_timeout > 0 {
+            self.log.saved_keys.push((now, key));
+        }
         self.handle(now, Event::Saved(key), Origin::default());
     }
 

@@ -6,14 +6,14 @@
 //! message or when its oldest output is due. So an answer to one receiver changes when the others
 //! get their tuples.
 
-use super::changes_arrival;
-use super::excuses::{Excuses, Scope};
+use super::arrival::changes_arrival;
+use super::bounds::{Excuses, Scope, downstream};
+use super::table::Excuse;
 use crate::dataflow::judge::checkers::Comparison;
 use crate::dataflow::judge::impact::FaultFacts;
 use crate::dataflow::plan::reach::ends;
 use aftermath_systems::claim::Answer;
 use aftermath_systems::operator::OperatorClass;
-use aftermath_systems::plan::Plan;
 use aftermath_systems::protocol::{Nanos, OperatorId};
 use std::collections::BTreeSet;
 
@@ -39,13 +39,21 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
         let carries = |id: &OperatorId| blocked(id) || (changes_messages && buffers(case, *id));
         let by_credits = changed(held_up(case, fault, &blocked), &blocked);
         let by_both = changed(held_up(case, fault, &carries), &blocked);
-        let why = if by_both == by_credits {
-            "back-pressure reached an operator that depends on input arrival times"
+        let (excuse, why) = if by_both == by_credits {
+            let why = "back-pressure reached an operator that depends on input arrival times";
+            (Excuse::BackPressure, why)
         } else {
-            "an output buffer carried the fault to an operator that depends on input arrival times"
+            let why = "an output buffer carried the fault to an operator that depends on input \
+                       arrival times";
+            (Excuse::OutputBuffer, why)
         };
         if !by_both.is_empty() {
-            excuses.add_scoped(Answer::NotCovered(why), fault.hit.at, Scope::Sinks(by_both));
+            excuses.add_scoped(
+                excuse,
+                Answer::NotCovered(why),
+                fault.hit.at,
+                Scope::Sinks(by_both),
+            );
         }
     }
 }
@@ -90,15 +98,4 @@ fn held_up(
         }
         held_up = carriers;
     }
-}
-
-/// These operators and all behind them.
-fn downstream(systems: &Plan, mut pending: BTreeSet<OperatorId>) -> BTreeSet<OperatorId> {
-    let mut all = BTreeSet::new();
-    while let Some(id) = pending.pop_first() {
-        if all.insert(id) {
-            pending.extend(systems.operator(id).outputs.iter().map(|edge| systems.edge(*edge).to));
-        }
-    }
-    all
 }

@@ -1,9 +1,18 @@
 //! A region that has used up its restarts. Nothing is promised from that outage on.
 
+use super::bounds::Excuses;
+use super::table::Excuse;
 use crate::dataflow::judge::checkers::Comparison;
 use crate::dataflow::judge::outages::gave_up;
 use aftermath_record::words::plural;
+use aftermath_systems::claim::Answer;
 use aftermath_systems::protocol::NodeId;
+
+pub fn add(case: &Comparison, excuses: &mut Excuses) {
+    if let Some((at, _)) = gave_up(case.run, &case.outages) {
+        excuses.add(Excuse::GaveUp, Answer::NotCovered("the job failed permanently"), at);
+    }
+}
 
 /// Says that a region failed for good, and which spares it might have restarted on.
 pub fn reason(case: &Comparison) -> Option<String> {
@@ -24,9 +33,10 @@ pub fn reason(case: &Comparison) -> Option<String> {
     let spares = replicas.filter(|replicas| replicas.iter().any(is_down));
     let spares = spares.flatten().filter(|node| !is_down(node));
     let names: Vec<String> = spares.map(|node| format!("`{}`", systems.node(*node).name)).collect();
-    let idle = match names.is_empty() {
-        true => String::new(),
-        false => format!(", with {} still on standby", names.join(" and ")),
+    let idle = if names.is_empty() {
+        String::new()
+    } else {
+        format!(", with {} still on standby", names.join(" and "))
     };
     Some(format!("the job failed permanently after {}{idle}", plural(restarts as u64, "restart")))
 }

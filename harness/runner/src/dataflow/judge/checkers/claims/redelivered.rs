@@ -1,7 +1,7 @@
-//! Old tuples that come again.
+//! Excuses for redelivered tuples.
 
-use super::OLD_ROWS;
-use super::excuses::{Excuses, Scope};
+use super::bounds::{Excuses, OLD_ROWS, Scope};
+use super::table::Excuse;
 use crate::dataflow::judge::checkers::Comparison;
 use crate::dataflow::plan::PlannedPlace;
 use crate::dataflow::plan::reach::behind;
@@ -38,7 +38,7 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
                 if contract.dedup == Dedup::Off || (started_again && !asks) {
                     let id = systems.instance(instance).operator;
                     let own = systems.operator(id).operator();
-                    let own = own.map_or(Downstream::Stateless, |own| Downstream::of(own.span()));
+                    let own = own.map_or(Downstream::Stateless, |task| Downstream::of(task.span()));
                     // No state is set back, so the operator's own region counts.
                     let spoilt = own.max(behind(systems, id, |_| true));
                     let claim = Claim {
@@ -47,10 +47,17 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
                         state_same: spoilt == Downstream::Stateless,
                         ..Claim::PRECISE
                     };
-                    excuses.add(Answer::Claim(claim), hit.at);
+                    let answer = Answer::Claim(claim);
+                    let scope = Scope::behind(systems, vec![id], answer);
+                    excuses.add_scoped(Excuse::Redelivery, answer, hit.at, scope);
                     // An old write to a table may remain the last one of its row.
                     if run.plan.reads == Reads::Upsert {
-                        excuses.add_scoped(OLD_ROWS, hit.at, Scope::Overwritten);
+                        excuses.add_scoped(
+                            Excuse::RedeliveredRows,
+                            OLD_ROWS,
+                            hit.at,
+                            Scope::Overwritten,
+                        );
                     }
                 }
             }

@@ -1,8 +1,9 @@
-//! Excuses: each claim below exactly once, with the outputs that its cause can explain.
+//! Limits each excuse to the outputs that its cause can explain.
 //!
 //! Reports lost, duplicated and wrong outputs that the joined claim of the run allows, but that no
-//! excuse covers. `docs/strategies.md` lists the excuses and their bounds.
+//! excuse covers. `docs/excuses.md` describes the bounds.
 
+use super::table::Excuse;
 use crate::dataflow::judge::checkers::Comparison;
 use crate::dataflow::judge::outages::{Outage, passed_by};
 use crate::dataflow::plan::reach::{leads_to, span_ns};
@@ -12,11 +13,15 @@ use crate::judge::ledger::WITNESSES_MAX;
 use crate::judge::outputs::Delivery;
 use aftermath_record::record::{Checker, Witness};
 use aftermath_record::words;
-use aftermath_systems::claim::{Answer, Claim, Value};
+use aftermath_systems::claim::{self, Answer, Claim, Value};
 use aftermath_systems::operator::Span;
 use aftermath_systems::plan::{OperatorPlan, Plan};
 use aftermath_systems::protocol::{Nanos, OperatorId, SemanticId};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// What is left of a claim when old rows can replace newer ones in a table.
+pub const OLD_ROWS: Answer =
+    Answer::Claim(Claim { delivery: claim::Delivery::GAP, ..Claim::PRECISE });
 
 /// The outputs to which an excuse is limited, in addition to its outage.
 #[derive(Clone, PartialEq, Eq)]
@@ -32,8 +37,31 @@ pub enum Scope {
     Sinks(BTreeSet<OperatorId>),
 }
 
+impl Scope {
+    /// The scope of an answer about these operators. A claim covers only the sinks behind them.
+    pub fn behind(systems: &Plan, operators: Vec<OperatorId>, answer: Answer) -> Scope {
+        match answer {
+            Answer::Claim(_) => Scope::Sinks(downstream(systems, operators.into_iter().collect())),
+            Answer::NotCovered(_) => Scope::Outage,
+        }
+    }
+}
+
+/// These operators and all behind them.
+pub fn downstream(systems: &Plan, mut pending: BTreeSet<OperatorId>) -> BTreeSet<OperatorId> {
+    let mut all = BTreeSet::new();
+    while let Some(id) = pending.pop_first() {
+        if all.insert(id) {
+            pending.extend(systems.operator(id).outputs.iter().map(|edge| systems.edge(*edge).to));
+        }
+    }
+    all
+}
+
+/// An excuse in one outage.
 #[derive(PartialEq)]
-struct Excuse {
+struct Bound {
+    excuse: Excuse,
     answer: Answer,
     outage: Outage,
     scope: Scope,
@@ -41,36 +69,50 @@ struct Excuse {
 
 pub struct Excuses<'a> {
     case: &'a Comparison<'a>,
+    /// An excuse that is ignored.
+    without: Option<Excuse>,
     /// The weakest of all claims.
     pub joined: Answer,
-    list: Vec<Excuse>,
+    /// The distinct claims that were joined, in order.
+    pub answers: Vec<(Excuse, Answer)>,
+    bounds: Vec<Bound>,
 }
 
 impl<'a> Excuses<'a> {
-    pub fn new(case: &'a Comparison<'a>, standing: Claim) -> Excuses<'a> {
-        Excuses { case, joined: Answer::Claim(standing), list: Vec::new() }
+    pub fn new(case: &'a Comparison<'a>, standing: Claim, without: Option<Excuse>) -> Excuses<'a> {
+        let joined = Answer::Claim(standing);
+        Excuses { case, without, joined, answers: Vec::new(), bounds: Vec::new() }
+    }
+
+    pub fn admits(&self, excuse: Excuse) -> bool {
+        self.without != Some(excuse)
     }
 
     /// Lowers the claim for the outage around `at`. Outside all outages no output is excused.
-    pub fn add(&mut self, answer: Answer, at: Nanos) {
-        self.add_scoped(answer, at, Scope::Outage);
+    pub fn add(&mut self, excuse: Excuse, answer: Answer, at: Nanos) {
+        self.add_scoped(excuse, answer, at, Scope::Outage);
     }
 
-    pub fn add_scoped(&mut self, answer: Answer, at: Nanos, scope: Scope) {
-        self.joined = self.joined.join(answer);
-        self.allow(answer, at, scope);
+    pub fn add_scoped(&mut self, excuse: Excuse, answer: Answer, at: Nanos, scope: Scope) {
+        if self.admits(excuse) && !self.answers.contains(&(excuse, answer)) {
+            self.joined = self.joined.join(answer);
+            self.answers.push((excuse, answer));
+        }
+        self.allow(excuse, answer, at, scope);
     }
 
     /// Excuses outputs of the outage around `at`, as far as the joined claim allows.
-    pub fn allow(&mut self, answer: Answer, at: Nanos, scope: Scope) {
-        let excuse = self.case.outage(at).map(|outage| Excuse { answer, outage, scope });
-        if let Some(excuse) = excuse.filter(|excuse| !self.list.contains(excuse)) {
-            self.list.push(excuse);
+    pub fn allow(&mut self, excuse: Excuse, answer: Answer, at: Nanos, scope: Scope) {
+        let Some(outage) = self.case.outage(at) else { return };
+        let bound = Bound { excuse, answer, outage, scope };
+        if self.admits(excuse) && !self.bounds.contains(&bound) {
+            self.bounds.push(bound);
         }
     }
 
-    /// The outputs that no excuse covers: one sentence for each kind, and witnesses.
-    pub fn unexplained(&self) -> (Vec<Finding>, Vec<Witness>) {
+    /// The outputs that no excuse covers: one finding for each kind, and witnesses. Then the
+    /// excuses that were the first to cover an output.
+    pub fn unexplained(&self) -> (Vec<Finding>, Vec<Witness>, BTreeSet<Excuse>) {
         let (case, ledger) = (self.case, &self.case.ledger);
         let kinds: [(_, _, _, Vec<&Delivery>); 4] = [
             (Checker::Lost, "gap", "lost", ledger.lost().collect()),
@@ -78,14 +120,21 @@ impl<'a> Excuses<'a> {
             (Checker::WrongValue, "value", "wrong", ledger.wrong_copies().to_vec()),
             (Checker::Unexpected, "value", "unexpected", ledger.unexpected().to_vec()),
         ];
-        let (mut sentences, mut witnesses) = (Vec::new(), Vec::new());
+        let (mut sentences, mut witnesses, mut applied) = (Vec::new(), Vec::new(), BTreeSet::new());
         for (kind, respect, adjective, mut outputs) in kinds {
             // An error that the joined claim forbids is reported as a violation of that claim.
             if outputs.is_empty() || !allows(self.joined, kind) {
                 continue;
             }
-            for excuse in self.list.iter().filter(|excuse| allows(excuse.answer, kind)) {
-                excuse.remove_explained(case, kind, &mut outputs);
+            for bound in self.bounds.iter().filter(|bound| allows(bound.answer, kind)) {
+                let before = outputs.len();
+                if before == 0 {
+                    break;
+                }
+                bound.remove_explained(case, kind, &mut outputs);
+                if outputs.len() < before {
+                    applied.insert(bound.excuse);
+                }
             }
             let Some(first) = outputs.iter().map(|output| output.scheduled).min() else { continue };
             let text = format!(
@@ -98,7 +147,7 @@ impl<'a> Excuses<'a> {
             let shown = outputs.into_iter().take(WITNESSES_MAX);
             witnesses.extend(shown.map(|output| ledger.witness(kind, output)));
         }
-        (sentences, witnesses)
+        (sentences, witnesses, applied)
     }
 }
 
@@ -120,18 +169,17 @@ pub fn fanning_out(systems: &Plan) -> impl Iterator<Item = &OperatorPlan> {
 /// Whether wrong values can change which outputs exist, because a custom dataflow has an operator
 /// that may drop tuples behind one with state.
 fn filters_by_state(systems: &Plan) -> bool {
-    const KEEP_ALL: [&str; 5] = ["map", "union", "count", "sum", "sliding-window"];
     let specs = (0..).map(OperatorId).zip(&systems.graph.operators);
     let tasks = specs.filter_map(|(id, spec)| Some((id, spec, systems.operator(id).operator()?)));
-    let mut filters = tasks.clone().filter(|(_, spec, _)| !KEEP_ALL.contains(&spec.kind.name));
+    let mut filters = tasks.clone().filter(|(_, spec, _)| !spec.kind.keeps_every_tuple);
     systems.output_paths.is_custom()
         && filters.any(|(filter, ..)| {
-            let mut stateful = tasks.clone().filter(|(.., own)| own.span() != Span::Stateless);
+            let mut stateful = tasks.clone().filter(|(.., task)| task.span() != Span::Stateless);
             stateful.any(|(id, ..)| leads_to(systems, id, filter))
         })
 }
 
-impl Excuse {
+impl Bound {
     fn remove_explained(&self, case: &Comparison, kind: Checker, outputs: &mut Vec<&Delivery>) {
         let run = case.run;
         let systems = &run.plan.systems;

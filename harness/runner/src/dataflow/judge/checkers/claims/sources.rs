@@ -1,43 +1,14 @@
-//! Excuses at the ends of the dataflow: transactions that time out, and sources that restart. Both
-//! rest on the simulator's own log, and not on the marks of a node.
+//! Which outputs a restarted source can affect. That rests on the simulator's own log, and not on
+//! the marks of a node.
 
-use super::excuses::{Excuses, Scope, fanning_out};
+use super::bounds::fanning_out;
 use crate::dataflow::judge::checkers::Comparison;
 use crate::dataflow::judge::failovers::Failover;
-use crate::dataflow::plan::reach::{operators_hit, undisturbed};
-use aftermath_systems::claim::Situation;
 use aftermath_systems::dataflow::Graph;
 use aftermath_systems::operator::Span;
 use aftermath_systems::plan::{Partitioning, Plan};
-use aftermath_systems::protocol::{Nanos, NodeId};
+use aftermath_systems::protocol::NodeId;
 use std::collections::BTreeSet;
-
-/// A timeout rolls the writers back. It loses only the outputs with a commit after the timeout.
-pub fn add_timeouts(case: &Comparison, excuses: &mut Excuses) {
-    let (run, systems) = (case.run, &case.run.plan.systems);
-    for (node, machine) in (0..).map(NodeId).zip(&run.nodes) {
-        for timeout in &machine.log.timeouts {
-            for operator in operators_hit(systems, node) {
-                let expired = !timeout.lost.is_empty();
-                let situation = Situation { expired, ..undisturbed(systems, operator) };
-                let answer = run.plan.claim(operator, &situation);
-                let lost = Scope::Lost(timeout.lost.iter().copied().collect());
-                excuses.add_scoped(answer, timeout.at, lost);
-            }
-        }
-    }
-}
-
-/// The first timeout of a transaction that came too long after a fault for its rollback to end
-/// within the outage, ns. A backlog can cause it as well as a bug.
-pub fn late_timeout(case: &Comparison) -> Option<Nanos> {
-    let timeouts = case.run.nodes.iter().flat_map(|node| &node.log.timeouts);
-    let late = timeouts.map(|timeout| timeout.at).filter(|at| {
-        let before = case.outages.iter().rfind(|outage| outage.start <= *at);
-        before.is_some_and(|outage| *at > outage.healed.midpoint(outage.deadline))
-    });
-    late.min()
-}
 
 /// The keys of the inputs that a restarted source sends twice: those in the queue of a reader when
 /// it says where it continues. `None`: the failover is of no replayable source, or a reader may

@@ -1,0 +1,170 @@
+//! Every excuse is needed, and ends where it should.
+//!
+//! Each excuse has a scenario in this folder, with two cases. The run of `needed` is broken if the
+//! judge ignores the excuse. The run of `outside` is broken once one output is changed just beyond
+//! what the excuse covers. A comment of the scenario says how: `# Tampering: drop 300ms k1` drops
+//! the first output of sink `k1` whose input was due at 300 ms or later. The sink is optional.
+
+use crate::support::{
+    Scratch, aftermath, judge, judge_logs, parse, root, run_one, text_of, twin_of,
+};
+use aftermath_record::record::{Record, Status};
+use aftermath_runner::dataflow::judge::checkers::{Comparison, Excuse, TwinFacts, judge_without};
+use aftermath_runner::dataflow::world::run::RunLog;
+use aftermath_runner::judge::outputs::Delivery;
+use aftermath_scenario::config::{Case, Scenario};
+use aftermath_systems::options::parse_duration;
+use aftermath_systems::protocol::Payload;
+use std::collections::BTreeSet;
+
+const FOLDER: &str = "tests/strategies/excuses";
+const RULES: &str = "harness/runner/src/dataflow/judge/checkers/claims";
+
+fn path(excuse: Excuse) -> String {
+    format!("{FOLDER}/{}.toml", excuse.name())
+}
+
+/// One case of the scenario of an excuse, with its runs.
+struct Example {
+    text: String,
+    scenario: Scenario,
+    case: Case,
+    run: RunLog,
+    reference: RunLog,
+}
+
+impl Example {
+    fn of(excuse: Excuse, name: &str) -> Example {
+        let text = text_of(&path(excuse));
+        let scenario = parse(&text, &path(excuse));
+        let case = scenario.cases.iter().find(|case| case.name == name);
+        let case = case.unwrap_or_else(|| panic!("{} has no case {name}", excuse.name())).clone();
+        let run = run_one(&case.config, scenario.seeds.start, false);
+        let reference = twin_of(&case.config, scenario.seeds.start, false);
+        Example { text, scenario, case, run, reference }
+    }
+
+    fn record(&self) -> Record {
+        let Example { scenario, case, run, reference, .. } = self;
+        judge_logs(scenario, case, scenario.seeds.start, run, reference)
+    }
+
+    fn status_without(&self, excuse: Excuse) -> Status {
+        let facts = TwinFacts::of(&self.reference);
+        let comparison = Comparison::new(&self.run, &self.reference, &facts);
+        judge_without(&comparison, Some(excuse)).findings.decide(None).status
+    }
+
+    fn tamper(&mut self) {
+        let line = self.text.lines().find_map(|line| line.strip_prefix("# Tampering: "));
+        let words: Vec<&str> = line.expect("the scenario has a tampering").split(' ').collect();
+        let due = parse_duration(words[1]).expect("the second word is a time");
+        let systems = &self.run.plan.systems;
+        let is_chosen = |output: &Delivery| {
+            let sink = systems.output_paths.sink(&output.semantic);
+            let sink = sink.map(|sink| systems.graph.operators[sink.index()].name);
+            output.scheduled >= due && words.get(2).is_none_or(|name| sink == Some(*name))
+        };
+        let outputs = &mut self.run.deliveries;
+        let index = outputs.iter().position(is_chosen).expect("there is such an output");
+        let chosen = outputs[index].clone();
+        let is_other = |output: &Delivery| output.semantic != chosen.semantic;
+        match words[0] {
+            "drop" => {
+                outputs.retain(is_other);
+                self.run.rewrites.retain(is_other);
+            }
+            "overwrite" => {
+                outputs.retain(is_other);
+                self.run.rewrites.push(chosen);
+            }
+            "repeat" => outputs.insert(index, chosen),
+            "alter" => outputs[index].payload = Payload::Pair { key: 0, value: -1 },
+            other => panic!("`{other}` is no tampering"),
+        }
+    }
+}
+
+/// Fails with the problems of all excuses at once.
+fn assert_for_every_excuse(problem: impl Fn(Excuse) -> Option<String>) {
+    let named = |excuse: &Excuse| Some(format!("{}: {}", excuse.name(), problem(*excuse)?));
+    let problems: Vec<String> = Excuse::ALL.iter().filter_map(named).collect();
+    assert!(problems.is_empty(), "{}", problems.join("\n"));
+}
+
+fn summary(record: &Record) -> String {
+    format!("{:?} with {:?}: {:?}", record.status, record.excuses, record.reasons)
+}
+
+#[test]
+fn every_excuse_has_its_rule_and_a_scenario_with_both_cases() {
+    let entries = std::fs::read_dir(root().join(FOLDER)).expect("the folder is there");
+    let names = entries.map(|entry| entry.expect("an entry").file_name());
+    let files = names.map(|name| format!("{FOLDER}/{}", name.to_string_lossy()));
+    let scenarios: BTreeSet<String> = files.filter(|file| file.ends_with(".toml")).collect();
+    assert_eq!(scenarios, Excuse::ALL.iter().copied().map(path).collect());
+    assert_eq!(scenarios.len(), Excuse::ALL.len(), "two excuses have one name");
+    for excuse in Excuse::ALL {
+        let scenario = parse(&text_of(&path(*excuse)), &path(*excuse));
+        let cases: Vec<&str> = scenario.cases.iter().map(|case| case.name.as_str()).collect();
+        assert_eq!(cases, ["needed", "outside"], "{excuse:?}");
+        let rule = text_of(&format!("{RULES}/{}", excuse.file()));
+        assert!(rule.contains(&format!("Excuse::{excuse:?}")), "{excuse:?}");
+    }
+}
+
+#[test]
+fn honest_code_needs_every_excuse_and_the_record_names_it() {
+    assert_for_every_excuse(|excuse| {
+        let example = Example::of(excuse, "needed");
+        let (record, without) = (example.record(), example.status_without(excuse));
+        let is_named = record.excuses.iter().any(|name| name == excuse.name());
+        let is_needed = record.status != Status::Broken && without == Status::Broken;
+        (!is_named || !is_needed).then(|| format!("{without:?} without it; {}", summary(&record)))
+    });
+}
+
+#[test]
+fn a_changed_output_just_outside_an_excuse_breaks_the_run() {
+    assert_for_every_excuse(|excuse| {
+        let mut example = Example::of(excuse, "outside");
+        let honest = example.record();
+        example.tamper();
+        let tampered = example.record();
+        (honest.status == Status::Broken || tampered.status != Status::Broken)
+            .then(|| format!("{}; tampered: {}", summary(&honest), summary(&tampered)))
+    });
+}
+
+/// The expired transaction belongs to a later checkpoint, or to one that is stored too late.
+#[test]
+fn a_timeout_excuses_no_loss_that_the_writer_could_have_prevented() {
+    let path = "scenarios/regressions/transaction-expires-before-its-checkpoint.toml";
+    let honest = parse(&text_of(path), path);
+    let buggy = parse(&format!("plant = \"expired-silently\"\n{}", text_of(path)), path);
+    assert_eq!(honest.cases.len(), 3);
+    for (honest_case, buggy_case) in honest.cases.iter().zip(&buggy.cases) {
+        let record = judge(&honest, honest_case, 0);
+        assert_eq!((record.status, record.counts.lost), (Status::Held, 0), "{}", record.run.case);
+        let record = judge(&buggy, buggy_case, 0);
+        assert_eq!(record.counts.lost, 20, "{}", record.run.case);
+        assert!(record.observed.settles && record.excuses.is_empty(), "{}", summary(&record));
+        assert!(record.reasons[0].contains("exactly once was claimed"), "{}", summary(&record));
+    }
+}
+
+#[test]
+fn run_and_replay_name_the_excuses_that_applied() {
+    let scratch = Scratch::new("excuses");
+    let records = || std::fs::read_to_string(scratch.at("out/records.jsonl")).expect("records");
+    let path = path(Excuse::TransactionTimeout);
+    let run = aftermath(&["run", &path, "--case", "needed", "--out", &scratch.at("out")]).exits(0);
+    assert!(run.stdout.contains("\n  excuses: transaction-timeout (1 run)\n"), "{}", run.stdout);
+    assert!(records().contains(r#""excuses":["transaction-timeout"]"#));
+    let replay = aftermath(&["replay", &path, "--case", "needed", "--seed", "0"]).exits(0);
+    assert!(replay.stdout.contains("\n  excuses: transaction-timeout\n"), "{}", replay.stdout);
+
+    let path = "scenarios/regressions/transaction-expires-before-its-checkpoint.toml";
+    let run = aftermath(&["run", path, "--seeds", "0..1", "--out", &scratch.at("out")]).exits(0);
+    assert!(!run.stdout.contains("excuses:") && !records().contains("\"excuses\""));
+}
