@@ -275,3 +275,19 @@ fn settings_under_which_a_sink_gets_no_output_are_drawn_again() {
         assert_eq!(aftermath_runner::dataflow::judge::metrics::idle::silent_sink(&twin), None);
     }
 }
+
+/// In the first draws of these seeds, a backlog makes transactions time out: in the reference run,
+/// or long after a fault.
+#[test]
+fn a_transaction_timeout_that_a_backlog_outlasts_is_drawn_again() {
+    let scenario = crate::support::load("scenarios/explore.toml");
+    let case = crate::support::case(&scenario, "base", "checkpoint-rollback");
+    for seed in [31167, 2259] {
+        let draws = case.draws.as_ref().expect("it draws");
+        let first = draws.of_seed(seed, &|_| true).0;
+        assert_ne!(first.cluster.sink.transaction_timeout.ns(), 0, "seed {seed}");
+        let record = judge(&scenario, &drawn_case(case, seed), seed);
+        assert!(!record.unproven.is_some_and(|why| why.may_hide_a_violation()), "seed {seed}");
+        assert_ne!(record.status, Status::Broken, "seed {seed}");
+    }
+}
