@@ -23,6 +23,7 @@ fn full() -> Vec<Record> {
     record.rows_left_out = 1;
     (record.overhead.saved_bytes, record.overhead.lag_p99_ns) = (Some(1), Some(1));
     record.warnings.push("a warning".into());
+    record.excuses.push("failover".into());
     record.refused = Some(1);
     record.inputs = Some(1);
     record.counts.pending = 1;
