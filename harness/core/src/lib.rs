@@ -14,6 +14,7 @@ pub mod hosts;
 mod injection;
 mod registry;
 pub mod seed;
+pub mod sorting;
 pub mod units;
 pub mod workload;
 

@@ -1,8 +1,8 @@
 //! Cells in rows and columns, and the table for a terminal.
 
 use super::cell::{SweepCell, Tally};
-use aftermath_record::swept::Seen;
 use aftermath_record::grid::{BOLD, Cell as GridCell, Column, DIM, layout};
+use aftermath_record::swept::Seen;
 use aftermath_record::words::{distinct, plural};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -5,6 +5,7 @@ use crate::plan::swarm::hosts::{end, host};
 use crate::subject::activity::Activity;
 use aftermath_core::faults::{Effect, FaultEntry};
 use aftermath_core::hosts::PointKind;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_scenario::config::{FaultAt, FaultConfig, PointNodes};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use std::collections::BTreeMap;
@@ -56,7 +57,7 @@ pub fn crash_points(activity: &Activity, kinds: &[&FaultEntry], down_ns: Nanos) 
             }
         }
     }
-    ranked.sort_by_key(|(rank, _)| *rank);
+    sort_by_key(&mut ranked, |(rank, _)| *rank);
     ranked.into_iter().map(|(_, point)| point).collect()
 }
 

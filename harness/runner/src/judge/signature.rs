@@ -3,6 +3,7 @@
 
 use crate::judge::expect::lacks_number;
 use crate::judge::finding::Finding;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_record::evidence::Unproven;
 use aftermath_record::grounds::Property;
 use aftermath_record::record::{Checker, Claimed, Counts, Guarantee, Record, Status, Witness};
@@ -99,7 +100,7 @@ pub fn broken_respects(
         respects.iter().position(|broken| Some(*broken) == respect)
     };
     evidence.retain(|witness| rank(witness).is_some());
-    evidence.sort_by_key(rank);
+    sort_by_key(&mut evidence, rank);
     let findings = respects.iter().map(|property| {
         Finding::of_claim(checker_of(*property, counts), sentence(*property, promise, counts))
     });

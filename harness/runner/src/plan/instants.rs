@@ -1,6 +1,7 @@
 //! When the written faults of a scenario begin. The seed draws what the scenario leaves open.
 
 use aftermath_core::seed::Seed;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_scenario::config::{FaultAt, FaultConfig, Pace, RunConfig};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::Nanos;
@@ -31,7 +32,7 @@ pub(super) fn with_instants(written: &[FaultConfig], mut instants: Instants) -> 
         (instant, FaultConfig { at, ..fault.clone() })
     };
     let mut list: Vec<_> = written.iter().map(settle).collect();
-    list.sort_by_key(|(instant, _)| *instant);
+    sort_by_key(&mut list, |(instant, _)| *instant);
     let mut faults: Vec<_> = list.into_iter().map(|(_, fault)| fault).collect();
     FaultConfig::number(&mut faults);
     faults

@@ -1,6 +1,7 @@
 //! The trace of a service: its faults, marks, answers, outputs and packets, one a line.
 
 use aftermath_core::hosts::{HostsPlan, Output, PacketKind, Seen, Sent};
+use aftermath_core::sorting::sort_by_key;
 use aftermath_record::words::plural;
 use aftermath_systems::protocol::Nanos;
 use std::ops::Range;
@@ -10,7 +11,7 @@ pub fn trace(plan: &HostsPlan, run: &Seen, instants: &Range<Nanos>) -> String {
     // Within one instant faults come first, then the processes run, then their packets leave.
     let mut events = [faults(plan, run), processes(run), packets(run)].concat();
     events.retain(|(at, _)| instants.contains(at));
-    events.sort_by_key(|(at, _)| *at);
+    sort_by_key(&mut events, |(at, _)| *at);
     events.iter().map(|(at, event)| format!("{:>14.6} ms  {event}\n", *at as f64 / 1e6)).collect()
 }
 

@@ -9,6 +9,7 @@ use crate::plan::{WHOLE, workload_run};
 use aftermath_core::check::Operation;
 use aftermath_core::hosts::{Capabilities, NoRun, Request};
 use aftermath_core::seed::Seed;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
 use aftermath_record::record::Record;
 use aftermath_record::story::Story;
@@ -138,7 +139,7 @@ impl WorkloadRun {
         lines.extend(events.map(|event| (event.at_ns, format!("{} {}", event.node, event.what))));
         lines.extend(run.history.iter().map(|op| (op.invoked_ns, operation(run, op))));
         lines.retain(|(at, _)| range.contains(at));
-        lines.sort_by_key(|(at, _)| *at);
+        sort_by_key(&mut lines, |(at, _)| *at);
         lines.iter().map(|(at, line)| format!("{:>14.6} ms  {line}\n", *at as f64 / 1e6)).collect()
     }
 }

@@ -8,6 +8,7 @@ use crate::dataflow::judge::impact::FaultFacts;
 use crate::dataflow::plan::reach;
 use crate::dataflow::world::machine::{FaultHit, Mark};
 use crate::dataflow::world::run::RunLog;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_systems::plan::RegionPlan;
 use aftermath_systems::protocol::{InstanceId, Nanos, NodeId};
 use std::collections::BTreeMap;
@@ -93,7 +94,7 @@ pub fn failovers(run: &RunLog, faults: &[FaultFacts]) -> Vec<Failover> {
     });
     let mut failovers: Vec<Failover> = kills.collect();
     failovers.extend(of_living_leaders(run, faults, &complete));
-    failovers.sort_by_key(|failover| (failover.at, failover.fault, failover.node));
+    sort_by_key(&mut failovers, |failover| (failover.at, failover.fault, failover.node));
     failovers
 }
 

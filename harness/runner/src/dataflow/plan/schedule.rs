@@ -6,6 +6,7 @@
 use crate::plan::instants::{Instants, Ordinal};
 use aftermath_core::faults::{Effect, LinkEffect};
 use aftermath_core::seed::Seed;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_scenario::config::{
     FaultAt, FaultConfig, FaultPlace, LinkEnd, PointNodes, RunConfig, Target,
 };
@@ -92,7 +93,7 @@ pub fn faults(
     let planned = written.iter().flat_map(|fault| at_instant(plan, fault, instants.next(fault)));
     let mut planned: Vec<_> = planned.collect();
     // The sort is stable: faults of one instant keep the order of the file.
-    planned.sort_by_key(|fault| fault.at);
+    sort_by_key(&mut planned, |fault| fault.at);
     planned
 }
 

@@ -7,6 +7,7 @@
 use super::{Assignment, contracts};
 use crate::dataflow::plan::transfer;
 use aftermath_core::seed::Seed;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_scenario::config::{Rescaling, RunConfig};
 use aftermath_scenario::regions::{coordinator_name, regions};
 use aftermath_scenario::sections::{DuplicateCost, Reads};
@@ -314,7 +315,7 @@ pub fn by_pair(
         nodes.filter(is).collect()
     };
     let mut given: Vec<_> = edges.iter().collect();
-    given.sort_by_key(|((_, to), _)| to.contains('/'));
+    sort_by_key(&mut given, |((_, to), _)| to.contains('/'));
     for ((from, to), span) in given {
         for a in named(from) {
             for b in named(to) {

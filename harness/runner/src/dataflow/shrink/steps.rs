@@ -3,6 +3,7 @@
 use super::operators;
 use crate::shrink::tree::{TreeShrinker, document, reduce_list};
 use crate::shrink::trials::Trials;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_scenario::config::{FaultAt, Kept, RunConfig};
 use aftermath_scenario::write;
 use aftermath_systems::dataflow::Graph;
@@ -40,7 +41,7 @@ fn shows_config(trials: &mut Trials, mut config: RunConfig) -> Option<bool> {
     let kept = config.kept.of(tuples);
     config.kept = if kept.len() as u64 == tuples { Kept::default() } else { Kept::numbers(&kept) };
     // As they happen, for readers.
-    config.faults.sort_by_key(|fault| match fault.at {
+    sort_by_key(&mut config.faults, |fault| match fault.at {
         FaultAt::Instant(at) => at.ns(),
         _ => Nanos::MAX,
     });

@@ -4,6 +4,7 @@
 use crate::dataflow::world::machine::FaultHit;
 use crate::dataflow::world::run::RunLog;
 use crate::shrink::story::Description;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_record::explain::{Explanation, effects, explain};
 use aftermath_record::record::{Fault, Record};
 use aftermath_record::words::{self, milliseconds, plural};
@@ -98,12 +99,12 @@ fn events(record: &Record, log: &RunLog) -> Vec<String> {
         reached.extend(activations.map(|at| (*at, format!("{name} is activated"))));
     }
     // Stable: a machine's own points stay in their order.
-    reached.sort_by_key(|(at, _)| *at);
+    sort_by_key(&mut reached, |(at, _)| *at);
     let left_out = reached.len().saturating_sub(POINTS_MAX);
     reached.truncate(POINTS_MAX);
     // Points reached at the time of a fault come before it.
     let mut events: Vec<_> = reached.into_iter().chain(targets_in).collect();
-    events.sort_by_key(|(at, _)| *at);
+    sort_by_key(&mut events, |(at, _)| *at);
     let told = events.iter().map(|(at, event)| format!("At {} {event}.", milliseconds(*at)));
     let mut told: Vec<String> = told.collect();
     if left_out > 0 {

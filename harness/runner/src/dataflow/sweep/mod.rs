@@ -33,6 +33,7 @@ use crate::dataflow::plan::RunPlan;
 use crate::dataflow::world::run::run;
 use crate::explore::threads::at_once;
 use aftermath_core::seed::Seed;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_record::evidence::Unproven;
 use aftermath_record::record::Status;
 use aftermath_scenario::config::Case;
@@ -154,7 +155,7 @@ impl Sweep<'_> {
             found.extend(of_part);
         }
         // Stable: one share finds all pairs with the same first failure, in order.
-        found.sort_by_key(|found: &SweptRun| (found.point, found.failures[0].kind));
+        sort_by_key(&mut found, |found: &SweptRun| (found.point, found.failures[0].kind));
         let merged = points.list.iter().filter(|point| point.same_as_before).count();
         Swept { points, merged, found, interrupted: interrupted.into_inner(), drain_within_ns }
     }

@@ -6,6 +6,7 @@ use super::fork::{BaseRun, SweepContext, record_steps};
 use super::kinds::{FAULTS, Faults};
 use super::points::{Point, points};
 use super::rejoin::checkpoint_ns;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_systems::claim::FaultKind;
 use std::collections::BTreeMap;
 
@@ -81,7 +82,7 @@ pub fn sample(
             turns[seconds[nth].1]
         };
         let mut by_turn: Vec<_> = ranked.iter().map(|nth| (turn(*nth), *nth)).collect();
-        by_turn.sort_by_key(|(turn, _)| *turn);
+        sort_by_key(&mut by_turn, |(turn, _)| *turn);
         ranked = by_turn.into_iter().map(|(_, nth)| nth).collect();
     }
     ranked.truncate(most);

@@ -3,6 +3,7 @@
 
 use crate::dataflow::plan::{Awaited, RunPlan};
 use crate::dataflow::world::machine::{EffectKind, EventKind, Step};
+use aftermath_core::sorting::sort_by_key;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::plan::{OperatorRole, Plan};
 use aftermath_systems::protocol::{Nanos, NodeId};
@@ -160,7 +161,7 @@ pub fn points<'a>(plan: &RunPlan, steps: impl Iterator<Item = &'a Step>) -> Poin
             found.push((Point { address, at: step.at, kind: 0, same_as_before }, kind));
         }
     }
-    found.sort_by_key(|(point, _)| (point.at.div_ceil(plan.tick_ns), point.address));
+    sort_by_key(&mut found, |(point, _)| (point.at.div_ceil(plan.tick_ns), point.address));
     let names: BTreeMap<PointKind, ()> = found.iter().map(|(_, kind)| (kind.clone(), ())).collect();
     let kinds: Vec<PointKind> = names.into_keys().collect();
     let number = |kind: &PointKind| kinds.binary_search(kind).unwrap_or_default();

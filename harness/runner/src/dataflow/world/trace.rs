@@ -2,6 +2,7 @@
 
 use crate::dataflow::world::machine::TraceEvent;
 use crate::dataflow::world::run::RunLog;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_record::words::{plural, seconds};
 use aftermath_systems::protocol::{Nanos, NodeId};
 use std::fmt::Write;
@@ -13,7 +14,7 @@ pub use crate::plan::WHOLE;
 fn events(run: &RunLog) -> Vec<&TraceEvent> {
     let traces = run.nodes.iter().filter_map(|node| node.log.trace.as_ref());
     let mut events: Vec<_> = traces.flatten().collect();
-    events.sort_by_key(|event| (event.at, event.handler.node, event.handler.number));
+    sort_by_key(&mut events, |event| (event.at, event.handler.node, event.handler.number));
     events
 }
 
@@ -48,7 +49,7 @@ pub fn render(run: &RunLog, instants: &Range<Nanos>) -> String {
     let left_out = if *instants == WHOLE { 0 } else { left_out };
     lines.extend(faults(run));
     // The sort is stable, and faults come last within an instant.
-    lines.sort_by_key(|(at, _)| *at);
+    sort_by_key(&mut lines, |(at, _)| *at);
     let shown = lines.iter().filter(|(at, _)| instants.contains(at));
     let mut text = legend(run);
     shown.for_each(|(_, line)| text += &format!("{line}\n"));

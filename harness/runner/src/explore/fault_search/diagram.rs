@@ -2,6 +2,7 @@
 
 use crate::subject::activity::Activity;
 use aftermath_core::hosts::{PacketKind, PointKind};
+use aftermath_core::sorting::sort_by_key;
 use aftermath_record::grid::clean;
 use aftermath_record::record::Fault;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
@@ -106,6 +107,6 @@ fn events(activity: &Activity, faults: &[Fault]) -> Vec<Event> {
         }
     }
     events.append(&mut at_points);
-    events.sort_by_key(|event| event.at);
+    sort_by_key(&mut events, |event| event.at);
     events
 }

@@ -23,6 +23,7 @@ use crate::judge::status::{AfterHealing, Findings};
 use aftermath_core::check::{Checker, Operation, Rules};
 use aftermath_core::hash::TraceHash;
 use aftermath_core::hosts::{Capabilities, NoRun};
+use aftermath_core::sorting::sort_by_key;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_record::history::{Event, History, Tenure, kind};
 use aftermath_record::record::{
@@ -192,7 +193,7 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool) -> History {
 fn faults(plan: &WorkloadPlan, recorded: &Recorded) -> Vec<Fault> {
     let planned = plan.faults.iter().zip(&recorded.faults);
     let mut faults: Vec<Fault> = planned.filter_map(|(plan, hit)| injected(plan, hit)).collect();
-    faults.sort_by_key(|fault| fault.at_ns);
+    sort_by_key(&mut faults, |fault| fault.at_ns);
     faults
 }
 

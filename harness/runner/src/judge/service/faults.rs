@@ -8,6 +8,7 @@ use crate::judge::outputs::Delivery;
 use crate::judge::recovery::Window;
 use crate::plan::awaited;
 use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, Seen, Sent, Struck};
+use aftermath_core::sorting::sort_by_key;
 use aftermath_record::record::{Fault, Recovery, Time, Unreached};
 use aftermath_record::words::{NO_MARKED_HOST, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
@@ -113,7 +114,7 @@ pub fn faults(
     let normal = NormalLag::new(calm, every, margin);
     let struck = judged.plan.faults.iter().zip(&run.faults);
     let mut struck: Vec<_> = struck.filter_map(|(plan, hit)| Some((hit.at?, plan, hit))).collect();
-    struck.sort_by_key(|(at, ..)| *at);
+    sort_by_key(&mut struck, |(at, ..)| *at);
     // A backend can miss what a fault hit. Outputs that differ show that it hit something.
     let counts = ledger.counts();
     let differs = counts.lost + counts.wrong > 0 || counts.duplicates > outputs.repeated_in_twin;

@@ -4,6 +4,7 @@ use super::ServiceRun;
 use super::outputs::ServiceOutputs;
 use crate::judge::surplus::surplus;
 use aftermath_core::hosts::{HostFault, OUTSIDE, Packet, Seen, Struck};
+use aftermath_core::sorting::sort_by_key;
 use aftermath_core::units::round_up;
 use aftermath_record::record::Record;
 use aftermath_record::story::{
@@ -62,7 +63,7 @@ pub fn story(judged: &ServiceRun, record: &Record, stretch: Option<&Range<Nanos>
         shown.contains(at).then(|| Moment { at: micros(*at), lane, what, to: None })
     };
     story.moments = struck.iter().filter_map(moment).collect();
-    story.moments.sort_by_key(|moment| moment.at);
+    sort_by_key(&mut story.moments, |moment| moment.at);
     let until = normal.map(|ns| (ns / 1_000) as Micros);
     story.phases =
         until.map(|until| Phase { name: "recovering".into(), until }).into_iter().collect();

@@ -16,6 +16,7 @@ pub mod hosts;
 
 use aftermath_core::faults::FaultEntry;
 use aftermath_core::seed::Draw;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, Swarm, Target};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::Nanos;
@@ -78,7 +79,7 @@ pub(crate) fn schedule(
     // tries take any.
     let mut drawn = (0..TRIES).map(|nth| attempt(draw, swarm, kinds, space, nth < TRIES / 2));
     let mut faults = drawn.find(|faults| !faults.is_empty()).unwrap_or_default();
-    faults.sort_by_key(instant);
+    sort_by_key(&mut faults, instant);
     faults
 }
 

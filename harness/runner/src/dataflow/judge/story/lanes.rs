@@ -3,6 +3,7 @@
 use super::Scene;
 use crate::dataflow::plan::reach;
 use crate::dataflow::world::machine::{Content, Passage};
+use aftermath_core::sorting::sort_by_key;
 use aftermath_record::story::{Lane, Micros};
 use aftermath_systems::plan::OperatorRole;
 use aftermath_systems::protocol::{Nanos, NodeId};
@@ -14,7 +15,7 @@ pub fn choose(scene: &Scene) -> Vec<NodeId> {
     let own = &systems.instance(systems.node(scene.fault.node).instance).replicas;
     let mut replicas = own.clone();
     // The machine that led comes first.
-    replicas.sort_by_key(|node| (!led_before(scene, *node), *node));
+    sort_by_key(&mut replicas, |node| (!led_before(scene, *node), *node));
     let senders = items_to(scene, own).map(|(_, passage)| passage.from);
     let upstream = most_often(senders);
     let nodes = (0..systems.nodes.len()).map(|index| NodeId(index as u16));

@@ -4,6 +4,7 @@ use super::{Scene, lanes};
 use crate::dataflow::judge::impact::FaultFacts;
 use crate::dataflow::world::machine::{Content, SentState};
 use crate::dataflow::world::run::RunLog;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_record::story::{Moment, What};
 use aftermath_systems::protocol::{Nanos, NodeId};
 
@@ -49,7 +50,7 @@ pub fn moments(scene: &Scene, lanes: &[NodeId]) -> Vec<Moment> {
     }
     list.extend(state_moment(scene, lanes));
     // A machine takes over before it asks, also at one instant.
-    list.sort_by_key(|moment| (moment.at, moment.what == What::AsksAgain, moment.lane));
+    sort_by_key(&mut list, |moment| (moment.at, moment.what == What::AsksAgain, moment.lane));
     list.truncate(MOMENTS_MAX);
     list
 }

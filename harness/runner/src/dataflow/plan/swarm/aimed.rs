@@ -11,6 +11,7 @@ use crate::dataflow::plan::RunPlan;
 use crate::plan::swarm::{GRAIN, length};
 use aftermath_core::faults::{Effect, FaultEntry, FaultSettings, LinkEffect, Place, StorageEffect};
 use aftermath_core::seed::{Draw, Seed};
+use aftermath_core::sorting::sort_by_key;
 use aftermath_scenario::config::{
     FaultAt, FaultConfig, FaultPlace, PointNodes, RunConfig, Swarm, Target,
 };
@@ -168,7 +169,7 @@ impl<'a> Aim<'a> {
             }
         }
         all.retain(|reached| self.swarm.span().contains(&reached.at));
-        all.sort_by_key(|reached| reached.at);
+        sort_by_key(&mut all, |reached| reached.at);
         all
     }
 
