@@ -93,14 +93,14 @@ fn plan(config: &RunConfig) -> Rc<RunPlan> {
     Rc::new(RunPlan::build(config, Seed(0), 0))
 }
 
-fn twin(config: &RunConfig) -> RunLog {
-    run(&Rc::new(RunPlan::twin(config, Seed(0))), false)
+fn reference(config: &RunConfig) -> RunLog {
+    run(&Rc::new(RunPlan::reference(config, Seed(0))), false)
 }
 
 /// A run and its ledger.
-fn judged(plan: &Rc<RunPlan>, twin: &RunLog) {
+fn judged(plan: &Rc<RunPlan>, reference: &RunLog) {
     let log = run(plan, false);
-    black_box(Ledger::new((&log).into(), &twin.deliveries).counts());
+    black_box(Ledger::new((&log).into(), &reference.deliveries).counts());
 }
 
 /// Data frames that machines have sent to each other.
@@ -160,8 +160,9 @@ fn hops(golden: &Scenario) -> bool {
 
 /// Measures runs beside the bare heap, all of them turn by turn, and prints a line for each.
 fn beside_bare(configs: &[RunConfig]) -> bool {
-    let runs: Vec<_> = configs.iter().map(|config| (plan(config), twin(config))).collect();
-    let worlds = runs.iter().map(|(plan, twin)| -> Program { Box::new(|| judged(plan, twin)) });
+    let runs: Vec<_> = configs.iter().map(|config| (plan(config), reference(config))).collect();
+    let worlds =
+        runs.iter().map(|(plan, reference)| -> Program { Box::new(|| judged(plan, reference)) });
     let loops = runs.iter().zip(configs).map(|((plan, _), config)| -> Program {
         let spacing = config.pace.spacing().expect("the rate is even");
         Box::new(move || _ = black_box(bare(tuples_of(plan), spacing)))
@@ -263,16 +264,16 @@ fn take_overs() -> bool {
     });
     let logs = scenarios.each_ref().map(|scenario| {
         let config = &scenario.cases[0].config;
-        (run(&plan(config), false), twin(config))
+        (run(&plan(config), false), reference(config))
     });
     let counts = logs.each_ref().map(|(log, _)| {
         let marks = log.nodes.iter().flat_map(|node| &node.log.marks);
         marks.filter(|mark| mark.name == "took-over").count() as f64
     });
     let judge = |nth: usize| {
-        let (scenario, (log, twin)) = (&scenarios[nth], &logs[nth]);
+        let (scenario, (log, reference)) = (&scenarios[nth], &logs[nth]);
         let context = Context { scenario, case: &scenario.cases[0], worlds: scenario.worlds };
-        drop(black_box(record(&context, RunId { seed: 0, stratum: None }, log, twin)));
+        drop(black_box(record(&context, RunId { seed: 0, stratum: None }, log, reference)));
     };
     let took = compare(&[Box::new(|| judge(0)), Box::new(|| judge(1))]);
     let growth = took[1] / counts[1] / (took[0] / counts[0]);
@@ -327,15 +328,15 @@ fn parts(golden: &Scenario) {
     println!("a campaign's run, ms: plan, world, ledger, record");
     for name in CASES {
         let case = case(golden, name);
-        let (plan, twin) = (plan(&case.config), twin(&case.config));
+        let (plan, reference) = (plan(&case.config), reference(&case.config));
         let log = run(&plan, false);
         let context = Context { scenario: golden, case, worlds: golden.worlds };
         let id = RunId { seed: 0, stratum: Some(0) };
         let took = compare(&[
             Box::new(|| drop(black_box(RunPlan::build(&case.config, Seed(0), 0)))),
             Box::new(|| drop(black_box(EventWorld::new(&plan, false).finish()))),
-            Box::new(|| drop(black_box(Ledger::new((&log).into(), &twin.deliveries)))),
-            Box::new(|| drop(black_box(record(&context, id, &log, &twin)))),
+            Box::new(|| drop(black_box(Ledger::new((&log).into(), &reference.deliveries)))),
+            Box::new(|| drop(black_box(record(&context, id, &log, &reference)))),
         ]);
         let took: Vec<_> = took.iter().map(|seconds| format!("{:.2}", seconds * 1e3)).collect();
         println!("  {:<20} {}", case.config.label(), took.join(", "));

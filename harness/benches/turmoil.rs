@@ -15,7 +15,7 @@ use aftermath_runner::dataflow::plan::RunPlan;
 use aftermath_runner::dataflow::world::run::run_in;
 use aftermath_runner::dataflow::world::{Machines, World};
 use aftermath_runner::explore::campaign::Campaign;
-use aftermath_runner::explore::tell::tell;
+use aftermath_runner::explore::timelines::add_timelines;
 use aftermath_scenario as scenario;
 use aftermath_scenario::config::{Scenario, Worlds};
 use std::collections::BTreeSet;
@@ -180,7 +180,7 @@ fn main_job() -> bool {
         let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("bench-main-job");
         std::fs::create_dir_all(&out).expect("the folder can be made");
         let mut report = Report::of(&outcome.records, &outcome.cases);
-        tell(&mut report, &campaign.blocks(), campaign.jobs);
+        add_timelines(&mut report, &campaign.blocks(), campaign.jobs);
         let lines = jsonl(&outcome.records);
         let written = write_report(&out, &report, |file| file.write_all(lines.as_bytes()));
         page = written.expect("it can be written").display().to_string();

@@ -334,14 +334,14 @@ impl Search<'_> {
         let amount = self.from.with(units);
         let setting = Setting { path, value: amount.value(), case };
         let path = self.path;
-        scenario::load_with(path, self.registry, Some(&setting)).map_err(|mistakes| {
-            // A scenario with its own mistakes fails without the parameter, too.
+        scenario::load_with(path, self.registry, Some(&setting)).map_err(|problems| {
+            // A scenario with its own problems fails without the parameter, too.
             if let Err(own) = scenario::load_file(path, self.registry) {
                 return own.to_string();
             }
             let paths = scenario::parameters(path, self.case.as_deref()).unwrap_or_default();
             format!(
-                "cannot set `{}` to {}:\n{mistakes}\nthe parameters in {} are {}; keys with a \
+                "cannot set `{}` to {}:\n{problems}\nthe parameters in {} are {}; keys with a \
                  default (`timing.redirect`) also work: see docs/exploration.md",
                 self.parameter,
                 amount,

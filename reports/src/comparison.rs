@@ -45,7 +45,8 @@ fn more(record: &Record, duplicated: u64) -> Vec<String> {
         (Checker::Unexpected, "unexpected", counts.unexpected),
     ];
     let left_out = kinds.into_iter().filter_map(|(kind, word, all)| {
-        let shown = record.witnesses.iter().filter(|own| own.checker == kind).count() as u64;
+        let shown =
+            record.witnesses.iter().filter(|witness| witness.checker == kind).count() as u64;
         let more = amount(all.saturating_sub(shown) as f64);
         (shown > 0 && all > shown).then(|| format!("… and {more} more {word}: see compare.csv"))
     });
@@ -90,10 +91,10 @@ fn tell(record: &Record, duplicated: u64) -> Told {
             _ if record.status == Status::Inconclusive => {
                 Some(format!("? inconclusive: {}", record.reasons.join("; ")))
             }
-            Claimed::Guarantee(promise) => {
-                let only_ids = record.warnings.iter().any(|own| own.starts_with(ONLY_IDS));
+            Claimed::Guarantee(claim) => {
+                let only_ids = record.warnings.iter().any(|warning| warning.starts_with(ONLY_IDS));
                 let scope = if only_ids { " for the ids only" } else { "" };
-                Some(format!("✓ {}: held{scope}", guarantee(promise)))
+                Some(format!("✓ {}: held{scope}", guarantee(claim)))
             }
             Claimed::NotCovered(_) => None,
         },
@@ -116,7 +117,9 @@ pub fn text(record: &Record, duplicated: u64, colour: bool) -> String {
         };
         text += &format!("{}\n", paint(&clean(&verdict), style, colour));
     }
-    text.extend(told.warnings.iter().map(|own| format!("{}\n", paint(&clean(own), "33", colour))));
+    text.extend(
+        told.warnings.iter().map(|warning| format!("{}\n", paint(&clean(warning), "33", colour))),
+    );
     text.extend(told.tables.iter().map(|(_, rows)| format!("\n{}", table::write(rows, false))));
     text.extend(told.more.iter().map(|more| format!("{more}\n")));
     text
@@ -127,7 +130,7 @@ pub fn markdown(record: &Record, duplicated: u64) -> String {
     let told = tell(record, duplicated);
     let mut text = format!("## aftermath: {}\n", escaped(&told.said));
     text += &told.verdict.map_or(String::new(), |verdict| format!("\n{}\n", escaped(&verdict)));
-    text.extend(told.warnings.iter().map(|own| format!("\n{}\n", escaped(own))));
+    text.extend(told.warnings.iter().map(|warning| format!("\n{}\n", escaped(warning))));
     text.extend(told.tables.iter().map(|(_, rows)| format!("\n{}", markdown::write(rows))));
     text.extend(told.more.iter().map(|more| format!("\n{more}\n")));
     text

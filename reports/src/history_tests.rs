@@ -154,7 +154,8 @@ fn a_mixed_report_shows_both_kinds_of_run() {
         let page = page(&report);
         assert_has(&page, &["Network overhead by cause", "id=\"case-2-1\"", "origin DTW, row 51"]);
         assert_has(&markdown::render(&report), &["### 1 broken run\n", "add(61) → ok"]);
-        let names: Vec<_> = figures::figures(&report).into_iter().map(|own| own.name).collect();
+        let names: Vec<_> =
+            figures::figures(&report).into_iter().map(|figure| figure.name).collect();
         let streams = ["outcome", "tradeoff", "told-run", "told-run-2"];
         assert_eq!(names, [&streams[..], &["downtime", "history", "witness"]].concat());
         let lines = csv(&report);

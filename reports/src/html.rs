@@ -20,9 +20,9 @@ use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{CaseResult, Record, RunIdentity, Status};
 use aftermath_record::setting::Setting;
 use aftermath_record::steps::steps;
-use aftermath_record::story::Story;
 use aftermath_record::summary::{Failures, LINES_MAX, Report, Row, TOLD_MAX, causes};
 use aftermath_record::systems::{Systems, has_model, scenario_title};
+use aftermath_record::timeline::Timeline;
 use aftermath_record::words::{self, plural};
 use minijinja::value::{Serde, Value};
 use minijinja::{Environment, context};
@@ -57,7 +57,7 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
         .map(|c| Value::from(format!("{}: {} / {}", c.scenario, c.case, c.strategy)))
         .collect();
     let page = context! {
-        systems => Systems::of(report).map(|own| systems::values(&own, &sections)).transpose()?,
+        systems => Systems::of(report).map(|compared| systems::values(&compared, &sections)).transpose()?,
         scenarios,
         silent,
         missing => cells::missing(report),
@@ -109,8 +109,8 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
         report.cases.iter().filter(|c| c.scenario == *name && !c.checks.is_empty()).collect();
     let inconclusive = rows.iter().filter_map(|row| inconclusive(report, row));
     let example = report.example(rows);
-    let example = example.map(|told| picture(&told.run, &told.story)).transpose()?.flatten();
-    let covered = report.coverage.iter().filter(|own| own.scenario == *name);
+    let example = example.map(|told| picture(&told.run, &told.timeline)).transpose()?.flatten();
+    let covered = report.coverage.iter().filter(|coverage| coverage.scenario == *name);
     Ok(context! {
         verdicts => drawn_verdicts(rows),
         coverage => covered.map(coverage).collect::<Vec<_>>(),
@@ -162,19 +162,20 @@ fn left_aligned(figure: &Figure) -> Result<Value, RenderError> {
 /// The dataflow of the first run that has been told.
 fn dataflow(report: &Report, overview: &Overview) -> Result<Option<Value>, RenderError> {
     let mut rows = overview.lines.iter().flat_map(|line| &line.rows);
-    let told = rows.find_map(|row| Some((row, report.typical(row).map(|told| &told.story)?)));
+    let told = rows.find_map(|row| Some((row, report.typical(row).map(|told| &told.timeline)?)));
     let struck = |row: &Row| match &row.faults[..] {
         [noun] => noun.strip_prefix("a ").unwrap_or(noun).to_owned(),
         _ => "faults".to_owned(),
     };
-    told.map(|(row, story)| svg(&figures::of_dataflow(story, &struck(row)).scene)).transpose()
+    told.map(|(row, timeline)| svg(&figures::of_dataflow(timeline, &struck(row)).scene)).transpose()
 }
 
 /// The lines of the overview, with the curves of their typical runs.
 fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>, RenderError> {
     let rows = || overview.lines.iter().flat_map(|line| &line.rows);
-    let stories: Vec<_> = rows().map(|row| report.typical(row).map(|told| &told.story)).collect();
-    let mut curves = figures::curves(&stories).into_iter();
+    let timelines: Vec<_> =
+        rows().map(|row| report.typical(row).map(|told| &told.timeline)).collect();
+    let mut curves = figures::curves(&timelines).into_iter();
     let mean = |line: &Line, quantity| line.mean(quantity).unwrap_or(0.0);
     let most =
         |quantity| overview.lines.iter().map(|line| mean(line, quantity)).fold(1.0, f64::max);
@@ -183,7 +184,7 @@ fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>
     let longest = longest.max(most(Quantity::Stopped));
     let percent = |part: f64, whole: f64| format!("{:.1}", (100.0 * part / whole).min(100.0));
     let line = |line: &Line| -> Result<Value, RenderError> {
-        let about = line.rows.iter().find_map(|row| report.typical(row).map(|told| &told.story));
+        let about = line.rows.iter().find_map(|row| report.typical(row).map(|told| &told.timeline));
         let cells: Vec<Value> = line
             .rows
             .iter()
@@ -201,7 +202,7 @@ fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>
         Ok(context! {
             name => line.name.clone(),
             case => line.case,
-            about => about.map(|story| story.strategy.clone()),
+            about => about.map(|timeline| timeline.strategy.clone()),
             cells,
             unproven => line.rows.iter().any(|row| row.is_unproven()),
             stopped => felt.map(|row| cells::cell(row, Quantity::Stopped)),
@@ -243,13 +244,13 @@ fn inconclusive(report: &Report, row: &Row) -> Option<String> {
 }
 
 /// A run with its diagram and its steps in words; `None`: no fault was injected.
-fn picture(run: &RunIdentity, story: &Story) -> Result<Option<Value>, RenderError> {
-    let Some(figure) = figures::of_run(run, story) else { return Ok(None) };
-    let steps: Vec<Value> = steps(story)
+fn picture(run: &RunIdentity, timeline: &Timeline) -> Result<Option<Value>, RenderError> {
+    let Some(figure) = figures::of_run(run, timeline) else { return Ok(None) };
+    let steps: Vec<Value> = steps(timeline)
         .into_iter()
         .map(|step| context! { when => step.when, what => words::capital(&step.what) })
         .collect();
-    let (name, about) = (words::run_name(run), story.strategy.clone());
+    let (name, about) = (words::run_name(run), timeline.strategy.clone());
     let strategy = run.strategy.clone();
     Ok(Some(context! { name, strategy, about, svg => svg(&figure.scene)?, steps }))
 }
@@ -305,14 +306,14 @@ fn row(report: &Report, row: &Row, columns: &[(Quantity, &str)]) -> Value {
         strategy => row.label(),
         badges => Serde(row.outcome().badges()),
         numbers => Serde(means_and_ranges(row, columns)),
-        promise => cells::promise(report.verdict_of(row), row),
+        claim => cells::claim(report.verdict_of(row), row),
         notes => cells::notes(row),
     }
 }
 
 fn failure(report: &Report, record: &Record, nth: usize) -> Result<Value, RenderError> {
-    let story = report.story(&record.run).filter(|_| nth < TOLD_MAX);
-    let shown = story.map(|story| picture(&record.run, story)).transpose()?.flatten();
+    let timeline = report.timeline(&record.run).filter(|_| nth < TOLD_MAX);
+    let shown = timeline.map(|timeline| picture(&record.run, timeline)).transpose()?.flatten();
     let mut told = explain(record);
     if let Some(point) = words::crash_point(record) {
         let name = words::run_name(&RunIdentity { stratum: None, ..record.run.clone() });

@@ -31,8 +31,8 @@ use aftermath_canvas::{font, paint, scene};
 #[doc(hidden)]
 pub use aftermath_record::{
     coverage, evidence, explain, files, frontier, grid, harm, history, history_summary, load,
-    measure, outcome, overview, quantity, record, row, setting, steps, story, summary, system,
-    systems, table, words,
+    measure, outcome, overview, quantity, record, row, setting, steps, summary, system, systems,
+    table, timeline, timeline as story, words,
 };
 
 #[cfg(test)]

@@ -157,7 +157,7 @@ fn title(rows: &[Row]) -> String {
 /// The coverage of the aimed swarms of one scenario.
 fn coverage(report: &Report, scenario: &str) -> String {
     let mut text = String::new();
-    for own in report.coverage.iter().filter(|own| own.scenario == scenario) {
+    for own in report.coverage.iter().filter(|coverage| coverage.scenario == scenario) {
         text += &item(&own.headline());
         text.extend(own.gaps().iter().map(|gap| format!("  {}", item(gap))));
     }

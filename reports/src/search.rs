@@ -163,9 +163,10 @@ pub fn table(search: &Search) -> String {
 
 /// "in no run up to 51ms, in some runs from 52ms on".
 fn answer(curve: &Curve) -> String {
-    let (first, then) = match curve.found_at_first() {
-        true => ("in some runs", "in no run"),
-        false => ("in no run", "in some runs"),
+    let (first, then) = if curve.found_at_first() {
+        ("in some runs", "in no run")
+    } else {
+        ("in no run", "in some runs")
     };
     match &curve.border {
         Some((before, after)) => {

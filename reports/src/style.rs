@@ -126,10 +126,8 @@ pub(crate) fn ink_on((r, g, b): Colour) -> Colour {
 /// Draws the marker of a series; hollow: it lacks evidence.
 pub(crate) fn marker(scene: &mut Scene, at: (i32, i32), series: usize, hollow: bool) {
     let shape = SHAPES[series % SHAPES.len()];
-    let (fill, edge) = match hollow {
-        true => ((255, 255, 255), colour(series)),
-        false => (colour(series), INK),
-    };
+    let (fill, edge) =
+        if hollow { ((255, 255, 255), colour(series)) } else { (colour(series), INK) };
     if shape.is_empty() {
         scene.circle(at, MARKER - 1, fill, true);
         return scene.circle(at, MARKER - 1, edge, false);

@@ -64,7 +64,7 @@ pub fn write_report(
     made.try_add("report.html", html::render(report))?;
     made.try_add("junit.xml", junit::render(report))?;
     made.add("cases.jsonl", jsonl(&report.cases));
-    made.add(STORIES, versioned_jsonl(&report.stories));
+    made.add(TIMELINES, versioned_jsonl(&report.timelines));
     made.add("summary.csv", summary_csv::render(&report.rows));
     made.add("summary.md", markdown::render(report));
     if !report.coverage.is_empty() {
@@ -86,7 +86,7 @@ pub fn write_report(
 pub const RECORDS: &str = "records.jsonl";
 
 /// The file of the runs that pictures show.
-pub const STORIES: &str = "stories.jsonl";
+pub const TIMELINES: &str = "stories.jsonl";
 
 /// The file of the pairs of protocol point and fault kind; only aimed swarms have one.
 const COVERAGE: &str = "coverage.csv";
@@ -96,7 +96,7 @@ const SYSTEMS: &str = "systems.csv";
 
 /// Whether a report may have a file of that name.
 pub fn is_file_of_report(name: &str) -> bool {
-    let files = ["cases.jsonl", STORIES, "summary.csv", "report.html", "summary.md", "junit.xml"];
+    let files = ["cases.jsonl", TIMELINES, "summary.csv", "report.html", "summary.md", "junit.xml"];
     name == RECORDS || files.contains(&name) || is_optional(name)
 }
 

@@ -175,8 +175,9 @@ fn joined_shards_show_the_same_typical_and_broken_runs_of_many_seeds() {
         aftermath(&[&["campaign", &path], &options[..]].concat()).exits(1);
         out
     });
-    let stories = load::read_stories(&Path::new(&whole).join("stories.jsonl")).expect("stories");
-    assert!(stories.iter().any(|story| story.run.seed >= 25));
+    let timelines =
+        load::read_timelines(&Path::new(&whole).join("stories.jsonl")).expect("stories");
+    assert!(timelines.iter().any(|timeline| timeline.run.seed >= 25));
     let [odd, even] = [odd, even].map(|shard| format!("{shard}/records.jsonl"));
     let joined = scratch.at("joined");
     aftermath(&["report", &even, &odd, "--out", &joined]).exits(0);

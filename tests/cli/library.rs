@@ -46,7 +46,7 @@ fn a_fault_without_effect_does_not_pass() {
 }
 
 #[test]
-fn a_mistake_in_the_scenario_is_told_with_its_place() {
+fn a_problem_in_the_scenario_is_told_with_its_place() {
     let scratch = Scratch::new("library-mistake");
     let file = scratch.write("wrong.toml", "pipeline = { nam = \"window\" }");
     let run = || Scenario::load(&file).run();

@@ -86,7 +86,7 @@ fn exit_2_for_a_flag_that_is_not_known() {
 }
 
 #[test]
-fn exit_2_for_a_scenario_with_a_mistake_which_is_shown_with_a_caret_and_a_suggestion() {
+fn exit_2_for_a_scenario_with_a_problem_which_is_shown_with_a_caret_and_a_suggestion() {
     let text = SMALL.replace("misses", "mises");
     let ran = usage(run_text("misspelt", &text, &[]));
     let line = text.lines().position(|line| line.starts_with("mises")).expect("the key") + 1;
@@ -95,14 +95,14 @@ fn exit_2_for_a_scenario_with_a_mistake_which_is_shown_with_a_caret_and_a_sugges
 }
 
 #[test]
-fn exit_2_shows_all_mistakes_of_all_files_at_once() {
+fn exit_2_shows_all_problems_of_all_files_at_once() {
     let scratch = Scratch::new("many");
     let wrong = SMALL.replace("misses", "mises").replace("\"5ms\"", "\"5 parsecs\"");
     let wrong = file(&scratch, "first", &wrong.replace("keyed-count", "keyed-cuont"));
     let other = file(&scratch, "second", &SMALL.replace("rate_per_s = 1000", "rate_per_s = 0"));
     let ran = usage(aftermath(&["run", &wrong, &other, "--out", &scratch.at("out")]));
-    for mistake in ["`misses`", "5 parsecs", "`keyed-count`", "second.toml", "rate_per_s"] {
-        ran.complains(mistake);
+    for problem in ["`misses`", "5 parsecs", "`keyed-count`", "second.toml", "rate_per_s"] {
+        ran.complains(problem);
     }
     assert!(ran.stderr.matches("error:").count() >= 5, "{}", ran.stderr);
 }

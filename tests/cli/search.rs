@@ -62,7 +62,8 @@ fn a_strategy_that_does_not_run_by_default_can_be_searched() {
     let range = "--parameter|fault.0.for|--from|20ms|--to|30ms|--until|recovery.detect > 0ms";
     let selected = "--steps|2|--strategy|uncoordinated|--strategy|communication-induced";
     let ran = search(&pinned(&scratch, PAUSE), &scratch.at("out"), &format!("{range}|{selected}"));
-    let borders = Vec::from_iter(lines(&ran.exits(0)).iter().map(|own| own["first_after"].clone()));
+    let borders =
+        Vec::from_iter(lines(&ran.exits(0)).iter().map(|line| line["first_after"].clone()));
     assert_eq!(borders, ["26ms"; 2]);
 }
 

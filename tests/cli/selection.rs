@@ -41,12 +41,12 @@ fn a_mixture_with_a_selected_strategy_is_replayed_by_its_label() {
 fn every_command_runs_a_selected_strategy() {
     let scratch = Scratch::new("selected");
     let path = file(&scratch, "loss", &format!("{SMALL}{LOSS}"));
-    let calm = file(&scratch, "calm", SMALL);
+    let reference = file(&scratch, "calm", SMALL);
     let baseline = scratch.at("baseline.toml");
     for args in [
         &["campaign", &path][..],
         &["pick", &path],
-        &["sweep", &calm, "--limit", "4"],
+        &["sweep", &reference, "--limit", "4"],
         &["check", &path, "--bless", "--baseline", &baseline],
     ] {
         let more = ["--strategy", "uncoordinated", "--out", &scratch.at(args[0])];

@@ -57,7 +57,7 @@ fn a_second_run_and_a_report_from_records_give_the_same_bytes() {
 }
 
 #[test]
-fn a_report_of_two_files_has_the_runs_of_both_and_mistakes_are_shown() {
+fn a_report_of_two_files_has_the_runs_of_both_and_problems_are_shown() {
     let scratch = Scratch::new("two-files");
     let path = small(&scratch);
     let outs = ["a", "b"].map(|name| scratch.at(name));

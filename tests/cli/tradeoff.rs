@@ -110,7 +110,7 @@ fn one_doubtful_run_rules_a_candidate_out() {
     }
     let (lose, duplicate) = (changes[4], changes[5]);
     let [at_least, at_most] =
-        [Claims::AtLeastOnce, Claims::AtMostOnce].map(|own| requirements(own, &[]));
+        [Claims::AtLeastOnce, Claims::AtMostOnce].map(|claims| requirements(claims, &[]));
     assert_eq!(pick(&at_least, duplicate), "upstream-backup");
     assert_eq!(pick(&at_least, lose), "passive-standby");
     assert_eq!(pick(&at_most, lose), "upstream-backup", "amnesia has wrong values");
@@ -215,10 +215,10 @@ fn the_scenario_has_the_shapes_of_the_theory_and_the_results_of_the_readme() {
     // Beyond the window's span, twice the interval halves the overhead.
     let passive = curve("passive-standby", percent);
     assert!((1.9..2.2).contains(&(passive[2] / passive[3])), "{passive:?}");
-    assert!(curve("upstream-backup", percent).iter().all(|own| *own < 2.0));
-    assert!(curve("active-standby", percent).iter().all(|own| (100.0..101.0).contains(own)));
+    assert!(curve("upstream-backup", percent).iter().all(|share| *share < 2.0));
+    assert!(curve("active-standby", percent).iter().all(|share| (100.0..101.0).contains(share)));
     let active = curve("active-standby", time);
-    assert!(active.iter().all(|own| (own - active[0]).abs() < 5.0), "{active:?}");
+    assert!(active.iter().all(|time| (time - active[0]).abs() < 5.0), "{active:?}");
     assert_eq!(curve("amnesia", percent), [0.0]);
     let drawn = std::fs::read_to_string(scratch.at("out/tradeoff.svg")).expect("the figure");
     committed(FIGURE, &drawn);
@@ -258,7 +258,8 @@ fn no_quantity_is_refused_that_a_run_measures() {
         let campaign = Campaign { seeds: Some(0..1), ..Campaign::of(&scenarios) };
         let rows = Report::of(&campaign.run(&|_| ()).records, &[]).rows;
         let case = campaign.blocks()[0].case;
-        let refused = Quantity::ALL.iter().filter(|own| why_unmeasurable(**own, case).is_some());
+        let refused =
+            Quantity::ALL.iter().filter(|quantity| why_unmeasurable(**quantity, case).is_some());
         let refused = Vec::from_iter(refused.copied());
         assert!(refused.contains(&Quantity::SplitBrain) && !refused.contains(&Quantity::LagP99));
         for quantity in refused {

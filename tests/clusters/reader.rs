@@ -2,7 +2,7 @@
 
 use crate::support::reader::{self, count, good, minimal, wrong};
 use aftermath_core::check::{Model, Rules};
-use aftermath_core::hosts::{Capabilities, HostAt, HostPlace, Hosts, NoRun, Request, Response};
+use aftermath_core::hosts::{Capabilities, HostAt, HostPlace, Hosts, Request, Response, RunError};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::WorkloadPlan;
 use aftermath_core::{Registry, ServiceEntry};
@@ -39,7 +39,7 @@ const SERVICE: &str = "[service]\nname = \"store\"\n[workload]\nkind = \"queue\"
 struct Unused(Capabilities);
 
 impl Hosts for Unused {
-    fn execute(&self, _: &Request) -> Result<Response, NoRun> {
+    fn execute(&self, _: &Request) -> Result<Response, RunError> {
         Err("reading a scenario makes no run".into())
     }
 

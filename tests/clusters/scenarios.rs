@@ -6,7 +6,7 @@ use aftermath_core::Registry;
 use aftermath_core::check::{Call, Operation, Outcome, Value};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::{
-    Capabilities, HostAt, HostFault, Hosts, NoRun, Request, Response, Struck,
+    Capabilities, HostAt, HostFault, Hosts, InjectedFault, Request, Response, RunError,
 };
 use aftermath_core::workload::{Client, Recorded};
 use aftermath_harness::shrink::{Limits, shrink};
@@ -14,7 +14,7 @@ use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::Report;
 use aftermath_runner::explore::campaign::{self, Campaign};
 use aftermath_runner::explore::real_runs::RealRuns;
-use aftermath_runner::explore::tell::tell;
+use aftermath_runner::explore::timelines::add_timelines;
 use aftermath_runner::judge::record::RunId;
 use aftermath_scenario as scenario;
 use aftermath_scenario::config::Scenario;
@@ -52,11 +52,11 @@ impl Hosts for Mock {
         capabilities
     }
 
-    fn check(&self, _: &Request) -> Result<(), NoRun> {
+    fn check(&self, _: &Request) -> Result<(), RunError> {
         self.0.needs.values().next().map_or(Ok(()), |hint| Err(hint.as_str().into()))
     }
 
-    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+    fn execute(&self, request: &Request) -> Result<Response, RunError> {
         let Request::Workload(plan) = request else { panic!("a workload has no reference run") };
         let calls = self.0.folder.join("calls");
         let mut file = fs::File::options().create(true).append(true).open(calls).expect("it opens");
@@ -82,7 +82,7 @@ impl Hosts for Mock {
         let inject = |fault: &HostFault| {
             let HostAt::Instant(at) = fault.at else { panic!("a cluster has no marks") };
             let effects = vec!["killed the node".to_string()];
-            Struck { at: Some(at), until: at + 500 * MS, place: "n1".into(), effects }
+            InjectedFault { at: Some(at), until: at + 500 * MS, place: "n1".into(), effects }
         };
         let calls = file.metadata().expect("it is open").len();
         Ok(Response::Workload(Recorded {
@@ -144,7 +144,7 @@ fn each_run_is_made_once_judged_and_written_to_its_folder() {
         outcome.records[0].reasons
     );
     let campaign = Campaign::of(slice::from_ref(&scenario));
-    tell(&mut Report::of(&outcome.records, &outcome.cases), &campaign.blocks(), 1);
+    add_timelines(&mut Report::of(&outcome.records, &outcome.cases), &campaign.blocks(), 1);
     assert_eq!((calls(&scratch), campaign.jobs), (6, 1));
 
     let files = files_of(&scratch.at("runs/pair/loses/2"));

@@ -88,7 +88,7 @@ fn files_of_spreadsheets_and_json_lines_are_read_alike() {
 }
 
 #[test]
-fn a_mistake_is_told_with_its_line_and_remedy() {
+fn a_problem_is_told_with_its_line_and_remedy() {
     let refused = |observed: &str, words: &[&str]| {
         let ran = compare(EXPECTED, observed, &[]).exits(2);
         for word in words {

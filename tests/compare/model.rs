@@ -18,7 +18,7 @@ fn model(mut expected: Vec<Row>, mut observed: Vec<Row>) -> [usize; 5] {
     let mut places = vec![None; observed.len()];
     // Equal rows are paired first, then those with an equal id.
     for with_value in [true, false] {
-        for (copy, place) in observed.iter().zip(&mut places).filter(|(_, own)| own.is_none()) {
+        for (copy, place) in observed.iter().zip(&mut places).filter(|(_, place)| place.is_none()) {
             let fits = |nth: &usize| {
                 expected[*nth].0 == copy.0 && (!with_value || expected[*nth].1 == copy.1)
             };
@@ -40,7 +40,9 @@ fn model(mut expected: Vec<Row>, mut observed: Vec<Row>) -> [usize; 5] {
         copies.iter().map(|count: &usize| count.saturating_sub(1)).sum(),
         (0..expected.len()).filter(is_wrong).count(),
         places.iter().filter(|place| place.is_none()).count(),
-        (0..firsts.len()).filter(|at| firsts[..*at].iter().any(|own| *own > firsts[*at])).count(),
+        (0..firsts.len())
+            .filter(|at| firsts[..*at].iter().any(|earlier| *earlier > firsts[*at]))
+            .count(),
     ]
 }
 
@@ -78,10 +80,10 @@ proptest! {
         let model = model(expected, observed);
         prop_assert_eq!(counts.map(|count| count as usize), model);
         let mut listed = [0; 5];
-        all.differences(&mut |own| {
+        all.differences(&mut |difference| {
             let kinds = ["lost", "duplicate", "wrong-value", "unexpected", "reordered"];
-            let kind = kinds.iter().position(|kind| *kind == own.what).unwrap();
-            listed[kind] += own.line.split(' ').count() - usize::from(kind == 1);
+            let kind = kinds.iter().position(|kind| *kind == difference.what).unwrap();
+            listed[kind] += difference.line.split(' ').count() - usize::from(kind == 1);
             Ok(())
         })
         .unwrap();

@@ -96,7 +96,7 @@ fn the_service_scenario_needs_only_its_service() {
 }
 
 #[test]
-fn report_keeps_every_run_case_story_and_total() {
+fn report_keeps_every_run_case_timeline_and_total() {
     let release = release();
     for folder in ["records/simulated", "records/service", "records/real"] {
         assert_report_keeps(&release, folder);

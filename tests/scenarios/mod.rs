@@ -1,11 +1,11 @@
-//! Scenarios as people write them: the messages about wrong ones (`mistakes`), the schema for
+//! Scenarios as people write them: the messages about wrong ones (`problems`), the schema for
 //! editors and the documentation (`schema`), and the settings that records show (`setting`).
 //! `robust` damages them, and `gate` runs those of the repository at full size.
 //!
 //! `AFTERMATH_BLESS=1 cargo test scenarios::` writes the expected files again; review them.
 
 mod gate;
-mod mistakes;
+mod problems;
 mod robust;
 mod schema;
 mod setting;

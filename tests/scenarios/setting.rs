@@ -19,8 +19,10 @@ fn put_together(config: &RunConfig, folder: &Path) -> String {
         }
     }
     // Strategies are in the record, beside.
-    let mixed =
-        config.mixture.iter().map(|(name, own)| format!("{name} = \"{}\"\n", own.strategy.name));
+    let mixed = config
+        .mixture
+        .iter()
+        .map(|(name, mixed)| format!("{name} = \"{}\"\n", mixed.strategy.name));
     format!("{text}{tables}[mixture]\n{}", mixed.collect::<String>())
 }
 

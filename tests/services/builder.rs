@@ -142,7 +142,8 @@ fn every_fault_has_a_constructor() {
         (Fault::redelivery(link(), 0.1, t), "redelivery", "probability = '10%', within = '7ms'"),
     ];
     for known in aftermath_core::hosts::Capabilities::SERVICES.faults() {
-        let (fault, kind, settings) = all.iter().find(|own| own.1 == known.name).expect(known.name);
+        let (fault, kind, settings) =
+            all.iter().find(|entry| entry.1 == known.name).expect(known.name);
         let place = if known.place == faults::Place::Link { "a -> b" } else { "a" };
         let (at, start) = if *kind == "clock-offset" { ("0s", Duration::ZERO) } else { ("7ms", t) };
         let untyped = Scenario::of(entry()).fault_with(kind, place, at, "7ms", settings);

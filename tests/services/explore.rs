@@ -113,8 +113,8 @@ fn a_failure_comes_shrunk_with_its_diagram_and_its_reproduction() {
     let file = Scenario::load(scratch.write("failure.toml", found.scenario_file()));
     assert_eq!(file.with_service(entry).run().records()[0].reasons, found.example().reasons);
     explored.examples().write_report(scratch.at("out")).expect("a report");
-    let stories = std::fs::read_to_string(scratch.at("out/stories.jsonl")).expect("a timeline");
-    assert!(stories.contains("\"messages\":[{"), "{stories}");
+    let timelines = std::fs::read_to_string(scratch.at("out/stories.jsonl")).expect("a timeline");
+    assert!(timelines.contains("\"messages\":[{"), "{timelines}");
 }
 
 #[test]
@@ -232,7 +232,7 @@ fn a_swarm_and_drawn_settings_can_be_pasted_and_shrunk() {
     let schedules = results.records().iter().map(|run| run.schedule.clone().expect("it is drawn"));
     let schedules = Vec::from_iter(schedules);
     for latency in ["[\"1ms\"]", "[\"9ms\"]"] {
-        assert!(schedules.iter().any(|own| own.contains(latency)), "{schedules:?}");
+        assert!(schedules.iter().any(|schedule| schedule.contains(latency)), "{schedules:?}");
     }
     for (record, schedule) in results.records().iter().zip(&schedules) {
         let seed = record.run.seed;

@@ -3,7 +3,7 @@
 use crate::support::reader::{count, good, wrong};
 use aftermath_core::claims::Claims;
 use aftermath_core::faults::{ClockEffect, Effect};
-use aftermath_core::hosts::{Capabilities, HostAt, Hosts, NoRun, PointKind, Request, Response};
+use aftermath_core::hosts::{Capabilities, HostAt, Hosts, PointKind, Request, Response, RunError};
 use aftermath_core::seed::Seed;
 use aftermath_core::{EngineEntry, OptionDoc, OptionKind, PROMISES, Registry, ServiceEntry};
 use aftermath_scenario::config::{Scenario, ServiceCase, ServiceConfig};
@@ -14,7 +14,7 @@ use std::sync::Arc;
 struct Nothing(Capabilities);
 
 impl Hosts for Nothing {
-    fn execute(&self, _: &Request) -> Result<Response, NoRun> {
+    fn execute(&self, _: &Request) -> Result<Response, RunError> {
         Err("a reader runs nothing".into())
     }
 
@@ -171,8 +171,8 @@ fn an_engine_that_is_written_reads_as_it_was_and_its_setting_names_no_path() {
     let written = write_service(&heading, &config);
     let again = good(read(&written)).services;
     assert_eq!((again.len(), again[0].config.claims), (1, Claims::ExactlyOnce), "{written}");
-    assert_eq!(again[0].config.engine.as_ref().map(|own| &own.consumer), {
-        config.engine.as_ref().map(|own| &own.consumer)
+    assert_eq!(again[0].config.engine.as_ref().map(|engine| &engine.consumer), {
+        config.engine.as_ref().map(|engine| &engine.consumer)
     });
     let setting = service_setting(&ServiceCase { config, ..again[0].clone() }, Path::new("."));
     let consumer = "consumer = [\"sh\", \"-c\", \"own --fast\"]";
@@ -198,7 +198,7 @@ fn real_processes_have_no_simulated_settings() {
 }
 
 #[test]
-fn cases_compare_options_of_an_engine_and_its_mistakes_are_told() {
+fn cases_compare_options_of_an_engine_and_its_problems_are_told() {
     let sync = "[[case]]\nmatrix = { \"engine.options.sync\" = [\"always\", \"never\"] }\n";
     let services = good(read(&format!("{ENGINE}{sync}"))).services;
     let given = services.iter().map(|case| case.config.options["sync"].as_str());

@@ -3,8 +3,8 @@
 
 use aftermath::{Guarantee, Registry, Results, Scenario, ServiceEntry};
 use aftermath_core::hosts::{
-    HostAt, HostFault, HostMark, HostPlace, Hosts, NoRun, Output, Packet, PacketKind, Request,
-    Response, Seen, Sent, Struck,
+    HostAt, HostFault, HostMark, HostPlace, Hosts, InjectedFault, Output, Packet, PacketKind,
+    Request, Response, RunError, RunResult, Sent,
 };
 use aftermath_harness::shrink::{Limits, shrink};
 use aftermath_record::record::{Record, Status};
@@ -27,17 +27,17 @@ struct Queue {
 }
 
 impl Hosts for Queue {
-    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+    fn execute(&self, request: &Request) -> Result<Response, RunError> {
         let plan = request.inputs()?;
         let run = self.runs.fetch_add(1, Ordering::Relaxed);
         let variant = plan.variant.as_str();
         let downs: Vec<Range<u64>> = plan.faults.iter().filter_map(down).collect();
-        let mut seen = Seen {
+        let mut seen = RunResult {
             hosts: ["a", "client", "consumer"].map(str::to_string).into(),
             marks: vec![HostMark { at: 0, host: "a".into(), name: "leads".into() }],
             length_ns: plan.longest_ns,
             drained: true,
-            ..Seen::default()
+            ..RunResult::default()
         };
         for (id, input) in (0..).zip(&plan.inputs) {
             let down = downs.iter().find(|down| down.contains(&input.due));
@@ -74,7 +74,7 @@ impl Hosts for Queue {
             let effects =
                 if down.is_empty() { vec![] } else { vec!["the process died".to_string()] };
             let at = (!down.is_empty()).then_some(down.start);
-            Struck { at, until: down.end, place: "a".into(), effects }
+            InjectedFault { at, until: down.end, place: "a".into(), effects }
         };
         seen.faults = plan.faults.iter().map(struck).collect();
         Ok(Response::Inputs(seen))
@@ -200,9 +200,9 @@ fn a_diagram_shows_every_fault_that_had_an_effect() {
     let faults = format!("{}{}", crash("\"700ms\""), crash("\"1.2s\""));
     let scenario = scenario(&text("keeps", &faults));
     let campaign = Campaign::of(std::slice::from_ref(&scenario));
-    let story = campaign.blocks()[0].timeline(RunId { seed: 0, stratum: None });
-    let story = story.expect("a service has timelines");
-    assert_eq!(story.moments.len(), 2, "{:?}", story.stretch);
+    let timeline = campaign.blocks()[0].timeline(RunId { seed: 0, stratum: None });
+    let timeline = timeline.expect("a service has timelines");
+    assert_eq!(timeline.moments.len(), 2, "{:?}", timeline.stretch);
 }
 
 #[test]

@@ -73,7 +73,7 @@ fn every_option_of_every_registered_strategy_is_drawn() {
         let own = DRAWN.iter().filter(|config| config.strategy.name == entry.name);
         assert_drawn(entry.name, entry.options, own.map(|config| &config.strategy_options));
         let mixed = DRAWN.iter().flat_map(|config| config.mixture.values());
-        assert!(mixed.into_iter().any(|own| own.strategy.name == entry.name), "{}", entry.name);
+        assert!(mixed.into_iter().any(|mixed| mixed.strategy.name == entry.name), "{}", entry.name);
     }
 }
 
@@ -269,10 +269,10 @@ fn a_bug_behind_an_option_is_found_replayed_and_shrunk() {
 fn settings_under_which_a_sink_gets_no_output_are_drawn_again() {
     let scenario = crate::support::load("scenarios/explore.toml");
     for seed in [26, 29, 78, 170] {
-        let twin =
-            crate::support::twin_of(&drawn_case(&scenario.cases[0], seed).config, seed, false);
-        assert!(!twin.deliveries.is_empty(), "seed {seed}");
-        assert_eq!(aftermath_runner::dataflow::judge::metrics::idle::silent_sink(&twin), None);
+        let reference =
+            crate::support::reference_of(&drawn_case(&scenario.cases[0], seed).config, seed, false);
+        assert!(!reference.deliveries.is_empty(), "seed {seed}");
+        assert_eq!(aftermath_runner::dataflow::judge::metrics::idle::silent_sink(&reference), None);
     }
 }
 

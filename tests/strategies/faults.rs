@@ -2,7 +2,7 @@
 //! fault shorter than detection causes no take-over. After a longer one, receivers reject the
 //! replaced leader.
 
-use crate::support::{SMALL, campaign, case, judge_logs, load, parse, root, run_one, twin_of};
+use crate::support::{SMALL, campaign, case, judge_logs, load, parse, reference_of, root, run_one};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::Case;
@@ -17,16 +17,16 @@ fn text(strategy: &str, fault: &str, length: &str) -> String {
 
 struct Ran {
     run: RunLog,
-    twin: RunLog,
+    reference: RunLog,
     record: Record,
 }
 
 fn run(text: &str) -> Ran {
     let scenario = parse(text, "scenarios/faults.toml");
     let case: &Case = &scenario.cases[0];
-    let (run, twin) = (run_one(&case.config, 0, false), twin_of(&case.config, 0, false));
-    let record = judge_logs(&scenario, case, 0, &run, &twin);
-    Ran { run, twin, record }
+    let (run, reference) = (run_one(&case.config, 0, false), reference_of(&case.config, 0, false));
+    let record = judge_logs(&scenario, case, 0, &run, &reference);
+    Ran { run, reference, record }
 }
 
 impl Ran {
@@ -65,7 +65,7 @@ fn a_fault_without_effect_changes_nothing_and_is_inconclusive() {
     ] {
         for strategy in STANDBYS.into_iter().chain(["amnesia", "checkpoint-rollback"]) {
             let ran = run(&text(strategy, fault, "80ms"));
-            assert_eq!(ran.run.hash, ran.twin.hash, "{strategy}: {fault}");
+            assert_eq!(ran.run.hash, ran.reference.hash, "{strategy}: {fault}");
             assert_eq!(ran.run.hits().len(), 1);
             assert_eq!(ran.record.status, Status::Inconclusive, "{strategy}: {fault}");
         }

@@ -4,7 +4,8 @@
 
 use crate::support;
 use crate::support::{
-    Scratch, aftermath, campaign, case, judge_logs, load, parse, root, run_one, text_of, twin_of,
+    Scratch, aftermath, campaign, case, judge_logs, load, parse, reference_of, root, run_one,
+    text_of,
 };
 use aftermath_core::Registry;
 use aftermath_record::record::{Claimed, Record, Status, ValueClass};
@@ -136,7 +137,7 @@ fn rows_of(log: &RunLog) -> BTreeSet<u64> {
 }
 
 #[test]
-fn the_twin_agrees_with_the_file() {
+fn the_reference_agrees_with_the_file() {
     let scenario = load(PATH);
     let rows = rows(&text_of("scenarios/data/flights.csv"));
     assert_eq!(rows.len(), 20_000);
@@ -144,22 +145,22 @@ fn the_twin_agrees_with_the_file() {
     for entry in Registry::built_in().defaults() {
         let strategy = entry.name;
         let config = &case(&scenario, "deduplicating sink", strategy).config;
-        let twin = twin_of(config, 1, false);
-        assert_eq!(twin.deliveries.len(), rows.len() + expected.len(), "{strategy}");
-        assert_eq!(rows_of(&twin).len(), rows.len(), "{strategy}");
-        assert_eq!(windows_of(&twin), expected, "{strategy}");
+        let reference = reference_of(config, 1, false);
+        assert_eq!(reference.deliveries.len(), rows.len() + expected.len(), "{strategy}");
+        assert_eq!(rows_of(&reference).len(), rows.len(), "{strategy}");
+        assert_eq!(windows_of(&reference), expected, "{strategy}");
     }
 }
 
 #[test]
-fn a_twin_that_differs_from_the_direct_answer_is_reported() {
+fn a_reference_that_differs_from_the_direct_answer_is_reported() {
     let scenario = load(PATH);
     let case = case(&scenario, "deduplicating sink", "passive-standby");
     let run = run_one(&case.config, 0, false);
-    let mut twin = twin_of(&case.config, 0, false);
-    let last = twin.deliveries.last_mut().expect("the run has outputs");
+    let mut reference = reference_of(&case.config, 0, false);
+    let last = reference.deliveries.last_mut().expect("the run has outputs");
     last.payload = Payload::Record([1, 2, 3].map(Field::Integer).into());
-    let record = judge_logs(&scenario, case, 0, &run, &twin);
+    let record = judge_logs(&scenario, case, 0, &run, &reference);
     assert_eq!(record.status, Status::Broken);
     let checkers: Vec<_> = record.witnesses.iter().map(|w| w.checker.name()).collect();
     assert!(checkers.contains(&"reference"), "{checkers:?}");
@@ -187,7 +188,7 @@ fn the_first_operator_drops_exactly_the_two_implausible_rows() {
         let log = run_one(&case.config, 0, false);
         assert_eq!(rows_of(&log), BTreeSet::from([0, 2, 4]), "{}", case.config.strategy.name);
         assert_eq!(windows_of(&log), windows(&rows), "{}", case.config.strategy.name);
-        let record = judge_logs(&scenario, case, 0, &log, &twin_of(&case.config, 0, false));
+        let record = judge_logs(&scenario, case, 0, &log, &reference_of(&case.config, 0, false));
         assert_eq!(record.status, Status::Held, "{:?}", record.reasons);
     }
 }

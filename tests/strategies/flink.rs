@@ -3,7 +3,7 @@
 //! `AFTERMATH_BLESS=1 cargo test flink:: -- --include-ignored` writes them again.
 
 use crate::support::bless::{committed, committed_between};
-use crate::support::{campaign, judge_logs, load, run_one, text_of, twin_of};
+use crate::support::{campaign, judge_logs, load, reference_of, run_one, text_of};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::{Record, Status};
 use aftermath_reports::figures::points::{Series, points};
@@ -70,16 +70,18 @@ fn table(outcome: &Outcome) -> String {
         let runs: Vec<&Record> = runs.collect();
         let mean = |quantity| mean(&runs, quantity);
         let ms = |quantity| format!("{:.0} ms", mean(quantity) / 1e6);
-        let state = match runs.iter().all(|run| run.observed.state_same) {
-            true => "exact",
-            false => "some inputs counted twice",
+        let state = if runs.iter().all(|run| run.observed.state_same) {
+            "exact"
+        } else {
+            "some inputs counted twice"
         };
         let (mode, sink) = case.case.split_once(", sink ").expect("a case names mode and sink");
         let repeated = mean(Quantity::Duplicates);
         let outdated = mean(Quantity::Outdated);
-        let mut outputs = match repeated > 0.0 {
-            true => format!("{repeated:.0} duplicates"),
-            false => "each once".to_string(),
+        let mut outputs = if repeated > 0.0 {
+            format!("{repeated:.0} duplicates")
+        } else {
+            "each once".to_string()
         };
         if outdated > 0.0 {
             outputs = format!("older rows again, for {:.0} ms", outdated / 1e6);
@@ -105,8 +107,8 @@ fn a_plain_sink_repeats_the_output_since_the_checkpoint_as_with_a_real_engine() 
     for case in cases {
         for seed in scenario.seeds.clone() {
             let run = run_one(&case.config, seed, false);
-            let twin = twin_of(&case.config, seed, false);
-            let record = judge_logs(&scenario, case, seed, &run, &twin);
+            let reference = reference_of(&case.config, seed, false);
+            let record = judge_logs(&scenario, case, seed, &run, &reference);
             assert_eq!(record.status, Status::Held, "{}: {:?}", record.replay, record.reasons);
             // The stream has one tuple a millisecond.
             let age = age_ms(&run, record.faults[0].at_ns);

@@ -21,25 +21,25 @@ const ENTRY: StrategyEntry = StrategyEntry {
     summary: "a primary saves checkpoints to the shared store; its spare restarts from there",
     options: &[],
     points: &[Membership::POINTS, PAIR_COMPLETE],
-    build: |_| build(Mistake::None),
+    build: |_| build(Problem::None),
 };
 
 const TRIMS_EARLY: StrategyEntry = StrategyEntry {
     name: "shared-standby-trims-early",
     summary: "deliberately wrong: trims when it saves, not when the save is durable",
-    build: |_| build(Mistake::TrimsEarly),
+    build: |_| build(Problem::TrimsEarly),
     ..ENTRY
 };
 
 const NEVER_LOADS: StrategyEntry = StrategyEntry {
     name: "shared-standby-never-loads",
     summary: "deliberately wrong: the spare takes over as empty as it is",
-    build: |_| build(Mistake::NeverLoads),
+    build: |_| build(Problem::NeverLoads),
     ..ENTRY
 };
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Mistake {
+enum Problem {
     None,
     TrimsEarly,
     NeverLoads,
@@ -47,7 +47,7 @@ enum Mistake {
 
 #[derive(Clone)]
 struct SharedStandby {
-    mistake: Mistake,
+    problem: Problem,
     /// The state is that of the newest checkpoint.
     loaded: bool,
     /// Number of the last checkpoint.
@@ -56,9 +56,9 @@ struct SharedStandby {
     under_way: BTreeMap<u64, Positions>,
 }
 
-fn build(mistake: Mistake) -> Box<dyn Strategy> {
+fn build(problem: Problem) -> Box<dyn Strategy> {
     let under_way = BTreeMap::new();
-    Box::new(SharedStandby { mistake, loaded: false, number: 0, under_way })
+    Box::new(SharedStandby { problem, loaded: false, number: 0, under_way })
 }
 
 impl ReplicaProtocol for SharedStandby {
@@ -69,7 +69,7 @@ impl ReplicaProtocol for SharedStandby {
         self.number += 1;
         let state = replica.snapshot();
         replica.save(Scope::Shared, self.number, &state);
-        if self.mistake == Mistake::TrimsEarly {
+        if self.problem == Problem::TrimsEarly {
             replica.trim_upstream(state.covers());
         }
         self.under_way.insert(self.number, state.covers().clone());
@@ -85,7 +85,7 @@ impl ReplicaProtocol for SharedStandby {
     }
 
     fn on_takeover(&mut self, replica: &mut Replica) {
-        if self.loaded || self.mistake == Mistake::NeverLoads {
+        if self.loaded || self.problem == Problem::NeverLoads {
             replica.resume(Resend::From(replica.received().clone()));
         } else {
             replica.restart_from_shared(None, 0);
@@ -198,7 +198,7 @@ fn run(entry: StrategyEntry) -> Outcome {
     let registry = Registry::built_in().with(entry).called("my-engine");
     let text = SCENARIO.replace(ENTRY.name, entry.name);
     let scenario = scenario::parse(&text, "foreign.toml", root(), &registry)
-        .unwrap_or_else(|mistakes| panic!("{mistakes}"));
+        .unwrap_or_else(|problems| panic!("{problems}"));
     let campaign =
         Campaign { scenarios: &[scenario], seeds: None, strategies: vec![], jobs: 2, worlds: None };
     let outcome = campaign.run(&|_| {});
@@ -238,7 +238,7 @@ fn a_strategy_of_another_crate_keeps_its_claims() {
 }
 
 #[test]
-fn its_mistakes_are_found() {
+fn its_problems_are_found() {
     let early = run(TRIMS_EARLY);
     assert!(early.cases.iter().all(|case| case.status == Status::Broken), "{:?}", early.cases);
     assert!(checkers(&early).contains("confirmed-before-durable"), "{:?}", checkers(&early));

@@ -1,7 +1,7 @@
 //! The judge finds each mistake that a log shows, and excuses none for longer than it must. These
 //! tests change the logs of honest runs, or time a second fault by the repair after the first.
 
-use crate::support::{SMALL, judge, judge_logs, parse, run_one, twin_of};
+use crate::support::{SMALL, judge, judge_logs, parse, reference_of, run_one};
 use aftermath_record::record::{Checker, Claimed, Record, Status};
 use aftermath_runner::dataflow::world::Ended;
 use aftermath_runner::dataflow::world::run::RunLog;
@@ -18,7 +18,7 @@ fn judged(text: &str, change: impl FnOnce(&mut RunLog)) -> Record {
     let config = &scenario.cases[0].config;
     let mut run = run_one(config, 0, false);
     change(&mut run);
-    judge_logs(&scenario, &scenario.cases[0], 0, &run, &twin_of(config, 0, false))
+    judge_logs(&scenario, &scenario.cases[0], 0, &run, &reference_of(config, 0, false))
 }
 
 #[test]

@@ -2,7 +2,9 @@
 //! the default limits under a memory cap.
 
 use crate::support::effort;
-use crate::support::{Scratch, aftermath, judge, judge_logs, load, parse, plan, run_one, twin_of};
+use crate::support::{
+    Scratch, aftermath, judge, judge_logs, load, parse, plan, reference_of, run_one,
+};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_runner::dataflow::world::agreement;
@@ -56,7 +58,7 @@ fn assert_stopped(text: &str, causes: &[&str]) {
     let case = &scenario.cases[0];
     let (log, difference) = agreement::run(Worlds::Both, &plan(&case.config, 0, 0), false);
     assert_eq!(difference, None);
-    let record = judge_logs(&scenario, case, 0, &log, &twin_of(&case.config, 0, false));
+    let record = judge_logs(&scenario, case, 0, &log, &reference_of(&case.config, 0, false));
     assert_eq!(record.status, Status::Inconclusive, "{:?}", record.reasons);
     assert!(record.unproven.is_some_and(|unproven| unproven.may_hide_a_violation()));
     let [why] = &record.reasons[..] else { panic!("{:?}", record.reasons) };
@@ -130,10 +132,10 @@ fn a_violation_before_the_limit_stands() {
     let mut plan = plan(&case.config, 0, 0);
     let limits = &mut Rc::get_mut(&mut plan).expect("no run has it").limits;
     (limits.memory_bytes, limits.results_bytes) = (1 << 20, 120_000);
-    let (mut log, twin) = (run(&plan, false), twin_of(&case.config, 0, false));
-    assert_eq!(judge_logs(&scenario, case, 0, &log, &twin).status, Status::Inconclusive);
+    let (mut log, reference) = (run(&plan, false), reference_of(&case.config, 0, false));
+    assert_eq!(judge_logs(&scenario, case, 0, &log, &reference).status, Status::Inconclusive);
     log.deliveries.insert(1, log.deliveries[0].clone());
-    assert_eq!(judge_logs(&scenario, case, 0, &log, &twin).status, Status::Broken);
+    assert_eq!(judge_logs(&scenario, case, 0, &log, &reference).status, Status::Broken);
 }
 
 #[test]
@@ -169,7 +171,8 @@ fn a_correct_strategy_is_inconclusive_wherever_its_run_is_ended() {
     let mut ended = 0;
     for (case, seed) in scenario.cases.iter().flat_map(|c| (0..seeds).map(move |seed| (c, seed))) {
         let case = &*drawn_case(case, seed);
-        let (mut plan, twin) = (plan(&case.config, seed, 0), twin_of(&case.config, seed, false));
+        let (mut plan, reference) =
+            (plan(&case.config, seed, 0), reference_of(&case.config, seed, false));
         for bytes in (30_000..200_000).step_by(15_000) {
             let limits = &mut Rc::get_mut(&mut plan).expect("no run has it").limits;
             (limits.memory_bytes, limits.results_bytes) = (1 << 20, bytes);
@@ -178,7 +181,7 @@ fn a_correct_strategy_is_inconclusive_wherever_its_run_is_ended() {
                 break;
             }
             ended += 1;
-            let record = judge_logs(&scenario, case, seed, &log, &twin);
+            let record = judge_logs(&scenario, case, seed, &log, &reference);
             let context = format!("{} at {bytes}: {:?}", record.replay, record.reasons);
             assert_eq!(record.status, Status::Inconclusive, "{context}");
         }

@@ -42,7 +42,9 @@ fn the_other_strategies_recover_exactly_beside_every_neighbour() {
     let mut scenario = parse(&text, "scenarios/pairs.toml");
     scenario.cases.retain(|case| {
         let is_default = |name| DEFAULT.iter().any(|entry| entry.name == name);
-        !["count", "format"].iter().all(|own| is_default(case.config.strategy_of(own).0.name))
+        !["count", "format"]
+            .iter()
+            .all(|operator| is_default(case.config.strategy_of(operator).0.name))
     });
     assert_eq!(scenario.cases.len(), 2 * (ALL.len().pow(2) - DEFAULT.len().pow(2)));
     let records = campaign(&scenario).records;

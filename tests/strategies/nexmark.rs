@@ -1,7 +1,7 @@
 //! Four queries of NEXMark: the stream of a seed, the answers computed from it, and the effect of a
 //! lost machine on each.
 
-use crate::support::{campaign, case, judge_logs, load, plan, run_one, twin_of};
+use crate::support::{campaign, case, judge_logs, load, plan, reference_of, run_one};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::{Case, Expect};
@@ -32,21 +32,21 @@ fn the_streams_of_two_seeds_have_not_changed() {
 const STREAMS: [u64; 2] = [14_455_227_679_509_417_194, 11_687_713_278_755_648_213];
 
 #[test]
-fn a_twin_that_differs_from_the_direct_answer_is_reported() {
+fn a_reference_that_differs_from_the_direct_answer_is_reported() {
     let scenario = load(PATH);
     for name in [Q1, Q3, Q8, Q12] {
         // The expectations of the scenario are for runs with a fault, and these have none.
         let case = Case { expect: Expect::default(), ..case(&scenario, name, "amnesia").clone() };
-        let run = twin_of(&case.config, 1, false);
-        let status = |run: &RunLog, twin: &RunLog| {
-            let record = judge_logs(&scenario, &case, 1, run, twin);
+        let run = reference_of(&case.config, 1, false);
+        let status = |run: &RunLog, reference: &RunLog| {
+            let record = judge_logs(&scenario, &case, 1, run, reference);
             (record.status, record.witnesses.iter().any(|w| w.checker.name() == "reference"))
         };
-        let mut twin = twin_of(&case.config, 1, false);
-        assert!(twin.deliveries.len() > 10, "{name}: {} answers", twin.deliveries.len());
-        assert_eq!(status(&run, &twin), (Status::Held, false), "{name}");
-        twin.deliveries.remove(7);
-        assert_eq!(status(&run, &twin), (Status::Broken, true), "{name}");
+        let mut reference = reference_of(&case.config, 1, false);
+        assert!(reference.deliveries.len() > 10, "{name}: {} answers", reference.deliveries.len());
+        assert_eq!(status(&run, &reference), (Status::Held, false), "{name}");
+        reference.deliveries.remove(7);
+        assert_eq!(status(&run, &reference), (Status::Broken, true), "{name}");
     }
 }
 

@@ -105,7 +105,7 @@ fn run(entry: StrategyEntry, fault: &str) -> Outcome {
     );
     let text = text.replace("latency = \"5ms\"", "latency = \"15ms\"");
     let scenario = scenario::parse(&text, "own-disk.toml", root(), &registry)
-        .unwrap_or_else(|mistakes| panic!("{mistakes}"));
+        .unwrap_or_else(|problems| panic!("{problems}"));
     let campaign =
         Campaign { scenarios: &[scenario], seeds: None, strategies: vec![], jobs: 2, worlds: None };
     campaign.run(&|_| {})

@@ -1,7 +1,7 @@
 //! One of two instances of an operator is lost. The other is not affected: its outputs, their
 //! times, its events and its state are the same as without the fault.
 
-use crate::support::{SMALL, case, judge_logs, parse, run_one, twin_of};
+use crate::support::{SMALL, case, judge_logs, parse, reference_of, run_one};
 use aftermath_runner::dataflow::world::machine::TraceEvent;
 use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_runner::judge::outputs::Delivery;
@@ -47,11 +47,11 @@ fn copies(log: &RunLog) -> BTreeMap<SemanticId, u64> {
 }
 
 /// Instances with lost outputs, and instances with repeated outputs.
-fn hurt(run: &RunLog, twin: &RunLog) -> (BTreeSet<usize>, BTreeSet<usize>) {
+fn hurt(run: &RunLog, reference: &RunLog) -> (BTreeSet<usize>, BTreeSet<usize>) {
     let copies = copies(run);
     let count = |delivery: &&Delivery| copies.get(&delivery.semantic).copied().unwrap_or(0);
     let with = |wanted: &dyn Fn(u64) -> bool| {
-        twin.deliveries.iter().filter(|d| wanted(count(d))).map(instance_of).collect()
+        reference.deliveries.iter().filter(|d| wanted(count(d))).map(instance_of).collect()
     };
     (with(&|copies| copies == 0), with(&|copies| copies > 1))
 }
@@ -59,13 +59,14 @@ fn hurt(run: &RunLog, twin: &RunLog) -> (BTreeSet<usize>, BTreeSet<usize>) {
 /// A traced run, and the same without faults.
 fn pair(scenario: &Scenario, strategy: &str, seed: u64) -> (RunLog, RunLog) {
     let config = &case(scenario, "base", strategy).config;
-    (run_one(config, seed, true), twin_of(config, seed, true))
+    (run_one(config, seed, true), reference_of(config, seed, true))
 }
 
 #[test]
 fn both_instances_have_keys() {
-    let (_, twin) = pair(&scenario(), "amnesia", 0);
-    let of = |instance| twin.deliveries.iter().filter(move |d| instance_of(d) == instance).count();
+    let (_, reference) = pair(&scenario(), "amnesia", 0);
+    let of =
+        |instance| reference.deliveries.iter().filter(move |d| instance_of(d) == instance).count();
     assert!(of(0) > 50 && of(1) > 50);
 }
 
@@ -73,8 +74,8 @@ fn both_instances_have_keys() {
 fn amnesia_loses_outputs_of_the_lost_instance_only() {
     let scenario = scenario();
     for seed in 0..4 {
-        let (run, twin) = pair(&scenario, "amnesia", seed);
-        let (lost, repeated) = hurt(&run, &twin);
+        let (run, reference) = pair(&scenario, "amnesia", seed);
+        let (lost, repeated) = hurt(&run, &reference);
         assert_eq!(lost, BTreeSet::from([HIT]), "seed {seed}");
         assert_eq!(repeated, BTreeSet::new(), "seed {seed}");
     }
@@ -85,8 +86,8 @@ fn protected_instances_repeat_outputs_of_the_lost_one_only() {
     let scenario = scenario();
     for strategy in PROTECTED {
         for seed in 0..4 {
-            let (run, twin) = pair(&scenario, strategy, seed);
-            let (lost, repeated) = hurt(&run, &twin);
+            let (run, reference) = pair(&scenario, strategy, seed);
+            let (lost, repeated) = hurt(&run, &reference);
             assert_eq!(lost, BTreeSet::new(), "{strategy}, seed {seed}");
             assert_eq!(repeated, BTreeSet::from([HIT]), "{strategy}, seed {seed}");
         }
@@ -97,10 +98,11 @@ fn protected_instances_repeat_outputs_of_the_lost_one_only() {
 fn the_record_counts_what_the_keys_show() {
     let scenario = scenario();
     for strategy in ["amnesia"].into_iter().chain(PROTECTED) {
-        let (run, twin) = pair(&scenario, strategy, 2);
-        let record = judge_logs(&scenario, case(&scenario, "base", strategy), 2, &run, &twin);
+        let (run, reference) = pair(&scenario, strategy, 2);
+        let record = judge_logs(&scenario, case(&scenario, "base", strategy), 2, &run, &reference);
         let copies = copies(&run);
-        let lost = twin.deliveries.iter().filter(|d| !copies.contains_key(&d.semantic)).count();
+        let lost =
+            reference.deliveries.iter().filter(|d| !copies.contains_key(&d.semantic)).count();
         assert_eq!(record.counts.lost, lost as u64, "{strategy}");
         let extra: u64 = copies.values().map(|copies| copies - 1).sum();
         assert_eq!(record.counts.duplicates, extra, "{strategy}");
@@ -108,18 +110,18 @@ fn the_record_counts_what_the_keys_show() {
 }
 
 #[test]
-fn outputs_of_the_other_instance_arrive_as_in_the_twin() {
+fn outputs_of_the_other_instance_arrive_as_in_the_reference() {
     let scenario = scenario();
     for strategy in ["amnesia"].into_iter().chain(PROTECTED) {
         for seed in 0..4 {
-            let (run, twin) = pair(&scenario, strategy, seed);
+            let (run, reference) = pair(&scenario, strategy, seed);
             // Only times and values in the order of arrival; the messages that led to them may
             // differ.
             let others = |log: &RunLog| -> Vec<_> {
                 let spared = log.deliveries.iter().filter(|d| instance_of(d) != HIT);
                 spared.map(|d| (d.at, d.semantic, d.scheduled, d.payload.clone())).collect()
             };
-            assert_eq!(others(&run), others(&twin), "{strategy}, seed {seed}");
+            assert_eq!(others(&run), others(&reference), "{strategy}, seed {seed}");
         }
     }
 }
@@ -142,16 +144,16 @@ fn seen(log: &RunLog, instance: usize, until: u64) -> Vec<String> {
 }
 
 #[test]
-fn the_other_instance_sees_and_does_exactly_what_its_twin_does() {
+fn the_other_instance_sees_and_does_exactly_what_its_reference_does() {
     let scenario = scenario();
     for strategy in ["amnesia"].into_iter().chain(PROTECTED) {
         for seed in 0..4 {
-            let (run, twin) = pair(&scenario, strategy, seed);
+            let (run, reference) = pair(&scenario, strategy, seed);
             // A run with a fault may last longer. Until the shorter one ends, all events, effects
             // and hashes must be equal.
-            let until = run.length_ns.min(twin.length_ns);
+            let until = run.length_ns.min(reference.length_ns);
             assert!(until >= run.plan.systems.workload.end_at);
-            let (here, there) = (seen(&run, 1 - HIT, until), seen(&twin, 1 - HIT, until));
+            let (here, there) = (seen(&run, 1 - HIT, until), seen(&reference, 1 - HIT, until));
             assert!(here.len() > 150, "{} events", here.len());
             for (here, there) in here.iter().zip(&there) {
                 assert_eq!(here, there, "{strategy}, seed {seed}");
@@ -165,9 +167,9 @@ fn the_other_instance_sees_and_does_exactly_what_its_twin_does() {
 fn the_lost_instance_sees_something_else() {
     let scenario = scenario();
     for strategy in ["amnesia"].into_iter().chain(PROTECTED) {
-        let (run, twin) = pair(&scenario, strategy, 0);
-        let until = run.length_ns.min(twin.length_ns);
-        assert_ne!(seen(&run, HIT, until), seen(&twin, HIT, until), "{strategy}");
+        let (run, reference) = pair(&scenario, strategy, 0);
+        let until = run.length_ns.min(reference.length_ns);
+        assert_ne!(seen(&run, HIT, until), seen(&reference, HIT, until), "{strategy}");
     }
 }
 
@@ -182,9 +184,9 @@ fn the_lost_instance_ends_with_another_state_under_amnesia_and_with_the_same_oth
         node.digest.as_ref().map(|digest| digest.state)
     };
     for strategy in ["amnesia"].into_iter().chain(PROTECTED) {
-        let (run, twin) = pair(&scenario, strategy, 1);
+        let (run, reference) = pair(&scenario, strategy, 1);
         let protected = strategy != "amnesia";
-        assert_eq!(leading(&run) == leading(&twin), protected, "{strategy}");
+        assert_eq!(leading(&run) == leading(&reference), protected, "{strategy}");
     }
 }
 
@@ -192,8 +194,8 @@ fn the_lost_instance_ends_with_another_state_under_amnesia_and_with_the_same_oth
 fn checkpoint_rollback_sets_back_both_instances_and_loses_nothing() {
     let scenario = scenario();
     for seed in 0..4 {
-        let (run, twin) = pair(&scenario, "checkpoint-rollback", seed);
-        let (lost, repeated) = hurt(&run, &twin);
+        let (run, reference) = pair(&scenario, "checkpoint-rollback", seed);
+        let (lost, repeated) = hurt(&run, &reference);
         assert_eq!(lost, BTreeSet::new(), "seed {seed}");
         assert_eq!(repeated, BTreeSet::from([0, 1]), "seed {seed}");
     }

@@ -2,8 +2,8 @@
 //! worlds.
 
 use crate::support::{
-    LINK_FAULTS, NODE_FAULTS, SMALL, Scratch, aftermath, judge, judge_logs, parse, plan, run_one,
-    twin_of,
+    LINK_FAULTS, NODE_FAULTS, SMALL, Scratch, aftermath, judge, judge_logs, parse, plan,
+    reference_of, run_one,
 };
 use aftermath_core::Registry;
 use aftermath_record::record::Status;
@@ -168,9 +168,9 @@ fn both_worlds_hit_every_point_of_every_strategy_at_the_same_instant() {
 
 #[test]
 fn a_crash_before_an_effect_leaves_exactly_those_before_it_done() {
-    let calm = run("passive-standby", "");
+    let reference = run("passive-standby", "");
     let wanted = |event: &&TraceEvent| event.effects.len() >= 3;
-    let event = trace(&calm, "count/0/0").iter().filter(wanted).nth(3).expect("4 events");
+    let event = trace(&reference, "count/0/0").iter().filter(wanted).nth(3).expect("4 events");
     let (number, count) = (event.handler.number, event.effects.len());
     let mut sent = BTreeSet::new();
     for effect in 0..=count + 1 {
@@ -181,7 +181,7 @@ fn a_crash_before_an_effect_leaves_exactly_those_before_it_done() {
             run("passive-standby", &fault("process-crash = { node = \"count\" }", &at, "40ms"));
         if effect > count {
             assert_eq!(log.unreached(), [0], "the handler has only {count} effects");
-            assert_eq!(log.hash, calm.hash);
+            assert_eq!(log.hash, reference.hash);
             continue;
         }
         let (name, strike) = struck(&log);
@@ -295,9 +295,9 @@ fn a_pause_lets_its_handler_finish_and_nothing_else() {
 #[test]
 fn a_pause_between_two_services_leaves_the_queue_standing() {
     let slow = fault("slow-node = { node = \"count\", times = 7 }", "\"60ms\"", "30ms");
-    let calm = run("amnesia", &slow);
+    let reference = run("amnesia", &slow);
     let served = |event: &&TraceEvent| event.at > 80_000_000 && event.event.starts_with("Data");
-    let event = trace(&calm, "count/0/0").iter().find(served).expect("a tuple");
+    let event = trace(&reference, "count/0/0").iter().find(served).expect("a tuple");
     let number = event.handler.number;
     let at = format!("{{ node = \"count/0/0\", incarnation = 1, handler = {number}, effect = 0 }}");
     let pause = fault("pause = { node = \"count/0/0\" }", &at, "10ms");
@@ -312,7 +312,7 @@ fn a_pause_between_two_services_leaves_the_queue_standing() {
     let next = next.iter().find(|event| event.event.starts_with("Data")).expect("a tuple");
     // A tuple takes 500 us, and seven times as long during the other fault.
     assert_eq!(next.at, end + 500_000, "{next:?}");
-    assert_eq!(log.deliveries.len(), calm.deliveries.len());
+    assert_eq!(log.deliveries.len(), reference.deliveries.len());
 }
 
 #[test]
@@ -362,9 +362,10 @@ fn a_fault_at_an_unreached_point_changes_nothing() {
         let text = text("passive-standby", &fault(line, at, "40ms"));
         let scenario = parse(&text, "scenarios/points.toml");
         let case = &scenario.cases[0];
-        let (run, twin) = (run_one(&case.config, 0, false), twin_of(&case.config, 0, false));
-        assert_eq!((run.hash, run.length_ns), (twin.hash, twin.length_ns));
-        let record = judge_logs(&scenario, case, 0, &run, &twin);
+        let (run, reference) =
+            (run_one(&case.config, 0, false), reference_of(&case.config, 0, false));
+        assert_eq!((run.hash, run.length_ns), (reference.hash, reference.length_ns));
+        let record = judge_logs(&scenario, case, 0, &run, &reference);
         assert_eq!((record.status, record.faults.len()), (Status::Inconclusive, 0));
         let [never] = &record.unreached[..] else { panic!("{:?}", record.unreached) };
         assert_eq!((never.kind.as_str(), never.node.as_str()), ("machine-loss", "count"));

@@ -2,7 +2,7 @@
 //! protocol points.
 
 use crate::support::effort;
-use crate::support::{SMALL, judge_logs, parse, run_one, text_of, twin_of};
+use crate::support::{SMALL, judge_logs, parse, reference_of, run_one, text_of};
 use aftermath_core::Registry;
 use aftermath_record::record::Status;
 use aftermath_record::words;
@@ -82,7 +82,7 @@ struct Sweep {
     statuses: BTreeMap<&'static str, u64>,
     broken: Vec<String>,
     /// Runs without faults, by seed.
-    twins: BTreeMap<u64, RunLog>,
+    references: BTreeMap<u64, RunLog>,
 }
 
 impl Sweep {
@@ -97,9 +97,9 @@ impl Sweep {
                 continue;
             }
             self.struck += 1;
-            let twin = self.twins.entry(seed);
-            let twin = twin.or_insert_with(|| twin_of(&case.config, seed, false));
-            let record = judge_logs(&scenario, case, seed, &run, twin);
+            let reference = self.references.entry(seed);
+            let reference = reference.or_insert_with(|| reference_of(&case.config, seed, false));
+            let record = judge_logs(&scenario, case, seed, &run, reference);
             *self.statuses.entry(words::status(record.status)).or_default() += 1;
             if record.status == Status::Broken {
                 self.broken.push(format!("{label}, seed {seed}: {}", record.reasons.join("; ")));

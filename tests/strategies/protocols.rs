@@ -1,7 +1,9 @@
 //! Uncoordinated and communication-induced checkpoints, and local recovery.
 
 use crate::support::effort::seeds;
-use crate::support::{SMALL, campaign, case, judge, judge_logs, load, parse, run_one, twin_of};
+use crate::support::{
+    SMALL, campaign, case, judge, judge_logs, load, parse, reference_of, run_one,
+};
 use aftermath_record::record::{Overhead, Record, Status, Traffic};
 use aftermath_runner::dataflow::sweep::{Lengths, Sweep};
 use aftermath_runner::dataflow::world::run::RunLog;
@@ -25,7 +27,7 @@ fn small(strategy: &str, rest: &str) -> Scenario {
 fn exact(scenario: &Scenario, seed: u64) -> (RunLog, Record) {
     let case = &scenario.cases[0];
     let run = run_one(&case.config, seed, false);
-    let record = judge_logs(scenario, case, seed, &run, &twin_of(&case.config, seed, false));
+    let record = judge_logs(scenario, case, seed, &run, &reference_of(&case.config, seed, false));
     assert_eq!(record.status, Status::Held, "seed {seed}: {:?}", record.reasons);
     let counts = record.counts;
     assert_eq!([counts.lost, counts.duplicates, counts.wrong], [0; 3], "seed {seed}");
@@ -125,7 +127,8 @@ fn the_index_costs_bytes_on_each_tuple_and_neither_messages_nor_latency() {
             format!("[timing.phases]\ncheckpoint = \"0ms\"\n[network]\nbuffer = \"5ms\"\n{rest}");
         exact(&small(strategy, &rest), 0).1.overhead
     };
-    let messages = |own: &Overhead| own.traffic.values().map(|sent| sent.messages).sum::<u64>();
+    let messages =
+        |overhead: &Overhead| overhead.traffic.values().map(|sent| sent.messages).sum::<u64>();
     let plain = overhead(UNCOORDINATED, "");
     for (option, bytes) in [("", 8), ("[strategy]\nindex_bytes = 68\n", 68)] {
         let indexed = overhead(INDUCED, option);

@@ -1,7 +1,7 @@
 //! Random faults strike as often as their probability says, within three standard errors. Failure
 //! detectors err as often as the theory predicts.
 
-use crate::support::{SMALL, judge_logs, parse, run_one, standard_errors, twin_of};
+use crate::support::{SMALL, judge_logs, parse, reference_of, run_one, standard_errors};
 use aftermath_record::record::{Rate, Record, Status};
 use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::Case;
@@ -14,8 +14,8 @@ struct Ran {
 fn run(text: &str) -> Ran {
     let scenario = parse(text, "scenarios/rates.toml");
     let case: &Case = &scenario.cases[0];
-    let (run, twin) = (run_one(&case.config, 0, false), twin_of(&case.config, 0, false));
-    let record = judge_logs(&scenario, case, 0, &run, &twin);
+    let (run, reference) = (run_one(&case.config, 0, false), reference_of(&case.config, 0, false));
+    let record = judge_logs(&scenario, case, 0, &run, &reference);
     Ran { run, record }
 }
 

@@ -7,7 +7,7 @@ use crate::support::{
     SMALL, Scratch, aftermath, load, parse, plan, root, run_one, scenarios, text_of,
 };
 use aftermath_core::seed::Seed;
-use aftermath_harness::shrink::{Limits, Shrunk, Unshrunk, judge, schedules, shrink};
+use aftermath_harness::shrink::{Limits, ShrinkError, Shrunk, judge, schedules, shrink};
 use aftermath_record::record::Status;
 use aftermath_runner::judge::record::RunId;
 use aftermath_runner::judge::signature::Signature;
@@ -55,7 +55,7 @@ fn id(seed: u64) -> RunId {
 }
 
 /// Shrinks the run of a case under this seed.
-fn shrunk(scenario: &Scenario, case: &Case, seed: u64, budget: u32) -> Result<Shrunk, Unshrunk> {
+fn shrunk(scenario: &Scenario, case: &Case, seed: u64, budget: u32) -> Result<Shrunk, ShrinkError> {
     let stop = AtomicBool::new(false);
     let path = root().join("scenarios/shrunk.toml");
     let limits = Limits { budget, path: &path, stop: &stop, progress: &|_| () };
@@ -232,7 +232,7 @@ fn a_run_that_is_not_broken_has_nothing_to_shrink() {
     let honest = TRIMS.replace("plant = \"trim-on-receipt\"\n", "");
     let scenario = parse(&honest, "scenarios/honest.toml");
     match shrunk(&scenario, &scenario.cases[0], 0, BUDGET) {
-        Err(Unshrunk::NotBroken(record)) => assert_ne!(record.status, Status::Broken),
+        Err(ShrinkError::NotBroken(record)) => assert_ne!(record.status, Status::Broken),
         other => panic!("{other:?}"),
     }
 }

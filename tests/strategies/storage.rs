@@ -3,7 +3,7 @@
 //! recovery that reads it.
 
 use crate::support::effort::{Effort, quick_and_gate};
-use crate::support::{SMALL, judge_logs, parse, plan, run_one, standard_errors, twin_of};
+use crate::support::{SMALL, judge_logs, parse, plan, reference_of, run_one, standard_errors};
 use aftermath_core::Registry;
 use aftermath_record::record::{Claimed, Record, Status};
 use aftermath_runner::dataflow::world::agreement::run;
@@ -42,16 +42,17 @@ fn fault(name: &str, node: &str, options: &str, at: &str, length: &str) -> Strin
 
 struct Ran {
     run: RunLog,
-    twin: RunLog,
+    reference: RunLog,
     record: Record,
 }
 
 fn ran(text: &str, seed: u64) -> Ran {
     let scenario = parse(text, "scenarios/storage.toml");
     let case: &Case = &scenario.cases[0];
-    let (run, twin) = (run_one(&case.config, seed, false), twin_of(&case.config, seed, false));
-    let record = judge_logs(&scenario, case, seed, &run, &twin);
-    Ran { run, twin, record }
+    let (run, reference) =
+        (run_one(&case.config, seed, false), reference_of(&case.config, seed, false));
+    let record = judge_logs(&scenario, case, seed, &run, &reference);
+    Ran { run, reference, record }
 }
 
 impl Ran {
@@ -91,7 +92,7 @@ fn a_fault_without_effect_changes_nothing_and_is_inconclusive() {
         ] {
             let ran =
                 ran(&text(strategy, options, &fault(name, node, setting, "60ms", "150ms")), 0);
-            assert_eq!(ran.run.hash, ran.twin.hash, "{strategy}: {name}");
+            assert_eq!(ran.run.hash, ran.reference.hash, "{strategy}: {name}");
             assert_eq!(ran.run.hits().len(), 1);
             assert_eq!(ran.record.status, Status::Inconclusive, "{strategy}: {name}");
         }
@@ -118,14 +119,14 @@ fn slow_storage_delays_confirmations_and_no_outputs() {
         assert!((2..=4).contains(&ran.hit().delayed), "{strategy}: {:?}", ran.hit());
         ran.is_exactly_once();
         let outputs = |log: &RunLog| log.deliveries.iter().map(|d| d.at).collect::<Vec<_>>();
-        assert_eq!(outputs(&ran.run), outputs(&ran.twin), "{strategy}");
+        assert_eq!(outputs(&ran.run), outputs(&ran.reference), "{strategy}");
         let durable = |log: &RunLog| {
             let all = log.nodes.iter().flat_map(|node| &node.log.durable);
             let mut all: Vec<u64> = all.map(|(at, _)| *at).collect();
             all.sort_unstable();
             all
         };
-        let (slow, usual) = (durable(&ran.run), durable(&ran.twin));
+        let (slow, usual) = (durable(&ran.run), durable(&ran.reference));
         let late = slow.iter().zip(&usual).filter(|(slow, usual)| *slow - *usual == 40_000_000);
         assert!(late.count() >= 2, "{strategy}: {slow:?} {usual:?}");
     }
@@ -219,7 +220,7 @@ fn a_lost_save_without_a_read_does_no_harm() {
         let alone = ran(&text(strategy, options, &lies), 0);
         assert!(alone.hit().lost >= 2, "{strategy}: {:?}", alone.hit());
         assert_eq!(
-            alone.run.hash, alone.twin.hash,
+            alone.run.hash, alone.reference.hash,
             "{strategy}: the run without reads is unchanged"
         );
         alone.is_exactly_once();
@@ -328,8 +329,8 @@ fn no_claim_is_broken_with(name: &str, effort: Effort) {
                 let case = &scenario.cases[0];
                 let (log, told) = run(Worlds::Both, &plan(&case.config, seed, 0), false);
                 assert_eq!(told, None, "seed {seed} of\n{text}");
-                let twin = twin_of(&case.config, seed, false);
-                let record = judge_logs(&scenario, case, seed, &log, &twin);
+                let reference = reference_of(&case.config, seed, false);
+                let record = judge_logs(&scenario, case, seed, &log, &reference);
                 let reasons = &record.reasons;
                 assert_ne!(record.status, Status::Broken, "{reasons:?}, seed {seed} of\n{text}");
                 let spared = strategy == "amnesia" || name == "storage-lose";

@@ -238,9 +238,12 @@ fn place(links: bool) -> BoxedStrategy<FaultPlace> {
     if links {
         let ends = prop_oneof![Just(("source", "map")), Just(("map", "format"))];
         let ends = ends.prop_flat_map(|(a, b)| (link_end(a), link_end(b), any::<bool>()));
-        let place = |(from, to, both)| match both {
-            true => FaultPlace::BothWays { between: [from, to] },
-            false => FaultPlace::OneWay { from, to },
+        let place = |(from, to, both)| {
+            if both {
+                FaultPlace::BothWays { between: [from, to] }
+            } else {
+                FaultPlace::OneWay { from, to }
+            }
         };
         ends.prop_map(place).boxed()
     } else {

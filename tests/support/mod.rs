@@ -71,7 +71,7 @@ pub fn parse(text: &str, path: &str) -> Scenario {
     let base = root().join(path);
     let base = base.parent().expect("a file lies somewhere");
     scenario::parse(text, path, base, &Registry::built_in())
-        .unwrap_or_else(|mistakes| panic!("{mistakes}\n{text}"))
+        .unwrap_or_else(|problems| panic!("{problems}\n{text}"))
 }
 
 /// 300 tuples through `keyed-count`, with time-outs of some tens of milliseconds, so that a run
@@ -141,14 +141,14 @@ pub fn run_one(config: &RunConfig, seed: u64, traced: bool) -> RunLog {
 }
 
 /// The same run without its faults.
-pub fn twin_of(config: &RunConfig, seed: u64, traced: bool) -> RunLog {
-    run(&Rc::new(RunPlan::twin(config, Seed(seed))), traced)
+pub fn reference_of(config: &RunConfig, seed: u64, traced: bool) -> RunLog {
+    run(&Rc::new(RunPlan::reference(config, Seed(seed))), traced)
 }
 
 /// Runs one seed with and without faults, and judges the run.
 pub fn judge(scenario: &Scenario, case: &Case, seed: u64) -> Record {
     let log = run_one(&case.config, seed, false);
-    judge_logs(scenario, case, seed, &log, &twin_of(&case.config, seed, false))
+    judge_logs(scenario, case, seed, &log, &reference_of(&case.config, seed, false))
 }
 
 /// Judges a run against a run without faults.
@@ -157,11 +157,11 @@ pub fn judge_logs(
     case: &Case,
     seed: u64,
     run: &RunLog,
-    twin: &RunLog,
+    reference: &RunLog,
 ) -> Record {
     let id = RunId { seed, stratum: strata(&case.config.faults).map(|_| 0) };
     let worlds = scenario.worlds;
-    record(&Context { scenario, case, worlds }, id, run, twin)
+    record(&Context { scenario, case, worlds }, id, run, reference)
 }
 
 /// Runs a whole scenario. If it runs in two worlds, they must agree.

@@ -108,7 +108,7 @@ pub fn fault(kind: &str, node: &str, at: &str) -> String {
 pub fn judge_patched(scenario: &Scenario, seed: u64, operator: &str, patch: &Patch) -> Record {
     let case = &scenario.cases[0];
     let plans =
-        [RunPlan::build(&case.config, Seed(seed), 0), RunPlan::twin(&case.config, Seed(seed))];
+        [RunPlan::build(&case.config, Seed(seed), 0), RunPlan::reference(&case.config, Seed(seed))];
     let [faulty, reference] = plans.map(|mut plan| {
         let (patch, operator) = (Rc::clone(patch), operator.to_string());
         plan.wrap_node = Some(Box::new(move |cx, node| {

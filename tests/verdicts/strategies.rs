@@ -2,7 +2,7 @@
 
 use super::patched::{Patch, fault, judge_patched, output, scenario, scenario_text};
 use super::tamper::{Tamper, for_any_tampering};
-use crate::support::{Scratch, aftermath, judge, judge_logs, parse, run_one, twin_of};
+use crate::support::{Scratch, aftermath, judge, judge_logs, parse, reference_of, run_one};
 use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{Record, Status};
 use aftermath_systems::protocol::{Effects, Payload};
@@ -23,7 +23,7 @@ fn tampering_with_one_output_breaks_an_exactly_once_run() {
         let case = &scenario.cases[0];
         for_any_tampering(24, 600, |tamper, at| {
             let seed = at as u64;
-            let reference = twin_of(&case.config, seed, false);
+            let reference = reference_of(&case.config, seed, false);
             let mut run = run_one(&case.config, seed, false);
             assert_eq!(judge_logs(&scenario, case, seed, &run, &reference).status, Status::Held);
             let outputs = &mut run.deliveries;
@@ -165,7 +165,7 @@ fn a_fault_that_is_not_covered_excuses_no_earlier_loss() {
     assert_eq!(judge(&scenario, case, 0).status, Status::NotCovered);
     let mut run = run_one(&case.config, 0, false);
     run.deliveries.remove(55);
-    let record = judge_logs(&scenario, case, 0, &run, &twin_of(&case.config, 0, false));
+    let record = judge_logs(&scenario, case, 0, &run, &reference_of(&case.config, 0, false));
     assert_verdict(&record, Status::Broken, "1 lost output");
 }
 

@@ -304,7 +304,8 @@ impl Capabilities {
             let commands = Feature::COMMANDS.iter().filter(|command| self.supports(**command));
             ("commands", commands.map(|command| format!("`{}`", command.name())).collect())
         } else {
-            let backends = Capabilities::BUILT_IN.into_iter().filter(|own| own.supports(feature));
+            let backends =
+                Capabilities::BUILT_IN.into_iter().filter(|backend| backend.supports(feature));
             ("backends", backends.map(|backend| backend.name.to_string()).collect())
         };
         format!("supported {label}: {}", names.join(", "))

@@ -4,7 +4,7 @@
 
 pub use crate::capabilities::{Capabilities, FaultLimit, Feature, Unsupported};
 pub use crate::injection::{
-    Exit, HostAt, HostEnd, HostFault, HostPlace, HostPoint, PointKind, Struck,
+    Exit, HostAt, HostEnd, HostFault, HostPlace, HostPoint, InjectedFault, PointKind,
 };
 use crate::workload::{Recorded, WorkloadPlan};
 use aftermath_check::Checker;
@@ -18,24 +18,24 @@ use std::sync::Arc;
 /// Why a run has no result or cannot start, with a hint.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, thiserror::Error)]
 #[error("{why}")]
-pub struct NoRun {
+pub struct RunError {
     why: String,
     is_unsupported: bool,
 }
 
-impl<T: Into<String>> From<T> for NoRun {
-    fn from(why: T) -> NoRun {
-        NoRun { why: why.into(), is_unsupported: false }
+impl<T: Into<String>> From<T> for RunError {
+    fn from(why: T) -> RunError {
+        RunError { why: why.into(), is_unsupported: false }
     }
 }
 
-impl NoRun {
+impl RunError {
     /// The backend cannot run the plan or a call of the system. That is no failure of the system.
-    pub fn unsupported(why: impl Into<String>) -> NoRun {
-        NoRun { why: why.into(), is_unsupported: true }
+    pub fn unsupported(why: impl Into<String>) -> RunError {
+        RunError { why: why.into(), is_unsupported: true }
     }
 
-    /// Whether it was made by [`NoRun::unsupported`].
+    /// Whether it was made by [`RunError::unsupported`].
     pub fn is_unsupported(&self) -> bool {
         self.is_unsupported
     }
@@ -55,7 +55,7 @@ impl Request {
     ///
     /// # Errors
     /// Returns an error for a workload.
-    pub fn inputs(&self) -> Result<&HostsPlan, NoRun> {
+    pub fn inputs(&self) -> Result<&HostsPlan, RunError> {
         match self {
             Request::Inputs(plan) => Ok(plan),
             Request::Workload(_) => {
@@ -68,7 +68,7 @@ impl Request {
 /// The result of a [`Request`] of the same kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Response {
-    Inputs(Seen),
+    Inputs(RunResult),
     Workload(Recorded),
 }
 
@@ -79,14 +79,14 @@ pub trait Hosts: Send + Sync {
     /// # Errors
     /// Returns an error if the backend does not support this kind of request, or if the run ends
     /// without a result, such as when its process exits early.
-    fn execute(&self, request: &Request) -> Result<Response, NoRun>;
+    fn execute(&self, request: &Request) -> Result<Response, RunError>;
 
     /// Validates a request before the first run, without running it. A deterministic backend also
     /// gets a trial run.
     ///
     /// # Errors
     /// Returns why it cannot be run, with a hint.
-    fn check(&self, _request: &Request) -> Result<(), NoRun> {
+    fn check(&self, _request: &Request) -> Result<(), RunError> {
         Ok(())
     }
 
@@ -95,7 +95,7 @@ pub trait Hosts: Send + Sync {
     ///
     /// # Errors
     /// As [`Hosts::execute`], or if the backend sees no points.
-    fn survey(&self, _request: &Request) -> Result<Survey, NoRun> {
+    fn survey(&self, _request: &Request) -> Result<Survey, RunError> {
         Err(NO_POINTS.into())
     }
 
@@ -104,7 +104,7 @@ pub trait Hosts: Send + Sync {
     ///
     /// # Errors
     /// As [`Hosts::execute`].
-    fn without_faults(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+    fn without_faults(&self, plan: &HostsPlan) -> Result<RunResult, RunError> {
         self.run(plan)
     }
 
@@ -131,7 +131,7 @@ pub trait Hosts: Send + Sync {
 
     /// Compares two runs of one plan, which must be equal. Returns the first difference, with its
     /// usual causes.
-    fn difference(&self, first: &Seen, second: &Seen) -> Option<String> {
+    fn difference(&self, first: &RunResult, second: &RunResult) -> Option<String> {
         (first != second).then(|| "two runs of one seed differ".to_string())
     }
 
@@ -139,10 +139,10 @@ pub trait Hosts: Send + Sync {
     ///
     /// # Errors
     /// As [`Hosts::execute`].
-    fn run(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+    fn run(&self, plan: &HostsPlan) -> Result<RunResult, RunError> {
         match self.execute(&Request::Inputs(plan.clone()))? {
             Response::Inputs(seen) => Ok(seen),
-            Response::Workload(_) => Err(NoRun::unsupported(WRONG_RESPONSE)),
+            Response::Workload(_) => Err(RunError::unsupported(WRONG_RESPONSE)),
         }
     }
 
@@ -150,10 +150,10 @@ pub trait Hosts: Send + Sync {
     ///
     /// # Errors
     /// As [`Hosts::execute`].
-    fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, NoRun> {
+    fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, RunError> {
         match self.execute(&Request::Workload(plan.clone()))? {
             Response::Workload(recorded) => Ok(recorded),
-            Response::Inputs(_) => Err(NoRun::unsupported(WRONG_RESPONSE)),
+            Response::Inputs(_) => Err(RunError::unsupported(WRONG_RESPONSE)),
         }
     }
 }
@@ -207,7 +207,7 @@ pub struct Input {
 
 /// The result of one run.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Seen {
+pub struct RunResult {
     /// Why the run could not be made or observed, through no fault of the system. Then nothing else
     /// in here is judged.
     pub impossible: Option<String>,
@@ -222,7 +222,7 @@ pub struct Seen {
     /// Inputs whose output values are not compared, because two reference runs disagree.
     pub unstable_values: BTreeSet<u64>,
     /// One for each fault.
-    pub faults: Vec<Struck>,
+    pub faults: Vec<InjectedFault>,
     /// Hosts that ended, or in which a task panicked, without a fault or after their restart.
     pub ended: Vec<HostEnd>,
     pub marks: Vec<HostMark>,
@@ -237,10 +237,10 @@ pub struct Seen {
     pub cpu_ns: Nanos,
 }
 
-impl Seen {
+impl RunResult {
     /// A run that the harness could not make.
-    pub fn impossible(why: String) -> Seen {
-        Seen { impossible: Some(why), ..Seen::default() }
+    pub fn impossible(why: String) -> RunResult {
+        RunResult { impossible: Some(why), ..RunResult::default() }
     }
 
     /// Whether the system accepted this input.

@@ -97,7 +97,7 @@ pub struct HostPoint {
 
 /// A fault as it was injected.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Struck {
+pub struct InjectedFault {
     /// Its start; `None` if it waited for a mark that never came.
     pub at: Option<Nanos>,
     pub until: Nanos,

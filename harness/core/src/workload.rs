@@ -1,7 +1,7 @@
 //! Runs that are judged by their history. Several clients issue the operations of a workload while
 //! faults are injected, and a final read follows healing. There is no reference run.
 
-use crate::injection::{HostEnd, HostFault, Struck};
+use crate::injection::{HostEnd, HostFault, InjectedFault};
 use aftermath_check::{Model, Operation, Rules, Tenure};
 use aftermath_record::record::Computer;
 use aftermath_systems::protocol::Nanos;
@@ -67,7 +67,7 @@ pub struct Recorded {
     /// Who led when; `None` if nothing observed that.
     pub leaders: Option<Vec<Tenure>>,
     /// One for each fault of the plan. `place` has node names in place of `leader` and the like.
-    pub faults: Vec<Struck>,
+    pub faults: Vec<InjectedFault>,
     /// What the system or its supervisor did, such as fencing or restarting a node.
     pub events: Vec<Event>,
     /// Nodes that exited without a fault or after their restart, and that no supervisor restarts.

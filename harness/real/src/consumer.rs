@@ -38,24 +38,24 @@ pub struct Wiring {
     pub port: u16,
     /// The file of the sink.
     pub sink: PathBuf,
-    pub promise: Claims,
+    pub claim: Claims,
 }
 
 impl Wiring {
     /// Tells it to a command that will be started.
     pub fn tell(&self, command: &mut Command) {
-        let [engine, sink, promise] = VARIABLES;
+        let [engine, sink, claim] = VARIABLES;
         command.env(engine, format!("127.0.0.1:{}", self.port));
-        command.env(sink, &self.sink).env(promise, self.promise.name());
+        command.env(sink, &self.sink).env(claim, self.claim.name());
     }
 
     /// As this process was told it.
     fn told() -> Option<Wiring> {
-        let [engine, sink, promise] = VARIABLES.map(std::env::var_os);
+        let [engine, sink, claim] = VARIABLES.map(std::env::var_os);
         let port = engine?.to_str()?.rsplit(':').next()?.parse().ok()?;
-        let promise = promise?;
-        let promise = Claims::ALL.into_iter().find(|claims| promise == claims.name())?;
-        Some(Wiring { port, sink: sink?.into(), promise })
+        let claim = claim?;
+        let claim = Claims::ALL.into_iter().find(|claims| claim == claims.name())?;
+        Some(Wiring { port, sink: sink?.into(), claim })
     }
 }
 
@@ -111,14 +111,14 @@ async fn serve<E: Engine>(
             continue;
         }
         let mut is_ours = vec![true; batch.len()];
-        if wiring.promise == Claims::AtMostOnce {
+        if wiring.claim == Claims::AtMostOnce {
             // Another consumer may have got a message that this one has had for too long.
             is_ours = in_time(engine.acknowledge(&batch)).await?;
         }
         for (delivery, _) in batch.iter().zip(is_ours).filter(|(_, is_ours)| *is_ours) {
             std::thread::sleep(WORK);
             let message = &delivery.message;
-            let once = wiring.promise == Claims::ExactlyOnce;
+            let once = wiring.claim == Claims::ExactlyOnce;
             if engine.keeps_outputs() {
                 in_time(engine.write(message, once)).await?;
             } else if once {
@@ -127,7 +127,7 @@ async fn serve<E: Engine>(
                 sink.write(message.id, &message.value).map_err(io::Error::other)?;
             }
         }
-        if wiring.promise != Claims::AtMostOnce {
+        if wiring.claim != Claims::AtMostOnce {
             in_time(engine.acknowledge(&batch)).await?;
         }
     }

@@ -7,7 +7,7 @@ use crate::run::{Baseline, HOSTS, run};
 use crate::source::leaves;
 use crate::values;
 use aftermath_core::hosts::{
-    Capabilities, Hosts, HostsPlan, Input, NoRun, Output, Request, Response, Seen, Sent,
+    Capabilities, Hosts, HostsPlan, Input, Output, Request, Response, RunError, RunResult, Sent,
 };
 use aftermath_core::{Options, Program};
 use std::marker::PhantomData;
@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 /// The most reference runs that are kept.
 const REMEMBERED: usize = 1000;
 
-type Reference = Result<(Seen, Baseline), NoRun>;
+type Reference = Result<(RunResult, Baseline), RunError>;
 type References = Vec<(HostsPlan, Arc<OnceLock<Reference>>)>;
 
 pub struct Runs<E> {
@@ -58,7 +58,7 @@ impl<E: Engine> Runs<E> {
 }
 
 impl<E: Engine> Hosts for Runs<E> {
-    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+    fn execute(&self, request: &Request) -> Result<Response, RunError> {
         let plan = request.inputs()?;
         if self.consumer.is_none() {
             return Ok(Response::Inputs(self.run_once(plan, Some(Baseline::default()))?.0));
@@ -78,13 +78,15 @@ impl<E: Engine> Hosts for Runs<E> {
     }
 
     /// The built-in consumer needs no run: each input comes out once, with its value.
-    fn without_faults(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+    fn without_faults(&self, plan: &HostsPlan) -> Result<RunResult, RunError> {
         let hosts = HOSTS.map(str::to_string).to_vec();
         if self.consumer.is_some() {
             // A failed set-up makes the runs of this case inconclusive, and lets other cases run.
             return Ok(match self.reference(plan) {
                 Ok((seen, _)) => seen,
-                Err(why) => Seen { impossible: Some(why.to_string()), hosts, ..Seen::default() },
+                Err(why) => {
+                    RunResult { impossible: Some(why.to_string()), hosts, ..RunResult::default() }
+                }
             });
         }
         let output = |(input, id): (&Input, u64)| Output {
@@ -94,17 +96,17 @@ impl<E: Engine> Hosts for Runs<E> {
             value: input.value.clone(),
         };
         let outputs: Vec<Output> = plan.inputs.iter().zip(0..).map(output).collect();
-        Ok(Seen {
+        Ok(RunResult {
             hosts,
             sent: outputs.iter().map(|output| Sent::Accepted { at: output.at }).collect(),
             length_ns: outputs.last().map_or(0, |output| output.at),
             outputs,
             drained: true,
-            ..Seen::default()
+            ..RunResult::default()
         })
     }
 
-    fn check(&self, request: &Request) -> Result<(), NoRun> {
+    fn check(&self, request: &Request) -> Result<(), RunError> {
         request.inputs()?.faults.iter().try_for_each(|fault| action(fault).map(drop))?;
         E::check(&self.options)?;
         match &self.consumer {
@@ -125,8 +127,9 @@ fn fault_free(plan: &HostsPlan) -> HostsPlan {
 
 /// Whether a program can be started: from this folder if its name is a path.
 fn is_there(program: &str, folder: &Path) -> bool {
-    match program.contains('/') {
-        true => folder.join(program).is_file(),
-        false => installed::find(program).is_some(),
+    if program.contains('/') {
+        folder.join(program).is_file()
+    } else {
+        installed::find(program).is_some()
     }
 }

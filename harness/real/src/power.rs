@@ -78,9 +78,10 @@ impl Disk {
         let device = folder.metadata()?.dev();
         let number = format!("{}:{}", major(device), minor(device));
         let file = std::fs::read_to_string(format!("/sys/dev/block/{number}/loop/backing_file"));
-        match file.is_ok_and(|file| file.trim_end() == self.image.to_string_lossy()) {
-            true => Ok(folder),
-            false => Err(io::Error::other("another disk is mounted over the run's disk")),
+        if file.is_ok_and(|file| file.trim_end() == self.image.to_string_lossy()) {
+            Ok(folder)
+        } else {
+            Err(io::Error::other("another disk is mounted over the run's disk"))
         }
     }
 

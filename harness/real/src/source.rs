@@ -41,10 +41,10 @@ impl<'p> Source<'p> {
     pub fn new(
         plan: &'p HostsPlan,
         options: &'p Options,
-        promise: Claims,
+        claim: Claims,
         is_exposed: bool,
     ) -> Source<'p> {
-        let insists = promise != Claims::AtMostOnce;
+        let insists = claim != Claims::AtMostOnce;
         let (sent, unconfirmed, failed) = Default::default();
         Source { plan, options, insists, is_exposed, sent, unconfirmed, failed }
     }

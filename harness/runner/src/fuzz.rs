@@ -47,7 +47,7 @@ fn timestamp(text: &str, column: &mut Clock) {
             assert!(count.checked_mul(clock::unit(count.abs())).is_some(), "{text:?}");
             assert!(!clock::is_date_in_digits(stamp) || count > 0, "{text:?}");
         }
-        Err(mistake) => assert!(text.is_empty() || mistake.help.is_some(), "{text:?}"),
+        Err(problem) => assert!(text.is_empty() || problem.help.is_some(), "{text:?}"),
     }
 }
 
@@ -57,7 +57,7 @@ fn decimal(text: &str) {
         let float = float.unwrap_or_else(|_| panic!("{text:?} is no number"));
         assert!((ours - float).abs() <= 1.001e-9 + float.abs() * 1e-12, "{text:?} is {ours}");
     } else {
-        assert!(!number::mistake(text).message.is_empty());
+        assert!(!number::problem(text).message.is_empty());
     }
     if let Some(point) = number::with_point(text) {
         assert!(Decimal::parse(&point, 9).is_some(), "{text:?} becomes {point:?}");

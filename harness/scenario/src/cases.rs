@@ -10,7 +10,7 @@ use crate::sections::Header;
 use crate::settings::{Override, Settings};
 use crate::{expect, formulas, service, sink};
 use aftermath_systems::strategies::StrategyEntry;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -105,9 +105,10 @@ pub fn read(reader: &Reader, document: &Document) -> Contents {
     let points = all.points(&drafts);
     let (mut cases, mut services) = (Vec::new(), Vec::new());
     for Point { draft, name, layers } in &points {
-        match is_service {
-            true => services.extend(all.of_service(draft, name, layers)),
-            false => cases.extend(all.under_each(draft, name, layers)),
+        if is_service {
+            services.extend(all.of_service(draft, name, layers))
+        } else {
+            cases.extend(all.under_each(draft, name, layers))
         }
     }
     Contents { header: said, cases, services }
@@ -128,7 +129,7 @@ fn draft(reader: &Reader, header: &Settings, number: usize, said: &Header, base:
     if !is_named {
         name = Some(base.name.clone());
         if said.case.len() > 1 {
-            let wrong = Mistake::new("each case needs a name when there are several");
+            let wrong = Problem::new("each case needs a name when there are several");
             header.key_error(&path, wrong.help("write name = \"passive, secondary stores\""));
         }
     }
@@ -188,7 +189,7 @@ impl<'a> Multiplier<'a> {
             total = total.saturating_add(points.saturating_mul(draft.strategies.len().max(1)));
             if total > CASES_MAX {
                 let path = draft.matrix.first().map_or(&draft.path, |(list, _)| &list.source);
-                let wrong = Mistake::new(format!(
+                let wrong = Problem::new(format!(
                     "more than {CASES_MAX} cases, counted over all strategies"
                 ));
                 reader.errors.note(&document.place(path).key, wrong);
@@ -198,7 +199,7 @@ impl<'a> Multiplier<'a> {
                 let (name, chosen) = at_point(document, draft, point);
                 // One that could not be read has been reported.
                 if !draft.name.is_empty() && !names.insert(name.clone()) {
-                    let wrong = Mistake::new(format!("two cases are called \"{name}\""));
+                    let wrong = Problem::new(format!("two cases are called \"{name}\""));
                     reader.errors.note(&document.place(&draft.path).value, wrong);
                 }
                 all.push(Point { draft, name, layers: self.layers(draft, chosen) });
@@ -214,15 +215,16 @@ impl<'a> Multiplier<'a> {
             (0..*length).map(|nth| Override { source: source(nth), ..list.clone() }).collect()
         };
         let fixed: Vec<_> = draft.set.iter().cloned().chain(chosen).collect();
-        let replaces = |own: &Override, path: &str| {
-            path.strip_prefix(&own.path)
+        let replaces = |setting: &Override, path: &str| {
+            path.strip_prefix(&setting.path)
                 .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
         };
         let of_case = draft.draw.iter().map(|(list, _)| list).chain(&fixed);
         let of_case: Vec<_> = of_case.collect();
         let kept = self.draw.iter();
-        let kept = kept.filter(|(list, _)| !of_case.iter().any(|own| replaces(own, &list.path)));
-        let layers = kept.map(drawn).chain(fixed.iter().map(|own| vec![own.clone()]));
+        let kept =
+            kept.filter(|(list, _)| !of_case.iter().any(|setting| replaces(setting, &list.path)));
+        let layers = kept.map(drawn).chain(fixed.iter().map(|setting| vec![setting.clone()]));
         layers.chain(draft.draw.iter().map(drawn)).collect()
     }
 
@@ -254,7 +256,7 @@ impl<'a> Multiplier<'a> {
             return cases;
         }
         if let Some(all) = draft.all() {
-            let wrong = Mistake::new("`all` draws dataflows and strategies, and this is a service");
+            let wrong = Problem::new("`all` draws dataflows and strategies, and this is a service");
             let help = "list the values of each setting: \"network.latency\" = [\"1ms\", \"5ms\"]";
             self.reader.errors.note(&self.document.place(&all.key).key, wrong.help(help));
         }
@@ -264,18 +266,21 @@ impl<'a> Multiplier<'a> {
         }
         for Override { path, key, .. } in drawn.iter().map(|layer| &layer[0]) {
             if ["service", "service.name", "service.variants"].contains(&path.as_str()) {
-                let wrong = Mistake::new(format!("`{path}` cannot be drawn"));
+                let wrong = Problem::new(format!("`{path}` cannot be drawn"));
                 let wrong = wrong.help("it decides which cases there are: use `matrix`");
                 self.reader.errors.note(&self.document.place(key).key, wrong);
             }
         }
         let expects = cases.iter().map(|case| &case.expect);
-        if expects.flat_map(Expect::bounds).any(|(_, own)| matches!(own, Bound::Written { .. })) {
-            let wrong = Mistake::new("a `formula` cannot be combined with `draw`");
+        if expects.flat_map(Expect::bounds).any(|(_, bound)| matches!(bound, Bound::Written { .. }))
+        {
+            let wrong = Problem::new("a `formula` cannot be combined with `draw`");
             let wrong = wrong.help("it predicts one value for each case: use `matrix`");
             self.reader.errors.note(&self.document.place(&drawn[0][0].key).key, wrong);
         }
-        self.check_drawn(draft, name, layers, |own| drop(service::read(self.reader, own)));
+        self.check_drawn(draft, name, layers, |settings| {
+            drop(service::read(self.reader, settings))
+        });
         for case in &mut cases {
             case.draws = Some(self.draws(draft, layers, &case.config, None));
         }
@@ -307,7 +312,7 @@ impl<'a> Multiplier<'a> {
             warnings.extend(sink::warning(&settings));
             let Some(config) = reader.run(settings, *entry) else { continue };
             let expect = draft.expect.under(strategy);
-            if let Some(wrong) = formulas::mistake(&expect, &config).or(expect.needs_history()) {
+            if let Some(wrong) = formulas::problem(&expect, &config).or(expect.needs_history()) {
                 let path = if draft.path.is_empty() { "expect" } else { &draft.path };
                 reader.errors.note(&self.document.place(path).key, wrong);
             }
@@ -356,7 +361,7 @@ impl<'a> Multiplier<'a> {
                 let text = at(&self.document.value, source).map(Value::to_string);
                 // All seeds of a case have the same number of runs.
                 if path.starts_with("fault") && text.is_some_and(|text| text.contains("strata")) {
-                    let wrong = Mistake::new("a fault with `strata` cannot be used in `draw`");
+                    let wrong = Problem::new("a fault with `strata` cannot be used in `draw`");
                     let wrong = wrong.help("write it in the file or in a case");
                     errors.note(&self.document.place(source).value, wrong);
                 }
@@ -374,18 +379,18 @@ impl<'a> Multiplier<'a> {
         first: &Config,
         rest: Option<Rest>,
     ) -> Arc<dyn Draws<Config>> {
-        let value = |own: &Override| at(&self.document.value, &own.source).cloned();
+        let value = |setting: &Override| at(&self.document.value, &setting.source).cloned();
         let of_file = layers.len() - draft.draw.len();
         let layer = |(number, layer): (usize, &Alternatives)| Layer {
             table: TABLES[usize::from(number >= of_file)],
             path: layer[0].path.clone(),
-            values: layer.iter().map(|own| value(own).unwrap_or_default()).collect(),
+            values: layer.iter().map(|setting| value(setting).unwrap_or_default()).collect(),
         };
         let search = self.reader.search.filter(|search| search.is_of(&draft.name));
-        let search = search.map(|own| Layer {
+        let search = search.map(|setting| Layer {
             table: TABLES[0],
-            path: own.path.clone(),
-            values: vec![own.value.clone()],
+            path: setting.path.clone(),
+            values: vec![setting.value.clone()],
         });
         Arc::new(DrawnSettings {
             run: self.run.clone(),

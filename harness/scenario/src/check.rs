@@ -1,4 +1,4 @@
-//! Finds mistakes in settings by their schema: unknown and missing keys, wrong types, values beyond
+//! Finds problems in settings by their schema: unknown and missing keys, wrong types, values beyond
 //! their limits, keys that exclude each other. [`super::run`]
 //! checks values that depend on others.
 
@@ -10,7 +10,7 @@ use crate::values;
 use crate::write::inline;
 use aftermath_core::faults;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
-use aftermath_tables::diagnostic::{Mistake, list, nearest, suggest};
+use aftermath_tables::diagnostic::{Problem, list, nearest, suggest};
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use std::mem;
@@ -81,16 +81,16 @@ impl<'a> Checker<'a> {
         }
     }
 
-    fn text(&self, name: &str, schema: &Value, text: &str, path: &str) -> Option<Mistake> {
+    fn text(&self, name: &str, schema: &Value, text: &str, path: &str) -> Option<Problem> {
         let words = schema["enum"].as_array().filter(|_| name != "PointName");
-        let Some(words) = words else { return values::mistake(name, text, path, self.tick) };
+        let Some(words) = words else { return values::problem(name, text, path, self.tick) };
         let words: Vec<&str> = words.iter().filter_map(Value::as_str).collect();
-        let wrong = Mistake::new(match schema["title"].as_str() {
+        let wrong = Problem::new(match schema["title"].as_str() {
             Some(title) => format!("unknown {} `{text}`", title.trim_start_matches("a ")),
             None => format!("unknown value `{text}` of `{path}`"),
         });
         (!words.contains(&text))
-            .then(|| Mistake { help: suggest(text, words, "known values"), ..wrong })
+            .then(|| Problem { help: suggest(text, words, "known values"), ..wrong })
     }
 
     fn list(
@@ -99,16 +99,16 @@ impl<'a> Checker<'a> {
         values: &mut [Value],
         path: &str,
         is_required: bool,
-    ) -> Option<Mistake> {
+    ) -> Option<Problem> {
         let limit = |key: &str| schema[key].as_u64().and_then(|n| usize::try_from(n).ok());
         let (least, most) = (limit("minItems"), limit("maxItems"));
         let length = values.len();
         if least.is_some() && least == most && least != Some(length) {
             let number = least.unwrap_or_default();
-            return Some(Mistake::new(format!("`{path}` takes {number} elements, not {length}")));
+            return Some(Problem::new(format!("`{path}` takes {number} elements, not {length}")));
         }
         if least.is_some_and(|least| length < least) {
-            let wrong = Mistake::new(format!("`{path}` needs at least one element"));
+            let wrong = Problem::new(format!("`{path}` needs at least one element"));
             let is_element = path.ends_with(|c: char| c.is_ascii_digit());
             return Some(if is_required || is_element {
                 wrong
@@ -118,7 +118,7 @@ impl<'a> Checker<'a> {
         }
         if let Some(most) = most.filter(|most| length > *most) {
             let message = format!("`{path}` has {length} elements, but the maximum is {most}");
-            self.settings.error(&join(path, &most.to_string()), Mistake::new(message));
+            self.settings.error(&join(path, &most.to_string()), Problem::new(message));
             values.fill(Value::Null);
             return None;
         }
@@ -126,7 +126,7 @@ impl<'a> Checker<'a> {
         for (number, value) in values.iter_mut().enumerate() {
             let inner = join(path, &number.to_string());
             if let Some(twice) = value.as_str().filter(|name| names.contains(*name)) {
-                self.settings.error(&inner, Mistake::new(format!("`{twice}` is listed twice")));
+                self.settings.error(&inner, Problem::new(format!("`{twice}` is listed twice")));
             }
             self.value(&schema["items"], value, &inner);
             if schema["uniqueItems"] == true {
@@ -173,7 +173,7 @@ impl<'a> Checker<'a> {
                     let example = &form["properties"][first[0]]["examples"][0];
                     write_example(&join(path, first[0]), example)
                 });
-                self.settings.key_error(path, Mistake::new(message).help(help));
+                self.settings.key_error(path, Problem::new(message).help(help));
             }
         } else {
             let instead = |key: &str| {
@@ -202,9 +202,9 @@ impl<'a> Checker<'a> {
                 let first = own.find_map(|form| required(form).next());
                 let is_there = |first: &&str| present.iter().any(|key| key == first);
                 let wrong = match first.filter(|first| is_optional && !is_there(first)) {
-                    Some(first) => Mistake::new(format!("`{key}` needs `{first}`"))
+                    Some(first) => Problem::new(format!("`{key}` needs `{first}`"))
                         .help(format!("write `{first}` instead of `{other}`, or remove `{key}`")),
-                    None => Mistake::new(format!("`{other}` and `{key}` are mutually exclusive"))
+                    None => Problem::new(format!("`{other}` and `{key}` are mutually exclusive"))
                         .help("keep one of them"),
                 };
                 self.settings.key_error(&inner, wrong);
@@ -227,7 +227,7 @@ impl<'a> Checker<'a> {
             }
             return;
         }
-        let mut missing = Mistake::new(format!("`{path}` is missing"));
+        let mut missing = Problem::new(format!("`{path}` is missing"));
         missing.help = command(schema).map(str::to_string);
         if let Some(example) = schema["examples"].get(0) {
             let table = path.rsplit_once('.').map_or("", |(table, _)| table);
@@ -248,17 +248,18 @@ impl<'a> Checker<'a> {
         fault.is_none_or(|fault| capabilities(self.settings).injects(fault))
     }
 
-    fn unknown(&self, known: &[&str], key: &str, path: &str) -> Mistake {
+    fn unknown(&self, known: &[&str], key: &str, path: &str) -> Problem {
         let whole = join(path, key);
         let sections = self.schema.run_keys();
         let of_file = self.schema.header_keys();
         let is_set = self.settings.is_set(&whole);
         if is_set && path.is_empty() && of_file.contains(&key) {
-            let help = match ["strategies", "name", "expect"].contains(&key) {
-                true => format!("write `{key}` directly in the case, next to `set`"),
-                false => "it applies to the whole file: write it at the top level".to_string(),
+            let help = if ["strategies", "name", "expect"].contains(&key) {
+                format!("write `{key}` directly in the case, next to `set`")
+            } else {
+                "it applies to the whole file: write it at the top level".to_string()
             };
-            return Mistake::new(format!("`{key}` is not a setting of a run")).help(help);
+            return Problem::new(format!("`{key}` is not a setting of a run")).help(help);
         }
         let message = match path {
             _ if is_set => format!("no such setting: `{whole}`"),
@@ -289,7 +290,7 @@ impl<'a> Checker<'a> {
             let supported = known.iter().copied().filter(|key| self.is_supported(key, path));
             suggest(key, supported, "known keys")
         };
-        Mistake { message, help }
+        Problem { message, help }
     }
 }
 
@@ -349,7 +350,7 @@ fn fits(schema: &Value, value: &Value) -> bool {
     }
 }
 
-fn wrong_type(schema: &Value, value: &Value, path: &str) -> Mistake {
+fn wrong_type(schema: &Value, value: &Value, path: &str) -> Problem {
     let found = match value {
         Value::Null => "a date",
         Value::Bool(_) => "a boolean",
@@ -384,17 +385,17 @@ fn wrong_type(schema: &Value, value: &Value, path: &str) -> Mistake {
         _ if title.contains("such as") => ("a string", format!("write {title}")),
         _ => ("a string", String::new()),
     };
-    let wrong = Mistake::new(format!("`{path}` must be {wanted}, not {found}"));
+    let wrong = Problem::new(format!("`{path}` must be {wanted}, not {found}"));
     if help.is_empty() { wrong } else { wrong.help(help) }
 }
 
-fn limits(schema: &Value, number: Option<u64>, path: &str) -> Option<Mistake> {
+fn limits(schema: &Value, number: Option<u64>, path: &str) -> Option<Problem> {
     let least = schema["minimum"].as_u64().unwrap_or(0);
     let most = schema["maximum"].as_u64();
     let limit = most.unwrap_or(i64::MAX as u64);
     let is_within = number.is_some_and(|number| (least..=limit).contains(&number));
     (!is_within).then(|| {
-        Mistake::new(match most {
+        Problem::new(match most {
             Some(most) => format!("`{path}` must be from {least} to {most}"),
             None => format!("`{path}` must be at least {least}"),
         })

@@ -6,7 +6,7 @@ use crate::sections::{Cluster, Timing};
 use crate::settings::Settings;
 use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::Nanos;
-use aftermath_tables::diagnostic::{Mistake, suggest};
+use aftermath_tables::diagnostic::{Problem, suggest};
 
 /// Reads the sections; `pace` is that of the tuples.
 pub fn read(settings: &Settings, flow: Option<&Dataflow>, pace: Pace) -> Cluster {
@@ -16,7 +16,7 @@ pub fn read(settings: &Settings, flow: Option<&Dataflow>, pace: Pace) -> Cluster
         let default = format_duration(network.latency.ns());
         let message = format!("the tick is longer than the link latency ({default} by default)");
         let help = "a message between nodes takes at least one tick: set `network.latency`";
-        settings.error("network.tick", Mistake::new(message).help(help));
+        settings.error("network.tick", Problem::new(message).help(help));
     }
     for name in settings.keys("network.edges") {
         if let Some(wrong) = flow.and_then(|flow| no_edge(&name, flow)) {
@@ -30,7 +30,7 @@ pub fn read(settings: &Settings, flow: Option<&Dataflow>, pace: Pace) -> Cluster
 fn check_phases(settings: &Settings, timing: &Timing, pace: Pace) {
     let phases = &timing.phases;
     if phases.tuple.is_some() && pace.spacing().is_none() {
-        let wrong = Mistake::new("events that follow their timestamps have no phase");
+        let wrong = Problem::new("events that follow their timestamps have no phase");
         settings.error("timing.phases.tuple", wrong.help("remove the key"));
     }
     let of_interval = ("`timing.interval`", timing.interval.ns());
@@ -44,13 +44,13 @@ fn check_phases(settings: &Settings, timing: &Timing, pace: Pace) {
         if is_late(period) {
             let period = format_duration(period);
             let message = format!("a phase must be less than its period, {what} ({period})");
-            settings.error(&format!("timing.phases.{name}"), Mistake::new(message));
+            settings.error(&format!("timing.phases.{name}"), Problem::new(message));
         }
     }
 }
 
 /// Why a name is not that of an edge, `source -> count`, or of its links to one replica.
-fn no_edge(name: &str, flow: &Dataflow) -> Option<Mistake> {
+fn no_edge(name: &str, flow: &Dataflow) -> Option<Problem> {
     let (from, to) = name.split_once("->").map_or(("", ""), |(a, b)| (a.trim(), b.trim()));
     let mut parts = to.split('/');
     let operator = parts.next().unwrap_or_default();
@@ -59,7 +59,7 @@ fn no_edge(name: &str, flow: &Dataflow) -> Option<Mistake> {
         let edges: Vec<String> =
             connections.iter().map(|edge| format!("{} -> {}", edge.from, edge.to)).collect();
         let message = format!("pipeline `{}` has no edge `{name}`", flow.pipeline.name);
-        return Some(Mistake {
+        return Some(Problem {
             message,
             help: suggest(name, edges.iter().map(String::as_str), "edges"),
         });
@@ -78,6 +78,6 @@ fn no_edge(name: &str, flow: &Dataflow) -> Option<Mistake> {
         "`{from} -> {operator}` selects all links of the edge, `{from} -> {operator}/0/1` the \
          links to replica 1 of instance 0"
     );
-    let wrong = Mistake::new(format!("`{to}` is not a replica of `{operator}`"));
+    let wrong = Problem::new(format!("`{to}` is not a replica of `{operator}`"));
     (!is_there).then(|| wrong.help(help))
 }

@@ -210,22 +210,22 @@ pub fn at<'v>(value: &'v Value, path: &str) -> Option<&'v Value> {
 fn syntax(source: &Source, errors: &[toml::de::Error]) -> Vec<Diagnostic> {
     let mut lines = BTreeSet::new();
     let end = source.text.len();
-    let mistakes = errors.iter().map(|error| {
+    let problems = errors.iter().map(|error| {
         let message = match error.message() {
             deep if deep.starts_with("cannot recurse") => "lists and tables are nested too deeply",
             message => message,
         };
-        let mut mistake = source.at(error.span().unwrap_or(end..end), message);
+        let mut problem = source.at(error.span().unwrap_or(end..end), message);
         if error.message() == "duplicate key" {
             let help =
                 "write each key and each [table] once; only [[array]] tables can be repeated";
-            mistake.help = Some(help.to_string());
+            problem.help = Some(help.to_string());
         } else if let Some(span) = error.span() {
-            mistake.help = copying_hint(source.text, span.start).map(str::to_string);
+            problem.help = copying_hint(source.text, span.start).map(str::to_string);
         }
-        mistake
+        problem
     });
-    let first = mistakes.filter(|m| lines.insert(m.place.as_ref().map(|p| p.line)));
+    let first = problems.filter(|m| lines.insert(m.place.as_ref().map(|p| p.line)));
     first.take(SYNTAX_ERRORS_MAX).collect()
 }
 

@@ -1,18 +1,18 @@
-//! All mistakes of a file. The file is read once for each case and strategy, so a mistake may be
+//! All problems of a file. The file is read once for each case and strategy, so a mistake may be
 //! found several times; it is reported once.
 
-use aftermath_tables::diagnostic::{Diagnostic, Mistake, Source};
+use aftermath_tables::diagnostic::{Diagnostic, Problem, Source};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// A file that is wrong in more places is not a scenario.
-const MISTAKES_MAX: usize = 1_000;
+const PROBLEMS_MAX: usize = 1_000;
 
 #[derive(Default)]
 pub struct Errors {
     /// By the place in bytes, with the readings in which each was found.
-    mistakes: RefCell<BTreeMap<(usize, usize, Mistake), BTreeSet<usize>>>,
+    problems: RefCell<BTreeMap<(usize, usize, Problem), BTreeSet<usize>>>,
     /// Mistakes in recorded streams.
     elsewhere: RefCell<Vec<Diagnostic>>,
     /// The case and strategy of each reading: `case "base" under amnesia`.
@@ -20,15 +20,15 @@ pub struct Errors {
 }
 
 impl Errors {
-    /// Counts the mistakes from now on as found in this case under this strategy.
+    /// Counts the problems from now on as found in this case under this strategy.
     pub fn begin(&self, reading: String) {
         self.readings.borrow_mut().push(reading);
     }
 
-    pub fn note(&self, place: &Range<usize>, mistake: Mistake) {
+    pub fn note(&self, place: &Range<usize>, problem: Problem) {
         let reading = self.readings.borrow().len();
-        let mut mistakes = self.mistakes.borrow_mut();
-        mistakes.entry((place.start, place.end, mistake)).or_default().insert(reading);
+        let mut problems = self.problems.borrow_mut();
+        problems.entry((place.start, place.end, problem)).or_default().insert(reading);
     }
 
     pub fn elsewhere(&self, list: Vec<Diagnostic>) {
@@ -36,7 +36,7 @@ impl Errors {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.mistakes.borrow().is_empty() && self.elsewhere.borrow().is_empty()
+        self.problems.borrow().is_empty() && self.elsewhere.borrow().is_empty()
     }
 
     /// All of them. One that only some readings have names the first of these, unless its place is
@@ -44,10 +44,10 @@ impl Errors {
     pub fn into_list(self, source: &Source, cases: &[Range<usize>]) -> Vec<Diagnostic> {
         let readings = self.readings.into_inner();
         let mut list = self.elsewhere.into_inner();
-        for ((start, end, mistake), found) in
-            self.mistakes.into_inner().into_iter().take(MISTAKES_MAX)
+        for ((start, end, problem), found) in
+            self.problems.into_inner().into_iter().take(PROBLEMS_MAX)
         {
-            let mut diagnostic = source.at(start..end, mistake.message);
+            let mut diagnostic = source.at(start..end, problem.message);
             let first = found.first().copied().unwrap_or(0);
             let inside = cases.iter().any(|case| case.contains(&start));
             if first > 0 && found.len() < readings.len() && !inside {
@@ -57,7 +57,7 @@ impl Errors {
                 };
                 diagnostic.notes.push(format!("in {}{others}", readings[first - 1]));
             }
-            diagnostic.help = mistake.help;
+            diagnostic.help = problem.help;
             list.push(diagnostic);
         }
         list

@@ -5,7 +5,7 @@ use crate::values::{FormulaName, OneOrMore, Span, Tolerance, tolerance};
 use aftermath_core::Registry;
 pub use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{Status, ValueClass};
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value, json};
@@ -57,7 +57,7 @@ impl Expect {
     pub fn under(&self, strategy: &str) -> Expect {
         let mut all = Expect { under: Vec::new(), ..self.clone() };
         let own = self.under.iter().filter(|(name, _)| *name == strategy);
-        for own in own.map(|(_, own)| own.clone()) {
+        for own in own.map(|(_, bound)| bound.clone()) {
             for (list, own) in [
                 (&mut all.run, own.run),
                 (&mut all.mean, own.mean),
@@ -82,10 +82,10 @@ impl Expect {
     }
 
     /// The error for a quantity that only a history has, in a case without a workload.
-    pub(super) fn needs_history(&self) -> Option<Mistake> {
+    pub(super) fn needs_history(&self) -> Option<Problem> {
         let (quantity, _) = self.bounds().find(|(quantity, _)| quantity.is_history_only())?;
         let message = format!("`{}` is measured only under a [workload]", quantity.name());
-        Some(Mistake::new(message).help("remove it from `expect`"))
+        Some(Problem::new(message).help("remove it from `expect`"))
     }
 }
 
@@ -230,9 +230,10 @@ impl JsonSchema for Quantities {
         let mut properties = Map::new();
         for quantity in Quantity::ALL {
             let name = quantity.name();
-            let mut schema = match quantity.is_time() {
-                true => generator.subschema_for::<BoundKeys<Span>>(),
-                false => generator.subschema_for::<BoundKeys<u64>>(),
+            let mut schema = if quantity.is_time() {
+                generator.subschema_for::<BoundKeys<Span>>()
+            } else {
+                generator.subschema_for::<BoundKeys<u64>>()
             };
             schema.insert("description".into(), quantity.meaning().into());
             if let Some((outer, inner)) = name.split_once('.') {
@@ -264,14 +265,15 @@ fn one(settings: &Settings, path: &str) -> Expect {
             match bound {
                 Bound::Range(Some(min), Some(max)) if min > max => {
                     let wrong = "`min` is greater than `max`, so no value can satisfy both";
-                    settings.error(&path, Mistake::new(wrong));
+                    settings.error(&path, Problem::new(wrong));
                 }
                 Bound::Range(None, None) if settings.get(&path) == Some(&json!({})) => {
-                    let help = match quantity.is_time() {
-                        true => "a duration, { min = \"1ms\", max = \"2s\" } or { of = FORMULA }",
-                        false => "a number, { min = 1, max = 2 } or { of = FORMULA }",
+                    let help = if quantity.is_time() {
+                        "a duration, { min = \"1ms\", max = \"2s\" } or { of = FORMULA }"
+                    } else {
+                        "a number, { min = 1, max = 2 } or { of = FORMULA }"
                     };
-                    let wrong = Mistake::new(format!("`{path}` has no bound"));
+                    let wrong = Problem::new(format!("`{path}` has no bound"));
                     settings.error(&path, wrong.help(help));
                 }
                 _ => {}

@@ -9,7 +9,7 @@ use aftermath_systems::dataflow::{Graph, OperatorSpec};
 use aftermath_systems::kinds::{Inputs, OperatorKind, Role};
 use aftermath_systems::options::Options;
 use aftermath_systems::plan::Partitioning;
-use aftermath_tables::diagnostic::{Mistake, suggest};
+use aftermath_tables::diagnostic::{Problem, suggest};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -35,7 +35,7 @@ pub fn read(settings: &mut Settings, schema: &Schema, registry: &Registry) -> Op
             names.len()
         );
         let help = "replace a chain of stateless operators by one, with their total service time";
-        settings.key_error(&format!("{PATH}.{name}"), Mistake::new(message).help(help));
+        settings.key_error(&format!("{PATH}.{name}"), Problem::new(message).help(help));
         return None;
     }
     let specs: Vec<_> =
@@ -67,7 +67,7 @@ fn operator(
                 Some("source" | "sink") => "remove it: sources and sinks have none".to_string(),
                 _ => format!("below [pipeline], write {key} = {{ {name} = {value} }}"),
             };
-            let wrong = Mistake::new(format!("`{key}` is not a key of an operator"));
+            let wrong = Problem::new(format!("`{key}` is not a key of an operator"));
             settings.key_error(&misplaced, wrong.help(help));
             settings.remove(&misplaced);
         }
@@ -88,13 +88,13 @@ fn operator(
 fn check_limit(settings: &Settings, path: &str) {
     let keep = settings.text(&format!("{path}.keep"));
     if let Some(keep) = keep.filter(|keep| *keep != "small-values") {
-        let wrong = Mistake::new(format!("`below` has no effect with keep = \"{keep}\""));
+        let wrong = Problem::new(format!("`below` has no effect with keep = \"{keep}\""));
         let help = "remove `below`, or put it in a second filter with keep = \"small-values\"";
         settings.key_error(&format!("{path}.below"), wrong.help(help));
     }
 }
 
-fn bad_name(name: &str) -> Option<Mistake> {
+fn bad_name(name: &str) -> Option<Problem> {
     let is_plain = name.starts_with(|c: char| c.is_ascii_alphabetic())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
         && name.len() <= NAME_LENGTH_MAX;
@@ -102,9 +102,9 @@ fn bad_name(name: &str) -> Option<Mistake> {
         let help = format!(
             "use at most {NAME_LENGTH_MAX} ASCII letters, digits, `-` and `_`, starting with a letter"
         );
-        return Some(Mistake::new("invalid operator name").help(help));
+        return Some(Problem::new("invalid operator name").help(help));
     }
-    let wrong = Mistake::new("names that start with `coord` are reserved for coordinators");
+    let wrong = Problem::new("names that start with `coord` are reserved for coordinators");
     name.to_lowercase().starts_with("coord").then(|| wrong.help("rename the operator"))
 }
 
@@ -146,7 +146,7 @@ fn inputs(
         let message =
             format!("`partition` has {} elements, but `from` has {}", words.len(), from.len());
         let help = "write one partitioning for all inputs, or one for each";
-        settings.error(&partition_path, Mistake::new(message).help(help));
+        settings.error(&partition_path, Problem::new(message).help(help));
         return None;
     }
     let mut inputs: Vec<(&'static str, Partitioning)> = Vec::new();
@@ -154,10 +154,10 @@ fn inputs(
         if !names.contains(name) {
             let message = format!("`{}` reads `{name}`, but there is no such operator", spec.name);
             let others = names.iter().map(String::as_str).filter(|other| *other != spec.name);
-            settings.error(at, Mistake { message, help: suggest(name, others, "operators") });
+            settings.error(at, Problem { message, help: suggest(name, others, "operators") });
         } else if inputs.iter().any(|(earlier, _)| earlier == name) {
             let help = format!("to read `{name}` twice, put a `map` or a `filter` on one branch");
-            settings.error(at, Mistake::new(format!("`{name}` is listed twice")).help(help));
+            settings.error(at, Problem::new(format!("`{name}` is listed twice")).help(help));
         } else {
             let word = words.get(number).or(words.first()).map(|(_, word)| word.as_str());
             let given = PARTITIONINGS.into_iter().find(|known| Some(known.name()) == word);
@@ -167,7 +167,7 @@ fn inputs(
     (inputs.len() == from.len()).then_some(inputs)
 }
 
-fn wrong_arity(spec: &OperatorSpec, inputs: usize) -> Option<Mistake> {
+fn wrong_arity(spec: &OperatorSpec, inputs: usize) -> Option<Problem> {
     let combine = "combine inputs with an operator of the kind `union`";
     let (takes, help) = match (spec.kind.role, spec.kind.inputs, inputs) {
         (Role::Source, _, 0) | (_, Inputs::Joined, 2) => return None,
@@ -182,7 +182,7 @@ fn wrong_arity(spec: &OperatorSpec, inputs: usize) -> Option<Mistake> {
     };
     let (name, kind) = (spec.name, spec.kind.name);
     let message = format!("the kind `{kind}` takes {takes}, but `{name}` has {inputs}");
-    Some(Mistake::new(message).help(help))
+    Some(Problem::new(message).help(help))
 }
 
 /// Orders the operators by their longest distance from a source and then by name, with sinks last.
@@ -200,7 +200,7 @@ fn sorted(settings: &Settings, graph: Graph) -> Option<Graph> {
             let cycle = cycle(&rest);
             let message = format!("the dataflow has a cycle: {}", cycle.join(" -> "));
             let help = "remove one of these edges: tuples must flow from sources to sinks";
-            settings.error(&format!("{PATH}.{}.from", cycle[0]), Mistake::new(message).help(help));
+            settings.error(&format!("{PATH}.{}.from", cycle[0]), Problem::new(message).help(help));
             return None;
         }
         operators.extend(ready.iter().filter_map(|name| rest.remove(name)));
@@ -253,7 +253,7 @@ fn is_connected(settings: &Settings, graph: &Graph) -> bool {
         }
     }
     for (path, message, help) in &errors {
-        settings.key_error(path, Mistake::new(message.clone()).help(help.clone()));
+        settings.key_error(path, Problem::new(message.clone()).help(help.clone()));
     }
     errors.is_empty()
 }

@@ -11,7 +11,7 @@ use aftermath_systems::kinds::{Inputs, Role};
 use aftermath_systems::operator::{Operator, OperatorClass, Span};
 use aftermath_systems::plan::{OutputPaths, Partitioning};
 use aftermath_systems::rescale::partition;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most instances of all operators together.
@@ -53,7 +53,7 @@ struct Edge {
 }
 
 /// An error, and the path of the setting that it is shown at.
-type Error = (String, Mistake);
+type Error = (String, Problem);
 
 /// Reports the first operator that breaks a rule, and returns whether none does. `instances`: the
 /// parallelism of an operator.
@@ -83,17 +83,17 @@ fn follow(graph: &Graph, instances: impl Fn(&str) -> u16) -> Result<(), Error> {
         sink_streams += if matches!(spec.kind.role, Role::Sink) { facts.streams } else { 0 };
         let too_large = if all_instances > INSTANCES_MAX {
             let message = format!("the dataflow has more than {INSTANCES_MAX} instances");
-            Mistake::new(message).help("reduce `pipeline.parallelism`")
+            Problem::new(message).help("reduce `pipeline.parallelism`")
         } else if sink_streams.max(facts.streams * instances) > OutputPaths::MAX {
             let most = OutputPaths::MAX;
             let message = format!("the dataflow has more than {most} paths from sources to sinks");
-            Mistake::new(message).help(
+            Problem::new(message).help(
                 "paths multiply at each branch and at each shuffle to parallel instances: reduce \
                  `pipeline.parallelism`, or connect parallel operators with partition = \"forward\"",
             )
         } else if facts.fan_outs > FAN_OUTS_MAX {
             let message = format!("`{name}` follows {FAN_OUTS_MAX} other joins or windows");
-            Mistake::new(message).help(format!("at most {FAN_OUTS_MAX} can be on one path"))
+            Problem::new(message).help(format!("at most {FAN_OUTS_MAX} can be on one path"))
         } else {
             known.insert(name, facts);
             continue;
@@ -177,7 +177,7 @@ fn check_inputs(
 ) -> Result<(), Error> {
     let name = spec.name;
     let error = |message: String, help: String| {
-        Err((format!("{PATH}.{name}.from"), Mistake::new(message).help(help)))
+        Err((format!("{PATH}.{name}.from"), Problem::new(message).help(help)))
     };
     if let Some(edge) = edges.iter().find(|edge| spec.kind.reads_pairs && edge.sender.has_records) {
         return error(
@@ -238,7 +238,7 @@ fn check_parallelism(
     let is_shuffled =
         edges.iter().any(|edge| matches!(edge.partitioning, Partitioning::Keyed { .. }));
     if has_state && !spec.kind.is_keyed && (instances > 1 || is_shuffled) {
-        let wrong = Mistake::new(format!("the state of `{name}` cannot be partitioned by key"));
+        let wrong = Problem::new(format!("the state of `{name}` cannot be partitioned by key"));
         let help = "it covers all keys: give it one instance, and remove `partition`";
         return Err((if instances > 1 { parallelism } else { partition }, wrong.help(help)));
     }
@@ -247,7 +247,7 @@ fn check_parallelism(
         if has_state && edge.partitioning == Partitioning::Forward && !edge.is_by_key() {
             let message =
                 format!("`{name}` has keyed state, but `{from}` is not partitioned by key");
-            return Err((partition, Mistake::new(message).help("write partition = \"key\"")));
+            return Err((partition, Problem::new(message).help("write partition = \"key\"")));
         }
         if spec.kind.inputs != Inputs::AsTheyArrive && edge.has_idle_channel(instances) {
             let message = format!(
@@ -255,7 +255,7 @@ fn check_parallelism(
                  so some channels between them carry no tuples"
             );
             let help = "give both the same parallelism, and write partition = \"forward\"";
-            return Err((parallelism, Mistake::new(message).help(help)));
+            return Err((parallelism, Problem::new(message).help(help)));
         }
     }
     Ok(())

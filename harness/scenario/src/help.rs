@@ -5,7 +5,7 @@ use crate::schema::Schema;
 use crate::write::inline;
 use aftermath_core::Registry;
 use aftermath_core::faults::{ALL, FaultEntry, Place};
-use aftermath_tables::diagnostic::{Mistake, nearest};
+use aftermath_tables::diagnostic::{Problem, nearest};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -73,9 +73,10 @@ impl Schema {
                         let others = schema["x-instead"].as_array().into_iter().flatten();
                         let others = others.filter_map(Value::as_str);
                         let others: String = others.map(|key| format!(" or `{key}`")).collect();
-                        match others.is_empty() {
-                            true => " (required)".to_string(),
-                            false => format!(" (required,{others})"),
+                        if others.is_empty() {
+                            " (required)".to_string()
+                        } else {
+                            format!(" (required,{others})")
                         }
                     }
                     Value::Null => String::new(),
@@ -169,7 +170,7 @@ fn alternative(name: &str, forms: &[&Value], form: &Value, key: &str) -> String 
 ///
 /// # Errors
 /// An unknown key, with the nearest one.
-pub fn find(wanted: &str, schema: &Schema) -> Result<Vec<KeyHelp>, Mistake> {
+pub fn find(wanted: &str, schema: &Schema) -> Result<Vec<KeyHelp>, Problem> {
     let (found, others): (Vec<_>, Vec<_>) =
         schema.everything().into_iter().partition(|key| is_at(&key.path, wanted));
     if !found.is_empty() {
@@ -186,9 +187,10 @@ pub fn find(wanted: &str, schema: &Schema) -> Result<Vec<KeyHelp>, Mistake> {
     let is_named = |key: &KeyHelp| key.path.rsplit('.').next() == Some(wanted) && !key.again;
     let named = others.into_iter().filter(is_named);
     let named: Vec<_> = named.collect();
-    match named.is_empty() {
-        true => Err(Mistake::new(format!("no such key: `{wanted}`")).help(help)),
-        false => Ok(named),
+    if named.is_empty() {
+        Err(Problem::new(format!("no such key: `{wanted}`")).help(help))
+    } else {
+        Ok(named)
     }
 }
 

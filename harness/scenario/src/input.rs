@@ -8,7 +8,7 @@ use crate::settings::Settings;
 use crate::{pace, values};
 use aftermath_record::words::plural;
 use aftermath_systems::pipelines::{Column, InputSchema};
-use aftermath_tables::diagnostic::{Diagnostic, Mistake};
+use aftermath_tables::diagnostic::{Diagnostic, Problem};
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
@@ -59,7 +59,7 @@ impl Recordings {
         take: Option<u64>,
         pipeline: &'static str,
         elsewhere: impl FnOnce(Vec<Diagnostic>),
-    ) -> Result<Arc<Recording>, Mistake> {
+    ) -> Result<Arc<Recording>, Problem> {
         let path = self.base_dir.join(file);
         let mut read = self.read();
         let entry = read.entry((path.clone(), take, pipeline)).or_insert_with(|| {
@@ -69,15 +69,18 @@ impl Recordings {
                 ReadError::Data(list) => {
                     let n = list.len();
                     elsewhere(list);
-                    let mistakes = if n == 1 { "an error" } else { "errors" };
-                    format!("the recorded stream `{file}` has {mistakes}")
+                    let problems = if n == 1 { "an error" } else { "errors" };
+                    format!("the recorded stream `{file}` has {problems}")
                 }
                 ReadError::File(why) => format!("cannot read `{file}`: {why}"),
             })
         });
-        entry.clone().map_err(|why| match why.starts_with("cannot") {
-            true => Mistake::new(why).help("a path is relative to the scenario's directory"),
-            false => Mistake::new(why),
+        entry.clone().map_err(|why| {
+            if why.starts_with("cannot") {
+                Problem::new(why).help("a path is relative to the scenario's directory")
+            } else {
+                Problem::new(why)
+            }
         })
     }
 }
@@ -102,7 +105,7 @@ pub fn read(
     let found: Vec<&str> =
         kinds.into_iter().filter(|kind| settings.get(&format!("input.{kind}")).is_some()).collect();
     if let [first, second, ..] = found[..] {
-        let wrong = Mistake::new(format!("`{first}` and `{second}` are mutually exclusive"));
+        let wrong = Problem::new(format!("`{first}` and `{second}` are mutually exclusive"));
         settings.key_error(&format!("input.{second}"), wrong.help("keep one of them"));
     }
     let kind = found.first().copied();
@@ -112,15 +115,21 @@ pub fn read(
         && !settings.is_set(&format!("input.{kind}"))
     {
         let count = if kind == "generated" { "tuples" } else { "events" };
-        let wrong = Mistake::new("`take` applies only to recorded streams")
+        let wrong = Problem::new("`take` applies only to recorded streams")
             .help(format!("write `{count}`"));
         settings.key_error("input.take", wrong);
     }
-    let generated = said.generated.as_ref().and_then(|own| {
-        Some(InputConfig::Generated { tuples: own.tuples?, keys: own.keys?, hot: own.hot })
+    let generated = said.generated.as_ref().and_then(|generated| {
+        Some(InputConfig::Generated {
+            tuples: generated.tuples?,
+            keys: generated.keys?,
+            hot: generated.hot,
+        })
     });
-    let nexmark =
-        said.nexmark.as_ref().and_then(|own| Some(InputConfig::Nexmark { events: own.events? }));
+    let nexmark = said
+        .nexmark
+        .as_ref()
+        .and_then(|nexmark| Some(InputConfig::Nexmark { events: nexmark.events? }));
     let input = consumer.and_then(|consumer| {
         let (wanted, what, help) = wanted(consumer.input);
         if kind == Some("recorded") && wanted == "generated" {
@@ -131,7 +140,7 @@ pub fn read(
             let message = format!("{} `{}` reads {what}", consumer.kind, consumer.name);
             let path = kind.map_or("input".to_string(), |kind| format!("input.{kind}"));
             let help = if kind.is_none() { format!("below [input], {help}") } else { help };
-            settings.key_error(&path, Mistake::new(message).help(help));
+            settings.key_error(&path, Problem::new(message).help(help));
             return None;
         }
         match consumer.input {
@@ -146,7 +155,7 @@ pub fn read(
                 let rows = recording.rows.len() as u64;
                 if said.take.is_some_and(|take| take > rows) {
                     let message = format!("the recorded stream has only {}", plural(rows, "row"));
-                    settings.error("input.take", Mistake::new(message));
+                    settings.error("input.take", Problem::new(message));
                 }
                 Some(InputConfig::Recorded(recording))
             }
@@ -182,10 +191,10 @@ fn kept(settings: &Settings, said: &Input, tuples: Option<u64>) -> Kept {
     for (number, text) in said.only.iter().flatten().enumerate() {
         let Ok(range) = values::tuples(&text.0) else { continue };
         let wrong = if ranges.last().is_some_and(|before| range.start < before.end) {
-            Mistake::new("these tuples overlap or precede the previous entry")
+            Problem::new("these tuples overlap or precede the previous entry")
                 .help("list the tuples in ascending order, each once")
         } else if let Some(tuples) = tuples.filter(|tuples| range.end > *tuples) {
-            Mistake::new(format!("the stream has the tuples 0 to {}", tuples.saturating_sub(1)))
+            Problem::new(format!("the stream has the tuples 0 to {}", tuples.saturating_sub(1)))
         } else {
             ranges.push(range);
             continue;

@@ -6,14 +6,14 @@ use aftermath_core::faults::{Effect, StorageEffect};
 use aftermath_core::units::round_up;
 use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::{Nanos, SECOND};
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 
 /// A stream of this length runs in a few seconds, ns.
 const SHORT: Nanos = 600 * SECOND;
 
 /// The mistake of a run that could last longer than its machines can note down: the stream, and
 /// then as long as it may stand still before it is given up.
-pub fn mistake(config: &RunConfig) -> Option<Mistake> {
+pub fn problem(config: &RunConfig) -> Option<Problem> {
     let stream = config.input.length_ns(config.pace);
     let waits = waits(config);
     let sum = waits.iter().fold(0u64, |sum, (_, wait)| sum.saturating_add(*wait));
@@ -38,7 +38,7 @@ pub fn mistake(config: &RunConfig) -> Option<Mistake> {
         let possible = config.longest_ns().saturating_sub(rest).clamp(1, SHORT);
         let all = config.input.length_ns(Pace::Recorded { speed: 1 });
         let needed = round_up(all.div_ceil(possible).max(speed + 1));
-        let wrong = Mistake::new(message);
+        let wrong = Problem::new(message);
         return Some(
             wrong.help(format!("the stream takes {}: write speed = {needed}", days(stream))),
         );
@@ -48,7 +48,7 @@ pub fn mistake(config: &RunConfig) -> Option<Mistake> {
          `timing.interval`, from which the sampling period is derived",
         format_duration(length)
     );
-    Some(Mistake::new(message).help(help))
+    Some(Problem::new(message).help(help))
 }
 
 fn days(ns: Nanos) -> String {

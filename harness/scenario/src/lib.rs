@@ -14,7 +14,7 @@
 //! not occur.
 //!
 //! A value in `set` replaces the file's value at that path, a table as a whole; so do the keys of
-//! `matrix`. All mistakes of a file are reported at once.
+//! `matrix`. All problems of a file are reported at once.
 
 mod cases;
 mod check;
@@ -102,7 +102,7 @@ const FILE_MAX: u64 = 4 << 20;
 /// Reads a scenario file.
 ///
 /// # Errors
-/// All mistakes in the file and in the recorded streams that it names.
+/// All problems in the file and in the recorded streams that it names.
 pub fn load_file(path: &Path, registry: &Registry) -> Result<Scenario, Diagnostics> {
     load_with(path, registry, None)
 }
@@ -167,7 +167,7 @@ pub fn parameters(path: &Path, case: Option<&str>) -> Result<Vec<String>, Diagno
 /// `base_dir`.
 ///
 /// # Errors
-/// All mistakes in the text and in the recorded streams that it names.
+/// All problems in the text and in the recorded streams that it names.
 pub fn parse(
     source: &str,
     path: &str,
@@ -192,7 +192,7 @@ fn parse_with(
     let errors = Errors::default();
     for path in &document.twice {
         let wrong =
-            aftermath_tables::diagnostic::Mistake::new(format!("`{path}` is written twice"));
+            aftermath_tables::diagnostic::Problem::new(format!("`{path}` is written twice"));
         errors.note(&document.place(path).key, wrong);
     }
     let schema = Arc::new(Schema::new(registry));
@@ -204,9 +204,9 @@ fn parse_with(
     drop(reader);
     let extents = document.value["case"].as_array().map_or(0, Vec::len);
     let extents: Vec<_> = (0..extents).map(|n| document.extent(&format!("case.{n}"))).collect();
-    let mistakes = errors.into_list(&source, &extents);
-    if !mistakes.is_empty() {
-        return Err(Diagnostics::new(mistakes));
+    let problems = errors.into_list(&source, &extents);
+    if !problems.is_empty() {
+        return Err(Diagnostics::new(problems));
     }
     let stem = Path::new(path).file_stem().map(|stem| stem.to_string_lossy().into_owned());
     let seeds = header.seeds.and_then(|seeds| values::seeds(&seeds.0).ok());

@@ -1,7 +1,7 @@
 //! Errors for keys of clusters and workloads in files about something else.
 
 use crate::settings::Settings;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use std::fmt;
 
 /// The keys of a run that only clusters have.
@@ -17,12 +17,12 @@ pub fn reject_workload(settings: &Settings) {
 }
 
 /// The error for a key of clusters or workloads in a file about `subject`; `None` for other keys.
-pub fn misplaced(key: &str, subject: impl fmt::Display) -> Option<Mistake> {
+pub fn misplaced(key: &str, subject: impl fmt::Display) -> Option<Problem> {
     let (users, help) = match key {
         "workload" => ("clusters and services", "write [input], or test [[nodes]] or a [service]"),
         "nodes" => ("clusters", "put [[nodes]] in a separate scenario file"),
         _ if CLUSTER_KEYS.contains(&key) => ("clusters", "remove it, or add [[nodes]]"),
         _ => return None,
     };
-    Some(Mistake::new(format!("`{key}` is for {users}, and this is {subject}")).help(help))
+    Some(Problem::new(format!("`{key}` is for {users}, and this is {subject}")).help(help))
 }

@@ -2,7 +2,7 @@
 
 use crate::document::{at, join};
 use crate::settings::{Override, Settings};
-use aftermath_tables::diagnostic::{Mistake, nearest};
+use aftermath_tables::diagnostic::{Problem, nearest};
 use serde_json::Value;
 
 /// Most settings of one case.
@@ -24,16 +24,16 @@ pub fn lists(header: &Settings, source: &str, set: &[Override]) -> Vec<ValueList
         let values = at(&header.document.value, &list.source).and_then(Value::as_array);
         let is_set = set.iter().any(|other| other.path == list.path);
         let wrong = match values.map(Vec::len) {
-            Some(0) => Mistake::new("at least one value is needed"),
-            Some(_) if is_set => Mistake::new(format!("`{}` is already set", list.path)),
+            Some(0) => Problem::new("at least one value is needed"),
+            Some(_) if is_set => Problem::new(format!("`{}` is already set", list.path)),
             Some(_) => return true,
             None if source.ends_with("draw")
                 && nearest(&list.path, [ALL].into_iter()).is_some() =>
             {
-                Mistake::new(format!("no such setting: `{}`", list.path))
+                Problem::new(format!("no such setting: `{}`", list.path))
                     .help(format!("did you mean `{ALL}`?"))
             }
-            None => Mistake::new(format!("`{}` needs an array of values here", list.path))
+            None => Problem::new(format!("`{}` needs an array of values here", list.path))
                 .help("a single value belongs in `set`"),
         };
         if is_set {
@@ -56,17 +56,17 @@ pub fn overrides(header: &Settings, source: &str, path: &str, list: &mut Vec<Ove
     {
         let (source, path) = (join(source, key), join(path, key));
         if list.len() >= SETTINGS_MAX {
-            let wrong = Mistake::new(format!("more than {SETTINGS_MAX} settings"));
+            let wrong = Problem::new(format!("more than {SETTINGS_MAX} settings"));
             return header.key_error(&source, wrong);
         }
         if key.contains('.') {
             // The document splits keys that can be paths.
-            header.key_error(&source, Mistake::new(format!("no such setting: `{path}`")));
+            header.key_error(&source, Problem::new(format!("no such setting: `{path}`")));
         } else if value.is_object() && !document.is_in_braces(&source) {
             overrides(header, &source, &path, list);
         } else if path == "fault" {
             let help = "write [[case.fault]]: the faults of a case replace those of the file";
-            header.key_error(&source, Mistake::new("`fault` cannot be set").help(help));
+            header.key_error(&source, Problem::new("`fault` cannot be set").help(help));
         } else {
             list.push(Override { path, key: source.clone(), source });
         }

@@ -3,7 +3,7 @@
 use crate::config::{InputConfig, Pace};
 use crate::sections::Input;
 use crate::settings::Settings;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 
 /// Reads the pace of a stream. That one of the keys is there, the schema knows.
 pub fn read(settings: &Settings, said: &Input, input: Option<&InputConfig>) -> Pace {
@@ -11,7 +11,7 @@ pub fn read(settings: &Settings, said: &Input, input: Option<&InputConfig>) -> P
     let path = |way: &str| format!("input.{way}");
     let mut said_so = ways.into_iter().filter(|way| settings.get(&path(way)).is_some());
     if let (Some(first), Some(second)) = (said_so.next(), said_so.next()) {
-        let wrong = Mistake::new(format!("`{first}` and `{second}` are mutually exclusive"));
+        let wrong = Problem::new(format!("`{first}` and `{second}` are mutually exclusive"));
         settings.key_error(&path(second), wrong.help("keep one of them"));
     }
     let even = match (said.rate_per_s, said.every) {
@@ -24,9 +24,9 @@ pub fn read(settings: &Settings, said: &Input, input: Option<&InputConfig>) -> P
             return Pace::Recorded { speed };
         }
         Some(InputConfig::Events(_)) => {
-            Mistake::new("`speed` needs event timestamps").help("write time = \"COLUMN\"")
+            Problem::new("`speed` needs event timestamps").help("write time = \"COLUMN\"")
         }
-        Some(_) => Mistake::new("`speed` applies only to your recorded events with timestamps")
+        Some(_) => Problem::new("`speed` applies only to your recorded events with timestamps")
             .help("write rate_per_s = 2500"),
         // The mistake in the input has been told.
         None => return even,

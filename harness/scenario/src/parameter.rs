@@ -115,8 +115,8 @@ pub(super) fn paths(file: &Value, case: Option<&str>) -> Vec<String> {
         enter(key, value, &mut paths);
     }
     let cases = file["case"].as_array().into_iter().flatten();
-    let is_meant = |own: &&Value| {
-        case.is_none_or(|wanted| own["name"].as_str().is_some_and(|name| is_named(name, wanted)))
+    let is_meant = |schema: &&Value| {
+        case.is_none_or(|wanted| schema["name"].as_str().is_some_and(|name| is_named(name, wanted)))
     };
     for own in cases.filter(is_meant) {
         for key in ["fault", "faults"] {

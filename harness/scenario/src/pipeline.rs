@@ -15,7 +15,7 @@ use aftermath_systems::options::Options;
 use aftermath_systems::pipelines::{self, Pipeline, Topology, VertexRole};
 use aftermath_systems::plan::Partitioning;
 use aftermath_systems::protocol::{Nanos, SECOND};
-use aftermath_tables::diagnostic::{Mistake, suggest};
+use aftermath_tables::diagnostic::{Problem, suggest};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -54,7 +54,7 @@ impl Dataflow {
     }
 
     /// Why a name is not that of an operator, which can be protected, slow, parallel or faulty.
-    pub fn no_task(&self, name: &str) -> Option<Mistake> {
+    pub fn no_task(&self, name: &str) -> Option<Problem> {
         let (message, near) = match self.role(name) {
             Some(VertexRole::Task(_)) => return None,
             Some(_) => (
@@ -63,7 +63,7 @@ impl Dataflow {
             ),
             None => (format!("pipeline `{}` has no operator `{name}`", self.pipeline.name), name),
         };
-        Some(Mistake { message, help: suggest(near, self.tasks(), "operators") })
+        Some(Problem { message, help: suggest(near, self.tasks(), "operators") })
     }
 }
 
@@ -71,7 +71,7 @@ impl Dataflow {
 pub fn read(settings: &mut Settings, schema: &Schema, registry: &Registry) -> Option<Dataflow> {
     let is_custom = settings.get(graph::PATH).is_some();
     if is_custom && settings.get("pipeline.name").is_some() {
-        let wrong = Mistake::new("`name` and `operators` are mutually exclusive");
+        let wrong = Problem::new("`name` and `operators` are mutually exclusive");
         settings.key_error("pipeline.name", wrong.help("remove `name` to use your own operators"));
     }
     let pipeline = if is_custom {
@@ -122,7 +122,7 @@ pub fn read(settings: &mut Settings, schema: &Schema, registry: &Registry) -> Op
     }
     for (name, capacity) in &said.capacity_per_s {
         if said.service.contains_key(name) {
-            let wrong = Mistake::new(format!("`{name}` already has a service time in `service`"))
+            let wrong = Problem::new(format!("`{name}` already has a service time in `service`"))
                 .help("capacity and service time set the same thing: keep one of them");
             settings.key_error(&format!("pipeline.capacity_per_s.{name}"), wrong);
         } else if is_task("capacity_per_s", name) {
@@ -137,7 +137,7 @@ pub fn read(settings: &mut Settings, schema: &Schema, registry: &Registry) -> Op
     flow.service_ns = service;
     flow.rescale = said.rescale.and_then(|said| rescaling(settings, &flow, said));
     if !flow.state_bytes.is_empty() && settings.read::<u64>("sizes.entry") == Some(0) {
-        let wrong = Mistake::new("state is modelled in entries, and `sizes.entry` is 0");
+        let wrong = Problem::new("state is modelled in entries, and `sizes.entry` is 0");
         settings.key_error("pipeline.state_bytes", wrong.help("set `sizes.entry` to at least 1"));
     }
     let is_wired = check_parallelism(settings, &flow);
@@ -156,9 +156,9 @@ fn rescaling(settings: &Settings, flow: &Dataflow, said: Rescale) -> Option<Resc
         return None;
     };
     let wrong =
-        |key: &str, wrong: Mistake| settings.error(&format!("pipeline.rescale.{key}"), wrong);
-    if let Some(mistake) = flow.no_task(&operator) {
-        wrong("operator", mistake);
+        |key: &str, wrong: Problem| settings.error(&format!("pipeline.rescale.{key}"), wrong);
+    if let Some(problem) = flow.no_task(&operator) {
+        wrong("operator", problem);
         return None;
     }
     let mut edges = flow.topology.connections.iter().filter(|edge| edge.to == operator);
@@ -171,17 +171,17 @@ fn rescaling(settings: &Settings, flow: &Dataflow, said: Rescale) -> Option<Resc
     if let Some(behind) = state_behind(flow, &operator) {
         let message = format!("`{behind}` has state and reads from `{operator}`");
         let help = "only the last stateful operator can be rescaled";
-        wrong("operator", Mistake::new(message).help(help));
+        wrong("operator", Problem::new(message).help(help));
     } else if !is_keyed || !is_split {
         let message = format!("the state of `{operator}` cannot be split by key");
         let help = "rescale an operator whose input is partitioned by key and whose state is keyed, \
              such as `count` of `keyed-count`";
-        wrong("operator", Mistake::new(message).help(help));
+        wrong("operator", Problem::new(message).help(help));
     } else if from == to {
         let message = format!("`{operator}` already has {}", plural(to.into(), "instance"));
         wrong(
             "to",
-            Mistake::new(message)
+            Problem::new(message)
                 .help("`pipeline.parallelism` sets the initial number of instances"),
         );
     } else if from.max(to) > groups {
@@ -190,7 +190,7 @@ fn rescaling(settings: &Settings, flow: &Dataflow, said: Rescale) -> Option<Resc
             from.max(to),
             plural(groups.into(), "key group")
         );
-        wrong("groups", Mistake::new(message).help("each instance needs at least one key group"));
+        wrong("groups", Problem::new(message).help("each instance needs at least one key group"));
     } else {
         return Some(Rescaling { operator, to, at_ns: at.ns(), groups });
     }
@@ -237,7 +237,7 @@ fn check_parallelism(settings: &Settings, flow: &Dataflow) -> bool {
             from => format!("both ends need the same parallelism, {from}"),
         };
         let path = format!("pipeline.parallelism.{}", connection.to);
-        settings.error(&path, Mistake::new(message).help(help));
+        settings.error(&path, Problem::new(message).help(help));
         is_valid = false;
     }
     is_valid

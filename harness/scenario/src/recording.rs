@@ -5,14 +5,14 @@ use crate::sections::TUPLES_MAX;
 use crate::symbols::{self, Symbols};
 use aftermath_systems::pipelines::{Column, ColumnType};
 use aftermath_systems::protocol::{Field, Symbol};
-use aftermath_tables::diagnostic::{Diagnostic, Mistake, whole};
+use aftermath_tables::diagnostic::{Diagnostic, Problem, whole};
 use aftermath_tables::files::Unread;
 use aftermath_tables::{Layout, Row, meaning};
 use chrono::NaiveDateTime;
 use std::path::Path;
 
-/// A wrong file is wrong in every row: the first mistakes say it.
-const MISTAKES_MAX: usize = 10;
+/// A wrong file is wrong in every row: the first problems say it.
+const PROBLEMS_MAX: usize = 10;
 
 /// Why a recorded stream cannot be had.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,7 +35,7 @@ impl From<Unread> for ReadError {
 /// Reads the first `take` rows, or all.
 ///
 /// # Errors
-/// The first mistakes in the file, each with line and column.
+/// The first problems in the file, each with line and column.
 pub fn read(path: &Path, columns: &[Column], take: Option<u64>) -> Result<Recording, ReadError> {
     let names: Vec<&str> = columns.iter().map(|column| column.name).collect();
     let header = format!("the header must be {}", names.join(","));
@@ -43,33 +43,33 @@ pub fn read(path: &Path, columns: &[Column], take: Option<u64>) -> Result<Record
         let wrong = whole(&path.display().to_string(), format!("the recorded stream {message}"));
         Err(ReadError::Data(vec![Diagnostic { help, ..wrong }]))
     };
-    let (mut rows, mut symbols, mut mistakes) = (Vec::new(), Symbols::default(), Vec::new());
+    let (mut rows, mut symbols, mut problems) = (Vec::new(), Symbols::default(), Vec::new());
     let (mut left, mut is_empty) = (take.unwrap_or(TUPLES_MAX + 1), true);
     for table in aftermath_tables::tables(path, Layout { key: names[0], columns: &[] })? {
         let table = table?;
         is_empty = false;
         if let Some(name) = names.iter().find(|name| table.head.count(name) != 1) {
             let how = if table.head.count(name) == 0 { "missing" } else { "named twice" };
-            let wrong = Mistake::new(format!("column `{name}` is {how}"))
+            let wrong = Problem::new(format!("column `{name}` is {how}"))
                 .help(table.head.doubt().unwrap_or(header));
             return Err(ReadError::Data(vec![table.head.at(wrong)]));
         }
         let read = table.rows(&names, &mut |row| {
             match row {
-                Ok(row) => rows.push(fields(row, columns, &mut symbols, &mut mistakes)),
-                Err(error) => mistakes.push(error()),
+                Ok(row) => rows.push(fields(row, columns, &mut symbols, &mut problems)),
+                Err(error) => problems.push(error()),
             }
             left = left.saturating_sub(1);
-            left > 0 && mistakes.len() < MISTAKES_MAX
+            left > 0 && problems.len() < PROBLEMS_MAX
         });
-        mistakes.extend(read.err());
-        if left == 0 || !mistakes.is_empty() {
+        problems.extend(read.err());
+        if left == 0 || !problems.is_empty() {
             break;
         }
     }
-    mistakes.truncate(MISTAKES_MAX);
-    if !mistakes.is_empty() {
-        Err(ReadError::Data(mistakes))
+    problems.truncate(PROBLEMS_MAX);
+    if !problems.is_empty() {
+        Err(ReadError::Data(problems))
     } else if is_empty {
         refused("is empty", Some(header))
     } else if rows.is_empty() {
@@ -92,20 +92,20 @@ fn fields(
     row: &Row,
     columns: &[Column],
     symbols: &mut Symbols,
-    mistakes: &mut Vec<Diagnostic>,
+    problems: &mut Vec<Diagnostic>,
 ) -> Vec<Field> {
     let mut fields = Vec::with_capacity(columns.len());
     for (nth, column) in columns.iter().enumerate() {
         match field(column.kind, row.cell(nth), symbols) {
             Ok(field) => fields.push(field),
-            Err(wrong) => mistakes.push(row.wrong(nth, wrong)),
+            Err(wrong) => problems.push(row.wrong(nth, wrong)),
         }
     }
     fields
 }
 
-fn field(kind: ColumnType, value: &str, symbols: &mut Symbols) -> Result<Field, Mistake> {
-    let is_not = |what: &str| Mistake::new(format!("`{value}` is not {what}"));
+fn field(kind: ColumnType, value: &str, symbols: &mut Symbols) -> Result<Field, Problem> {
+    let is_not = |what: &str| Problem::new(format!("`{value}` is not {what}"));
     match kind {
         ColumnType::Integer => meaning::number(value)
             .as_deref()

@@ -3,7 +3,7 @@
 use crate::config::RunConfig;
 use crate::settings::Settings;
 use aftermath_systems::options::format_duration;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 
 const PATH: &str = "pipeline.rescale";
 
@@ -17,22 +17,21 @@ pub fn check(settings: &Settings, config: &RunConfig) {
     if !config.mixture.is_empty() {
         let message = "the operators of `mixture` cannot take a common savepoint".to_string();
         settings
-            .error(PATH, Mistake::new(message).help("remove `mixture`, or keep the parallelism"));
+            .error(PATH, Problem::new(message).help("remove `mixture`, or keep the parallelism"));
     } else if !is_protected || !(entry.build)(options).rescales() {
-        let message = match is_protected {
-            true => {
-                format!("strategy `{}` cannot change the parallelism of `{operator}`", entry.name)
-            }
-            false => format!("`{operator}` takes no savepoints: it is not protected"),
+        let message = if is_protected {
+            format!("strategy `{}` cannot change the parallelism of `{operator}`", entry.name)
+        } else {
+            format!("`{operator}` takes no savepoints: it is not protected")
         };
         let help = "only checkpoint-rollback can rescale, if it covers all operators and uses \
                     `replay` and aligned barriers: write strategies = [\"checkpoint-rollback\"]";
-        settings.error(&format!("{PATH}.operator"), Mistake::new(message).help(help));
+        settings.error(&format!("{PATH}.operator"), Problem::new(message).help(help));
     } else if !config.cluster.source.replayable {
         let message =
             "the sources are not replayable: inputs after the savepoint would be lost".to_string();
         let help = "remove `source.replayable`, or keep the parallelism";
-        settings.error(PATH, Mistake::new(message).help(help));
+        settings.error(PATH, Problem::new(message).help(help));
     } else if rescale.at_ns + config.cluster.timing.interval.ns() >= length {
         let message = format!(
             "the stream may end before the savepoint: it ends at {}",
@@ -40,6 +39,6 @@ pub fn check(settings: &Settings, config: &RunConfig) {
         );
         let help = "the operator stops at the first checkpoint after this time, and checkpoints \
                     are `timing.interval` apart";
-        settings.error(&format!("{PATH}.at"), Mistake::new(message).help(help));
+        settings.error(&format!("{PATH}.at"), Problem::new(message).help(help));
     }
 }

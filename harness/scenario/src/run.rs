@@ -15,7 +15,7 @@ use aftermath_core::Registry;
 use aftermath_systems::options::Options;
 use aftermath_systems::planted_bugs;
 use aftermath_systems::strategies::StrategyEntry;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -40,13 +40,16 @@ impl Reader<'_> {
         let settings = &settings;
         let flow = flow.as_ref();
         if settings.get("service").is_some() {
-            let wrong = Mistake::new("a case cannot turn a dataflow into a service");
+            let wrong = Problem::new("a case cannot turn a dataflow into a service");
             let help = "put [service] in a separate scenario file";
             settings.key_error("service", wrong.help(help));
         }
         let pipeline = flow.map(|flow| flow.pipeline);
-        let consumer =
-            pipeline.map(|own| Consumer { kind: "pipeline", name: own.name, input: own.input });
+        let consumer = pipeline.map(|entry| Consumer {
+            kind: "pipeline",
+            name: entry.name,
+            input: entry.input,
+        });
         let (input, kept, pace) = input::read(settings, consumer, &self.recordings);
         let cluster = cluster::read(settings, flow, pace);
         let system = system::read(settings, false);
@@ -101,7 +104,7 @@ impl Reader<'_> {
         sink::check(settings, flow, &config);
         rescale::check(settings, &config);
         // The length of a run is a guess as long as a setting is wrong.
-        if let Some(wrong) = length::mistake(&config).filter(|_| self.errors.is_empty()) {
+        if let Some(wrong) = length::problem(&config).filter(|_| self.errors.is_empty()) {
             // Only events at their own times are named by a key: the others add up from many.
             match settings.get("input.speed") {
                 Some(_) => settings.error("input.speed", wrong),
@@ -128,7 +131,7 @@ fn check_spares(
             let message =
                 format!("strategy `{}` needs {needed} spare, but there are {spares}", entry.name);
             let help = "set `protection.spares`, or name other `strategies`";
-            settings.error("protection.spares", Mistake::new(message).help(help));
+            settings.error("protection.spares", Problem::new(message).help(help));
         }
     }
 }

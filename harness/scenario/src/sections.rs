@@ -1,5 +1,5 @@
 //! The tables of a scenario. A struct is all there is to a table: serde reads and writes it, and
-//! the [schema](mod@super::schema) is made from it, by which mistakes are found, editors complete
+//! the [schema](mod@super::schema) is made from it, by which problems are found, editors complete
 //! and `aftermath list keys` describes its keys. An option that is `required` must be there.
 
 use crate::expect::Expect;

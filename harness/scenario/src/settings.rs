@@ -4,7 +4,7 @@
 use crate::document::{Document, Place, at, join};
 use crate::errors::Errors;
 use aftermath_core::faults;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::mem;
@@ -44,7 +44,7 @@ impl<'d> Settings<'d> {
         let path = new.path.clone();
         self.overrides.push(new);
         if !put {
-            let wrong = Mistake::new(format!("no such setting: `{path}`"));
+            let wrong = Problem::new(format!("no such setting: `{path}`"));
             let help = "the list element must exist in the file; elements are numbered from 0";
             self.key_error(&path, wrong.help(help));
         }
@@ -65,7 +65,7 @@ impl<'d> Settings<'d> {
         let inside = |outer: &str| {
             path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
         };
-        self.overrides.iter().rev().find(|own| inside(&own.path))
+        self.overrides.iter().rev().find(|setting| inside(&setting.path))
     }
 
     /// Whether a case sets the value at a path.
@@ -86,7 +86,7 @@ impl<'d> Settings<'d> {
             None => {}
         }
         let inside = join(path, "");
-        let below = self.overrides.iter().find(|own| own.path.starts_with(&inside));
+        let below = self.overrides.iter().find(|setting| setting.path.starts_with(&inside));
         match below.filter(|_| !path.is_empty() && at(&self.document.value, path).is_none()) {
             Some(below) => self.document.place(&below.key),
             None => self.document.place(path),
@@ -94,13 +94,13 @@ impl<'d> Settings<'d> {
     }
 
     /// Notes a mistake at a value.
-    pub fn error(&self, path: &str, mistake: Mistake) {
-        self.errors.note(&self.place(path).value, mistake);
+    pub fn error(&self, path: &str, problem: Problem) {
+        self.errors.note(&self.place(path).value, problem);
     }
 
     /// Notes a mistake at a key.
-    pub fn key_error(&self, path: &str, mistake: Mistake) {
-        self.errors.note(&self.place(path).key, mistake);
+    pub fn key_error(&self, path: &str, problem: Problem) {
+        self.errors.note(&self.place(path).key, problem);
     }
 
     pub fn get(&self, path: &str) -> Option<&Value> {
@@ -154,15 +154,16 @@ fn put(tree: &mut Value, above: &str, path: &str, new: Value) -> bool {
             for other in excluded(above, key) {
                 table.shift_remove(other);
             }
-            if let ("pipeline", Some((twin, operator))) = (above, twin(key).zip(rest))
-                && let Some(Value::Object(table)) = table.get_mut(twin)
+            if let ("pipeline", Some((reference, operator))) = (above, reference(key).zip(rest))
+                && let Some(Value::Object(table)) = table.get_mut(reference)
             {
                 table.shift_remove(operator);
             }
             let is_list = rest.is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()));
-            match table.contains_key(key) || !is_list {
-                true => Some(table.entry(key).or_insert_with(|| Value::Object(Map::new()))),
-                false => None,
+            if table.contains_key(key) || !is_list {
+                Some(table.entry(key).or_insert_with(|| Value::Object(Map::new())))
+            } else {
+                None
             }
         }
         _ => None,
@@ -178,7 +179,7 @@ fn put(tree: &mut Value, above: &str, path: &str, new: Value) -> bool {
 }
 
 /// The two ways to say how long an operator works on a tuple.
-fn twin(key: &str) -> Option<&'static str> {
+fn reference(key: &str) -> Option<&'static str> {
     match key {
         "service" => Some("capacity_per_s"),
         "capacity_per_s" => Some("service"),

@@ -8,7 +8,7 @@ use crate::settings::Settings;
 use aftermath_systems::dataflow::Graph;
 use aftermath_systems::options::format_duration;
 use aftermath_systems::pipelines::VertexRole;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 
 /// Messages between the end of a transaction and its commit, one after the other.
 const HOPS: u64 = 4;
@@ -45,7 +45,7 @@ pub fn warning(settings: &Settings) -> Option<&'static str> {
 
 /// An upsert table tells old values from new ones by the order of their ids, which only operators
 /// with one output for each input keep.
-fn has_no_rows(flow: &Dataflow, config: &RunConfig) -> Option<Mistake> {
+fn has_no_rows(flow: &Dataflow, config: &RunConfig) -> Option<Problem> {
     if config.cluster.sink.reads != Reads::Upsert || config.pipeline != Graph::CUSTOM {
         return None;
     }
@@ -53,18 +53,18 @@ fn has_no_rows(flow: &Dataflow, config: &RunConfig) -> Option<Mistake> {
         |name: &&str| matches!(flow.role(name), Some(VertexRole::Task(it)) if it.fans_out());
     let name = flow.tasks().find(fans_out)?;
     let message = format!("the outputs of `{name}` cannot be judged as upserts of one row per key");
-    Some(Mistake::new(message).help("with joins and windows, write reads = \"idempotent\""))
+    Some(Problem::new(message).help("with joins and windows, write reads = \"idempotent\""))
 }
 
 /// Why the checkpoints of an operator cannot commit what it writes.
-fn takes_no_part(config: &RunConfig, writer: &str) -> Option<Mistake> {
+fn takes_no_part(config: &RunConfig, writer: &str) -> Option<Problem> {
     if !config.protect.iter().any(|name| name == writer) {
         let message = format!(
             "a transactional sink commits with checkpoints, and `{writer}`, which writes to it, takes \
              none: it is not protected"
         );
         let help = format!("add `{writer}` to `pipeline.protect`");
-        return Some(Mistake::new(message).help(help));
+        return Some(Problem::new(message).help(help));
     }
     let (entry, options) = config.strategy_of(writer);
     let message = format!(
@@ -73,12 +73,12 @@ fn takes_no_part(config: &RunConfig, writer: &str) -> Option<Mistake> {
         entry.name
     );
     let help = "restrict the case with strategies = [\"checkpoint-rollback\"]";
-    (!(entry.build)(options).commits_outputs()).then(|| Mistake::new(message).help(help))
+    (!(entry.build)(options).commits_outputs()).then(|| Problem::new(message).help(help))
 }
 
 /// A transaction lasts for an interval, until the next barrier. Its commit then takes a save of the
 /// sink and one of the coordinator.
-fn too_short(config: &RunConfig) -> Option<Mistake> {
+fn too_short(config: &RunConfig) -> Option<Problem> {
     let (cluster, network) = (&config.cluster, &config.cluster.network);
     let timeout = cluster.sink.transaction_timeout.ns();
     let hop = network.latencies().into_values().fold(network.latency.ns(), u64::min);
@@ -93,5 +93,5 @@ fn too_short(config: &RunConfig) -> Option<Mistake> {
     );
     let help = "set the timeout to that time plus the longest outage that outputs must survive, or \
          remove it";
-    (timeout > 0 && timeout < needed).then(|| Mistake::new(message).help(help))
+    (timeout > 0 && timeout < needed).then(|| Problem::new(message).help(help))
 }

@@ -7,7 +7,7 @@ use crate::write::plain;
 use aftermath_core::Registry;
 use aftermath_systems::options::Options;
 use aftermath_systems::strategies::StrategyEntry;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use std::collections::BTreeMap;
 
 /// The options of a strategy, filled in, and those that the scenario gives.
@@ -42,7 +42,7 @@ pub fn mixture(
     for operator in settings.keys("mixture") {
         let path = format!("mixture.{operator}");
         if let Some(flow) = flow.filter(|flow| !flow.protect.contains(&operator)) {
-            let wrong = Mistake::new(format!("`{operator}` is not a protected operator"));
+            let wrong = Problem::new(format!("`{operator}` is not a protected operator"));
             let help = format!("protected operators: {}", flow.protect.join(", "));
             settings.key_error(&path, wrong.help(help));
         }
@@ -65,7 +65,8 @@ pub fn check_options(
     let has = |entry: &StrategyEntry, name: &str| entry.options.iter().any(|o| o.name == name);
     for name in settings.keys("strategy") {
         let path = format!("strategy.{name}");
-        let used = has(strategy, &name) || mixture.values().any(|own| has(&own.strategy, &name));
+        let used =
+            has(strategy, &name) || mixture.values().any(|mixed| has(&mixed.strategy, &name));
         if used || registry.find(&name).is_some() || !settings.is_set(&path) {
             continue;
         }
@@ -77,7 +78,7 @@ pub fn check_options(
                 "it is an option of {}: add that to the case's `strategies`",
                 others.join(" or ")
             );
-            settings.key_error(&path, Mistake::new(message).help(help));
+            settings.key_error(&path, Problem::new(message).help(help));
         }
     }
 }

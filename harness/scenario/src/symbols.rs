@@ -1,6 +1,6 @@
 //! The distinct texts of a recorded stream, numbered in the order of their first appearance.
 
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use aftermath_tables::notation;
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ pub struct Symbols {
 }
 
 impl Symbols {
-    pub fn number(&mut self, text: &str) -> Result<u32, Mistake> {
+    pub fn number(&mut self, text: &str) -> Result<u32, Problem> {
         if let Some(number) = self.numbers.get(text) {
             return Ok(*number);
         }
@@ -25,7 +25,7 @@ impl Symbols {
         if self.is_full() {
             let wrong = format!("the distinct keys have more than {} MiB", BYTES_MAX >> 20);
             let help = "choose a column with shorter keys, or read fewer rows with `take`";
-            return Err(Mistake::new(wrong).help(help));
+            return Err(Problem::new(wrong).help(help));
         }
         let number = self.numbers.len() as u32;
         self.numbers.insert(text.to_string(), number);
@@ -49,10 +49,10 @@ impl Symbols {
 pub fn warnings(texts: &[String]) -> Vec<String> {
     let mut first = BTreeMap::new();
     let categories = texts.iter().filter(|text| text.len() <= notation::LENGTH_MAX);
-    let twins = categories.filter(|_| texts.len() <= CATEGORIES_MAX).find_map(|text| {
+    let references = categories.filter(|_| texts.len() <= CATEGORIES_MAX).find_map(|text| {
         let other = *first.entry(notation::folded(text.chars())).or_insert(text);
         let cause = notation::cause(other, text).filter(|_| other != text)?;
         Some(format!("`{other}` and `{text}` count as different keys, but {cause}."))
     });
-    twins.into_iter().chain(texts.last().and_then(|last| notation::total(last))).collect()
+    references.into_iter().chain(texts.last().and_then(|last| notation::total(last))).collect()
 }

@@ -4,7 +4,7 @@
 use crate::settings::Settings;
 use crate::values::{ShownName, ShownText};
 use aftermath_record::system;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -44,10 +44,10 @@ pub fn read(settings: &Settings, is_cluster: bool) -> Option<System> {
     settings.get("system")?;
     let has = |key| settings.get(key).is_some();
     if has("system.version_from") && !is_cluster {
-        let error = Mistake::new("`system.version_from` runs in a node, so it is for clusters");
+        let error = Problem::new("`system.version_from` runs in a node, so it is for clusters");
         settings.key_error("system.version_from", error.help("write version = \"TEXT\""));
     } else if has("system.version_from") && has("system.version") {
-        let error = Mistake::new("`version` and `version_from` exclude each other");
+        let error = Problem::new("`version` and `version_from` exclude each other");
         settings.key_error("system.version_from", error.help("remove one of them"));
     }
     settings.read("system")

@@ -1,5 +1,5 @@
 //! Values that scenarios write as text, such as `"250ms"`. The schema refers to each by its name,
-//! and by that name [`mistake`] checks a text.
+//! and by that name [`problem`] checks a text.
 
 use aftermath_core::hosts::Capabilities;
 pub use aftermath_core::units::{Milliseconds, Positive, Share, Span, TIMES, Ticks, Time};
@@ -7,7 +7,7 @@ use aftermath_core::units::{SignedShare, SignedSpan};
 use aftermath_systems::options::{format_duration, parse_duration, parse_percent};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 use aftermath_systems::{pipelines, planted_bugs, strategies};
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -92,17 +92,17 @@ impl<T> OneOrMore<T> {
 }
 
 /// The mistake in a text at `path` that has this name in the schema.
-pub fn mistake(name: &str, text: &str, path: &str, tick: Nanos) -> Option<Mistake> {
+pub fn problem(name: &str, text: &str, path: &str, tick: Nanos) -> Option<Problem> {
     match name {
-        "Share" => parse_percent(text).err().map(Mistake::new),
-        "SignedSpan" => SignedSpan::try_from(text.to_string()).err().map(Mistake::new),
-        "SignedShare" => SignedShare::try_from(text.to_string()).err().map(Mistake::new),
+        "Share" => parse_percent(text).err().map(Problem::new),
+        "SignedSpan" => SignedSpan::try_from(text.to_string()).err().map(Problem::new),
+        "SignedShare" => SignedShare::try_from(text.to_string()).err().map(Problem::new),
         "SeedRange" => seeds(text).err(),
         "TupleRange" => tuples(text).err(),
         "Tolerance" => tolerance(text).is_none().then(|| {
             let help = "write \"1%\", \"0.5%\", \"2 tuples\" or \"0.5 tuples\"; at most 4 decimals of \
                         a percent, 3 of a tuple";
-            Mistake::new(format!("\"{text}\" is not a tolerance")).help(help)
+            Problem::new(format!("\"{text}\" is not a tolerance")).help(help)
         }),
         "ShownName" => not_shown(text, "a name", 100),
         "ShownText" => not_shown(text, "this text", 300),
@@ -112,7 +112,7 @@ pub fn mistake(name: &str, text: &str, path: &str, tick: Nanos) -> Option<Mistak
 }
 
 /// Why a text cannot stand in one cell of a table.
-fn not_shown(text: &str, what: &str, most: usize) -> Option<Mistake> {
+fn not_shown(text: &str, what: &str, most: usize) -> Option<Problem> {
     let wrong = if text.trim().is_empty() {
         "cannot be empty".to_string()
     } else if text.chars().any(aftermath_tables::diagnostic::turns_text) {
@@ -124,15 +124,15 @@ fn not_shown(text: &str, what: &str, most: usize) -> Option<Mistake> {
     } else {
         return None;
     };
-    Some(Mistake::new(format!("{what} {wrong}")))
+    Some(Problem::new(format!("{what} {wrong}")))
 }
 
-fn time(name: &str, text: &str, path: &str, tick: Nanos) -> Option<Mistake> {
+fn time(name: &str, text: &str, path: &str, tick: Nanos) -> Option<Problem> {
     let ns = match parse_duration(text) {
         Ok(ns) => ns,
         Err(why) => {
             let near = meant(text).map(|near| format!("did you mean \"{near}\"?"));
-            return Some(Mistake { message: why.into(), help: near });
+            return Some(Problem { message: why.into(), help: near });
         }
     };
     let must = match name {
@@ -143,7 +143,7 @@ fn time(name: &str, text: &str, path: &str, tick: Nanos) -> Option<Mistake> {
         "Milliseconds" if ns % MILLISECOND != 0 => "a whole number of milliseconds".to_string(),
         _ => return None,
     };
-    Some(Mistake::new(format!("`{path}` must be {must}")))
+    Some(Problem::new(format!("`{path}` must be {must}")))
 }
 
 /// The span of time that a text probably means: with blanks, in another unit, or without one.
@@ -171,22 +171,22 @@ fn meant(text: &str) -> Option<String> {
 }
 
 /// Reads `"0..20"`.
-pub fn seeds(text: &str) -> Result<Range<u64>, Mistake> {
+pub fn seeds(text: &str) -> Result<Range<u64>, Problem> {
     let help = "\"0..20\" are the seeds 0 to 19";
     let number = |text: &str| text.trim().parse::<u64>().ok();
     let ends = text.split_once("..").and_then(|(a, b)| number(a).zip(number(b)));
     match ends {
-        None => Err(Mistake::new(format!("\"{text}\" is not a seed range")).help(help)),
-        Some((from, to)) if from >= to => Err(Mistake::new("the seed range is empty").help(help)),
+        None => Err(Problem::new(format!("\"{text}\" is not a seed range")).help(help)),
+        Some((from, to)) if from >= to => Err(Problem::new("the seed range is empty").help(help)),
         Some((from, to)) if to - from > SEEDS_MAX => {
-            Err(Mistake::new(format!("more than {SEEDS_MAX} seeds")))
+            Err(Problem::new(format!("more than {SEEDS_MAX} seeds")))
         }
         Some((from, to)) => Ok(from..to),
     }
 }
 
 /// Reads `"3..17"` or `"40"`.
-pub fn tuples(text: &str) -> Result<Range<u64>, Mistake> {
+pub fn tuples(text: &str) -> Result<Range<u64>, Problem> {
     let help = "\"3..17\" are the tuples 3 to 16, \"40\" is one";
     let number = |text: &str| text.trim().parse::<u64>().ok();
     let ends = match text.split_once("..") {
@@ -194,8 +194,8 @@ pub fn tuples(text: &str) -> Result<Range<u64>, Mistake> {
         None => number(text).and_then(|only| Some((only, only.checked_add(1)?))),
     };
     match ends {
-        None => Err(Mistake::new(format!("\"{text}\" is not a tuple range")).help(help)),
-        Some((from, to)) if from >= to => Err(Mistake::new("the tuple range is empty").help(help)),
+        None => Err(Problem::new(format!("\"{text}\" is not a tuple range")).help(help)),
+        Some((from, to)) if from >= to => Err(Problem::new("the tuple range is empty").help(help)),
         Some((from, to)) => Ok(from..to),
     }
 }

@@ -126,10 +126,7 @@ pub(super) fn plain(value: &Value) -> String {
 /// A key as TOML writes it.
 fn key(name: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
-    match name.chars().all(plain) {
-        true => name.to_string(),
-        false => toml::Value::from(name).to_string(),
-    }
+    if name.chars().all(plain) { name.to_string() } else { toml::Value::from(name).to_string() }
 }
 
 /// The keys of a run as a file has them. A default is left out, unless its path is among `told`.
@@ -154,7 +151,7 @@ pub(super) fn keys(
         mixture: config
             .mixture
             .iter()
-            .map(|(name, own)| (name.clone(), StrategyName(own.strategy.name.to_string())))
+            .map(|(name, mixed)| (name.clone(), StrategyName(mixed.strategy.name.to_string())))
             .collect(),
         fault: config.faults.clone(),
         faults: config.swarm.as_ref().map(|swarm| Drawn { swarm: Some(swarm.clone()) }),
@@ -173,8 +170,8 @@ pub(super) fn service_keys(
     cluster.network.latency = Time(config.latency_ns);
     let option = |(name, text): (&String, &String)| {
         let mut declared = config.service.hosts.options().iter();
-        let is_number =
-            declared.any(|own| own.name == name && matches!(own.kind, OptionKind::Number(..)));
+        let is_number = declared
+            .any(|option| option.name == name && matches!(option.kind, OptionKind::Number(..)));
         let number = text.parse::<u64>().ok().filter(|_| is_number);
         (name.clone(), number.map_or_else(|| text.as_str().into(), Value::from))
     };
@@ -193,7 +190,7 @@ pub(super) fn service_keys(
         drain_within: config.drain_within_ns.map(Time),
         system: config.system.clone(),
         service: (engine.is_none() && config.cluster.is_none()).then(service),
-        engine: engine.map(|own| Engine { promises: Some(vec![config.claims]), ..own }),
+        engine: engine.map(|engine| Engine { promises: Some(vec![config.claims]), ..engine }),
         input: Some(input(&config.input, &config.kept, config.pace, named)),
         cluster,
         fault: config.faults.clone(),
@@ -396,9 +393,12 @@ pub fn expect(expect: &Expect) -> Option<String> {
 }
 
 fn bound(quantity: Quantity, bound: &Bound) -> Value {
-    let value = |value: u64| match quantity.is_time() {
-        true => Value::from(format_duration(value)),
-        false => Value::from(value / quantity.unit().of_whole(1)),
+    let value = |value: u64| {
+        if quantity.is_time() {
+            Value::from(format_duration(value))
+        } else {
+            Value::from(value / quantity.unit().of_whole(1))
+        }
     };
     match bound {
         Bound::Exact(exact) => value(*exact),

@@ -1,9 +1,9 @@
 //! Explains why two runs of one seed differ.
 
-use aftermath_core::hosts::{Packet, Seen};
+use aftermath_core::hosts::{Packet, RunResult};
 
 /// The first difference between two runs of the same plan, its usual causes, and the remedies.
-pub(crate) fn difference(first: &Seen, second: &Seen) -> Option<String> {
+pub(crate) fn difference(first: &RunResult, second: &RunResult) -> Option<String> {
     if first == second {
         return None;
     }
@@ -31,7 +31,7 @@ pub(crate) fn difference(first: &Seen, second: &Seen) -> Option<String> {
     ))
 }
 
-fn told(seen: &Seen, packet: Option<&Packet>) -> String {
+fn told(seen: &RunResult, packet: Option<&Packet>) -> String {
     let Some(Packet { at, from, to, bytes, hash, .. }) = packet else {
         return "no more packets".to_string();
     };

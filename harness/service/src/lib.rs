@@ -43,7 +43,6 @@
 #![cfg(unix)]
 #![warn(missing_docs)]
 
-mod apart;
 mod client;
 mod clock;
 mod difference;
@@ -60,6 +59,7 @@ mod run;
 mod service;
 mod signal;
 mod spans;
+mod subprocess;
 mod system;
 mod task;
 mod watch;

@@ -1,10 +1,10 @@
 //! Runs a service, each time in a new subprocess.
 
-use crate::apart::{self, RunResult, Wanted, Way};
 use crate::difference::difference;
+use crate::subprocess::{self, Transferable, Wanted, Way};
 use crate::watch::{self, Progress};
 use crate::{System, panics, run};
-use aftermath_core::hosts::{Capabilities, Hosts, NoRun, Request, Response, Seen, Survey};
+use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError, RunResult, Survey};
 use aftermath_core::{OptionDoc, Options};
 use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -69,7 +69,7 @@ impl Service {
 }
 
 /// Performs the run that this subprocess was started for, and exits.
-fn perform<P: Send + 'static, T: RunResult>(
+fn perform<P: Send + 'static, T: Transferable>(
     describe: impl Fn(&mut System) + Send + 'static,
     (variant, seed): (String, u64),
     plan: P,
@@ -81,21 +81,24 @@ fn perform<P: Send + 'static, T: RunResult>(
     };
     let run = move |progress: &_| run(described(describe, variant), plan, progress);
     let result = run_here(seed, PATIENCE_S, run);
-    let result =
-        if aftermath_interpose::has_escaped() { Err(NoRun::unsupported(ESCAPED)) } else { result };
+    let result = if aftermath_interpose::has_escaped() {
+        Err(RunError::unsupported(ESCAPED))
+    } else {
+        result
+    };
     // Exit handlers may write files, such as a coverage profile.
-    aftermath_interpose::unsimulated(|| apart::answer(&result))
+    aftermath_interpose::unsimulated(|| subprocess::answer(&result))
 }
 
 impl Hosts for Service {
-    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+    fn execute(&self, request: &Request) -> Result<Response, RunError> {
         match request {
             Request::Inputs(_) => self.way.run(Wanted::Result, request).map(Response::Inputs),
             Request::Workload(_) => self.way.run(Wanted::Result, request).map(Response::Workload),
         }
     }
 
-    fn survey(&self, request: &Request) -> Result<Survey, NoRun> {
+    fn survey(&self, request: &Request) -> Result<Survey, RunError> {
         self.way.run(Wanted::Survey, request)
     }
 
@@ -113,7 +116,7 @@ impl Hosts for Service {
         Capabilities::SERVICES
     }
 
-    fn difference(&self, first: &Seen, second: &Seen) -> Option<String> {
+    fn difference(&self, first: &RunResult, second: &RunResult) -> Option<String> {
         difference(first, second)
     }
 }
@@ -127,11 +130,11 @@ fn described(describe: impl Fn(&mut System), variant: String) -> System {
 
 /// Makes a run in a new thread of this process, and watches it. `run` fails if the simulation does
 /// not support the system or the plan.
-fn run_here<T: RunResult>(
+fn run_here<T: Transferable>(
     seed: u64,
     patience_s: u64,
     run: impl FnOnce(&Progress) -> Result<T, String> + Send + 'static,
-) -> Result<T, NoRun> {
+) -> Result<T, RunError> {
     panics::listen();
     let progress = Arc::new(Progress::default());
     let (tell, told) = channel();
@@ -139,7 +142,7 @@ fn run_here<T: RunResult>(
     let run = move || {
         // First of all: the thread draws the keys of its hash tables once.
         aftermath_interpose::begin(seed);
-        let seen = run(&of_run).map_err(NoRun::unsupported);
+        let seen = run(&of_run).map_err(RunError::unsupported);
         // Nobody listens any more if it took too long.
         let _ = tell.send(seen);
     };

@@ -1,14 +1,14 @@
 //! Finds the host that never yields: a task that blocks, or loops without awaiting anything.
 //! Virtual time then stops, and the run would never end.
 
-use aftermath_core::hosts::NoRun;
+use aftermath_core::hosts::RunError;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed};
 
-static ABORTED: OnceLock<NoRun> = OnceLock::new();
+static ABORTED: OnceLock<RunError> = OnceLock::new();
 
 /// Fails the run from a call that cannot return. The watching thread reports the error.
-pub(crate) fn abort(error: NoRun) -> ! {
+pub(crate) fn abort(error: RunError) -> ! {
     ABORTED.get_or_init(|| error);
     loop {
         aftermath_interpose::unsimulated(std::thread::park);
@@ -16,7 +16,7 @@ pub(crate) fn abort(error: NoRun) -> ! {
 }
 
 /// The error of a run that has called [`abort`].
-pub(crate) fn aborted() -> Option<&'static NoRun> {
+pub(crate) fn aborted() -> Option<&'static RunError> {
     ABORTED.get()
 }
 

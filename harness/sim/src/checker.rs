@@ -1,7 +1,7 @@
 //! Attaches a custom checker to a service.
 
 use aftermath_core::check::{Checker, Operation, Verdict};
-use aftermath_core::hosts::{Capabilities, Hosts, NoRun, Request, Response, Survey};
+use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError, Survey};
 use aftermath_core::{OptionDoc, Options, ServiceEntry};
 use std::sync::Arc;
 
@@ -25,18 +25,18 @@ const NO_WORKLOAD: &str = "the service has a checker, but the scenario has no wo
                            history: call `.workload(…)`, or add `[workload]` to the file";
 
 impl Hosts for Checked {
-    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+    fn execute(&self, request: &Request) -> Result<Response, RunError> {
         match request {
             Request::Inputs(_) => Err(NO_WORKLOAD.into()),
             Request::Workload(_) => self.hosts.execute(request),
         }
     }
 
-    fn check(&self, request: &Request) -> Result<(), NoRun> {
+    fn check(&self, request: &Request) -> Result<(), RunError> {
         self.hosts.check(request)
     }
 
-    fn survey(&self, request: &Request) -> Result<Survey, NoRun> {
+    fn survey(&self, request: &Request) -> Result<Survey, RunError> {
         self.hosts.survey(request)
     }
 

@@ -4,9 +4,9 @@
 mod report;
 
 use aftermath_record::record::{CaseResult, Record, Status};
-use aftermath_record::story::ToldRun;
 use aftermath_record::summary::Report;
 use aftermath_record::table;
+use aftermath_record::timeline::TracedRun;
 use aftermath_runner::explore::campaign::Outcome;
 use aftermath_scenario::config;
 
@@ -19,7 +19,7 @@ pub struct Results {
     scenario: config::Scenario,
     /// The timelines of real runs, which cannot be repeated for a report.
     #[cfg_attr(not(feature = "full"), expect(dead_code, reason = "only reports need it"))]
-    stories: Vec<ToldRun>,
+    timelines: Vec<TracedRun>,
 }
 
 impl Results {
@@ -37,7 +37,7 @@ impl Results {
             let line = format!("AFTERMATH_SEED={} cargo test {test}", record.run.seed);
             record.replay = line.trim_end().to_string();
         }
-        Results { records, cases: outcome.cases, scenario, stories: outcome.stories }
+        Results { records, cases: outcome.cases, scenario, timelines: outcome.timelines }
     }
 
     /// Replaces the line that reproduces each run.
@@ -74,7 +74,7 @@ impl Results {
 /// "loss: case base under my-strategy is broken".
 fn one_line(case: &CaseResult, records: &[Record]) -> String {
     let in_doubt =
-        records.iter().any(|own| own.run.case_name() == case.name() && own.casts_doubt());
+        records.iter().any(|record| record.run.case_name() == case.name() && record.casts_doubt());
     let verdict = match case.status {
         Status::Inconclusive if in_doubt => "is inconclusive",
         Status::Inconclusive => "is inconclusive: nothing was tested",

@@ -162,7 +162,7 @@ impl Scenario {
         };
         match read {
             Ok(scenario) => scenario,
-            Err(mistakes) => panic!("{mistakes}"),
+            Err(problems) => panic!("{problems}"),
         }
     }
 }

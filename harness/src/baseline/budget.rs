@@ -49,11 +49,11 @@ const AGGREGATES: [(&str, Aggregate); 8] = [
 pub struct BudgetError {
     pattern: String,
     text: String,
-    mistake: Mistake,
+    problem: Problem,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-enum Mistake {
+enum Problem {
     Limit(LimitError),
     Quantity { name: String, nearest: Option<String> },
 }
@@ -71,10 +71,10 @@ impl fmt::Display for BudgetError {
 impl BudgetError {
     /// What is wrong with the text, and what to write.
     pub fn reason(&self) -> String {
-        match &self.mistake {
-            Mistake::Limit(LimitError::NoSign) => FORM.to_string(),
-            Mistake::Limit(error) => error.to_string(),
-            Mistake::Quantity { name, nearest } => {
+        match &self.problem {
+            Problem::Limit(LimitError::NoSign) => FORM.to_string(),
+            Problem::Limit(error) => error.to_string(),
+            Problem::Quantity { name, nearest } => {
                 let help = nearest.as_ref().map(|near| format!("did you mean `{near}`?"));
                 format!("unknown quantity `{name}`; {}", help.as_deref().unwrap_or(FORM))
             }
@@ -103,9 +103,9 @@ impl Budget {
         aliases: &[(&str, Quantity)],
     ) -> Result<Budget, BudgetError> {
         let (pattern, text) = (pattern.to_string(), text.to_string());
-        let wrong = |mistake| BudgetError { pattern: pattern.clone(), text: text.clone(), mistake };
+        let wrong = |problem| BudgetError { pattern: pattern.clone(), text: text.clone(), problem };
         let Some(at) = text.find(['<', '>', '=']) else {
-            return Err(wrong(Mistake::Limit(LimitError::NoSign)));
+            return Err(wrong(Problem::Limit(LimitError::NoSign)));
         };
         let (mut left, mut right) = (text[..at].trim().to_string(), text[at..].to_string());
         // Of the two spellings of a name, the one with the unit takes plain numbers.
@@ -127,10 +127,10 @@ impl Budget {
         let known: Vec<String> =
             Quantity::ALL.iter().map(|known| known.name().to_string()).chain(of_causes()).collect();
         if !known.contains(&quantity) {
-            let names = known.iter().map(String::as_str).chain(aliases.iter().map(|own| own.0));
+            let names = known.iter().map(String::as_str).chain(aliases.iter().map(|alias| alias.0));
             let nearest = nearest(&quantity, names);
             let nearest = nearest.map(str::to_string);
-            return Err(wrong(Mistake::Quantity { name: quantity, nearest }));
+            return Err(wrong(Problem::Quantity { name: quantity, nearest }));
         }
         let limit = Limit::parse(unit(&quantity), &right);
         let limit = limit.map_err(|error| match error {
@@ -140,7 +140,7 @@ impl Budget {
             },
             error => error,
         });
-        let limit = limit.map_err(|error| wrong(Mistake::Limit(error)))?;
+        let limit = limit.map_err(|error| wrong(Problem::Limit(error)))?;
         Ok(Budget { pattern, text, quantity, aggregate, limit })
     }
 

@@ -92,7 +92,7 @@ impl Baseline {
 }
 
 fn parse(text: &str) -> Result<Baseline, String> {
-    let table: toml::Table = text.parse().map_err(|e| mistake(text, &e))?;
+    let table: toml::Table = text.parse().map_err(|e| problem(text, &e))?;
     let known = ["budget", "baseline", "measured"];
     if let Some(key) = table.keys().find(|key| !known.contains(&key.as_str())) {
         return Err(format!(
@@ -122,7 +122,7 @@ fn parse(text: &str) -> Result<Baseline, String> {
                 format.map_or("missing".to_string(), ToString::to_string)
             ));
         }
-        let above: toml::Table = head.parse().map_err(|e| mistake(&head, &e))?;
+        let above: toml::Table = head.parse().map_err(|e| problem(&head, &e))?;
         let others = above.keys().any(|key| key != "budget");
         if others || above.get("budget") != table.get("budget") {
             return Err(format!(
@@ -142,7 +142,7 @@ fn parse(text: &str) -> Result<Baseline, String> {
 }
 
 /// What is no TOML, and where; the line itself may be long, or steer a terminal.
-fn mistake(text: &str, error: &toml::de::Error) -> String {
+fn problem(text: &str, error: &toml::de::Error) -> String {
     let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or("");
     let line = before.matches('\n').count() + 1;
     let column = before.rsplit('\n').next().unwrap_or("").chars().count() + 1;

@@ -18,7 +18,7 @@ pub enum Value {
 /// Quantities that are words; all others are numbers.
 const TEXTS: [&str; 3] = ["status", "claimed", "observed"];
 
-/// The names of two values: the hashes of all events of the run, and of its twin. They show that
+/// The names of two values: the hashes of all events of the run, and of its reference run. They show that
 /// something changed.
 pub const HASHES: [&str; 2] = ["hash.run", "hash.twin"];
 
@@ -54,9 +54,10 @@ pub fn unit(name: &str) -> Unit {
 /// The value of a run that does not mention a quantity. A cause without traffic is left out of
 /// records, and counts as zero.
 pub fn unmentioned(name: &str) -> Value {
-    match ["overhead.messages.", "overhead.bytes."].iter().any(|of| name.starts_with(of)) {
-        true => Value::Number(Number::Exactly(0)),
-        false => Value::Nothing,
+    if ["overhead.messages.", "overhead.bytes."].iter().any(|of| name.starts_with(of)) {
+        Value::Number(Number::Exactly(0))
+    } else {
+        Value::Nothing
     }
 }
 
@@ -82,8 +83,9 @@ pub fn values(record: &Record) -> Vec<(String, Value)> {
     // "Nothing" is stored too: a baseline then shows which quantities existed when it was written.
     let has_history = record.history.is_some();
     let has_credits = record.back_pressure.is_some();
-    let quantities = Quantity::ALL.iter().filter(|own| has_credits || !own.needs_credits());
-    for quantity in quantities.filter(|own| has_history || !own.is_history_only()) {
+    let quantities =
+        Quantity::ALL.iter().filter(|quantity| has_credits || !quantity.needs_credits());
+    for quantity in quantities.filter(|quantity| has_history || !quantity.is_history_only()) {
         let value = quantity.read(record).map_or(Value::Nothing, Value::Number);
         list.push((quantity.name().to_string(), value));
     }

@@ -13,15 +13,15 @@ use crate::records::{
 };
 use aftermath_core::Registry;
 use aftermath_core::hosts::Feature;
-use aftermath_record::story::ToldRun;
 use aftermath_record::table;
+use aftermath_record::timeline::TracedRun;
 use aftermath_record::words::plural;
 use aftermath_reports::write;
 use aftermath_runner::explore::campaign::{
     Block, Disagreement, Unit, run_units_with, threads, units_by_seed,
 };
 use aftermath_runner::explore::real_runs::RealRuns;
-use aftermath_runner::explore::tell::stories;
+use aftermath_runner::explore::timelines::timelines;
 use aftermath_runner::judge::judgement::Expected;
 use aftermath_runner::subject::JudgedRun;
 use std::mem;
@@ -91,7 +91,7 @@ struct Ended {
     rate: Option<String>,
     disagreement: Option<Disagreement>,
     /// The timelines that came with real runs.
-    stories: Vec<ToldRun>,
+    timelines: Vec<TracedRun>,
 }
 
 impl Session<'_> {
@@ -110,14 +110,14 @@ impl Session<'_> {
             pictured.extend(summary.candidates.iter().cloned());
         }
         // Real runs cannot be repeated: their timelines come from this session or the folder.
-        let mut recorded = mem::take(&mut summary.report.stories);
-        recorded.append(&mut ended.stories);
+        let mut recorded = mem::take(&mut summary.report.timelines);
+        recorded.append(&mut ended.timelines);
         let pictured = Vec::from_iter(pictured);
-        let mut all = stories(&pictured, self.blocks, jobs);
+        let mut all = timelines(&pictured, self.blocks, jobs);
         all.extend(recorded.into_iter().filter(|told| pictured.contains(&told.run)));
         all.sort_by(|a, b| a.run.cmp(&b.run));
         all.dedup_by(|a, b| a.run == b.run);
-        summary.report.stories = all;
+        summary.report.timelines = all;
         let out = &self.args.out;
         let page = write::write_report(out, &summary.report, |file| merged.write(file));
         let page = page.map_err(wrong)?;
@@ -202,7 +202,7 @@ impl Session<'_> {
         let expected: Vec<&Expected> = self.plan.cases().map(|(_, case)| &case.expected).collect();
         let progress = Progress::new(to_do);
         let disagreement: Mutex<Option<Disagreement>> = Mutex::new(None);
-        let stories = Mutex::new(Vec::new());
+        let timelines = Mutex::new(Vec::new());
         let (broken, unwritten) = (AtomicBool::new(false), AtomicBool::new(false));
         let late = || self.args.time_limit.is_some_and(|limit| progress.elapsed() >= limit);
         let finished = |unit: &Unit, runs: Vec<JudgedRun>| {
@@ -220,8 +220,8 @@ impl Session<'_> {
             }
             let told = runs
                 .into_iter()
-                .filter_map(|run| Some(ToldRun { story: run.story?, run: run.record.run }));
-            stories.lock().expect("no run panicked").extend(told);
+                .filter_map(|run| Some(TracedRun { timeline: run.timeline?, run: run.record.run }));
+            timelines.lock().expect("no run panicked").extend(told);
         };
         let set = |flag: &AtomicBool| flag.load(Ordering::Relaxed);
         let stopped = || set(self.stop) || set(&broken) || set(&unwritten) || late();
@@ -244,7 +244,7 @@ impl Session<'_> {
         let rate = format!("{runs} in this session, {:.0} per second", progress.rate());
         let rate = (progress.done() > 0).then_some(rate);
         let disagreement = disagreement.into_inner().expect("no run panicked");
-        let stories = stories.into_inner().expect("no run panicked");
-        Ended { planned, reason, rate, disagreement, stories }
+        let timelines = timelines.into_inner().expect("no run panicked");
+        Ended { planned, reason, rate, disagreement, timelines }
     }
 }

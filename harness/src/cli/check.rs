@@ -16,7 +16,7 @@ use aftermath_record::words::{failed_check, run_name};
 use aftermath_reports::write;
 use aftermath_reports::write::is_file_of_report;
 use aftermath_runner::explore::campaign::{Campaign, Outcome};
-use aftermath_runner::explore::tell::tell;
+use aftermath_runner::explore::timelines::add_timelines;
 use aftermath_scenario::config::{AnyCase, Scenario};
 use aftermath_tables::diagnostic::nearest;
 use std::collections::BTreeSet;
@@ -100,7 +100,7 @@ fn finish(
         let lines = |file: &mut dyn Write| file.write_all(files::records_jsonl(records).as_bytes());
         let baseline = Some(told);
         let mut report = Report { baseline, ..Report::of(records, &outcome.cases) };
-        tell(&mut report, &campaign.blocks(), campaign.jobs);
+        add_timelines(&mut report, &campaign.blocks(), campaign.jobs);
         write::write_report(out, &report, lines).map_err(wrong)?;
     }
     if args.bless {

@@ -18,7 +18,7 @@ pub fn compare(args: &CompareArgs) -> Result<Exit, UsageError> {
     let _folder = Folder::make(&args.out)?;
     for input in [&args.expected, &args.observed] {
         let is_inside =
-            |own: PathBuf| args.out.canonicalize().is_ok_and(|out| out.starts_with(own));
+            |folder: PathBuf| args.out.canonicalize().is_ok_and(|out| out.starts_with(folder));
         if input.is_dir() && input.canonicalize().is_ok_and(is_inside) {
             let input = input.display();
             return Err(wrong(format!(
@@ -33,9 +33,10 @@ pub fn compare(args: &CompareArgs) -> Result<Exit, UsageError> {
             return Err(wrong(format!("the report would overwrite {input}; choose another --out")));
         }
     }
-    let all = judged(args).map_err(|mistake| UsageError(mistake.to_string()))?;
+    let all = judged(args).map_err(|problem| UsageError(problem.to_string()))?;
     let Comparison { record, duplicated, .. } = &all;
-    let page = write::write_comparison(&args.out, record, *duplicated, &|own| all.differences(own));
+    let page =
+        write::write_comparison(&args.out, record, *duplicated, &|visit| all.differences(visit));
     let page = page.map_err(wrong)?;
     let mut output = Output::default();
     output.print(&match args.format {

@@ -43,16 +43,16 @@ pub fn load(
         return Err(wrong(format!("--engine: {}{hint}", error.message)));
     }
     let mut scenarios = Vec::new();
-    let mut mistakes = String::new();
+    let mut problems = String::new();
     for path in paths {
         for engine in distinct(engines.iter().cloned()) {
             match scenario::load_under(path, registry, &engine) {
                 Ok(scenario) => scenarios.push(scenario),
-                Err(diagnostics) => mistakes += &format!("{diagnostics}\n"),
+                Err(diagnostics) => problems += &format!("{diagnostics}\n"),
             }
         }
     }
-    if mistakes.is_empty() { Ok(scenarios) } else { Err(UsageError(mistakes)) }
+    if problems.is_empty() { Ok(scenarios) } else { Err(UsageError(problems)) }
 }
 
 /// What these cases need and there is not, with the commands that bring it.

@@ -8,7 +8,7 @@ use aftermath_core::hosts::Feature;
 use aftermath_record::explain::in_full;
 use aftermath_record::files::{torn_of, write_whole};
 use aftermath_record::record::{CaseName, Record};
-use aftermath_record::story::Story;
+use aftermath_record::timeline::Timeline;
 use aftermath_record::words::plural;
 use aftermath_runner::explore::campaign::Block;
 use aftermath_runner::judge::record::{RunId, line_about};
@@ -38,8 +38,8 @@ pub fn told(groups: &[FailureGroup], smaller: &Smaller) -> String {
     let mut text = format!("{runs}, {}\n", plural(groups.len() as u64, "signature"));
     for (group, smaller) in groups.iter().zip(&smaller.told) {
         let CaseName { scenario, case, strategy } = &group.kind.name;
-        let respects = group.kind.respects();
-        text += &format!("  {} x {scenario}: {case} / {strategy}: {respects}\n", group.count);
+        let properties = group.kind.properties();
+        text += &format!("  {} x {scenario}: {case} / {strategy}: {properties}\n", group.count);
         if let Some(first) = group.shown.first() {
             text += &format!("    replay: {}\n    {smaller}\n", first.replay);
         }
@@ -146,20 +146,20 @@ fn text(
     record: &Record,
     block: &Block,
 ) -> Result<String, Unwritten> {
-    let (story, events) = repeat(record, block)?;
+    let (timeline, events) = repeat(record, block)?;
     Ok(format!(
         "{}\nfailure {} of {} with this signature ({}); at most {SHOWN_MAX} are written\n\n{}\n{}",
         record.replay,
         nth + 1,
         group.count,
-        group.kind.respects(),
-        in_full(record, &story),
+        group.kind.properties(),
+        in_full(record, &timeline),
         events
     ))
 }
 
 /// The timeline and the trace of a run. Both are empty for a real run, which would differ.
-fn repeat(record: &Record, block: &Block) -> Result<(Story, String), Unwritten> {
+fn repeat(record: &Record, block: &Block) -> Result<(Timeline, String), Unwritten> {
     if !block.case.capabilities().deterministic {
         return Ok(Default::default());
     }

@@ -23,8 +23,8 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
                 "only scenario keys can be looked up by name: `aftermath list keys KEY`",
             ));
         }
-        let found = help::find(wanted, &Schema::new(registry)).map_err(|mistake| {
-            wrong(format!("{}; {}", mistake.message, mistake.help.unwrap_or_default()))
+        let found = help::find(wanted, &Schema::new(registry)).map_err(|problem| {
+            wrong(format!("{}; {}", problem.message, problem.help.unwrap_or_default()))
         })?;
         return Ok(print_all(&found.iter().map(|key| format!("{key}\n")).collect::<String>()));
     }
@@ -37,12 +37,12 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let strategies =
         registry.iter().flat_map(|entry| described(entry.name, entry.summary, entry.options));
     section(What::Strategies, "Strategies", strategies.collect());
-    let services = registry.services().iter().flat_map(|own| {
-        let summary = match own.variants {
-            [] => own.summary.to_string(),
-            variants => format!("{} (variants: {})", own.summary, variants.join(", ")),
+    let services = registry.services().iter().flat_map(|service| {
+        let summary = match service.variants {
+            [] => service.summary.to_string(),
+            variants => format!("{} (variants: {})", service.summary, variants.join(", ")),
         };
-        described(own.name, &summary, own.hosts.options())
+        described(service.name, &summary, service.hosts.options())
     });
     let mut services: Vec<String> = services.collect();
     if services.is_empty() {
@@ -52,7 +52,7 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
     }
     section(What::Services, "Services", services);
     let engines = registry.engines().iter();
-    let engines = engines.flat_map(|own| described(own.name, own.summary, own.options));
+    let engines = engines.flat_map(|engine| described(engine.name, engine.summary, engine.options));
     let mut engines: Vec<String> = engines.collect();
     if engines.is_empty() {
         engines.push("  none: this build has no engine support, or is not for Linux".into());

@@ -19,7 +19,7 @@ use aftermath_record::words::plural;
 use aftermath_reports::write;
 use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};
 use aftermath_runner::explore::real_runs::RealRuns;
-use aftermath_runner::explore::tell::{add_recorded, tell};
+use aftermath_runner::explore::timelines::{add_recorded, add_timelines};
 use aftermath_scenario::config::{AnyCase, Scenario};
 use serde_json::{Value, json};
 use std::io::Write;
@@ -72,8 +72,8 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
     if !outcome.records.is_empty() {
         report.planned = Some(campaign.runs());
         report.axes = axes(&requirements);
-        tell(&mut report, &blocks, campaign.jobs);
-        add_recorded(&mut report, &outcome.stories);
+        add_timelines(&mut report, &blocks, campaign.jobs);
+        add_recorded(&mut report, &outcome.timelines);
         let lines =
             |file: &mut dyn Write| file.write_all(records_jsonl(&outcome.records).as_bytes());
         write::write_report(&args.out, &report, lines).map_err(wrong)?;
@@ -133,7 +133,8 @@ fn only_case(scenario: &Scenario, row: &Row) -> Scenario {
 
 /// The cost against the first quantity that is limited.
 fn axes(requirements: &Requirements) -> Axes {
-    let limited = requirements.quantities().into_iter().find(|own| *own != requirements.least);
+    let limited =
+        requirements.quantities().into_iter().find(|quantity| *quantity != requirements.least);
     Axes { x: limited.map(Measure::Quantity), y: Some(Measure::Quantity(requirements.least)) }
 }
 
@@ -156,7 +157,7 @@ fn table(ranking: &Ranking, requirements: &Requirements) -> String {
     let line = |candidate: &Candidate| {
         let row = &candidate.first.row;
         let numbers = quantities.iter().map(|quantity| {
-            Extent::of(row, *quantity).map_or_else(|| "-".to_owned(), |own| own.worst_text())
+            Extent::of(row, *quantity).map_or_else(|| "-".to_owned(), |extent| extent.worst_text())
         });
         let cells = [row.label(), row.case.clone()].into_iter().chain(numbers);
         cells.chain([result(candidate)]).map(Cell::from).collect()
@@ -232,7 +233,7 @@ fn json(ranking: &Ranking, requirements: &Requirements) -> Value {
             "options": row.options,
             "case": row.case,
             "first": trial_json(&candidate.first, requirements),
-            "confirmation": candidate.confirmation.as_ref().map(|own| trial_json(own, requirements)),
+            "confirmation": candidate.confirmation.as_ref().map(|trial| trial_json(trial, requirements)),
         })
     };
     let nearest = ranking.nearest_miss().filter(|_| ranking.pick().is_none());
@@ -252,8 +253,8 @@ fn trial_json(trial: &Trial, requirements: &Requirements) -> Value {
     };
     let worst = requirements.quantities().into_iter().map(|quantity| {
         let exact =
-            Extent::of(&trial.row, quantity).filter(|own| own.certainty == Certainty::Exact);
-        (quantity.name().to_owned(), json!(exact.map(|own| own.worst as u64)))
+            Extent::of(&trial.row, quantity).filter(|extent| extent.certainty == Certainty::Exact);
+        (quantity.name().to_owned(), json!(exact.map(|extent| extent.worst as u64)))
     });
     json!({
         "seeds": format!("{}..{}", trial.seeds.start, trial.seeds.end),

@@ -18,14 +18,14 @@ use aftermath_runner::judge::record::RunId;
 use aftermath_runner::judge::status::mark_different;
 use aftermath_runner::subject::Subject;
 use aftermath_runner::subject::generated::of_seed;
+use aftermath_runner::subject::references::ReferenceCache;
 use aftermath_runner::subject::service::ServiceSubject;
-use aftermath_runner::subject::twins::Twins;
 use aftermath_runner::subject::workload::WorkloadSubject;
 
 use aftermath_core::seed::Seed;
 use aftermath_record::explain::in_full;
 use aftermath_record::record::{Record, RunIdentity, Status};
-use aftermath_record::story::Story;
+use aftermath_record::timeline::Timeline;
 use aftermath_record::words::seconds;
 use aftermath_reports::figures;
 use aftermath_runner::dataflow::world::{agreement, trace};
@@ -54,11 +54,11 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     match case {
         AnyCase::Strategy(case) => strategy(args, scenario, &drawn_case(case, id.seed), id),
         AnyCase::Service(case) => {
-            let twins = &Twins::default();
-            let case = &of_seed(scenario, case, id.seed, twins);
+            let references = &ReferenceCache::default();
+            let case = &of_seed(scenario, case, id.seed, references);
             match WorkloadSubject::of(scenario, case) {
                 Some(subject) => workload(args, &subject, id),
-                None => service(args, &ServiceSubject { scenario, case, twins }, id),
+                None => service(args, &ServiceSubject { scenario, case, references }, id),
             }
         }
     }
@@ -100,32 +100,32 @@ fn strategy(
     drop((second, logged));
     let events = args.trace.as_ref().map(|instants| trace::render(&first, instants));
     first.nodes.iter_mut().for_each(|node| node.log.trace = None);
-    let twin = subject.reference(id.seed);
-    let mut record = record(&Context { scenario, case, worlds }, id, &first, &twin.log);
+    let reference = subject.reference(id.seed);
+    let mut record = record(&Context { scenario, case, worlds }, id, &first, &reference.log);
     drop(first);
-    if differs.is_some() || twin.difference.is_some() {
+    if differs.is_some() || reference.difference.is_some() {
         mark_different(&mut record);
     }
     check_stretch(args, &record)?;
-    let story = subject.timeline(id, args.stretch.as_ref()).unwrap_or_default();
+    let timeline = subject.timeline(id, args.stretch.as_ref()).unwrap_or_default();
     if let Some(file) = &args.diagram {
         if let Some(why) =
-            aftermath_runner::dataflow::judge::stopped::of("the reference run", &twin.log)
+            aftermath_runner::dataflow::judge::stopped::of("the reference run", &reference.log)
         {
             return Err(wrong(format!("{}: {why}", file.display())));
         }
-        if story.lanes.is_empty() && !record.faults.is_empty() {
+        if timeline.lanes.is_empty() && !record.faults.is_empty() {
             return Err(wrong(format!(
                 "{}: the run has more than {} messages, too many to draw; use fewer tuples, or raise \
                  `memory_limit_mb`",
                 file.display(),
-                twin.log.plan.limits.passages
+                reference.log.plan.limits.passages
             )));
         }
-        draw(file, &record.run, &story)?;
+        draw(file, &record.run, &timeline)?;
     }
-    let output = print(args, &record, &story, events);
-    if let Some(difference) = differs.or_else(|| twin.difference.clone()) {
+    let output = print(args, &record, &timeline, events);
+    if let Some(difference) = differs.or_else(|| reference.difference.clone()) {
         return Ok(disagree(&Disagreement { replay: record.replay, difference }, 1));
     }
     Ok(output.exit(exit(&record)))
@@ -137,10 +137,10 @@ fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exi
     let told = subject.replay(id, args.stretch.as_ref(), &shown).map_err(wrong)?;
     check_stretch(args, &told.record)?;
     if let Some(file) = &args.diagram {
-        draw(file, &told.record.run, &told.story)?;
+        draw(file, &told.record.run, &told.timeline)?;
     }
     let events = args.trace.as_ref().map(|_| told.trace);
-    Ok(print(args, &told.record, &told.story, events).exit(exit(&told.record)))
+    Ok(print(args, &told.record, &told.timeline, events).exit(exit(&told.record)))
 }
 
 /// The same for a run under a workload. A real run gets the same faults, but may end differently.
@@ -163,13 +163,14 @@ fn workload(args: &ReplayArgs, subject: &WorkloadSubject, id: RunId) -> Result<E
         // The record names the folder from `--out`, and the reader opens it from here.
         history.folder = folder.map(|folder| folder.display().to_string());
     }
-    Ok(print(args, &run.record, &Story::default(), events).exit(exit(&run.record)))
+    Ok(print(args, &run.record, &Timeline::default(), events).exit(exit(&run.record)))
 }
 
 /// # Errors
 /// When the options ask for a part behind the end of the run.
 fn check_stretch(args: &ReplayArgs, record: &Record) -> Result<(), UsageError> {
-    let Some(stretch) = args.stretch.as_ref().filter(|own| own.start >= record.length_ns) else {
+    let Some(stretch) = args.stretch.as_ref().filter(|stretch| stretch.start >= record.length_ns)
+    else {
         return Ok(());
     };
     let (from, length) = (seconds(stretch.start), seconds(record.length_ns));
@@ -177,7 +178,12 @@ fn check_stretch(args: &ReplayArgs, record: &Record) -> Result<(), UsageError> {
 }
 
 /// Prints the run as the options say; `events`: all of its events, if they are wanted.
-fn print(args: &ReplayArgs, record: &Record, story: &Story, events: Option<String>) -> Output {
+fn print(
+    args: &ReplayArgs,
+    record: &Record,
+    timeline: &Timeline,
+    events: Option<String>,
+) -> Output {
     let mut output = Output::default();
     match args.format {
         Format::Json => {
@@ -185,7 +191,7 @@ fn print(args: &ReplayArgs, record: &Record, story: &Story, events: Option<Strin
         }
         Format::Human => {
             events.into_iter().for_each(|events| output.print(&events));
-            output.print(&in_full(record, story));
+            output.print(&in_full(record, timeline));
         }
     }
     output
@@ -201,16 +207,13 @@ fn exit(record: &Record) -> Exit {
 }
 
 /// Writes the space-time diagram of a run.
-fn draw(file: &Path, run: &RunIdentity, story: &Story) -> Result<(), UsageError> {
+fn draw(file: &Path, run: &RunIdentity, timeline: &Timeline) -> Result<(), UsageError> {
     let failed = |why: &dyn Display| wrong(format!("{}: {why}", file.display()));
-    let Some(figure) = figures::of_run(run, story) else {
+    let Some(figure) = figures::of_run(run, timeline) else {
         return Err(failed(&"no fault was injected in this run, so there is nothing to draw"));
     };
     let is_png = file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("png"));
-    let bytes = match is_png {
-        true => figure.png(),
-        false => figure.svg().map(String::into_bytes),
-    };
+    let bytes = if is_png { figure.png() } else { figure.svg().map(String::into_bytes) };
     let bytes = bytes.map_err(|error| failed(&error))?;
     fs::write(file, bytes).map_err(|error| failed(&format!("cannot be written: {error}")))
 }

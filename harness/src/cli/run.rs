@@ -15,7 +15,7 @@ use aftermath_record::table;
 use aftermath_reports::write;
 use aftermath_runner::explore::campaign::KEPT_MAX;
 use aftermath_runner::explore::real_runs::RealRuns;
-use aftermath_runner::explore::tell::{add_recorded, stories};
+use aftermath_runner::explore::timelines::{add_recorded, timelines};
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::sync::atomic::Ordering;
@@ -74,8 +74,8 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
         stopped.filter(|record| record.handlers > REPEATED_MAX).map(|record| &record.run).collect();
     let mut wanted = report.wanted();
     wanted.retain(|run| !stopped.contains(run));
-    report.stories = stories(&wanted, &campaign.blocks(), campaign.jobs);
-    add_recorded(&mut report, &outcome.stories);
+    report.timelines = timelines(&wanted, &campaign.blocks(), campaign.jobs);
+    add_recorded(&mut report, &outcome.timelines);
     match args.format {
         Format::Human => {
             output.print(&format!("\n{}", table::render_in(&report, &args.out, colour())));

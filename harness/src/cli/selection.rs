@@ -51,12 +51,12 @@ impl Selection {
 /// Reads scenarios, and reports the errors of all of them.
 pub fn load(paths: &[PathBuf], registry: &Registry) -> Result<Vec<Scenario>, UsageError> {
     let mut scenarios: Vec<Scenario> = Vec::new();
-    let mut mistakes = String::new();
+    let mut problems = String::new();
     for path in paths {
         match scenario::load_file(path, registry) {
             Ok(scenario) => {
                 if let Some(other) = scenarios.iter().find(|other| other.name == scenario.name) {
-                    mistakes += &format!(
+                    problems += &format!(
                         "error: {} and {} are both called `{}`; change the `name` of one\n",
                         other.path, scenario.path, scenario.name
                     );
@@ -64,10 +64,10 @@ pub fn load(paths: &[PathBuf], registry: &Registry) -> Result<Vec<Scenario>, Usa
                 complain(&scenario.warning_lines());
                 scenarios.push(scenario);
             }
-            Err(diagnostics) => mistakes += &format!("{diagnostics}\n"),
+            Err(diagnostics) => problems += &format!("{diagnostics}\n"),
         }
     }
-    if mistakes.is_empty() { Ok(scenarios) } else { Err(UsageError(mistakes)) }
+    if problems.is_empty() { Ok(scenarios) } else { Err(UsageError(problems)) }
 }
 
 /// Keeps only the cases with these names, or all if there are none. A name that no case has as a
@@ -137,10 +137,7 @@ pub fn known(
     let known = offered.join(", ");
     let near = nearest(unknown, offered.iter().map(String::as_str));
     let near = near.map_or(String::new(), |near| format!(" did you mean `{near}`?"));
-    let several = match unknown.contains(',') {
-        true => " repeat --strategy to select several;",
-        false => "",
-    };
+    let several = if unknown.contains(',') { " repeat --strategy to select several;" } else { "" };
     let unknown = unknown.escape_debug();
     Err(wrong(format!("there is no strategy `{unknown}`;{near}{several} there are: {known}")))
 }

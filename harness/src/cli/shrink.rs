@@ -7,7 +7,7 @@ use super::folder::Folder;
 use super::output::{Output, UsageError, complain, wrong};
 use super::selection::{load, require};
 use super::{interrupt, progress};
-use crate::shrink::{Limits, Shrunk, Size, Unshrunk, shrink as search};
+use crate::shrink::{Limits, ShrinkError, Shrunk, Size, shrink as search};
 use aftermath_core::Registry;
 use aftermath_core::hosts::Feature;
 use aftermath_record::files::write_whole;
@@ -44,9 +44,9 @@ pub fn shrink(args: &ShrinkArgs, registry: &Registry) -> Result<Exit, UsageError
         Err(error) => {
             complain(&format!("{error}\n"));
             return Ok(match error {
-                Unshrunk::NotBroken(_) => Exit::Inconclusive,
-                Unshrunk::Refused(_) => Exit::Usage,
-                Unshrunk::Different(_) => Exit::Bug,
+                ShrinkError::NotBroken(_) => Exit::Inconclusive,
+                ShrinkError::Refused(_) => Exit::Usage,
+                ShrinkError::Different(_) => Exit::Bug,
             });
         }
     };

@@ -163,7 +163,7 @@ fn chosen<'a>(scenario: &'a Scenario, args: &SweepArgs) -> Result<Vec<&'a Case>,
 
 /// How long machines fail. By default a spare has taken over by then.
 fn lengths(args: &SweepArgs, case: &Case) -> Lengths {
-    let plan = RunPlan::twin(&case.config, Seed(0));
+    let plan = RunPlan::reference(&case.config, Seed(0));
     let settings = &plan.systems.settings;
     let last_ns = args.for_ns.unwrap_or(settings.suspect_after() + 2 * settings.redirect);
     Lengths { first_ns: args.first_for_ns.unwrap_or(last_ns), last_ns }
@@ -252,7 +252,7 @@ impl Total {
         self.inconclusive |= swept.inconclusive().is_some();
         self.interrupted |= swept.interrupted;
         let label = sweep.case.strategy.clone();
-        let systems = RunPlan::twin(&sweep.case.config, Seed(sweep.seed)).systems;
+        let systems = RunPlan::reference(&sweep.case.config, Seed(sweep.seed)).systems;
         let faults = |found: &SweptRun| written(&systems, &found.failures, sweep.lengths);
         for found in &swept.found {
             if let Some(Some(difference)) = &found.audit {

@@ -11,9 +11,9 @@ use crate::sweep::service::{Crashes, ServiceSweep};
 use aftermath_core::faults::{self, FaultEntry};
 use aftermath_record::files::{records_jsonl, write_whole};
 use aftermath_record::record::{Record, Status};
-use aftermath_record::story::ToldRun;
 use aftermath_record::summary::Report;
 use aftermath_record::table;
+use aftermath_record::timeline::TracedRun;
 use aftermath_record::words::distinct;
 use aftermath_reports::sweep::rows_max;
 use aftermath_reports::write;
@@ -68,10 +68,10 @@ pub fn sweep(args: &SweepArgs, scenario: &Scenario) -> Result<Exit, UsageError> 
     let mut report = Report::of(&records, &verdicts);
     report.planned = Some(planned);
     for run in report.wanted() {
-        let story = sweeps.iter().find_map(|sweep| sweep.timeline(&run));
-        report.stories.extend(story.map(|story| ToldRun { run, story }));
+        let timeline = sweeps.iter().find_map(|sweep| sweep.timeline(&run));
+        report.timelines.extend(timeline.map(|timeline| TracedRun { run, timeline }));
     }
-    report.stories.sort_by(|a, b| a.run.cmp(&b.run));
+    report.timelines.sort_by(|a, b| a.run.cmp(&b.run));
     output.print(&table::render_in(&report, &args.out, colour()));
     let lines = |file: &mut dyn Write| file.write_all(records_jsonl(&records).as_bytes());
     let page = write::write_report(&args.out, &report, lines).map_err(wrong)?;

@@ -120,7 +120,9 @@ impl Ranking {
         (mut from, count): (u64, u64),
         mut run: impl FnMut(&Row, Range<u64>) -> Option<Outcome>,
     ) {
-        for candidate in self.candidates.iter_mut().filter(|own| own.first.fit == Fit::Meets) {
+        for candidate in
+            self.candidates.iter_mut().filter(|candidate| candidate.first.fit == Fit::Meets)
+        {
             let (row, seeds) = (&candidate.first.row, from..from.saturating_add(count));
             from = seeds.end;
             let Some(outcome) = run(row, seeds.clone()) else { return };
@@ -143,15 +145,16 @@ impl Ranking {
 
     /// The confirmed candidate.
     pub fn pick(&self) -> Option<&Candidate> {
-        let is_confirmed =
-            |own: &&Candidate| own.confirmation.is_some() && own.last().fit == Fit::Meets;
+        let is_confirmed = |candidate: &&Candidate| {
+            candidate.confirmation.is_some() && candidate.last().fit == Fit::Meets
+        };
         self.candidates.iter().find(is_confirmed)
     }
 
     /// The candidate that misses its limits by the least, preferring those that give the guarantee.
     pub fn nearest_miss(&self) -> Option<(&Candidate, &Miss)> {
-        let misses = self.candidates.iter().filter_map(|own| match &own.last().fit {
-            Fit::Misses(miss) => Some((own, miss)),
+        let misses = self.candidates.iter().filter_map(|candidate| match &candidate.last().fit {
+            Fit::Misses(miss) => Some((candidate, miss)),
             _ => None,
         });
         misses.min_by(|(_, a), (_, b)| {
@@ -161,7 +164,7 @@ impl Ranking {
 
     /// The candidates that lack the evidence for a decision.
     pub fn undecided(&self) -> impl Iterator<Item = &Candidate> {
-        self.candidates.iter().filter(|own| matches!(own.last().fit, Fit::Undecided(_)))
+        self.candidates.iter().filter(|candidate| matches!(candidate.last().fit, Fit::Undecided(_)))
     }
 }
 

@@ -52,7 +52,8 @@ impl Requirements {
         least: Measure,
         has_history: bool,
     ) -> Result<Requirements, String> {
-        let aliases = SHORT_NAMES.map(|own| (own.name, Measure::Short(own).quantity(has_history)));
+        let aliases =
+            SHORT_NAMES.map(|short| (short.name, Measure::Short(short).quantity(has_history)));
         let limit = |text: &String| {
             let place = format!("--require '{text}'");
             let budget = Budget::parse_with("*", text, &aliases);

@@ -19,7 +19,7 @@ impl FailureKind {
         FailureKind { name: record.run.case_name(), signature: Signature::of(record) }
     }
 
-    pub fn respects(&self) -> String {
+    pub fn properties(&self) -> String {
         let signature = self.signature.as_ref();
         signature.map_or("unexpected status".into(), Signature::to_string)
     }

@@ -8,9 +8,9 @@ use super::plan::{CampaignPlan, RunNumbers};
 use aftermath_core::hash::TraceHash;
 use aftermath_record::load::{self, LineError};
 use aftermath_record::record::{CaseResult, OBSERVED, Record, RunIdentity};
-use aftermath_record::story::ToldRun;
 use aftermath_record::summary::{Report, Summary};
-use aftermath_reports::write::STORIES;
+use aftermath_record::timeline::TracedRun;
+use aftermath_reports::write::TIMELINES;
 use aftermath_runner::judge::judgement::CaseVerdict;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -35,7 +35,7 @@ pub struct MergedRecords {
     /// Verdicts that came with files of no campaign.
     cases: Vec<CaseResult>,
     /// Told runs that lie beside the files.
-    stories: Vec<ToldRun>,
+    timelines: Vec<TracedRun>,
 }
 
 pub struct MergedSummary {
@@ -65,7 +65,7 @@ impl MergedRecords {
     /// When a file cannot be read, when two records of one run differ, and when scenarios of two
     /// campaigns have the same name.
     pub fn read(paths: &[PathBuf]) -> Result<MergedRecords, RecordsError> {
-        let (mut plans, mut cases, mut stories) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut plans, mut cases, mut timelines) = (Vec::new(), Vec::new(), Vec::new());
         let (mut folders, mut told) = (BTreeSet::new(), BTreeSet::new());
         for path in paths {
             if path.metadata().is_ok_and(|file| !file.is_file() && !file.is_dir()) {
@@ -80,14 +80,14 @@ impl MergedRecords {
             if !has_plan && verdicts.is_file() && folders.insert(verdicts.canonicalize().ok()) {
                 cases.extend(load::read_cases(&verdicts)?);
             }
-            let own = path.with_file_name(STORIES);
+            let own = path.with_file_name(TIMELINES);
             if own.is_file() && told.insert(own.canonicalize().ok()) {
-                stories.extend(load::read_stories(&own)?);
+                timelines.extend(load::read_timelines(&own)?);
             }
         }
         let (numbers, files) = (RunNumbers::of(&plans), paths.to_vec());
-        stories.sort_by(|a, b| a.run.cmp(&b.run));
-        stories.dedup_by(|a, b| a.run == b.run);
+        timelines.sort_by(|a, b| a.run.cmp(&b.run));
+        timelines.dedup_by(|a, b| a.run == b.run);
         // Cases of campaigns are judged again.
         cases.retain(|case| !numbers.has(&case.name()));
         let (mut starts, mut runs) = (Vec::new(), Vec::new());
@@ -110,7 +110,7 @@ impl MergedRecords {
             })?;
             start = end;
         }
-        let mut merged = MergedRecords { files, starts, plans, numbers, runs, cases, stories };
+        let mut merged = MergedRecords { files, starts, plans, numbers, runs, cases, timelines };
         merged.runs.sort_unstable();
         merged.remove_repeated()?;
         merged.runs.sort_by_key(
@@ -203,9 +203,9 @@ impl MergedRecords {
         results.extend(self.cases.iter().cloned());
         let planned = (missing > 0).then_some(self.runs.len() as u64 + missing);
         let mut report = summary.finish(results, planned);
-        report.stories.clone_from(&self.stories);
+        report.timelines.clone_from(&self.timelines);
         if missing == 0 {
-            self.drop_unused_stories(&mut report);
+            self.drop_unused_timelines(&mut report);
         }
         let (failures, candidates) = (failures.groups, candidates.runs);
         Ok(MergedSummary { report, failures, disagreements, first_disagreement, candidates })
@@ -213,11 +213,11 @@ impl MergedRecords {
 
     /// Drops the candidates of shards that the whole campaign does not show. Shards of earlier
     /// versions may lack a chosen run; then all stay, and figures show the nearest.
-    fn drop_unused_stories(&self, report: &mut Report) {
+    fn drop_unused_timelines(&self, report: &mut Report) {
         let is_planned = |run: &RunIdentity| self.numbers.has(&run.case_name());
         let pictured = pictured_runs(report);
-        if pictured.iter().all(|run| !is_planned(run) || report.story(run).is_some()) {
-            report.stories.retain(|told| !is_planned(&told.run) || pictured.contains(&told.run));
+        if pictured.iter().all(|run| !is_planned(run) || report.timeline(run).is_some()) {
+            report.timelines.retain(|told| !is_planned(&told.run) || pictured.contains(&told.run));
         }
     }
 

@@ -5,7 +5,7 @@ pub mod campaign;
 
 pub use aftermath_core::{
     EngineEntry, OptionDoc, OptionKind, Options, Program, Registry, ServiceEntry, check, cluster,
-    faults, hosts, seed, units, workload,
+    faults, seed, units, workload,
 };
 pub use aftermath_runner::dataflow::world;
 pub use aftermath_scenario::formulas;
@@ -15,18 +15,24 @@ pub mod explore {
     pub use aftermath_runner::dataflow::{aim, drawn};
     pub use aftermath_runner::explore::fault_search as exploration;
     pub use aftermath_runner::explore::*;
-    pub use aftermath_runner::subject::{activity, generated, service, twins, workload};
+    pub use aftermath_runner::subject::{
+        activity, generated, references as twins, service, workload,
+    };
 
     pub mod sweep {
         pub use crate::sweep::*;
-        pub use aftermath_record::swept::Seen;
+        pub use aftermath_record::swept::SweptOutcome as Seen;
         pub use aftermath_runner::dataflow::sweep::*;
     }
 
     pub mod subject {
-        pub use aftermath_runner::dataflow::subject::{StrategySubject, Twin};
+        pub use aftermath_runner::dataflow::subject::{ReferenceRun as Twin, StrategySubject};
         pub use aftermath_runner::subject::{JudgedRun, Subject};
     }
+}
+
+pub mod hosts {
+    pub use aftermath_core::hosts::{RunError as NoRun, RunResult as Seen, *};
 }
 
 pub mod judge {

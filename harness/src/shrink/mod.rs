@@ -5,6 +5,6 @@ mod schedule;
 
 pub use aftermath_runner::dataflow::subject::judge;
 pub use aftermath_runner::explore::choice::shrink;
-pub use aftermath_runner::shrink::{Limits, Shrunk, Unshrunk};
+pub use aftermath_runner::shrink::{Limits, ShrinkError, Shrunk};
 pub use aftermath_runner::subject::Size;
 pub use schedule::{ScheduleTree, Schedules, schedules};

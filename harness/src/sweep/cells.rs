@@ -2,7 +2,7 @@
 
 use aftermath_core::faults;
 use aftermath_record::record::Status;
-use aftermath_record::swept::Seen;
+use aftermath_record::swept::SweptOutcome;
 use aftermath_reports::sweep::{SweepCell, Tally};
 use aftermath_runner::dataflow::sweep::{FAULTS, Faults, PointKind, Swept, SweptRun};
 use std::collections::BTreeMap;
@@ -77,11 +77,11 @@ pub fn cells_of(
 fn count(tally: &mut Tally, found: &SweptRun) {
     let Some(verdict) = &found.verdict else { return };
     *match verdict.seen() {
-        Seen::Nothing => &mut tally.nothing,
-        Seen::Duplicated => &mut tally.duplicated,
-        Seen::Lost => &mut tally.lost,
-        Seen::Wrong => &mut tally.wrong,
-        Seen::Stuck => &mut tally.stuck,
+        SweptOutcome::Nothing => &mut tally.nothing,
+        SweptOutcome::Duplicated => &mut tally.duplicated,
+        SweptOutcome::Lost => &mut tally.lost,
+        SweptOutcome::Wrong => &mut tally.wrong,
+        SweptOutcome::Stuck => &mut tally.stuck,
     } += 1;
     *match verdict.status {
         Status::Held => &mut tally.kept,

@@ -3,7 +3,7 @@
 use aftermath_core::faults::FaultEntry;
 use aftermath_core::seed::Seed;
 use aftermath_record::record::{Record, RunIdentity};
-use aftermath_record::story::Story;
+use aftermath_record::timeline::Timeline;
 use aftermath_reports::sweep::{Crash, CrashTable};
 use aftermath_runner::explore::crash_points::{CrashPoint, crash_points};
 use aftermath_runner::explore::threads::in_order;
@@ -11,7 +11,7 @@ use aftermath_runner::judge::record::RunId;
 use aftermath_runner::plan::settled_service;
 use aftermath_runner::subject::activity::Activity;
 use aftermath_runner::subject::generated::{of_seed, with_faults};
-use aftermath_runner::subject::twins::Twins;
+use aftermath_runner::subject::references::ReferenceCache;
 use aftermath_runner::subject::{Subject, of_service};
 use aftermath_scenario::Heading;
 use aftermath_scenario::config::{Expect, Scenario, ServiceCase};
@@ -34,7 +34,7 @@ pub struct ServiceSweep<'a> {
     /// Its written faults have fixed times, and no expectation: that is about the written run.
     case: ServiceCase,
     seed: u64,
-    twins: Twins,
+    references: ReferenceCache,
     points: Vec<CrashPoint>,
     /// The number of crash points before the limit.
     all: usize,
@@ -51,14 +51,14 @@ impl<'a> ServiceSweep<'a> {
         seed: u64,
         &Crashes { ref kinds, down_ns, limit }: &Crashes,
     ) -> Result<Self, String> {
-        let twins = Twins::default();
-        let mut case = of_seed(scenario, case, seed, &twins).into_owned();
+        let references = ReferenceCache::default();
+        let mut case = of_seed(scenario, case, seed, &references).into_owned();
         case.config.faults = settled_service(&case.config, Seed(seed), 0);
         case.expect = Expect::default();
         let id = RunId { seed, stratum: None };
-        of_service(scenario, &case, &twins).preflight(id).map_err(|why| why.to_string())?;
+        of_service(scenario, &case, &references).preflight(id).map_err(|why| why.to_string())?;
         let place = format!("{}: case {} under {}", scenario.path, case.name, case.config.label());
-        let activity = Activity::of(scenario, &case, seed, &twins);
+        let activity = Activity::of(scenario, &case, seed, &references);
         let activity = activity.map_err(|why| format!("{place}: {why}"))?;
         let mut points = crash_points(&activity, kinds, down_ns);
         let all = points.len();
@@ -66,7 +66,7 @@ impl<'a> ServiceSweep<'a> {
             return Err(format!("{place}: no host sends, writes a file or sets a mark"));
         }
         points.truncate(limit.map_or(all, |limit| limit.saturating_mul(kinds.len())));
-        Ok(ServiceSweep { scenario, case, seed, twins, points, all })
+        Ok(ServiceSweep { scenario, case, seed, references, points, all })
     }
 
     /// The number of runs of the whole sweep.
@@ -85,7 +85,7 @@ impl<'a> ServiceSweep<'a> {
     }
 
     /// The timeline of a run, if it is of this sweep and has one.
-    pub fn timeline(&self, run: &RunIdentity) -> Option<Story> {
+    pub fn timeline(&self, run: &RunIdentity) -> Option<Timeline> {
         if self.case.name != run.case || self.case.config.label() != run.strategy {
             return None;
         }
@@ -121,6 +121,6 @@ impl<'a> ServiceSweep<'a> {
         faults.push(self.points[nth].fault.clone());
         let case = with_faults(self.scenario, &self.case, faults);
         let id = RunId { seed: self.seed, stratum: Some(nth as u32) };
-        then(&*of_service(self.scenario, &case, &self.twins), id)
+        then(&*of_service(self.scenario, &case, &self.references), id)
     }
 }

@@ -1,7 +1,7 @@
 //! A text as a sequence of blocks of whole lines, of which one is in memory.
 
 use crate::decode::{Chunks, SAVE_AS_UTF8};
-use crate::diagnostic::{Diagnostic, Mistake, Source, utf8, whole};
+use crate::diagnostic::{Diagnostic, Problem, Source, utf8, whole};
 use memchr::{memchr, memchr_iter, memrchr};
 use std::ops::Range;
 
@@ -40,7 +40,7 @@ impl Blocks {
         while end <= self.text.len() && !self.is_last {
             let from = self.rest.len();
             self.is_last =
-                !(self.chunks)(&mut self.rest).map_err(|Mistake { message, help }| Diagnostic {
+                !(self.chunks)(&mut self.rest).map_err(|Problem { message, help }| Diagnostic {
                     help,
                     ..whole(&self.file, message)
                 })?;
@@ -48,9 +48,10 @@ impl Blocks {
             if from + memchr(b'\n', new).unwrap_or(new.len()) - end > LINE_MAX {
                 return Err(self.too_long(end));
             }
-            end = match self.is_last {
-                true => self.rest.len(),
-                false => memrchr(b'\n', new).map_or(end, |last| from + last + 1),
+            end = if self.is_last {
+                self.rest.len()
+            } else {
+                memrchr(b'\n', new).map_or(end, |last| from + last + 1)
             };
         }
         let Ok(new) = str::from_utf8(&self.rest[..end]) else { return Err(self.not_utf8(end)) };
@@ -67,7 +68,7 @@ impl Blocks {
     }
 
     /// A mistake at a span of the block.
-    pub fn at(&self, span: Range<usize>, wrong: Mistake) -> Diagnostic {
+    pub fn at(&self, span: Range<usize>, wrong: Problem) -> Diagnostic {
         let source = Source { file: &self.file, text: &self.text };
         below(self.above, Diagnostic { help: wrong.help, ..source.at(span, wrong.message) })
     }

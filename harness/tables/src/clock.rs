@@ -1,6 +1,6 @@
 //! Times of events: dates with a time of day, or numbers.
 
-use crate::diagnostic::Mistake;
+use crate::diagnostic::Problem;
 use crate::number::Decimal;
 use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime, Utc};
 
@@ -18,13 +18,13 @@ impl Stamp {
     ///
     /// # Errors
     /// A number below dates, or a date below numbers.
-    pub fn like(self, other: Option<Stamp>) -> Result<Stamp, Mistake> {
+    pub fn like(self, other: Option<Stamp>) -> Result<Stamp, Problem> {
         let others = match (other, self) {
             (Some(Stamp::Date(_)), Stamp::Number(_)) => "dates",
             (Some(Stamp::Number(_)), Stamp::Date(_)) => "numbers",
             _ => return Ok(self),
         };
-        let wrong = Mistake::new(format!("other rows have {others}"));
+        let wrong = Problem::new(format!("other rows have {others}"));
         Err(wrong.help("use one time format for the whole column"))
     }
 }
@@ -54,7 +54,7 @@ impl Clock {
     ///
     /// # Errors
     /// A text that is no time, with the remedy.
-    pub fn read(&mut self, text: &str) -> Result<Stamp, Mistake> {
+    pub fn read(&mut self, text: &str) -> Result<Stamp, Problem> {
         if let Some(ns) = standard(text) {
             return Ok(Stamp::Date(ns));
         }
@@ -70,7 +70,7 @@ impl Clock {
                 return Ok(Stamp::Date(ns));
             }
         }
-        Err(mistake(text))
+        Err(problem(text))
     }
 }
 
@@ -106,18 +106,18 @@ fn since_1970(instant: DateTime<Utc>) -> Option<i128> {
     is_plausible.then(|| i128::from(seconds) * 1_000_000_000 + i128::from(ns))
 }
 
-fn mistake(text: &str) -> Mistake {
+fn problem(text: &str) -> Problem {
     if text.is_empty() {
-        return Mistake::new("a time is missing");
+        return Problem::new("a time is missing");
     }
     let help = "write it as 2024-03-05T14:30:00, with or without a zone, or as a number of seconds";
     let numbers: Vec<&str> = text.split(' ').next().unwrap_or_default().split('/').collect();
     match numbers[..] {
         [_, _, year] if year.len() == 4 => {
             let message = format!("`{text}` is ambiguous: either number could be the month");
-            Mistake::new(message).help("write the year first: 2024-03-05T14:30:00")
+            Problem::new(message).help("write the year first: 2024-03-05T14:30:00")
         }
-        _ => Mistake::new(format!("`{text}` is not a timestamp")).help(help),
+        _ => Problem::new(format!("`{text}` is not a timestamp")).help(help),
     }
 }
 

@@ -1,6 +1,6 @@
 //! Decimal commas. In a file that has them, the point in `12.500` may separate thousands.
 
-use crate::diagnostic::{Diagnostic, Mistake};
+use crate::diagnostic::{Diagnostic, Problem};
 use crate::meaning;
 use std::cell::OnceCell;
 
@@ -29,14 +29,14 @@ impl Commas {
 
     /// Rejects an ambiguous number, now or when the first decimal comma follows.
     #[inline]
-    pub fn check(&self, text: &str, at: impl Fn(Mistake) -> Diagnostic) -> Result<(), Mistake> {
+    pub fn check(&self, text: &str, at: impl Fn(Problem) -> Diagnostic) -> Result<(), Problem> {
         if !self.may_occur || !is_ambiguous(text) {
             return Ok(());
         }
         let wrong = || {
             let message = format!("`{text}` is ambiguous, since the file has decimal commas");
             let help = format!("write {} or {}", text.replace('.', ""), text.replace('.', ","));
-            Mistake::new(message).help(help)
+            Problem::new(message).help(help)
         };
         if self.are_seen {
             return Err(wrong());

@@ -1,11 +1,11 @@
 //! A stream of bytes as UTF-8 text: unpacks gzip, and converts UTF-16 and lone carriage returns. A
 //! binary format is named, with a way to convert it.
 
-use crate::diagnostic::Mistake;
+use crate::diagnostic::Problem;
 use std::io::{self, Read};
 
 /// Appends the next part of a text, which may end within a character. Returns `false` at the end.
-pub type Chunks = Box<dyn FnMut(&mut Vec<u8>) -> Result<bool, Mistake>>;
+pub type Chunks = Box<dyn FnMut(&mut Vec<u8>) -> Result<bool, Problem>>;
 
 /// Bytes that are read at once. A block of this size stays in the processor's cache.
 pub(super) const CHUNK: usize = 128 << 10;
@@ -29,15 +29,15 @@ const OTHER_FORMATS: [(&[u8], &str, &str); 8] = [
 
 /// # Errors
 /// If the start of the stream cannot be read, or is no text.
-pub fn chunks(stream: impl Read + 'static) -> Result<Chunks, Mistake> {
+pub fn chunks(stream: impl Read + 'static) -> Result<Chunks, Problem> {
     let mut stream: Box<dyn Read> = Box::new(stream);
-    let mut failed: fn(io::Error) -> Mistake = |error| Mistake::new(error.to_string());
+    let mut failed: fn(io::Error) -> Problem = |error| Problem::new(error.to_string());
     let mut start = Vec::new();
     read(&mut stream, &mut start).map_err(failed)?;
     if start.starts_with(b"\x1f\x8b") {
         failed = |error| {
             let help = "check the file with `gzip -t`, or unpack it with `gzip -d`";
-            Mistake::new(format!("cannot unpack it: {error}")).help(help)
+            Problem::new(format!("cannot unpack it: {error}")).help(help)
         };
         stream =
             gunzip(io::Cursor::new(std::mem::take(&mut start)).chain(stream)).map_err(failed)?;
@@ -47,7 +47,7 @@ pub fn chunks(stream: impl Read + 'static) -> Result<Chunks, Mistake> {
         return Err(no_parquet());
     }
     if let Some((_, what, how)) = OTHER_FORMATS.iter().find(|(own, ..)| start.starts_with(own)) {
-        let wrong = Mistake::new(format!("the file is {what}, which is not read"));
+        let wrong = Problem::new(format!("the file is {what}, which is not read"));
         return Err(wrong.help(format!("convert it to CSV or JSON Lines: {how}")));
     }
     let unit: Option<fn([u8; 2]) -> u16> = match start[..] {
@@ -76,18 +76,18 @@ fn after(mut start: Vec<u8>, mut rest: Chunks) -> Chunks {
     })
 }
 
-fn not_unicode() -> Mistake {
-    Mistake::new("the file is neither UTF-8 nor UTF-16 with a byte order mark").help(SAVE_AS_UTF8)
+fn not_unicode() -> Problem {
+    Problem::new("the file is neither UTF-8 nor UTF-16 with a byte order mark").help(SAVE_AS_UTF8)
 }
 
-fn no_parquet() -> Mistake {
+fn no_parquet() -> Problem {
     if cfg!(feature = "parquet") {
-        let wrong = Mistake::new("Parquet cannot be read from a pipe or from gzip");
+        let wrong = Problem::new("Parquet cannot be read from a pipe or from gzip");
         return wrong.help("save it as a plain file, and name that");
     }
     let help = "build aftermath with `--features parquet`, or convert the file: \
                 duckdb -csv -c \"from 'FILE'\"";
-    Mistake::new("the file is Parquet, which this build does not read").help(help)
+    Problem::new("the file is Parquet, which this build does not read").help(help)
 }
 
 fn utf16(mut bytes: Chunks, unit: fn([u8; 2]) -> u16) -> Chunks {
@@ -106,7 +106,7 @@ fn utf16(mut bytes: Chunks, unit: fn([u8; 2]) -> u16) -> Chunks {
 }
 
 /// Spreadsheets on macOS can end lines with a carriage return alone.
-fn line_feeds(mut text: Chunks) -> Result<Chunks, Mistake> {
+fn line_feeds(mut text: Chunks) -> Result<Chunks, Problem> {
     let mut start = Vec::new();
     text(&mut start)?;
     let before_last = &start[..start.len().saturating_sub(1)];

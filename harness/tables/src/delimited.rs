@@ -1,7 +1,7 @@
 //! The rows in a block of CSV, or of a table of psql.
 
 use crate::blocks::{Blocks, LINE_MAX, lines};
-use crate::diagnostic::{Diagnostic, Mistake, whole};
+use crate::diagnostic::{Diagnostic, Problem, whole};
 use crate::head::Head;
 use crate::meaning::trimmed;
 use crate::row::{Scan, Visitor};
@@ -86,7 +86,7 @@ impl Rows<'_, '_, '_> {
                 if end == text.len() && !blocks.is_last && end - at <= LINE_MAX {
                     return Ok(Some(at));
                 }
-                let mut wrong = blocks.at(field, quotes::mistake());
+                let mut wrong = blocks.at(field, quotes::problem());
                 let note = || format!("a row may have {} MiB", LINE_MAX >> 20);
                 wrong.notes.extend((end - at > LINE_MAX).then(note));
                 return Err(wrong);
@@ -143,10 +143,10 @@ fn is_decoration<'f>(head: &Head, found: usize, cell: impl Fn(usize) -> &'f str)
         || (head.is_psql && found == 1 && (header::is_rule(first) || header::is_footer(first)))
 }
 
-fn wrong_length(head: &Head, found: usize) -> Mistake {
+fn wrong_length(head: &Head, found: usize) -> Problem {
     let wanted = head.names.len();
     let wrong =
-        Mistake::new(format!("{} expected, found {found}", plural(wanted as u64, "column")));
+        Problem::new(format!("{} expected, found {found}", plural(wanted as u64, "column")));
     match (head.is_psql, found > wanted) {
         (true, _) => wrong.help("export the table with `psql --csv`"),
         (false, true) => wrong.help("quote any field that contains the separator"),

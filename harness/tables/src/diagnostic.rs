@@ -7,7 +7,7 @@ use std::ops::Range;
 const LINE_MAX: usize = 140;
 /// More than this many characters of a message are not shown: it may quote a file.
 const MESSAGE_MAX: usize = 4_000;
-/// More than this many mistakes are counted but not shown.
+/// More than this many problems are counted but not shown.
 const SHOWN_MAX: usize = 50;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,19 +24,19 @@ pub struct Diagnostic {
 
 /// A message and its remedy.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Mistake {
+pub struct Problem {
     pub message: String,
     pub help: Option<String>,
 }
 
-impl Mistake {
-    pub fn new(message: impl Into<String>) -> Mistake {
-        Mistake { message: message.into(), help: None }
+impl Problem {
+    pub fn new(message: impl Into<String>) -> Problem {
+        Problem { message: message.into(), help: None }
     }
 
     #[must_use]
-    pub fn help(self, help: impl Into<String>) -> Mistake {
-        Mistake { help: Some(help.into()), ..self }
+    pub fn help(self, help: impl Into<String>) -> Problem {
+        Problem { help: Some(help.into()), ..self }
     }
 }
 
@@ -53,7 +53,7 @@ pub struct Place {
     pub width: usize,
 }
 
-/// All mistakes that were found at once, in the order of the file.
+/// All problems that were found at once, in the order of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostics(Vec<Diagnostic>);
 
@@ -170,7 +170,7 @@ impl Source<'_> {
         let line = self.text[..line_start].bytes().filter(|b| *b == b'\n').count() + 1;
         let before = self.text[line_start..start].chars().count();
         let width = self.text[start..end.min(line_end)].trim_end_matches('\r').chars().count();
-        // A window of a very long line, with a little text before the mistake.
+        // A window of a very long line, with a little text before the problem.
         let long = text.chars().count() > LINE_MAX;
         let skip = if long { before.saturating_sub(LINE_MAX / 2) } else { 0 };
         Place {
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn many_mistakes_are_counted() {
+    fn many_problems_are_counted() {
         let list = (0..60).map(|i| whole("f", format!("mistake {i}"))).collect();
         assert!(Diagnostics::new(list).to_string().ends_with("... and 10 more\n"));
     }

@@ -1,7 +1,7 @@
 //! The files of users' data: one file, a folder of part files, or standard input.
 
 use crate::decode::{self, Chunks, SAVE_AS_UTF8};
-use crate::diagnostic::{Diagnostic, Mistake, utf8, whole};
+use crate::diagnostic::{Diagnostic, Problem, utf8, whole};
 use crate::progress::Progress;
 use std::fs::File;
 use std::io::{self, Read};
@@ -57,7 +57,8 @@ impl Iterator for Files {
 
 /// Whether a path is standard input, or else neither a regular file nor a folder.
 pub fn is_pipe(path: &Path) -> bool {
-    path == Path::new(STDIN) || path.metadata().is_ok_and(|own| !own.is_file() && !own.is_dir())
+    path == Path::new(STDIN)
+        || path.metadata().is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir())
 }
 
 /// The size of a regular file; a pipe has none.
@@ -112,7 +113,7 @@ impl Read for Watched {
     }
 }
 
-fn content(path: &Path, wrong: Mistake) -> Unread {
+fn content(path: &Path, wrong: Problem) -> Unread {
     let error = whole(&path.display().to_string(), wrong.message);
     Unread::Content(Diagnostic { help: wrong.help, ..error })
 }

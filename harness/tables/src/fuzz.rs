@@ -41,7 +41,7 @@ pub fn tables(data: &[u8]) {
             let start = (header.to_string() + &row.repeat(100)).into_bytes();
             let all = std::iter::once(start).chain(data.chunks(size).map(<[u8]>::to_vec));
             let mut all = Vec::from_iter(all).into_iter();
-            read(Box::new(move |out| Ok(all.next().map(|own| out.extend(own)).is_some())), &[])
+            read(Box::new(move |out| Ok(all.next().map(|block| out.extend(block)).is_some())), &[])
         };
         assert_eq!(in_chunks(1 + data.len() % 3 + data.len() / 16), in_chunks(usize::MAX));
     }

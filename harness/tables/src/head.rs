@@ -1,7 +1,7 @@
 //! What the first lines of a file say: its format and the names of its columns.
 
 use crate::blocks::{Blocks, lines};
-use crate::diagnostic::{Diagnostic, Mistake, Place, list, nearest, whole};
+use crate::diagnostic::{Diagnostic, Place, Problem, list, nearest, whole};
 use crate::json::{self, Object};
 use crate::{header, meaning, quotes};
 use std::collections::BTreeSet;
@@ -61,7 +61,7 @@ impl Head {
         let first = text[start..].lines().next().unwrap_or_default();
         let mut head = Head { file: blocks.file.clone(), ..Head::default() };
         let refused = |message: &str, help: &str| {
-            Err(blocks.at(start..start + 1, Mistake::new(message).help(help)))
+            Err(blocks.at(start..start + 1, Problem::new(message).help(help)))
         };
         if first.is_empty() {
             return Ok(head);
@@ -88,7 +88,7 @@ impl Head {
             head.header(blocks, layout.key)?;
         }
         let end = text[head.begin..].find(['\r', '\n']).map_or(text.len(), |end| head.begin + end);
-        head.place = blocks.at(head.begin..end, Mistake::new("")).place.map(Box::new);
+        head.place = blocks.at(head.begin..end, Problem::new("")).place.map(Box::new);
         if head.names.len() > COLUMNS_MAX {
             return Err(head.at(too_wide()));
         }
@@ -107,14 +107,14 @@ impl Head {
         let names = rows.next().and_then(Result::ok).unwrap_or_default();
         let end = begin + rows.reader().position().byte() as usize;
         if let Some(field) = quotes::unclosed(&blocks.text, begin..end, separator) {
-            return Err(blocks.at(field, quotes::mistake()));
+            return Err(blocks.at(field, quotes::problem()));
         }
         self.names = names.iter().take(COLUMNS_MAX + 1).map(|name| name.trim().into()).collect();
         Ok(())
     }
 
     /// A mistake in the header.
-    pub fn at(&self, wrong: Mistake) -> Diagnostic {
+    pub fn at(&self, wrong: Problem) -> Diagnostic {
         let place = self.place.as_deref().cloned();
         Diagnostic { place, help: wrong.help, ..whole(&self.file, wrong.message) }
     }
@@ -136,8 +136,9 @@ impl Head {
     /// name, the case does not matter.
     fn named(&self, name: &str) -> impl Iterator<Item = usize> {
         let is_exact = self.separator.is_none() || self.has_exactly(name);
-        let fits =
-            move |own: &String| if is_exact { own == name } else { own.eq_ignore_ascii_case(name) };
+        let fits = move |column: &String| {
+            if is_exact { column == name } else { column.eq_ignore_ascii_case(name) }
+        };
         (0..self.names.len()).filter(move |nth| fits(&self.names[*nth]))
     }
 
@@ -147,7 +148,7 @@ impl Head {
     }
 
     pub fn has_exactly(&self, name: &str) -> bool {
-        self.all().any(|own| own == name)
+        self.all().any(|column| column == name)
     }
 
     /// The names of all columns, with those of partitions.
@@ -156,7 +157,7 @@ impl Head {
     }
 
     pub(super) fn partition(&self, name: &str) -> Option<&str> {
-        self.partitions.iter().rfind(|(own, _)| own == name).map(|(_, value)| &**value)
+        self.partitions.iter().rfind(|(column, _)| column == name).map(|(_, value)| &**value)
     }
 
     /// Whether the first line looks like data, so that the file seems to have no header.
@@ -179,13 +180,13 @@ impl Head {
 
     /// The column that was probably meant.
     pub fn nearest(&self, name: &str) -> Option<&str> {
-        let short = self.all().filter(|own| own.len() <= 2 * name.len() + 2);
+        let short = self.all().filter(|column| column.len() <= 2 * name.len() + 2);
         nearest(name, short)
     }
 }
 
-pub(super) fn too_wide() -> Mistake {
-    let wrong = Mistake::new(format!("the line has more than {COLUMNS_MAX} columns or keys"));
+pub(super) fn too_wide() -> Problem {
+    let wrong = Problem::new(format!("the line has more than {COLUMNS_MAX} columns or keys"));
     wrong.help("write one row per line, and export only the columns that you need")
 }
 

@@ -60,14 +60,18 @@ fn count(line: &str, separator: u8) -> usize {
 }
 
 fn separator(line: &str) -> u8 {
-    let most = SEPARATORS.into_iter().rev().max_by_key(|own| count(line, *own)).unwrap_or(b',');
+    let most = SEPARATORS
+        .into_iter()
+        .rev()
+        .max_by_key(|separator| count(line, *separator))
+        .unwrap_or(b',');
     if count(line, most) == 0 && count(line, b'|') > 0 { b'|' } else { most }
 }
 
 /// The separator that gives a row so many columns. Commas come last, since decimal numbers and the
 /// JSON in the output of Kafka's console consumer have them too.
 pub fn separator_of_row(line: &str, columns: usize) -> u8 {
-    let fitting = b"\t;|,".iter().find(|own| count(line, **own) + 1 == columns);
+    let fitting = b"\t;|,".iter().find(|separator| count(line, **separator) + 1 == columns);
     fitting.copied().unwrap_or_else(|| separator(line))
 }
 

@@ -1,7 +1,7 @@
 //! JSON that keeps its numbers as they are written, since parsing them would lose digits.
 
 use crate::blocks::Blocks;
-use crate::diagnostic::{Diagnostic, Mistake};
+use crate::diagnostic::{Diagnostic, Problem};
 use crate::meaning::trimmed;
 use serde::de::{Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
@@ -71,10 +71,10 @@ impl<'t> Object<'t> {
     fn get(&self, key: &str) -> Option<&'t str> {
         let mut candidates = &self.entries[..];
         if self.is_sorted {
-            let end = candidates.partition_point(|(own, _)| **own <= *key);
+            let end = candidates.partition_point(|(name, _)| **name <= *key);
             candidates = &candidates[end.saturating_sub(1)..end];
         }
-        candidates.iter().rfind(|(own, _)| own == key).map(|(_, value)| *value)
+        candidates.iter().rfind(|(name, _)| name == key).map(|(_, value)| *value)
     }
 
     /// The value of a key or of a dotted path.
@@ -127,9 +127,10 @@ pub fn not_an_object(blocks: &Blocks, begin: usize, error: &serde_json::Error) -
     let message = error.to_string();
     let message = message.split(" at line ").next().unwrap_or_default();
     let rest = blocks.text.get(at..).unwrap_or_default();
-    let help = match rest.starts_with("NaN") || rest.starts_with("Infinity") {
-        true => "JSON has no NaN and no Infinity: write null, or put the word in quotes",
-        false => "write one object per line: {\"id\": \"a\", \"value\": 1.5}",
+    let help = if rest.starts_with("NaN") || rest.starts_with("Infinity") {
+        "JSON has no NaN and no Infinity: write null, or put the word in quotes"
+    } else {
+        "write one object per line: {\"id\": \"a\", \"value\": 1.5}"
     };
-    blocks.at(at..at, Mistake::new(format!("not a JSON object: {message}")).help(help))
+    blocks.at(at..at, Problem::new(format!("not a JSON object: {message}")).help(help))
 }

@@ -11,7 +11,7 @@ pub fn rows(head: &Head, blocks: &Blocks, scan: &mut Scan, go_on: Visitor) -> Op
     let (mut object, mut end, columns) = (Object::default(), 0, scan.columns);
     // A row may lack a key with a dot, which is then no path.
     let is_key = Vec::from_iter(
-        columns.iter().map(|name| head.names.binary_search_by(|own| (**own).cmp(name)).is_ok()),
+        columns.iter().map(|name| head.names.binary_search_by(|known| (**known).cmp(name)).is_ok()),
     );
     for (line, text) in (blocks.above + 1..).zip(blocks.text.split_inclusive('\n')) {
         let begin = end;

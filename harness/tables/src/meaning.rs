@@ -1,6 +1,6 @@
 //! One spelling for each value, so that equal values have equal texts. Nothing is rounded.
 
-use crate::diagnostic::Mistake;
+use crate::diagnostic::Problem;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::borrow::Cow;
@@ -16,11 +16,11 @@ const ZEROS_MAX: i64 = 40;
 ///
 /// # Errors
 /// If JSON is nested too deeply.
-pub fn value(text: &str) -> Result<Cow<'_, str>, Mistake> {
+pub fn value(text: &str) -> Result<Cow<'_, str>, Problem> {
     let nested = text.starts_with(['{', '[']).then(|| serde_json::from_str(text).ok());
     let Some(nested) = nested.flatten() else { return Ok(number(text).unwrap_or(text.into())) };
     if is_too_deep(text) {
-        let error = Mistake::new(format!("the value is nested more than {DEPTH_MAX} levels deep"));
+        let error = Problem::new(format!("the value is nested more than {DEPTH_MAX} levels deep"));
         return Err(error.help("compare a part of it, with a path such as `value.total`"));
     }
     let mut spelled = String::with_capacity(text.len());

@@ -45,6 +45,7 @@ pub fn typed(text: &str) -> impl Iterator<Item = char> {
 /// A warning if an id or a key is the label of a spreadsheet's last row.
 pub fn total(text: &str) -> Option<String> {
     let labels = ["total", "totals", "grand total", "sum"];
-    let is_total = labels.iter().any(|own| text.trim_end_matches(':').eq_ignore_ascii_case(own));
+    let is_total =
+        labels.iter().any(|label| text.trim_end_matches(':').eq_ignore_ascii_case(label));
     is_total.then(|| format!("The row `{text}` counts as data, but seems to be a total."))
 }

@@ -1,6 +1,6 @@
 //! Decimal numbers, exactly.
 
-use crate::diagnostic::Mistake;
+use crate::diagnostic::Problem;
 use crate::meaning;
 
 /// A number in units of its last decimal.
@@ -54,20 +54,20 @@ pub fn with_point(text: &str) -> Option<String> {
 }
 
 /// Why a text is no number, with the remedy.
-pub fn mistake(text: &str) -> Mistake {
+pub fn problem(text: &str) -> Problem {
     if text.is_empty() {
-        return Mistake::new("a number is missing");
+        return Problem::new("a number is missing");
     }
     if let Some(point) = with_point(text) {
         if !text.contains('.') && text.rsplit(',').next().is_some_and(|last| last.len() == 3) {
             let message = format!("`{text}` has a decimal comma or a thousands separator");
-            return Mistake::new(message)
+            return Problem::new(message)
                 .help(format!("write {point} or {}", text.replace(',', "")));
         }
         let help = format!("write {point}: export the spreadsheet with an English locale");
-        return Mistake::new(format!("`{text}` has a decimal comma")).help(help);
+        return Problem::new(format!("`{text}` has a decimal comma")).help(help);
     }
-    Mistake::new(format!("`{text}` is not a number")).help("write it as 12 or 1.25, without a unit")
+    Problem::new(format!("`{text}` is not a number")).help("write it as 12 or 1.25, without a unit")
 }
 
 #[cfg(test)]
@@ -99,12 +99,12 @@ mod tests {
     #[test]
     fn a_decimal_comma_is_named_with_its_remedy() {
         for (text, better) in [("1,5", "write 1.5:"), ("-1.234,5", "write -1234.5:")] {
-            let Mistake { message, help } = mistake(text);
+            let Problem { message, help } = problem(text);
             assert!(message.ends_with("has a decimal comma"), "{message}");
             assert!(help.is_some_and(|help| help.starts_with(better)), "{text}");
         }
         for text in ["1,234,567", "12 km", "n/a", "1,234.5", "1.5,2", "0.123,5"] {
-            assert!(mistake(text).message.ends_with("is not a number"), "{text}");
+            assert!(problem(text).message.ends_with("is not a number"), "{text}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Parquet as JSON Lines, one line per row, so that paths and values work as in any other file.
 
 use crate::decode::{CHUNK, Chunks, PARQUET};
-use crate::diagnostic::Mistake;
+use crate::diagnostic::Problem;
 use crate::meaning::quote;
 use crate::progress::Progress;
 use chrono::DateTime;
@@ -34,7 +34,7 @@ pub fn is_parquet(mut file: &File) -> bool {
     file.rewind().is_ok() && is_read && start == PARQUET
 }
 
-pub fn chunks(file: File, size: u64, progress: Progress) -> Result<Chunks, Mistake> {
+pub fn chunks(file: File, size: u64, progress: Progress) -> Result<Chunks, Problem> {
     let reader = guarded(|| SerializedFileReader::new(file))?;
     let schema = reader.metadata().file_metadata().schema_descr_ptr();
     guarded(|| check(schema.root_schema()))?;
@@ -72,12 +72,12 @@ fn check(group: &Type) -> Result<()> {
 }
 
 /// The library panics on some types and on some damaged files.
-fn guarded<T>(read: impl FnOnce() -> Result<T>) -> Result<T, Mistake> {
+fn guarded<T>(read: impl FnOnce() -> Result<T>) -> Result<T, Problem> {
     let read = catch_unwind(AssertUnwindSafe(read));
     read.unwrap_or_else(|_| Err(unread("it is damaged, or has an unsupported type"))).map_err(
         |why| {
             let help = "if the file is complete, convert it: duckdb -csv -c \"from 'FILE'\"";
-            Mistake::new(format!("cannot read the Parquet file: {why}")).help(help)
+            Problem::new(format!("cannot read the Parquet file: {why}")).help(help)
         },
     )
 }
@@ -215,7 +215,7 @@ impl Rows {
 
     /// The next value of an INT96 column that is not null, in ns since 1970.
     fn int96(&mut self, kind: &Type) -> Result<Option<i128>> {
-        let column = self.int96.iter_mut().find(|(own, _)| std::ptr::eq(&**own, kind));
+        let column = self.int96.iter_mut().find(|(known, _)| std::ptr::eq(&**known, kind));
         let Some((_, reader)) = column else { return Ok(None) };
         let mut values = Vec::new();
         while values.is_empty() {

@@ -1,6 +1,6 @@
 //! The syntax of CSV: its parser, where the fields of a row are, and quotes that are not closed.
 
-use crate::diagnostic::Mistake;
+use crate::diagnostic::Problem;
 use memchr::memchr;
 use std::ops::Range;
 
@@ -47,7 +47,7 @@ pub fn unclosed(text: &str, row: Range<usize>, separator: u8) -> Option<Range<us
     })
 }
 
-pub fn mistake() -> Mistake {
+pub fn problem() -> Problem {
     let help = "close it at the end of the field; escape a quote inside a field as `\"\"`";
-    Mistake::new("unclosed quote").help(help)
+    Problem::new("unclosed quote").help(help)
 }

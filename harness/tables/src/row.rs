@@ -2,7 +2,7 @@
 
 use crate::blocks::Blocks;
 use crate::commas::Commas;
-use crate::diagnostic::{Diagnostic, Mistake};
+use crate::diagnostic::{Diagnostic, Problem};
 use crate::head::Head;
 use crate::json::Cell;
 use std::ops::Range;
@@ -59,7 +59,7 @@ impl<'a> Scan<'a> {
                     self.text += &cell;
                 }
                 Err(_) => {
-                    let wrong = Mistake::new("a path leads through a text that is no JSON object")
+                    let wrong = Problem::new("a path leads through a text that is no JSON object")
                         .help("correct its JSON, which has no NaN and quotes all keys");
                     return go_on(Err(&|| blocks.at(place(nth), wrong.clone())));
                 }
@@ -89,7 +89,7 @@ impl Row<'_> {
     /// # Errors
     /// If it has a point that may separate thousands.
     #[inline]
-    pub fn unambiguous(&self, nth: usize) -> Result<&str, Mistake> {
+    pub fn unambiguous(&self, nth: usize) -> Result<&str, Problem> {
         let text = self.cell(nth);
         self.scan.commas.check(text, |wrong| self.wrong(nth, wrong)).map(|()| text)
     }
@@ -100,8 +100,8 @@ impl Row<'_> {
     }
 
     /// A mistake in a cell.
-    pub fn wrong(&self, nth: usize, wrong: Mistake) -> Diagnostic {
+    pub fn wrong(&self, nth: usize, wrong: Problem) -> Diagnostic {
         let message = format!("column `{}`: {}", self.scan.columns[nth], wrong.message);
-        self.blocks.at((self.place)(nth), Mistake { message, ..wrong })
+        self.blocks.at((self.place)(nth), Problem { message, ..wrong })
     }
 }

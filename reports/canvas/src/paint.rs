@@ -112,9 +112,10 @@ fn paint<DB: DrawingBackend>(
             area.draw(&Polygon::new(scaled(corners), rgb(*colour).filled()))
         }
         Shape::Circle { centre: (x, y), radius, colour, filled } => {
-            let style = match filled {
-                true => rgb(*colour).filled(),
-                false => rgb(*colour).stroke_width(scale as u32),
+            let style = if *filled {
+                rgb(*colour).filled()
+            } else {
+                rgb(*colour).stroke_width(scale as u32)
             };
             area.draw(&Circle::new((x * scale, y * scale), radius * scale, style))
         }
@@ -139,9 +140,10 @@ fn text(area: &DrawingArea<SVGBackend<'_>, Shift>, shape: &Shape) -> Result<(), 
         Weight::Bold => FontStyle::Bold,
     };
     let font = (font::FAMILY, f64::from(*size) * 1.24, weight).into_font();
-    let (font, up) = match turned {
-        true => (font.transform(FontTransform::Rotate270), 0),
-        false => (font, (f64::from(*size) * 0.76).round() as i32),
+    let (font, up) = if *turned {
+        (font.transform(FontTransform::Rotate270), 0)
+    } else {
+        (font, (f64::from(*size) * 0.76).round() as i32)
     };
     let across = if *turned { (f64::from(*size) * 0.76).round() as i32 } else { 0 };
     let style = font.color(&rgb(*colour)).pos(Pos::new(horizontal, VPos::Top));
@@ -153,9 +155,10 @@ fn text(area: &DrawingArea<SVGBackend<'_>, Shift>, shape: &Shape) -> Result<(), 
 fn write_text(pixels: &mut [u8], (width, height): (i32, i32), shape: &Shape) {
     let Shape::Text { at, text, size, colour, turned, weight, .. } = shape else { return };
     let covered = shape.text_box().expect("it is a text");
-    let (x0, y0) = match turned {
-        true => (at.0 * DENSITY, covered.3 * DENSITY),
-        false => (covered.0 * DENSITY, at.1 * DENSITY),
+    let (x0, y0) = if *turned {
+        (at.0 * DENSITY, covered.3 * DENSITY)
+    } else {
+        (covered.0 * DENSITY, at.1 * DENSITY)
     };
     let colour = [colour.0, colour.1, colour.2];
     font::draw(*weight, text, (*size as i32 * DENSITY) as f32, |dx, dy, cover| {

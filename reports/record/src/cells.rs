@@ -138,7 +138,7 @@ pub fn verdict_badge(report: &Report, row: &Row) -> Finding {
 }
 
 /// Whether a row's guarantee held, in a few words, with the share of rejected inputs.
-pub fn promise(verdict: Status, row: &Row) -> String {
+pub fn claim(verdict: Status, row: &Row) -> String {
     if row.history.is_some() {
         return history_summary::verdict(row);
     }
@@ -175,7 +175,9 @@ fn kept(verdict: Status, row: &Row) -> String {
 
 /// "exactly once".
 fn promised(row: &Row) -> String {
-    row.claimed.as_ref().map_or_else(|| "nothing".to_owned(), |own| Outcome::promised(own).words())
+    row.claimed
+        .as_ref()
+        .map_or_else(|| "nothing".to_owned(), |claimed| Outcome::promised(claimed).words())
 }
 
 /// The bytes of one cause as a percentage of all tuple bytes; "-" when nothing was sent at all,
@@ -269,7 +271,7 @@ pub fn notes(row: &Row) -> Vec<String> {
 pub fn failure_title(record: &Record) -> &'static str {
     if violated_only_an_invariant(record) {
         "Invariant violated"
-    } else if broke_promise(record) {
+    } else if broke_claim(record) {
         "Guarantee broken"
     } else if record.checks.iter().any(|check| !check.held) {
         "Unmet expectation"
@@ -281,18 +283,18 @@ pub fn failure_title(record: &Record) -> &'static str {
 /// Whether a run is broken although no guarantee is claimed for its faults: it violated an
 /// invariant that no fault excuses.
 pub(crate) fn violated_only_an_invariant(record: &Record) -> bool {
-    matches!(record.claimed, Claimed::NotCovered(_)) && broke_promise(record)
+    matches!(record.claimed, Claimed::NotCovered(_)) && broke_claim(record)
 }
 
 /// Whether a broken run broke a guarantee, and not only an expectation of the scenario.
-pub fn broke_promise(record: &Record) -> bool {
+pub fn broke_claim(record: &Record) -> bool {
     if let Some(history) = &record.history {
         return history.violations().next().is_some();
     }
     let unkept = match &record.claimed {
-        Claimed::Guarantee(promise) => {
-            let memory_bounded = promise.memory_bounded.and(record.observed.memory_bounded);
-            worse(*promise, Guarantee { memory_bounded, ..record.observed }) != *promise
+        Claimed::Guarantee(claim) => {
+            let memory_bounded = claim.memory_bounded.and(record.observed.memory_bounded);
+            worse(*claim, Guarantee { memory_bounded, ..record.observed }) != *claim
         }
         Claimed::NotCovered(_) => false,
     };

@@ -22,7 +22,8 @@ pub struct Coverage {
 /// Adds a run to the coverage of its scenario and strategy.
 pub fn add(all: &mut Vec<Coverage>, scenario: &str, run: &RunCoverage) {
     let strategy = &run.strategy;
-    let known = all.iter().position(|own| own.scenario == scenario && own.strategy == *strategy);
+    let known =
+        all.iter().position(|known| known.scenario == scenario && known.strategy == *strategy);
     let at = known.unwrap_or_else(|| {
         let (scenario, strategy) = (scenario.to_owned(), strategy.clone());
         all.push(Coverage { scenario, strategy, ..Coverage::default() });

@@ -33,13 +33,13 @@ pub fn write_csv(each: Each, out: &mut dyn Write) -> io::Result<()> {
     let mut writer = csv::WriterBuilder::new().buffer_capacity(1 << 18).from_writer(out);
     writer.write_record(["what", "id", "expected", "observed", "file", "line"])?;
     let mut row = csv::ByteRecord::new();
-    each(&mut |own| {
+    each(&mut |difference| {
         row.clear();
-        row.push_field(own.what.as_bytes());
-        for text in [&own.id, &own.expected, &own.observed, &own.file] {
+        row.push_field(difference.what.as_bytes());
+        for text in [&difference.id, &difference.expected, &difference.observed, &difference.file] {
             row.push_field(shown(text).as_bytes());
         }
-        row.push_field(own.line.as_bytes());
+        row.push_field(difference.line.as_bytes());
         Ok(writer.write_byte_record(&row)?)
     })?;
     writer.flush()

@@ -8,7 +8,7 @@ use crate::grid::clean;
 use crate::outcome::Outcome;
 use crate::record::{Claimed, Fault, REAL, Record, Time};
 use crate::steps;
-use crate::story::Story;
+use crate::timeline::Timeline;
 use crate::words::{self, full_run_name, milliseconds, run_name, time};
 use serde::Serialize;
 
@@ -81,26 +81,25 @@ pub fn schedule(record: &Record, indent: usize) -> String {
     let indent = " ".repeat(indent);
     let lines = schedule.lines().filter(|line| !line.is_empty()).map(clean);
     let lines: String = lines.map(|line| format!("{indent}  {line}\n")).collect();
-    match lines.is_empty() {
-        true => format!("{indent}the swarm generated no fault\n"),
-        false => {
-            let strategy = clean(&record.run.strategy);
-            let drawn = [
-                ("[draw]", "`[draw]`"),
-                ("[case.draw]", "the case's `draw`"),
-                ("[[fault]]", "the swarm"),
-            ];
-            let places = drawn.iter().filter(|(table, _)| schedule.contains(table));
-            let places: Vec<_> = places.map(|(_, place)| *place).collect();
-            let places = places.join(" and ");
-            format!("{indent}generated for {strategy}; paste in place of {places}:\n{lines}")
-        }
+    if lines.is_empty() {
+        format!("{indent}the swarm generated no fault\n")
+    } else {
+        let strategy = clean(&record.run.strategy);
+        let drawn = [
+            ("[draw]", "`[draw]`"),
+            ("[case.draw]", "the case's `draw`"),
+            ("[[fault]]", "the swarm"),
+        ];
+        let places = drawn.iter().filter(|(table, _)| schedule.contains(table));
+        let places: Vec<_> = places.map(|(_, place)| *place).collect();
+        let places = places.join(" and ");
+        format!("{indent}generated for {strategy}; paste in place of {places}:\n{lines}")
     }
 }
 
 /// Everything about a run, for a terminal: what arrived, what happened step by step, and why it is
 /// broken, if it is.
-pub fn in_full(record: &Record, story: &Story) -> String {
+pub fn in_full(record: &Record, timeline: &Timeline) -> String {
     if let Some(own) = &record.history {
         return history::in_full(record, own);
     }
@@ -124,19 +123,20 @@ pub fn in_full(record: &Record, story: &Story) -> String {
             },
         );
     }
-    text += &format!("\n{}\n", steps::as_text(story));
+    text += &format!("\n{}\n", steps::as_text(timeline));
     let mut line = |indent: usize, words: &str| text += &format!("{:indent$}{words}\n", "");
     told.faults.iter().for_each(|fault| line(2, fault));
     line(2, &format!("claimed: {}; {}", told.claimed, words::status(record.status)));
     crate::excuses::of_run(&record.excuses).lines().for_each(|excuses| line(0, excuses));
     told.reasons.iter().chain(&told.evidence).for_each(|sentence| line(4, sentence));
     let length = milliseconds(record.length_ns);
-    let end = match record.run.world == REAL {
-        true => format!("real processes, {length}; the next run of this seed may end differently"),
-        false => format!(
+    let end = if record.run.world == REAL {
+        format!("real processes, {length}; the next run of this seed may end differently")
+    } else {
+        format!(
             "trace hash {}, identical in both runs; {} events in {length} of virtual time",
             record.trace_hash, record.handlers
-        ),
+        )
     };
     line(2, &end);
     text

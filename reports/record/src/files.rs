@@ -75,9 +75,10 @@ pub fn csv<Name: AsRef<[u8]>, Line: Serialize>(
 /// A name as a spreadsheet shows it. One that begins like a formula would be computed there, so an
 /// apostrophe stands before it.
 pub fn csv_text(name: &str) -> String {
-    match name.starts_with(['=', '+', '-', '@', '\t', '\r']) {
-        true => format!("'{name}"),
-        false => name.to_owned(),
+    if name.starts_with(['=', '+', '-', '@', '\t', '\r']) {
+        format!("'{name}")
+    } else {
+        name.to_owned()
     }
 }
 

@@ -129,7 +129,7 @@ fn comparable(rows: &[Row]) -> Vec<bool> {
         }
     }
     let largest = groups.into_iter().max_by_key(|(_, rank)| *rank).map(|(shared, _)| shared);
-    rows.iter().map(|row| largest.as_ref().is_none_or(|own| *own == of(row))).collect()
+    rows.iter().map(|row| largest.as_ref().is_none_or(|largest| *largest == of(row))).collect()
 }
 
 /// A row that has both quantities of a trade-off.
@@ -181,7 +181,7 @@ pub fn frontiers(points: &[Point<'_>]) -> Vec<Frontier> {
     let mut frontiers = Vec::new();
     for guarantee in guarantees {
         let (mut kept, mut least, mut gains) = (Vec::new(), f64::INFINITY, false);
-        for (at, observed) in eligible.iter().filter(|(_, own)| own.implies(guarantee)) {
+        for (at, observed) in eligible.iter().filter(|(_, observed)| observed.implies(guarantee)) {
             if points[*at].y.cost() < least {
                 least = points[*at].y.cost();
                 gains |= *observed == guarantee;

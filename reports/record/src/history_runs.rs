@@ -101,8 +101,10 @@ impl HistoryRuns {
     fn add_findings(&mut self, record: &Record, history: &History) {
         for anomaly in &history.anomalies {
             let (kind, allowed) = (anomaly.kind.clone(), anomaly.allowed);
-            let known =
-                self.anomalies.iter().position(|own| own.kind == kind && own.allowed == allowed);
+            let known = self
+                .anomalies
+                .iter()
+                .position(|anomaly| anomaly.kind == kind && anomaly.allowed == allowed);
             let at = known.unwrap_or_else(|| {
                 self.anomalies.push(AnomalyTotal { kind, allowed, size: Spread::default() });
                 self.anomalies.len() - 1
@@ -124,7 +126,9 @@ impl HistoryRuns {
     /// of the first that held, the one with the median downtime.
     pub fn example(&self) -> Option<&Record> {
         let mut held: Vec<&Record> = self.candidates.iter().collect();
-        held.sort_by_key(|record| record.history.as_ref().map(|own| own.downtime.at_least_ns()));
+        held.sort_by_key(|record| {
+            record.history.as_ref().map(|history| history.downtime.at_least_ns())
+        });
         let in_doubt = self.inconclusive.as_ref().filter(|record| record.casts_doubt());
         let median = held.get(held.len() / 2).copied();
         self.worst.as_ref().or(in_doubt).or(median).or(self.inconclusive.as_ref())

@@ -115,7 +115,7 @@ pub fn verdict(row: &Row) -> String {
     let (broken, held) = (row.count(Status::Broken), row.count(Status::Held));
     let inconclusive = row.count(Status::Inconclusive);
     let expected =
-        runs.expected_status.as_deref().filter(|own| *own != words::status(Status::Held));
+        runs.expected_status.as_deref().filter(|status| *status != words::status(Status::Held));
     let as_expected = expected.is_some() && runs.verdict == Some(Status::Held);
     let as_expected = if as_expected { ", as expected" } else { "" };
     match expected {
@@ -219,7 +219,7 @@ fn is_unexpected(row: &Row) -> bool {
             && runs
                 .expected_status
                 .as_deref()
-                .is_some_and(|own| own != words::status(Status::Held))
+                .is_some_and(|status| status != words::status(Status::Held))
             && row.count(Status::Held) > 0;
         runs.unmet > 0 || row.checks_broken > 0 || held_anyway
     })
@@ -266,7 +266,9 @@ pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
             of_runs(slow.beyond, row)
         ));
     }
-    if row.is_real() && runs.anomalies.iter().any(|own| own.kind == kind::LOST && !own.allowed) {
+    if row.is_real()
+        && runs.anomalies.iter().any(|anomaly| anomaly.kind == kind::LOST && !anomaly.allowed)
+    {
         let waits_in_full = row.setting.iter().flat_map(|setting| setting.values().flatten());
         let waits_in_full = waits_in_full.into_iter().any(|key| key.starts_with("drain_within"));
         if !waits_in_full && !is_broken_as_expected(row) {

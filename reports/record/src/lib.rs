@@ -5,7 +5,7 @@
 //! | the record of one run; its numbers | [`record`], [`quantity`] |
 //! | why a run is not held, as values | [`grounds`], [`evidence`] |
 //! | reading and writing files | [`load`], [`files`] |
-//! | the timeline of one run; as text | [`story`], [`steps`] |
+//! | the timeline of one run; as text | [`timeline`], [`steps`] |
 //! | adding up the runs of one case and strategy | [`summary`], [`row`] |
 //! | the observed guarantee | [`outcome`] |
 //! | the headline and the rows under it | [`overview`] |
@@ -51,7 +51,6 @@ pub mod row;
 pub mod setting;
 mod spread;
 pub mod steps;
-pub mod story;
 pub mod summary;
 pub mod swept;
 pub mod system;
@@ -59,6 +58,7 @@ mod system_runs;
 pub mod systems;
 pub mod table;
 mod time;
+pub mod timeline;
 pub mod words;
 
 #[cfg(test)]

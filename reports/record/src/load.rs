@@ -1,7 +1,7 @@
 //! Records and cases read back from their files, one JSON value a line.
 
 use crate::record::{CaseResult, FORMAT_VERSION, OLDEST_FORMAT, Record};
-use crate::story::ToldRun;
+use crate::timeline::TracedRun;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::fs;
@@ -125,7 +125,7 @@ pub fn read_cases(path: &Path) -> Result<Vec<CaseResult>, LoadError> {
 /// # Errors
 ///
 /// When the file cannot be read or a line is not a complete timeline of a known version.
-pub fn read_stories(path: &Path) -> Result<Vec<ToldRun>, LoadError> {
+pub fn read_timelines(path: &Path) -> Result<Vec<TracedRun>, LoadError> {
     values(path, "a timeline")
 }
 

@@ -75,8 +75,9 @@ impl Axes {
         };
         let is_measured = rows.iter().any(|row| Extent::of(row, recovery).is_some());
         let time = if is_measured { recovery } else { Quantity::Stopped };
-        [(self.x, time), (self.y, overhead)]
-            .map(|(chosen, default)| chosen.map_or(default, |own| own.quantity(has_history)))
+        [(self.x, time), (self.y, overhead)].map(|(chosen, default)| {
+            chosen.map_or(default, |measure| measure.quantity(has_history))
+        })
     }
 }
 

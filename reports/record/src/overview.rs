@@ -39,24 +39,21 @@ impl<'a> Overview<'a> {
     /// outcomes are shown.
     pub fn of(rows: &'a [Row], most: usize) -> Overview<'a> {
         let cases: Vec<&[Row]> = rows.chunk_by(|a, b| a.case == b.case).collect();
-        let (columns, mut lines) = match side_by_side(&cases) {
-            true => {
-                let lines = (0..cases[0].len()).map(|at| Line {
-                    name: cases[0][at].label(),
-                    case: None,
-                    rows: cases.iter().map(|case| &case[at]).collect(),
-                });
-                (cases.iter().map(|case| &*case[0].case).collect(), lines.collect())
-            }
-            false => {
-                let one_each = cases.len() > 1 && cases.iter().all(|case| case.len() == 1);
-                let line = |row: &'a Row| Line {
-                    name: if one_each { row.case.clone() } else { row.label() },
-                    case: (cases.len() > 1 && !one_each).then_some(&*row.case),
-                    rows: vec![row],
-                };
-                (vec![""], rows.iter().map(line).collect::<Vec<_>>())
-            }
+        let (columns, mut lines) = if side_by_side(&cases) {
+            let lines = (0..cases[0].len()).map(|at| Line {
+                name: cases[0][at].label(),
+                case: None,
+                rows: cases.iter().map(|case| &case[at]).collect(),
+            });
+            (cases.iter().map(|case| &*case[0].case).collect(), lines.collect())
+        } else {
+            let one_each = cases.len() > 1 && cases.iter().all(|case| case.len() == 1);
+            let line = |row: &'a Row| Line {
+                name: if one_each { row.case.clone() } else { row.label() },
+                case: (cases.len() > 1 && !one_each).then_some(&*row.case),
+                rows: vec![row],
+            };
+            (vec![""], rows.iter().map(line).collect::<Vec<_>>())
         };
         let left_out = lines.len().saturating_sub(most);
         if left_out > 0 {
@@ -177,7 +174,8 @@ fn outcome_sentences(rows: &[Row]) -> (String, Option<String>) {
     };
     let all = overview.lines.len();
     // "Lost outputs" is also true of the lines that did further harm.
-    let only_lose = outcomes.iter().all(|own| own.delivery == Delivery::AtMostOnce && !own.wrong);
+    let only_lose =
+        outcomes.iter().all(|outcome| outcome.delivery == Delivery::AtMostOnce && !outcome.wrong);
     let loses =
         |row: &&Row| matches!(row.outcome().delivery, Delivery::AtMostOnce | Delivery::Neither);
     let losing = overview.lines.iter().filter(|line| line.rows.iter().all(loses)).count();
@@ -189,15 +187,12 @@ fn outcome_sentences(rows: &[Row]) -> (String, Option<String>) {
             let each = groups.iter().rev().take(TOLD_MAX);
             let each = each.map(|(outcomes, lines)| (lines[0].full_name(), in_short(outcomes)));
             let each: Vec<(String, String)> = each.collect();
-            let said = match each.iter().all(|(_, said)| *said == each[0].1) {
-                true => {
-                    let names = each.iter().map(|(name, _)| name.clone()).collect();
-                    format!("{} {}", list(names), each[0].1)
-                }
-                false => {
-                    let each = each.iter().map(|(name, said)| format!("{name} {said}"));
-                    each.collect::<Vec<_>>().join("; ")
-                }
+            let said = if each.iter().all(|(_, said)| *said == each[0].1) {
+                let names = each.iter().map(|(name, _)| name.clone()).collect();
+                format!("{} {}", list(names), each[0].1)
+            } else {
+                let each = each.iter().map(|(name, said)| format!("{name} {said}"));
+                each.collect::<Vec<_>>().join("; ")
             };
             return (words::capital(&format!("{}{said}.", with(overview))), None);
         }
@@ -258,9 +253,10 @@ fn noun(overview: &Overview) -> &'static str {
     let first = overview.lines.first().map(|line| line.rows[0]);
     let is_of_service = first.is_some_and(Row::is_of_service);
     if overview.lines.iter().any(|line| line.case.is_some()) {
-        return match is_of_service {
-            true => "combinations of case and variant",
-            false => "combinations of case and strategy",
+        return if is_of_service {
+            "combinations of case and variant"
+        } else {
+            "combinations of case and strategy"
         };
     }
     let mut rows = overview.lines.iter().flat_map(|line| &line.rows);
@@ -291,10 +287,11 @@ fn said(columns: &[&str], outcomes: &[Outcome]) -> String {
     };
     let each = columns.iter().zip(outcomes);
     if outcomes.iter().all(complete) {
-        let each = each.map(|(case, own)| format!("{} ({case})", own.delivery.badge().words));
+        let each =
+            each.map(|(case, outcome)| format!("{} ({case})", outcome.delivery.badge().words));
         return format!("delivered every output: {}", each.collect::<Vec<_>>().join(", "));
     }
-    list(each.map(|(case, own)| format!("{} ({case})", verb(*own))).collect())
+    list(each.map(|(case, outcome)| format!("{} ({case})", verb(*outcome))).collect())
 }
 
 pub fn verb(outcome: Outcome) -> String {

@@ -303,7 +303,8 @@ impl Row {
         self.has_proven |= !r.is_unproven() && r.status != Status::Inconclusive;
         self.inputs = self.inputs.zip(r.inputs).map(|(sum, inputs)| sum.saturating_add(inputs));
         self.unreached += u64::from(!r.unreached.is_empty());
-        let mut starts = r.faults.iter().filter(|own| own.recovery.is_some()).map(|own| own.at_ns);
+        let mut starts =
+            r.faults.iter().filter(|fault| fault.recovery.is_some()).map(|fault| fault.at_ns);
         let differ = starts.next().is_some_and(|first| starts.any(|at| at != first));
         self.recovered_again += u64::from(differ && r.history.is_none());
         self.untimed += u64::from(r.computer.as_ref().is_some_and(Computer::is_busy));

@@ -2,8 +2,8 @@
 
 use crate::history::{self, Anomaly, History, Interval, Tenure, kind};
 use crate::record::*;
-use crate::story::*;
 use crate::summary::Report;
+use crate::timeline::*;
 use std::collections::BTreeMap;
 
 const MS: u64 = 1_000_000;
@@ -82,7 +82,7 @@ fn setting() -> BTreeMap<String, Vec<String>> {
         ("timing", &["heartbeat = \"100ms\"", "misses = 2"]),
     ];
     let keys = |keys: &[&str]| keys.iter().map(|key| (*key).to_owned()).collect();
-    sections.map(|(section, own)| (section.to_owned(), keys(own))).into()
+    sections.map(|(section, lines)| (section.to_owned(), keys(lines))).into()
 }
 
 fn traffic(messages: u64, bytes: u64) -> Traffic {
@@ -133,7 +133,7 @@ pub fn pay(record: &mut Record, cause: &str, messages: u64, bytes: u64) {
 }
 
 /// A take-over: 30 outputs come again, 60 come late, and two values are wrong.
-pub fn story() -> Story {
+pub fn timeline() -> Timeline {
     let operator = |name: &str, struck| Operator { name: name.into(), spares: 1, struck };
     let lane = |name: &str, part: &str, leads, down| Lane {
         name: name.into(),
@@ -154,7 +154,7 @@ pub fn story() -> Story {
     let moment = |at, lane, what, to| Moment { at, lane, what, to };
     let leg = |from, sent, to| Leg { from, sent, to, arrived: sent + 900, lost: false };
     let said = |at, value: &str, due: &str| Said { at, value: value.into(), due: due.into() };
-    Story {
+    Timeline {
         strategy: "a standby is sent the state".into(),
         dataflow: Dataflow {
             operators: vec![
@@ -208,7 +208,7 @@ pub fn story() -> Story {
 /// The report with a story for every run that its pictures show.
 pub fn told(mut report: Report) -> Report {
     let wanted = report.wanted().into_iter();
-    report.stories = wanted.map(|run| ToldRun { run, story: story() }).collect();
+    report.timelines = wanted.map(|run| TracedRun { run, timeline: timeline() }).collect();
     report
 }
 

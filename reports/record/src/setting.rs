@@ -27,10 +27,8 @@ impl Setting {
         for rows in known.chunk_by(|(a, _), (b, _)| a.case == b.case) {
             let same = rows.iter().all(|(_, keys)| *keys == rows[0].1);
             for (row, keys) in &rows[..if same { 1 } else { rows.len() }] {
-                let name = match same {
-                    true => row.case.clone(),
-                    false => format!("{} / {}", row.case, row.label()),
-                };
+                let name =
+                    if same { row.case.clone() } else { format!("{} / {}", row.case, row.label()) };
                 named.push((name, sections(keys, |key| !shared.contains(&key))));
             }
         }
@@ -112,8 +110,9 @@ mod tests {
         let mut record = sample::record("s", case, strategy, 1);
         let keys = |keys: &[&str]| keys.iter().map(|key| (*key).to_owned()).collect();
         let sections = [(FAULT, faults), ("timing", timing)].into_iter();
-        let sections = sections.filter(|(_, own)| !own.is_empty());
-        record.setting = sections.map(|(section, own)| (section.to_owned(), keys(own))).collect();
+        let sections = sections.filter(|(_, lines)| !lines.is_empty());
+        record.setting =
+            sections.map(|(section, lines)| (section.to_owned(), keys(lines))).collect();
         record
     }
 

@@ -1,7 +1,7 @@
 //! A run as steps in words, in the order of time: for terminals, phones and screen readers.
 
 use crate::grid::{WIDTH, clean, wrap};
-use crate::story::{Fate, Messages, Micros, Story, What};
+use crate::timeline::{Fate, Messages, Micros, Timeline, What};
 use crate::words::{amount, list, plural, time};
 use serde::Serialize;
 
@@ -13,20 +13,20 @@ pub struct Step {
 }
 
 /// The steps of a run; none if no fault was injected.
-pub fn steps(story: &Story) -> Vec<Step> {
-    let name = |lane: usize| match &story.lanes[lane] {
+pub fn steps(timeline: &Timeline) -> Vec<Step> {
+    let name = |lane: usize| match &timeline.lanes[lane] {
         lane if lane.is_replica() => {
             format!("the {} of {}", lane.role(), lane.name)
         }
         lane => lane.name.clone(),
     };
-    let missing = story.moments.iter().filter(|moment| moment.what == What::MissingHeartbeat);
+    let missing = timeline.moments.iter().filter(|moment| moment.what == What::MissingHeartbeat);
     let missing = missing.count();
     // Of each step the instant, the subject and the rest of the sentence.
     let mut all: Vec<(Micros, String, String)> = Vec::new();
-    for moment in &story.moments {
+    for moment in &timeline.moments {
         let machine = name(moment.lane);
-        let other = moment.to.map(|(lane, _)| match &*story.lanes[lane].part {
+        let other = moment.to.map(|(lane, _)| match &*timeline.lanes[lane].part {
             "standby" => "its standby".to_owned(),
             _ => name(lane),
         });
@@ -51,8 +51,10 @@ pub fn steps(story: &Story) -> Vec<Step> {
         };
         all.push((moment.at, machine, said));
     }
-    let sink = story.lanes.len().saturating_sub(1);
-    for messages in story.messages.iter().filter(|own| own.to == sink || own.fate == Fate::Lost) {
+    let sink = timeline.lanes.len().saturating_sub(1);
+    for messages in
+        timeline.messages.iter().filter(|group| group.to == sink || group.fate == Fate::Lost)
+    {
         let number = amount(messages.count as f64);
         let (s, verb_s) = if messages.count == 1 { ("", "s") } else { ("s", "") };
         let (subject, said) = match messages.fate {
@@ -76,7 +78,7 @@ pub fn steps(story: &Story) -> Vec<Step> {
         };
         all.push((first(messages), subject, said));
     }
-    if let Some(values) = &story.values {
+    if let Some(values) = &timeline.values {
         let wrong = values.said.iter().find(|said| said.value != said.due);
         all.extend(wrong.map(|said| {
             let rest = format!("has the value {}, expected {}", said.value, said.due);
@@ -98,8 +100,8 @@ fn step(same: &[(Micros, String, String)]) -> Step {
 }
 
 /// A run as steps, one a line.
-pub fn as_text(story: &Story) -> String {
-    let steps = steps(story);
+pub fn as_text(timeline: &Timeline) -> String {
+    let steps = steps(timeline);
     let widest = steps.iter().map(|step| step.when.chars().count()).max().unwrap_or(0);
     let mut text = String::new();
     for step in &steps {

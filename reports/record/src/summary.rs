@@ -9,7 +9,7 @@ use crate::quantity::Quantity;
 use crate::record::{CaseResult, Record, RunIdentity, Status};
 pub use crate::row::{Row, TUPLE};
 pub use crate::spread::Spread;
-use crate::story::{Story, ToldRun};
+use crate::timeline::{Timeline, TracedRun};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Broken runs of all scenarios that a report keeps.
@@ -55,7 +55,7 @@ pub struct Report {
     /// Some of the broken runs of each scenario.
     pub broken_of: BTreeMap<String, Failures>,
     /// The available timelines of the runs that figures show: see [`Report::wanted`].
-    pub stories: Vec<ToldRun>,
+    pub timelines: Vec<TracedRun>,
     /// The result of a comparison with a baseline, if there was one.
     pub baseline: Option<BaselineCheck>,
     /// The distinct warnings of all runs, each after the name of its scenario.
@@ -129,7 +129,7 @@ impl Summary {
             planned,
             broken: self.broken.unwrap_or_else(|| Failures::new(BROKEN_MAX)),
             broken_of: self.broken_of,
-            stories: Vec::new(),
+            timelines: Vec::new(),
             baseline: None,
             warnings: self.warnings.into_iter().collect(),
             axes: Axes::default(),
@@ -177,13 +177,13 @@ impl Report {
 
     /// The typical run of a row that shows best how a strategy recovers: one with duplicates, but
     /// few of them.
-    pub fn example(&self, rows: &[Row]) -> Option<&ToldRun> {
+    pub fn example(&self, rows: &[Row]) -> Option<&TracedRun> {
         let lines = Overview::of(rows, LINES_MAX).lines;
         let rows = lines.iter().flat_map(|line| &line.rows);
         let rows = rows.filter(|row| row.status != Status::Broken && !row.is_unproven());
         let told = rows.filter_map(|row| Some((*row, self.typical(row)?)));
-        let told = told.filter(|(_, told)| !told.story.lanes.is_empty());
-        let rank = |(row, _): &(&Row, &ToldRun)| {
+        let told = told.filter(|(_, told)| !told.timeline.lanes.is_empty());
+        let rank = |(row, _): &(&Row, &TracedRun)| {
             let outcome = row.outcome();
             let rank = match outcome.delivery {
                 Delivery::AtLeastOnce if !outcome.wrong => 0,
@@ -197,10 +197,10 @@ impl Report {
     }
 
     /// The most typical run of a row among those that have a timeline.
-    pub fn typical(&self, row: &Row) -> Option<&ToldRun> {
+    pub fn typical(&self, row: &Row) -> Option<&TracedRun> {
         // A run that failed has an empty story.
-        let drawn = self.stories.iter().filter(|told| told.story != Story::default());
-        let own: Vec<&ToldRun> = drawn.filter(|told| row.has(&told.run)).collect();
+        let drawn = self.timelines.iter().filter(|told| told.timeline != Timeline::default());
+        let own: Vec<&TracedRun> = drawn.filter(|told| row.has(&told.run)).collect();
         let is_told = |seed, stratum| {
             own.iter().any(|told| (told.run.seed, told.run.stratum) == (seed, stratum))
         };
@@ -208,8 +208,8 @@ impl Report {
         own.into_iter().find(|told| (told.run.seed, told.run.stratum) == nearest)
     }
 
-    pub fn story(&self, run: &RunIdentity) -> Option<&Story> {
-        self.stories.iter().find(|told| told.run == *run).map(|told| &told.story)
+    pub fn timeline(&self, run: &RunIdentity) -> Option<&Timeline> {
+        self.timelines.iter().find(|told| told.run == *run).map(|told| &told.timeline)
     }
 
     /// The report of these records.

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// The visible results of a failure, from harmless to bad.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Seen {
+pub enum SweptOutcome {
     /// The outputs equal those of the reference run.
     Nothing,
     Duplicated,
@@ -16,17 +16,22 @@ pub enum Seen {
     Stuck,
 }
 
-impl Seen {
-    pub const ALL: [Seen; 5] =
-        [Seen::Nothing, Seen::Duplicated, Seen::Lost, Seen::Wrong, Seen::Stuck];
+impl SweptOutcome {
+    pub const ALL: [SweptOutcome; 5] = [
+        SweptOutcome::Nothing,
+        SweptOutcome::Duplicated,
+        SweptOutcome::Lost,
+        SweptOutcome::Wrong,
+        SweptOutcome::Stuck,
+    ];
 
     pub fn name(self) -> &'static str {
         match self {
-            Seen::Nothing => "held",
-            Seen::Duplicated => "duplicated",
-            Seen::Lost => "lost",
-            Seen::Wrong => "wrong",
-            Seen::Stuck => "stuck",
+            SweptOutcome::Nothing => "held",
+            SweptOutcome::Duplicated => "duplicated",
+            SweptOutcome::Lost => "lost",
+            SweptOutcome::Wrong => "wrong",
+            SweptOutcome::Stuck => "stuck",
         }
     }
 }

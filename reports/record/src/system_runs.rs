@@ -78,7 +78,7 @@ fn longest_downtime(record: &Record) -> Option<u64> {
     }
     let recoveries = record.faults.iter().filter_map(|fault| fault.recovery);
     let (felt, unnoticed): (Vec<_>, Vec<_>) =
-        recoveries.partition(|own| has_gaps || record.is_late(own));
+        recoveries.partition(|recovery| has_gaps || record.is_late(recovery));
     match felt.iter().map(Recovery::downtime_ns).max() {
         // Harm without any gap between outputs: the fault came before the first of them.
         Some(0) => None,

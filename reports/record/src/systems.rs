@@ -92,9 +92,9 @@ impl<'a> Systems<'a> {
                     continue;
                 };
                 let (name, form, version) = (runs.name(), Form::of(row, runs), runs.version());
-                let known = groups
-                    .iter()
-                    .position(|own| (&own.name, own.form, &own.version) == (&name, form, &version));
+                let known = groups.iter().position(|group| {
+                    (&group.name, group.form, &group.version) == (&name, form, &version)
+                });
                 let at = known.unwrap_or(groups.len());
                 if known.is_none() {
                     groups.push(Group { name, form, version, lines: Vec::new() });
@@ -185,7 +185,9 @@ impl Group<'_> {
     pub fn other_timeouts(&self) -> BTreeMap<usize, String> {
         let usual = self.usual_timeouts();
         let all = self.lines.iter().map(|line| (line.number, line.runs.timeouts()));
-        all.filter(|(_, own)| *own != usual).map(|(number, own)| (number, timeouts(&own))).collect()
+        all.filter(|(_, setting)| *setting != usual)
+            .map(|(number, setting)| (number, timeouts(&setting)))
+            .collect()
     }
 
     fn usual_timeouts(&self) -> String {
@@ -253,7 +255,7 @@ fn remarks(report: &Report, row: &Row, runs: &SystemRuns) -> Vec<String> {
     remarks.extend(partial_outage(row));
     let verdict = report.verdict_of(row);
     if verdict != Status::Held || row.by_status.len() > 1 {
-        remarks.push(cells::promise(verdict, row));
+        remarks.push(cells::claim(verdict, row));
     } else if let Some(share) = row.rejected_share() {
         remarks.push(format!("{share} of inputs rejected"));
     }
@@ -291,7 +293,7 @@ fn other_findings(row: &Row) -> Vec<String> {
         let mean = |quantity| amount(row[quantity].mean().unwrap_or_default());
         return counts.map(|quantity| format!("{} {}", mean(quantity), quantity.name())).collect();
     };
-    let has_column = |own: &str| [kind::LOST, kind::DUPLICATED, kind::SPLIT_BRAIN].contains(&own);
+    let has_column = |name: &str| [kind::LOST, kind::DUPLICATED, kind::SPLIT_BRAIN].contains(&name);
     let anomalies = history.anomalies.iter().filter(|total| !has_column(&total.kind));
     let anomalies = anomalies.map(|total| history_summary::anomaly_words(total, row));
     anomalies.chain(history.failures.iter().map(|(failure, _)| (*failure).to_owned())).collect()

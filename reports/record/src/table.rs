@@ -13,9 +13,9 @@ use crate::grid::{BOLD, Cell, DIM, GREEN, clean, paint};
 use crate::overview::{Line, Overview, sentences};
 use crate::quantity::Quantity;
 use crate::record::{CaseResult, Record, Status};
-use crate::story::Dataflow;
 use crate::summary::{Report, Row, by_scenario};
 use crate::systems::{Systems, scenario_title};
+use crate::timeline::Dataflow;
 use crate::words::{full_run_name, plural};
 use crate::{cells, cost, history_summary};
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ pub fn render(report: &Report, colour: bool) -> String {
 /// As [`render`], for a report that is stored in `folder`, so that the paths of logs can be opened.
 pub fn render_in(report: &Report, folder: &Path, colour: bool) -> String {
     let mut text =
-        Systems::of(report).map_or_else(String::new, |own| systems::render(&own, colour));
+        Systems::of(report).map_or_else(String::new, |compared| systems::render(&compared, colour));
     for rows in by_scenario(&report.rows) {
         let (histories, streams): (Vec<Row>, Vec<Row>) =
             rows.iter().cloned().partition(|row| row.history.is_some());
@@ -83,8 +83,8 @@ fn results(report: &Report, rows: &[Row], colour: bool) -> String {
     let overview = Overview::of(rows, LINES_MAX);
     let mut text = String::new();
     let mut shown = overview.lines.iter().flat_map(|line| &line.rows);
-    if let Some(story) = shown.find_map(|row| report.typical(row).map(|told| &told.story)) {
-        text += &format!("  {}\n\n", clean(&dataflow(&story.dataflow)));
+    if let Some(timeline) = shown.find_map(|row| report.typical(row).map(|told| &told.timeline)) {
+        text += &format!("  {}\n\n", clean(&dataflow(&timeline.dataflow)));
     }
     text += &write(&outcomes(&overview, rows), colour);
     if overview.left_out > 0 {
@@ -103,7 +103,7 @@ fn results(report: &Report, rows: &[Row], colour: bool) -> String {
 /// How many pairs of protocol point and fault kind an aimed swarm has covered, and which it has not.
 fn coverage(report: &Report, scenario: &str, colour: bool) -> String {
     let mut text = String::new();
-    for own in report.coverage.iter().filter(|own| own.scenario == scenario) {
+    for own in report.coverage.iter().filter(|coverage| coverage.scenario == scenario) {
         if text.is_empty() {
             let title = "faults covered at each protocol point (all pairs are in coverage.csv)";
             text = format!("\n{}", paragraph(title, 2, BOLD, colour));
@@ -121,12 +121,11 @@ fn dataflow(flow: &Dataflow) -> String {
         format!("{}{}", operator.name, if operator.struck { " ✕" } else { "" })
     };
     let is_line = flow.edges.iter().enumerate().all(|(nth, edge)| *edge == (nth, nth + 1));
-    match is_line {
-        true => (0..flow.operators.len()).map(name).collect::<Vec<_>>().join(" → "),
-        false => {
-            let edge = |(from, to): &(usize, usize)| format!("{} → {}", name(*from), name(*to));
-            flow.edges.iter().map(edge).collect::<Vec<_>>().join(", ")
-        }
+    if is_line {
+        (0..flow.operators.len()).map(name).collect::<Vec<_>>().join(" → ")
+    } else {
+        let edge = |(from, to): &(usize, usize)| format!("{} → {}", name(*from), name(*to));
+        flow.edges.iter().map(edge).collect::<Vec<_>>().join(", ")
     }
 }
 

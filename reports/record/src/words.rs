@@ -131,9 +131,10 @@ fn digits(number: f64) -> String {
 /// A number with at most so many decimals, and no more than it needs.
 pub fn decimals(number: f64, most: usize) -> String {
     let text = format!("{number:.most$}");
-    match text.contains('.') {
-        true => text.trim_end_matches('0').trim_end_matches('.').to_owned(),
-        false => text,
+    if text.contains('.') {
+        text.trim_end_matches('0').trim_end_matches('.').to_owned()
+    } else {
+        text
     }
 }
 

@@ -4,7 +4,7 @@
 
 use crate::scene::{Rect, Scene};
 use crate::style::{EXTRA, INK, LOSS, MISSING, RED, SOFT, VIOLET};
-use aftermath_record::story::{Micros, Story};
+use aftermath_record::timeline::{Micros, Timeline};
 
 /// The time and the numbers that all curves of a picture share.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -22,14 +22,14 @@ const BEFORE: i64 = 8;
 const LARGEST: f64 = 1.4;
 
 impl Scale {
-    pub fn of(stories: &[&Story]) -> Scale {
-        let to = stories.iter().map(|story| story.stretch.1).max().unwrap_or(0).max(1);
+    pub fn of(timelines: &[&Timeline]) -> Scale {
+        let to = timelines.iter().map(|timeline| timeline.stretch.1).max().unwrap_or(0).max(1);
         let extreme = |sign: i64| {
-            let of = |story: &&Story| {
-                let values = story.surplus.iter().filter(|(at, _)| *at <= to);
+            let of = |timeline: &&Timeline| {
+                let values = timeline.surplus.iter().filter(|(at, _)| *at <= to);
                 values.map(|(_, value)| value * sign).max().unwrap_or(0).max(0)
             };
-            let mut all: Vec<i64> = stories.iter().map(of).collect();
+            let mut all: Vec<i64> = timelines.iter().map(of).collect();
             all.sort_unstable();
             let largest = all.pop().unwrap_or(0);
             match all.pop() {
@@ -43,8 +43,8 @@ impl Scale {
     }
 
     /// A scale for one curve over a stretch of time.
-    pub fn over(story: &Story, (from, to): (Micros, Micros)) -> Scale {
-        let inside = story.surplus.iter().filter(|(at, _)| (from..=to).contains(at));
+    pub fn over(timeline: &Timeline, (from, to): (Micros, Micros)) -> Scale {
+        let inside = timeline.surplus.iter().filter(|(at, _)| (from..=to).contains(at));
         let values: Vec<i64> = inside.map(|(_, value)| *value).chain([0]).collect();
         let least = values.iter().min().copied().unwrap_or(0);
         let most = values.iter().max().copied().unwrap_or(0);
@@ -65,10 +65,10 @@ impl Scale {
 }
 
 /// Draws the curve of a run into an area.
-pub(crate) fn draw(scene: &mut Scene, area: Rect, story: &Story, scale: &Scale) {
-    let points = points(story, scale);
+pub(crate) fn draw(scene: &mut Scene, area: Rect, timeline: &Timeline, scale: &Scale) {
+    let points = points(timeline, scale);
     // Outputs that come after the picture's end are late, not lost.
-    let last = story.surplus.last().map_or(0, |(_, value)| *value);
+    let last = timeline.surplus.last().map_or(0, |(_, value)| *value);
     let zero = scale.y(area, 0);
     for part in points.chunk_by(|a, b| a.1.signum() == b.1.signum()) {
         let sign = part[0].1.signum();
@@ -98,11 +98,11 @@ pub(crate) fn draw(scene: &mut Scene, area: Rect, story: &Story, scale: &Scale) 
             scene.area(&[(x, edge), (x - 5, edge + towards), (x + 5, edge + towards)], INK);
         }
     }
-    if let Some((first, last)) = story.wrong.filter(|(first, _)| *first < scale.to) {
+    if let Some((first, last)) = timeline.wrong.filter(|(first, _)| *first < scale.to) {
         let (from, to) = (scale.x(area, first.max(scale.from)), scale.x(area, last.min(scale.to)));
         scene.rect(Rect(from, area.3 - 3, to.max(from + 3), area.3), VIOLET);
     }
-    if !story.lanes.is_empty() {
+    if !timeline.lanes.is_empty() {
         let x = scale.x(area, 0);
         scene.line(&[(x, area.1), (x, area.3)], RED, 1);
     }
@@ -110,12 +110,12 @@ pub(crate) fn draw(scene: &mut Scene, area: Rect, story: &Story, scale: &Scale) 
 
 /// The points of a run within the scale, with one at each edge and one wherever the curve crosses
 /// zero.
-fn points(story: &Story, scale: &Scale) -> Vec<(Micros, i64)> {
+fn points(timeline: &Timeline, scale: &Scale) -> Vec<(Micros, i64)> {
     let value_at = |at: Micros| {
-        let next = story.surplus.partition_point(|(other, _)| *other <= at);
-        next.checked_sub(1).map_or(0, |last| story.surplus[last].1)
+        let next = timeline.surplus.partition_point(|(other, _)| *other <= at);
+        next.checked_sub(1).map_or(0, |last| timeline.surplus[last].1)
     };
-    let inside = story.surplus.iter().filter(|(at, _)| *at > scale.from && *at < scale.to);
+    let inside = timeline.surplus.iter().filter(|(at, _)| *at > scale.from && *at < scale.to);
     let mut all = vec![(scale.from, value_at(scale.from))];
     for (at, value) in inside {
         let (before, last) = all[all.len() - 1];

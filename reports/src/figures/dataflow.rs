@@ -3,7 +3,7 @@
 use crate::font::{Weight, width_in};
 use crate::scene::{Anchor, Rect, Scene};
 use crate::style::{INK, LOSS, PAPER, RED, SOFT};
-use aftermath_record::story::Dataflow;
+use aftermath_record::timeline::Dataflow;
 
 const SIZE: u32 = 13;
 const HEIGHT: i32 = 34;
@@ -24,7 +24,9 @@ pub(crate) fn dataflow(flow: &Dataflow, struck: &str) -> Scene {
     let of_column =
         |column: usize| (0..depth.len()).filter(|at| depth[*at] == column).collect::<Vec<_>>();
     let width = |at: usize| {
-        flow.operators.get(at).map_or(0, |own| width_in(Weight::Bold, &own.name, SIZE) + 26)
+        flow.operators
+            .get(at)
+            .map_or(0, |operator| width_in(Weight::Bold, &operator.name, SIZE) + 26)
     };
     let tallest = (0..columns).map(|column| of_column(column).len()).max().unwrap_or(1) as i32;
     let top = 30;
@@ -50,8 +52,9 @@ pub(crate) fn dataflow(flow: &Dataflow, struck: &str) -> Scene {
     for (from, skipped, to) in paths {
         let (from, to) = (places[from], places[to]);
         let (start, end) = ((from.2, middle(from)), (to.0, middle(to)));
-        let through =
-            places[skipped].iter().flat_map(|own| [own.0, own.2].map(|x| (x, middle(*own))));
+        let through = places[skipped]
+            .iter()
+            .flat_map(|place| [place.0, place.2].map(|x| (x, middle(*place))));
         scene.line(&[vec![start], through.collect(), vec![end]].concat(), INK, 1);
         scene.area(&[end, (end.0 - 8, end.1 - 4), (end.0 - 8, end.1 + 4)], INK);
     }

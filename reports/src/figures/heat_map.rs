@@ -5,7 +5,7 @@
 use crate::font;
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{self, INK, LINE, SMALL, SOFT, TEXT, WIDTH};
-use crate::sweep::{ColumnOf, FEW_FAULTS, Seen, SweepCell, Tally, columns, rows};
+use crate::sweep::{ColumnOf, FEW_FAULTS, SweepCell, SweptOutcome, Tally, columns, rows};
 
 const STEP: i32 = 18;
 const TOP: i32 = 104;
@@ -19,13 +19,13 @@ const WIDEST: i32 = 4_000;
 const LINE_HEIGHT: i32 = 14;
 
 /// From harmless to bad: light to dark, and told apart without colour vision.
-fn colour(seen: Seen) -> Colour {
+fn colour(seen: SweptOutcome) -> Colour {
     match seen {
-        Seen::Nothing => (229, 241, 236),
-        Seen::Duplicated => (158, 202, 225),
-        Seen::Lost => (253, 190, 110),
-        Seen::Wrong => (213, 94, 0),
-        Seen::Stuck => (70, 20, 40),
+        SweptOutcome::Nothing => (229, 241, 236),
+        SweptOutcome::Duplicated => (158, 202, 225),
+        SweptOutcome::Lost => (253, 190, 110),
+        SweptOutcome::Wrong => (213, 94, 0),
+        SweptOutcome::Stuck => (70, 20, 40),
     }
 }
 
@@ -136,9 +136,10 @@ fn square(scene: &mut Scene, rect: Rect, counts: &Tally) {
 }
 
 fn foot(scene: &mut Scene, bottom: i32) {
-    let seen = |seen: Seen| move |scene: &mut Scene, rect: Rect| scene.rect(rect, colour(seen));
+    let seen =
+        |seen: SweptOutcome| move |scene: &mut Scene, rect: Rect| scene.rect(rect, colour(seen));
     let mut entries: Vec<style::LegendEntry<'_>> =
-        Seen::ALL.iter().map(|s| (Box::new(seen(*s)) as Box<_>, s.name())).collect();
+        SweptOutcome::ALL.iter().map(|s| (Box::new(seen(*s)) as Box<_>, s.name())).collect();
     entries.push((Box::new(|scene, rect| scene.hatch(rect, INK)), "some not covered"));
     entries.push((Box::new(|scene, rect| scene.outline(rect, INK)), "guarantee broken"));
     let last = style::legend(scene, (20, bottom + 28), &entries);

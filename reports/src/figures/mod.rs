@@ -34,9 +34,9 @@ use aftermath_record::files::RenderError;
 use aftermath_record::measure::Axes;
 use aftermath_record::record::RunIdentity;
 use aftermath_record::row::Row;
-use aftermath_record::story::Story;
 use aftermath_record::summary::Report;
 use aftermath_record::systems::Systems;
+use aftermath_record::timeline::Timeline;
 use aftermath_record::words::full_run_name;
 
 /// The kinds of figures, as in the names of their files; the last four are of earlier versions.
@@ -105,7 +105,8 @@ pub(crate) fn svg_for_page(scene: &Scene) -> Result<String, RenderError> {
 pub fn figures(report: &Report) -> Vec<Figure> {
     let (histories, streams): (Vec<_>, Vec<_>) =
         sections(&report.rows).into_iter().partition(|rows| has_histories(rows));
-    let compared = Systems::of(report).map(|own| figure("systems", 0, systems::systems(&own)));
+    let compared =
+        Systems::of(report).map(|compared| figure("systems", 0, systems::systems(&compared)));
     let mut list = Vec::from_iter(compared);
     for (nth, rows) in streams.iter().enumerate() {
         list.push(figure("outcome", nth, outcome::outcome(report, rows)));
@@ -114,7 +115,8 @@ pub fn figures(report: &Report) -> Vec<Figure> {
     let compared = histories.iter().filter_map(|rows| tradeoff::of_histories(rows, report.axes));
     list.extend((streams.len()..).zip(compared).map(|(nth, scene)| figure("tradeoff", nth, scene)));
     let runs = report.shown_runs().into_iter();
-    let runs = runs.filter_map(|run| diagram::diagram(report.story(&run)?, &full_run_name(&run)));
+    let runs =
+        runs.filter_map(|run| diagram::diagram(report.timeline(&run)?, &full_run_name(&run)));
     list.extend(numbered("told-run", runs));
     list.extend(numbered("downtime", histories.iter().filter_map(|rows| history::downtimes(rows))));
     let cases = histories.iter().flat_map(|rows| history::cases(rows));
@@ -135,13 +137,13 @@ fn figure(kind: &str, nth: usize, scene: Scene) -> Figure {
 }
 
 /// The space-time diagram of a run; `None`: no fault was injected.
-pub fn of_run(run: &RunIdentity, story: &Story) -> Option<Figure> {
-    diagram::diagram(story, &full_run_name(run)).map(|scene| figure("told-run", 0, scene))
+pub fn of_run(run: &RunIdentity, timeline: &Timeline) -> Option<Figure> {
+    diagram::diagram(timeline, &full_run_name(run)).map(|scene| figure("told-run", 0, scene))
 }
 
 /// The dataflow of a run; `struck` names the fault in two or three words.
-pub fn of_dataflow(story: &Story, struck: &str) -> Figure {
-    figure("dataflow", 0, dataflow::dataflow(&story.dataflow, struck))
+pub fn of_dataflow(timeline: &Timeline, struck: &str) -> Figure {
+    figure("dataflow", 0, dataflow::dataflow(&timeline.dataflow, struck))
 }
 
 /// The trade-off figure of the rows of a scenario, with the default axes.
@@ -150,15 +152,15 @@ pub fn of_costs(rows: &[Row]) -> Figure {
 }
 
 /// One curve for each timeline, all at the same scale.
-pub fn curves(stories: &[Option<&Story>]) -> Vec<Option<Figure>> {
-    let known: Vec<&Story> = stories.iter().copied().flatten().collect();
+pub fn curves(timelines: &[Option<&Timeline>]) -> Vec<Option<Figure>> {
+    let known: Vec<&Timeline> = timelines.iter().copied().flatten().collect();
     let scale = curve::Scale::of(&known);
-    let curve = |story: &Story| {
+    let curve = |timeline: &Timeline| {
         let mut scene = Scene::new(240, 56, "Outputs received, compared with the reference run");
-        curve::draw(&mut scene, Rect(0, 1, 240, 55), story, &scale);
+        curve::draw(&mut scene, Rect(0, 1, 240, 55), timeline, &scale);
         figure("curve", 0, scene)
     };
-    stories.iter().map(|story| story.map(curve)).collect()
+    timelines.iter().map(|timeline| timeline.map(curve)).collect()
 }
 
 /// The result of a failure at each kind of protocol points.

@@ -9,9 +9,9 @@ use aftermath_record::grid::wrap;
 use aftermath_record::overview::{Line, Overview, headline};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::row::Row;
-use aftermath_record::story::Story;
 use aftermath_record::summary::{LINES_MAX, Report};
 use aftermath_record::systems::{has_model, scenario_title};
+use aftermath_record::timeline::Timeline;
 use aftermath_record::{cells, cost};
 
 const WIDTH: i32 = 1216;
@@ -57,10 +57,10 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
     scene.bold((price, y), cost.title, 13, INK, Anchor::Start);
     scene.line(&[(EDGE, y + 9), (WIDTH - EDGE, y + 9)], INK, 1);
     y += 10;
-    let stories = |line: &Line| -> Vec<Option<&Story>> {
-        line.rows.iter().map(|row| report.typical(row).map(|told| &told.story)).collect()
+    let timelines = |line: &Line| -> Vec<Option<&Timeline>> {
+        line.rows.iter().map(|row| report.typical(row).map(|told| &told.timeline)).collect()
     };
-    let all: Vec<&Story> = overview.lines.iter().flat_map(stories).flatten().collect();
+    let all: Vec<&Timeline> = overview.lines.iter().flat_map(timelines).flatten().collect();
     let scale = Scale::of(&all);
     let most =
         |quantity| overview.lines.iter().filter_map(|line| line.mean(quantity)).fold(0.0, f64::max);
@@ -69,7 +69,7 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
         let lines = line.rows.iter().map(|row| 1 + row.harms().len()).max().unwrap_or(1) as i32;
         let named = name(&mut scene, (EDGE, y + 28), line);
         let height = (30 + 17 * lines).max(64).max(named - y);
-        for ((column, row), story) in (0..).zip(&line.rows).zip(stories(line)) {
+        for ((column, row), timeline) in (0..).zip(&line.rows).zip(timelines(line)) {
             let end = badges(&mut scene, (left(column), y + 8), row);
             let area = Rect(
                 (left(column) + 176).max(end),
@@ -77,8 +77,8 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
                 left(column) + cell - 18,
                 y + height - 8,
             );
-            if let Some(story) = story.filter(|_| area.2 - area.0 > 40) {
-                curve::draw(&mut scene, area, story, &scale);
+            if let Some(timeline) = timeline.filter(|_| area.2 - area.0 > 40) {
+                curve::draw(&mut scene, area, timeline, &scale);
             }
         }
         let numbers = [(stopped, Quantity::Stopped, longest), (price, cost.quantity, dearest)];

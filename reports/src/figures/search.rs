@@ -40,9 +40,10 @@ pub(crate) fn search(search: &Search) -> Scene {
     let most = points().map(|point| point.at).fold(f64::NEG_INFINITY, f64::max);
     // Markers at the edges must not cover the text beside them.
     let pad = PAD * (most - least);
-    let x = match least < most {
-        true => Axis::over(least - pad, most + pad),
-        false => Axis::new(&[0.0, most.max(0.0)]),
+    let x = if least < most {
+        Axis::over(least - pad, most + pad)
+    } else {
+        Axis::new(&[0.0, most.max(0.0)])
     };
     let found = format!("% of runs: {}", search.until);
     let mut panels = vec![(found, Axis::over(-100.0 * PAD, 100.0 * (1.0 + PAD)), false)];
@@ -83,9 +84,10 @@ fn curves(search: &Search) -> Vec<Drawn> {
         mean: point.mean.map(|mean| unit.shown(mean)),
     };
     let curve = |curve: &Curve| Drawn {
-        name: match several {
-            true => format!("{} / {}", curve.case, curve.strategy),
-            false => curve.strategy.clone(),
+        name: if several {
+            format!("{} / {}", curve.case, curve.strategy)
+        } else {
+            curve.strategy.clone()
         },
         points: curve.points.iter().map(point).collect(),
         border: curve.border.as_ref().map(|(before, after)| (at(before), at(after))),

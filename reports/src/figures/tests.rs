@@ -46,7 +46,7 @@ fn many_rows_and_long_names_are_legible() {
 }
 
 #[test]
-fn runs_without_faults_or_stories_have_figures() {
+fn runs_without_faults_or_timelines_have_figures() {
     let mut records = sample::three_strategies();
     records.iter_mut().for_each(|record| record.faults.clear());
     legible(&records);

@@ -32,7 +32,7 @@ pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderErr
         .map(|(row, name)| context! { name => name.clone(), verdict => summary::verdict(row) })
         .collect();
     let lines = named().map(|(row, name)| line(report, row, name, &columns, place(row)));
-    let cases = pictured.iter().map(|own| case(report, own, rows));
+    let cases = pictured.iter().map(|pictured| case(report, pictured, rows));
     let listed = (LISTED_MAX / rows.len()).max(1);
     Ok(context! {
         history => true,
@@ -86,10 +86,11 @@ fn line(
 fn case(report: &Report, scenes: &CaseScenes, rows: &[Row]) -> Result<Value, RenderError> {
     let CaseScenes { row, record, .. } = *scenes;
     let history = record.history.as_deref();
-    let allowed = history.iter().flat_map(|own| &own.anomalies).filter(|anomaly| anomaly.allowed);
+    let allowed =
+        history.iter().flat_map(|history| &history.anomalies).filter(|anomaly| anomaly.allowed);
     let events = history
         .iter()
-        .flat_map(|own| &own.events)
+        .flat_map(|history| &history.events)
         .map(|event| format!("{} {} at {}", event.node, event.what, words::seconds(event.at_ns)));
     let over_all_runs = report.case_of(row).into_iter().flat_map(|case| &case.checks);
     let of_run = record.checks.iter().map(|check| (check, "this run"));
@@ -105,8 +106,8 @@ fn case(report: &Report, scenes: &CaseScenes, rows: &[Row]) -> Result<Value, Ren
         allowed => allowed.map(|anomaly| anomaly.text.clone()).collect::<Vec<_>>(),
         events => events.collect::<Vec<_>>(),
         checks => checks.collect::<Vec<_>>(),
-        expected_status => history.and_then(|own| own.expected_status.clone()),
-        links => history.map(|own| links(own.folder.as_deref(), &own.nodes)),
+        expected_status => history.and_then(|history| history.expected_status.clone()),
+        links => history.map(|history| links(history.folder.as_deref(), &history.nodes)),
     })
 }
 
@@ -140,7 +141,7 @@ fn run_list(row: &Row, name: &str, most: usize) -> Value {
             links => links(run.folder.as_deref(), nodes),
         }
     };
-    let listed: Vec<Value> = runs.iter().flat_map(|own| &own.runs).take(most).map(run).collect();
+    let listed: Vec<Value> = runs.iter().flat_map(|runs| &runs.runs).take(most).map(run).collect();
     context! { name => name.to_owned(), left_out => row.runs - listed.len() as u64, runs => listed }
 }
 

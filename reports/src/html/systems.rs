@@ -14,7 +14,7 @@ pub(super) fn values(
     systems: &Systems<'_>,
     sections: &[Cow<'_, [Row]>],
 ) -> Result<Value, RenderError> {
-    let groups = systems.groups.iter().map(|own| group(own, sections));
+    let groups = systems.groups.iter().map(|system| group(system, sections));
     Ok(context! {
         headline => systems.headline(),
         summary => systems.summary(),

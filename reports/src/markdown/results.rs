@@ -44,5 +44,5 @@ fn verdict(report: &Report, row: &Row) -> String {
         Status::Inconclusive if row.history.is_some() => "❓ ",
         _ => "",
     };
-    format!("{mark}{}", cells::promise(verdict, row))
+    format!("{mark}{}", cells::claim(verdict, row))
 }

@@ -1,6 +1,6 @@
 //! The runs with one kind of failure at one kind of places, under one strategy.
 
-use aftermath_record::swept::Seen;
+use aftermath_record::swept::SweptOutcome;
 use serde::{Deserialize, Serialize};
 
 /// Numbers of runs by result, and by verdict.
@@ -32,20 +32,20 @@ impl Tally {
     }
 
     /// Runs of which this was the worst.
-    pub fn of(&self, seen: Seen) -> u64 {
+    pub fn of(&self, seen: SweptOutcome) -> u64 {
         match seen {
-            Seen::Nothing => self.nothing,
-            Seen::Duplicated => self.duplicated,
-            Seen::Lost => self.lost,
-            Seen::Wrong => self.wrong,
-            Seen::Stuck => self.stuck,
+            SweptOutcome::Nothing => self.nothing,
+            SweptOutcome::Duplicated => self.duplicated,
+            SweptOutcome::Lost => self.lost,
+            SweptOutcome::Wrong => self.wrong,
+            SweptOutcome::Stuck => self.stuck,
         }
     }
 
     /// The worst that was seen.
-    pub fn worst(&self) -> Seen {
-        let seen = Seen::ALL.into_iter().rev().find(|seen| self.of(*seen) > 0);
-        seen.unwrap_or(Seen::Nothing)
+    pub fn worst(&self) -> SweptOutcome {
+        let seen = SweptOutcome::ALL.into_iter().rev().find(|seen| self.of(*seen) > 0);
+        seen.unwrap_or(SweptOutcome::Nothing)
     }
 }
 
@@ -86,7 +86,7 @@ impl SweepCell {
     }
 
     /// How bad it is: broken claims first, then the worst result, then its number of runs.
-    pub fn badness(&self) -> (bool, Seen, u64) {
+    pub fn badness(&self) -> (bool, SweptOutcome, u64) {
         let worst = self.tally.worst();
         (self.tally.broken > 0, worst, self.tally.of(worst))
     }

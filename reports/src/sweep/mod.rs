@@ -7,7 +7,7 @@ mod crashes;
 mod spreadsheet;
 mod table;
 
-pub use aftermath_record::swept::Seen;
+pub use aftermath_record::swept::SweptOutcome;
 pub use cell::{SweepCell, Tally};
 pub use crashes::{Crash, CrashTable};
 pub use spreadsheet::csv;

@@ -2,7 +2,7 @@
 
 use super::cell::{SweepCell, Tally};
 use aftermath_record::grid::{BOLD, Cell as GridCell, Column, DIM, layout};
-use aftermath_record::swept::Seen;
+use aftermath_record::swept::SweptOutcome;
 use aftermath_record::words::{distinct, plural};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -117,7 +117,7 @@ pub fn table(cells: &[SweepCell], rows_max: usize, colour: bool) -> String {
 fn short(counts: &Tally) -> GridCell {
     let worst = counts.worst();
     let mut text = match worst {
-        Seen::Nothing => format!("held {}", counts.nothing),
+        SweptOutcome::Nothing => format!("held {}", counts.nothing),
         seen if counts.of(seen) == counts.runs() => format!("{} {}", seen.name(), counts.runs()),
         seen => format!("{} {}\u{a0}of\u{a0}{}", seen.name(), counts.of(seen), counts.runs()),
     };
@@ -129,7 +129,7 @@ fn short(counts: &Tally) -> GridCell {
     }
     let style = match (counts.broken > 0, worst) {
         (true, _) => BOLD,
-        (false, Seen::Nothing) => DIM,
+        (false, SweptOutcome::Nothing) => DIM,
         (false, _) => "",
     };
     GridCell { text, style }

@@ -18,14 +18,14 @@ const WORK: Duration = Duration::from_millis(1);
 const RETRY: Duration = Duration::from_millis(20);
 
 /// Sends all inputs.
-pub async fn produce(mut inputs: Inputs, promise: Claims) -> io::Result<()> {
+pub async fn produce(mut inputs: Inputs, claim: Claims) -> io::Result<()> {
     let mut queue = None;
     while let Some(first) = inputs.next().await {
         let (mut batch, leaves) = (vec![first], Instant::now() + LINGER);
         while let Ok(Some(input)) = timeout_at(leaves, inputs.next()).await {
             batch.push(input);
         }
-        let sent = hand_over(&mut queue, &batch, promise).await;
+        let sent = hand_over(&mut queue, &batch, claim).await;
         for input in batch {
             match &sent {
                 Ok(()) => inputs.answers.accepted(input.id),
@@ -37,14 +37,14 @@ pub async fn produce(mut inputs: Inputs, promise: Claims) -> io::Result<()> {
 }
 
 /// Sends messages until the queue has confirmed them; only once if nothing may be repeated.
-async fn hand_over(queue: &mut Option<Client>, batch: &[Input], promise: Claims) -> io::Result<()> {
+async fn hand_over(queue: &mut Option<Client>, batch: &[Input], claim: Claims) -> io::Result<()> {
     let message = |input: &Input| Message { id: input.id, value: input.value.clone() };
     let request = Request::Publish(batch.iter().map(message).collect());
     loop {
         if let Some(open) = queue {
             let Err(error) = open.ask::<bool>(&request).await else { return Ok(()) };
             *queue = None;
-            if promise == Claims::AtMostOnce {
+            if claim == Claims::AtMostOnce {
                 return Err(error);
             }
         }
@@ -56,15 +56,15 @@ async fn hand_over(queue: &mut Option<Client>, batch: &[Input], promise: Claims)
 }
 
 /// Takes messages, works on each, and writes an output, for ever.
-pub async fn consume(promise: Claims) -> io::Result<()> {
+pub async fn consume(claim: Claims) -> io::Result<()> {
     loop {
         // After an error it connects again.
-        let Err(_) = consume_until_error(promise).await;
+        let Err(_) = consume_until_error(claim).await;
         sleep(RETRY).await;
     }
 }
 
-async fn consume_until_error(promise: Claims) -> io::Result<Infallible> {
+async fn consume_until_error(claim: Claims) -> io::Result<Infallible> {
     let mut queue = Client::connect("engine").await?;
     let mut sink = Client::connect("sink").await?;
     loop {
@@ -74,7 +74,7 @@ async fn consume_until_error(promise: Claims) -> io::Result<Infallible> {
         }
         let acknowledge = Request::Acknowledge(batch.iter().map(|message| message.place).collect());
         let mut are_ours = vec![true; batch.len()];
-        if promise == Claims::AtMostOnce {
+        if claim == Claims::AtMostOnce {
             // Another consumer may have got a message that this one has had for too long.
             are_ours = queue.ask(&acknowledge).await?;
         }
@@ -82,13 +82,13 @@ async fn consume_until_error(promise: Claims) -> io::Result<Infallible> {
         let mut written = 0;
         for (Placed { message, .. }, _) in ours {
             sleep(WORK).await;
-            sink.tell(&Write { message, once: promise == Claims::ExactlyOnce }).await?;
+            sink.tell(&Write { message, once: claim == Claims::ExactlyOnce }).await?;
             written += 1;
         }
         for _ in 0..written {
             sink.hear::<bool>().await?;
         }
-        if promise != Claims::AtMostOnce {
+        if claim != Claims::AtMostOnce {
             queue.ask::<Vec<bool>>(&acknowledge).await?;
         }
     }

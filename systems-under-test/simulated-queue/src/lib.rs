@@ -18,7 +18,9 @@ mod sink;
 mod store;
 
 use aftermath_core::claims::Claims;
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, NoRun, Request, Response, Seen};
+use aftermath_core::hosts::{
+    Capabilities, Hosts, HostsPlan, Request, Response, RunError, RunResult,
+};
 use aftermath_core::{EngineEntry, Registry};
 use aftermath_service::{Service, System};
 use settings::Settings;
@@ -59,7 +61,7 @@ impl Runs {
 }
 
 impl Hosts for Runs {
-    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+    fn execute(&self, request: &Request) -> Result<Response, RunError> {
         service().execute(&Request::Inputs(self.plan(request.inputs()?)))
     }
 
@@ -67,19 +69,19 @@ impl Hosts for Runs {
         Capabilities::SIMULATED_QUEUE
     }
 
-    fn difference(&self, first: &Seen, second: &Seen) -> Option<String> {
+    fn difference(&self, first: &RunResult, second: &RunResult) -> Option<String> {
         service().difference(first, second)
     }
 }
 
 fn describe(system: &mut System) {
-    let (promise, settings): (String, Settings) =
+    let (claim, settings): (String, Settings) =
         serde_json::from_str(system.variant()).expect("a plan of `Runs`");
-    let promise = Claims::ALL.into_iter().find(|claims| claims.name() == promise);
-    let promise = promise.unwrap_or_default();
+    let claim = Claims::ALL.into_iter().find(|claims| claims.name() == claim);
+    let claim = claim.unwrap_or_default();
     system
         .host("engine", move |_| broker::serve(settings))
-        .host("consumer", move |_| clients::consume(promise))
-        .source_stream("source", move |inputs| clients::produce(inputs, promise))
+        .host("consumer", move |_| clients::consume(claim))
+        .source_stream("source", move |inputs| clients::produce(inputs, claim))
         .sink("sink", sink::watch);
 }

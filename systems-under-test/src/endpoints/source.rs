@@ -155,9 +155,10 @@ impl Source {
         }
         self.ports.outbox.forget_request(reader, channel);
         // Without a log nothing comes again but the end of the stream.
-        let first = match cx.plan.workload.replayable {
-            true => wanted.get(self.stream).sequence as usize,
-            false => self.next,
+        let first = if cx.plan.workload.replayable {
+            wanted.get(self.stream).sequence as usize
+        } else {
+            self.next
         };
         for number in first..self.next + usize::from(self.done) {
             let tuple = self.tuple(cx, number);

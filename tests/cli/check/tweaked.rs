@@ -149,7 +149,7 @@ fn measured(entry: StrategyEntry) -> Rows {
         "{head}{SMALL}{LOSS}[protection]\ndedup = \"off\"\n[sink]\nreads = \"every-write\"\n"
     );
     let scenario = scenario::parse(&text, "tweaked.toml", root(), &registry)
-        .unwrap_or_else(|mistakes| panic!("{mistakes}"));
+        .unwrap_or_else(|problems| panic!("{problems}"));
     let campaign =
         Campaign { scenarios: &[scenario], seeds: None, strategies: vec![], jobs: 2, worlds: None };
     let outcome = campaign.run(&|_| {});

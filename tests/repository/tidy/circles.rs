@@ -203,7 +203,8 @@ fn circles(modules: &BTreeMap<Path, Module>) -> Vec<String> {
 fn imports_between_modules_lead_one_way() {
     let mut found = Vec::new();
     let sources = sources(FOLDERS);
-    let tops: Vec<_> = sources.iter().filter_map(|own| own.path.strip_suffix("/lib.rs")).collect();
+    let tops: Vec<_> =
+        sources.iter().filter_map(|source| source.path.strip_suffix("/lib.rs")).collect();
     assert!(tops.contains(&"harness/real/src") && tops.len() > 12, "{tops:?}");
     for top in tops {
         let code = |source: &Source| {

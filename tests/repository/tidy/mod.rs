@@ -242,10 +242,10 @@ fn only_campaigns_and_sweeps_start_threads() {
         let allowed = [
             "harness/runner/src/explore/campaign.rs",
             "harness/runner/src/dataflow/sweep/mod.rs",
-            "harness/runner/src/explore/tell.rs",
+            "harness/runner/src/explore/timelines.rs",
             "harness/runner/src/explore/threads.rs",
             // The first writes to a process while it reads from it, the second watches a run.
-            "harness/service/src/apart.rs",
+            "harness/service/src/subprocess.rs",
             "harness/service/src/service.rs",
             // It makes no run: it gives up on the check of a file after `--timeout`.
             "harness/src/cli/history.rs",

@@ -43,8 +43,8 @@ fn scenarios(folder: &str) -> Vec<PathBuf> {
     found
 }
 
-/// The mistakes in a scenario, one a line.
-fn mistakes(validator: &Validator, text: &str) -> Vec<String> {
+/// The problems in a scenario, one a line.
+fn problems(validator: &Validator, text: &str) -> Vec<String> {
     let scenario: Value = match toml::from_str(text) {
         Ok(scenario) => scenario,
         Err(error) => return vec![error.to_string()],
@@ -59,7 +59,7 @@ fn every_scenario_of_the_repository_is_valid() {
     let files = scenarios("scenarios");
     assert!(files.len() >= 100, "{}", files.len());
     for path in files {
-        let found = mistakes(&validator, &text_of(&path));
+        let found = problems(&validator, &text_of(&path));
         assert!(found.is_empty(), "{}:\n{}", path.display(), found.join("\n"));
     }
 }
@@ -89,7 +89,7 @@ fn wrong_scenarios_are_not_valid() {
         files.iter().filter(|path| !READER_ONLY.contains(&name(path).as_str())).collect();
     assert!(judged.len() >= 25, "{}", judged.len());
     for path in judged {
-        assert!(!mistakes(&validator, &text_of(path)).is_empty(), "{}", path.display());
+        assert!(!problems(&validator, &text_of(path)).is_empty(), "{}", path.display());
     }
 }
 
@@ -102,9 +102,9 @@ generated = { tuples = 1000, keys = 10 }
 ";
 
 #[test]
-fn a_single_mistake_makes_a_scenario_invalid() {
+fn a_single_problem_makes_a_scenario_invalid() {
     let validator = validator();
-    assert_eq!(mistakes(&validator, MINIMAL), Vec::<String>::new());
+    assert_eq!(problems(&validator, MINIMAL), Vec::<String>::new());
     for more in [
         "[timing]\nmisses = 0",
         "[timing]\nmisses = \"3\"",
@@ -138,7 +138,7 @@ fn a_single_mistake_makes_a_scenario_invalid() {
             }
             None => format!("{MINIMAL}{more}\n"),
         };
-        assert!(!mistakes(&validator, &text).is_empty(), "{more}");
+        assert!(!problems(&validator, &text).is_empty(), "{more}");
     }
 }
 
@@ -155,6 +155,6 @@ fn a_case_may_write_its_settings_in_every_form_that_the_program_reads() {
         "[[case]]\nfault = []\nexpect = { recovery.r2 = { max = \"1s\" }, amnesia = { lost = 1 } }",
     ] {
         let text = format!("{MINIMAL}{}\n", more.replace("[case.set", "[[case]]\n[case.set"));
-        assert_eq!(mistakes(&validator, &text), Vec::<String>::new(), "{more}");
+        assert_eq!(problems(&validator, &text), Vec::<String>::new(), "{more}");
     }
 }

@@ -30,7 +30,7 @@ fn every_key_has_a_method() {
 
 #[test]
 fn a_case_replaces_the_workload_and_has_its_own_expectations() {
-    let scenario = super::twins(|system, _| {
+    let scenario = super::references(|system, _| {
         let client = |call| super::rpc::use_set("store", "store", call);
         system
             .host("store", |host| super::rpc::store(host.kept()))

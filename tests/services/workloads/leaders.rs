@@ -1,7 +1,7 @@
 //! Leaders, and faults on them and on groups of hosts.
 
 use crate::services::workloads::rpc::{forward, request, serve};
-use crate::services::workloads::{assert_caught, ms, runs, short, twins};
+use crate::services::workloads::{assert_caught, ms, references, runs, short};
 use aftermath::builder::{At, Fault, Link};
 use aftermath::history::Model;
 use aftermath::{Host, Record, ServiceScenario, System};
@@ -16,7 +16,8 @@ const LEASE: Duration = ms(300);
 async fn lock() -> io::Result<()> {
     let mut holder: Option<(i64, Instant)> = None;
     serve(async move |_, node| {
-        let is_taken = holder.is_some_and(|(own, until)| own != node[0] && Instant::now() < until);
+        let is_taken =
+            holder.is_some_and(|(holder, until)| holder != node[0] && Instant::now() < until);
         (!is_taken).then(|| {
             holder = Some((node[0], Instant::now() + LEASE));
             Vec::new()
@@ -53,7 +54,7 @@ fn cluster(system: &mut System, holds_on: bool) {
 }
 
 fn scenario() -> ServiceScenario {
-    twins(cluster).workload(short(Model::Ping).single_leader()).patience(ms(100))
+    references(cluster).workload(short(Model::Ping).single_leader()).patience(ms(100))
 }
 
 fn leaders(run: &Record) -> Vec<&str> {

@@ -1,4 +1,4 @@
-//! Simulated services that are judged by their history. Each bug has a corrected twin.
+//! Simulated services that are judged by their history. Each bug has a corrected reference run.
 
 mod builder;
 mod leaders;
@@ -26,11 +26,11 @@ fn short(model: Model) -> Workload {
 }
 
 /// A quick scenario for the variants `correct` and `buggy`. `describe` learns whether it is buggy.
-fn twins(describe: fn(&mut System, bool)) -> ServiceScenario {
-    twins_with_defaults(describe).seeds(0..2).drain_within(ms(1000))
+fn references(describe: fn(&mut System, bool)) -> ServiceScenario {
+    references_with_defaults(describe).seeds(0..2).drain_within(ms(1000))
 }
 
-fn twins_with_defaults(describe: fn(&mut System, bool)) -> ServiceScenario {
+fn references_with_defaults(describe: fn(&mut System, bool)) -> ServiceScenario {
     let system = move |system: &mut System| {
         let is_buggy = system.variant() == "buggy";
         describe(system, is_buggy);

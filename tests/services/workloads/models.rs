@@ -1,7 +1,7 @@
 //! Queues, counters, ids, registers and custom checkers.
 
 use crate::services::workloads::rpc::{Numbers, forward, request, serve};
-use crate::services::workloads::{assert_caught, assert_status, failure, ms, short, twins};
+use crate::services::workloads::{assert_caught, assert_status, failure, ms, references, short};
 use aftermath::builder::Workload;
 use aftermath::history::{Call, ClientError, Model, Operation, Value, Verdict};
 use aftermath::net::{TcpListener, TcpStream};
@@ -49,7 +49,7 @@ fn queue(system: &mut System, reverses: bool) {
 
 #[test]
 fn a_queue_that_reorders_after_a_crash_is_caught_unless_it_claims_no_order() {
-    let (scenario, workload) = (twins(queue), short(Model::Queue).rate_per_s(50));
+    let (scenario, workload) = (references(queue), short(Model::Queue).rate_per_s(50));
     assert_caught(&under_a_crash(scenario.clone(), workload.clone()), "reordered");
     under_a_crash(scenario, workload.unordered()).assert_held();
 }
@@ -70,12 +70,12 @@ fn counter(system: &mut System, rounds: bool) {
 
 #[test]
 fn a_counter_that_saves_in_batches_loses_increments() {
-    assert_caught(&under_a_crash(twins(counter), short(Model::Counter)), "lost");
+    assert_caught(&under_a_crash(references(counter), short(Model::Counter)), "lost");
 }
 
 #[test]
 fn ids_may_come_in_any_order_but_only_once() {
-    assert_caught(&under_a_crash(twins(counter), short(Model::UniqueIds)), "duplicated");
+    assert_caught(&under_a_crash(references(counter), short(Model::UniqueIds)), "duplicated");
 }
 
 // ANCHOR: checker
@@ -95,7 +95,7 @@ fn ids_increase(history: &[Operation]) -> Verdict {
 
 #[test]
 fn a_custom_checker_decides_and_its_finding_is_printed() {
-    let results = under_a_crash(twins(counter).checker(ids_increase), short(Model::UniqueIds));
+    let results = under_a_crash(references(counter).checker(ids_increase), short(Model::UniqueIds));
     assert_caught(&results, "custom");
     let message = failure(|| results.assert_held());
     assert!(message.contains("an id is not above an earlier one"), "{message}");
@@ -104,7 +104,7 @@ fn a_custom_checker_decides_and_its_finding_is_printed() {
 
 #[test]
 fn an_undecided_custom_checker_does_not_pass() {
-    let scenario = twins(counter).checker(|_| Verdict::Undecided("too few ids".to_string()));
+    let scenario = references(counter).checker(|_| Verdict::Undecided("too few ids".to_string()));
     let results = under_a_crash(scenario.variants(&["correct"]), short(Model::UniqueIds));
     assert_status(&results, "correct", Status::Inconclusive);
     assert!(failure(|| results.assert_held()).contains("too few ids"));
@@ -112,7 +112,7 @@ fn an_undecided_custom_checker_does_not_pass() {
 
 #[test]
 fn a_compare_and_set_that_does_not_compare_is_not_linearizable() {
-    let scenario = twins(|system, always_sets| {
+    let scenario = references(|system, always_sets| {
         let server = move |host: Host| {
             let registers: Arc<Mutex<BTreeMap<i64, i64>>> = host.kept();
             serve(async move |_, arguments| {
@@ -148,7 +148,7 @@ async fn echo() -> io::Result<()> {
 
 #[test]
 fn a_client_keeps_its_connection_until_a_call_times_out() {
-    let scenario = twins(|system, _| {
+    let scenario = references(|system, _| {
         system.host("server", |_| echo()).clients("client", 2, |_| {
             let (mut connection, mut sent) = (None, 0);
             async move |_| {

@@ -2,7 +2,7 @@
 
 use crate::services::workloads::rpc::{Numbers, serve, store, use_set};
 use crate::services::workloads::{
-    assert_status, failure, ms, runs, short, twins, twins_with_defaults,
+    assert_status, failure, ms, references, references_with_defaults, runs, short,
 };
 use aftermath::builder::Fault;
 use aftermath::history::Model;
@@ -10,7 +10,7 @@ use aftermath::{Host, Results, Status, System, fs};
 use std::io;
 
 fn under_a_crash(describe: fn(&mut System, bool)) -> Results {
-    let scenario = twins(describe).workload(short(Model::Set)).patience(ms(200));
+    let scenario = references(describe).workload(short(Model::Set)).patience(ms(200));
     scenario.fault("process-crash", "store", "1s", "300ms").run()
 }
 
@@ -27,7 +27,7 @@ async fn has_crashed() -> io::Result<bool> {
 
 #[test]
 fn a_service_that_never_serves_again_is_broken_if_it_had_enough_time() {
-    let scenario = twins_with_defaults(|system, hangs| {
+    let scenario = references_with_defaults(|system, hangs| {
         add_clients(system.host("store", move |host: Host| async move {
             if has_crashed().await? && hangs {
                 std::future::pending::<()>().await;
@@ -81,7 +81,8 @@ fn a_service_that_rejects_every_write_does_not_hold() {
 
 #[test]
 fn a_fault_without_a_duration_heals_when_the_load_ends() {
-    let scenario = twins(|system, _| add_clients(system.host("store", |host| store(host.kept()))));
+    let scenario =
+        references(|system, _| add_clients(system.host("store", |host| store(host.kept()))));
     let crash = Fault::process_crash("store");
     let scenario = scenario.variants(&["correct"]).workload(short(Model::Set));
     scenario.inject(crash, ms(3000)).run().assert_held();

@@ -1,7 +1,9 @@
 //! Lost, stale, late and duplicated writes to a set.
 
 use crate::services::workloads::rpc::{Numbers, request, serve, store, use_set};
-use crate::services::workloads::{assert_caught, assert_status, failure, ms, runs, short, twins};
+use crate::services::workloads::{
+    assert_caught, assert_status, failure, ms, references, runs, short,
+};
 use aftermath::history::{Call, ClientError, Model, Value};
 use aftermath::{Guarantee, Scenario, Status, System};
 use std::time::Duration;
@@ -17,7 +19,7 @@ async fn perform(call: Call) -> Result<Value, ClientError> {
 
 #[test]
 fn writes_that_were_read_and_then_lost_are_reported_with_a_witness() {
-    let scenario = twins(|system, in_memory| {
+    let scenario = references(|system, in_memory| {
         system
             .host("store", move |host| {
                 store(if in_memory { Numbers::default() } else { host.kept() })
@@ -62,7 +64,7 @@ fn replicated<F: Future<Output = ()> + 'static>(
 
 #[test]
 fn reads_from_a_lagging_replica_are_stale_even_without_a_fault() {
-    let scenario = twins(|system, lags| {
+    let scenario = references(|system, lags| {
         let primary = move |_| {
             serve(async move |_, numbers| {
                 let number = numbers[0];
@@ -114,7 +116,7 @@ fn a_duplicate_that_arrives_after_the_first_final_read_is_found() {
 
 #[test]
 fn the_same_seed_gives_the_same_record_and_another_seed_does_not() {
-    let scenario = twins(|system, _| {
+    let scenario = references(|system, _| {
         system.host("store", |host| store(host.kept())).clients("client", 3, |_| perform);
     });
     let scenario = scenario.variants(&["correct"]).workload(short(Model::Set));

@@ -147,8 +147,8 @@ const NETWORKS: [(&str, &str); 4] = [
 fn check(case: &Case, seeds: u64) {
     for seed in 0..seeds {
         let context = || format!("{}, {}, seed {seed}", case.name, case.config.label());
-        let twin = Rc::new(RunPlan::twin(&case.config, Seed(seed)));
-        for plan in [twin, plan(&case.config, seed, 0)] {
+        let reference = Rc::new(RunPlan::reference(&case.config, Seed(seed)));
+        for plan in [reference, plan(&case.config, seed, 0)] {
             let log = agreed(&plan).unwrap_or_else(|told| panic!("{}:\n{told}", context()));
             assert_eq!(log.ended, Ended::Drained, "{}", context());
             assert_eq!(log.hits().len(), plan.faults.len(), "{}", context());

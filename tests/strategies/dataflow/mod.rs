@@ -5,7 +5,9 @@ mod errors;
 mod own_operator;
 mod random;
 
-use crate::support::{Scratch, aftermath, judge, judge_logs, load, parse, plan, text_of, twin_of};
+use crate::support::{
+    Scratch, aftermath, judge, judge_logs, load, parse, plan, reference_of, text_of,
+};
 use aftermath_core::seed::Seed;
 use aftermath_record::record::{Checker, Status};
 use aftermath_runner::dataflow::plan::RunPlan;
@@ -87,9 +89,10 @@ fn a_loss_on_one_branch_is_not_hidden_by_the_same_tuple_on_another() {
     let counts = judge(&scenario, case, 0).counts;
     assert_eq!((counts.expected, counts.duplicates), (4 * 300, 0));
     assert!(counts.lost > 5, "{counts:?}");
-    let twin = twin_of(&case.config, 0, false);
-    let seventh = twin.deliveries.iter().filter(|output| output.semantic.index == 7);
-    let mut names: Vec<_> = seventh.map(|it| twin.plan.systems.output_name(&it.semantic)).collect();
+    let reference = reference_of(&case.config, 0, false);
+    let seventh = reference.deliveries.iter().filter(|output| output.semantic.index == 7);
+    let mut names: Vec<_> =
+        seventh.map(|it| reference.plan.systems.output_name(&it.semantic)).collect();
     names.sort();
     let paths = [
         "x -> union -> both",
@@ -104,10 +107,10 @@ fn a_loss_on_one_branch_is_not_hidden_by_the_same_tuple_on_another() {
 fn a_wrong_reference_run_is_found_by_the_independent_answer() {
     let scenario = under("amnesia", BRANCHES);
     let case = &scenario.cases[0];
-    let mut twin = twin_of(&case.config, 0, false);
-    assert_eq!(judge_logs(&scenario, case, 0, &twin, &twin).status, Status::Held);
-    twin.deliveries[50].payload = Payload::Pair { key: 0, value: -1 };
-    let record = judge_logs(&scenario, case, 0, &twin, &twin);
+    let mut reference = reference_of(&case.config, 0, false);
+    assert_eq!(judge_logs(&scenario, case, 0, &reference, &reference).status, Status::Held);
+    reference.deliveries[50].payload = Payload::Pair { key: 0, value: -1 };
+    let record = judge_logs(&scenario, case, 0, &reference, &reference);
     assert_eq!((record.status, record.witnesses[0].checker), (Status::Broken, Checker::Reference));
 }
 
@@ -134,7 +137,7 @@ fn a_window_that_closes_late_on_a_sparse_branch_is_not_wrong_for_ever() {
 fn sources_take_turns_and_keep_their_tuples_when_others_are_left_out() {
     let owners = |text: &str| {
         let config = &parse(text, PATH).cases[0].config;
-        let systems = RunPlan::twin(config, Seed(0)).systems;
+        let systems = RunPlan::reference(config, Seed(0)).systems;
         let sources = systems.workload.sources.iter().take(3);
         sources.map(|source| systems.operator(*source).name.clone()).collect::<Vec<_>>()
     };
@@ -147,8 +150,9 @@ fn sources_take_turns_and_keep_their_tuples_when_others_are_left_out() {
 fn fixed_state_is_in_full_checkpoints() {
     let largest = |bytes: u64| {
         let text = BRANCHES.replace("[pipeline]", &format!("[pipeline]\nstate_bytes.x = {bytes}"));
-        let twin = twin_of(&under("checkpoint-rollback", &text).cases[0].config, 0, false);
-        twin.nodes.iter().map(|node| node.log.largest_bytes).max().unwrap()
+        let reference =
+            reference_of(&under("checkpoint-rollback", &text).cases[0].config, 0, false);
+        reference.nodes.iter().map(|node| node.log.largest_bytes).max().unwrap()
     };
     assert!(largest(0) < 64_000);
     assert!((640_000..704_000).contains(&largest(640_000)));

@@ -5,7 +5,7 @@
 
 use super::{PATH, SETTINGS};
 use crate::support::effort::{number, seeds};
-use crate::support::{judge_logs, parse, plan, twin_of};
+use crate::support::{judge_logs, parse, plan, reference_of};
 use aftermath_core::Registry;
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_record::record::Status;
@@ -135,7 +135,7 @@ fn no_strategy_is_broken_on_random_dataflows_and_the_worlds_agree() {
             let worlds = if is_compared { Worlds::Both } else { Worlds::Events };
             let (run, difference) = agreement::run(worlds, &plan, false);
             let record =
-                judge_logs(&scenario, case, seed, &run, &twin_of(&case.config, seed, false));
+                judge_logs(&scenario, case, seed, &run, &reference_of(&case.config, seed, false));
             if record.status == Status::Broken
                 || run.ended != Ended::Drained
                 || difference.is_some()

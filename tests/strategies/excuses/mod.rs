@@ -6,10 +6,12 @@
 //! the first output of sink `k1` whose input was due at 300 ms or later. The sink is optional.
 
 use crate::support::{
-    Scratch, aftermath, judge, judge_logs, parse, root, run_one, text_of, twin_of,
+    Scratch, aftermath, judge, judge_logs, parse, reference_of, root, run_one, text_of,
 };
 use aftermath_record::record::{Record, Status};
-use aftermath_runner::dataflow::judge::checkers::{Comparison, Excuse, TwinFacts, judge_without};
+use aftermath_runner::dataflow::judge::checkers::{
+    Comparison, Excuse, ReferenceFacts, judge_without,
+};
 use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_runner::judge::outputs::Delivery;
 use aftermath_scenario::config::{Case, Scenario};
@@ -40,7 +42,7 @@ impl Example {
         let case = scenario.cases.iter().find(|case| case.name == name);
         let case = case.unwrap_or_else(|| panic!("{} has no case {name}", excuse.name())).clone();
         let run = run_one(&case.config, scenario.seeds.start, false);
-        let reference = twin_of(&case.config, scenario.seeds.start, false);
+        let reference = reference_of(&case.config, scenario.seeds.start, false);
         Example { text, scenario, case, run, reference }
     }
 
@@ -50,7 +52,7 @@ impl Example {
     }
 
     fn status_without(&self, excuse: Excuse) -> Status {
-        let facts = TwinFacts::of(&self.reference);
+        let facts = ReferenceFacts::of(&self.reference);
         let comparison = Comparison::new(&self.run, &self.reference, &facts);
         judge_without(&comparison, Some(excuse)).findings.decide(None).status
     }

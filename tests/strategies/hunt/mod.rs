@@ -126,10 +126,10 @@ fn hunt(bug: &str, runs_max: u64, alarms: &mut Vec<String>) -> Option<String> {
     for (nth, (case, seed)) in (1..=runs_max).zip(runs) {
         let (case, worlds) = (&*drawn_case(case, seed), Worlds::Events);
         let (id, config) = (RunId { seed, stratum: None }, &case.config);
-        let twin = &StrategySubject::new(scenario, case, worlds).reference(seed).log;
-        let aimed = aim(config, config.aimed_swarm().expect("it is aimed"), Seed(seed), twin);
+        let reference = &StrategySubject::new(scenario, case, worlds).reference(seed).log;
+        let aimed = aim(config, config.aimed_swarm().expect("it is aimed"), Seed(seed), reference);
         probes += aimed.probes;
-        let found = record(&Context { scenario, case, worlds }, id, &aimed.log, twin);
+        let found = record(&Context { scenario, case, worlds }, id, &aimed.log, reference);
         if found.status != Status::Broken {
             continue;
         }

@@ -6,7 +6,7 @@
 
 mod plans;
 
-use crate::support::{judge_logs, parse, run_one, twin_of};
+use crate::support::{judge_logs, parse, reference_of, run_one};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::dataflow::world::Ended;
 use aftermath_runner::dataflow::world::run::RunLog;
@@ -23,7 +23,7 @@ const CASES: u32 = 192;
 struct Judged {
     scenario: Scenario,
     run: RunLog,
-    twin: RunLog,
+    reference: RunLog,
     record: Record,
 }
 
@@ -32,9 +32,9 @@ impl Judged {
         let scenario = parse(&plan.text(), PATH);
         let case: &Case = &scenario.cases[0];
         let run = run_one(&case.config, plan.seed, false);
-        let twin = twin_of(&case.config, plan.seed, false);
-        let record = judge_logs(&scenario, case, plan.seed, &run, &twin);
-        Judged { scenario, run, twin, record }
+        let reference = reference_of(&case.config, plan.seed, false);
+        let record = judge_logs(&scenario, case, plan.seed, &run, &reference);
+        Judged { scenario, run, reference, record }
     }
 }
 
@@ -72,29 +72,29 @@ fn every_output_is_accounted_for() {
         prop_assert_eq!(counts.unique + counts.lost, counts.expected);
         prop_assert_eq!(counts.unique + counts.duplicates + counts.unexpected, counts.delivered);
         // The same numbers, counted independently of the judge.
-        let (run, twin) = (copies(&judged.run), copies(&judged.twin));
-        prop_assert!(twin.values().all(|copies| *copies == 1), "the twin repeats outputs");
-        prop_assert_eq!(counts.expected, twin.len() as u64);
+        let (run, reference) = (copies(&judged.run), copies(&judged.reference));
+        prop_assert!(reference.values().all(|copies| *copies == 1), "the twin repeats outputs");
+        prop_assert_eq!(counts.expected, reference.len() as u64);
         prop_assert_eq!(counts.delivered, judged.run.deliveries.len() as u64);
-        let lost = twin.keys().filter(|id| !run.contains_key(id)).count();
+        let lost = reference.keys().filter(|id| !run.contains_key(id)).count();
         prop_assert_eq!(counts.lost, lost as u64);
-        let known = run.iter().filter(|(id, _)| twin.contains_key(id));
+        let known = run.iter().filter(|(id, _)| reference.contains_key(id));
         let extra: u64 = known.map(|(_, copies)| copies - 1).sum();
         prop_assert_eq!(counts.duplicates, extra);
-        let unexpected = run.iter().filter(|(id, _)| !twin.contains_key(id));
+        let unexpected = run.iter().filter(|(id, _)| !reference.contains_key(id));
         prop_assert_eq!(counts.unexpected, unexpected.map(|(_, copies)| copies).sum::<u64>());
         Ok(())
     });
 }
 
 #[test]
-fn every_run_drains_and_every_twin_agrees_with_the_input() {
+fn every_run_drains_and_every_reference_agrees_with_the_input() {
     check(|_, judged| {
         prop_assert_eq!(judged.run.ended, Ended::Drained);
-        prop_assert_eq!(judged.twin.ended, Ended::Drained);
+        prop_assert_eq!(judged.reference.ended, Ended::Drained);
         let reference = judged.record.witnesses.iter().find(|w| w.checker.name() == "reference");
         prop_assert!(reference.is_none(), "{:?}", reference);
-        let outputs = judged.twin.deliveries.len();
+        let outputs = judged.reference.deliveries.len();
         // These two queries rarely have an answer.
         let rare = ["nexmark-q3", "nexmark-q8"].contains(&judged.scenario.cases[0].config.pipeline);
         prop_assert!(outputs > 20 || rare, "{} outputs", outputs);
@@ -103,22 +103,22 @@ fn every_run_drains_and_every_twin_agrees_with_the_input() {
 }
 
 #[test]
-fn a_run_is_its_twin_exactly_if_no_fault_struck() {
+fn a_run_is_its_reference_exactly_if_no_fault_struck() {
     check(|_, judged| {
         let struck = !judged.run.hits().is_empty();
         let planned = !judged.scenario.cases[0].config.faults.is_empty();
         prop_assert!(planned || !struck);
         if !planned {
-            prop_assert_eq!(judged.run.hash, judged.twin.hash);
-            prop_assert_eq!(judged.run.length_ns, judged.twin.length_ns);
-            let is_empty = judged.twin.deliveries.is_empty();
+            prop_assert_eq!(judged.run.hash, judged.reference.hash);
+            prop_assert_eq!(judged.run.length_ns, judged.reference.length_ns);
+            let is_empty = judged.reference.deliveries.is_empty();
             let status = if is_empty { Status::Inconclusive } else { Status::Held };
             prop_assert_eq!(judged.record.status, status);
         }
         // Only faults that kill always have an effect.
         let kills = |fault: usize| judged.run.kind(fault).kills();
         if judged.run.hits().iter().any(|(_, hit)| kills(hit.fault)) {
-            prop_assert_ne!(judged.run.hash, judged.twin.hash);
+            prop_assert_ne!(judged.run.hash, judged.reference.hash);
         }
         Ok(())
     });

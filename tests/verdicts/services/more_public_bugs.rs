@@ -153,8 +153,8 @@ fn retries_outlast_a_deduplication_window() {
             let id = String::from_utf8_lossy(&buffer[..length]).into_owned();
             let entry = {
                 let mut log = log.lock().unwrap();
-                let is_known = |(own, at): &(String, Instant)| {
-                    *own == id && !(buggy && at.elapsed() > ms(250))
+                let is_known = |(known, at): &(String, Instant)| {
+                    *known == id && !(buggy && at.elapsed() > ms(250))
                 };
                 log.iter().position(is_known).unwrap_or_else(|| {
                     log.push((id.clone(), Instant::now()));

@@ -4,12 +4,12 @@ use super::super::tamper::{Tamper, for_any_tampering};
 use super::{relay, retrying, under};
 use aftermath::builder::Fault;
 use aftermath::{Registry, Scenario, Status, service};
-use aftermath_core::hosts::{Output, Seen};
+use aftermath_core::hosts::{Output, RunResult};
 use aftermath_runner::judge::record::RunId;
 use aftermath_runner::judge::service::{ServiceRun, record};
 use aftermath_runner::judge::status::AfterHealing;
+use aftermath_runner::subject::references::{ReferenceCache, ReferenceRun};
 use aftermath_runner::subject::service::ServiceSubject;
-use aftermath_runner::subject::twins::{Twin, Twins};
 use aftermath_scenario::parse;
 use std::path::Path;
 
@@ -20,12 +20,13 @@ fn one_tampered_output_breaks_the_run() {
     let registry = Registry::built_in().with_service(entry.clone());
     let scenario = &parse(&text, "relay", Path::new("."), &registry).expect("a scenario");
     let (case, id) = (&scenario.services[0], RunId { seed: 0, stratum: None });
-    let subject = ServiceSubject { scenario, case, twins: &Twins::default() };
-    let twin = &subject.with_reference(id.seed, Twin::clone);
-    let plan = &subject.plan(id, twin);
-    let status = |run: Seen| {
+    let subject = ServiceSubject { scenario, case, references: &ReferenceCache::default() };
+    let reference = &subject.with_reference(id.seed, ReferenceRun::clone);
+    let plan = &subject.plan(id, reference);
+    let status = |run: RunResult| {
         let after_healing = AfterHealing::Served;
-        record(&ServiceRun { scenario, case, plan, run: &Ok(run), twin, after_healing }, id).status
+        record(&ServiceRun { scenario, case, plan, run: &Ok(run), reference, after_healing }, id)
+            .status
     };
     let run = entry.hosts.run(plan).expect("a run");
     assert_eq!(status(run.clone()), Status::Held);

@@ -12,12 +12,12 @@ type Functions = BTreeMap<&'static CStr, *const c_void>;
 type Entry = [u64; 2];
 
 /// Entries that matter here, by the numbers of the ELF format.
-const SIZE_OF_CALLS: usize = 2;
-const NAMES: usize = 5;
-const SYMBOLS: usize = 6;
-const RELOCATIONS: usize = 7;
-const SIZE_OF_RELOCATIONS: usize = 8;
-const CALLS: usize = 23;
+const DT_PLTRELSZ: usize = 2;
+const DT_STRTAB: usize = 5;
+const DT_SYMTAB: usize = 6;
+const DT_RELA: usize = 7;
+const DT_RELASZ: usize = 8;
+const DT_JMPREL: usize = 23;
 
 /// A place that the loader has filled with the address of a symbol.
 #[repr(C)]
@@ -65,7 +65,7 @@ unsafe extern "C" fn in_program(info: *mut dl_phdr_info, _: size_t, ours: *mut c
         }
         // Some loaders replace distances from the start by addresses, some do not.
         let address = |kind: usize| told[kind] + if told[kind] < start { start } else { 0 };
-        let tables = [(RELOCATIONS, SIZE_OF_RELOCATIONS), (CALLS, SIZE_OF_CALLS)];
+        let tables = [(DT_RELA, DT_RELASZ), (DT_JMPREL, DT_PLTRELSZ)];
         for (table, size) in tables.into_iter().filter(|(table, _)| told[*table] != 0) {
             let entries = told[size] as usize / size_of::<Relocation>();
             for found in slice::from_raw_parts(address(table) as *const Relocation, entries) {
@@ -74,8 +74,8 @@ unsafe extern "C" fn in_program(info: *mut dl_phdr_info, _: size_t, ours: *mut c
                 if number == 0 {
                     continue;
                 }
-                let symbol = (address(SYMBOLS) as *const Elf64_Sym).add(number);
-                let name = CStr::from_ptr((address(NAMES) + u64::from((*symbol).st_name)) as _);
+                let symbol = (address(DT_SYMTAB) as *const Elf64_Sym).add(number);
+                let name = CStr::from_ptr((address(DT_STRTAB) + u64::from((*symbol).st_name)) as _);
                 if let Some(ours) = functions.get(name) {
                     write((start + found.place) as *mut *const c_void, *ours);
                 }

@@ -15,7 +15,7 @@ use crate::os::delays::Delays;
 use crate::throughput::most_per_s;
 use aftermath_core::check::{Generator, Operation, Tenure};
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::hosts::{Computer, Struck};
+use aftermath_core::hosts::{Computer, InjectedFault};
 use aftermath_core::workload::{self, Recorded, WorkloadPlan};
 use std::io;
 use std::sync::Arc;
@@ -95,7 +95,10 @@ fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
             .map(|client| workload::Client { name: client_name(client), is_affected: false })
             .collect(),
         faults: (plan.faults.iter())
-            .map(|fault| Struck { place: faults::planned_place(&fault.place), ..Struck::default() })
+            .map(|fault| InjectedFault {
+                place: faults::planned_place(&fault.place),
+                ..InjectedFault::default()
+            })
             .collect(),
         ..Recorded::default()
     };

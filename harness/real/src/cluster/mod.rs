@@ -53,7 +53,7 @@ mod user;
 mod validate;
 
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::hosts::{Capabilities, Hosts, NoRun, Request, Response};
+use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
 use aftermath_core::workload::WorkloadPlan;
 use std::sync::{Arc, OnceLock};
 
@@ -66,7 +66,7 @@ pub fn backend(mut spec: ClusterSpec) -> Arc<dyn Hosts> {
 
 struct Cluster(ClusterSpec);
 
-fn workload(request: &Request) -> Result<&WorkloadPlan, NoRun> {
+fn workload(request: &Request) -> Result<&WorkloadPlan, RunError> {
     match request {
         Request::Workload(plan) => Ok(plan),
         Request::Inputs(_) => {
@@ -76,12 +76,12 @@ fn workload(request: &Request) -> Result<&WorkloadPlan, NoRun> {
 }
 
 impl Hosts for Cluster {
-    fn execute(&self, request: &Request) -> Result<Response, NoRun> {
+    fn execute(&self, request: &Request) -> Result<Response, RunError> {
         self.check(request)?;
         Ok(Response::Workload(sandbox::run(&self.0, workload(request)?)?))
     }
 
-    fn check(&self, request: &Request) -> Result<(), NoRun> {
+    fn check(&self, request: &Request) -> Result<(), RunError> {
         static PROBE: OnceLock<Result<(), String>> = OnceLock::new();
         validate::validate(&self.0, workload(request)?)?;
         Ok(PROBE.get_or_init(sandbox::probe).clone()?)

@@ -3,7 +3,7 @@
 use crate::os::identity::Identity;
 use crate::proxy::{ANSWERS, REQUESTS};
 use aftermath_core::faults::{Effect, Left, LinkEffect};
-use aftermath_core::hosts::{Capabilities, Feature, HostAt, HostFault, HostPlace, Struck};
+use aftermath_core::hosts::{Capabilities, Feature, HostAt, HostFault, HostPlace, InjectedFault};
 
 /// A process that faults can hit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -139,7 +139,7 @@ pub enum State {
 pub struct Fault {
     pub action: Action,
     pub state: State,
-    pub struck: Struck,
+    pub struck: InjectedFault,
     /// Messages that were sent and never confirmed, when it began.
     pub unconfirmed: u64,
     /// Connections broken, or requests and answers held back, when it began.
@@ -166,7 +166,7 @@ impl Fault {
         Ok(Fault {
             action: action(fault)?,
             state: State::Waiting,
-            struck: Struck { place, ..Struck::default() },
+            struck: InjectedFault { place, ..InjectedFault::default() },
             unconfirmed: 0,
             hits: 0,
             process: None,

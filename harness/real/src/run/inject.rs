@@ -35,7 +35,7 @@ impl<E: Engine> World<'_, E> {
     async fn begin(&mut self, number: usize, source: &Source<'_>) -> io::Result<()> {
         let action = self.faults[number].action;
         let struck = action.part().and_then(|part| self.processes.struck(part));
-        let stop = || struck.into_iter().for_each(|own| own.signal_family(Signal::STOP));
+        let stop = || struck.into_iter().for_each(|process| process.signal_family(Signal::STOP));
         if action.part() == Some(Part::Consumer) {
             // At once, so that the messages in its hands can be counted. First, the engine answers
             // to its last request.
@@ -124,7 +124,7 @@ impl<E: Engine> World<'_, E> {
         let count = self.count().await.unwrap_or_default();
         self.read_outputs(true).await?;
         // Each message that was sent again may be there twice, and is written once or twice.
-        let copies = if self.promise == Claims::ExactlyOnce { source.failed() } else { 0 };
+        let copies = if self.claim == Claims::ExactlyOnce { source.failed() } else { 0 };
         let written = self.outputs.len() as u64 + self.never_written + copies;
         let unwritten = count.acknowledged.saturating_sub(written);
         if action == Action::Kill(Part::Consumer) {

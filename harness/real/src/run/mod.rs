@@ -14,7 +14,7 @@ use crate::sink::Sink;
 use crate::source::Source;
 use crate::throughput::most_per_s;
 use aftermath_core::claims::Claims;
-use aftermath_core::hosts::{Computer, HostEnd, HostsPlan, Output, Seen, Sent};
+use aftermath_core::hosts::{Computer, HostEnd, HostsPlan, Output, RunResult, Sent};
 use aftermath_core::{Options, Program};
 use drain::{Drain, Timeouts};
 use fault::{Action, Fault, Link, Part, State};
@@ -54,22 +54,22 @@ pub fn run<E: Engine>(
     options: &Options,
     program: Option<&Program>,
     baseline: Option<Baseline>,
-) -> io::Result<(Seen, Baseline)> {
+) -> io::Result<(RunResult, Baseline)> {
     let timeouts = Timeouts::new(plan, program.is_some(), baseline.is_none());
-    let promise = Claims::ALL.into_iter().find(|claims| claims.name() == plan.variant);
-    let promise = promise.unwrap_or_default();
+    let claim = Claims::ALL.into_iter().find(|claims| claims.name() == plan.variant);
+    let claim = claim.unwrap_or_default();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let made: io::Result<_> = runtime.block_on(async {
         let faults = plan.faults.iter().map(Fault::new).collect::<Result<Vec<_>, _>>();
         let faults = faults.map_err(io::Error::other)?;
         let loses_power = faults.iter().any(|fault| fault.action == Action::CutPower);
         let started =
-            Processes::<E>::start(promise, loses_power, timeouts.start, options, program).await;
+            Processes::<E>::start(claim, loses_power, timeouts.start, options, program).await;
         let (processes, sink) = started?;
         let cpu_before_ns = processes.cpu_ns();
         let mut world = World {
             plan,
-            promise,
+            claim,
             processes,
             sink,
             start: Instant::now(),
@@ -90,7 +90,7 @@ pub fn run<E: Engine>(
         let is_exposed = world.faults.iter().any(|fault| {
             fault.action.part() == Some(Part::Engine) || fault.action.link() == Some(Link::Source)
         });
-        let source = Source::new(plan, options, promise, is_exposed);
+        let source = Source::new(plan, options, claim, is_exposed);
         let (port, start) = (world.processes.proxy(Link::Source).port(), world.start);
         let delays = Delays::default();
         tokio::select! {
@@ -104,7 +104,9 @@ pub fn run<E: Engine>(
             cores: available_parallelism().map_or(1, |cores| cores.get() as u32),
             late_ns: delays.longest(),
             cpu_ns: world.processes.cpu_ns().saturating_sub(cpu_before_ns),
-            outputs_per_s: most_per_s(&world.outputs.iter().map(|own| own.at).collect::<Vec<_>>()),
+            outputs_per_s: most_per_s(
+                &world.outputs.iter().map(|output| output.at).collect::<Vec<_>>(),
+            ),
         };
         let mut pending = world.pending(&source).await;
         if world.drain.is_livelocked() && pending.is_none() {
@@ -116,13 +118,16 @@ pub fn run<E: Engine>(
             filtered: source.missing(&world.written).into_iter().collect(),
             queues: Some(std::mem::take(&mut world.consumer_data.queues)),
         };
-        Ok((Seen { computer: Some(computer), pending, ..world.finish(&source) }, end))
+        Ok((RunResult { computer: Some(computer), pending, ..world.finish(&source) }, end))
     });
     match made {
         Err(error) if error.kind() == io::ErrorKind::Unsupported => {
             let hosts = HOSTS.map(str::to_string).to_vec();
             let impossible = Some(error.to_string());
-            Ok((Seen { impossible, hosts, drained: true, ..Seen::default() }, Baseline::default()))
+            Ok((
+                RunResult { impossible, hosts, drained: true, ..RunResult::default() },
+                Baseline::default(),
+            ))
         }
         made => made,
     }
@@ -130,7 +135,7 @@ pub fn run<E: Engine>(
 
 struct World<'p, E: Engine> {
     plan: &'p HostsPlan,
-    promise: Claims,
+    claim: Claims,
     processes: Processes<'p, E>,
     sink: Sink,
     start: Instant,
@@ -228,15 +233,17 @@ impl<E: Engine> World<'_, E> {
         Ok(())
     }
 
-    fn finish(mut self, source: &Source) -> Seen {
+    fn finish(mut self, source: &Source) -> RunResult {
         // Until the next fault begins, messages have not been confirmed because of this one.
-        let begun = self.faults.iter().filter_map(|own| Some((own.struck.at?, own.unconfirmed)));
+        let begun =
+            self.faults.iter().filter_map(|begun| Some((begun.struck.at?, begun.unconfirmed)));
         let mut counts: Vec<(u64, u64)> = begun.chain([(u64::MAX, source.failed())]).collect();
         counts.sort_unstable();
         for fault in &mut self.faults {
-            let next = counts.iter().find(|(at, _)| fault.struck.at.is_some_and(|own| *at > own));
+            let next =
+                counts.iter().find(|(at, _)| fault.struck.at.is_some_and(|start| *at > start));
             let number = next.map_or(0, |(_, failed)| failed - fault.unconfirmed);
-            let what = match self.promise {
+            let what = match self.claim {
                 Claims::AtMostOnce => "sent once and not retried",
                 _ => "resent",
             };
@@ -246,7 +253,7 @@ impl<E: Engine> World<'_, E> {
         }
         let mut sent = source.sent();
         sent.resize(self.plan.inputs.len(), Sent::Unanswered);
-        Seen {
+        RunResult {
             hosts: HOSTS.map(str::to_string).to_vec(),
             sent,
             drained: source.is_done(),
@@ -254,7 +261,7 @@ impl<E: Engine> World<'_, E> {
             outputs: self.outputs,
             faults: self.faults.into_iter().map(|fault| fault.struck).collect(),
             ended: self.ended,
-            ..Seen::default()
+            ..RunResult::default()
         }
     }
 }

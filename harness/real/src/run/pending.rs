@@ -41,8 +41,8 @@ impl<E: Engine> World<'_, E> {
         // A reference run exempts only the queues that stay full throughout its wait.
         let is_learning = self.baseline.queues.is_none() && !self.consumer_data.queues.is_empty();
         let awaits_loss =
-            lacks_outputs && (self.promise != Claims::AtMostOnce || self.faults.is_empty());
-        let awaits_duplicate = self.promise != Claims::AtLeastOnce && !self.faults.is_empty();
+            lacks_outputs && (self.claim != Claims::AtMostOnce || self.faults.is_empty());
+        let awaits_duplicate = self.claim != Claims::AtLeastOnce && !self.faults.is_empty();
         if is_learning || self.job_queue().is_some() || (lacks_outputs && may_hide_work) {
             Outstanding::Work
         } else if awaits_loss || awaits_duplicate {
@@ -70,7 +70,7 @@ impl<E: Engine> World<'_, E> {
         }
         // Without a deadline of the user's, a job library may take any time to redeliver.
         let has_no_deadline = self.plan.default_drain && !self.faults.is_empty();
-        let would_be_accused = self.promise != Claims::AtMostOnce && self.missing(source) > 0;
+        let would_be_accused = self.claim != Claims::AtMostOnce && self.missing(source) > 0;
         if has_no_deadline && would_be_accused && self.consumer_data.exists {
             return Some(unknown("the consumer may still have had its own jobs in the engine"));
         }

@@ -45,7 +45,7 @@ pub struct Processes<'p, E: Engine> {
     options: &'p Options,
     /// The consumer, if it is not our own.
     program: Option<&'p Program>,
-    promise: Claims,
+    claim: Claims,
     /// CPU time of processes that were killed, ns.
     spent_ns: u64,
     /// The disk of the engine, if it can lose its power.
@@ -60,7 +60,7 @@ impl<'p, E: Engine> Processes<'p, E> {
     /// # Errors
     /// [`io::ErrorKind::Unsupported`] when this computer has no disk that can lose its power.
     pub async fn start(
-        promise: Claims,
+        claim: Claims,
         loses_power: bool,
         timeout_ns: u64,
         options: &'p Options,
@@ -81,7 +81,7 @@ impl<'p, E: Engine> Processes<'p, E> {
             proxies,
             options,
             program,
-            promise,
+            claim,
             spent_ns: 0,
             disk: None,
             guard,
@@ -210,14 +210,14 @@ impl<'p, E: Engine> Processes<'p, E> {
 
     /// CPU time of the engine and the consumers so far, ns.
     pub fn cpu_ns(&self) -> u64 {
-        let all = self.engine.iter().chain(self.consumers.iter().map(|own| &own.process));
+        let all = self.engine.iter().chain(self.consumers.iter().map(|consumer| &consumer.process));
         self.spent_ns + all.map(|process| process.identity().cpu_ns()).sum::<u64>()
     }
 
     /// Takes the power of the engine.
     pub async fn cut_power(&mut self) -> io::Result<()> {
         // It must not see how its disk fails.
-        self.engine.iter().for_each(|own| own.identity().signal_family(Signal::STOP));
+        self.engine.iter().for_each(|engine| engine.identity().signal_family(Signal::STOP));
         if let Some(disk) = &mut self.disk {
             disk.cut(&mut self.guard).await?;
         }
@@ -238,7 +238,7 @@ impl<'p, E: Engine> Processes<'p, E> {
             None => consumer::command(E::NAME, self.options),
         };
         let (port, sink) = (self.proxy(Link::Consumer).port(), self.sink());
-        Wiring { port, sink, promise: self.promise }.tell(&mut command);
+        Wiring { port, sink, claim: self.claim }.tell(&mut command);
         let process = self.process(&command, "consumer.log")?;
         let connections_before = self.proxy(Link::Consumer).connections();
         self.consumers.push(Consumer { process, connections_before });
@@ -264,7 +264,7 @@ impl<'p, E: Engine> Processes<'p, E> {
         if let Some(engine) = self.engine.take_if(|engine| engine.has_ended()) {
             return Some(self.reap(Part::Engine, engine));
         }
-        if let Some(nth) = self.consumers.iter().position(|own| own.process.has_ended()) {
+        if let Some(nth) = self.consumers.iter().position(|consumer| consumer.process.has_ended()) {
             let consumer = self.consumers.remove(nth).process;
             return Some(self.reap(Part::Consumer, consumer));
         }

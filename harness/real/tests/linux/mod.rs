@@ -113,10 +113,10 @@ impl Place {
         let entries = std::fs::read_dir("/proc").expect("Linux has it").flatten();
         let is_ours = |entry: &std::fs::DirEntry| {
             let variables = std::fs::read(entry.path().join("environ")).unwrap_or_default();
-            variables.split(|byte| *byte == 0).any(|own| own == variable.as_bytes())
+            variables.split(|byte| *byte == 0).any(|entry| entry == variable.as_bytes())
         };
         let ours = entries.filter(is_ours);
-        ours.map(|own| own.file_name().to_string_lossy().into_owned()).collect()
+        ours.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect()
     }
 
     /// Asserts that neither a process is left nor a file. A port belongs to a process.

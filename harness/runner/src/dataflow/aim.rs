@@ -8,8 +8,8 @@
 //! No run learns from another seed. So a run is a function of scenario and seed, and can be
 //! replayed, sharded and shrunk like any other.
 
-use crate::dataflow::judge::checkers::{Comparison, TwinFacts, judge};
-use crate::dataflow::plan::swarm::aimed::{Aim, Probe, Struck};
+use crate::dataflow::judge::checkers::{Comparison, ReferenceFacts, judge};
+use crate::dataflow::plan::swarm::aimed::{Aim, AimedFault, Probe};
 use crate::dataflow::plan::{PlannedFault, PlannedPlace, RunPlan, at_instant};
 use crate::dataflow::world::run::{RunLog, run};
 use crate::judge::status::Decision;
@@ -43,23 +43,24 @@ pub struct Aimed {
 pub fn plan(config: &RunConfig, seed: Seed, stratum: u32) -> Rc<RunPlan> {
     match config.aimed_swarm() {
         Some(swarm) => {
-            let twin = run(&Rc::new(RunPlan::twin(config, seed)), false);
-            aim(config, swarm, seed, &twin).log.plan
+            let reference = run(&Rc::new(RunPlan::reference(config, seed)), false);
+            aim(config, swarm, seed, &reference).log.plan
         }
         None => Rc::new(RunPlan::build(config, seed, stratum)),
     }
 }
 
-/// Draws the schedule of a seed. `twin`: its reference run.
-pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, twin: &RunLog) -> Aimed {
+/// Draws the schedule of a seed. `reference`: its reference run.
+pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, reference: &RunLog) -> Aimed {
     let run_with = |faults: Vec<FaultConfig>| {
         let drawn = Drawn { faults, beyond_claims: swarm.beyond_claims };
-        let workload = twin.plan.systems.workload.clone();
+        let workload = reference.plan.systems.workload.clone();
         run(&Rc::new(RunPlan::with_workload(config, seed, 0, Some(drawn), workload)), false)
     };
-    let facts = TwinFacts::of(twin);
-    let mut aim = Aim::new(config, swarm, &twin.plan, seed);
-    let (mut faults, mut seen) = (Vec::new(), Probe { marks: marks(twin), struck: Vec::new() });
+    let facts = ReferenceFacts::of(reference);
+    let mut aim = Aim::new(config, swarm, &reference.plan, seed);
+    let (mut faults, mut seen) =
+        (Vec::new(), Probe { marks: marks(reference), struck: Vec::new() });
     let (mut kept, mut probes) = (Kept::Faults(Vec::new()), 0);
     let budget =
         |faults: usize| if faults == 0 { FIRST_PROBES } else { PROBES_PER_FAULT * swarm.most };
@@ -69,7 +70,7 @@ pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, twin: &RunLog) -> Aime
         FaultConfig::number(&mut tried);
         let log = run_with(tried.clone());
         probes += 1;
-        match examine(&Comparison::new(&log, twin, &facts), &tried, swarm) {
+        match examine(&Comparison::new(&log, reference, &facts), &tried, swarm) {
             Finding::Failure => return Aimed { log, probes },
             Finding::Useful(struck) => {
                 (faults, seen) = (tried.clone(), Probe { marks: marks(&log), struck });
@@ -108,7 +109,7 @@ enum Finding {
     /// The run is broken, or may hide a violation.
     Failure,
     /// All faults struck and count, and the run can be judged.
-    Useful(Vec<Struck>),
+    Useful(Vec<AimedFault>),
     Useless,
 }
 
@@ -120,12 +121,12 @@ fn examine(case: &Comparison, faults: &[FaultConfig], swarm: &Swarm) -> Finding 
         return Finding::Failure;
     }
     let is_judged = is_covered && unproven.is_none();
-    let struck: Option<Vec<Struck>> = faults.iter().map(|fault| struck(case, fault)).collect();
+    let struck: Option<Vec<AimedFault>> = faults.iter().map(|fault| struck(case, fault)).collect();
     struck.filter(|_| is_judged).map_or(Finding::Useless, Finding::Useful)
 }
 
 /// How a fault happened, if the judge takes it into account.
-fn struck(case: &Comparison, fault: &FaultConfig) -> Option<Struck> {
+fn struck(case: &Comparison, fault: &FaultConfig) -> Option<AimedFault> {
     let (run, plan) = (case.run, &case.run.plan);
     let at = if let FaultAt::Instant(at) = fault.at { at.ns() } else { Nanos::MAX };
     let own: Vec<PlannedFault> = at_instant(&plan.systems, fault, at);
@@ -136,7 +137,7 @@ fn struck(case: &Comparison, fault: &FaultConfig) -> Option<Struck> {
         PlannedPlace::Links { pairs, .. } => pairs.iter().flat_map(|(a, b)| [*a, *b]).collect(),
     };
     let lasted = facts.hit.at..facts.hit.healed.unwrap_or(run.length_ns);
-    Some(Struck { lasted, nodes: Vec::from_iter(nodes) })
+    Some(AimedFault { lasted, nodes: Vec::from_iter(nodes) })
 }
 
 fn marks(run: &RunLog) -> Vec<Vec<(Nanos, &'static str)>> {

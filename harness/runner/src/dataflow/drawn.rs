@@ -3,7 +3,7 @@
 //! can tell: it depends on the input and the faults.
 
 use super::aim::aim;
-use crate::dataflow::judge::checkers::{Comparison, Excuse, TwinFacts, judge};
+use crate::dataflow::judge::checkers::{Comparison, Excuse, ReferenceFacts, judge};
 use crate::dataflow::judge::metrics::idle::silent_sink;
 use crate::dataflow::judge::timeouts::{keeps_timing_out, lost_to_timeouts};
 use crate::dataflow::plan::RunPlan;
@@ -32,7 +32,7 @@ pub fn drawn_case(case: &Case, seed: u64) -> Cow<'_, Case> {
 fn feeds_its_sinks(config: &RunConfig, seed: Seed) -> bool {
     let mut bare = RunConfig { protect: Vec::new(), rescale: None, plant: None, ..config.clone() };
     bare.cluster.sink = Default::default();
-    let log = run(&Rc::new(RunPlan::twin(&bare, seed)), false);
+    let log = run(&Rc::new(RunPlan::reference(&bare, seed)), false);
     log.ended != Ended::Drained || (!log.deliveries.is_empty() && silent_sink(&log).is_none())
 }
 
@@ -45,7 +45,7 @@ fn backlog_outlasts_timeout(config: &RunConfig, seed: Seed) -> bool {
         return false;
     }
     let mut config = RunConfig { plant: None, ..config.clone() };
-    let reference_of = |config: &RunConfig| run(&Rc::new(RunPlan::twin(config, seed)), false);
+    let reference_of = |config: &RunConfig| run(&Rc::new(RunPlan::reference(config, seed)), false);
     let run_of = |config: &RunConfig| run(&Rc::new(RunPlan::build(config, seed, 0)), false);
     let reference = reference_of(&config);
     let log = match config.aimed_swarm() {
@@ -69,7 +69,7 @@ fn timeouts_prevent_a_verdict(log: &RunLog, reference: &RunLog) -> bool {
     if log.nodes.iter().chain(&reference.nodes).all(|node| node.log.timeouts.is_empty()) {
         return false;
     }
-    let verdict = judge(&Comparison::new(log, reference, &TwinFacts::of(reference)));
+    let verdict = judge(&Comparison::new(log, reference, &ReferenceFacts::of(reference)));
     let casts_doubt = lost_to_timeouts(reference) > 0
         || keeps_timing_out(reference)
         || keeps_timing_out(log)

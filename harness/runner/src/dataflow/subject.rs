@@ -1,9 +1,9 @@
 //! A case under one recovery strategy, as a [`Subject`].
 
 use super::aim::{self, aim};
-use super::judge::checkers::{Comparison, TwinFacts};
+use super::judge::checkers::{Comparison, ReferenceFacts};
 use super::judge::record::{Context, record};
-use super::judge::story::{dataflow, story};
+use super::judge::timeline::{dataflow, timeline};
 use super::plan::RunPlan;
 use super::world::run::{RunLog, run_with_passages};
 use super::world::{HOSTS_MAX, agreement, trace};
@@ -11,10 +11,10 @@ use crate::judge::record::RunId;
 use crate::judge::status::mark_different;
 use crate::plan::WHOLE;
 use crate::subject::{Cleared, JudgedRun, Size, Subject};
-use aftermath_core::hosts::NoRun;
+use aftermath_core::hosts::RunError;
 use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
-use aftermath_record::story::Story;
+use aftermath_record::timeline::Timeline;
 use aftermath_scenario::Heading;
 use aftermath_scenario::config::{Case, InputConfig, RunConfig, Scenario, Worlds};
 use aftermath_systems::protocol::Nanos;
@@ -33,10 +33,10 @@ pub struct StrategySubject<'a> {
 
 /// The most recent reference run, with its seed. Subjects that differ only in their faults may
 /// share it.
-pub(super) type LastReference = Rc<RefCell<Option<(u64, Rc<Twin>)>>>;
+pub(super) type LastReference = Rc<RefCell<Option<(u64, Rc<ReferenceRun>)>>>;
 
 /// The run without faults.
-pub struct Twin {
+pub struct ReferenceRun {
     pub log: RunLog,
     /// How the two worlds differ, if both ran it and do.
     pub difference: Option<String>,
@@ -50,14 +50,14 @@ pub fn judge(scenario: &Scenario, case: &Case, id: RunId) -> (Record, RunLog) {
 
 impl Subject for StrategySubject<'_> {
     /// Checks that turmoil can run so many machines.
-    fn preflight(&self, _id: RunId) -> Result<Cleared, NoRun> {
+    fn preflight(&self, _id: RunId) -> Result<Cleared, RunError> {
         if self.worlds == Worlds::Events {
             return Ok(Cleared::AllSeeds);
         }
         let Case { name, strategy, config, draws, .. } = self.case;
-        let machines = RunPlan::twin(config, Seed(0)).systems.nodes.len();
+        let machines = RunPlan::reference(config, Seed(0)).systems.nodes.len();
         if machines > HOSTS_MAX {
-            return Err(NoRun::from(format!(
+            return Err(RunError::from(format!(
                 "case `{name}` under {strategy} has {machines} machines, but the turmoil world \
                  supports at most {HOSTS_MAX} (the cost of a tick is cubic in their number); use \
                  `--world events`"
@@ -70,24 +70,24 @@ impl Subject for StrategySubject<'_> {
         self.run_and_log(id).0
     }
 
-    fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
+    fn trace(&self, id: RunId) -> Result<(String, String), RunError> {
         let plan = aim::plan(&self.case.config, Seed(id.seed), id.stratum.unwrap_or(0));
         let (log, _) = agreement::run(self.worlds.of_seed(id.seed), &plan, true);
         Ok((format!("{:016x}", log.hash), trace::render(&log, &WHOLE)))
     }
 
-    fn timeline(&self, id: RunId, stretch: Option<&Range<Nanos>>) -> Option<Story> {
-        let twin = &self.reference(id.seed);
-        let story = if twin.log.exceeded().is_some() {
-            Story { dataflow: dataflow(&twin.log.plan.systems, &[]), ..Story::default() }
+    fn timeline(&self, id: RunId, stretch: Option<&Range<Nanos>>) -> Option<Timeline> {
+        let reference = &self.reference(id.seed);
+        let timeline = if reference.log.exceeded().is_some() {
+            Timeline { dataflow: dataflow(&reference.log.plan.systems, &[]), ..Timeline::default() }
         } else {
-            let facts = TwinFacts::of(&twin.log);
-            let run = run_with_passages(&self.plan(id, twin));
-            story(&Comparison::new(&run, &twin.log, &facts), stretch)
+            let facts = ReferenceFacts::of(&reference.log);
+            let run = run_with_passages(&self.plan(id, reference));
+            timeline(&Comparison::new(&run, &reference.log, &facts), stretch)
         };
         let summary = self.case.config.strategy.summary;
         let strategy = summary.split_once(": ").map_or(summary, |(short, _)| short).to_string();
-        Some(Story { strategy, ..story })
+        Some(Timeline { strategy, ..timeline })
     }
 
     fn to_toml(&self, heading: &Heading) -> String {
@@ -101,53 +101,54 @@ impl<'a> StrategySubject<'a> {
     }
 
     /// The reference run of a seed. It is made once for consecutive runs of that seed.
-    pub fn reference(&self, seed: u64) -> Rc<Twin> {
+    pub fn reference(&self, seed: u64) -> Rc<ReferenceRun> {
         let last = self.last_reference.take().filter(|(last_seed, _)| *last_seed == seed);
-        let twin = last.map_or_else(|| Rc::new(self.without_faults(seed)), |(_, twin)| twin);
-        self.last_reference.replace(Some((seed, Rc::clone(&twin))));
-        twin
+        let reference =
+            last.map_or_else(|| Rc::new(self.without_faults(seed)), |(_, reference)| reference);
+        self.last_reference.replace(Some((seed, Rc::clone(&reference))));
+        reference
     }
 
-    fn without_faults(&self, seed: u64) -> Twin {
-        let plan = Rc::new(RunPlan::twin(&self.case.config, Seed(seed)));
+    fn without_faults(&self, seed: u64) -> ReferenceRun {
+        let plan = Rc::new(RunPlan::reference(&self.case.config, Seed(seed)));
         let (log, difference) = agreement::run(self.worlds.of_seed(seed), &plan, false);
         let difference = difference.map(|text| format!("in the reference run:\n{text}"));
-        Twin { log, difference }
+        ReferenceRun { log, difference }
     }
 
-    fn plan(&self, id: RunId, twin: &Twin) -> Rc<RunPlan> {
+    fn plan(&self, id: RunId, reference: &ReferenceRun) -> Rc<RunPlan> {
         let (config, seed) = (&self.case.config, Seed(id.seed));
         let build = || {
-            let workload = twin.log.plan.systems.workload.clone();
+            let workload = reference.log.plan.systems.workload.clone();
             Rc::new(RunPlan::with_workload(config, seed, id.stratum.unwrap_or(0), None, workload))
         };
-        self.aimed(id, twin).map_or_else(build, |log| log.plan)
+        self.aimed(id, reference).map_or_else(build, |log| log.plan)
     }
 
     /// The run in the event world, if the swarm is aimed: it comes with the schedule.
-    fn aimed(&self, id: RunId, twin: &Twin) -> Option<RunLog> {
+    fn aimed(&self, id: RunId, reference: &ReferenceRun) -> Option<RunLog> {
         let config = &self.case.config;
-        Some(aim(config, config.aimed_swarm()?, Seed(id.seed), &twin.log).log)
+        Some(aim(config, config.aimed_swarm()?, Seed(id.seed), &reference.log).log)
     }
 
     /// Makes a run and judges it. Also returns its log.
     pub fn run_and_log(&self, id: RunId) -> (JudgedRun, RunLog) {
         let &StrategySubject { scenario, case, worlds, .. } = self;
-        let twin = &self.reference(id.seed);
+        let reference = &self.reference(id.seed);
         let worlds = worlds.of_seed(id.seed);
-        let known = if worlds == Worlds::Events { self.aimed(id, twin) } else { None };
+        let known = if worlds == Worlds::Events { self.aimed(id, reference) } else { None };
         let (log, difference) = match known {
             Some(log) => (log, None),
-            None => agreement::run(worlds, &self.plan(id, twin), false),
+            None => agreement::run(worlds, &self.plan(id, reference), false),
         };
         let context = Context { scenario, case, worlds };
-        let mut record = record(&context, id, &log, &twin.log);
-        let difference = difference.or_else(|| twin.difference.clone());
+        let mut record = record(&context, id, &log, &reference.log);
+        let difference = difference.or_else(|| reference.difference.clone());
         if difference.is_some() {
             mark_different(&mut record);
         }
         let size = size(&case.config, &log.plan, record.length_ns);
-        (JudgedRun { record, size, difference, story: None }, log)
+        (JudgedRun { record, size, difference, timeline: None }, log)
     }
 }
 

@@ -10,11 +10,11 @@ use crate::explore::threads::at_once;
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
 use crate::plan::strata;
-use crate::subject::twins::Twins;
+use crate::subject::references::ReferenceCache;
 use crate::subject::{Cleared, JudgedRun};
-use aftermath_core::hosts::{Feature, NoRun};
+use aftermath_core::hosts::{Feature, RunError};
 use aftermath_record::record::{CaseName, CaseResult, Record};
-use aftermath_record::story::{Story, ToldRun};
+use aftermath_record::timeline::{Timeline, TracedRun};
 use aftermath_scenario::config::{AnyCase, Scenario, Worlds};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -45,7 +45,7 @@ pub struct Outcome {
     /// Runs in which two worlds differ: bugs of aftermath. Their records are broken.
     pub disagreements: Vec<Disagreement>,
     /// The timelines of real runs, for [`add_recorded`](super::tell::add_recorded).
-    pub stories: Vec<ToldRun>,
+    pub timelines: Vec<TracedRun>,
 }
 
 /// A run in which two worlds differ.
@@ -86,7 +86,7 @@ pub struct Unit<'a> {
 ///
 /// # Errors
 /// Returns the reason with a hint if it has no choice of simulator.
-pub fn require_world(scenario: &Scenario, case: AnyCase) -> Result<(), NoRun> {
+pub fn require_world(scenario: &Scenario, case: AnyCase) -> Result<(), RunError> {
     let required = case.capabilities().require(Feature::World);
     required.map_err(|error| format!("{}: {}; omit `--world`", scenario.path, error.message).into())
 }
@@ -134,13 +134,13 @@ impl Campaign<'_> {
     ///
     /// # Errors
     /// The first case that cannot, and what to do.
-    pub fn check(&self) -> Result<(), NoRun> {
-        let twins = Twins::default();
+    pub fn check(&self) -> Result<(), RunError> {
+        let references = ReferenceCache::default();
         for block in self.blocks().iter().filter(|block| block.runs() > 0) {
             if self.worlds.is_some() {
                 require_world(block.scenario, block.case)?;
             }
-            block.preflight(&twins)?;
+            block.preflight(&references)?;
         }
         Ok(())
     }
@@ -169,13 +169,10 @@ impl Campaign<'_> {
             runs.iter().for_each(|run| done(&run.record));
             finished.lock().expect("no run panicked").insert(unit.number, runs);
         };
-        let units: Box<dyn Iterator<Item = Unit> + Send> = match blocks
-            .iter()
-            .any(Block::is_service)
-        {
-            // Cases of a service share the runs of a seed without faults.
-            true => Box::new(units_by_seed(&blocks)),
-            false => Box::new(blocks.iter().enumerate().flat_map(|(at, block)| block.units(at))),
+        let units: Box<dyn Iterator<Item = Unit> + Send> = if blocks.iter().any(Block::is_service) {
+            Box::new(units_by_seed(&blocks))
+        } else {
+            Box::new(blocks.iter().enumerate().flat_map(|(at, block)| block.units(at)))
         };
         run_units_with(real, units, threads(&blocks, self.jobs), &keep, &|| {
             stop.load(Ordering::Relaxed)
@@ -190,9 +187,9 @@ impl Campaign<'_> {
                 verdict.add(&expected, &run.record);
                 outcome.disagreements.extend(Disagreement::of(&run));
                 let identity = &run.record.run;
-                outcome
-                    .stories
-                    .extend(run.story.map(|story| ToldRun { run: identity.clone(), story }));
+                outcome.timelines.extend(
+                    run.timeline.map(|timeline| TracedRun { run: identity.clone(), timeline }),
+                );
                 outcome.records.push(run.record);
             }
             // A case that an interrupted campaign has not finished gets no verdict.
@@ -224,12 +221,13 @@ impl Block<'_> {
         matches!(self.case, AnyCase::Service(_))
     }
 
-    fn preflight(&self, twins: &Twins) -> Result<(), NoRun> {
+    fn preflight(&self, references: &ReferenceCache) -> Result<(), RunError> {
         let &Block { scenario, case, worlds, .. } = self;
         for seed in self.seeds.clone() {
             let id = RunId { seed, stratum: None };
-            let cleared =
-                with_subject(scenario, case, seed, worlds, twins, |subject| subject.preflight(id))?;
+            let cleared = with_subject(scenario, case, seed, worlds, references, |subject| {
+                subject.preflight(id)
+            })?;
             if cleared == Cleared::AllSeeds {
                 break;
             }
@@ -238,13 +236,13 @@ impl Block<'_> {
     }
 
     /// Makes one run again, in the event world, and returns its timeline if it has one.
-    pub fn timeline(&self, id: RunId) -> Option<Story> {
+    pub fn timeline(&self, id: RunId) -> Option<Timeline> {
         // A workload has none, and drawing the faults of its swarm would cost two runs.
         if self.case.has_workload() {
             return None;
         }
-        let (&Block { scenario, case, .. }, twins) = (self, &Twins::default());
-        with_subject(scenario, case, id.seed, Worlds::Events, twins, |subject| {
+        let (&Block { scenario, case, .. }, references) = (self, &ReferenceCache::default());
+        with_subject(scenario, case, id.seed, Worlds::Events, references, |subject| {
             subject.timeline(id, None)
         })
     }
@@ -253,9 +251,10 @@ impl Block<'_> {
     ///
     /// # Errors
     /// Returns an error if the run has no result.
-    pub fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
-        let (&Block { scenario, case, worlds, .. }, twins) = (self, &Twins::default());
-        with_subject(scenario, case, id.seed, worlds, twins, |subject| subject.trace(id))
+    pub fn trace(&self, id: RunId) -> Result<(String, String), RunError> {
+        let (&Block { scenario, case, worlds, .. }, references) =
+            (self, &ReferenceCache::default());
+        with_subject(scenario, case, id.seed, worlds, references, |subject| subject.trace(id))
     }
 
     fn runs_of_seed(&self) -> u64 {
@@ -317,14 +316,14 @@ pub fn run_units_with<'a>(
     finished: &(dyn Fn(&Unit, Vec<JudgedRun>) + Sync),
     stopped: &(dyn Fn() -> bool + Sync),
 ) {
-    let (units, twins) = (Mutex::new(units), Twins::default());
+    let (units, references) = (Mutex::new(units), ReferenceCache::default());
     let next = || units.lock().expect("no run panicked").next();
     at_once(jobs, &|| {
         while !stopped()
             && !real.is_some_and(RealRuns::cannot_write)
             && let Some(unit) = next()
         {
-            if let Some(runs) = take_turn(jobs, || unit.run(&twins, real)) {
+            if let Some(runs) = take_turn(jobs, || unit.run(&references, real)) {
                 finished(&unit, runs);
             }
         }
@@ -332,9 +331,9 @@ pub fn run_units_with<'a>(
 }
 
 impl Unit<'_> {
-    fn run(&self, twins: &Twins, real: Option<&RealRuns>) -> Option<Vec<JudgedRun>> {
+    fn run(&self, references: &ReferenceCache, real: Option<&RealRuns>) -> Option<Vec<JudgedRun>> {
         let &Block { scenario, case, worlds, .. } = self.of;
-        with_subject(scenario, case, self.seed, worlds, twins, |subject| {
+        with_subject(scenario, case, self.seed, worlds, references, |subject| {
             let run = |id| match real.zip(subject.as_workload()) {
                 Some((real, workload)) => Some(workload.judged(real.run(workload, id)?)),
                 None => Some(subject.run(id)),

@@ -3,14 +3,14 @@
 #[cfg(feature = "dataflows")]
 use crate::dataflow::{self, drawn::drawn_case, subject::StrategySubject};
 use crate::judge::record::RunId;
-use crate::shrink::{self, Limits, Shrunk, Unshrunk};
+use crate::shrink::{self, Limits, ShrinkError, Shrunk};
 use crate::subject::generated::of_seed;
-use crate::subject::twins::Twins;
+use crate::subject::references::ReferenceCache;
 use crate::subject::{Subject, of_service};
 use aftermath_scenario::config::{AnyCase, Scenario, Worlds};
 
 /// Calls `then` with the subject of a case, under the settings that a seed draws. `worlds` is for
-/// strategies, and `twins` for services.
+/// strategies, and `references` for services.
 ///
 /// # Panics
 /// If the case is of a strategy, and the feature `dataflows` is off.
@@ -19,12 +19,12 @@ pub fn with_subject<T>(
     case: AnyCase,
     seed: u64,
     worlds: Worlds,
-    twins: &Twins,
+    references: &ReferenceCache,
     then: impl FnOnce(&dyn Subject) -> T,
 ) -> T {
     match case {
         AnyCase::Service(case) => {
-            then(&*of_service(scenario, &of_seed(scenario, case, seed, twins), twins))
+            then(&*of_service(scenario, &of_seed(scenario, case, seed, references), references))
         }
         #[cfg(feature = "dataflows")]
         AnyCase::Strategy(case) => {
@@ -49,7 +49,7 @@ pub fn shrink<'a>(
     case: impl Into<AnyCase<'a>>,
     id: RunId,
     limits: &Limits,
-) -> Result<Shrunk, Unshrunk> {
+) -> Result<Shrunk, ShrinkError> {
     match case.into() {
         AnyCase::Service(case) => shrink::service::shrink(scenario, case, id, limits),
         #[cfg(feature = "dataflows")]

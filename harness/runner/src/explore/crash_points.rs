@@ -46,7 +46,7 @@ pub fn crash_points(activity: &Activity, kinds: &[&FaultEntry], down_ns: Nanos) 
     let mut ranked = Vec::new();
     let settings = kinds.iter().map(|kind| (kind.default)());
     let crashes =
-        Vec::from_iter(settings.filter(|own| matches!(own.effect(), Effect::Crash { .. })));
+        Vec::from_iter(settings.filter(|fault| matches!(fault.effect(), Effect::Crash { .. })));
     for (kind, points) in &by_kind {
         for (rank, index) in spread(points.len()).enumerate() {
             for settings in &crashes {

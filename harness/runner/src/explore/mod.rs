@@ -6,5 +6,5 @@ pub mod choice;
 pub mod crash_points;
 pub mod fault_search;
 pub mod real_runs;
-pub mod tell;
 pub mod threads;
+pub mod timelines;

@@ -113,7 +113,8 @@ pub(super) fn unmeasured(case: AnyCase, record: &Record) -> Vec<Quantity> {
     let of_case = expect.mean.iter().chain(&expect.min).chain(&expect.max);
     let of_case =
         of_case.filter(|(quantity, _)| quantity.read(record).and_then(Number::exact).is_none());
-    let quantities: BTreeSet<Quantity> = of_run.chain(of_case).map(|(own, _)| *own).collect();
+    let quantities: BTreeSet<Quantity> =
+        of_run.chain(of_case).map(|(quantity, _)| *quantity).collect();
     quantities.into_iter().collect()
 }
 

@@ -44,9 +44,10 @@ impl Number {
         let [min, max] = [spread.min, spread.max].map(|value| {
             self.limit.check(&what, self.quantity, &self.expected, Some(value as f64))
         });
-        let measured = match min.measured == max.measured {
-            true => max.measured,
-            false => format!("{} to {}", min.measured, max.measured),
+        let measured = if min.measured == max.measured {
+            max.measured
+        } else {
+            format!("{} to {}", min.measured, max.measured)
         };
         Check { measured, held: min.held && max.held && spread.beyond == 0, ..min }
     }
@@ -142,8 +143,8 @@ impl CaseVerdict {
         }
         if let Some(history) = &record.history {
             self.has_histories = true;
-            let mut of_all = expected.numbers.iter().filter(|own| own.over != Over::Each);
-            let lacks_number = of_all.any(|own| own.quantity.read(record).is_none());
+            let mut of_all = expected.numbers.iter().filter(|number| number.over != Over::Each);
+            let lacks_number = of_all.any(|number| number.quantity.read(record).is_none());
             let is_unchecked = lacks_number || !history.unchecked.is_empty();
             self.in_doubt |= is_unchecked;
             self.incomplete |= is_unchecked;
@@ -156,7 +157,8 @@ impl CaseVerdict {
         self.memory_bounded = memory.into_iter().flatten().min();
         self.numbers.resize(expected.numbers.len(), Spread::default());
         for (number, spread) in expected.numbers.iter().zip(&mut self.numbers) {
-            let is_checked = || record.checks.iter().any(|own| own.what == number.quantity.name());
+            let is_checked =
+                || record.checks.iter().any(|check| check.what == number.quantity.name());
             if number.over != Over::Each || is_checked() {
                 number.quantity.read(record).into_iter().for_each(|value| spread.add(value));
             }

@@ -16,9 +16,9 @@ pub struct NormalLag {
 impl NormalLag {
     /// `every`: outputs are compared with those due within about this time, ns. `margin`: so much
     /// more lag than without faults is normal, ns.
-    pub fn new(twin: &[Delivery], every: Nanos, margin: Nanos) -> NormalLag {
+    pub fn new(reference: &[Delivery], every: Nanos, margin: Nanos) -> NormalLag {
         let mut worst = Vec::new();
-        for output in twin {
+        for output in reference {
             let stretch = (output.scheduled / every) as usize;
             worst.resize(worst.len().max(stretch + 1), 0);
             worst[stretch] = lag(output).max(worst[stretch]);

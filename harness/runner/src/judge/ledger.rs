@@ -37,14 +37,14 @@ pub struct Ledger<'a> {
     /// Missing outputs of inputs due from this instant on are pending, ns.
     pending_from: Option<Nanos>,
     reordered: u64,
-    twin_repeats: u64,
+    reference_repeats: u64,
 }
 
 impl<'a> Ledger<'a> {
     /// Compares outputs with those of the run without faults.
-    pub fn new(run: Outputs<'a>, twin: &'a [Delivery]) -> Ledger<'a> {
+    pub fn new(run: Outputs<'a>, reference: &'a [Delivery]) -> Ledger<'a> {
         let row = |expected| Row { expected, first: None, second: None, copies: 0, wrong: None };
-        let expected = twin.iter();
+        let expected = reference.iter();
         let mut rows: Vec<_> = expected.map(|output| (output.semantic, row(output))).collect();
         rows.sort_by_key(|(id, _)| *id);
         rows.dedup_by(|later, earlier| {
@@ -54,7 +54,7 @@ impl<'a> Ledger<'a> {
             }
             same
         });
-        let twin_repeats = (twin.len() - rows.len()) as u64;
+        let reference_repeats = (reference.len() - rows.len()) as u64;
         let mut ledger = Ledger {
             run,
             rows,
@@ -64,7 +64,7 @@ impl<'a> Ledger<'a> {
             duplicates: Vec::new(),
             pending_from: None,
             reordered: 0,
-            twin_repeats,
+            reference_repeats,
         };
         let mut next = 0;
         for delivery in run.list {
@@ -162,11 +162,11 @@ impl<'a> Ledger<'a> {
         self.wrong.iter().chain(&self.unexpected).copied()
     }
 
-    /// The sums that do not add up, and outputs that the twin delivers more than once.
+    /// The sums that do not add up, and outputs that the reference run delivers more than once.
     pub fn broken_identities(&self) -> Vec<Finding> {
         let mut broken = broken_sums(&self.counts());
-        if self.twin_repeats > 0 {
-            let outputs = plural(self.twin_repeats, "output");
+        if self.reference_repeats > 0 {
+            let outputs = plural(self.reference_repeats, "output");
             let text = format!("ledger: the reference run duplicates {outputs}");
             broken.push(Finding::new(Checker::Ledger, text));
         }

@@ -140,10 +140,10 @@ pub(crate) fn build(run: RunDescription, measured: Measurements, mut findings: F
     // A schedule that tested nothing has nothing to measure, and is inconclusive as it is.
     let unmeasured = run.expectations.filter(|_| findings.idle.is_empty());
     let unmeasured = unmeasured.map_or_else(Vec::new, |case| expect::unmeasured(case, &record));
-    let reasons = unmeasured.iter().map(|own| expect::why_unmeasured(*own, &record));
+    let reasons = unmeasured.iter().map(|quantity| expect::why_unmeasured(*quantity, &record));
     findings.evidence.undecided.extend(reasons);
     if let Some(history) = &mut record.history {
-        history.unchecked = unmeasured.iter().map(|own| own.name().to_string()).collect();
+        history.unchecked = unmeasured.iter().map(|quantity| quantity.name().to_string()).collect();
     }
     let expected = run.expectations.map(|case| (case, &record));
     let Decision { status, reasons, grounds, unproven, checks } = findings.decide(expected);

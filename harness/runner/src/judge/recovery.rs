@@ -120,9 +120,9 @@ impl Window<'_> {
     /// From when on an output was missed in the gap behind this one, ns: with pauses, from the next
     /// arrival without faults.
     fn missed_from(&self, before: &Delivery, end: Nanos) -> Nanos {
-        let Some(twin) = self.pauses else { return before.at };
-        let behind = twin.partition_point(|output| output.at < before.at);
-        let due = twin[behind..].iter().find(|output| output.scheduled > before.scheduled);
+        let Some(reference) = self.pauses else { return before.at };
+        let behind = reference.partition_point(|output| output.at < before.at);
+        let due = reference[behind..].iter().find(|output| output.scheduled > before.scheduled);
         due.map_or(end, |due| due.at).clamp(before.at, end)
     }
 }

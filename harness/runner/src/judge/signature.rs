@@ -33,7 +33,7 @@ impl Signature {
         let found = |checker: &&Checker| grounds.has_violation(**checker);
         kinds.extend(Checker::UNEXCUSED.iter().filter(found).map(Checker::to_string));
         if let Claimed::Guarantee(claimed) = &record.claimed {
-            let broken = broken_promises(claimed, &record.observed).into_iter();
+            let broken = broken_claims(claimed, &record.observed).into_iter();
             kinds.extend(broken.map(|property| property.to_string()));
         }
         let violations = record.history.iter().flat_map(|history| history.violations());
@@ -71,38 +71,38 @@ impl Signature {
     }
 }
 
-/// The respects in which a run was worse than promised. The most telling one comes first.
-pub fn broken_promises(promise: &Guarantee, observed: &Guarantee) -> Vec<Property> {
-    let memory = observed.memory_bounded == Some(false) && promise.memory_bounded == Some(true);
-    let respects = [
-        (!observed.settles && promise.settles, Property::Settles),
-        (observed.gap && !promise.gap, Property::Gap),
-        (observed.duplicates && !promise.duplicates, Property::Duplicates),
-        (observed.value > promise.value, Property::Value),
-        (!observed.state_same && promise.state_same, Property::State),
+/// The properties in which a run was worse than claimed. The most important one comes first.
+pub fn broken_claims(claim: &Guarantee, observed: &Guarantee) -> Vec<Property> {
+    let memory = observed.memory_bounded == Some(false) && claim.memory_bounded == Some(true);
+    let properties = [
+        (!observed.settles && claim.settles, Property::Settles),
+        (observed.gap && !claim.gap, Property::Gap),
+        (observed.duplicates && !claim.duplicates, Property::Duplicates),
+        (observed.value > claim.value, Property::Value),
+        (!observed.state_same && claim.state_same, Property::State),
         (memory, Property::Memory),
     ];
-    respects.into_iter().filter(|(worse, _)| *worse).map(|(_, respect)| respect).collect()
+    properties.into_iter().filter(|(worse, _)| *worse).map(|(_, property)| property).collect()
 }
 
-/// The broken respects of a promise as findings, and the evidence for them; both begin with the
-/// most telling respect.
-pub fn broken_respects(
-    promise: &Guarantee,
+/// The broken properties of a claim as findings, and the evidence for them; both begin with the
+/// most important property.
+pub fn broken_properties(
+    claim: &Guarantee,
     observed: &Guarantee,
     counts: &Counts,
     mut evidence: Vec<Witness>,
 ) -> (Vec<Finding>, Vec<Witness>) {
-    let respects = broken_promises(promise, observed);
-    // Without its promise broken, a repeated output is no evidence.
+    let properties = broken_claims(claim, observed);
+    // Without its claim broken, a repeated output is no evidence.
     let rank = |witness: &Witness| {
-        let respect = Property::checked_by(witness.checker);
-        respects.iter().position(|broken| Some(*broken) == respect)
+        let property = Property::checked_by(witness.checker);
+        properties.iter().position(|broken| Some(*broken) == property)
     };
     evidence.retain(|witness| rank(witness).is_some());
     sort_by_key(&mut evidence, rank);
-    let findings = respects.iter().map(|property| {
-        Finding::of_claim(checker_of(*property, counts), sentence(*property, promise, counts))
+    let findings = properties.iter().map(|property| {
+        Finding::of_claim(checker_of(*property, counts), sentence(*property, claim, counts))
     });
     (findings.collect(), evidence)
 }
@@ -120,9 +120,9 @@ fn checker_of(property: Property, counts: &Counts) -> Checker {
     }
 }
 
-/// A broken respect as a sentence: "49 outputs are missing; exactly once was claimed".
-fn sentence(property: Property, promise: &Guarantee, counts: &Counts) -> String {
-    let promised = words::guarantee(&Guarantee { memory_bounded: None, ..*promise });
+/// A broken property as a sentence: "49 outputs are missing; exactly once was claimed".
+fn sentence(property: Property, claim: &Guarantee, counts: &Counts) -> String {
+    let promised = words::guarantee(&Guarantee { memory_bounded: None, ..*claim });
     let outputs = |count: u64| match count {
         1 => "1 output".to_string(),
         count => format!("{} outputs", words::amount(count as f64)),
@@ -169,7 +169,7 @@ mod tests {
 
     #[test]
     fn a_broken_promise_is_told_with_its_number() {
-        let promise = Guarantee {
+        let claim = Guarantee {
             gap: false,
             duplicates: false,
             value: aftermath_record::record::ValueClass::Same,
@@ -177,11 +177,11 @@ mod tests {
             memory_bounded: Some(true),
             settles: true,
         };
-        let observed = Guarantee { gap: true, duplicates: true, ..promise };
-        assert_eq!(broken_promises(&promise, &observed), [Property::Gap, Property::Duplicates]);
+        let observed = Guarantee { gap: true, duplicates: true, ..claim };
+        assert_eq!(broken_claims(&claim, &observed), [Property::Gap, Property::Duplicates]);
         let counts =
             Counts { lost: 49, duplicates: 1, wrong: 2, unexpected: 1, ..Counts::default() };
-        let said = |respect| sentence(respect, &promise, &counts);
+        let said = |property| sentence(property, &claim, &counts);
         assert_eq!(said(Property::Gap), "49 outputs are missing; exactly once was claimed");
         assert_eq!(said(Property::Duplicates), "1 output is duplicated; exactly once was claimed");
         let wrong = "2 outputs are wrong, 1 is unexpected; exactly once was claimed";
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_violation_is_led_by_the_same_respect_and_has_no_new_one() {
+    fn the_same_violation_is_led_by_the_same_property_and_has_no_new_one() {
         let found = signature(&["gap", "state"]);
         assert!(found.is_shown_by(&found));
         assert!(found.is_shown_by(&signature(&["gap"])));

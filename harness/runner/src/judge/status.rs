@@ -17,7 +17,7 @@ pub struct Findings {
     /// Violations that no claim excuses.
     pub violations: Vec<Finding>,
     /// Broken promises of the strategy.
-    pub broken_promises: Vec<Finding>,
+    pub broken_claims: Vec<Finding>,
     /// Whether the faults were drawn without regard to claims: then broken promises are no failure.
     pub beyond_claims: bool,
     /// The reasons why no fault had an effect; none if one had.
@@ -164,11 +164,11 @@ impl Findings {
             return Decision::unjudged(Unproven::Failed, why, false);
         }
         if !self.beyond_claims {
-            self.violations.append(&mut self.broken_promises);
+            self.violations.append(&mut self.broken_claims);
         }
         if self.evidence.reference_is_partial {
             self.violations.clear();
-            self.broken_promises.clear();
+            self.broken_claims.clear();
         }
         let failures = self.evidence.failures();
         let is_broken = !self.violations.is_empty() || !failures.is_empty();
@@ -196,9 +196,9 @@ impl Findings {
             }
             let found = self.violations.into_iter().map(|finding| finding.text);
             (Status::Broken, found.chain(failures).chain(cut).collect())
-        } else if !self.broken_promises.is_empty() {
+        } else if !self.broken_claims.is_empty() {
             let observed = words::guarantee(&self.observed);
-            let excused = self.broken_promises.iter().map(|Finding { text, .. }| {
+            let excused = self.broken_claims.iter().map(|Finding { text, .. }| {
                 format!("outside the fault model: {text}; observed: {observed}")
             });
             (Status::NotCovered, excused.collect())

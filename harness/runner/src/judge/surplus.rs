@@ -1,7 +1,7 @@
 //! The curve of a timeline: by how many outputs a run is ahead of its reference run.
 
 use crate::judge::outputs::Delivery;
-use aftermath_record::story::Micros;
+use aftermath_record::timeline::Micros;
 use aftermath_systems::protocol::Nanos;
 
 /// The curve of outputs has at most so many points.
@@ -9,8 +9,8 @@ const POINTS_MAX: usize = 240;
 
 /// Outputs received minus outputs of the run without faults. Small changes are left out until few
 /// enough points remain.
-pub fn surplus(run: &[Delivery], twin: &[Delivery], zero: Nanos) -> Vec<(Micros, i64)> {
-    let [received, expected] = [run, twin].map(|outputs| {
+pub fn surplus(run: &[Delivery], reference: &[Delivery], zero: Nanos) -> Vec<(Micros, i64)> {
+    let [received, expected] = [run, reference].map(|outputs| {
         let mut instants: Vec<Nanos> = outputs.iter().map(|output| output.at).collect();
         instants.sort_unstable();
         instants
@@ -18,8 +18,8 @@ pub fn surplus(run: &[Delivery], twin: &[Delivery], zero: Nanos) -> Vec<(Micros,
     let (mut ahead, mut behind) = (0, 0);
     let mut all = vec![(0, 0)];
     while let Some(at) = received.get(ahead).into_iter().chain(expected.get(behind)).min() {
-        ahead += received[ahead..].iter().take_while(|own| *own == at).count();
-        behind += expected[behind..].iter().take_while(|own| *own == at).count();
+        ahead += received[ahead..].iter().take_while(|instant| *instant == at).count();
+        behind += expected[behind..].iter().take_while(|instant| *instant == at).count();
         all.push((*at, ahead as i64 - behind as i64));
     }
     let highest = all.iter().map(|(_, value)| value.abs()).max().unwrap_or(0);

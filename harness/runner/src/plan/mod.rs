@@ -15,4 +15,4 @@ pub mod swarm;
 pub(crate) mod workload;
 
 pub use instants::{WHOLE, settled, strata};
-pub use service::{awaited, service_run, service_twin, settled_service, workload_run};
+pub use service::{awaited, service_reference, service_run, settled_service, workload_run};

@@ -20,7 +20,7 @@ const CLUSTER_DRAIN: Nanos = 30 * SECOND;
 const SERVICE_DRAIN: Nanos = 130 * SECOND;
 
 /// The run without faults.
-pub fn service_twin(config: &ServiceConfig, seed: Seed) -> HostsPlan {
+pub fn service_reference(config: &ServiceConfig, seed: Seed) -> HostsPlan {
     let inputs = inputs(config, seed);
     let end = inputs.last().map_or(config.warm_up_ns, |input| input.due);
     let quiet_ns = config.drain_within_ns.unwrap_or(SECOND);
@@ -46,7 +46,7 @@ pub fn service_run(
     stratum: u32,
     hosts: &[String],
 ) -> HostsPlan {
-    let mut plan = service_twin(config, seed);
+    let mut plan = service_reference(config, seed);
     plan.faults = faults(config, seed, stratum, |name| {
         let is_host = hosts.iter().any(|host| host == name);
         vec![if is_host { HostPlace::Host(name.into()) } else { HostPlace::Marked(name.into()) }]

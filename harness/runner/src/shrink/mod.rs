@@ -8,8 +8,8 @@
 //! `trials` does this for every subject. A `Reducer` proposes the candidates for one kind of case:
 //! [`service`], or `dataflow/shrink`.
 
+pub(crate) mod explanation;
 pub mod service;
-pub(crate) mod story;
 pub(crate) mod tree;
 pub(crate) mod trials;
 
@@ -67,7 +67,7 @@ impl Shrunk {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum Unshrunk {
+pub enum ShrinkError {
     #[error("the run is {}, so there is nothing to shrink", status(.0.status))]
     NotBroken(Box<Record>),
     /// The reader refuses the scenario with the drawn faults.
@@ -82,14 +82,14 @@ pub enum Unshrunk {
 }
 
 /// Searches for the smallest scenario that is broken like the run `found`, and writes its file.
-pub(crate) fn smallest(mut trials: Trials, found: &JudgedRun) -> Result<Shrunk, Unshrunk> {
+pub(crate) fn smallest(mut trials: Trials, found: &JudgedRun) -> Result<Shrunk, ShrinkError> {
     let is_smallest = trials.search();
     let text = trials.best_text("");
-    let read = trials.read(&text).map_err(Unshrunk::Refused)?;
+    let read = trials.read(&text).map_err(ShrinkError::Refused)?;
     let (run, description) = trials.reducer.describe(&read, trials.id);
-    trials.violation(&run.record).ok_or(Unshrunk::Different(text))?;
+    trials.violation(&run.record).ok_or(ShrinkError::Different(text))?;
     let (before, after, evaluations) = (found.size, run.size, trials.used);
-    let origin = story::Origin {
+    let origin = explanation::Origin {
         expect: &trials.expect,
         record: &found.record,
         before,
@@ -97,10 +97,12 @@ pub(crate) fn smallest(mut trials: Trials, found: &JudgedRun) -> Result<Shrunk, 
         evaluations,
         is_smallest,
     };
-    let story = story::story(&origin, &run.record, description);
-    let text = format!("{story}\n{}", trials.best_text(&story::headline(&run.record)));
+    let explanation = explanation::explanation(&origin, &run.record, description);
+    let text = format!("{explanation}\n{}", trials.best_text(&explanation::headline(&run.record)));
     // The text that the caller gets is read and run once more.
     let record = trials.repeat(&text)?;
-    let Some(signature) = trials.violation(&record) else { return Err(Unshrunk::Different(text)) };
+    let Some(signature) = trials.violation(&record) else {
+        return Err(ShrinkError::Different(text));
+    };
     Ok(Shrunk { text, signature, before, after, evaluations, is_smallest, record })
 }

@@ -1,15 +1,15 @@
 //! Shrinks a broken run of a service: fewer faults, settings and inputs, as long as the run shows
 //! the same violation. The code of the service stays as it is.
 
-use super::story::Description;
+use super::explanation::Description;
 use super::tree::{TreeShrinker, document, reduce_list};
 use super::trials::{Reducer, Trials};
-use super::{Limits, Shrunk, Unshrunk, smallest};
+use super::{Limits, ShrinkError, Shrunk, smallest};
 use crate::judge::record::RunId;
 use crate::plan::settled_service;
 use crate::plan::swarm::hosts::most_down;
 use crate::subject::generated::of_seed;
-use crate::subject::twins::Twins;
+use crate::subject::references::ReferenceCache;
 use crate::subject::{JudgedRun, Subject, of_service};
 use aftermath_core::seed::Seed;
 use aftermath_record::explain::{Explanation, explain};
@@ -29,7 +29,7 @@ struct ServiceReducer {
     step: fn(&mut Trials) -> Option<()>,
     /// The limit of the swarm that generated the faults. Beyond it, a correct service may fail.
     at_most_down: Option<u32>,
-    twins: Twins,
+    references: ReferenceCache,
 }
 
 /// Shrinks the whole scenario of a run.
@@ -41,11 +41,12 @@ pub fn shrink(
     case: &ServiceCase,
     id: RunId,
     limits: &Limits,
-) -> Result<Shrunk, Unshrunk> {
+) -> Result<Shrunk, ShrinkError> {
     let at_most_down = case.config.swarm.as_ref().and_then(|swarm| swarm.at_most_down);
-    let reducer = ServiceReducer { step: settings, at_most_down, twins: Twins::default() };
-    let mut case = of_seed(scenario, case, id.seed, &reducer.twins).into_owned();
-    let found = of_service(scenario, &case, &reducer.twins).run(id);
+    let reducer =
+        ServiceReducer { step: settings, at_most_down, references: ReferenceCache::default() };
+    let mut case = of_seed(scenario, case, id.seed, &reducer.references).into_owned();
+    let found = of_service(scenario, &case, &reducer.references).run(id);
     case.config.faults = settled_service(&case.config, Seed(id.seed), id.stratum.unwrap_or(0));
     let written = Scenario { services: vec![case], ..scenario.clone() };
     smallest(Trials::new(&reducer, limits, written, &found.record)?, &found)
@@ -60,7 +61,8 @@ pub fn shrink_schedule(
     at_most_down: Option<u32>,
     limits: &Limits,
 ) -> (ServiceConfig, u32, bool) {
-    let reducer = ServiceReducer { step: faults, at_most_down, twins: Twins::default() };
+    let reducer =
+        ServiceReducer { step: faults, at_most_down, references: ReferenceCache::default() };
     let written = Scenario { services: vec![case.clone()], ..scenario.clone() };
     let Ok(mut trials) = Trials::new(&reducer, limits, written, found) else {
         return (case.config.clone(), 0, false);
@@ -71,7 +73,7 @@ pub fn shrink_schedule(
 
 impl Reducer for ServiceReducer {
     fn subject<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn Subject + 'a> {
-        of_service(scenario, &scenario.services[0], &self.twins)
+        of_service(scenario, &scenario.services[0], &self.references)
     }
 
     fn admits(&self, scenario: &Scenario) -> bool {

@@ -1,8 +1,8 @@
 //! Trials: each candidate is a scenario file, which is read and run. So each result is a valid
 //! scenario, and the final file repeats the run.
 
-use super::story::Description;
-use super::{Limits, Unshrunk};
+use super::explanation::Description;
+use super::{Limits, ShrinkError};
 use crate::judge::record::RunId;
 use crate::judge::signature::Signature;
 use crate::subject::{JudgedRun, Size, Subject};
@@ -60,8 +60,8 @@ impl<'a> Trials<'a> {
         limits: &'a Limits<'a>,
         best: Scenario,
         found: &Record,
-    ) -> Result<Trials<'a>, Unshrunk> {
-        let not_broken = || Unshrunk::NotBroken(Box::new(found.clone()));
+    ) -> Result<Trials<'a>, ShrinkError> {
+        let not_broken = || ShrinkError::NotBroken(Box::new(found.clone()));
         let wanted = Signature::of(found).ok_or_else(not_broken)?;
         let case = best.every_case().next().expect("the scenario has the case of the run");
         Ok(Trials {
@@ -147,8 +147,8 @@ impl<'a> Trials<'a> {
     ///
     /// # Errors
     /// If it is not valid.
-    pub fn repeat(&self, text: &str) -> Result<Record, Unshrunk> {
-        let scenario = self.read(text).map_err(Unshrunk::Refused)?;
+    pub fn repeat(&self, text: &str) -> Result<Record, ShrinkError> {
+        let scenario = self.read(text).map_err(ShrinkError::Refused)?;
         Ok(self.reducer.subject(&scenario).run(self.id).record)
     }
 

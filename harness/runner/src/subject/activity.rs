@@ -1,15 +1,15 @@
 //! Looks at one run of a service in detail: its hosts, its packets and its points. Swarms take
 //! their targets from that, sweeps their crash points, and diagrams their messages.
 
+use super::references::ReferenceCache;
 use super::service::ServiceSubject;
-use super::twins::Twins;
 use super::workload::WorkloadSubject;
 use crate::judge::record::RunId;
 use crate::judge::service::over_at;
 use crate::plan::swarm::hosts::Topology;
 use aftermath_core::cluster::LEADER;
 use aftermath_core::hosts::{
-    HostPoint, NoRun, OUTSIDE, Packet, PacketKind, PointKind, Request, Survey,
+    HostPoint, OUTSIDE, Packet, PacketKind, PointKind, Request, RunError, Survey,
 };
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_systems::protocol::Nanos;
@@ -36,8 +36,8 @@ impl Activity {
         scenario: &Scenario,
         case: &ServiceCase,
         seed: u64,
-        twins: &Twins,
-    ) -> Result<Activity, NoRun> {
+        references: &ReferenceCache,
+    ) -> Result<Activity, RunError> {
         let (backend, id) = (&case.config.service.hosts, RunId { seed, stratum: None });
         if let Some(subject) = WorkloadSubject::of(scenario, case) {
             let plan = subject.plan(id);
@@ -47,10 +47,10 @@ impl Activity {
             let (nodes, active_until) = (run.nodes.len(), run.load_end_ns);
             return Ok(Activity { hosts, nodes, has_source: false, packets, points, active_until });
         }
-        let subject = ServiceSubject { scenario, case, twins };
-        let (plan, run) = subject.with_reference(seed, |twin| {
-            let plan = subject.plan(id, twin);
-            let run = if plan.faults.is_empty() { twin.clone() } else { backend.run(&plan) };
+        let subject = ServiceSubject { scenario, case, references };
+        let (plan, run) = subject.with_reference(seed, |reference| {
+            let plan = subject.plan(id, reference);
+            let run = if plan.faults.is_empty() { reference.clone() } else { backend.run(&plan) };
             (plan, run)
         });
         let run = run?;

@@ -2,7 +2,7 @@
 //! everything written out, so planning, judging and shrinking see ordinary faults.
 
 use super::activity::Activity;
-use super::twins::Twins;
+use super::references::ReferenceCache;
 use crate::plan::swarm::hosts;
 use aftermath_core::seed::Seed;
 use aftermath_scenario::config::{FaultConfig, Generated, Scenario, ServiceCase, ServiceConfig};
@@ -17,7 +17,7 @@ pub fn of_seed<'a>(
     scenario: &Scenario,
     case: &'a ServiceCase,
     seed: u64,
-    twins: &Twins,
+    references: &ReferenceCache,
 ) -> Cow<'a, ServiceCase> {
     if case.draws.is_none() && case.config.swarm.is_none() {
         return Cow::Borrowed(case);
@@ -30,7 +30,7 @@ pub fn of_seed<'a>(
     let mut own = ServiceCase { config, draws: None, ..case.clone() };
     let (mut schedule, mut no_faults) = (settings, None);
     if let Some(swarm) = swarm {
-        let activity = Activity::of(scenario, &own, seed, twins);
+        let activity = Activity::of(scenario, &own, seed, references);
         let activity = activity.map_err(|why| format!("the swarm needs a reference run: {why}"));
         let topology = activity.and_then(|activity| activity.topology().within(&swarm));
         let draw = |topology| hosts::draw(&swarm, topology, Seed(seed).stream("swarm"));

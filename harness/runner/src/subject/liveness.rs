@@ -5,7 +5,7 @@
 //! They answer this one question and appear in no record.
 
 use crate::judge::status::AfterHealing;
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, Input, Seen, Sent};
+use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, Input, RunResult, Sent};
 use aftermath_record::words::{client_error, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 
@@ -21,8 +21,8 @@ const NEVER: &str = "the service never recovered";
 pub fn after_healing(
     hosts: &dyn Hosts,
     plan: &HostsPlan,
-    run: &Seen,
-    reference: &Seen,
+    run: &RunResult,
+    reference: &RunResult,
 ) -> AfterHealing {
     let injected = run.faults.iter().filter(|fault| fault.at.is_some());
     let Some(healed) = injected.map(|fault| fault.until).max() else { return AfterHealing::Served };
@@ -59,12 +59,12 @@ pub fn after_healing(
     ))
 }
 
-fn has_output_since(run: &Seen, at: Nanos) -> bool {
+fn has_output_since(run: &RunResult, at: Nanos) -> bool {
     run.outputs.iter().any(|output| output.at >= at)
 }
 
 /// Whether every accepted input had an output.
-fn is_complete(run: &Seen) -> bool {
+fn is_complete(run: &RunResult) -> bool {
     let delivered = run.inputs_with_output();
     (0..run.sent.len() as u64).all(|input| !run.accepted(input) || delivered.contains(&input))
 }
@@ -86,7 +86,7 @@ struct Response {
 impl Response {
     const FULL: Response = Response { accepted: TAIL, delivered: TAIL };
 
-    fn of(seen: &Seen) -> Response {
+    fn of(seen: &RunResult) -> Response {
         let probes = seen.sent.len().saturating_sub(TAIL) as u64..seen.sent.len() as u64;
         Response {
             accepted: probes.clone().filter(|probe| seen.accepted(*probe)).count(),
@@ -95,7 +95,7 @@ impl Response {
     }
 }
 
-fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &Seen, healed: Nanos) -> AfterHealing {
+fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &RunResult, healed: Nanos) -> AfterHealing {
     let end = plan.inputs.last().map_or(healed, |input| input.due.max(healed));
     // Most services are back soon, and a short run shows it.
     let soon = HostsPlan { default_drain: false, ..with_probes(plan, run, end + SECOND) };
@@ -154,7 +154,7 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &Seen, healed: Nanos) -> Afte
 }
 
 /// The plan of `run` with copies of its last inputs, under new ids, from `start` on.
-fn with_probes(plan: &HostsPlan, run: &Seen, start: Nanos) -> HostsPlan {
+fn with_probes(plan: &HostsPlan, run: &RunResult, start: Nanos) -> HostsPlan {
     let mut probed = plan.clone();
     let copies = plan.inputs.iter().rev().cycle().take(PROBES).zip(0..);
     let due = |nth: u64| start.saturating_add(nth * PROBE_INTERVAL);

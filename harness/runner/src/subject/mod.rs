@@ -12,21 +12,21 @@ pub mod activity;
 pub mod generated;
 mod liveness;
 mod preflight;
+pub mod references;
 pub mod service;
 mod service_trace;
-pub mod twins;
 pub mod workload;
 
 use crate::judge::record::RunId;
-use aftermath_core::hosts::NoRun;
+use aftermath_core::hosts::RunError;
 use aftermath_record::record::Record;
-use aftermath_record::story::Story;
+use aftermath_record::timeline::Timeline;
 use aftermath_scenario::Heading;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_systems::protocol::Nanos;
+use references::ReferenceCache;
 use service::ServiceSubject;
 use std::ops::Range;
-use twins::Twins;
 use workload::WorkloadSubject;
 
 /// A case whose settings are drawn, with the means to run and judge it.
@@ -35,7 +35,7 @@ pub trait Subject {
     ///
     /// # Errors
     /// Returns the reason with a hint.
-    fn preflight(&self, id: RunId) -> Result<Cleared, NoRun>;
+    fn preflight(&self, id: RunId) -> Result<Cleared, RunError>;
 
     /// Makes a run and judges it.
     fn run(&self, id: RunId) -> JudgedRun;
@@ -44,11 +44,11 @@ pub trait Subject {
     ///
     /// # Errors
     /// Returns an error if the run has no result.
-    fn trace(&self, id: RunId) -> Result<(String, String), NoRun>;
+    fn trace(&self, id: RunId) -> Result<(String, String), RunError>;
 
     /// Makes a run again, and returns the messages between its machines around its faults, or in
     /// `stretch`. Returns `None` if the subject has no timelines.
-    fn timeline(&self, id: RunId, stretch: Option<&Range<Nanos>>) -> Option<Story>;
+    fn timeline(&self, id: RunId, stretch: Option<&Range<Nanos>>) -> Option<Timeline>;
 
     /// The case as a scenario file. The faults of a swarm must have been written out.
     fn to_toml(&self, heading: &Heading) -> String;
@@ -73,7 +73,7 @@ pub struct JudgedRun {
     /// How the two worlds differ, if both ran it and do.
     pub difference: Option<String>,
     /// The timeline of a real run, which cannot be repeated to draw it.
-    pub story: Option<Story>,
+    pub timeline: Option<Timeline>,
 }
 
 /// How large a run is.
@@ -96,10 +96,10 @@ pub struct Size {
 pub fn of_service<'a>(
     scenario: &'a Scenario,
     case: &'a ServiceCase,
-    twins: &'a Twins,
+    references: &'a ReferenceCache,
 ) -> Box<dyn Subject + 'a> {
     match WorkloadSubject::of(scenario, case) {
         Some(subject) => Box::new(subject),
-        None => Box::new(ServiceSubject { scenario, case, twins }),
+        None => Box::new(ServiceSubject { scenario, case, references }),
     }
 }

@@ -2,18 +2,18 @@
 
 use super::liveness::after_healing;
 use super::preflight::{located, require_faults};
+use super::references::{ReferenceCache, ReferenceRun};
 use super::service_trace::trace;
-use super::twins::{Twin, Twins};
 use super::{Cleared, JudgedRun, Size, Subject};
 use crate::judge::record::RunId;
-use crate::judge::service::{ServiceRun, ended, hash, record, story};
+use crate::judge::service::{ServiceRun, ended, hash, record, timeline};
 use crate::judge::status::AfterHealing;
 use crate::plan::{WHOLE, service_run};
 use aftermath_core::cluster::{FOLLOWER, LEADER, OTHERS};
-use aftermath_core::hosts::{HostsPlan, NoRun, OUTSIDE, Request, Seen, Sent};
+use aftermath_core::hosts::{HostsPlan, OUTSIDE, Request, RunError, RunResult, Sent};
 use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
-use aftermath_record::story::Story;
+use aftermath_record::timeline::Timeline;
 use aftermath_record::words::{client_error, plural};
 use aftermath_scenario::config::{FaultPlace, InputConfig, Scenario, ServiceCase};
 use aftermath_scenario::{Heading, write_service};
@@ -26,47 +26,47 @@ use std::ops::Range;
 pub struct ServiceSubject<'a> {
     pub scenario: &'a Scenario,
     pub case: &'a ServiceCase,
-    pub twins: &'a Twins,
+    pub references: &'a ReferenceCache,
 }
 
 /// A traced run: its record, timeline and trace.
-pub struct ToldService {
+pub struct TracedService {
     pub record: Record,
-    pub story: Story,
+    pub timeline: Timeline,
     /// Each event in a line.
     pub trace: String,
 }
 
 impl Subject for ServiceSubject<'_> {
-    fn preflight(&self, id: RunId) -> Result<Cleared, NoRun> {
-        let checked = self.with_reference(id.seed, |twin| self.try_plan(id, twin));
+    fn preflight(&self, id: RunId) -> Result<Cleared, RunError> {
+        let checked = self.with_reference(id.seed, |reference| self.try_plan(id, reference));
         checked.map_err(|why| located(self.scenario, self.case, id.seed, &why))?;
         Ok(Cleared::AllSeeds)
     }
 
     fn run(&self, id: RunId) -> JudgedRun {
-        self.with_reference(id.seed, |twin| {
-            let plan = &self.plan(id, twin);
+        self.with_reference(id.seed, |reference| {
+            let plan = &self.plan(id, reference);
             let run = &self.make(plan);
-            let judged = self.judged(plan, run, twin);
+            let judged = self.judged(plan, run, reference);
             let record = record(&judged, id);
-            let story = (!self.is_deterministic()).then(|| story(&judged, &record, None));
-            JudgedRun { size: self.size(&record, twin), record, difference: None, story }
+            let timeline = (!self.is_deterministic()).then(|| timeline(&judged, &record, None));
+            JudgedRun { size: self.size(&record, reference), record, difference: None, timeline }
         })
     }
 
-    fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
-        let plan = self.with_reference(id.seed, |twin| self.plan(id, twin));
+    fn trace(&self, id: RunId) -> Result<(String, String), RunError> {
+        let plan = self.with_reference(id.seed, |reference| self.plan(id, reference));
         let run = self.make(&plan)?;
         Ok((hash(&run), trace(&plan, &run, &WHOLE)))
     }
 
-    fn timeline(&self, id: RunId, stretch: Option<&Range<Nanos>>) -> Option<Story> {
-        self.with_reference(id.seed, |twin| {
-            let plan = &self.plan(id, twin);
+    fn timeline(&self, id: RunId, stretch: Option<&Range<Nanos>>) -> Option<Timeline> {
+        self.with_reference(id.seed, |reference| {
+            let plan = &self.plan(id, reference);
             let run = &self.make(plan);
-            let judged = self.judged(plan, run, twin);
-            Some(story(&judged, &record(&judged, id), stretch))
+            let judged = self.judged(plan, run, reference);
+            Some(timeline(&judged, &record(&judged, id), stretch))
         })
     }
 
@@ -77,12 +77,12 @@ impl Subject for ServiceSubject<'_> {
 
 impl ServiceSubject<'_> {
     /// Calls `then` with the reference run of a seed, which is made if the cache does not have it.
-    pub fn with_reference<T>(&self, seed: u64, then: impl FnOnce(&Twin) -> T) -> T {
+    pub fn with_reference<T>(&self, seed: u64, then: impl FnOnce(&ReferenceRun) -> T) -> T {
         let make = |plan: &HostsPlan| self.without_faults(plan);
-        self.twins.with(self.scenario, &self.case.config, seed, make, then)
+        self.references.with(self.scenario, &self.case.config, seed, make, then)
     }
 
-    fn size(&self, record: &Record, twin: &Twin) -> Size {
+    fn size(&self, record: &Record, reference: &ReferenceRun) -> Size {
         let config = &self.case.config;
         Size {
             faults: config.faults.len() as u64,
@@ -92,7 +92,7 @@ impl ServiceSubject<'_> {
                 _ => None,
             },
             operators: 0,
-            machines: twin.as_ref().map_or(0, |twin| twin.hosts.len() as u64),
+            machines: reference.as_ref().map_or(0, |reference| reference.hosts.len() as u64),
             length_ns: record.length_ns,
         }
     }
@@ -101,33 +101,33 @@ impl ServiceSubject<'_> {
         self.case.config.service.hosts.capabilities().deterministic
     }
 
-    fn make(&self, plan: &HostsPlan) -> Result<Seen, NoRun> {
+    fn make(&self, plan: &HostsPlan) -> Result<RunResult, RunError> {
         self.case.config.service.hosts.run(plan)
     }
 
-    fn without_faults(&self, plan: &HostsPlan) -> Twin {
+    fn without_faults(&self, plan: &HostsPlan) -> ReferenceRun {
         self.case.config.service.hosts.without_faults(plan)
     }
 
     /// The hosts of the run without faults tell names of hosts from marks.
-    pub fn plan(&self, id: RunId, twin: &Twin) -> HostsPlan {
-        let hosts = twin.as_ref().map_or(&[][..], |twin| &twin.hosts);
+    pub fn plan(&self, id: RunId, reference: &ReferenceRun) -> HostsPlan {
+        let hosts = reference.as_ref().map_or(&[][..], |reference| &reference.hosts);
         service_run(&self.case.config, Seed(id.seed), id.stratum.unwrap_or(0), hosts)
     }
 
     fn judged<'a>(
         &'a self,
         plan: &'a HostsPlan,
-        run: &'a Result<Seen, NoRun>,
-        twin: &'a Twin,
+        run: &'a Result<RunResult, RunError>,
+        reference: &'a ReferenceRun,
     ) -> ServiceRun<'a> {
-        let after_healing = match (run, twin) {
-            (Ok(run), Ok(twin)) if run.impossible.is_none() => {
-                after_healing(&*self.case.config.service.hosts, plan, run, twin)
+        let after_healing = match (run, reference) {
+            (Ok(run), Ok(reference)) if run.impossible.is_none() => {
+                after_healing(&*self.case.config.service.hosts, plan, run, reference)
             }
             _ => AfterHealing::Untested("the run was not observed".to_string()),
         };
-        ServiceRun { scenario: self.scenario, case: self.case, plan, run, twin, after_healing }
+        ServiceRun { scenario: self.scenario, case: self.case, plan, run, reference, after_healing }
     }
 
     /// Runs a seed twice and traces it. `stretch` is the time range of the timeline, and `shown`
@@ -140,19 +140,19 @@ impl ServiceSubject<'_> {
         id: RunId,
         stretch: Option<&Range<Nanos>>,
         shown: &Range<Nanos>,
-    ) -> Result<ToldService, NoRun> {
-        let twin = &self.with_reference(id.seed, Twin::clone);
-        let plan = &self.plan(id, twin);
+    ) -> Result<TracedService, RunError> {
+        let reference = &self.with_reference(id.seed, ReferenceRun::clone);
+        let plan = &self.plan(id, reference);
         let run = &self.twice(plan)?;
-        let judged = self.judged(plan, run, twin);
+        let judged = self.judged(plan, run, reference);
         let record = record(&judged, id);
-        let story = story(&judged, &record, stretch);
+        let timeline = timeline(&judged, &record, stretch);
         let trace = run.as_ref().map_or(String::new(), |run| trace(plan, run, shown));
-        Ok(ToldService { record, story, trace })
+        Ok(TracedService { record, timeline, trace })
     }
 
     /// Makes a run twice, which must be the same. A real run is made once.
-    fn twice(&self, plan: &HostsPlan) -> Result<Result<Seen, NoRun>, NoRun> {
+    fn twice(&self, plan: &HostsPlan) -> Result<Result<RunResult, RunError>, RunError> {
         if !self.is_deterministic() {
             return Ok(self.make(plan));
         }
@@ -167,11 +167,11 @@ impl ServiceSubject<'_> {
 
     /// Checks that the service can be judged: the reference run has outputs, the faults are
     /// supported and their targets exist, and a deterministic backend repeats a run exactly.
-    fn try_plan(&self, id: RunId, twin: &Twin) -> Result<(), NoRun> {
+    fn try_plan(&self, id: RunId, reference: &ReferenceRun) -> Result<(), RunError> {
         let hosts = &self.case.config.service.hosts;
         let capabilities = hosts.capabilities();
         // If runs are deterministic, this one reference run stands for those to come.
-        let seen = twin.as_ref().map_err(NoRun::clone)?;
+        let seen = reference.as_ref().map_err(RunError::clone)?;
         if seen.impossible.is_some() && capabilities.deterministic {
             // Each run is inconclusive, and says why.
             return Ok(());
@@ -182,7 +182,7 @@ impl ServiceSubject<'_> {
         if let Some(why) = self.misplaced(seen) {
             return Err(why.into());
         }
-        let plan = self.plan(id, twin);
+        let plan = self.plan(id, reference);
         require_faults(capabilities, &plan.faults)?;
         if !capabilities.deterministic {
             return hosts.check(&Request::Inputs(plan));
@@ -192,9 +192,9 @@ impl ServiceSubject<'_> {
 
     /// The mistake of a fault that no host can have. A name may also be that of a mark, which is
     /// set only if the run comes so far.
-    fn misplaced(&self, twin: &Seen) -> Option<String> {
-        let hosts: Vec<&str> = twin.hosts.iter().map(String::as_str).collect();
-        let marks: BTreeSet<&str> = twin.marks.iter().map(|mark| &*mark.name).collect();
+    fn misplaced(&self, reference: &RunResult) -> Option<String> {
+        let hosts: Vec<&str> = reference.hosts.iter().map(String::as_str).collect();
+        let marks: BTreeSet<&str> = reference.marks.iter().map(|mark| &*mark.name).collect();
         let marks: Vec<&str> = marks.into_iter().collect();
         let unknown = |name: &str, known: &[&str]| {
             let near = nearest(name, known.iter().copied());
@@ -246,10 +246,11 @@ impl ServiceSubject<'_> {
 }
 
 /// Explains a reference run without outputs.
-fn silence(twin: &Seen) -> String {
+fn silence(reference: &RunResult) -> String {
     let mut why = "the reference run, which has no faults, produced no output".to_string();
-    let refused = twin.rejection_from(0);
-    let accepted = twin.sent.iter().filter(|sent| matches!(sent, Sent::Accepted { .. })).count();
+    let refused = reference.rejection_from(0);
+    let accepted =
+        reference.sent.iter().filter(|sent| matches!(sent, Sent::Accepted { .. })).count();
     why += &match refused {
         Some((input, refusal)) => {
             format!("; the first rejected input was {input}: {}", client_error(refusal))
@@ -259,6 +260,6 @@ fn silence(twin: &Seen) -> String {
             plural(accepted as u64, "input")
         ),
     };
-    twin.ended.iter().for_each(|end| why += &format!("; {}", ended(twin, end)));
+    reference.ended.iter().for_each(|end| why += &format!("; {}", ended(reference, end)));
     why
 }

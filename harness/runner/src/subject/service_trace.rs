@@ -1,13 +1,13 @@
 //! The trace of a service: its faults, marks, answers, outputs and packets, one a line.
 
-use aftermath_core::hosts::{HostsPlan, Output, PacketKind, Seen, Sent};
+use aftermath_core::hosts::{HostsPlan, Output, PacketKind, RunResult, Sent};
 use aftermath_core::sorting::sort_by_key;
 use aftermath_record::words::plural;
 use aftermath_systems::protocol::Nanos;
 use std::ops::Range;
 
 /// The events of these instants. A packet stands at the instant at which it was first sent.
-pub fn trace(plan: &HostsPlan, run: &Seen, instants: &Range<Nanos>) -> String {
+pub fn trace(plan: &HostsPlan, run: &RunResult, instants: &Range<Nanos>) -> String {
     // Within one instant faults come first, then the processes run, then their packets leave.
     let mut events = [faults(plan, run), processes(run), packets(run)].concat();
     events.retain(|(at, _)| instants.contains(at));
@@ -15,7 +15,7 @@ pub fn trace(plan: &HostsPlan, run: &Seen, instants: &Range<Nanos>) -> String {
     events.iter().map(|(at, event)| format!("{:>14.6} ms  {event}\n", *at as f64 / 1e6)).collect()
 }
 
-fn faults(plan: &HostsPlan, run: &Seen) -> Vec<(Nanos, String)> {
+fn faults(plan: &HostsPlan, run: &RunResult) -> Vec<(Nanos, String)> {
     let mut events = Vec::new();
     for (fault, struck) in plan.faults.iter().zip(&run.faults) {
         let Some(at) = struck.at else { continue };
@@ -25,7 +25,7 @@ fn faults(plan: &HostsPlan, run: &Seen) -> Vec<(Nanos, String)> {
     events
 }
 
-fn processes(run: &Seen) -> Vec<(Nanos, String)> {
+fn processes(run: &RunResult) -> Vec<(Nanos, String)> {
     let marks =
         run.marks.iter().map(|mark| (mark.at, format!("{} marks {}", mark.host, mark.name)));
     let answers = run.sent.iter().enumerate().filter_map(|(input, sent)| match sent {
@@ -42,7 +42,7 @@ fn processes(run: &Seen) -> Vec<(Nanos, String)> {
     marks.chain(answers).chain(outputs).collect()
 }
 
-fn packets(run: &Seen) -> Vec<(Nanos, String)> {
+fn packets(run: &RunResult) -> Vec<(Nanos, String)> {
     let end = |(host, port): (u16, u16)| {
         let name = run.hosts.get(usize::from(host)).map_or("?", |name| name);
         format!("{name}:{port}")

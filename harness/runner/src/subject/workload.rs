@@ -7,12 +7,12 @@ use crate::judge::history::{HistoryRun, record};
 use crate::judge::record::RunId;
 use crate::plan::{WHOLE, workload_run};
 use aftermath_core::check::Operation;
-use aftermath_core::hosts::{Capabilities, NoRun, Request};
+use aftermath_core::hosts::{Capabilities, Request, RunError};
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
 use aftermath_record::record::Record;
-use aftermath_record::story::Story;
+use aftermath_record::timeline::Timeline;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_scenario::{Heading, write_service};
 use aftermath_systems::protocol::Nanos;
@@ -29,11 +29,11 @@ pub struct WorkloadSubject<'a> {
 /// A judged run, with everything that the backend observed.
 pub struct WorkloadRun {
     pub record: Record,
-    pub result: Result<Recorded, NoRun>,
+    pub result: Result<Recorded, RunError>,
 }
 
 impl Subject for WorkloadSubject<'_> {
-    fn preflight(&self, id: RunId) -> Result<Cleared, NoRun> {
+    fn preflight(&self, id: RunId) -> Result<Cleared, RunError> {
         let checked = self.try_plan(&self.plan(id));
         checked.map_err(|why| located(self.scenario, self.case, id.seed, &why))?;
         Ok(Cleared::AllSeeds)
@@ -43,14 +43,14 @@ impl Subject for WorkloadSubject<'_> {
         self.judged(self.run_with_history(id, None))
     }
 
-    fn trace(&self, id: RunId) -> Result<(String, String), NoRun> {
+    fn trace(&self, id: RunId) -> Result<(String, String), RunError> {
         let run = self.run_with_history(id, None);
         let events = run.trace(&WHOLE);
         run.result.map(|_| (run.record.trace_hash, events))
     }
 
     /// The record has all that reports draw.
-    fn timeline(&self, _id: RunId, _stretch: Option<&Range<Nanos>>) -> Option<Story> {
+    fn timeline(&self, _id: RunId, _stretch: Option<&Range<Nanos>>) -> Option<Timeline> {
         None
     }
 
@@ -97,11 +97,11 @@ impl<'a> WorkloadSubject<'a> {
             machines: (run.nodes.len() + run.clients.len()) as u64,
             length_ns: record.length_ns,
         };
-        JudgedRun { record, size, difference: None, story: None }
+        JudgedRun { record, size, difference: None, timeline: None }
     }
 
     /// Checks that the backend supports the plan. A deterministic backend also makes the run twice.
-    fn try_plan(&self, plan: &WorkloadPlan) -> Result<(), NoRun> {
+    fn try_plan(&self, plan: &WorkloadPlan) -> Result<(), RunError> {
         let (hosts, capabilities) = (&self.case.config.service.hosts, self.capabilities());
         require_faults(capabilities, &plan.faults)?;
         hosts.check(&Request::Workload(plan.clone()))?;

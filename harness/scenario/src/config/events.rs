@@ -1,4 +1,4 @@
-//! Events of a person's own: rows of a file of which a scenario names the columns.
+//! Recorded input: rows of a file of which a scenario names the columns.
 
 use crate::sections::Malformed;
 use aftermath_systems::protocol::Nanos;

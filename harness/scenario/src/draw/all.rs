@@ -12,7 +12,7 @@ use crate::run::Reader;
 use crate::settings::Settings;
 use aftermath_core::seed::Draw;
 use aftermath_systems::strategies::StrategyEntry;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 
 /// The key `all` of a table, if the table has it.
 #[derive(Clone, Debug)]
@@ -28,7 +28,7 @@ impl All {
         let key = join(table, ALL);
         let value = at(&header.document.value, &key)?.as_bool();
         if value.is_none() {
-            let wrong = Mistake::new(format!("`{ALL}` must be true or false"));
+            let wrong = Problem::new(format!("`{ALL}` must be true or false"));
             header
                 .error(&key, wrong.help("write all = true to draw every setting that is not set"));
         }

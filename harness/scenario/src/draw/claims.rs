@@ -24,9 +24,10 @@ pub fn weakest(strategy: &dyn Strategy, graph: &Graph) -> Answer {
             expired: false,
             planted: None,
         };
-        Some(match spec.holds_outputs(&*operator) {
-            true => strategy.claim_with_held_outputs(&situation),
-            false => strategy.claim(&situation),
+        Some(if spec.holds_outputs(&*operator) {
+            strategy.claim_with_held_outputs(&situation)
+        } else {
+            strategy.claim(&situation)
         })
     });
     answers.fold(Answer::Claim(Claim::PRECISE), Answer::join)

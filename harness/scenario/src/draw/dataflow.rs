@@ -10,7 +10,7 @@ use aftermath_systems::claim::Answer;
 use aftermath_systems::dataflow::{Graph, Partitioning, VertexRole};
 use aftermath_systems::pipelines::{self, Pipeline};
 use aftermath_systems::strategies::Strategy;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use serde_json::{Map, Value, json};
 
 /// The most candidates for one choice.
@@ -87,7 +87,7 @@ fn pipeline(gaps: &mut Gaps, dice: &mut Dice, wish: &Wish) -> Option<&'static Pi
     }
     for path in OF_ONE_DATAFLOW {
         if gaps.settings.get(path).is_some_and(|value| *value != json!({})) {
-            let wrong = Mistake::new(format!("`{path}` needs a dataflow, and `all` draws one"));
+            let wrong = Problem::new(format!("`{path}` needs a dataflow, and `all` draws one"));
             let help = format!("set `pipeline.name` or `pipeline.operators`, or remove `{path}`");
             gaps.settings.key_error(path, wrong.help(help));
             gaps.settings.remove(path);
@@ -96,9 +96,13 @@ fn pipeline(gaps: &mut Gaps, dice: &mut Dice, wish: &Wish) -> Option<&'static Pi
     if dice.one_in(3) && stream::feeds(gaps, &pipelines::CUSTOM) {
         return Some(&pipelines::CUSTOM);
     }
-    let fed: Vec<_> = pipelines::ALL.iter().filter(|own| stream::feeds(gaps, own)).collect();
-    let wished: Vec<_> =
-        fed.iter().copied().filter(|own| wish.is_met(&stream::usual_graph(own))).collect();
+    let fed: Vec<_> =
+        pipelines::ALL.iter().filter(|pipeline| stream::feeds(gaps, pipeline)).collect();
+    let wished: Vec<_> = fed
+        .iter()
+        .copied()
+        .filter(|pipeline| wish.is_met(&stream::usual_graph(pipeline)))
+        .collect();
     let all = [wished, fed].into_iter().find(|all| !all.is_empty());
     // An input that feeds no pipeline has an error, which the reader reports for any of them.
     let pipeline = all.map_or(&pipelines::ALL[0], |all| dice.pick(&all));

@@ -86,7 +86,7 @@ impl Drawable for ServiceConfig {
     const DOCUMENT: &str = "[service]";
 
     fn reread(&self, reader: &Reader, settings: Settings) -> Option<ServiceConfig> {
-        service::read(reader, settings).into_iter().find(|own| own.variant == self.variant)
+        service::read(reader, settings).into_iter().find(|config| config.variant == self.variant)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Events of a person's own: a CSV file or JSON lines, of which the scenario names the columns.
+//! Recorded input: a CSV file or JSON lines, of which the scenario names the columns.
 //!
 //! Pipelines that take generated tuples take them too: a key, a number, and the time at which each
 //! event came.
@@ -9,7 +9,7 @@ use crate::config::{Columns, Events, InputConfig};
 use crate::sections::Input;
 use crate::settings::Settings;
 use aftermath_record::words::plural;
-use aftermath_tables::diagnostic::{Diagnostic, Mistake, whole};
+use aftermath_tables::diagnostic::{Diagnostic, Problem, whole};
 use aftermath_tables::files::Unread;
 use aftermath_tables::{Head, Layout};
 use rows::{Drafts, Refused};
@@ -27,8 +27,8 @@ enum Failure {
     /// The file cannot be read.
     File(String),
     /// The file has no column of the name that this key gives.
-    Column(&'static str, Mistake),
-    /// The file has mistakes, which have been told.
+    Column(&'static str, Problem),
+    /// The file has problems, which have been told.
     Rows { number: usize, can_skip: bool },
 }
 
@@ -67,12 +67,12 @@ fn load(
     elsewhere: impl Fn(Vec<Diagnostic>),
 ) -> Result<Events, Failure> {
     let file = path.display().to_string();
-    let refused = |Refused { mistakes, can_skip }| {
-        let number = mistakes.len();
-        elsewhere(mistakes);
+    let refused = |Refused { problems, can_skip }| {
+        let number = problems.len();
+        elsewhere(problems);
         Failure::Rows { number, can_skip }
     };
-    let told = |mistakes| refused(Refused { mistakes, can_skip: false });
+    let told = |problems| refused(Refused { problems, can_skip: false });
     let unread = |unread| match unread {
         Unread::File(error) => Failure::File(error.message),
         Unread::Content(error) => told(vec![error]),
@@ -105,23 +105,23 @@ fn load(
 }
 
 /// Why a file does not have exactly one column of this name.
-fn no_column(key: &str, name: &str, head: &Head) -> Mistake {
+fn no_column(key: &str, name: &str, head: &Head) -> Problem {
     let columns = format!("the file has {}", head.listed());
     let missing = format!("there is no column `{name}`");
     if name.is_empty() {
-        let wrong = Mistake::new(format!("`input.{key}` is missing"));
+        let wrong = Problem::new(format!("`input.{key}` is missing"));
         wrong.help(format!("set it to the name of the key column; {columns}"))
     } else if head.count(name) > 1 {
-        let wrong = Mistake::new(format!("the file has several columns `{name}`"));
+        let wrong = Problem::new(format!("the file has several columns `{name}`"));
         wrong.help("give each column a unique name in the header line")
     } else if head.lacks_header() {
         let doubt = head.doubt().map_or(String::new(), |doubt| format!("; or, {doubt}"));
-        let wrong = Mistake::new(format!("{missing}: the file has no header"));
+        let wrong = Problem::new(format!("{missing}: the file has no header"));
         wrong.help(format!("name its columns: columns = [\"NAME\", ...]{doubt}"))
     } else {
         let near = head.nearest(name);
         let near = near.map_or(String::new(), |near| format!("did you mean `{near}`? "));
-        Mistake::new(missing).help(head.doubt().unwrap_or(format!("{near}{columns}")))
+        Problem::new(missing).help(head.doubt().unwrap_or(format!("{near}{columns}")))
     }
 }
 
@@ -146,7 +146,7 @@ pub fn read(
             let rows = events.list.len() as u64;
             if said.take.is_some_and(|take| take > rows) {
                 let wrong =
-                    Mistake::new(format!("the recorded stream has only {}", plural(rows, "row")));
+                    Problem::new(format!("the recorded stream has only {}", plural(rows, "row")));
                 settings.error("input.take", wrong);
             }
             return Some(InputConfig::Events(events));
@@ -156,12 +156,12 @@ pub fn read(
         }
         Err(Failure::Column(_, wrong)) => ("recorded", wrong),
         Err(Failure::File(why)) => {
-            let wrong = Mistake::new(format!("cannot read `{file}`: {why}"));
+            let wrong = Problem::new(format!("cannot read `{file}`: {why}"));
             ("recorded", wrong.help("a path is relative to the scenario's directory"))
         }
         Err(Failure::Rows { number, can_skip }) => {
-            let mistakes = if number == 1 { "an error" } else { "errors" };
-            let wrong = Mistake::new(format!("the recorded stream `{file}` has {mistakes}"));
+            let problems = if number == 1 { "an error" } else { "errors" };
+            let wrong = Problem::new(format!("the recorded stream `{file}` has {problems}"));
             let help = "correct them, or skip malformed rows: malformed = \"skip\"";
             ("recorded", if can_skip { wrong.help(help) } else { wrong })
         }
@@ -178,7 +178,7 @@ pub fn refuse_keys(settings: &Settings, kind: &str, reads: &str) {
         let is_meant = settings.is_set(&path) || !settings.is_set(&format!("input.{kind}"));
         if settings.get(&path).is_some() && is_meant {
             let wrong =
-                Mistake::new(format!("`{key}` applies to your recorded events, not to {reads}"));
+                Problem::new(format!("`{key}` applies to your recorded events, not to {reads}"));
             settings.key_error(&path, wrong.help("remove the key"));
         }
     }

@@ -5,12 +5,12 @@ use crate::sections::{Malformed, TUPLES_MAX};
 use crate::symbols::{self, Symbols};
 use aftermath_systems::protocol::Nanos;
 use aftermath_tables::clock::{self, Clock, Stamp};
-use aftermath_tables::diagnostic::{Diagnostic, Mistake, whole};
+use aftermath_tables::diagnostic::{Diagnostic, Problem, whole};
 use aftermath_tables::number::{self, Decimal, with_point};
 use aftermath_tables::{LazyError, Row, Table, meaning};
 
-/// A wrong file is wrong in every row: the first mistakes say it.
-const MISTAKES_MAX: usize = 10;
+/// A wrong file is wrong in every row: the first problems say it.
+const PROBLEMS_MAX: usize = 10;
 /// Further decimals of a number are left out.
 const DECIMALS_MAX: usize = 6;
 /// Operators add up all values, and multiply them by a thousand or two.
@@ -21,7 +21,7 @@ const TIMES_SEEN: usize = 100;
 
 /// Why there are no events.
 pub struct Refused {
-    pub mistakes: Vec<Diagnostic>,
+    pub problems: Vec<Diagnostic>,
     /// Whether the other rows can be read without those that are wrong.
     pub can_skip: bool,
 }
@@ -47,7 +47,7 @@ pub struct Drafts<'c> {
     clock: Clock,
     /// A time as most rows write it.
     usual: Option<Stamp>,
-    mistakes: Vec<Diagnostic>,
+    problems: Vec<Diagnostic>,
     left_out: u64,
 }
 
@@ -77,7 +77,7 @@ impl<'c> Drafts<'c> {
             keys: Symbols::default(),
             clock: Clock::default(),
             usual: None,
-            mistakes: Vec::new(),
+            problems: Vec::new(),
             left_out: 0,
         }
     }
@@ -103,9 +103,9 @@ impl<'c> Drafts<'c> {
             full.is_none() && self.wants_more()
         });
         let found = full.map_or(read, Err).map_err(|wrong| {
-            self.mistakes.retain(|_| self.columns.malformed == Malformed::Refuse);
-            self.mistakes.push(wrong);
-            Refused { mistakes: std::mem::take(&mut self.mistakes), can_skip: false }
+            self.problems.retain(|_| self.columns.malformed == Malformed::Refuse);
+            self.problems.push(wrong);
+            Refused { problems: std::mem::take(&mut self.problems), can_skip: false }
         })?;
         self.found.iter_mut().zip(found).for_each(|(all, found)| *all |= found);
         Ok(self.wants_more())
@@ -113,23 +113,23 @@ impl<'c> Drafts<'c> {
 
     fn leave_out(&mut self, error: LazyError) {
         self.left_out += 1;
-        self.mistakes.extend((self.mistakes.len() < MISTAKES_MAX).then(error));
+        self.problems.extend((self.problems.len() < PROBLEMS_MAX).then(error));
     }
 
     fn wants_more(&self) -> bool {
         let refuses = self.columns.malformed == Malformed::Refuse;
-        !(refuses && self.mistakes.len() == MISTAKES_MAX) && (self.list.len() as u64) < self.take
+        !(refuses && self.problems.len() == PROBLEMS_MAX) && (self.list.len() as u64) < self.take
     }
 
     /// Adds a row. A mistake comes with the number of its cell.
-    fn add(&mut self, row: &Row) -> Result<(), (usize, Mistake)> {
+    fn add(&mut self, row: &Row) -> Result<(), (usize, Problem)> {
         let value = match self.columns.value {
             None => Decimal { units: 1, decimals: 0 },
             Some(_) => {
                 let text = row.unambiguous(1).map_err(|wrong| (1, wrong))?;
                 let point = with_point(text).filter(|_| row.separator() == Some(b';'));
                 let number = Decimal::parse(point.as_deref().unwrap_or(text), DECIMALS_MAX);
-                number.ok_or_else(|| (1, number::mistake(text)))?
+                number.ok_or_else(|| (1, number::problem(text)))?
             }
         };
         let at = match self.columns.time {
@@ -141,7 +141,7 @@ impl<'c> Drafts<'c> {
             }
         };
         if row.cell(0).is_empty() {
-            let wrong = Mistake::new("a key is missing");
+            let wrong = Problem::new("a key is missing");
             return Err((0, wrong.help("every row needs a key, by which events are grouped")));
         }
         let key = self.keys.number(&meaning::id(row.cell(0))).map_err(|wrong| (0, wrong))?;
@@ -150,26 +150,26 @@ impl<'c> Drafts<'c> {
     }
 
     /// # Errors
-    /// The first mistakes in the file, each with line and column.
+    /// The first problems in the file, each with line and column.
     pub fn finish(self, file: &str) -> Result<Events, Refused> {
         let refuses = self.columns.malformed == Malformed::Refuse || self.list.is_empty();
-        if refuses && !self.mistakes.is_empty() {
-            return Err(Refused { mistakes: self.mistakes, can_skip: !self.list.is_empty() });
+        if refuses && !self.problems.is_empty() {
+            return Err(Refused { problems: self.problems, can_skip: !self.list.is_empty() });
         }
         self.events().map_err(|wrong| Refused {
-            mistakes: vec![Diagnostic { help: wrong.help, ..whole(file, wrong.message) }],
+            problems: vec![Diagnostic { help: wrong.help, ..whole(file, wrong.message) }],
             can_skip: false,
         })
     }
 
     /// All of them, by time.
-    fn events(self) -> Result<Events, Mistake> {
+    fn events(self) -> Result<Events, Problem> {
         if self.list.is_empty() {
-            return Err(Mistake::new("the recorded stream has columns but no rows"));
+            return Err(Problem::new("the recorded stream has columns but no rows"));
         }
         if self.list.len() as u64 > TUPLES_MAX {
             let wrong =
-                Mistake::new(format!("the recorded stream has more than {TUPLES_MAX} rows"));
+                Problem::new(format!("the recorded stream has more than {TUPLES_MAX} rows"));
             return Err(wrong.help(format!("write take = {TUPLES_MAX} or less next to `recorded`")));
         }
         let decimals = self.list.iter().map(|draft| draft.value.decimals).max().unwrap_or(0);
@@ -179,11 +179,11 @@ impl<'c> Drafts<'c> {
             let message = format!("the sum of column `{name}` would overflow");
             let help =
                 format!("the sum can be at most {SUM_MAX}, in units of the last decimal place");
-            return Err(Mistake::new(message).help(help));
+            return Err(Problem::new(message).help(help));
         }
         if self.list.iter().all(|draft| clock::is_date_in_digits(draft.at)) {
             let name = self.columns.time.as_deref().unwrap_or_default();
-            let wrong = Mistake::new(format!("the numbers of column `{name}` look like dates"));
+            let wrong = Problem::new(format!("the numbers of column `{name}` look like dates"));
             return Err(wrong.help("write them as 2024-03-05 or 2024-03-05T14:30:00; plain numbers are read as seconds"));
         }
         let number = |stamp: Stamp| match stamp {
@@ -198,7 +198,7 @@ impl<'c> Drafts<'c> {
         let last = self.list.iter().map(|draft| ns(draft.at)).max().unwrap_or(0);
         if last - first > i128::from(Nanos::MAX) {
             let name = self.columns.time.as_deref().unwrap_or_default();
-            let wrong = Mistake::new("the timestamps span more than 584 years");
+            let wrong = Problem::new("the timestamps span more than 584 years");
             return Err(wrong.help(format!("look for a wrong year in column `{name}`")));
         }
         let event = |draft: &Draft| Event {

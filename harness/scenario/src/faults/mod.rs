@@ -18,7 +18,7 @@ use aftermath_core::faults::ALL;
 use aftermath_core::hosts::{Capabilities, FaultLimit, Feature};
 use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::{Nanos, SECOND};
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use serde_json::Value;
 
 /// A fault may last until so long after the stream, ns.
@@ -36,7 +36,7 @@ pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, O
         if matches!(fault.at, FaultAt::Strata { .. }) {
             if has_strata {
                 let wrong = "a case can have only one fault with `strata`";
-                settings.key_error(&path, Mistake::new(wrong));
+                settings.key_error(&path, Problem::new(wrong));
             }
             has_strata = true;
         }
@@ -55,7 +55,7 @@ pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, O
                 "the other is `{}` at {at}; end it earlier with `for`, or name another machine",
                 other.settings.entry().name
             );
-            settings.key_error(&path, Mistake::new(message).help(help));
+            settings.key_error(&path, Problem::new(message).help(help));
         }
         if let Some(wrong) = far_away(&fault, number, context.stream_ns) {
             settings.key_error("fault", wrong);
@@ -83,7 +83,7 @@ fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<F
         {
             offending = format!("{offending}.{key}");
         }
-        settings.key_error(&offending, Mistake::new(error.message).help(error.hint));
+        settings.key_error(&offending, Problem::new(error.message).help(error.hint));
         return None;
     }
     Some(FaultConfig { place: place?, at: at?, ..said })
@@ -96,7 +96,7 @@ fn awaits(settings: &Settings, number: usize) -> bool {
 }
 
 /// A fault long after the end of the stream has no effect, and heartbeats go on until then.
-pub fn far_away(fault: &FaultConfig, number: usize, stream_ns: Option<Nanos>) -> Option<Mistake> {
+pub fn far_away(fault: &FaultConfig, number: usize, stream_ns: Option<Nanos>) -> Option<Problem> {
     let end = stream_ns?;
     let start = match fault.at {
         FaultAt::Instant(at) | FaultAt::Between { between: [_, at] } => at.ns(),
@@ -111,5 +111,5 @@ pub fn far_away(fault: &FaultConfig, number: usize, stream_ns: Option<Nanos>) ->
         format_duration(end)
     );
     let help = "remove `for` to heal the fault when the stream ends";
-    (last > end.saturating_add(AFTER_END_MAX)).then(|| Mistake::new(message).help(help))
+    (last > end.saturating_add(AFTER_END_MAX)).then(|| Problem::new(message).help(help))
 }

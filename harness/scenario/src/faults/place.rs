@@ -7,7 +7,7 @@ use crate::settings::Settings;
 use crate::values::{Machine, OneOrMore};
 use aftermath_core::faults::Place;
 use aftermath_systems::pipelines::VertexRole;
-use aftermath_tables::diagnostic::{Mistake, suggest};
+use aftermath_tables::diagnostic::{Problem, suggest};
 
 /// Reads the place of the fault whose table is at this path.
 pub fn read(
@@ -53,7 +53,7 @@ pub fn reject_groups(settings: &Settings, path: &str, backend: &str) {
         if settings.get(&path).is_some_and(|end| end.is_array()) {
             let message = format!("a list as the end of a link is not supported for {backend}");
             let help = "write one name here, and a separate fault for each other link";
-            settings.error(&path, Mistake::new(message).help(help));
+            settings.error(&path, Problem::new(message).help(help));
         }
     }
 }
@@ -71,7 +71,7 @@ fn nodes(settings: &Settings, path: &str, targets: &[Target], context: &FaultCon
     if there_are < targets.len() {
         let message =
             format!("{} machines are targeted, but only {there_are} can fail", targets.len());
-        settings.error(path, Mistake::new(message));
+        settings.error(path, Problem::new(message));
         return false;
     }
     for (number, target) in targets.iter().enumerate() {
@@ -84,9 +84,9 @@ fn nodes(settings: &Settings, path: &str, targets: &[Target], context: &FaultCon
         let Some(other) = targets[..number].iter().find(may_be_same) else { continue };
         let wrong = if other.replica == target.replica {
             let help = "name one, or several: node = [\"count/0/0\", \"format/0/0\"]";
-            Mistake::new(format!("`{target}` is listed twice")).help(help)
+            Problem::new(format!("`{target}` is listed twice")).help(help)
         } else {
-            Mistake::new(format!("`{other}` and `{target}` may be the same machine"))
+            Problem::new(format!("`{other}` and `{target}` may be the same machine"))
                 .help("a name without a replica means the leader: name the replicas explicitly")
         };
         settings.error(&format!("{path}.{number}"), wrong);
@@ -108,7 +108,7 @@ fn links(
         let message =
             format!("there is no link from `{from}` to `{to}`: they are the same machine");
         let help = "name two machines, such as `count/0/0` and `count/0/1`";
-        settings.error(path, Mistake::new(message).help(help));
+        settings.error(path, Problem::new(message).help(help));
         return false;
     }
     true
@@ -158,14 +158,14 @@ fn no_machine(
     numbers: &[Option<u16>],
     role: Option<&VertexRole>,
     (context, fails): (&FaultContext, bool),
-) -> Option<Mistake> {
+) -> Option<Problem> {
     let (flow, operator) = (context.flow, end.operator.as_str());
     match role {
         None => {
             let message = format!("pipeline `{}` has no operator `{operator}`", flow.pipeline.name);
             let tasks = flow.tasks().filter(|_| fails);
             let all = flow.topology.vertices.iter().map(|v| v.name).filter(|_| !fails);
-            return Some(Mistake {
+            return Some(Problem {
                 message,
                 help: suggest(operator, tasks.chain(all), "operators"),
             });
@@ -173,22 +173,19 @@ fn no_machine(
         Some(role @ VertexRole::Sink) if fails && !context.commits(role) => {
             let help = "an appending sink writes each output in one atomic, durable step; only a \
                  transactional sink can fail: write `sink.kind = \"transactional\"`";
-            return Some(Mistake::new(format!("`{operator}` cannot fail")).help(help));
+            return Some(Problem::new(format!("`{operator}` cannot fail")).help(help));
         }
         Some(_) => {}
     }
     if numbers.len() > 2 || numbers.iter().any(Option::is_none) {
-        let help = match fails {
-            true => {
-                "`count` (the leader), `count/1` (of instance 1) or `count/0/1` (instance 0, replica \
-                 1)"
-            }
-            false => {
-                "`count` (all machines), `count/1` (all of instance 1) or `count/0/1` (instance 0, \
-                 replica 1)"
-            }
+        let help = if fails {
+            "`count` (the leader), `count/1` (of instance 1) or `count/0/1` (instance 0, replica \
+             1)"
+        } else {
+            "`count` (all machines), `count/1` (all of instance 1) or `count/0/1` (instance 0, \
+             replica 1)"
         };
-        return Some(Mistake::new(format!("`{text}` is not a valid node name")).help(help));
+        return Some(Problem::new(format!("`{text}` is not a valid node name")).help(help));
     }
     let instances = flow.instances(operator);
     if let Some(instance) = end.instance.filter(|instance| *instance >= instances) {
@@ -196,7 +193,7 @@ fn no_machine(
             1 => "it has one instance, 0".to_string(),
             n => format!("its instances are 0 to {}", n - 1),
         };
-        return Some(Mistake::new(format!("`{operator}` has no instance {instance}")).help(help));
+        return Some(Problem::new(format!("`{operator}` has no instance {instance}")).help(help));
     }
     let replica = end.replica.filter(|replica| *replica >= context.replicas(operator))?;
     let why = if replica > 1 {
@@ -206,7 +203,7 @@ fn no_machine(
     } else {
         "it is not protected and has no spare: see `pipeline.protect`"
     };
-    Some(Mistake::new(format!("`{operator}` has no replica {replica}")).help(why))
+    Some(Problem::new(format!("`{operator}` has no replica {replica}")).help(why))
 }
 
 /// A coordinator has one instance, and exists only where a strategy is coordinated.
@@ -214,16 +211,16 @@ fn no_coordinator(
     end: &LinkEnd,
     numbers: &[Option<u16>],
     context: &FaultContext,
-) -> Option<Mistake> {
+) -> Option<Problem> {
     let names: Vec<String> = (0..context.coordinators).map(coordinator_name).collect();
     if names.is_empty() {
         let help = "only strategies such as `checkpoint-rollback` have coordinators: restrict the \
                     case with strategies = [\"checkpoint-rollback\"], or name such a strategy in `mixture`";
-        return Some(Mistake::new("no operator here has a coordinator").help(help));
+        return Some(Problem::new("no operator here has a coordinator").help(help));
     }
     if !names.contains(&end.operator) {
         let help = suggest(&end.operator, names.iter().map(String::as_str), "coordinators");
-        return Some(Mistake { message: format!("there is no `{}`", end.operator), help });
+        return Some(Problem { message: format!("there is no `{}`", end.operator), help });
     }
     let replicas = context.coordinator_replicas;
     let is_there = match numbers {
@@ -231,7 +228,7 @@ fn no_coordinator(
         [Some(0), Some(replica)] => *replica < replicas,
         _ => false,
     };
-    let wrong = Mistake::new(format!("`{}` has no other replica", end.operator));
+    let wrong = Problem::new(format!("`{}` has no other replica", end.operator));
     let help = "set `strategy.coordinators` = 2 for a second machine";
     (!is_there).then(|| if replicas == 1 { wrong.help(help) } else { wrong })
 }

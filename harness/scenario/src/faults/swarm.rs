@@ -7,7 +7,7 @@ use crate::values::{FaultName, Time};
 use aftermath_core::hosts::{Capabilities, Feature};
 use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 
 /// Reads the swarm of a strategy, if there is one.
 pub fn of_strategy(settings: &Settings, context: &FaultContext) -> Option<Swarm> {
@@ -15,14 +15,14 @@ pub fn of_strategy(settings: &Settings, context: &FaultContext) -> Option<Swarm>
     let of_services =
         [("at_most_down", swarm.at_most_down.is_some()), ("targets", swarm.targets.is_some())];
     for (key, _) in of_services.into_iter().filter(|(_, is_set)| *is_set) {
-        let error = Mistake::new(format!("`{key}` is for services"));
+        let error = Problem::new(format!("`{key}` is for services"));
         let help = "the fault model of a strategy limits its faults: remove it";
         settings.key_error(&format!("faults.swarm.{key}"), error.help(help));
     }
     for key in ["overlap", "sources"].into_iter().filter(|_| swarm.aimed) {
         let path = format!("faults.swarm.{key}");
         if settings.get(&path).is_some_and(|value| *value == false) {
-            let error = Mistake::new(format!("`{key}` cannot be off in an aimed swarm"));
+            let error = Problem::new(format!("`{key}` cannot be off in an aimed swarm"));
             let help = format!("`aimed` includes `{key}`: remove one of the two keys");
             settings.key_error(&path, error.help(&*help));
         }
@@ -44,7 +44,7 @@ pub fn of_service(settings: &Settings, end: Option<Nanos>) -> Option<Swarm> {
         ("beyond_claims", swarm.beyond_claims, "`kinds` is the fault model of a service"),
     ] {
         if is_set {
-            let error = Mistake::new(format!("`{key}` is for strategies, and this is a service"));
+            let error = Problem::new(format!("`{key}` is for strategies, and this is a service"));
             let help = format!("remove it: {help}");
             settings.key_error(&format!("faults.swarm.{key}"), error.help(&*help));
         }
@@ -64,7 +64,7 @@ fn read(
     if settings.get("fault").is_some_and(|faults| faults.is_array())
         && settings.get("faults").is_some()
     {
-        let wrong = Mistake::new("`faults` and [[fault]] are mutually exclusive");
+        let wrong = Problem::new("`faults` and [[fault]] are mutually exclusive");
         let help = "a swarm generates the whole fault schedule: keep one of the two";
         settings.key_error("faults", wrong.help(help));
     }
@@ -73,7 +73,7 @@ fn read(
     for fault in said.kinds().iter().filter(|_| said.kinds.is_some()) {
         if let Err(error) = backend.require(Feature::fault(&(fault.default)())) {
             let help = format!("a swarm cannot draw `{}` here: remove it from `kinds`", fault.name);
-            settings.error("faults.swarm.kinds", Mistake::new(error.message).help(&*help));
+            settings.error("faults.swarm.kinds", Problem::new(error.message).help(&*help));
         }
     }
     let is_wrong =
@@ -89,7 +89,7 @@ fn read(
             format_duration(end)
         );
         let wrong =
-            Mistake::new(message).help("remove it to inject faults until the end of the stream");
+            Problem::new(message).help("remove it to inject faults until the end of the stream");
         settings.error("faults.swarm.until", wrong);
     } else if from_ns >= until_ns {
         let message = format!(
@@ -97,7 +97,7 @@ fn read(
             format_duration(from_ns),
             format_duration(until_ns)
         );
-        let wrong = Mistake::new(message);
+        let wrong = Problem::new(message);
         match (said.until, said.from) {
             (None, None) => {
                 settings.key_error("faults.swarm", wrong.help("the stream is too short"))

@@ -5,7 +5,7 @@ use crate::config::{FaultAt, FaultPlace, LinkEnd, PointNodes};
 use crate::settings::Settings;
 use aftermath_core::hosts::Capabilities;
 use aftermath_systems::points::Point;
-use aftermath_tables::diagnostic::{Mistake, list, suggest};
+use aftermath_tables::diagnostic::{Problem, list, suggest};
 use std::collections::BTreeSet;
 
 /// Reads the instant of a fault; `place`: that of the fault, if it is known.
@@ -27,7 +27,7 @@ pub fn read(
         let help = format!("name one, such as `{}/0/0`", node.operator);
         settings.error(
             &at("node"),
-            Mistake::new(format!("`{node}` is more than one machine")).help(help),
+            Problem::new(format!("`{node}` is more than one machine")).help(help),
         );
     }
     let said: Option<FaultAt> = settings.read(&path);
@@ -36,10 +36,7 @@ pub fn read(
     let said = said?;
     match &said {
         FaultAt::Point { point: name, node: named, nth } => {
-            let nodes = match named.0.is_empty() {
-                true => operators(place?),
-                false => vec![node?],
-            };
+            let nodes = if named.0.is_empty() { operators(place?) } else { vec![node?] };
             let node = PointNodes(reaching(settings, &path, point?, nodes, context)?);
             return Some(FaultAt::Point { point: name.clone(), node, nth: nth.or(Some(1)) });
         }
@@ -50,7 +47,7 @@ pub fn read(
                 let point = "use a protocol point, such as { point = \"took-over\" }";
                 let help = format!("{point}, or {}", error.hint);
                 let key = format!("fault.{number}.{}", feature.name());
-                settings.key_error(&key, Mistake::new(error.message).help(help));
+                settings.key_error(&key, Problem::new(error.message).help(help));
                 return None;
             }
         }
@@ -70,11 +67,11 @@ pub fn instant(
     match &said {
         FaultAt::Between { between: [from, to] } if to <= from => {
             let wrong = "the second time must be later than the first";
-            settings.error(&at("between.1"), Mistake::new(wrong));
+            settings.error(&at("between.1"), Problem::new(wrong));
         }
         FaultAt::After { .. } if number == 0 => {
             let wrong =
-                Mistake::new("the first fault cannot use `after`: there is no previous fault");
+                Problem::new("the first fault cannot use `after`: there is no previous fault");
             let wrong = wrong.help("write a time, such as at = \"2s\"");
             settings.key_error(&at("after"), wrong);
             return None;
@@ -84,13 +81,13 @@ pub fn instant(
                          count from";
             let help = "give this fault a trigger too, such as { point = \"took-over\" }, or put a \
                  fault with a fixed time before it";
-            settings.key_error(&at("after"), Mistake::new(wrong).help(help));
+            settings.key_error(&at("after"), Problem::new(wrong).help(help));
             return None;
         }
         FaultAt::Strata { strata, span, .. } if span.ns() < u64::from(*strata) => {
             let message =
                 format!("`{}` must be at least 1ns for each stratum ({strata}ns)", at("span"));
-            settings.error(&at("span"), Mistake::new(message));
+            settings.error(&at("span"), Problem::new(message));
         }
         _ => {}
     }
@@ -131,10 +128,10 @@ fn point(
     let wrong = if strategies.is_empty() {
         let reached: BTreeSet<&str> = context.points.iter().map(|(_, point)| point.name).collect();
         let help = suggest(name, reached, "points that can be reached here");
-        Mistake { message: format!("unknown point `{name}`"), help }
+        Problem { message: format!("unknown point `{name}`"), help }
     } else {
         let help = format!("{} can reach it: add that to `strategies`", strategies.join(" or "));
-        Mistake::new(format!("no operator here can reach `{name}`")).help(help)
+        Problem::new(format!("no operator here can reach `{name}`")).help(help)
     };
     settings.error(path, wrong);
     None
@@ -166,6 +163,6 @@ fn reaching(
     };
     let cannot: Vec<String> = others.iter().map(|end| format!("`{}`", end.operator)).collect();
     let message = format!("{} cannot reach `{}`", cannot.join(" and "), point.name);
-    settings.error(&path, Mistake::new(message).help(help));
+    settings.error(&path, Problem::new(message).help(help));
     None
 }

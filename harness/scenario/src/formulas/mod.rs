@@ -8,7 +8,7 @@ mod symbols;
 pub mod written;
 
 use crate::config::{Bound, Expect, RunConfig};
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 pub use symbols::SYMBOLS;
 use symbols::Symbols;
 
@@ -317,9 +317,9 @@ pub fn predict(name: &str, config: &RunConfig) -> Option<f64> {
 }
 
 /// Why a formula of these expectations says nothing about a configuration.
-pub fn mistake(expect: &Expect, config: &RunConfig) -> Option<Mistake> {
+pub fn problem(expect: &Expect, config: &RunConfig) -> Option<Problem> {
     if expect.bounds().any(|(_, bound)| matches!(bound, Bound::Written { .. })) {
-        let wrong = Mistake::new("`formula` is for services and clusters");
+        let wrong = Problem::new("`formula` is for services and clusters");
         return Some(wrong.help("name one of `aftermath list formulas`: { of = NAME }"));
     }
     let mut names = expect.bounds().filter_map(|(_, bound)| match bound {
@@ -336,6 +336,6 @@ pub fn mistake(expect: &Expect, config: &RunConfig) -> Option<Mistake> {
         (true, true) => "outputs that are sent immediately, without `network.buffer`",
         (true, false) => "generated tuples: it counts their keys or numbers",
     };
-    let wrong = Mistake::new(format!("formula `{name}` holds only for {why}"));
+    let wrong = Problem::new(format!("formula `{name}` holds only for {why}"));
     Some(wrong.help("write a bound instead: { max = ... }"))
 }

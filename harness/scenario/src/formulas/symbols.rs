@@ -108,7 +108,7 @@ impl Symbols {
             matches!(effect, Effect::Crash { wire_dies: true, .. })
         });
         let dying = if dies {
-            // A tick longer than the latency is a mistake, which is told beside those of formulas.
+            // A tick longer than the latency is a problem, which is told beside those of formulas.
             config.cluster.network.latency.ns().saturating_sub(config.cluster.network.tick.ns())
         } else {
             0

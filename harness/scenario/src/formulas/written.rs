@@ -5,7 +5,7 @@ use crate::config::ServiceConfig;
 use aftermath_core::{OptionKind, Options};
 use aftermath_systems::options::parse_duration;
 use aftermath_systems::protocol::{Nanos, SECOND};
-use aftermath_tables::diagnostic::{Mistake, suggest};
+use aftermath_tables::diagnostic::{Problem, suggest};
 use std::collections::BTreeMap;
 
 /// The deepest nesting of parentheses, signs and powers.
@@ -21,7 +21,7 @@ const SYNTAX: &str = "a formula has numbers, names, + - * / ^, parentheses, and 
 ///
 /// # Errors
 /// If the text is no formula, has an unknown name, or has no finite value.
-pub fn predict(formula: &str, config: &ServiceConfig) -> Result<f64, Mistake> {
+pub fn predict(formula: &str, config: &ServiceConfig) -> Result<f64, Problem> {
     evaluate(formula, &names(config))
 }
 
@@ -53,20 +53,21 @@ fn names(config: &ServiceConfig) -> BTreeMap<String, f64> {
     names
 }
 
-pub fn evaluate(formula: &str, names: &BTreeMap<String, f64>) -> Result<f64, Mistake> {
+pub fn evaluate(formula: &str, names: &BTreeMap<String, f64>) -> Result<f64, Problem> {
     let mut parser = Parser { rest: formula.trim_start(), names, depth: 0 };
     let value = parser.sum()?;
     if !parser.rest.is_empty() {
         return Err(parser.unexpected("an operator"));
     }
-    match value.abs() <= VALUE_MAX {
-        true => Ok(value),
-        false => Err(Mistake::new(format!("its value is beyond ±{VALUE_MAX}"))),
+    if value.abs() <= VALUE_MAX {
+        Ok(value)
+    } else {
+        Err(Problem::new(format!("its value is beyond ±{VALUE_MAX}")))
     }
 }
 
-fn finite(value: f64) -> Result<f64, Mistake> {
-    let error = || Mistake::new("it has no finite value").help("check for a division by 0");
+fn finite(value: f64) -> Result<f64, Problem> {
+    let error = || Problem::new("it has no finite value").help("check for a division by 0");
     Some(value).filter(|value| value.is_finite()).ok_or_else(error)
 }
 
@@ -90,15 +91,15 @@ impl<'a> Parser<'a> {
         token
     }
 
-    fn unexpected(&self, wanted: &str) -> Mistake {
+    fn unexpected(&self, wanted: &str) -> Problem {
         let message = match self.rest {
             "" => format!("expected {wanted} at its end"),
             rest => format!("expected {wanted} at {rest:?}"),
         };
-        Mistake::new(message).help(SYNTAX)
+        Problem::new(message).help(SYNTAX)
     }
 
-    fn sum(&mut self) -> Result<f64, Mistake> {
+    fn sum(&mut self) -> Result<f64, Problem> {
         let mut value = self.product()?;
         loop {
             if self.eat('+') {
@@ -111,7 +112,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn product(&mut self) -> Result<f64, Mistake> {
+    fn product(&mut self) -> Result<f64, Problem> {
         let mut value = self.power()?;
         loop {
             if self.eat('*') {
@@ -124,10 +125,10 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn power(&mut self) -> Result<f64, Mistake> {
+    fn power(&mut self) -> Result<f64, Problem> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err(Mistake::new(format!("it is nested more than {DEPTH_MAX} deep")));
+            return Err(Problem::new(format!("it is nested more than {DEPTH_MAX} deep")));
         }
         let value = if self.eat('-') {
             -self.power()?
@@ -139,7 +140,7 @@ impl<'a> Parser<'a> {
         Ok(value)
     }
 
-    fn operand(&mut self) -> Result<f64, Mistake> {
+    fn operand(&mut self) -> Result<f64, Problem> {
         if self.eat('(') {
             let value = self.sum()?;
             return if self.eat(')') { Ok(value) } else { Err(self.unexpected("`)`")) };
@@ -153,14 +154,14 @@ impl<'a> Parser<'a> {
         match self.take(|c| c.is_ascii_alphanumeric() || c == '_') {
             "" => Err(error()),
             function if self.eat('(') => self.call(function),
-            name => self.names.get(name).copied().ok_or_else(|| Mistake {
+            name => self.names.get(name).copied().ok_or_else(|| Problem {
                 message: format!("`{name}` is no number in this case"),
                 help: suggest(name, self.names.keys().map(String::as_str), "it has"),
             }),
         }
     }
 
-    fn call(&mut self, function: &str) -> Result<f64, Mistake> {
+    fn call(&mut self, function: &str) -> Result<f64, Problem> {
         let mut arguments = vec![self.sum()?];
         while self.eat(',') {
             arguments.push(self.sum()?);
@@ -175,9 +176,9 @@ impl<'a> Parser<'a> {
             ("ceil", [value]) => Ok(rounded(*value).ceil()),
             ("exp", [value]) => Ok(value.exp()),
             ("floor" | "ceil" | "exp", _) => {
-                Err(Mistake::new(format!("`{function}` takes one argument")))
+                Err(Problem::new(format!("`{function}` takes one argument")))
             }
-            _ => Err(Mistake::new(format!("there is no function `{function}`")).help(SYNTAX)),
+            _ => Err(Problem::new(format!("there is no function `{function}`")).help(SYNTAX)),
         }
     }
 }

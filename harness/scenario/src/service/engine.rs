@@ -8,7 +8,7 @@ use crate::settings::Settings;
 use aftermath_core::claims::Claims;
 use aftermath_core::hosts::Feature;
 use aftermath_core::{EngineEntry, Options, PROMISES, Program, ServiceEntry};
-use aftermath_tables::diagnostic::{Mistake, suggest};
+use aftermath_tables::diagnostic::{Problem, suggest};
 
 /// The keys of a run that engines have, too.
 pub const KEYS: &[&str] = &["system", "engine", "input", "fault", "drain_within"];
@@ -26,7 +26,7 @@ pub fn check_options(settings: &mut Settings, reader: &Reader) {
 }
 
 /// The error for a name that none of `engines` has.
-pub fn unknown_engine(name: &str, engines: &[EngineEntry]) -> Mistake {
+pub fn unknown_engine(name: &str, engines: &[EngineEntry]) -> Problem {
     let message = format!("this program has no engine `{name}`");
     let help = match engines {
         _ if !cfg!(target_os = "linux") => Some(
@@ -37,7 +37,7 @@ pub fn unknown_engine(name: &str, engines: &[EngineEntry]) -> Mistake {
         [] => Some("engines need the program `aftermath` with its feature `real`".into()),
         engines => suggest(name, engines.iter().map(|entry| entry.name), "it has"),
     };
-    Mistake { message, help }
+    Problem { message, help }
 }
 
 /// The engine of this name, with the options and the consumer that the file gives.

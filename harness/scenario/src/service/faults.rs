@@ -8,7 +8,7 @@ use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER};
 use aftermath_core::faults::ALL;
 use aftermath_core::hosts::{Capabilities, FaultLimit, Feature};
 use aftermath_systems::protocol::Nanos;
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use serde_json::Value;
 
 /// Reads the faults. `backend`, `cluster` and `ends`, the end of the inputs in ns, are `None` if the
@@ -65,7 +65,7 @@ fn fault(
     }
     if said.settings.effect().starts_with_run() && settings.get(&format!("{path}.at")).is_some() {
         let name = said.settings.entry().name;
-        let wrong = Mistake::new(format!("`{name}` starts with the run, so it has no `at`"));
+        let wrong = Problem::new(format!("`{name}` starts with the run, so it has no `at`"));
         let help = "remove `at`, or use `clock-jump` for a later step";
         settings.key_error(&format!("{path}.at"), wrong.help(help));
         return None;
@@ -80,7 +80,7 @@ fn fault(
         && !names_hosts(&said.place)
     {
         let key = feature.name();
-        let wrong = Mistake::new(format!("`{key}` counts the steps of the host that is targeted"));
+        let wrong = Problem::new(format!("`{key}` counts the steps of the host that is targeted"));
         let help = "name that host with node = \"NAME\"; for a link, `leader` or `follower`, write \
                     at = { mark = \"NAME\" } or a time";
         settings.key_error(&format!("{path}.{key}"), wrong.help(help));
@@ -101,7 +101,7 @@ fn rejection(
     settings: &Settings,
     backend: Option<Capabilities>,
     feature: Feature,
-) -> Option<Mistake> {
+) -> Option<Problem> {
     let general = Subject::of(settings).rejects(feature)?;
     Some(
         backend

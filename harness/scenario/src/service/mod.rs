@@ -27,7 +27,7 @@ use aftermath_core::hosts::{Capabilities, Feature, Unsupported};
 use aftermath_core::{Registry, ServiceEntry};
 use aftermath_systems::pipelines::InputSchema;
 use aftermath_systems::protocol::{Nanos, SECOND};
-use aftermath_tables::diagnostic::{Mistake, suggest};
+use aftermath_tables::diagnostic::{Problem, suggest};
 use serde_json::Value;
 use std::fmt;
 use std::ops::Range;
@@ -75,13 +75,13 @@ impl Subject {
     }
 
     /// The error for a feature that no file of this kind can use.
-    fn rejects(self, feature: Feature) -> Option<Mistake> {
+    fn rejects(self, feature: Feature) -> Option<Problem> {
         self.capabilities().require(feature).err().map(unsupported)
     }
 
     /// The error for a key that only strategies have.
-    fn unknown_key(self, key: &str, help: &str) -> Mistake {
-        Mistake::new(format!("`{key}` is for strategies, and this is {self}")).help(help)
+    fn unknown_key(self, key: &str, help: &str) -> Problem {
+        Problem::new(format!("`{key}` is for strategies, and this is {self}")).help(help)
     }
 }
 
@@ -96,8 +96,8 @@ pub fn capabilities(settings: &Settings) -> Capabilities {
 }
 
 /// The error for what a backend cannot do.
-pub(crate) fn unsupported(error: Unsupported) -> Mistake {
-    Mistake::new(error.message).help(error.hint)
+pub(crate) fn unsupported(error: Unsupported) -> Problem {
+    Problem::new(error.message).help(error.hint)
 }
 
 impl fmt::Display for Subject {
@@ -158,20 +158,20 @@ pub fn cases(
 }
 
 /// The first error in the formulas of an expectation.
-fn formula(expect: &Expect, subject: Subject, config: &ServiceConfig) -> Option<Mistake> {
+fn formula(expect: &Expect, subject: Subject, config: &ServiceConfig) -> Option<Problem> {
     expect.bounds().find_map(|(quantity, bound)| match bound {
         Bound::Formula { name, .. } => {
             let wrong = format!("formula `{name}` predicts strategies, and this is {subject}");
             Some(
-                Mistake::new(wrong).help(
+                Problem::new(wrong).help(
                     "write a limit instead: { max = ... }, or your own { formula = \"...\" }",
                 ),
             )
         }
         Bound::Written { formula, .. } => {
-            let Mistake { message, help } = written::predict(formula, config).err()?;
+            let Problem { message, help } = written::predict(formula, config).err()?;
             let message = format!("the formula of `{}` is invalid: {message}", quantity.name());
-            Some(Mistake { message, help })
+            Some(Problem { message, help })
         }
         Bound::Exact(_) | Bound::Range(..) => None,
     })
@@ -193,16 +193,16 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         Some(engine) => ("engine", engine::entry(settings, engine, reader)),
         None => {
             let found = said.name.as_ref().and_then(|name| entry(settings, name, reader.registry));
-            ("service", found.map(|own| options::apply(own, &given(&said.options.0))))
+            ("service", found.map(|entry| options::apply(entry, &given(&said.options.0))))
         }
     };
     if engine.is_some() {
         // The time of a run begins when all of its processes are ready.
         said.warm_up = Time(0);
     }
-    let consumer = service.as_ref().map(|own| Consumer {
+    let consumer = service.as_ref().map(|entry| Consumer {
         kind,
-        name: own.name,
+        name: entry.name,
         input: InputSchema::Generated,
     });
     let workload = workload::read(settings, said.claims, 1);
@@ -220,9 +220,10 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     // A workload continues until its last fault has healed.
     let ends = input.as_ref().filter(|_| workload.is_none());
     let ends = ends.map(|input| said.warm_up.ns().saturating_add(input.length_ns(pace)));
-    let backend = service.as_ref().map(|own| own.hosts.capabilities());
+    let backend = service.as_ref().map(|entry| entry.hosts.capabilities());
     let faults = faults::read(settings, backend, None, ends);
-    let load = workload.as_ref().map(|(own, _)| said.warm_up.ns().saturating_add(own.length_ns));
+    let load =
+        workload.as_ref().map(|(workload, _)| said.warm_up.ns().saturating_add(workload.length_ns));
     let swarm = service_swarm(settings, ends.or(load));
     let system = system::read(settings, false);
     let (Some(service), Some(input)) = (service, input) else { return Vec::new() };
@@ -231,7 +232,7 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     let config = |(variant, claims): (Option<&'static str>, Claims)| ServiceConfig {
         service: service.clone(),
         engine: engine.clone(),
-        options: given(engine.as_ref().map_or(&said.options.0, |own| &own.options.0)),
+        options: given(engine.as_ref().map_or(&said.options.0, |engine| &engine.options.0)),
         variant,
         claims,
         filters: engine.as_ref().map_or(said.filters, |engine| engine.filters),
@@ -295,7 +296,7 @@ fn cluster(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
 fn reject_input(settings: &mut Settings) {
     for path in ["input", "service.filters", "service.aggregates"] {
         if settings.get(path).is_some_and(|value| *value != false) {
-            let error = Mistake::new(format!("`{path}` does not apply under a workload"));
+            let error = Problem::new(format!("`{path}` does not apply under a workload"));
             let help =
                 "the clients issue the operations of [workload] instead of inputs: remove it";
             settings.key_error(path, error.help(help));
@@ -365,9 +366,9 @@ fn entry<'r>(settings: &Settings, name: &str, registry: &'r Registry) -> Option<
                  docs/service-reference.md"
                     .to_string(),
             ),
-            services => suggest(name, services.iter().map(|own| own.name), "it has"),
+            services => suggest(name, services.iter().map(|service| service.name), "it has"),
         };
-        settings.error("service.name", Mistake { message, help });
+        settings.error("service.name", Problem { message, help });
     }
     found
 }
@@ -385,16 +386,17 @@ fn variants(
     };
     let mut found = Vec::new();
     for (number, name) in wanted.iter().enumerate() {
-        if let Some(variant) = all.iter().find(|own| *own == name) {
+        if let Some(variant) = all.iter().find(|variant| *variant == name) {
             found.push(Some(*variant));
             continue;
         }
         let message = format!("service `{}` has no variant `{name}`", service.name);
-        let help = match all.is_empty() {
-            true => Some("it has no variants: remove `variants`".to_string()),
-            false => suggest(name, all.iter().copied(), "it has"),
+        let help = if all.is_empty() {
+            Some("it has no variants: remove `variants`".to_string())
+        } else {
+            suggest(name, all.iter().copied(), "it has")
         };
-        settings.error(&format!("service.variants.{number}"), Mistake { message, help });
+        settings.error(&format!("service.variants.{number}"), Problem { message, help });
     }
     found
 }

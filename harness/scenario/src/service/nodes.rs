@@ -9,7 +9,7 @@ use aftermath_core::cluster::{
     ClientSpec, ClusterSpec, FOLLOWER, HOSTS_MAX, LEADER, OTHERS, RESERVED_VARS, Role,
 };
 use aftermath_core::workload::Workload;
-use aftermath_tables::diagnostic::{Mistake, suggest};
+use aftermath_tables::diagnostic::{Problem, suggest};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Component, Path};
@@ -25,7 +25,7 @@ const ROLE_MAX: usize = 32;
 pub fn read(settings: &Settings, reader: &Reader) -> Option<ClusterSpec> {
     for (table, example) in [("client", "run = \"SCRIPT\""), ("workload", "kind = \"set\"")] {
         if settings.get(table).is_none() {
-            let error = Mistake::new(format!("a cluster needs the table [{table}]"));
+            let error = Problem::new(format!("a cluster needs the table [{table}]"));
             settings.key_error("nodes", error.help(format!("add [{table}] with {example}")));
         }
     }
@@ -37,7 +37,7 @@ pub fn read(settings: &Settings, reader: &Reader) -> Option<ClusterSpec> {
     let tables = settings.get("nodes").and_then(Value::as_array)?;
     if tables.is_empty() {
         let help = "write a table [[nodes]] with `start`";
-        settings.error("nodes", Mistake::new("a cluster needs at least one node").help(help));
+        settings.error("nodes", Problem::new("a cluster needs at least one node").help(help));
     }
     let roles: Vec<Option<Role>> = (0..tables.len()).map(|number| role(settings, number)).collect();
     let roles: Vec<Role> = roles.into_iter().collect::<Option<_>>()?;
@@ -56,7 +56,7 @@ pub fn entry(
     workload: &Workload,
 ) -> Option<ServiceEntry> {
     if workload.single_leader && spec.roles.iter().all(|role| role.leads.is_none()) {
-        let error = Mistake::new("`single_leader` cannot be checked without a leader probe");
+        let error = Problem::new("`single_leader` cannot be checked without a leader probe");
         let help = "add `leads` to [[nodes]]: a script that succeeds while the node leads";
         settings.key_error("workload.single_leader", error.help(help));
     }
@@ -66,7 +66,7 @@ pub fn entry(
         } else {
             "clusters run on Linux only, because each node needs its own namespaces"
         };
-        settings.key_error("nodes", Mistake::new("this program cannot run clusters").help(help));
+        settings.key_error("nodes", Problem::new("this program cannot run clusters").help(help));
         return None;
     };
     Some(ServiceEntry {
@@ -86,7 +86,7 @@ fn role(settings: &Settings, number: usize) -> Option<Role> {
     }
     for (nth, folder) in parsed.private.iter().enumerate() {
         if !is_plain_absolute(folder) {
-            let error = Mistake::new(format!("`{folder}` cannot be a private folder"));
+            let error = Problem::new(format!("`{folder}` cannot be a private folder"));
             let help = "write an absolute path below the root, without `..`: \"/var/lib/app\"";
             settings.error(&format!("{path}.private.{nth}"), error.help(help));
         }
@@ -122,7 +122,7 @@ fn is_plain_absolute(folder: &str) -> bool {
         && path.components().all(|part| part != Component::ParentDir)
 }
 
-fn invalid_role(name: &str) -> Option<Mistake> {
+fn invalid_role(name: &str) -> Option<Problem> {
     let is_host_name = name.len() <= ROLE_MAX
         && name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-');
@@ -138,7 +138,7 @@ fn invalid_role(name: &str) -> Option<Mistake> {
     } else {
         return None;
     };
-    Some(Mistake::new(format!("a role cannot be called `{name}`")).help(help))
+    Some(Problem::new(format!("a role cannot be called `{name}`")).help(help))
 }
 
 /// Whether there are few enough nodes, and each name means one role, node or client.
@@ -149,7 +149,7 @@ fn has_distinct_names(settings: &Settings, spec: &ClusterSpec) -> bool {
     for (number, role) in spec.roles.iter().enumerate() {
         total += role.count;
         if total > HOSTS_MAX {
-            let error = Mistake::new(format!("a cluster has at most {HOSTS_MAX} nodes"));
+            let error = Problem::new(format!("a cluster has at most {HOSTS_MAX} nodes"));
             settings.error(&format!("nodes.{number}.count"), error);
             return false;
         }
@@ -157,7 +157,7 @@ fn has_distinct_names(settings: &Settings, spec: &ClusterSpec) -> bool {
         let nodes = (1..=role.count).map(|i| (format!("{name}{i}"), format!("a node of `{name}`")));
         for (name, owner) in [(name.clone(), "a role".to_string())].into_iter().chain(nodes) {
             if let Some(earlier) = owners.insert(name.clone(), owner) {
-                let error = Mistake::new(format!("`{name}` is already the name of {earlier}"));
+                let error = Problem::new(format!("`{name}` is already the name of {earlier}"));
                 let help = "give each [[nodes]] its own `role`, such as role = \"worker\"";
                 settings.error(&format!("nodes.{number}.role"), error.help(help));
                 return false;
@@ -171,10 +171,10 @@ fn has_distinct_names(settings: &Settings, spec: &ClusterSpec) -> bool {
 pub fn check_script(settings: &Settings, path: &str) {
     let error = match settings.text(path) {
         Some(script) if script.trim().is_empty() => {
-            Mistake::new(format!("`{path}` is empty")).help("write a script for `sh`")
+            Problem::new(format!("`{path}` is empty")).help("write a script for `sh`")
         }
         Some(script) if script.contains('\0') => {
-            Mistake::new(format!("`{path}` contains a NUL character")).help("remove it")
+            Problem::new(format!("`{path}` contains a NUL character")).help("remove it")
         }
         _ => return,
     };
@@ -192,22 +192,22 @@ fn vars(settings: &Settings) -> BTreeMap<String, String> {
         } else {
             let message = format!("`{path}` must be a number, a boolean or a string without NUL");
             let help = "write a list as one string: \"a b c\"";
-            settings.error(&path, Mistake::new(message).help(help));
+            settings.error(&path, Problem::new(message).help(help));
         }
     }
     vars
 }
 
-fn invalid_var(settings: &Settings, name: &str) -> Option<Mistake> {
+fn invalid_var(settings: &Settings, name: &str) -> Option<Problem> {
     let is_identifier = name.starts_with(|c: char| !c.is_ascii_digit())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     if !is_identifier {
         let help = "use letters, digits and underscores, and do not start with a digit";
-        return Some(Mistake::new(format!("`{name}` is not a valid variable name")).help(help));
+        return Some(Problem::new(format!("`{name}` is not a valid variable name")).help(help));
     }
     if RESERVED_VARS.contains(&name) {
         let help = format!("choose another name; reserved are {}", RESERVED_VARS.join(", "));
-        return Some(Mistake::new(format!("aftermath sets the variable `{name}`")).help(help));
+        return Some(Problem::new(format!("aftermath sets the variable `{name}`")).help(help));
     }
     // A misspelt name in `set` would silently test the file's own setting again.
     let declared = settings.document.value["vars"].as_object();
@@ -218,7 +218,7 @@ fn invalid_var(settings: &Settings, name: &str) -> Option<Mistake> {
     let known = declared.and_then(|_| suggest(name, names, "it has"));
     let help = "a case can set only variables that have a default in [vars]";
     let help = known.map_or(help.to_string(), |known| format!("{help}; {known}"));
-    Some(Mistake::new(format!("[vars] has no variable `{name}`")).help(help))
+    Some(Problem::new(format!("[vars] has no variable `{name}`")).help(help))
 }
 
 fn var_text(settings: &Settings, path: &str, value: &Value) -> Option<String> {
@@ -238,7 +238,7 @@ fn var_text(settings: &Settings, path: &str, value: &Value) -> Option<String> {
 fn needs(settings: &Settings) -> BTreeMap<String, String> {
     let needs: BTreeMap<String, String> = settings.read("needs").unwrap_or_default();
     for name in needs.keys().filter(|name| name.trim().is_empty() || name.contains('\0')) {
-        let error = Mistake::new("this is not the name of a program or a file");
+        let error = Problem::new("this is not the name of a program or a file");
         let help = "write for example etcd = \"apt install etcd-server\"";
         settings.key_error(&format!("needs.{name}"), error.help(help));
     }

@@ -4,7 +4,7 @@ use crate::run::Reader;
 use crate::schema;
 use crate::settings::Settings;
 use aftermath_core::{Options, ServiceEntry};
-use aftermath_tables::diagnostic::Mistake;
+use aftermath_tables::diagnostic::Problem;
 use std::collections::BTreeMap;
 
 const PATH: &str = "service.options";
@@ -15,7 +15,7 @@ pub fn check(settings: &mut Settings, reader: &Reader) {
     let Some(service) = service else { return };
     let declared = service.hosts.options();
     if declared.is_empty() && !settings.keys(PATH).is_empty() {
-        let error = Mistake::new(format!("service `{}` has no options", service.name));
+        let error = Problem::new(format!("service `{}` has no options", service.name));
         settings.key_error(PATH, error.help("declare them with `service_with_options`"));
     } else {
         settings.check(&reader.schema, &schema::table(declared, "Span"), PATH);

@@ -3,7 +3,7 @@
 
 use crate::settings::Settings;
 use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER, OTHERS};
-use aftermath_tables::diagnostic::{Mistake, list, suggest};
+use aftermath_tables::diagnostic::{Problem, list, suggest};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -31,10 +31,10 @@ pub fn are_hosts(settings: &Settings, table: &str) -> bool {
     let all = [format!("{table}.node"), from, to].map(|path| names(settings, &path)).concat();
     for (place, (path, name)) in all.iter().enumerate() {
         let error = if let Some((host, _)) = name.split_once('/') {
-            let error = Mistake::new(format!("`{name}` names no host: hosts have no replicas"));
+            let error = Problem::new(format!("`{name}` names no host: hosts have no replicas"));
             error.help(format!("write \"{host}\""))
         } else if all[..place].iter().any(|(_, other)| other == name) {
-            Mistake::new(format!("`{name}` is named twice")).help("name another host")
+            Problem::new(format!("`{name}` is named twice")).help("name another host")
         } else {
             continue;
         };
@@ -53,7 +53,7 @@ pub fn are_nodes(settings: &Settings, table: &str, spec: &ClusterSpec) -> bool {
 }
 
 /// An error, and the path at which it is shown.
-type Located = (String, Mistake);
+type Located = (String, Problem);
 
 /// The nodes of a list, with roles expanded. `leader` and the like stand for themselves.
 fn group(spec: &ClusterSpec, names: &[Name], is_link: bool) -> Result<BTreeSet<String>, Located> {
@@ -63,12 +63,12 @@ fn group(spec: &ClusterSpec, names: &[Name], is_link: bool) -> Result<BTreeSet<S
             return Err((path.clone(), error));
         }
         if *name == OTHERS && names.len() > 1 {
-            let error = Mistake::new("`others` cannot be part of a list");
+            let error = Problem::new("`others` cannot be part of a list");
             return Err((path.clone(), error.help("write it as one whole end of the link")));
         }
         for node in spec.expand(name) {
             if !group.insert(node.clone()) {
-                let error = Mistake::new(format!("`{node}` is named twice"));
+                let error = Problem::new(format!("`{node}` is named twice"));
                 return Err((path.clone(), error.help("name each node or its role once")));
             }
         }
@@ -76,7 +76,7 @@ fn group(spec: &ClusterSpec, names: &[Name], is_link: bool) -> Result<BTreeSet<S
     Ok(group)
 }
 
-fn unknown(spec: &ClusterSpec, name: &str, is_link: bool) -> Option<Mistake> {
+fn unknown(spec: &ClusterSpec, name: &str, is_link: bool) -> Option<Problem> {
     let probed = spec.nodes().filter(|(_, role)| role.leads.is_some()).count();
     let (message, help) = match name {
         LEADER | FOLLOWER if probed == 0 => (
@@ -105,7 +105,7 @@ fn unknown(spec: &ClusterSpec, name: &str, is_link: bool) -> Option<Mistake> {
             (format!("the cluster has no node or role `{name}`"), help)
         }
     };
-    Some(Mistake { message, help })
+    Some(Problem { message, help })
 }
 
 /// Lists the nodes of a role if `name` is that role with a number. They are all equally near to it.
@@ -124,7 +124,7 @@ fn link(spec: &ClusterSpec, table: &str, from: &[Name], to: &[Name]) -> Result<(
     // Delay and loss may affect all links within a role, but a partition has two sides.
     let needs_sides = table.ends_with(".partition") || senders.len().max(receivers.len()) == 1;
     if let Some(shared) = senders.intersection(&receivers).next().filter(|_| needs_sides) {
-        let error = Mistake::new(format!("`{shared}` is at both ends of the link"));
+        let error = Problem::new(format!("`{shared}` is at both ends of the link"));
         let help = "name different nodes, or write \"others\" for all nodes but those at one end";
         return Err((path.clone(), error.help(help)));
     }
@@ -133,7 +133,7 @@ fn link(spec: &ClusterSpec, table: &str, from: &[Name], to: &[Name]) -> Result<(
         one.contains(OTHERS) && other.len() >= all
     };
     if is_all_against_others(&senders, &receivers) || is_all_against_others(&receivers, &senders) {
-        let error = Mistake::new("`others` is empty: the other end has all nodes");
+        let error = Problem::new("`others` is empty: the other end has all nodes");
         return Err((path.clone(), error.help("name fewer nodes, or raise `count`")));
     }
     Ok(())

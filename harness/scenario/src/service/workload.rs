@@ -7,7 +7,7 @@ use aftermath_core::check::{Model, Rules};
 use aftermath_core::claims::Claims;
 use aftermath_core::workload::Workload;
 use aftermath_systems::protocol::SECOND;
-use aftermath_tables::diagnostic::{Mistake, list};
+use aftermath_tables::diagnostic::{Problem, list};
 
 /// Whether acknowledged values can be counted as lost or duplicated.
 fn has_claims(model: Model) -> bool {
@@ -52,7 +52,7 @@ fn reject_unused_keys(settings: &Settings, parsed: &sections::Workload, model: M
         let names: Vec<&str> = models.map(Model::name).collect();
         let message = format!("`{key}` does not apply to the workload `{}`", model.name());
         let help = format!("remove it; it applies to {}", list(&names));
-        settings.key_error(&format!("workload.{key}"), Mistake::new(message).help(help));
+        settings.key_error(&format!("workload.{key}"), Problem::new(message).help(help));
     };
     check("reads", !parsed.reads, |model| matches!(model, Model::Set | Model::Counter));
     check("keys", parsed.keys == 1, Model::has_keys);
@@ -69,6 +69,6 @@ fn check_size(settings: &Settings, parsed: &sections::Workload, clients: u32) {
         let message =
             format!("the workload has up to {operations} operations; the maximum is {TUPLES_MAX}");
         let help = "lower `rate_per_s`, `length` or `after`";
-        settings.key_error("workload", Mistake::new(message).help(help));
+        settings.key_error("workload", Problem::new(message).help(help));
     }
 }

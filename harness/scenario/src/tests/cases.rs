@@ -89,7 +89,7 @@ fn what_a_case_sets_displaces_the_files_alternative() {
 }
 
 #[test]
-fn mistakes_in_what_a_case_sets_are_shown_there() {
+fn problems_in_what_a_case_sets_are_shown_there() {
     let text = wrong(
         minimal(
             "[[case]]\nname = \"a\"\nset = { \"timing.intervall\" = \"1s\" }\n\
@@ -124,7 +124,7 @@ fn an_option_must_be_the_strategys_own() {
 }
 
 #[test]
-fn a_mistake_that_only_some_cases_have_names_one() {
+fn a_problem_that_only_some_cases_have_names_one() {
     let text = wrong(
         minimal("[protection]\nspares = 0\n"),
         &[
@@ -149,7 +149,7 @@ fn a_mistake_that_only_some_cases_have_names_one() {
 }
 
 #[test]
-fn each_mistake_of_a_case_has_its_message() {
+fn each_problem_of_a_case_has_its_message() {
     for (text, expected) in [
         ("[[case]]\n[[case]]\nname = \"b\"", "each case needs a name when there are several"),
         ("[[case]]\nname = \"b\"\n[[case]]\nname = \"b\"", "two cases are called \"b\""),

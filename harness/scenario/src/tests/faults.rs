@@ -7,7 +7,7 @@ fn fault(what: &str, when: &str) -> Result<Scenario, String> {
 }
 
 #[test]
-fn each_mistake_has_its_message() {
+fn each_problem_has_its_message() {
     let crash = "process-crash = { node = \"count\" }";
     let loss = |node: &str| format!("machine-loss = {{ node = \"{node}\" }}");
     for (what, when, expected) in [
@@ -110,7 +110,7 @@ fn strata_and_numbers_are_limited() {
 }
 
 #[test]
-fn each_mistake_about_links_and_options_has_its_message() {
+fn each_problem_about_links_and_options_has_its_message() {
     for (what, expected) in [
         ("partition = {}", "`fault.0.partition` needs one of `between`, `from`"),
         ("partition = { betwen = [\"source\", \"count\"] }", "did you mean `between`?"),
@@ -190,9 +190,12 @@ fn every_fault_of_the_list_can_be_written() {
 
 #[test]
 fn ends_of_links_are_one_machine_or_several_and_a_case_may_turn_them() {
-    let link = |from: LinkEnd, to: LinkEnd, both| match both {
-        true => FaultPlace::BothWays { between: [from, to] },
-        false => FaultPlace::OneWay { from, to },
+    let link = |from: LinkEnd, to: LinkEnd, both| {
+        if both {
+            FaultPlace::BothWays { between: [from, to] }
+        } else {
+            FaultPlace::OneWay { from, to }
+        }
     };
     let end = |operator: &str, instance, replica| LinkEnd {
         operator: operator.into(),

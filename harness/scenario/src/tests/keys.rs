@@ -82,9 +82,10 @@ fn a_default_is_the_value_of_a_key_that_is_left_out() {
     assert!(defaults.len() >= 15, "{defaults:?}");
     for (section, key, schema) in defaults {
         let (table, line) = (format!("[{section}]\n"), format!("{key} = {}\n", schema["default"]));
-        let text = match MINIMAL.contains(&table) {
-            true => MINIMAL.replacen(&table, &format!("{table}{line}"), 1),
-            false => format!("{MINIMAL}{table}{line}"),
+        let text = if MINIMAL.contains(&table) {
+            MINIMAL.replacen(&table, &format!("{table}{line}"), 1)
+        } else {
+            format!("{MINIMAL}{table}{line}")
         };
         assert_eq!(config(&text), silent, "{table}{line}");
     }

@@ -11,8 +11,8 @@ mod events;
 mod faults;
 mod kept;
 mod keys;
-mod mistakes;
 mod points;
+mod problems;
 mod recordings;
 mod rescale;
 mod robust;
@@ -49,7 +49,7 @@ fn good(result: Result<Scenario, String>) -> Scenario {
     result.unwrap_or_else(|wrong| panic!("{wrong}"))
 }
 
-/// Whether the mistakes hold each of these texts, and are as many.
+/// Whether the problems hold each of these texts, and are as many.
 #[track_caller]
 fn wrong(result: Result<Scenario, String>, expected: &[&str]) -> String {
     let text = result.map(|_| ()).expect_err("an error is expected");
@@ -66,7 +66,7 @@ fn target(fault: &FaultConfig) -> &Target {
     target
 }
 
-/// The number of mistakes in rendered text.
+/// The number of problems in rendered text.
 fn count(text: &str) -> usize {
     text.lines().filter(|line| line.starts_with("error: ")).count()
 }

@@ -67,7 +67,7 @@ fn a_case_may_count_and_choose_points() {
 }
 
 #[test]
-fn each_mistake_about_a_point_has_its_message() {
+fn each_problem_about_a_point_has_its_message() {
     let address = |keys: &str| format!("{{ node = \"count/0/0\", {keys} }}");
     for (strategy, at, expected) in [
         ("amnesia", "{ point = \"took-ovr\" }", "did you mean `took-over`?"),
@@ -146,7 +146,7 @@ fn each_mistake_about_a_point_has_its_message() {
 }
 
 #[test]
-fn all_mistakes_about_points_come_at_once() {
+fn all_problems_about_points_come_at_once() {
     let at = "{ point = \"tookover\", nth = 0, node = \"cuont\", tick = 1 }";
     let text = wrong(
         fault("amnesia", CRASH, at),

@@ -78,7 +78,7 @@ fn minutes_follow_the_civil_calendar() {
 }
 
 #[test]
-fn mistakes_in_rows_have_their_places() {
+fn problems_in_rows_have_their_places() {
     let data = format!(
         "{HEADER}2001-01-01T00:47,DTW,LAS,1750,66\n\
          2001-01-01T00:48,\"é,\",LAS,17x,66\n2001-01-01,DTW,LAS,1,late\n\na,b\n1,2,3,4,5,6\n"
@@ -103,7 +103,7 @@ fn mistakes_in_rows_have_their_places() {
 }
 
 #[test]
-fn ten_mistakes_of_a_file_are_enough() {
+fn ten_problems_of_a_file_are_enough() {
     let text = wrong(over("ten", format!("{HEADER}{}", "x,y,z,1,2\n".repeat(50)), ""), &[]);
     assert_eq!(count(&text), 11);
 }
@@ -135,7 +135,7 @@ fn columns_are_found_by_name_in_any_format() {
 }
 
 #[test]
-fn files_that_cannot_be_read_are_mistakes_of_the_scenario() {
+fn files_that_cannot_be_read_are_problems_of_the_scenario() {
     let text = wrong(over("bytes", b"time\n\xff\n", ""), &["not UTF-8", "x.csv:2:1"]);
     assert_eq!(count(&text), 2, "{text}");
     let here = directory("none");

@@ -94,7 +94,7 @@ fn each_absurd_request_is_refused() {
 }
 
 #[test]
-fn all_mistakes_of_a_swarm_come_at_once() {
+fn all_problems_of_a_swarm_come_at_once() {
     let text = wrong(
         swarm("kinds = [\"paus\"]\nmost = 1_000_000_000\nfrom = \"3s\"\nuntil = \"2s\""),
         &[

@@ -190,9 +190,10 @@ impl Connection {
 /// The calls of the kernel.
 impl Connection {
     pub(super) fn new(id: EndId, local: SocketAddrV4, peer: SocketAddrV4) -> Connection {
-        let (state, first) = match id.is_client() {
-            true => (State::SynSent, Flag::Syn),
-            false => (State::SynReceived, Flag::SynAck),
+        let (state, first) = if id.is_client() {
+            (State::SynSent, Flag::Syn)
+        } else {
+            (State::SynReceived, Flag::SynAck)
         };
         Connection {
             id,

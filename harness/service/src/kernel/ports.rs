@@ -100,8 +100,10 @@ impl<T> Ports<T> {
 
     /// The socket that gets the packets for this address.
     pub(super) fn receiver(&mut self, to: SocketAddrV4) -> Option<&mut Bound<T>> {
-        let found =
-            self.bound.iter_mut().find(|(own, socket)| covers(**own, socket.dual_stack, to));
+        let found = self
+            .bound
+            .iter_mut()
+            .find(|(address, socket)| covers(**address, socket.dual_stack, to));
         found.map(|(_, socket)| socket)
     }
 

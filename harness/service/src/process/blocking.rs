@@ -3,7 +3,7 @@
 use super::threads::{self, Blocked, Helper, Reason, choose, resume, table};
 use super::{HERE, Process};
 use crate::watch;
-use aftermath_core::hosts::NoRun;
+use aftermath_core::hosts::RunError;
 use aftermath_interpose::threads::{Condition, Waited, is_helper};
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
@@ -189,7 +189,7 @@ impl Process {
     /// Ends the run from a call that cannot be simulated and cannot return.
     fn abort(&self, what: &str, hint: &str) -> ! {
         let error = super::refusal().map_or_else(|| self.error(what, hint), str::to_string);
-        watch::abort(NoRun::unsupported(error))
+        watch::abort(RunError::unsupported(error))
     }
 
     fn error(&self, what: &str, hint: &str) -> String {

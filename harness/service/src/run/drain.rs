@@ -13,8 +13,8 @@
 
 use super::fault::Fault;
 use super::machine::Machine;
-use super::{World, ms, strike};
-use aftermath_core::hosts::{Packet, Pending, PendingInputs, Seen, Sent};
+use super::{World, inject, ms};
+use aftermath_core::hosts::{Packet, Pending, PendingInputs, RunResult, Sent};
 use aftermath_systems::protocol::MILLISECOND;
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -82,7 +82,7 @@ impl Drain {
     }
 
     /// Cuts the late phase from a result. Its outputs were pending.
-    pub fn cut(&self, seen: &mut Seen) {
+    pub fn cut(&self, seen: &mut RunResult) {
         let Some(late) = self.late else { return };
         let end = late.from_ms * MILLISECOND;
         seen.length_ns = end;
@@ -108,7 +108,7 @@ impl World<'_> {
         self.faults.iter().any(Fault::is_on)
             || self.machines.iter().any(|machine| machine.restart_at.is_some())
             || self.now < self.repaired_at.max(self.wire.late_until)
-            || strike::awaited(&self.faults)
+            || inject::awaited(&self.faults)
     }
 
     /// Begins a late phase of a workload, once the world has been quiet for long enough.
@@ -144,7 +144,7 @@ impl World<'_> {
                 (true, _) => MISSING_WAIT_MS,
                 (false, true) => DUPLICATE_WAIT_MS,
                 // One of several outputs of an input may be missing.
-                (false, false) if log.outputs.iter().any(|own| !own.what.is_empty()) => {
+                (false, false) if log.outputs.iter().any(|output| !output.what.is_empty()) => {
                     MISSING_WAIT_MS
                 }
                 (false, false) => 0,

@@ -8,7 +8,7 @@ use crate::log::MarkCrash;
 use aftermath_core::cluster::LEADER;
 use aftermath_core::faults::{Effect, LinkEffect, Place};
 use aftermath_core::hosts::{
-    Capabilities, Feature, HostAt, HostFault, HostMark, HostPlace, PointKind, Struck,
+    Capabilities, Feature, HostAt, HostFault, HostMark, HostPlace, InjectedFault, PointKind,
 };
 use aftermath_systems::protocol::MILLISECOND;
 use std::sync::Arc;
@@ -307,7 +307,7 @@ impl Fault {
         }
     }
 
-    pub fn struck(&self, hosts: &[String]) -> Struck {
+    pub fn struck(&self, hosts: &[String]) -> InjectedFault {
         let names = |side: &[usize]| side.iter().map(|host| hosts[*host].clone()).collect();
         let link = |from: Vec<String>, to: Vec<String>, both_ways: bool| {
             let arrow = if both_ways { "<->" } else { "->" };
@@ -332,7 +332,7 @@ impl Fault {
             State::On(from, until) => (Some(from), until.unwrap_or(from)),
             State::Over(from, until) => (Some(from), until),
         };
-        Struck {
+        InjectedFault {
             at: at.map(|at| at * MILLISECOND),
             until: until * MILLISECOND,
             place,

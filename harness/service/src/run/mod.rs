@@ -10,11 +10,11 @@ mod crash;
 mod drain;
 mod executor;
 mod fault;
+mod inject;
 mod leaders;
 mod machine;
 mod order;
 mod stop;
-mod strike;
 mod supervisor;
 mod targets;
 mod wire;
@@ -28,7 +28,7 @@ use crate::process::{self, PointLog};
 use crate::system::{Client, Main, Watch};
 use crate::watch::Progress;
 use crate::{Sink, System, panics};
-use aftermath_core::hosts::{Exit, HostEnd, HostsPlan, Packet, Seen, Sent, Survey};
+use aftermath_core::hosts::{Exit, HostEnd, HostsPlan, Packet, RunResult, Sent, Survey};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::Event;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
@@ -53,7 +53,11 @@ fn ms(time: Nanos) -> u64 {
 /// # Errors
 /// When the system or the plan cannot be run, or the run tells nothing of the service: what is
 /// wrong, and the hint.
-pub(crate) fn run(system: System, plan: HostsPlan, progress: &Progress) -> Result<Seen, String> {
+pub(crate) fn run(
+    system: System,
+    plan: HostsPlan,
+    progress: &Progress,
+) -> Result<RunResult, String> {
     Ok(simulate(system, plan, progress, None)?.finish())
 }
 
@@ -328,12 +332,12 @@ impl<'p> World<'p> {
         }
     }
 
-    fn finish(&mut self) -> Seen {
+    fn finish(&mut self) -> RunResult {
         let faults = self.injected_faults();
         let mut log = self.log.lock();
         let drained = log.all_answered();
         let sent = std::mem::take(&mut log.sent).into_iter();
-        let mut seen = Seen {
+        let mut seen = RunResult {
             impossible: None,
             computer: None,
             sent: sent.map(|sent| sent.unwrap_or(Sent::Unanswered)).collect(),

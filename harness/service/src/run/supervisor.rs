@@ -8,7 +8,7 @@ use super::World;
 use super::fault::Fault;
 use super::machine::Role;
 use crate::exit;
-use aftermath_core::hosts::{Exit, HostEnd, Seen};
+use aftermath_core::hosts::{Exit, HostEnd, RunResult};
 use aftermath_core::workload::Event;
 use aftermath_systems::protocol::MILLISECOND;
 
@@ -94,7 +94,7 @@ impl World<'_> {
     }
 
     /// Why the run cannot be judged, if its sink gave up after a fault and may have missed outputs.
-    pub(super) fn unobserved(&self, seen: &Seen) -> Option<String> {
+    pub(super) fn unobserved(&self, seen: &RunResult) -> Option<String> {
         let HostEnd { at, host: sink, exit, why } = self.sink_exit.as_ref()?;
         let with_output = seen.inputs_with_output();
         let inputs = (0..).zip(&self.plan.inputs);

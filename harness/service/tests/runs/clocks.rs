@@ -3,7 +3,7 @@
 #![expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "clocks are simulated")]
 
 use super::{MS, fault, on, plan};
-use aftermath_core::hosts::{HostFault, Hosts, Seen};
+use aftermath_core::hosts::{HostFault, Hosts, RunResult};
 use aftermath_interpose::REPLACES;
 use aftermath_service::{Host, Service, System};
 use std::io;
@@ -40,14 +40,14 @@ fn monotonic(start: Instant) -> i64 {
     start.elapsed().as_millis() as i64
 }
 
-fn run(service: &Service, faults: &[HostFault]) -> Seen {
+fn run(service: &Service, faults: &[HostFault]) -> RunResult {
     let mut plan = plan(150);
     plan.faults = faults.to_vec();
     service.run(&plan).unwrap()
 }
 
 /// The virtual times of a host's ticks in ms, and what it read then.
-fn ticks(seen: &Seen, host: &str) -> (Vec<i64>, Vec<i64>) {
+fn ticks(seen: &RunResult, host: &str) -> (Vec<i64>, Vec<i64>) {
     let marks = seen.marks.iter().filter(|mark| mark.host == host);
     marks.map(|mark| ((mark.at / MS) as i64, mark.name.parse::<i64>().unwrap())).unzip()
 }

@@ -2,7 +2,7 @@
 
 use super::{MS, accepted, between, fault, on, plan};
 use aftermath_core::faults::Place;
-use aftermath_core::hosts::{Capabilities, HostFault, HostPlace, Hosts, NoRun, Seen};
+use aftermath_core::hosts::{Capabilities, HostFault, HostPlace, Hosts, RunError, RunResult};
 use aftermath_service::fs::OpenOptions;
 use aftermath_service::net::{TcpListener, TcpStream, UdpSocket};
 use aftermath_service::{Input, Inputs, Service, Sink, System};
@@ -57,7 +57,7 @@ async fn print(sink: Sink) -> io::Result<()> {
     }
 }
 
-fn run(faults: Vec<HostFault>) -> Result<Seen, NoRun> {
+fn run(faults: Vec<HostFault>) -> Result<RunResult, RunError> {
     let describe = |system: &mut System| {
         system.host("relay", |_| relay()).source("client", send).sink("printer", print);
     };

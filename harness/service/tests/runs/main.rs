@@ -20,7 +20,7 @@ mod tcp;
 mod threads;
 mod tracing;
 
-use aftermath_core::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, Seen, Sent};
+use aftermath_core::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, RunResult, Sent};
 use aftermath_service::{Service, System};
 use std::io;
 
@@ -57,7 +57,7 @@ fn between(a: &str, b: &str) -> HostPlace {
 }
 
 /// The numbers of the inputs that the service has accepted.
-fn accepted(seen: &Seen) -> Vec<u64> {
+fn accepted(seen: &RunResult) -> Vec<u64> {
     let sent = seen.sent.iter().zip(0..);
     sent.filter(|(sent, _)| matches!(sent, Sent::Accepted { .. })).map(|(_, id)| id).collect()
 }

@@ -2,7 +2,7 @@
 
 use super::probe::{marks, probe, run, with};
 use super::{MS, accepted, between, fault, on};
-use aftermath_core::hosts::{HostAt, HostFault, Hosts, PointKind, Request, Seen, Sent};
+use aftermath_core::hosts::{HostAt, HostFault, Hosts, PointKind, Request, RunResult, Sent};
 use aftermath_interpose::REPLACES;
 use aftermath_service::net::{TcpListener, TcpStream};
 use aftermath_service::{Host, Service, System};
@@ -100,7 +100,7 @@ fn stores(answers_first: bool) -> Service {
 }
 
 /// Whether the client got its answer, and what the restarted store found.
-fn outcome(seen: &Seen) -> (bool, &str) {
+fn outcome(seen: &RunResult) -> (bool, &str) {
     (accepted(seen) == [0], marks(seen).last().unwrap())
 }
 

@@ -1,7 +1,7 @@
 //! Services whose hosts report what they see as marks.
 
 use super::{MS, plan};
-use aftermath_core::hosts::{HostFault, Hosts, HostsPlan, Seen};
+use aftermath_core::hosts::{HostFault, Hosts, HostsPlan, RunResult};
 use aftermath_service::{Host, Service, System};
 use std::future::pending;
 use std::io;
@@ -29,19 +29,19 @@ pub fn with(faults: impl IntoIterator<Item = HostFault>) -> HostsPlan {
 }
 
 /// A run in which no host fails.
-pub fn run(service: &Service, plan: &HostsPlan) -> Seen {
+pub fn run(service: &Service, plan: &HostsPlan) -> RunResult {
     let seen = service.run(plan).unwrap();
     assert_eq!(seen.impossible, None);
     assert_eq!(seen.ended, []);
     seen
 }
 
-pub fn marks(seen: &Seen) -> Vec<&str> {
+pub fn marks(seen: &RunResult) -> Vec<&str> {
     seen.marks.iter().map(|mark| &*mark.name).collect()
 }
 
 /// The ms of the first mark with this name.
-pub fn marked_at(seen: &Seen, name: &str) -> u64 {
+pub fn marked_at(seen: &RunResult, name: &str) -> u64 {
     let mark = seen.marks.iter().find(|mark| mark.name == name);
     mark.unwrap_or_else(|| panic!("no mark `{name}` in {:?}", marks(seen))).at / MS
 }

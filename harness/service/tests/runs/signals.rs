@@ -1,7 +1,7 @@
 //! `process-stop`: who gets SIGTERM, and when the process dies and restarts.
 
 use super::{MS, fault, on, plan};
-use aftermath_core::hosts::{HostFault, Hosts, Seen};
+use aftermath_core::hosts::{HostFault, Hosts, RunResult};
 use aftermath_interpose::REPLACES;
 use aftermath_service::{Host, Service, System};
 use std::io;
@@ -28,14 +28,14 @@ fn stop(host: &str, at_ms: u64, for_ms: u64) -> HostFault {
     fault(r#"{"process-stop": {"grace": "100ms"}}"#, on(host), at_ms, for_ms)
 }
 
-fn run(service: &Service, faults: &[HostFault]) -> Seen {
+fn run(service: &Service, faults: &[HostFault]) -> RunResult {
     let mut plan = plan(150);
     plan.faults = faults.to_vec();
     service.run(&plan).unwrap()
 }
 
 /// The marks after the first start, as "150 a term".
-fn marks(seen: &Seen) -> Vec<String> {
+fn marks(seen: &RunResult) -> Vec<String> {
     assert_eq!(seen.impossible, None);
     let later = seen.marks.iter().filter(|mark| mark.at > 0);
     later.map(|mark| format!("{} {} {}", mark.at / MS, mark.host, mark.name)).collect()

@@ -1,7 +1,7 @@
 //! `tracing` output names its host and the virtual time.
 
 use super::{fault, on, plan};
-use aftermath_core::hosts::{Hosts, Seen};
+use aftermath_core::hosts::{Hosts, RunResult};
 use aftermath_interpose::REPLACES;
 use aftermath_service::{Host, Service, System};
 use std::io::{self, Write};
@@ -42,7 +42,7 @@ async fn log(host: Host) -> io::Result<()> {
     std::future::pending().await
 }
 
-fn with_a_crash(describe: fn(&mut System)) -> Seen {
+fn with_a_crash(describe: fn(&mut System)) -> RunResult {
     let service = Service::new("logs", move |system: &mut System| {
         describe(system);
         system.source("client", |_| async { io::Result::Ok(()) });
@@ -54,7 +54,7 @@ fn with_a_crash(describe: fn(&mut System)) -> Seen {
 }
 
 #[track_caller]
-fn assert_lines(seen: &Seen) {
+fn assert_lines(seen: &RunResult) {
     assert_eq!(seen.ended, []);
     assert_eq!(seen.marks.len(), 3, "{:?}", seen.marks);
     for (mark, (ms, host)) in seen.marks.iter().zip([(120, "a"), (120, "b"), (420, "a")]) {

@@ -6,7 +6,7 @@ use aftermath_record::files::jsonl;
 use aftermath_record::summary::Report;
 use aftermath_reports::write;
 use aftermath_runner::explore::campaign::Campaign;
-use aftermath_runner::explore::tell::{add_recorded, tell};
+use aftermath_runner::explore::timelines::{add_recorded, add_timelines};
 use std::io::{self, Write};
 use std::path::Path;
 
@@ -24,8 +24,8 @@ impl Results {
         }
         let mut report = Report::of(&self.records, &self.cases);
         let campaign = Campaign::of(std::slice::from_ref(&self.scenario));
-        tell(&mut report, &campaign.blocks(), campaign.jobs);
-        add_recorded(&mut report, &self.stories);
+        add_timelines(&mut report, &campaign.blocks(), campaign.jobs);
+        add_recorded(&mut report, &self.timelines);
         let lines = |file: &mut dyn Write| file.write_all(jsonl(&self.records).as_bytes());
         let written = write::write_report(folder.as_ref(), &report, lines);
         written.map(drop).map_err(io::Error::other)

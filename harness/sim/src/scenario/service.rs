@@ -200,8 +200,9 @@ impl ServiceScenario {
     #[must_use]
     pub fn option(mut self, name: &str, value: impl ToString) -> ServiceScenario {
         let (text, options) = (value.to_string(), self.service.hosts.options());
-        let is_number =
-            |own: &OptionDoc| own.name == name && matches!(own.kind, OptionKind::Number(..));
+        let is_number = |option: &OptionDoc| {
+            option.name == name && matches!(option.kind, OptionKind::Number(..))
+        };
         let value = match text.parse::<u64>() {
             Ok(number) if options.iter().any(is_number) => number.to_string(),
             _ => string(&text),

@@ -28,7 +28,7 @@ pub fn explain(record: &Record, own: &History) -> Explanation {
 
 /// "partition of n1 <-> n2, n3 from 2.400 s to 7.400 s: dropped 80 frames; downtime 1.2 s".
 fn fault(fault: &Fault, downtime: Time) -> String {
-    let downtime = duration(downtime).map_or_else(String::new, |own| format!("; downtime {own}"));
+    let downtime = duration(downtime).map_or_else(String::new, |time| format!("; downtime {time}"));
     let (from, until) = (seconds(fault.at_ns), seconds(fault.healed_ns));
     format!("{} of {} from {from} to {until}: {}{downtime}", fault.kind, fault.node, effects(fault))
 }
@@ -85,7 +85,8 @@ fn measurements(own: &History) -> Vec<String> {
         ("downtime after healing", own.downtime_after_healing),
         ("recovery time", own.throughput_recovery),
     ];
-    let times = times.iter().filter_map(|(name, own)| Some(format!("{name} {}", duration(*own)?)));
+    let times =
+        times.iter().filter_map(|(name, time)| Some(format!("{name} {}", duration(*time)?)));
     let steady = [
         own.steady_per_s.map(|rate| format!("{} per second", counted(rate as f64, "operation"))),
         own.latency_p50_ns.map(|ns| format!("latency p50 {}", time(ns as f64))),

@@ -167,7 +167,7 @@ pub(crate) fn evidence(history: &History) -> Vec<String> {
 
 /// Whether a run ended as its scenario expects: with the expected status and no unmet expectation.
 pub fn is_as_expected(record: &Record) -> bool {
-    let expected = record.history.as_ref().and_then(|own| own.expected_status.as_deref());
+    let expected = record.history.as_ref().and_then(|history| history.expected_status.as_deref());
     expected.unwrap_or(super::status(Status::Held)) == super::status(record.status)
         && record.checks.iter().all(|check| check.held)
 }

@@ -10,7 +10,7 @@ use aftermath_record::words::amount;
 impl Diagram<'_> {
     /// The values of one key, and below them those that were due.
     pub fn values(&mut self, top: i32) {
-        let Some(values) = &self.story.values else { return };
+        let Some(values) = &self.timeline.values else { return };
         let key = format!("{}: got", shorten_in(Weight::Bold, &values.key, TEXT, LEFT - 70));
         self.scene.bold((LEFT - 14, top + 18), &key, TEXT, INK, Anchor::End);
         self.scene.text((LEFT - 14, top + 38), "expected", TEXT, SOFT, Anchor::End);
@@ -22,10 +22,7 @@ impl Diagram<'_> {
             if x + half > WIDTH {
                 break;
             }
-            let (colour, due) = match said.value == said.due {
-                true => (INK, SOFT),
-                false => (VIOLET, INK),
-            };
+            let (colour, due) = if said.value == said.due { (INK, SOFT) } else { (VIOLET, INK) };
             self.scene.bold((x, top + 18), &said.value, TEXT, colour, Anchor::Middle);
             self.scene.text((x, top + 38), &said.due, TEXT, due, Anchor::Middle);
             free = x + half;
@@ -34,7 +31,7 @@ impl Diagram<'_> {
 
     pub fn curve(&mut self, area: Rect) {
         self.scene.rect(Rect(area.0, area.1, area.2, area.3), PAPER);
-        curve::draw(&mut self.scene, area, self.story, &self.scale);
+        curve::draw(&mut self.scene, area, self.timeline, &self.scale);
         let zero = self.scale.y(area, 0);
         self.scene.bold((LEFT - 14, zero + 4), "reference run", TEXT, INK, Anchor::End);
         for (text, y, room) in
@@ -44,7 +41,7 @@ impl Diagram<'_> {
                 self.scene.text((LEFT - 14, y), text, SMALL, SOFT, Anchor::End);
             }
         }
-        let last = self.story.surplus.last().map_or(0, |(_, value)| *value);
+        let last = self.timeline.surplus.last().map_or(0, |(_, value)| *value);
         let said = match last {
             0 => return,
             more if more > 0 => (format!("{} more at the end", amount(more as f64)), OCHRE),

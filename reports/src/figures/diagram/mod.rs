@@ -12,7 +12,7 @@ use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{
     AGAIN, GONE, INK, LATE, LINE, NORMAL, OCHRE, PAPER, RED, SMALL, SOFT, TEAL, VIOLET, WRONG,
 };
-use aftermath_record::story::{Fate, Followed, Messages, Micros, Story};
+use aftermath_record::timeline::{Fate, Followed, Messages, Micros, Timeline};
 use aftermath_record::words::{amount, time};
 
 const WIDTH: i32 = 1216;
@@ -23,23 +23,23 @@ const LANE: i32 = 94;
 const TEXT: u32 = 12;
 
 pub(super) struct Diagram<'a> {
-    story: &'a Story,
+    timeline: &'a Timeline,
     scene: Scene,
     labels: Placer,
     scale: Scale,
 }
 
 /// The diagram of a run; `None`: no fault struck.
-pub(crate) fn diagram(story: &Story, title: &str) -> Option<Scene> {
-    if story.lanes.is_empty() {
+pub(crate) fn diagram(timeline: &Timeline, title: &str) -> Option<Scene> {
+    if timeline.lanes.is_empty() {
         return None;
     }
-    let below = TOP + LANE * (story.lanes.len() as i32 - 1) + 44;
-    let foot = if story.values.is_some() { 64 } else { 112 };
+    let below = TOP + LANE * (timeline.lanes.len() as i32 - 1) + 44;
+    let foot = if timeline.values.is_some() { 64 } else { 112 };
     let scene = Scene::new(WIDTH, below + foot + 26, title);
     let labels = Placer::new(Rect(LEFT - 20, 0, WIDTH - 2, below + foot), TEXT);
-    let scale = Scale::over(story, story.stretch);
-    let mut diagram = Diagram { story, scene, labels, scale };
+    let scale = Scale::over(timeline, timeline.stretch);
+    let mut diagram = Diagram { timeline, scene, labels, scale };
     diagram.grid(below + foot);
     diagram.messages();
     diagram.lanes();
@@ -47,7 +47,7 @@ pub(crate) fn diagram(story: &Story, title: &str) -> Option<Scene> {
     diagram.followed();
     diagram.moments();
     diagram.fates();
-    match &story.values {
+    match &timeline.values {
         Some(_) => diagram.values(below),
         None => diagram.curve(Rect(LEFT, below + 8, RIGHT, below + foot)),
     }
@@ -87,7 +87,7 @@ impl Diagram<'_> {
     fn messages(&mut self) {
         // The rare ones come last and lie on top.
         for fate in [Fate::Normal, Fate::Late, Fate::Again, Fate::Lost, Fate::Wrong] {
-            let own = self.story.messages.iter().filter(|messages| messages.fate == fate);
+            let own = self.timeline.messages.iter().filter(|messages| messages.fate == fate);
             for messages in own.collect::<Vec<_>>() {
                 for (sent, arrived) in &messages.drawn {
                     self.message(messages, *sent, *arrived);
@@ -101,12 +101,11 @@ impl Diagram<'_> {
         let (top, bottom) = (Self::y(messages.from) + 4 * down, Self::y(messages.to) - 5 * down);
         let end = (self.x(arrived), bottom);
         // A message that was sent before the picture begins comes in from its edge.
-        let start = match sent < self.scale.from {
-            true => {
-                let inside = (arrived - self.scale.from) as f64 / (arrived - sent).max(1) as f64;
-                (LEFT, bottom - (f64::from(bottom - top) * inside).round() as i32)
-            }
-            false => (self.x(sent), top),
+        let start = if sent < self.scale.from {
+            let inside = (arrived - self.scale.from) as f64 / (arrived - sent).max(1) as f64;
+            (LEFT, bottom - (f64::from(bottom - top) * inside).round() as i32)
+        } else {
+            (self.x(sent), top)
         };
         let (colour, width) = match messages.fate {
             Fate::Normal => (NORMAL, 1),
@@ -126,7 +125,7 @@ impl Diagram<'_> {
     }
 
     fn lanes(&mut self) {
-        for (nth, lane) in self.story.lanes.iter().enumerate() {
+        for (nth, lane) in self.timeline.lanes.iter().enumerate() {
             let y = Self::y(nth);
             let waits = lane.is_replica();
             self.scene.line(&[(LEFT, y), (RIGHT, y)], INK, if waits { 1 } else { 2 });
@@ -146,7 +145,7 @@ impl Diagram<'_> {
             self.labels.solid.push(Rect(LEFT, y - 4, RIGHT, y + 4));
         }
         if self.has(0) {
-            let (x, end) = (self.x(0), Self::y(self.story.lanes.len() - 1) + 30);
+            let (x, end) = (self.x(0), Self::y(self.timeline.lanes.len() - 1) + 30);
             self.scene.line(&[(x, TOP - 26), (x, end)], RED, 1);
         }
     }
@@ -159,11 +158,11 @@ impl Diagram<'_> {
         let mut from = 0;
         let said = "recovery phases";
         let x = self.x(0) - 10;
-        if !self.story.phases.is_empty() && x - width_in(Weight::Regular, said, TEXT) > 4 {
+        if !self.timeline.phases.is_empty() && x - width_in(Weight::Regular, said, TEXT) > 4 {
             self.scene.text((x, 37), said, TEXT, SOFT, Anchor::End);
         }
         let mut free = [i32::MIN; 3];
-        for (nth, phase) in self.story.phases.iter().enumerate() {
+        for (nth, phase) in self.timeline.phases.iter().enumerate() {
             let (left, right) = (self.x(from), self.x(phase.until));
             let colour = if nth % 2 == 0 { SOFT } else { NORMAL };
             self.scene.rect(Rect(left, 29, (right - 1).max(left + 1), 36), colour);
@@ -180,14 +179,14 @@ impl Diagram<'_> {
             from = phase.until;
         }
         let end = self.x(from);
-        if !self.story.phases.is_empty() && free[0] < end && end + 100 < WIDTH {
+        if !self.timeline.phases.is_empty() && free[0] < end && end + 100 < WIDTH {
             self.scene.bold((end + 6, 37), "recovered", TEXT, INK, Anchor::Start);
         }
     }
 
     /// One output on its way, drawn thick, with a number wherever it arrives.
     fn followed(&mut self) {
-        let Some(Followed { name, ways }) = &self.story.followed else { return };
+        let Some(Followed { name, ways }) = &self.timeline.followed else { return };
         for (nth, way) in ways.iter().enumerate() {
             let colour = if nth == 0 { INK } else { OCHRE };
             let Some(last) = way.last().filter(|last| self.has(last.arrived)) else { continue };
@@ -225,7 +224,7 @@ impl Diagram<'_> {
 
     /// How many messages had each fate, beside their lines.
     fn fates(&mut self) {
-        for messages in &self.story.messages {
+        for messages in &self.timeline.messages {
             let number = amount(messages.count as f64);
             let (text, colour) = match messages.fate {
                 Fate::Normal => continue,
@@ -249,7 +248,7 @@ impl Diagram<'_> {
             });
             self.label(text, colour, Weight::Bold, &Vec::from_iter(places));
         }
-        let each = self.story.messages.iter().map(|messages| messages.each).max().unwrap_or(1);
+        let each = self.timeline.messages.iter().map(|messages| messages.each).max().unwrap_or(1);
         if each > 1 {
             let said = format!("one line: {} messages", amount(each as f64));
             self.scene.text((LEFT - 14, TOP - 30), &said, SMALL, SOFT, Anchor::End);

@@ -5,13 +5,13 @@ use crate::figures::dataflow::fault_sign;
 use crate::font::Weight;
 use crate::scene::{Anchor, Rect};
 use crate::style::{INK, PAPER, RED, SOFT};
-use aftermath_record::story::{Moment, What};
+use aftermath_record::timeline::{Moment, What};
 use aftermath_record::words::{amount, plural};
 
 impl Diagram<'_> {
     pub fn moments(&mut self) {
         let moments: Vec<&Moment> =
-            self.story.moments.iter().filter(|moment| self.has(moment.at)).collect();
+            self.timeline.moments.iter().filter(|moment| self.has(moment.at)).collect();
         for moment in &moments {
             self.sign(moment);
         }

@@ -46,7 +46,8 @@ fn case<'a>(row: &'a Row, rows: &[Row]) -> Option<CaseScenes<'a>> {
     let seed = seed_name((record.run.seed, record.run.stratum));
     let scenario = scenario_title(std::slice::from_ref(row));
     let title = format!("{scenario}: {}, {seed}", history_summary::name(row, rows));
-    let has_operations = history.intervals.iter().any(|own| own.ok > 0 || own.errors > 0);
+    let has_operations =
+        history.intervals.iter().any(|interval| interval.ok > 0 || interval.errors > 0);
     let timeline = has_operations.then(|| {
         let downtime = history_summary::duration(history.downtime);
         let downtime = downtime.map_or_else(String::new, |time| format!("; downtime {time}"));

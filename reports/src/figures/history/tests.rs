@@ -136,13 +136,13 @@ fn many_faults_nodes_and_events_with_long_names_are_legible() {
 #[test]
 fn unusual_records_are_legible() {
     let changes: [fn(&mut History); 6] = [
-        |own| own.leaders = None,
-        |own| own.leaders = Some(Vec::new()),
-        |own| own.nodes.clear(),
-        |own| own.interval_ns = 0,
-        |own| own.intervals = vec![Interval { errors: 3, ..Interval::default() }; 50],
-        |own| {
-            own.intervals[7] =
+        |history| history.leaders = None,
+        |history| history.leaders = Some(Vec::new()),
+        |history| history.nodes.clear(),
+        |history| history.interval_ns = 0,
+        |history| history.intervals = vec![Interval { errors: 3, ..Interval::default() }; 50],
+        |history| {
+            history.intervals[7] =
                 Interval { ok: u32::MAX, errors: 1, p50_ns: 0, max_ns: 3_600_000 * MS }
         },
     ];
@@ -197,6 +197,6 @@ fn figures_say_when_the_machine_was_busy() {
     records
         .iter_mut()
         .flat_map(|record| &mut record.computer)
-        .for_each(|own| own.late_ns = 50 * MS);
+        .for_each(|computer| computer.late_ns = 50 * MS);
     assert_eq!(warned(&records), [true, true]);
 }

@@ -147,7 +147,8 @@ fn throughput(scene: &mut Scene, clock: &Clock, history: &History, area: Rect) {
 /// The median and the largest latency. The lines break where no operation succeeded.
 fn latency(scene: &mut Scene, clock: &Clock, history: &History, area: Rect) {
     let served = history.intervals.iter().filter(|interval| interval.ok > 0);
-    let measured: Vec<u64> = served.flat_map(|own| [own.p50_ns, own.max_ns]).collect();
+    let measured: Vec<u64> =
+        served.flat_map(|interval| [interval.p50_ns, interval.max_ns]).collect();
     let floor = measured.iter().copied().filter(|ns| *ns >= LATENCY_MIN_NS).min().unwrap_or(0);
     let ms = |ns: u64| ns.max(floor) as f64 / 1e6;
     let values: Vec<f64> = measured.into_iter().map(ms).collect();

@@ -82,7 +82,7 @@ impl<'a> Point<'a> {
     }
 
     pub fn looks_like(&self, other: &Point<'_>) -> bool {
-        let looks = |own: &Point<'_>| (own.series, own.group.form, own.harm, own.is_open);
+        let looks = |point: &Point<'_>| (point.series, point.group.form, point.harm, point.is_open);
         looks(self) == looks(other)
     }
 

@@ -35,18 +35,18 @@ struct Scale {
 
 impl Scale {
     fn of(quantity: Quantity, extents: &[Extent]) -> (Scale, Axis) {
-        let finite = || extents.iter().filter(|own| own.certainty != Certainty::Never);
-        let in_seconds = quantity.is_time() && finite().any(|own| own.worst >= 1e9);
+        let finite = || extents.iter().filter(|extent| extent.certainty != Certainty::Never);
+        let in_seconds = quantity.is_time() && finite().any(|extent| extent.worst >= 1e9);
         // Larger numbers of bytes would not fit beside the axis.
         let multiple = BYTE_UNITS.into_iter().find(|(bytes, _)| {
-            quantity == Quantity::SavedBytes && finite().any(|own| own.worst >= *bytes)
+            quantity == Quantity::SavedBytes && finite().any(|extent| extent.worst >= *bytes)
         });
         let factor = match multiple {
             Some((bytes, _)) => 1.0 / bytes,
             None if in_seconds => 1e-9,
             None => quantity.unit().shown(1.0),
         };
-        let ends = finite().flat_map(|own| [own.best * factor, own.worst * factor]);
+        let ends = finite().flat_map(|extent| [extent.best * factor, extent.worst * factor]);
         let mut values: Vec<f64> = ends.collect();
         values.sort_by(f64::total_cmp);
         let positive = &values[values.partition_point(|value| *value <= 0.0)..];

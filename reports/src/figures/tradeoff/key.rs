@@ -90,7 +90,7 @@ pub(super) fn strip(
         // A name goes below the bar, or above it if a neighbour is in the way.
         let places = [top + 37, top + 11].map(|y| Rect(middle - half, y - 9, middle + half, y));
         let free =
-            places.into_iter().find(|own| taken.iter().all(|other| other.overlap(*own) == 0));
+            places.into_iter().find(|place| taken.iter().all(|other| other.overlap(*place) == 0));
         if let Some(place) = free.filter(|_| right - left >= NAMED_MIN) {
             scene.text((middle, place.3), &name, SMALL, INK, Anchor::Middle);
             taken.push(place);

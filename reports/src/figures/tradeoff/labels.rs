@@ -81,7 +81,7 @@ fn lines(group: &[&Point<'_>], all: &[Point<'_>], names: &Names) -> Vec<String> 
         _ => distinct(group.iter().map(|point| names.label(point.row))).join(", "),
     };
     if !is_uniform {
-        let each = group.iter().take(LINES_MAX).map(|own| signed(own, names.label(own.row)));
+        let each = group.iter().take(LINES_MAX).map(|point| signed(point, names.label(point.row)));
         is_whole_series.then(|| series.clone()).into_iter().chain(each).collect()
     } else if let Some((what, counts)) = mark::harm(first) {
         let is_named = is_whole_series || names.labels_series();

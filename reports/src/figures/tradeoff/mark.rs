@@ -32,7 +32,11 @@ impl Mark {
             Ok(_) if row[Quantity::Lost].above_zero > 0 => Mark::Harm,
             Ok(_) if row[Quantity::Duplicates].above_zero > 0 || has_anomaly => Mark::Anomaly,
             Ok(_) if !point.is_comparable => Mark::Unproven,
-            Ok(_) if [point.x, point.y].iter().any(|own| own.certainty == Certainty::Partial) => {
+            Ok(_)
+                if [point.x, point.y]
+                    .iter()
+                    .any(|extent| extent.certainty == Certainty::Partial) =>
+            {
                 Mark::Unproven
             }
             Ok(_) => Mark::Clean,
@@ -99,7 +103,7 @@ pub(super) fn harm(point: &Point<'_>) -> Option<(&'static str, String)> {
     let row = point.row;
     let counts = [Quantity::Lost, Quantity::Wrong, Quantity::Unexpected].into_iter();
     let counts =
-        counts.filter_map(|own| Some(format!("{} {}", row.mean_of_harmed(own)?.0, own.name())));
+        counts.filter_map(|harm| Some(format!("{} {}", row.mean_of_harmed(harm)?.0, harm.name())));
     let counts = counts.collect::<Vec<_>>().join(", ");
     match Mark::of(point) {
         Mark::Broken => Some(("is broken", counts)),

@@ -79,7 +79,8 @@ pub(crate) fn of_histories(rows: &[Row], axes: Axes) -> Option<Scene> {
 }
 
 fn why_empty(rows: &[Row], axes: [Quantity; 2]) -> String {
-    let is_missing = |own: &Quantity| rows.iter().all(|row| Extent::of(row, *own).is_none());
+    let is_missing =
+        |quantity: &Quantity| rows.iter().all(|row| Extent::of(row, *quantity).is_none());
     match axes.into_iter().find(is_missing) {
         _ if rows.iter().any(Row::is_unproven) => format!("Nothing to compare: {NO_GUARANTEE}."),
         Some(missing) => format!("Nothing to compare: no run measured {}.", title(missing)),

@@ -46,7 +46,10 @@ impl Names {
         let strategies = distinct(rows.iter().map(strategy));
         let coordinates: Vec<_> = cases.iter().filter_map(|case| Coordinate::of(case)).collect();
         let is_one_matrix = coordinates.windows(2).all(|pair| pair[0].rest == pair[1].rest);
-        let varied = coordinates.first().filter(|_| is_one_matrix).map(|own| own.key.to_owned());
+        let varied = coordinates
+            .first()
+            .filter(|_| is_one_matrix)
+            .map(|coordinate| coordinate.key.to_owned());
         let has_cases = cases.len() > 1;
         // A cluster has the kind of its workload in the place of a strategy.
         let is_cluster = rows.iter().all(|row| row.is_real() && row.history.is_some());
@@ -62,7 +65,7 @@ impl Names {
     /// The index of the row's series.
     pub fn series_of(&self, row: &Row) -> usize {
         let name = if self.by_case { row.case.clone() } else { strategy(row) };
-        self.series.iter().position(|own| *own == name).unwrap_or(0)
+        self.series.iter().position(|series| *series == name).unwrap_or(0)
     }
 
     /// Whether [`Names::label`] is the name of the row's series.
@@ -79,7 +82,7 @@ impl Names {
             return format!("#{}", at + 1);
         }
         let coordinate = Coordinate::of(&row.case).filter(|_| self.varied.is_some());
-        coordinate.map_or_else(|| row.case.clone(), |own| own.value.to_owned())
+        coordinate.map_or_else(|| row.case.clone(), |coordinate| coordinate.value.to_owned())
     }
 
     /// The strategy and the setting of a row.

@@ -197,20 +197,24 @@ impl Server {
 
     /// Takes over the peer's copy of the session, unless this server has a newer one.
     fn adopt(&mut self, id: u64, channel: u64, sent: Sent) {
-        let known = self.subscription().map_or(0, |own| own.sent.sequence_number);
-        let newest = self.session.as_ref().map(|own| (own.channel, known));
+        let known = self.subscription().map_or(0, |subscription| subscription.sent.sequence_number);
+        let newest = self.session.as_ref().map(|session| (session.channel, known));
         if newest > Some((channel, sent.sequence_number)) {
             return;
         }
         let new = sent.retransmission_queue.range(known + 1..);
         let values: usize = new.map(|(_, message)| message.values.len()).sum();
         self.host.spend(self.config.notification_cost * values as u32);
-        let old = self.session.take().filter(|own| own.id == id).and_then(|own| own.subscription);
+        let old = self
+            .session
+            .take()
+            .filter(|session| session.id == id)
+            .and_then(|session| session.subscription);
         let mut subscription = old.unwrap_or_else(|| Subscription::new(self.config));
         subscription.mirror(sent);
         self.session = Some(Session { id, channel, subscription: Some(subscription) });
         self.set_mode(MonitoringMode::Reporting);
         // The client has left.
-        self.channel.take_if(|own| own.is_activated);
+        self.channel.take_if(|channel| channel.is_activated);
     }
 }

@@ -166,7 +166,8 @@ mod tests {
     #[test]
     fn a_full_bitmap_forgets_its_oldest_block() {
         let firsts: Vec<u16> = (0..=MAX_BLOCKS as u16).map(|index| index * BLOCK_SIZE).collect();
-        let frames: Vec<_> = firsts.iter().chain(&[BLOCK_SIZE, 0]).map(|own| (0, *own)).collect();
+        let frames: Vec<_> =
+            firsts.iter().chain(&[BLOCK_SIZE, 0]).map(|number| (0, *number)).collect();
         assert_eq!(passed(Bitmap::new(TIMEOUT), &frames)[firsts.len()..], [0]);
     }
 

@@ -302,9 +302,10 @@ impl ReplicaProtocol for RegionTask {
         for (instance, node) in deployment {
             replica.set_neighbour(instance, node, term);
         }
-        let received = match self.checkpoints.replays {
-            true => Resend::From(replica.received().clone()),
-            false => Resend::Nothing,
+        let received = if self.checkpoints.replays {
+            Resend::From(replica.received().clone())
+        } else {
+            Resend::Nothing
         };
         replica.resume_from(&neighbours_outside(replica.cx), received);
         self.commits.resume(replica);

@@ -188,9 +188,10 @@ impl CheckpointedPair {
         self.number += 1;
         let full = std::mem::take(&mut self.full_next);
         let mut content = if full { replica.snapshot() } else { replica.changes() };
-        content.outputs = match self.strategy.ship_output_log {
-            true => replica.retained_outputs(),
-            false => replica.withheld_outputs(),
+        content.outputs = if self.strategy.ship_output_log {
+            replica.retained_outputs()
+        } else {
+            replica.withheld_outputs()
         };
         replica.mark("checkpoint-cut");
         Checkpoint { term: replica.term(), number: self.number, full, content }

@@ -1,4 +1,4 @@
-//! Uncoordinated checkpoints with one mistake, to test the judge with.
+//! Uncoordinated checkpoints with one problem, to test the judge with.
 
 use super::task::{LoggingTask, SpareMessage};
 use crate::node::Node;

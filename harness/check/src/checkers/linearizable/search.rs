@@ -263,7 +263,7 @@ impl<'a> Search<'a> {
             let Move::Optional(at) = candidate else { return Some((candidate, state)) };
             if state != frame.state
                 && (state != UNOBSERVED || self.has_mismatch)
-                && self.twins[at].is_none_or(|twin| self.used.contains(twin))
+                && self.twins[at].is_none_or(|reference| self.used.contains(reference))
             {
                 return Some((candidate, state));
             }

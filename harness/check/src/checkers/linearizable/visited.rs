@@ -44,7 +44,7 @@ impl Bits {
     /// Whether this set includes the one that has `full` full words and then `window`.
     fn includes(&self, full: usize, window: &[u64]) -> bool {
         full <= self.full
-            && window.iter().zip(&self.words[full..]).all(|(other, own)| other & !own == 0)
+            && window.iter().zip(&self.words[full..]).all(|(other, word)| other & !word == 0)
     }
 }
 

@@ -148,11 +148,13 @@ unsafe fn socket_call(
                     accepted as usize
                 }));
             }
-            libc::SYS_bind => read_address(b, c).and_then(|own| sockets.bind(fd, own)),
+            libc::SYS_bind => read_address(b, c).and_then(|address| sockets.bind(fd, address)),
             libc::SYS_connect => read_address(b, c).and_then(|peer| sockets.connect(fd, peer)),
             libc::SYS_listen => sockets.listen(fd, b as c_int),
             libc::SYS_shutdown => sockets.shutdown(fd, b as c_int),
-            libc::SYS_getsockname => sockets.local_address(fd).map(|own| write_address(&own, b, c)),
+            libc::SYS_getsockname => {
+                sockets.local_address(fd).map(|address| write_address(&address, b, c))
+            }
             libc::SYS_getpeername => sockets.peer_address(fd).map(|to| write_address(&to, b, c)),
             libc::SYS_setsockopt => {
                 sockets.set_option(fd, level, name, bytes(d, e as u32 as usize))

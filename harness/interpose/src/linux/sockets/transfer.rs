@@ -170,8 +170,9 @@ mod tests {
     /// Gives `recvmmsg` four buffers of two bytes, and describes the messages that it returns.
     fn batch(recvmmsg: impl FnOnce(&mut [mmsghdr]) -> usize) -> Vec<String> {
         let (mut buffers, mut senders) = ([[0_u8; 2]; 4], [[0_u8; 32]; 4]);
-        let mut parts =
-            buffers.each_mut().map(|own| iovec { iov_base: own.as_mut_ptr().cast(), iov_len: 2 });
+        let mut parts = buffers
+            .each_mut()
+            .map(|buffer| iovec { iov_base: buffer.as_mut_ptr().cast(), iov_len: 2 });
         // SAFETY: zeros are null pointers and empty lengths.
         let mut messages: [mmsghdr; 4] = unsafe { std::mem::zeroed() };
         for ((message, part), sender) in messages.iter_mut().zip(&mut parts).zip(&mut senders) {

@@ -79,7 +79,7 @@ impl Client for Connection {
     }
 
     async fn acknowledge(&mut self, messages: &[Delivery]) -> io::Result<Vec<bool>> {
-        let places = messages.iter().filter_map(|own| own.handle.parse().ok()).collect();
+        let places = messages.iter().filter_map(|message| message.handle.parse().ok()).collect();
         self.ask(&Request::Acknowledge(places)).await
     }
 

@@ -129,7 +129,7 @@ mod tests {
     }
 
     fn ids(taken: &[Placed]) -> Vec<u64> {
-        taken.iter().map(|own| own.message.id).collect()
+        taken.iter().map(|entry| entry.message.id).collect()
     }
 
     #[test]

@@ -110,7 +110,7 @@ impl Client for Connection {
     /// Waits until the acknowledgements are sent. One may be lost, so a message with the DUP flag
     /// may have been processed before.
     async fn acknowledge(&mut self, messages: &[Delivery]) -> io::Result<Vec<bool>> {
-        let numbers = messages.iter().filter_map(|own| own.handle.parse::<usize>().ok());
+        let numbers = messages.iter().filter_map(|message| message.handle.parse::<usize>().ok());
         let mut is_first = Vec::new();
         for message in numbers.filter_map(|number| self.taken.get(number)) {
             let pkid = message.pkid;

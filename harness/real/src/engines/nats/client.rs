@@ -70,9 +70,9 @@ impl Client for Connection {
     /// the message meanwhile, so only the first one to get it can be sure.
     async fn acknowledge(&mut self, messages: &[Delivery]) -> io::Result<Vec<bool>> {
         let nats = self.context.client();
-        let confirmed = messages.iter().map(|own| nats.request(own.handle.clone(), "+ACK".into()));
+        let confirmed = messages.iter().map(|message| nats.request(message.handle.clone(), "+ACK".into()));
         try_join_all(confirmed).await.map_err(io::Error::other)?;
-        Ok(messages.iter().map(|own| !self.again.contains(&own.handle)).collect())
+        Ok(messages.iter().map(|message| !self.again.contains(&message.handle)).collect())
     }
 
     async fn consumer_data(&mut self) -> io::Result<ConsumerData> {

@@ -110,7 +110,7 @@ impl Client for Connection {
     }
 
     async fn acknowledge(&mut self, messages: &[Delivery]) -> io::Result<Vec<bool>> {
-        let places = messages.iter().filter_map(|own| own.handle.parse().ok());
+        let places = messages.iter().filter_map(|message| message.handle.parse().ok());
         let places: Vec<i64> = places.collect();
         self.client.execute(ACKNOWLEDGE, &[&places]).await.map_err(io::Error::other)?;
         self.client.batch_execute("commit").await.map_err(io::Error::other)?;

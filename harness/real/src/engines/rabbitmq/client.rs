@@ -113,12 +113,12 @@ impl Client for Connection {
 
     /// The server does not answer, so a redelivered message may have been processed before.
     async fn acknowledge(&mut self, messages: &[Delivery]) -> io::Result<Vec<bool>> {
-        let tags = messages.iter().filter_map(|own| own.handle.parse::<u64>().ok());
+        let tags = messages.iter().filter_map(|message| message.handle.parse::<u64>().ok());
         if let Some(last) = tags.max() {
             let all_until = BasicAckOptions { multiple: true };
             self.channel.basic_ack(last, all_until).await.map_err(io::Error::other)?;
         }
-        Ok(messages.iter().map(|own| !self.redelivered.contains(&own.handle)).collect())
+        Ok(messages.iter().map(|message| !self.redelivered.contains(&message.handle)).collect())
     }
 
     /// AMQP cannot list queues, so the consumer may have some of its own.

@@ -3,7 +3,7 @@
 use aftermath_core::Registry;
 use aftermath_core::check::{Model, Rules};
 use aftermath_core::cluster::{ClientSpec, ClusterSpec, Role};
-use aftermath_core::hosts::{HostAt, HostFault, HostPlace, Hosts, NoRun, Request};
+use aftermath_core::hosts::{HostAt, HostFault, HostPlace, Hosts, Request, RunError};
 use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -108,7 +108,7 @@ impl Fixture {
         registry.clusters().expect("it is registered")(self.spec.clone())
     }
 
-    pub fn check(&self) -> Result<(), NoRun> {
+    pub fn check(&self) -> Result<(), RunError> {
         self.backend().check(&Request::Workload(self.plan.clone()))
     }
 

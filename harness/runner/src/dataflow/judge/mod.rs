@@ -19,5 +19,5 @@ pub mod metrics;
 pub mod outages;
 pub mod record;
 pub mod stopped;
-pub mod story;
+pub mod timeline;
 pub mod timeouts;

@@ -45,7 +45,8 @@ pub fn outages(run: &RunLog, faults: &[FaultFacts], overloaded: bool) -> Vec<Out
         if !fault.kind.kills() || others().any(|other| whole(other).overlaps(failover)) {
             // Other faults delay the failover, and a second kill may prevent it.
             let mut is_prevented = false;
-            let mut others: Vec<_> = others().map(|own| (whole(own), own.kind.kills())).collect();
+            let mut others: Vec<_> =
+                others().map(|other| (whole(other), other.kind.kills())).collect();
             others.sort_unstable();
             for (other, kills) in others {
                 if other.overlaps(failover) {

@@ -1,6 +1,6 @@
 //! The record of a run of a strategy.
 
-use crate::dataflow::judge::checkers::{self, Comparison, TwinFacts};
+use crate::dataflow::judge::checkers::{self, Comparison, ReferenceFacts};
 use crate::dataflow::judge::coverage::coverage;
 use crate::dataflow::judge::impact::{FaultFacts, rate};
 use crate::dataflow::judge::metrics::back_pressure::back_pressure;
@@ -21,10 +21,10 @@ pub struct Context<'a> {
 }
 
 /// Judges a run of a strategy against its reference run.
-pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Record {
+pub fn record(context: &Context, id: RunId, run: &RunLog, reference: &RunLog) -> Record {
     let (scenario, case) = (context.scenario, context.case);
-    let twin_facts = TwinFacts::of(twin);
-    let comparison = Comparison::new(run, twin, &twin_facts);
+    let reference_facts = ReferenceFacts::of(reference);
+    let comparison = Comparison::new(run, reference, &reference_facts);
     let verdict = checkers::judge(&comparison);
     let config = &case.config;
     let planted = planted_bugs::ALL.iter().find(|entry| Some(entry.bug) == config.plant);
@@ -48,14 +48,14 @@ pub fn record(context: &Context, id: RunId, run: &RunLog, twin: &RunLog) -> Reco
         restarts: run.restarts(),
         rescaling: rescaling(run),
         back_pressure: back_pressure(run),
-        overhead: overhead(twin),
+        overhead: overhead(reference),
         witnesses: verdict.witnesses,
         excuses: verdict.excuses.iter().map(|excuse| excuse.name().to_string()).collect(),
         retained_unpaired: verdict.retained_unpaired,
         handlers: run.handlers(),
         length_ns: run.length_ns,
         trace_hash: format!("{:016x}", run.hash),
-        twin_hash: format!("{:016x}", twin.hash),
+        twin_hash: format!("{:016x}", reference.hash),
         ..Measurements::default()
     };
     build(description, measured, verdict.findings)

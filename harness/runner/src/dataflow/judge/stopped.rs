@@ -9,8 +9,8 @@ use aftermath_systems::operator::TooManyOutputs;
 const FEWER_OUTPUTS: &str = "use fewer tuples, or give a join more keys or a shorter window";
 
 /// Why a run or its reference run was ended early; `None` if neither exceeded a limit.
-pub fn reason(run: &RunLog, twin: &RunLog) -> Option<String> {
-    of("the reference run", twin).or_else(|| of("the run", run))
+pub fn reason(run: &RunLog, reference: &RunLog) -> Option<String> {
+    of("the reference run", reference).or_else(|| of("the run", run))
 }
 
 /// The same of one run, which the sentence calls `name`.

@@ -38,9 +38,8 @@ pub(super) fn agree(
     let can_replay = !is_source || config.cluster.source.replayable;
     let ack = output.ack || input.ack || output.retain || input.retain;
     let every = config.cluster.timing.interval.ns();
-    let piggyback = |operator: &OperatorPlan| match is_task(operator) {
-        true => assigned.of(&operator.name).piggyback_bytes(),
-        false => 0,
+    let piggyback = |operator: &OperatorPlan| {
+        if is_task(operator) { assigned.of(&operator.name).piggyback_bytes() } else { 0 }
     };
     EdgeContract {
         feed: if all { Feed::AllReplicas } else { Feed::Primary },

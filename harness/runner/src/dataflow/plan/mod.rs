@@ -61,7 +61,7 @@ pub struct RunPlan {
     pub storage: Storage,
     /// What a reader of the outputs sees.
     pub reads: Reads,
-    /// By start; a twin has none.
+    /// By start; a reference run has none.
     pub faults: Vec<PlannedFault>,
     /// Whether some fault leaves processes alive. Then a leader may live on after its replacement.
     pub has_survivable_fault: bool,
@@ -217,8 +217,8 @@ impl RunPlan {
         plan
     }
 
-    /// The same plan without faults. The judge compares each run with this *twin*.
-    pub fn twin(config: &RunConfig, seed: Seed) -> RunPlan {
+    /// The same plan without faults. The judge compares each run with this *reference run*.
+    pub fn reference(config: &RunConfig, seed: Seed) -> RunPlan {
         let mut config = config.clone();
         config.faults.clear();
         config.swarm = None;

@@ -6,9 +6,9 @@
 //! no such control run: a built-in strategy promises something else, and a strategy that fails
 //! without any fault is the best result of all.
 
+mod explanation;
 mod operators;
 mod steps;
-mod story;
 
 use super::drawn::drawn_case;
 use super::plan::RunPlan;
@@ -16,9 +16,9 @@ use super::subject::{LastReference, StrategySubject};
 use crate::judge::record::RunId;
 use crate::judge::signature::Signature;
 use crate::plan::settled;
-use crate::shrink::story::Description;
+use crate::shrink::explanation::Description;
 use crate::shrink::trials::{Reducer, Trials};
-use crate::shrink::{Limits, Shrunk, Unshrunk, smallest};
+use crate::shrink::{Limits, ShrinkError, Shrunk, smallest};
 use crate::subject::{JudgedRun, Subject};
 use aftermath_core::seed::Seed;
 use aftermath_scenario::config::{Case, Expect, RunConfig, Scenario, Worlds};
@@ -35,7 +35,7 @@ pub fn shrink(
     case: &Case,
     id: RunId,
     limits: &Limits,
-) -> Result<Shrunk, Unshrunk> {
+) -> Result<Shrunk, ShrinkError> {
     let mut case = drawn_case(case, id.seed).into_owned();
     let (found, log) = StrategySubject::new(scenario, &case, Worlds::Events).run_and_log(id);
     case.config = written_out(&case.config, &log.plan, id);
@@ -49,7 +49,7 @@ pub fn shrink(
     let text = trials.best_text("");
     let wanted = Signature::of(&trials.repeat(&text)?);
     let wanted = wanted.filter(|shown| shown.includes(&trials.wanted));
-    trials.wanted = wanted.ok_or(Unshrunk::Different(text))?;
+    trials.wanted = wanted.ok_or(ShrinkError::Different(text))?;
     if is_planted && trials.passes(&without_bug(&trials.best, &trials.heading(""))) == Some(true) {
         trials.control = Some(without_bug);
     }
@@ -103,7 +103,7 @@ impl Reducer for StrategyReducer {
 
     fn describe(&self, scenario: &Scenario, id: RunId) -> (JudgedRun, Description) {
         let (run, log) = self.strategy(scenario).run_and_log(id);
-        let description = story::describe(&scenario.cases[0], &run.record, &log);
+        let description = explanation::describe(&scenario.cases[0], &run.record, &log);
         (run, description)
     }
 }

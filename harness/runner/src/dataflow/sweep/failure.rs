@@ -121,9 +121,10 @@ fn peers(systems: &Plan, node: NodeId) -> BTreeSet<&str> {
     let own = systems.node(node).instance;
     let mut instances = systems.neighbours(own);
     if let Some(region) = systems.region_of(node) {
-        match region.coordinator == own {
-            true => instances.extend(&region.instances),
-            false => instances.push(region.coordinator),
+        if region.coordinator == own {
+            instances.extend(&region.instances)
+        } else {
+            instances.push(region.coordinator)
         }
     }
     instances.extend((systems.instance(own).replicas.len() > 1).then_some(own));

@@ -4,11 +4,11 @@
 use super::failure::{Failure, Lengths, as_faults, templates};
 use super::kinds::Faults;
 use super::points::{Point, Points, points};
+use super::reference::ReferenceRun;
 use super::rejoin::{
     Cut, complete, foreseeable, leak_shows_at, outputs_until, quiet_from, rejoined, scenario_over,
     standbys_agree,
 };
-use super::twin::Twin;
 use super::verdict::{End, Verdict, judge_fork};
 use crate::dataflow::plan::RunPlan;
 use crate::dataflow::world::EventWorld;
@@ -32,14 +32,14 @@ pub struct SweepContext {
     planned: BTreeMap<(Failure, bool), Range<usize>>,
     pub(super) faults: Faults,
     pub victims: Vec<NodeId>,
-    pub twin: Twin,
+    pub reference: ReferenceRun,
     /// The places of the base run.
     pub points: Points,
     /// When the scenario's own faults are over; `None`: forks must run to their end.
     over: Option<Nanos>,
 }
 
-/// Whether the state of a fork equals its twin's again.
+/// Whether the state of a fork equals its reference run's again.
 enum Back {
     NotYet,
     /// Since this time, ns.
@@ -52,9 +52,9 @@ enum Back {
 pub struct Forked {
     /// `None`: the machine never reached the place at which it was to fail.
     pub verdict: Option<Verdict>,
-    /// Whether it stopped early, because it had rejoined its twin.
+    /// Whether it stopped early, because it had rejoined its reference run.
     pub early: bool,
-    /// When it rejoined its twin or ended, ns.
+    /// When it rejoined its reference run or ended, ns.
     pub until: Nanos,
     /// The handlers of its machines, if they were recorded.
     pub steps: Vec<Step>,
@@ -67,8 +67,8 @@ impl SweepContext {
 
     /// The context of a sweep that injects these faults.
     pub fn with(config: &RunConfig, seed: u64, lengths: Lengths, faults: &Faults) -> SweepContext {
-        let twin = Twin::run(&Rc::new(RunPlan::twin(config, Seed(seed))));
-        let systems = &twin.log.plan.systems;
+        let reference = ReferenceRun::run(&Rc::new(RunPlan::reference(config, Seed(seed))));
+        let systems = &reference.log.plan.systems;
         let victims = faults.victims(systems);
         let (mut extra, mut planned) = (Vec::new(), BTreeMap::new());
         for (kinds, first_of_two) in [(&faults.first, true), (&faults.last, false)] {
@@ -91,8 +91,17 @@ impl SweepContext {
         let machines = base_run.finish().machines;
         let steps = machines.iter().flat_map(|machine| machine.log.steps.iter().flatten());
         let points = points(&plan, steps);
-        let over = scenario_over(&plan, own).filter(|_| foreseeable(&plan, &twin));
-        SweepContext { plan, own, planned, faults: faults.clone(), victims, twin, points, over }
+        let over = scenario_over(&plan, own).filter(|_| foreseeable(&plan, &reference));
+        SweepContext {
+            plan,
+            own,
+            planned,
+            faults: faults.clone(),
+            victims,
+            reference,
+            points,
+            over,
+        }
     }
 
     /// A base run that is about to start.
@@ -104,7 +113,7 @@ impl SweepContext {
     /// Runs a base run without failures until just before the tick of the place with this number.
     pub(super) fn advance(&self, base_run: &mut BaseRun, number: usize) {
         base_run.advance_to(&self.plan, &self.points.list[number]);
-        if self.base_run_is_twin() {
+        if self.base_run_is_reference() {
             base_run.strip();
         }
     }
@@ -117,19 +126,19 @@ impl SweepContext {
         numbers.all(|fault| world.arm(fault, failure.address.node, failure.address.awaited()))
     }
 
-    /// Runs a fork until it rejoins its twin or ends, and judges it. `failures`: how many failures
+    /// Runs a fork until it rejoins its reference run or ends, and judges it. `failures`: how many failures
     /// must have hit after the first tick.
     pub fn run(&mut self, fork: BaseRun, failures: usize) -> Forked {
         self.run_longer(fork, failures, 0)
     }
 
-    /// The same, but the fork is not compared with its twin until so much later, ns.
+    /// The same, but the fork is not compared with its reference run until so much later, ns.
     pub(super) fn run_longer(&mut self, fork: BaseRun, failures: usize, by: Nanos) -> Forked {
         let quiet_from = |world: &EventWorld| Some(quiet_from(&self.plan, self.over?, world)? + by);
         let BaseRun { mut world, stripped } = fork;
         let last_input = self.plan.systems.workload.end_at;
         // Any message that was sent has arrived after this time.
-        let settles = self.twin.twin_facts.lag_normal_ns + self.plan.tick_ns;
+        let settles = self.reference.reference_facts.lag_normal_ns + self.plan.tick_ns;
         let mut first = true;
         let mut quiet: Option<Nanos> = None;
         let mut back = Back::NotYet;
@@ -150,11 +159,11 @@ impl SweepContext {
                     // A machine may have come back later than it was to.
                     quiet = quiet_from(&world);
                     if quiet.is_some_and(|quiet| now >= quiet) {
-                        quiet = quiet.max(Some(leak_shows_at(&self.plan, &self.twin, &world)));
+                        quiet = quiet.max(Some(leak_shows_at(&self.plan, &self.reference, &world)));
                     }
                     if quiet.is_some_and(|quiet| now >= quiet)
-                        && rejoined(&self.plan, &self.twin, &world, &stripped)
-                        && (self.faults.is_default() || standbys_agree(&self.twin, &world))
+                        && rejoined(&self.plan, &self.reference, &world, &stripped)
+                        && (self.faults.is_default() || standbys_agree(&self.reference, &world))
                     {
                         back = Back::Since(now);
                     }
@@ -163,8 +172,8 @@ impl SweepContext {
                 Back::Since(since) if now >= since + settles => {
                     let since = *since;
                     back = Back::NotYet;
-                    if let Some(mut cut) = outputs_until(&self.twin, &world) {
-                        if complete(&self.twin, &world, &stripped, &mut cut) {
+                    if let Some(mut cut) = outputs_until(&self.reference, &world) {
+                        if complete(&self.reference, &world, &stripped, &mut cut) {
                             break (End::Rejoined(cut), since);
                         }
                         back = Back::Cut(since, now, cut);
@@ -180,7 +189,8 @@ impl SweepContext {
         let early = matches!(end, End::Rejoined(_));
         let logs = world.logs_mut();
         let steps = logs.filter_map(|log| log.steps.take()).flatten().collect();
-        let verdict = judge_fork((&self.plan, self.own), &mut self.twin, &stripped, world, end);
+        let verdict =
+            judge_fork((&self.plan, self.own), &mut self.reference, &stripped, world, end);
         Forked { verdict: Some(verdict), early, until, steps }
     }
 
@@ -189,7 +199,7 @@ impl SweepContext {
         let hits = world.machines().iter().flat_map(|machine| &machine.log.hits);
         // A failure on links consists of several faults. All machines note their start.
         let begun = world.machines()[0].log.begun.keys();
-        let is_first = |fault: &&usize| self.planned.values().any(|own| own.start == **fault);
+        let is_first = |fault: &&usize| self.planned.values().any(|range| range.start == **fault);
         hits.filter(|hit| hit.fault >= self.own).count() + begun.filter(is_first).count()
     }
 
@@ -204,8 +214,8 @@ impl SweepContext {
         self.own
     }
 
-    /// Whether the base run has no faults, so that it equals its twin.
-    pub fn base_run_is_twin(&self) -> bool {
+    /// Whether the base run has no faults, so that it equals its reference run.
+    pub fn base_run_is_reference(&self) -> bool {
         self.own == 0
     }
 }
@@ -230,7 +240,7 @@ impl BaseRun {
         self.world.logs_mut().for_each(|log| log.skips_hash = true);
     }
 
-    /// Drops recorded outputs and samples. They equal the twin's, and copies get cheaper.
+    /// Drops recorded outputs and samples. They equal the reference run's, and copies get cheaper.
     pub fn strip(&mut self) {
         for (log, stripped) in self.world.logs_mut().zip(&mut self.stripped) {
             let more = log.strip();

@@ -14,9 +14,9 @@ mod fork;
 mod kinds;
 mod pairs;
 mod points;
+mod reference;
 mod rejoin;
 mod run;
-mod twin;
 mod verdict;
 
 pub use failure::{Failure, Lengths, written};
@@ -98,7 +98,7 @@ impl Sweep<'_> {
             let plan = if has_faults {
                 RunPlan::build(config, seed, 0)
             } else {
-                RunPlan::twin(config, seed)
+                RunPlan::reference(config, seed)
             };
             let log = run(&Rc::new(plan), false);
             let (events, limit) = (log.handlers(), log.plan.limits.swept_events);
@@ -166,7 +166,7 @@ impl Sweep<'_> {
         config.faults.extend(written(&context.plan.systems, failures, self.lengths));
         config.drain_within_ns = context.drain_within_ns().or(config.drain_within_ns);
         let plan = RunPlan::build(&config, Seed(self.seed), 0);
-        context.twin.open_whole();
-        judge(&run(&Rc::new(plan), false), context.own_faults(), &context.twin)
+        context.reference.open_whole();
+        judge(&run(&Rc::new(plan), false), context.own_faults(), &context.reference)
     }
 }

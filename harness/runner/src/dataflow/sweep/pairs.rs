@@ -1,5 +1,5 @@
 //! Pairs of failures: a first one at one place of each kind, and a second one, of any machine, at
-//! every place from there until the run has rejoined its twin.
+//! every place from there until the run has rejoined its reference run.
 
 use super::failure::{Failure, draw};
 use super::fork::{BaseRun, SweepContext, record_steps};
@@ -32,7 +32,7 @@ pub fn firsts(context: &SweepContext) -> Vec<(usize, Failure)> {
     firsts
 }
 
-/// The places between a first failure and the time at which the run rejoins its twin, in the order
+/// The places between a first failure and the time at which the run rejoins its reference run, in the order
 /// of ticks, with each kind of failure. `fork`: a run in which the first failure is about to hit.
 pub fn seconds(
     context: &mut SweepContext,

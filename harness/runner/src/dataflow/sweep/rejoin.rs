@@ -1,19 +1,19 @@
-//! Decides whether a fork has rejoined its twin: from then on both would do the same, so the fork
+//! Decides whether a fork has rejoined its reference run: from then on both would do the same, so the fork
 //! can stop.
 //!
-//! A fork has rejoined its twin when
-//! - each instance has the state that the twin had at the same input position,
-//! - the lag of its newest output and its number of retained tuples are as small as the twin's,
+//! A fork has rejoined its reference run when
+//! - each instance has the state that the reference run had at the same input position,
+//! - the lag of its newest output and its number of retained tuples are as small as the reference run's,
 //! - all machines are up, all pairs are complete, and retained tuples are trimmed again,
 //! - any failure would have been suspected by now: a dead spare that is not suspected yet looks
 //!   like a spare that is alive,
 //! - no message is still to be redelivered, and a checkpoint has followed the last redelivered
 //!   message and the last refused save.
 //!
-//! Some forks run to the end although they have rejoined the twin. If such a fork gets another
-//! verdict than the twin, aftermath has a bug and exits with code 101.
+//! Some forks run to the end although they have rejoined the reference run. If such a fork gets another
+//! verdict than the reference run, aftermath has a bug and exits with code 101.
 
-use super::twin::{Twin, leading, trimming};
+use super::reference::{ReferenceRun, leading, trimming};
 use crate::dataflow::plan::{PlannedFault, RunPlan};
 use crate::dataflow::world::machine::{FaultHit, Machine, Stripped};
 use crate::dataflow::world::{Ended, EventWorld};
@@ -21,10 +21,10 @@ use aftermath_systems::claim::FaultKind;
 use aftermath_systems::operator::OperatorClass;
 use aftermath_systems::protocol::{Nanos, NodeId};
 
-/// How many more tuples than its twin a run may retain: a few are on their way.
+/// How many more tuples than its reference run a run may retain: a few are on their way.
 const RETAINED_MARGIN: u64 = 2;
 
-/// For each node, how many of the twin's outputs the fork has reached.
+/// For each node, how many of the reference run's outputs the fork has reached.
 pub type Cut = Vec<usize>;
 
 /// When the faults of the scenario itself are over; `None`: that is not known before the end.
@@ -52,12 +52,12 @@ pub fn checkpoint_ns(plan: &RunPlan) -> Nanos {
     plan.systems.settings.interval + 3 * plan.longest_save_ns()
 }
 
-/// Whether a rejoined fork certainly ends like its twin: operators must be functions of their
+/// Whether a rejoined fork certainly ends like its reference run: operators must be functions of their
 /// inputs.
-pub fn foreseeable(plan: &RunPlan, twin: &Twin) -> bool {
+pub fn foreseeable(plan: &RunPlan, reference: &ReferenceRun) -> bool {
     let mut operators = plan.systems.operators.iter().filter_map(|operator| operator.operator());
     let functions = operators.all(|operator| operator.class() < OperatorClass::Arbitrary);
-    functions && twin.log.ended == Ended::Drained && !twin.twin_facts.overloaded
+    functions && reference.log.ended == Ended::Drained && !reference.reference_facts.overloaded
 }
 
 /// When all consequences of the faults so far are over, ns. `over`: when the scenario's own faults
@@ -80,10 +80,10 @@ pub fn quiet_from(plan: &RunPlan, over: Nanos, world: &EventWorld) -> Option<Nan
 /// From when on a leak would show in the retained tuples, ns; 0 if memory is not judged. The stretch
 /// is eight times the period between two trims. A leak exceeds the retained tuples of one period
 /// after a sixth of the stretch.
-pub fn leak_shows_at(plan: &RunPlan, twin: &Twin, world: &EventWorld) -> Nanos {
+pub fn leak_shows_at(plan: &RunPlan, reference: &ReferenceRun, world: &EventWorld) -> Nanos {
     let machines = world.machines();
-    let is_judged = memory_is_judged(plan, twin, machines);
-    if is_judged { last_activation(machines) + twin.stretch_ns / 6 } else { 0 }
+    let is_judged = memory_is_judged(plan, reference, machines);
+    if is_judged { last_activation(machines) + reference.stretch_ns / 6 } else { 0 }
 }
 
 fn last_activation(machines: &[Machine]) -> Nanos {
@@ -91,34 +91,40 @@ fn last_activation(machines: &[Machine]) -> Nanos {
     each.max().copied().unwrap_or(0)
 }
 
-/// Whether a fork has rejoined its twin, after [`quiet_from`] and [`leak_shows_at`].
-pub fn rejoined(plan: &RunPlan, twin: &Twin, world: &EventWorld, stripped: &[Stripped]) -> bool {
+/// Whether a fork has rejoined its reference run, after [`quiet_from`] and [`leak_shows_at`].
+pub fn rejoined(
+    plan: &RunPlan,
+    reference: &ReferenceRun,
+    world: &EventWorld,
+    stripped: &[Stripped],
+) -> bool {
     let systems = &plan.systems;
     let machines = world.machines();
     let same_state = || {
         systems.instances.iter().enumerate().all(|(number, instance)| {
             systems.operator(instance.operator).operator().is_none()
-                || leading(instance, machines).is_some_and(|digest| twin.has_been(number, &digest))
+                || leading(instance, machines)
+                    .is_some_and(|digest| reference.has_been(number, &digest))
         })
     };
     let memory = || {
-        trims_again(twin, machines, last_activation(machines))
-            && holds_no_more(plan, twin, machines, stripped)
+        trims_again(reference, machines, last_activation(machines))
+            && holds_no_more(plan, reference, machines, stripped)
     };
     // The cheap checks come first.
     machines.iter().all(Machine::is_steady)
         && pairs_are_complete(plan, machines)
-        && outputs_until(twin, world).is_some()
+        && outputs_until(reference, world).is_some()
         && same_state()
-        && (!memory_is_judged(plan, twin, machines) || memory())
+        && (!memory_is_judged(plan, reference, machines) || memory())
 }
 
-/// Whether no replica has another state than the twin had at the same input position. An old
+/// Whether no replica has another state than the reference run had at the same input position. An old
 /// message or a restarted source can harm a standby alone.
-pub fn standbys_agree(twin: &Twin, world: &EventWorld) -> bool {
+pub fn standbys_agree(reference: &ReferenceRun, world: &EventWorld) -> bool {
     world.machines().iter().all(|machine| {
-        let instance = twin.log.plan.systems.node(machine.id).instance;
-        machine.digest().is_none_or(|digest| !twin.contradicts(instance.index(), &digest))
+        let instance = reference.log.plan.systems.node(machine.id).instance;
+        machine.digest().is_none_or(|digest| !reference.contradicts(instance.index(), &digest))
     })
 }
 
@@ -140,17 +146,22 @@ fn pairs_are_complete(plan: &RunPlan, machines: &[Machine]) -> bool {
     })
 }
 
-/// Whether each channel that the twin trims was trimmed after an instant, ns, by as many machines
-/// as in the twin. A machine that stopped trimming leaks memory.
-fn trims_again(twin: &Twin, machines: &[Machine], since: Nanos) -> bool {
+/// Whether each channel that the reference run trims was trimmed after an instant, ns, by as many machines
+/// as in the reference run. A machine that stopped trimming leaks memory.
+fn trims_again(reference: &ReferenceRun, machines: &[Machine], since: Nanos) -> bool {
     let recent = trimming(machines.iter().map(|machine| &machine.log), since);
     let of = |channel| recent.get(channel).copied().unwrap_or(0);
-    twin.trimmed.iter().all(|(channel, machines)| of(channel) >= *machines)
+    reference.trimmed.iter().all(|(channel, machines)| of(channel) >= *machines)
 }
 
-/// Whether no instance retains more tuples than the twin's maximum within the last interval. The
+/// Whether no instance retains more tuples than the reference run's maximum within the last interval. The
 /// number grows until the next trim, and a new leader trims at other times than the old one.
-fn holds_no_more(plan: &RunPlan, twin: &Twin, machines: &[Machine], stripped: &[Stripped]) -> bool {
+fn holds_no_more(
+    plan: &RunPlan,
+    reference: &ReferenceRun,
+    machines: &[Machine],
+    stripped: &[Stripped],
+) -> bool {
     // All machines sample at the same times.
     let (Some(first), Some(stripped)) = (machines.first(), stripped.first()) else { return false };
     let samples = stripped.samples + first.log.retained.len();
@@ -158,7 +169,7 @@ fn holds_no_more(plan: &RunPlan, twin: &Twin, machines: &[Machine], stripped: &[
     plan.systems.instances.iter().all(|instance| {
         let replicas = || instance.replicas.iter().map(|node| node.index());
         let theirs = |nth: usize| -> Option<u64> {
-            replicas().map(|node| twin.log.nodes[node].log.retained.get(nth)).sum()
+            replicas().map(|node| reference.log.nodes[node].log.retained.get(nth)).sum()
         };
         let most = (samples.saturating_sub(of_interval)..samples).filter_map(theirs).max();
         let retained: u64 = replicas().filter_map(|node| machines[node].log.retained.last()).sum();
@@ -167,20 +178,25 @@ fn holds_no_more(plan: &RunPlan, twin: &Twin, machines: &[Machine], stripped: &[
 }
 
 /// Whether the stream after the last repair is long enough to judge memory.
-fn memory_is_judged(plan: &RunPlan, twin: &Twin, machines: &[Machine]) -> bool {
+fn memory_is_judged(plan: &RunPlan, reference: &ReferenceRun, machines: &[Machine]) -> bool {
     let hits = machines.iter().flat_map(|machine| &machine.log.hits);
     let healed = hits.filter_map(|hit| hit.healed).max().unwrap_or(0);
-    plan.systems.workload.end_at.saturating_sub(healed) >= twin.stretch_ns
+    plan.systems.workload.end_at.saturating_sub(healed) >= reference.stretch_ns
 }
 
 /// Moves the cut behind every output that has arrived: the newest need not be the furthest, and
 /// the others may still be repeated. Returns whether each output before the cut has arrived exactly
 /// once, and no other, so that there is nothing to wait for.
-pub fn complete(twin: &Twin, world: &EventWorld, stripped: &[Stripped], cut: &mut Cut) -> bool {
+pub fn complete(
+    reference: &ReferenceRun,
+    world: &EventWorld,
+    stripped: &[Stripped],
+    cut: &mut Cut,
+) -> bool {
     let mut is_exact = true;
     for (node, machine) in world.machines().iter().enumerate() {
         let from = stripped[node].outputs;
-        let mut numbers = twin.numbers(node, from);
+        let mut numbers = reference.numbers(node, from);
         let outputs = machine.log.deliveries.iter();
         let mut arrived: Vec<_> = outputs.map(|output| numbers(&output.semantic)).collect();
         arrived.sort_unstable();
@@ -191,13 +207,13 @@ pub fn complete(twin: &Twin, world: &EventWorld, stripped: &[Stripped], cut: &mu
     is_exact
 }
 
-/// How many of the twin's outputs the fork has reached, if it is not late.
-pub fn outputs_until(twin: &Twin, world: &EventWorld) -> Option<Cut> {
-    let lag = twin.twin_facts.lag_normal_ns;
+/// How many of the reference run's outputs the fork has reached, if it is not late.
+pub fn outputs_until(reference: &ReferenceRun, world: &EventWorld) -> Option<Cut> {
+    let lag = reference.reference_facts.lag_normal_ns;
     let mut cut = Vec::new();
-    for (node, (machine, theirs)) in world.machines().iter().zip(&twin.outputs).enumerate() {
+    for (node, (machine, theirs)) in world.machines().iter().zip(&reference.outputs).enumerate() {
         let newest = machine.log.deliveries.last();
-        let newest = newest.map(|newest| (newest, twin.find(&newest.semantic)));
+        let newest = newest.map(|newest| (newest, reference.find(&newest.semantic)));
         let count = match newest {
             None => 0,
             Some((output, Some((at, nth)))) if at == node => {
@@ -206,7 +222,7 @@ pub fn outputs_until(twin: &Twin, world: &EventWorld) -> Option<Cut> {
                 }
                 nth + 1
             }
-            // The twin has no such output.
+            // The reference run has no such output.
             Some(_) => return None,
         };
         let due = theirs.partition_point(|output| output.at + lag <= world.now());

@@ -20,7 +20,7 @@ pub struct SweptRun {
     /// Whether the place came after the time at which everything heals, so that no fault hits
     /// there.
     pub late: bool,
-    /// Whether the fork stopped where it had rejoined its twin.
+    /// Whether the fork stopped where it had rejoined its reference run.
     pub early: bool,
     /// If the run was repeated from the start: how the verdict differs, if it does.
     pub audit: Option<Option<String>>,

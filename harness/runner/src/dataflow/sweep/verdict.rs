@@ -1,8 +1,8 @@
-//! Judges forks by the usual rules. The log of a fork is completed with its twin's before: with
-//! everything before the fork, and with everything after it has rejoined its twin.
+//! Judges forks by the usual rules. The log of a fork is completed with its reference run's before: with
+//! everything before the fork, and with everything after it has rejoined its reference run.
 
+use super::reference::ReferenceRun;
 use super::rejoin::Cut;
-use super::twin::Twin;
 use crate::dataflow::judge::checkers::{self, Comparison, RunVerdict};
 use crate::dataflow::judge::impact::FaultFacts;
 use crate::dataflow::plan::RunPlan;
@@ -12,7 +12,7 @@ use crate::dataflow::world::{Ended, EventWorld, Finished};
 use crate::judge::status::Decision;
 use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{Claimed, Guarantee, Status, ValueClass};
-use aftermath_record::swept::Seen;
+use aftermath_record::swept::SweptOutcome;
 use aftermath_systems::claim::FaultKind;
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -29,7 +29,7 @@ pub struct Verdict {
     pub duplicates: u64,
     /// Outputs with a wrong value.
     pub wrong: u64,
-    /// Outputs that the twin does not have.
+    /// Outputs that the reference run does not have.
     pub unexpected: u64,
     /// Hash of all handlers, if the run went to its end and was hashed.
     pub trace_hash: Option<u64>,
@@ -62,26 +62,26 @@ impl Verdict {
     }
 
     /// The worst observation.
-    pub fn seen(&self) -> Seen {
+    pub fn seen(&self) -> SweptOutcome {
         let g = &self.observed;
         let wrong = g.value != ValueClass::Same || !g.state_same || self.unexpected > 0;
         if !g.settles {
-            Seen::Stuck
+            SweptOutcome::Stuck
         } else if wrong {
-            Seen::Wrong
+            SweptOutcome::Wrong
         } else if g.gap {
-            Seen::Lost
+            SweptOutcome::Lost
         } else if g.duplicates {
-            Seen::Duplicated
+            SweptOutcome::Duplicated
         } else {
-            Seen::Nothing
+            SweptOutcome::Nothing
         }
     }
 }
 
-/// Judges a log against the twin's log. The first `own` faults of its plan are the scenario's.
-pub fn judge(run: &RunLog, own: usize, twin: &Twin) -> Verdict {
-    let comparison = Comparison::new(run, &twin.log, &twin.twin_facts);
+/// Judges a log against the reference run's log. The first `own` faults of its plan are the scenario's.
+pub fn judge(run: &RunLog, own: usize, reference: &ReferenceRun) -> Verdict {
+    let comparison = Comparison::new(run, &reference.log, &reference.reference_facts);
     let RunVerdict { findings, counts, .. } = checkers::judge(&comparison);
     let covered = matches!(findings.claimed, Claimed::Guarantee(_));
     let observed = findings.observed;
@@ -107,9 +107,12 @@ fn missed(faults: &[FaultFacts], own: usize) -> bool {
     let swept = || faults.iter().filter(|fault| fault.hit.fault >= own && !fault.kind.kills());
     swept().any(|fault| {
         let is_of_links = fault.kind == FaultKind::Redelivery;
-        let mut parts = swept().filter(|part| match is_of_links {
-            true => (part.kind, part.hit.at) == (fault.kind, fault.hit.at),
-            false => part.hit.fault == fault.hit.fault,
+        let mut parts = swept().filter(|part| {
+            if is_of_links {
+                (part.kind, part.hit.at) == (fault.kind, fault.hit.at)
+            } else {
+                part.hit.fault == fault.hit.fault
+            }
         });
         parts.all(|part| part.reported().is_empty())
     })
@@ -120,26 +123,26 @@ pub enum End {
     Rejoined(Cut),
 }
 
-/// Judges a fork. `stripped`: how much of the twin's log is missing in the fork's.
+/// Judges a fork. `stripped`: how much of the reference run's log is missing in the fork's.
 pub fn judge_fork(
     (plan, own): (&Rc<RunPlan>, usize),
-    twin: &mut Twin,
+    reference: &mut ReferenceRun,
     stripped: &[Stripped],
     world: EventWorld,
     end: End,
 ) -> Verdict {
     let now = world.now();
     let mut machines = world.into_machines();
-    let all = || twin.outputs.iter().map(Vec::len).collect();
+    let all = || reference.outputs.iter().map(Vec::len).collect();
     let (ended, length_ns, cut): (_, _, Cut) = match &end {
         End::FullRun(ended) => (*ended, now, all()),
-        End::Rejoined(cut) => (twin.log.ended, now.max(twin.length_ns), cut.clone()),
+        End::Rejoined(cut) => (reference.log.ended, now.max(reference.length_ns), cut.clone()),
     };
     // Outputs from before the fork that were repeated in it.
     let mut again = BTreeSet::new();
     for (node, machine) in machines.iter_mut().enumerate() {
         let outputs = &mut machine.log.deliveries;
-        let mut numbers = twin.numbers(node, stripped[node].outputs);
+        let mut numbers = reference.numbers(node, stripped[node].outputs);
         outputs.retain(|output| match numbers(&output.semantic) {
             Some(nth) => {
                 if nth < stripped[node].outputs {
@@ -150,29 +153,29 @@ pub fn judge_fork(
             None => true,
         });
     }
-    let others = twin.open(stripped, &cut, again.into_iter());
+    let others = reference.open(stripped, &cut, again.into_iter());
     let mut run = RunLog::of(plan, Finished { ended, at: length_ns, machines }, others);
     let before = stripped.first().map_or(0, |stripped| stripped.samples);
-    run.retained.splice(0..0, twin.log.retained[..before].iter().copied());
-    run.waiting.splice(0..0, twin.log.waiting[..before].iter().copied());
+    run.retained.splice(0..0, reference.log.retained[..before].iter().copied());
+    run.waiting.splice(0..0, reference.log.waiting[..before].iter().copied());
     let rejoined = matches!(end, End::Rejoined(_));
     if rejoined {
         let samples = run.retained.len();
-        run.retained.extend(twin.log.retained.iter().skip(samples));
-        run.waiting.extend(twin.log.waiting.iter().skip(samples));
-        end_as_the_twin(&mut run, twin);
+        run.retained.extend(reference.log.retained.iter().skip(samples));
+        run.waiting.extend(reference.log.waiting.iter().skip(samples));
+        end_as_the_reference(&mut run, reference);
     }
     let is_hashed = !rejoined && run.nodes.iter().all(|node| !node.log.skips_hash);
-    let verdict = judge(&run, own, twin);
+    let verdict = judge(&run, own, reference);
     Verdict { trace_hash: verdict.trace_hash.filter(|_| is_hashed), ..verdict }
 }
 
-/// Gives each leader the final state of the twin's leader.
-fn end_as_the_twin(run: &mut RunLog, twin: &Twin) {
+/// Gives each leader the final state of the reference run's leader.
+fn end_as_the_reference(run: &mut RunLog, reference: &ReferenceRun) {
     for instance in &run.plan.systems.instances {
         let replicas = || instance.replicas.iter().map(|node| node.index());
-        let theirs = replicas().find(|node| twin.log.nodes[*node].is_primary);
-        let digest = theirs.and_then(|node| twin.log.nodes[node].digest.clone());
+        let theirs = replicas().find(|node| reference.log.nodes[*node].is_primary);
+        let digest = theirs.and_then(|node| reference.log.nodes[node].digest.clone());
         for node in replicas() {
             if run.nodes[node].is_primary {
                 run.nodes[node].digest = digest.clone();

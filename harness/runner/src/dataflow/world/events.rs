@@ -99,9 +99,10 @@ impl EventWorld {
     /// The end of the tick that [`EventWorld::step`] runs next, ns.
     pub fn next_tick_end(&self) -> Nanos {
         let work = self.next_work_tick_end();
-        match self.next_sample < work {
-            true => self.next_sample.next_multiple_of(self.machines.plan.tick_ns),
-            false => work,
+        if self.next_sample < work {
+            self.next_sample.next_multiple_of(self.machines.plan.tick_ns)
+        } else {
+            work
         }
     }
 

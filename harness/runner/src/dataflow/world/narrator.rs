@@ -9,8 +9,8 @@ thread_local! {
     static CLOCK: Cell<(u64, u64)> = const { Cell::new((0, 0)) };
 }
 
-/// Prints a debug message at a virtual time: `tell!(INFO, now, "...", ...)`.
-macro_rules! tell {
+/// Prints a debug message at a virtual time: `narrate!(INFO, now, "...", ...)`.
+macro_rules! narrate {
     ($level:ident, $now:expr, $($what:tt)+) => {
         if tracing::enabled!(target: "aftermath", tracing::Level::$level) {
             $crate::dataflow::world::narrator::tick($now);
@@ -18,7 +18,7 @@ macro_rules! tell {
         }
     };
 }
-pub(crate) use tell;
+pub(crate) use narrate;
 
 pub(crate) fn tick(now: u64) {
     CLOCK.with(|clock| clock.set((now, clock.get().1 + 1)));

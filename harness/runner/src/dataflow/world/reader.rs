@@ -12,7 +12,7 @@ use aftermath_systems::protocol::{Nanos, Payload, SemanticId};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The outputs that a reader has seen, in order.
-pub struct Seen {
+pub struct Observed {
     pub outputs: Vec<Delivery>,
     /// Other writes to a table. They are no duplicates, but readers saw their values.
     pub rewrites: Vec<Delivery>,
@@ -22,11 +22,11 @@ pub struct Seen {
 }
 
 /// Reads all writes, in their order. `end`: the end of the run, ns.
-pub fn read(reads: Reads, writes: Vec<Delivery>, end: Nanos) -> Seen {
+pub fn read(reads: Reads, writes: Vec<Delivery>, end: Nanos) -> Observed {
     match reads {
         Reads::Upsert => table(writes, end),
         Reads::EveryWrite | Reads::Idempotent | Reads::Uncommitted => {
-            Seen { outputs: writes, rewrites: Vec::new(), outdated_ns: None }
+            Observed { outputs: writes, rewrites: Vec::new(), outdated_ns: None }
         }
     }
 }
@@ -43,7 +43,7 @@ struct Row {
 }
 
 /// An output counts once, unless an older one has replaced it for good.
-fn table(mut writes: Vec<Delivery>, end: Nanos) -> Seen {
+fn table(mut writes: Vec<Delivery>, end: Nanos) -> Observed {
     let mut rows: BTreeMap<(u16, u32), Row> = BTreeMap::new();
     let mut longest = 0;
     for write in &writes {
@@ -65,7 +65,7 @@ fn table(mut writes: Vec<Delivery>, end: Nanos) -> Seen {
         write.semantic.index > rows[&key(write)].shown || !seen.insert(write.semantic)
     });
     let rewrites = rewrites.collect();
-    Seen { outputs: writes, rewrites, outdated_ns }
+    Observed { outputs: writes, rewrites, outdated_ns }
 }
 
 /// The row that an output belongs to. Most operators pass on the id of an input, which has no key.

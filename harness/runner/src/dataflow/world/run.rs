@@ -2,7 +2,7 @@
 
 use crate::dataflow::plan::{PlannedFault, PlannedPlace, RunPlan};
 use crate::dataflow::world::machine::{Exceeded, FaultHit, MachineLog, Touched};
-use crate::dataflow::world::reader::{self, Seen};
+use crate::dataflow::world::reader::{self, Observed};
 use crate::dataflow::world::{self, Ended, EventWorld, Finished, World};
 use crate::judge::outputs::Delivery;
 use aftermath_core::hash::TraceHash;
@@ -132,13 +132,16 @@ impl RunLog {
         if !deliveries.is_sorted_by_key(|delivery| delivery.at) {
             deliveries.sort_by_key(|delivery| delivery.at);
         }
-        let Seen { outputs, rewrites, outdated_ns } =
+        let Observed { outputs, rewrites, outdated_ns } =
             reader::read(plan.reads, deliveries, length_ns);
         let samples = nodes.iter().map(|node| node.log.retained.len()).min().unwrap_or(0);
         let (mut retained, mut waiting) = (vec![0; samples], vec![0; samples]);
         for NodeLog { log, .. } in &nodes {
-            retained.iter_mut().zip(&log.retained).for_each(|(total, own)| *total += own);
-            waiting.iter_mut().zip(&log.waiting).for_each(|(most, own)| *most = *own.max(most));
+            retained.iter_mut().zip(&log.retained).for_each(|(total, sample)| *total += sample);
+            waiting
+                .iter_mut()
+                .zip(&log.waiting)
+                .for_each(|(most, sample)| *most = *sample.max(most));
         }
         RunLog {
             links: links(plan, &nodes, length_ns),

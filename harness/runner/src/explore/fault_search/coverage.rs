@@ -37,7 +37,10 @@ impl Coverage {
         };
         let effective = kinds.iter().map(|kind| {
             let has_effect = |run: &Run| {
-                run.record.faults.iter().any(|own| own.kind == kind.name && !own.met.is_empty())
+                run.record
+                    .faults
+                    .iter()
+                    .any(|fault| fault.kind == kind.name && !fault.met.is_empty())
             };
             (kind.name, count(&has_effect))
         });

@@ -31,7 +31,7 @@ pub fn draw(activity: &Activity, faults: &[Fault]) -> String {
         order[..=activity.nodes].rotate_right(1);
     }
     let width = activity.hosts.iter().map(|host| host.chars().count() + 2).fold(8, usize::max);
-    let column = |host: usize| width * order.iter().position(|own| *own == host).unwrap_or(0);
+    let column = |host: usize| width * order.iter().position(|placed| *placed == host).unwrap_or(0);
     let names: String =
         order.iter().map(|host| format!("{:width$}", activity.hosts[*host])).collect();
     let mut text = format!("{:12}{}\n", "", names.trim_end());

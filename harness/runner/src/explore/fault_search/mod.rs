@@ -18,8 +18,8 @@ use crate::shrink::service::shrink_schedule;
 use crate::subject::activity::Activity;
 use crate::subject::generated::{NO_TARGET, with_faults};
 use crate::subject::of_service;
-use crate::subject::twins::Twins;
-use aftermath_core::hosts::NoRun;
+use crate::subject::references::ReferenceCache;
+use aftermath_core::hosts::RunError;
 use aftermath_core::seed::Seed;
 use aftermath_record::record::{CaseResult, Record, Status};
 use aftermath_scenario::config::{Expect, FaultConfig, Scenario, ServiceCase, Swarm};
@@ -93,21 +93,28 @@ pub fn explore(
     scenario: &Scenario,
     case: &ServiceCase,
     budget: &Budget,
-) -> Result<Findings, NoRun> {
+) -> Result<Findings, RunError> {
     let swarm = case.config.swarm.as_ref().ok_or("an exploration needs `[faults.swarm]`")?;
     if case.expect.status.is_some() {
         return Err("an exploration cannot expect a status for all of its runs; remove it".into());
     }
-    let (twins, seed) = (Twins::default(), budget.seeds.start);
-    let calm = with_faults(scenario, case, Vec::new());
+    let (references, seed) = (ReferenceCache::default(), budget.seeds.start);
+    let fault_free = with_faults(scenario, case, Vec::new());
     let id = RunId { seed, stratum: None };
-    of_service(scenario, &calm, &twins).preflight(id)?;
+    of_service(scenario, &fault_free, &references).preflight(id)?;
     let seeds = (budget.seeds.end - seed).min(SEEDS_MAX);
     let topologies = (0..seeds).map(|_| OnceLock::new()).collect();
-    let mut search =
-        Search { scenario, calm: &calm, swarm, seed, twins, points: Vec::new(), topologies };
+    let mut search = Search {
+        scenario,
+        fault_free: &fault_free,
+        swarm,
+        seed,
+        references,
+        points: Vec::new(),
+        topologies,
+    };
     // The expectations are about runs with faults.
-    let plain = ServiceCase { expect: Expect::default(), ..calm.clone() };
+    let plain = ServiceCase { expect: Expect::default(), ..fault_free.clone() };
     let record = search.judge(&plain, seed);
     let (reference, mut expected) =
         (Run { faults: Vec::new(), point: None, record }, Expected::default());
@@ -116,7 +123,7 @@ pub fn explore(
     let runs = if reference.record.status == Status::Held {
         check_bounds(&case.expect, &reference.record)?;
         expected = Expected::of(case);
-        let activity = Activity::of(scenario, &calm, seed, &search.twins)?;
+        let activity = Activity::of(scenario, &fault_free, seed, &search.references)?;
         let (kinds, topology) = (swarm.kinds(), activity.topology().within(swarm)?);
         if !kinds.iter().any(|kind| topology.has_target(kind)) {
             return Err(NO_TARGET.into());
@@ -148,9 +155,9 @@ pub fn explore(
 
 /// Rejects a bound on a quantity that a harmless fault leaves unmeasured. With inputs, such a run
 /// would miss the bound; under a workload it is inconclusive.
-fn check_bounds(expect: &Expect, reference: &Record) -> Result<(), NoRun> {
+fn check_bounds(expect: &Expect, reference: &Record) -> Result<(), RunError> {
     match expect.bounds().find(|(quantity, _)| quantity.read(reference).is_none()) {
-        Some((quantity, _)) if reference.history.is_none() => Err(NoRun::from(format!(
+        Some((quantity, _)) if reference.history.is_none() => Err(RunError::from(format!(
             "an exploration cannot bound `{}`, which only some faults give a value; bound it in a \
              test with a written fault",
             quantity.name()
@@ -162,11 +169,11 @@ fn check_bounds(expect: &Expect, reference: &Record) -> Result<(), NoRun> {
 struct Search<'a> {
     scenario: &'a Scenario,
     /// The case without faults.
-    calm: &'a ServiceCase,
+    fault_free: &'a ServiceCase,
     swarm: &'a Swarm,
     /// The first seed, which the crash points belong to.
     seed: u64,
-    twins: Twins,
+    references: ReferenceCache,
     points: Vec<CrashPoint>,
     /// One for each seed.
     topologies: Vec<OnceLock<Topology>>,
@@ -189,12 +196,12 @@ impl Search<'_> {
         let draw = |index: usize| {
             let seed = self.seed + index as u64;
             let topology = self.topologies[index].get_or_init(|| {
-                let activity = Activity::of(self.scenario, self.calm, seed, &self.twins);
+                let activity = Activity::of(self.scenario, self.fault_free, seed, &self.references);
                 // Any schedule then reports what is wrong with the reference run.
                 let first = || self.topologies[0].get().cloned().unwrap_or_default();
                 activity
                     .ok()
-                    .and_then(|own| own.topology().within(self.swarm).ok())
+                    .and_then(|activity| activity.topology().within(self.swarm).ok())
                     .unwrap_or_else(first)
             });
             let stream = Seed(seed).stream(&format!("swarm/{schedule}"));
@@ -202,24 +209,25 @@ impl Search<'_> {
         };
         // Another seed may not use what the kinds of fault need. The first one does.
         let drawn = Some(draw(schedule / PER_SEED % self.topologies.len()));
-        let (seed, faults) = drawn.filter(|(_, own)| !own.is_empty()).unwrap_or_else(|| draw(0));
+        let (seed, faults) =
+            drawn.filter(|(_, faults)| !faults.is_empty()).unwrap_or_else(|| draw(0));
         self.run(seed, faults, None)
     }
 
     fn run(&self, seed: u64, faults: Vec<FaultConfig>, point: Option<usize>) -> Run {
-        let case = with_faults(self.scenario, self.calm, faults);
+        let case = with_faults(self.scenario, self.fault_free, faults);
         let record = self.judge(&case, seed);
         Run { faults: case.config.faults, point, record }
     }
 
     fn judge(&self, case: &ServiceCase, seed: u64) -> Record {
-        of_service(self.scenario, case, &self.twins).run(RunId { seed, stratum: None }).record
+        of_service(self.scenario, case, &self.references).run(RunId { seed, stratum: None }).record
     }
 
     /// Writes a run out, shrunk if it is broken.
     fn example(&self, run: &Run, shrink_runs: u32) -> Example {
         let (scenario, mut record) = (self.scenario, run.record.clone());
-        let mut case = with_faults(scenario, self.calm, run.faults.clone());
+        let mut case = with_faults(scenario, self.fault_free, run.faults.clone());
         case.generated = None;
         let (seed, mut shrinking) = (record.run.seed, None);
         if record.status == Status::Broken {
@@ -239,7 +247,7 @@ impl Search<'_> {
             }
         }
         let activity = (record.status != Status::Held && !record.faults.is_empty())
-            .then(|| Activity::of(scenario, &case, seed, &self.twins).ok());
+            .then(|| Activity::of(scenario, &case, seed, &self.references).ok());
         let diagram = activity.flatten().map(|activity| diagram::draw(&activity, &record.faults));
         Example { case, record, diagram: diagram.unwrap_or_default(), shrinking }
     }

@@ -64,32 +64,37 @@ impl Checked {
             }
         };
         // One violation decides the verdict, even if other kinds could not be looked for.
-        let has_lost = violations.iter().chain(&allowed).any(|own| own.kind == AnomalyKind::Lost);
+        let has_lost =
+            violations.iter().chain(&allowed).any(|anomaly| anomaly.kind == AnomalyKind::Lost);
         let may_be_open = !violations.is_empty() || workload.rules.may_lose;
         let is_open = may_be_open && !has_lost && !check::is_complete(model, history);
         if !has_final_read(load) {
             self.undecided.insert(0, missing_final_read(load));
-            kinds.retain(|own| *own == kind::STALE);
+            kinds.retain(|name| *name == kind::STALE);
         } else if is_open && !violations.is_empty() {
-            kinds.retain(|own| *own == kind::STALE);
+            kinds.retain(|name| *name == kind::STALE);
         } else if is_open {
             // A queue that may lose is valid even if nobody knows where its missing values went.
-            kinds.retain(|own| *own != kind::LOST);
+            kinds.retain(|name| *name != kind::LOST);
         }
-        let is_read = |own: &Operation| own.is_ok() && ["has", "read"].contains(&&*own.call.f);
+        let is_read = |operation: &Operation| {
+            operation.is_ok() && ["has", "read"].contains(&&*operation.call.f)
+        };
         if kinds.contains(&kind::STALE) && !history.iter().any(is_read) {
-            kinds.retain(|own| *own != kind::STALE);
+            kinds.retain(|name| *name != kind::STALE);
             let f = model.functions()[1];
             self.undecided.push(format!(
                 "no `{f}` succeeded, so a stale read could not show; implement it in the client, or \
                  remove `workload.reads`"
             ));
         }
-        let violations = violations.into_iter().map(|own| (own, false));
-        for (anomaly, allowed) in violations.chain(allowed.into_iter().map(|own| (own, true))) {
+        let violations = violations.into_iter().map(|anomaly| (anomaly, false));
+        for (anomaly, allowed) in
+            violations.chain(allowed.into_iter().map(|anomaly| (anomaly, true)))
+        {
             if anomaly.kind == AnomalyKind::Lost && recorded.pending.is_some() {
                 self.pending += anomaly.count;
-                kinds.retain(|own| *own != kind::LOST);
+                kinds.retain(|name| *name != kind::LOST);
             } else {
                 self.anomalies.push(describe(anomaly, allowed, recorded));
             }
@@ -103,7 +108,8 @@ impl Checked {
                 self.split_brain_ns = Some(split_brain_ns(tenures));
                 self.counted.push(kind::SPLIT_BRAIN.to_string());
                 let allowed = !workload.single_leader;
-                let found = check_leaders(tenures).map(|own| describe(own, allowed, recorded));
+                let found =
+                    check_leaders(tenures).map(|anomaly| describe(anomaly, allowed, recorded));
                 self.anomalies.extend(found);
             }
             _ if workload.single_leader => self.undecided.push(
@@ -139,16 +145,16 @@ fn detectable(workload: &Workload) -> Vec<&'static str> {
 
 fn guarantees(workload: &Workload, kinds: &[&str]) -> Vec<String> {
     let rules = workload.rules;
-    let is_allowed = |own: &str| match own {
+    let is_allowed = |name: &str| match name {
         _ if !workload.model.has_final() => false,
         kind::LOST => rules.may_lose,
         kind::DUPLICATED => rules.may_duplicate,
         kind::REORDERED => rules.may_reorder,
         _ => false,
     };
-    let claimed = kinds.iter().copied().filter(|own| !is_allowed(own));
+    let claimed = kinds.iter().copied().filter(|name| !is_allowed(name));
     let claimed = claimed.chain(workload.single_leader.then_some(kind::SPLIT_BRAIN));
-    let phrases: Vec<String> = claimed.map(|own| guarantee_against(own).to_string()).collect();
+    let phrases: Vec<String> = claimed.map(|name| guarantee_against(name).to_string()).collect();
     if phrases.is_empty() { vec![SERVES_AGAIN.to_string()] } else { phrases }
 }
 
@@ -174,7 +180,10 @@ fn final_function(model: Model) -> Option<&'static str> {
 
 fn final_reads<'a>(load: &Load<'a>, f: &str) -> impl DoubleEndedIterator<Item = &'a Operation> {
     let from = load.recorded.load_end_ns.max(load.healed_ns.unwrap_or(0));
-    load.recorded.history.iter().filter(move |own| own.call.f == f && own.invoked_ns >= from)
+    load.recorded
+        .history
+        .iter()
+        .filter(move |operation| operation.call.f == f && operation.invoked_ns >= from)
 }
 
 /// Whether every key that the final phase tried to read was read.
@@ -248,9 +257,10 @@ fn witness(anomaly: &Anomaly) -> Witness {
     let last = anomaly.witness.last();
     Witness {
         checker: checker_of(anomaly),
-        subject: last.map_or("the run".to_string(), |own| format!("{}, {}", own.client, own.text)),
+        subject: last
+            .map_or("the run".to_string(), |step| format!("{}, {}", step.client, step.text)),
         expected: guarantee_against(&anomaly.kind).to_string(),
         observed: anomaly.text.clone(),
-        at_ns: last.map(|own| own.completed_ns.unwrap_or(own.invoked_ns)),
+        at_ns: last.map(|step| step.completed_ns.unwrap_or(step.invoked_ns)),
     }
 }

@@ -28,16 +28,16 @@ impl Gaps {
         let (clients, model) = (&load.recorded.clients, load.plan.workload.model);
         let are_all_affected = clients.iter().all(|client| client.is_affected);
         let counts = |client: u64| {
-            are_all_affected || clients.get(client as usize).is_none_or(|own| !own.is_affected)
+            are_all_affected || clients.get(client as usize).is_none_or(|state| !state.is_affected)
         };
-        let writes = load.operations().filter(|own| model.is_acknowledged_write(own));
+        let writes = load.operations().filter(|operation| model.is_acknowledged_write(operation));
         let mut acknowledged: Vec<Nanos> =
             writes.filter(|write| counts(write.client)).map(|write| write.completed_ns).collect();
         acknowledged.sort_unstable();
-        let calm = acknowledged.windows(2).filter(|pair| pair[1] < load.calm.end);
-        let usual = calm.map(|pair| pair[1] - pair[0]).fold(load.period_ns(), Nanos::max);
+        let steady = acknowledged.windows(2).filter(|pair| pair[1] < load.steady.end);
+        let usual = steady.map(|pair| pair[1] - pair[0]).fold(load.period_ns(), Nanos::max);
         Gaps {
-            was_up: !load.calm.is_empty() || !acknowledged.is_empty(),
+            was_up: !load.steady.is_empty() || !acknowledged.is_empty(),
             acknowledged,
             normal_ns: (3 * usual).max(NORMAL_GAP_MIN),
             period_ns: load.period_ns(),

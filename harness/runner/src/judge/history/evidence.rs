@@ -4,13 +4,13 @@ use super::anomalies::{Checked, shorten};
 use super::load::Load;
 use crate::judge::status::{AfterHealing, Evidence};
 use aftermath_core::check::Operation;
-use aftermath_core::hosts::{Capabilities, HostEnd, NoRun};
+use aftermath_core::hosts::{Capabilities, HostEnd, RunError};
 use aftermath_core::workload::Recorded;
 use aftermath_record::words::{list, seconds, time};
 
 pub fn collect(
     load: &Load,
-    result: &Result<Recorded, NoRun>,
+    result: &Result<Recorded, RunError>,
     backend: Capabilities,
     checked: &Checked,
 ) -> Evidence {
@@ -48,7 +48,8 @@ fn writes<'a>(load: &Load<'a>) -> impl Iterator<Item = &'a Operation> + use<'a> 
 
 fn ended(recorded: &Recorded, end: &HostEnd) -> String {
     let HostEnd { at, host, why, .. } = end;
-    let mut earlier = recorded.faults.iter().filter(|own| own.at.is_some_and(|start| start <= *at));
+    let mut earlier =
+        recorded.faults.iter().filter(|other| other.at.is_some_and(|start| start <= *at));
     if earlier.any(|fault| fault.place.split([' ', ',']).any(|name| name == host)) {
         format!("node {host} failed to recover, at {}: {why}", seconds(*at))
     } else {

@@ -9,7 +9,7 @@ use std::ops::Range;
 /// The most intervals that a record keeps.
 const INTERVALS_MAX: u64 = 150;
 /// Fewer successful operations before the first fault give no level of throughput.
-const CALM_OPERATIONS_MIN: usize = 5;
+const STEADY_OPERATIONS_MIN: usize = 5;
 /// A drop of throughput is measured over so many periods of a client, or this long.
 const DROP_PERIODS: u64 = 20;
 const DROP_WINDOW_MIN: Nanos = 100 * MILLISECOND;
@@ -19,7 +19,7 @@ pub struct Load<'a> {
     pub plan: &'a WorkloadPlan,
     pub recorded: &'a Recorded,
     /// From the first acknowledged write to the first fault, or to the end of the load.
-    pub calm: Range<Nanos>,
+    pub steady: Range<Nanos>,
     /// When the last fault healed; `None` if none was injected.
     pub healed_ns: Option<Nanos>,
 }
@@ -30,9 +30,9 @@ impl<'a> Load<'a> {
         let starts = injected.clone().filter_map(|fault| fault.at);
         let end = starts.fold(recorded.load_end_ns, Nanos::min);
         let healed_ns = injected.map(|fault| fault.until).max();
-        let load = Load { plan, recorded, calm: end..end, healed_ns };
+        let load = Load { plan, recorded, steady: end..end, healed_ns };
         let first = load.acknowledged_writes().map(|write| write.completed_ns).min();
-        Load { calm: first.map_or(end, |first| first.min(end))..end, ..load }
+        Load { steady: first.map_or(end, |first| first.min(end))..end, ..load }
     }
 
     /// The operations of the load, without those of the warm-up and of the final phase.
@@ -40,7 +40,9 @@ impl<'a> Load<'a> {
         let end = self.recorded.load_end_ns;
         // A cluster packs its warm-up into the first nanoseconds, one for each event.
         let all = (0..).step_by(2).zip(&self.recorded.history);
-        let load = all.skip_while(|(at, own)| (own.invoked_ns, own.completed_ns) == (*at, at + 1));
+        let load = all.skip_while(|(at, operation)| {
+            (operation.invoked_ns, operation.completed_ns) == (*at, at + 1)
+        });
         load.map(|(_, operation)| operation).filter(move |operation| operation.invoked_ns < end)
     }
 
@@ -55,26 +57,27 @@ impl<'a> Load<'a> {
         SECOND / u64::from(self.plan.workload.rate_per_s.max(1))
     }
 
-    fn calm_successes(&self) -> impl Iterator<Item = &'a Operation> {
-        self.operations().filter(|own| own.is_ok() && self.calm.contains(&own.completed_ns))
+    fn steady_successes(&self) -> impl Iterator<Item = &'a Operation> {
+        self.operations()
+            .filter(|operation| operation.is_ok() && self.steady.contains(&operation.completed_ns))
     }
 
     /// The latencies of successful operations before the first fault, in ascending order.
-    pub fn calm_latencies(&self) -> Vec<Nanos> {
-        let mut latencies: Vec<Nanos> = self.calm_successes().map(latency).collect();
+    pub fn steady_latencies(&self) -> Vec<Nanos> {
+        let mut latencies: Vec<Nanos> = self.steady_successes().map(latency).collect();
         latencies.sort_unstable();
         latencies
     }
 
     /// Whether the time before the first fault has enough operations to give a level of throughput.
     pub fn has_level(&self) -> bool {
-        self.calm_successes().count() >= CALM_OPERATIONS_MIN
+        self.steady_successes().count() >= STEADY_OPERATIONS_MIN
     }
 
     /// Successful operations per second before the first fault.
     pub fn steady_per_s(&self) -> Option<u64> {
-        let seconds = (self.calm.end - self.calm.start) as f64 / SECOND as f64;
-        self.has_level().then(|| (self.calm_successes().count() as f64 / seconds).round() as u64)
+        let seconds = (self.steady.end - self.steady.start) as f64 / SECOND as f64;
+        self.has_level().then(|| (self.steady_successes().count() as f64 / seconds).round() as u64)
     }
 
     /// The largest share by which throughput fell below its level, over consecutive windows from the
@@ -82,25 +85,28 @@ impl<'a> Load<'a> {
     pub fn throughput_drop_ppm(&self) -> Option<u64> {
         let window = (DROP_PERIODS * self.period_ns()).max(DROP_WINDOW_MIN);
         let last =
-            self.recorded.load_end_ns.checked_sub(window).filter(|at| *at >= self.calm.end)?;
-        let served = self.operations().filter(|own| own.is_ok()).map(|own| own.completed_ns);
+            self.recorded.load_end_ns.checked_sub(window).filter(|at| *at >= self.steady.end)?;
+        let served = self
+            .operations()
+            .filter(|operation| operation.is_ok())
+            .map(|operation| operation.completed_ns);
         let mut served = Vec::from_iter(served);
         served.sort_unstable();
         let before = |at: Nanos| served.partition_point(|served| *served < at);
-        let starts = (self.calm.end..last).step_by(window as usize).chain([last]);
+        let starts = (self.steady.end..last).step_by(window as usize).chain([last]);
         let lowest = starts.map(|from| before(from + window) - before(from)).min();
         let lowest = lowest.filter(|_| self.has_level())?;
-        let calm_ns = (self.calm.end - self.calm.start) as f64;
-        let level = self.calm_successes().count() as f64 * window as f64 / calm_ns;
+        let steady_ns = (self.steady.end - self.steady.start) as f64;
+        let level = self.steady_successes().count() as f64 * window as f64 / steady_ns;
         Some(((1.0 - lowest as f64 / level).max(0.0) * 1e6).round() as u64)
     }
 
     /// Bytes between nodes per acknowledged write before the first fault.
     pub fn bytes_per_write(&self) -> Option<u64> {
         let ((from, before), later) = self.recorded.peer_bytes.split_first()?;
-        let (until, after) = later.iter().min_by_key(|(at, _)| at.abs_diff(self.calm.end))?;
+        let (until, after) = later.iter().min_by_key(|(at, _)| at.abs_diff(self.steady.end))?;
         let model = self.plan.workload.model;
-        let writes = self.operations().filter(|own| model.is_acknowledged_write(own));
+        let writes = self.operations().filter(|operation| model.is_acknowledged_write(operation));
         let writes = writes.filter(|write| (from..until).contains(&&write.completed_ns)).count();
         after.saturating_sub(*before).checked_div(writes as u64)
     }

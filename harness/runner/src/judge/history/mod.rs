@@ -22,7 +22,7 @@ use crate::judge::service::{injected, unreached};
 use crate::judge::status::{AfterHealing, Findings};
 use aftermath_core::check::{Checker, Operation, Rules};
 use aftermath_core::hash::TraceHash;
-use aftermath_core::hosts::{Capabilities, NoRun};
+use aftermath_core::hosts::{Capabilities, RunError};
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_record::history::{Event, History, Tenure, kind};
@@ -43,7 +43,7 @@ pub struct HistoryRun<'a> {
     pub case: &'a ServiceCase,
     pub plan: &'a WorkloadPlan,
     /// What the backend observed, or why the run has no result.
-    pub result: &'a Result<Recorded, NoRun>,
+    pub result: &'a Result<Recorded, RunError>,
     /// The folder with the history and the logs, relative to the report; `None` if none is kept.
     pub folder: Option<String>,
 }
@@ -57,7 +57,8 @@ pub fn record(run: &HistoryRun, id: RunId) -> Record {
 fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Checker>) -> Record {
     let HistoryRun { scenario, case, plan, result, .. } = *run;
     let nothing = Recorded::default();
-    let recorded = result.as_ref().ok().filter(|own| own.impossible.is_none()).unwrap_or(&nothing);
+    let recorded =
+        result.as_ref().ok().filter(|recorded| recorded.impossible.is_none()).unwrap_or(&nothing);
     let load = Load::new(plan, recorded);
     let checked = Checked::new(&load, custom.as_ref());
     let evidence = evidence::collect(&load, result, backend, &checked);
@@ -71,7 +72,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         counted: checked.counted,
         split_brain_ns: checked.split_brain_ns,
         expected_status: case.expect.status.map(|status| words::status(status).to_string()),
-        nodes: result.as_ref().map(|own| own.nodes.clone()).unwrap_or_default(),
+        nodes: result.as_ref().map(|recorded| recorded.nodes.clone()).unwrap_or_default(),
         folder: run.folder.clone(),
         ..measure(&load, &faults, backend.virtual_time)
     };
@@ -104,7 +105,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
     let idle = case.no_faults().unwrap_or_else(|| idle(plan, &faults, &unreached));
     let findings = Findings {
         violations,
-        broken_promises: Vec::new(),
+        broken_claims: Vec::new(),
         beyond_claims: false,
         idle: if is_broken { Vec::new() } else { idle },
         unfinished: None,
@@ -117,7 +118,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         world: if backend.virtual_time { SERVICE } else { REAL },
         setting: service_setting(case, scenario.folder()),
         version: recorded.version.clone(),
-        schedule: case.generated.as_ref().and_then(|own| own.schedule.clone()),
+        schedule: case.generated.as_ref().and_then(|generated| generated.schedule.clone()),
         ..RunDescription::of_case(scenario, case.into(), id)
     };
     let measured = Measurements {
@@ -152,13 +153,17 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool) -> History {
     let gaps = Gaps::new(load);
     let downtimes: Vec<_> = faults
         .iter()
-        .map(|own| gaps.during(own.at_ns, downtime::window_end(own, faults)))
+        .map(|fault| gaps.during(fault.at_ns, downtime::window_end(fault, faults)))
         .collect();
-    let latencies = load.calm_latencies();
+    let latencies = load.steady_latencies();
     let (interval_ns, intervals) = load.intervals();
     let leaders = recorded.leaders.as_ref().map(|tenures| {
         let tenures = tenures.iter().cloned();
-        tenures.map(|own| Tenure { node: own.node, from_ns: own.from_ns, until_ns: own.until_ns })
+        tenures.map(|tenure| Tenure {
+            node: tenure.node,
+            from_ns: tenure.from_ns,
+            until_ns: tenure.until_ns,
+        })
     });
     let events = recorded.events.iter().cloned();
     History {
@@ -181,7 +186,7 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool) -> History {
         interval_ns,
         intervals,
         events: events
-            .map(|own| Event { at_ns: own.at_ns, node: own.node, what: own.what })
+            .map(|event| Event { at_ns: event.at_ns, node: event.node, what: event.what })
             .collect(),
         startup_ns: recorded.startup_ns,
         harness_ns: recorded.harness_ns,

@@ -30,10 +30,10 @@ pub fn throughput_recovery(load: &Load, is_exact: bool) -> Time {
         return Time::None;
     }
     let served = served(load);
-    let calm = served.iter().filter(|at| load.calm.contains(at)).count() as f64;
+    let steady = served.iter().filter(|at| load.steady.contains(at)).count() as f64;
     let clients = load.recorded.clients.len().max(1) as f64;
     // Each client may have had one operation more in that time than its rate gives.
-    let level = (calm - clients).max(calm / 2.0) / (load.calm.end - load.calm.start) as f64;
+    let level = (steady - clients).max(steady / 2.0) / (load.steady.end - load.steady.start) as f64;
     let target = Target {
         per_ns: level * f64::from(workload.steady_ppm) / 1e6,
         tolerance: clients + 2.0,

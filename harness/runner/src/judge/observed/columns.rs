@@ -1,6 +1,6 @@
 //! Which columns of the two files are compared, and the errors for those that are missing.
 
-use aftermath_tables::diagnostic::{Diagnostic, Mistake};
+use aftermath_tables::diagnostic::{Diagnostic, Problem};
 use aftermath_tables::{Head, Layout, Table};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -65,14 +65,15 @@ impl<'a> Request<'a> {
         observed: Option<&Table>,
     ) -> Result<[Columns; 2], Diagnostic> {
         let has_value =
-            !self.value.is_empty() || expected.is_some_and(|own| own.head.has_exactly("value"));
+            !self.value.is_empty() || expected.is_some_and(|table| table.head.has_exactly("value"));
         // JSON may have the key in a later row.
-        let may_have_value = has_value || expected.is_some_and(|own| own.head.separator.is_none());
+        let may_have_value =
+            has_value || expected.is_some_and(|table| table.head.separator.is_none());
         let default = Vec::from_iter(may_have_value.then(|| "value".to_string()));
         let value = if self.value.is_empty() { &default[..] } else { self.value };
         let time = self.time.unwrap_or("time");
         let others = expected.filter(|_| !has_value).map_or(Vec::new(), |expected| {
-            self.shared(&expected.head, observed.map_or(&expected.head, |own| &own.head), time)
+            self.shared(&expected.head, observed.map_or(&expected.head, |table| &table.head), time)
         });
         let all = [0, 1].map(|side| {
             let column = |option: &str, name: &str, is_required: bool| Column {
@@ -105,7 +106,7 @@ impl<'a> Request<'a> {
     fn shared(&self, expected: &Head, observed: &Head, time: &str) -> Vec<String> {
         let used = self.id.iter().map(String::as_str).chain([time]).flat_map(sides);
         let used: Vec<&str> = used.chain([""]).collect();
-        let [expected, observed] = [expected, observed].map(|own| BTreeSet::from_iter(own.all()));
+        let [expected, observed] = [expected, observed].map(|head| BTreeSet::from_iter(head.all()));
         let shared = expected.intersection(&observed).filter(|name| !used.contains(name));
         shared.take(OTHERS_MAX).map(|name| name.to_string()).collect()
     }
@@ -116,7 +117,7 @@ impl Columns {
     pub fn check(&self, table: &Table, values: usize) -> Result<bool, Diagnostic> {
         let head = &table.head;
         if self.lacks_value && head.has_exactly("value") {
-            let wrong = Mistake::new("this file has a column `value`, but the first one has none");
+            let wrong = Problem::new("this file has a column `value`, but the first one has none");
             return Err(head.at(wrong.help("give all files of the folder the same columns")));
         }
         let time = &self.time.name;
@@ -129,7 +130,7 @@ impl Columns {
         for (column, is_in_each_row) in in_each_row.chain(values) {
             let name = &column.name;
             if head.count(name) > 1 {
-                let wrong = Mistake::new(format!("several columns are called `{name}`"));
+                let wrong = Problem::new(format!("several columns are called `{name}`"));
                 return Err(head.at(wrong.help("rename all but one")));
             }
             // A key of JSON may be in a later row or file.
@@ -150,12 +151,12 @@ impl Column {
             let help = format!(
                 "name its columns, such as `{all} id,value`; read JSON in a column with a path, such as `value.amount`"
             );
-            let wrong = head.at(Mistake::new(message + ": the file has no header").help(help));
+            let wrong = head.at(Problem::new(message + ": the file has no header").help(help));
             return Diagnostic { notes: Vec::from_iter(head.doubt()), ..wrong };
         }
         let option = self.option.replace("NAME", head.nearest(name).unwrap_or("NAME"));
         let help = head.doubt().unwrap_or(format!("choose one with `{option}`"));
         let notes = vec![format!("the first line names the columns {}", head.listed())];
-        Diagnostic { notes, ..head.at(Mistake::new(message).help(help)) }
+        Diagnostic { notes, ..head.at(Problem::new(message).help(help)) }
     }
 }

@@ -106,7 +106,7 @@ impl Differences {
             }
             copies.clear();
             copies.push(first);
-            while let Some((_, copy)) = further.next_if(|(own, _)| *own == rank) {
+            while let Some((_, copy)) = further.next_if(|(of_copy, _)| *of_copy == rank) {
                 push(&mut copies, *copy);
             }
             if copies.len() > 1 {

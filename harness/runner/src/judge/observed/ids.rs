@@ -13,7 +13,9 @@ fn respelled(row: &[u8]) -> Cow<'_, [u8]> {
         meaning::number(part).filter(|number| !number.contains('.')).unwrap_or(part.into())
     }
     let id = id(row);
-    if memchr::memchr3(b'.', b'e', b'E', id).is_none() || parts(id).all(|own| integer(own) == own) {
+    if memchr::memchr3(b'.', b'e', b'E', id).is_none()
+        || parts(id).all(|part| integer(part) == part)
+    {
         return id.into();
     }
     let parts: Vec<_> = parts(id).map(|part| integer(part).into_owned().into_bytes()).collect();

@@ -23,7 +23,7 @@ pub use columns::Request;
 
 use crate::judge::ledger::{WITNESSES_MAX, broken_sums};
 use crate::judge::record::{Measurements, RunDescription, build};
-use crate::judge::signature::broken_respects;
+use crate::judge::signature::broken_properties;
 use crate::judge::status::{Evidence, Findings};
 use aftermath_record::difference::Difference;
 use aftermath_record::record::{Claimed, Counts, Guarantee, OBSERVED, Record, ValueClass, Witness};
@@ -65,13 +65,13 @@ impl Comparison {
 ///
 /// # Errors
 /// The first mistake in a file, or a lack of memory.
-pub fn compare(request: &Request, promise: Option<Guarantee>) -> Result<Comparison, Diagnostic> {
+pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison, Diagnostic> {
     let expected = Input::open(request.expected, request.layout(0))?;
     let open_observed = || Input::open(request.observed, request.layout(1));
     // One process may fill two pipes, one after the other.
     let are_pipes = [request.expected, request.observed].iter().all(|path| files::is_pipe(path));
     let observed = (!are_pipes).then(open_observed).transpose()?;
-    let first = observed.as_ref().and_then(|own| own.first.as_ref());
+    let first = observed.as_ref().and_then(|side| side.first.as_ref());
     let [due, mut came] = request.columns(expected.first.as_ref(), first)?;
     let mut budget = Budget::new(request.memory_mib);
     let (mut texts, mut others) = (Texts::default(), Others::new(&due.others, &budget));
@@ -119,7 +119,7 @@ pub fn compare(request: &Request, promise: Option<Guarantee>) -> Result<Comparis
         ..RunDescription::default()
     };
     let Summary { counts, duplicated, witnesses } = summary;
-    let (findings, witnesses) = findings(&counts, witnesses, promise);
+    let (findings, witnesses) = findings(&counts, witnesses, claim);
     let measured = Measurements {
         counts,
         witnesses,
@@ -177,7 +177,7 @@ impl Summary {
 fn findings(
     counts: &Counts,
     mut witnesses: Vec<Witness>,
-    promise: Option<Guarantee>,
+    claim: Option<Guarantee>,
 ) -> (Findings, Vec<Witness>) {
     let is_wrong = counts.wrong + counts.unexpected > 0;
     let seen = Guarantee {
@@ -188,16 +188,16 @@ fn findings(
         memory_bounded: None,
         settles: true,
     };
-    let mut broken_promises = Vec::new();
+    let mut broken_claims = Vec::new();
     let mut claimed = Claimed::NotCovered("no guarantee was claimed".to_string());
-    if let Some(promise) = promise {
-        (broken_promises, witnesses) = broken_respects(&promise, &seen, counts, witnesses);
-        claimed = Claimed::Guarantee(promise);
+    if let Some(claim) = claim {
+        (broken_claims, witnesses) = broken_properties(&claim, &seen, counts, witnesses);
+        claimed = Claimed::Guarantee(claim);
     }
     witnesses.truncate(10);
     let findings = Findings {
         violations: broken_sums(counts),
-        broken_promises,
+        broken_claims,
         beyond_claims: false,
         idle: Vec::new(),
         unfinished: None,

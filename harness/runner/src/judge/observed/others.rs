@@ -103,7 +103,9 @@ impl Others {
         for (cells, row) in cells.chunks(width.max(1)).zip(rows) {
             let Some(row) = row.filter(|row| (*row as usize) < kept) else { continue };
             let id = self.ids.get(row as usize).copied().unwrap_or(Id::Unique);
-            for (nth, differs) in self.differs.iter_mut().enumerate().filter(|(_, own)| !**own) {
+            for (nth, differs) in
+                self.differs.iter_mut().enumerate().filter(|(_, differs)| !**differs)
+            {
                 *differs = match id {
                     Id::Unique => self.cells[row as usize * width + nth] != cells[nth],
                     Id::Repeated => {

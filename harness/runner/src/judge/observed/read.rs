@@ -8,7 +8,7 @@ use super::texts::{BEHIND_ID, BETWEEN, Texts};
 use aftermath_core::hash::TraceHash;
 use aftermath_record::words::{amount, plural};
 use aftermath_tables::clock::{Clock, Stamp};
-use aftermath_tables::diagnostic::{Diagnostic, Mistake, whole};
+use aftermath_tables::diagnostic::{Diagnostic, Problem, whole};
 use aftermath_tables::files::Unread;
 use aftermath_tables::{Layout, Row, Table, meaning, number};
 use std::borrow::Cow;
@@ -112,7 +112,8 @@ impl Reader<'_, '_> {
         let names = id.iter().chain(value).map(|column| &column.name).chain(others);
         let names = names.chain(has_time.then_some(&time.name));
         let names: Vec<&str> = names.map(String::as_str).collect();
-        let is_named: Vec<bool> = value.iter().map(|own| table.head.count(&own.name) > 0).collect();
+        let is_named: Vec<bool> =
+            value.iter().map(|column| table.head.count(&column.name) > 0).collect();
         let file = table.head.file.clone();
         self.listing.begin_file(&file);
         let mut result = Ok(());
@@ -137,7 +138,7 @@ impl Reader<'_, '_> {
         let out = &mut self.batch.texts.buffer;
         for nth in 0..ids {
             if row.cell(nth).is_empty() {
-                let wrong = Mistake::new("the cell is empty");
+                let wrong = Problem::new("the cell is empty");
                 let help = "choose an id that every row has with --id, or delete the line";
                 return Err(row.wrong(nth, wrong.help(help)));
             }
@@ -204,13 +205,13 @@ impl Reader<'_, '_> {
 /// The one spelling of a value. Where semicolons separate the columns, a comma is the sign before
 /// the decimals; in JSON it is part of a text.
 #[inline]
-fn value<'t>(row: &Row, text: &'t str) -> Result<Cow<'t, str>, Mistake> {
+fn value<'t>(row: &Row, text: &'t str) -> Result<Cow<'t, str>, Problem> {
     if let Some(number) = meaning::plain(text) {
         return Ok(number.into());
     }
     match row.separator().and_then(|separator| Some((separator, number::with_point(text)?))) {
         Some((b';', point)) => Ok(meaning::value(&point)?.into_owned().into()),
-        Some(_) => Err(number::mistake(text)),
+        Some(_) => Err(number::problem(text)),
         None => meaning::value(text),
     }
 }

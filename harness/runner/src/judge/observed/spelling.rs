@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 /// So many wrong values and unexpected ids are looked at.
 const LOOKED_AT: usize = 100;
 
-/// Among so many lost ids, the twin of an unexpected one is looked for.
+/// Among so many lost ids, the reference run of an unexpected one is looked for.
 const LOST_MAX: usize = 100_000;
 
 pub fn warnings(all: &Differences, counts: &Counts) -> Vec<String> {
@@ -95,8 +95,9 @@ fn readings(text: &str) -> Vec<String> {
     let is_noise = |c: &char| c.is_whitespace() || "'$€£¥%".contains(*c);
     let plain: String = notation::typed(text).filter(|c| !is_noise(c)).collect();
     let in_brackets = plain.strip_prefix('(').and_then(|rest| rest.strip_suffix(')'));
-    let plain =
-        in_brackets.or(plain.strip_suffix('-')).map_or(plain.clone(), |own| format!("-{own}"));
+    let plain = in_brackets
+        .or(plain.strip_suffix('-'))
+        .map_or(plain.clone(), |digits| format!("-{digits}"));
     // A single point is a decimal point, so that 1.5 is not taken for 15.
     let has_groups = plain.contains(',') || plain.matches('.').count() > 1;
     let continental = has_groups.then(|| plain.replace('.', "").replace(',', "."));

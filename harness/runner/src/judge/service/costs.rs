@@ -3,16 +3,16 @@
 
 use crate::judge::lag::{lag, p99_lag, worst_lag};
 use crate::judge::outputs::Delivery;
-use aftermath_core::hosts::{OUTSIDE, Packet, Seen};
+use aftermath_core::hosts::{OUTSIDE, Packet, RunResult};
 use aftermath_record::record::{BETWEEN_HOSTS, Overhead, Traffic};
 use aftermath_record::summary::TUPLE;
 
-pub fn overhead(twin: &Seen, outputs: &[Delivery]) -> Overhead {
-    let own = twin.hosts.len().saturating_sub(OUTSIDE);
+pub fn overhead(reference: &RunResult, outputs: &[Delivery]) -> Overhead {
+    let own = reference.hosts.len().saturating_sub(OUTSIDE);
     let is_own = |packet: &&Packet| {
         [packet.from, packet.to].iter().all(|(host, _)| usize::from(*host) < own)
     };
-    let (inner, outer): (Vec<&Packet>, Vec<&Packet>) = twin.packets.iter().partition(is_own);
+    let (inner, outer): (Vec<&Packet>, Vec<&Packet>) = reference.packets.iter().partition(is_own);
     let sum = |packets: &[&Packet]| Traffic {
         messages: packets.len() as u64,
         bytes: packets.iter().map(|packet| u64::from(packet.bytes)).sum(),
@@ -27,7 +27,7 @@ pub fn overhead(twin: &Seen, outputs: &[Delivery]) -> Overhead {
         traffic: traffic.map(|(cause, traffic)| (cause.to_string(), traffic)).collect(),
         bytes_per_hop_ppm: share,
         bytes_ppm: share,
-        cpu_ns: twin.cpu_ns,
+        cpu_ns: reference.cpu_ns,
         lag_mean_ns: lags.checked_div(outputs.len() as u128).unwrap_or(0) as u64,
         lag_p99_ns: p99_lag(outputs),
         lag_max_ns: worst_lag(outputs),

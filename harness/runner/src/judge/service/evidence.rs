@@ -3,13 +3,18 @@
 use super::ServiceRun;
 use crate::judge::ledger::WITNESSES_MAX;
 use crate::judge::status::Evidence;
-use aftermath_core::hosts::{HostEnd, Seen};
+use aftermath_core::hosts::{HostEnd, RunResult};
 use aftermath_record::record::Counts;
 use aftermath_record::words::{client_error, plural, seconds};
 
 const IN_REFERENCE: &str = "in the reference run, ";
 
-pub fn collect(judged: &ServiceRun, run: &Seen, reference: &Seen, counts: &Counts) -> Evidence {
+pub fn collect(
+    judged: &ServiceRun,
+    run: &RunResult,
+    reference: &RunResult,
+    counts: &Counts,
+) -> Evidence {
     let mut evidence = Evidence {
         accepted: (0..run.sent.len() as u64).filter(|input| run.accepted(*input)).count() as u64,
         rejection: run.rejection_from(0).map(|(_, why)| client_error(why)),
@@ -17,9 +22,9 @@ pub fn collect(judged: &ServiceRun, run: &Seen, reference: &Seen, counts: &Count
         reference_problem: reference_problem(judged, reference, counts),
         ..Evidence::of_stream(counts)
     };
-    for (result, prefix) in [(judged.run, ""), (judged.twin, IN_REFERENCE)] {
+    for (result, prefix) in [(judged.run, ""), (judged.reference, IN_REFERENCE)] {
         match result {
-            Ok(Seen { impossible: Some(why), .. }) => {
+            Ok(RunResult { impossible: Some(why), .. }) => {
                 evidence.harness_failure.get_or_insert(format!("{prefix}{why}"));
             }
             Ok(seen) => {
@@ -45,19 +50,20 @@ pub fn collect(judged: &ServiceRun, run: &Seen, reference: &Seen, counts: &Count
 }
 
 /// Whether a simulated host only shuts down once it has no work, as it does without a fault.
-fn is_idle_exit(judged: &ServiceRun, seen: &Seen, end: &HostEnd) -> bool {
-    let is_idle = |seen: &Seen, own: &HostEnd| {
+fn is_idle_exit(judged: &ServiceRun, seen: &RunResult, end: &HostEnd) -> bool {
+    let is_idle = |seen: &RunResult, own: &HostEnd| {
         let busy_until = seen.outputs.last().map(|output| output.at + judged.plan.quiet_ns);
         (&own.host, own.exit) == (&end.host, end.exit) && busy_until.is_some_and(|at| own.at >= at)
     };
-    let in_reference = |twin: &Seen| twin.ended.iter().any(|own| is_idle(twin, own));
+    let in_reference =
+        |reference: &RunResult| reference.ended.iter().any(|end| is_idle(reference, end));
     judged.capabilities().virtual_time
         && is_idle(seen, end)
-        && judged.twin.as_ref().is_ok_and(in_reference)
+        && judged.reference.as_ref().is_ok_and(in_reference)
 }
 
 /// "host a ended at 0.500 s although no fault had targeted it: returned Err(AddrInUse)".
-pub fn ended(seen: &Seen, end: &HostEnd) -> String {
+pub fn ended(seen: &RunResult, end: &HostEnd) -> String {
     let HostEnd { at, host, why, .. } = end;
     let mut earlier = seen.faults.iter().filter(|fault| fault.at.is_some_and(|start| start <= *at));
     if earlier.any(|fault| fault.place.split([' ', ',']).any(|name| name == host)) {
@@ -75,7 +81,11 @@ pub fn aggregates_differ(judged: &ServiceRun, counts: &Counts) -> bool {
         && (0..run.sent.len() as u64).any(|input| run.accepted(input) != reference.accepted(input))
 }
 
-fn reference_problem(judged: &ServiceRun, reference: &Seen, counts: &Counts) -> Option<String> {
+fn reference_problem(
+    judged: &ServiceRun,
+    reference: &RunResult,
+    counts: &Counts,
+) -> Option<String> {
     let config = &judged.case.config;
     if aggregates_differ(judged, counts) {
         let why = "the reference run accepted other inputs, so the aggregates cannot be compared; \

@@ -7,7 +7,7 @@ use crate::judge::ledger::Ledger;
 use crate::judge::outputs::Delivery;
 use crate::judge::recovery::Window;
 use crate::plan::awaited;
-use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, Seen, Sent, Struck};
+use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, InjectedFault, RunResult, Sent};
 use aftermath_core::sorting::sort_by_key;
 use aftermath_record::record::{Fault, Recovery, Time, Unreached};
 use aftermath_record::words::{NO_MARKED_HOST, seconds};
@@ -22,7 +22,7 @@ const MARGIN: Nanos = 2 * MILLISECOND;
 const REAL_MARGIN: Nanos = 20 * MILLISECOND;
 
 /// The last output or answer to the client. A later fault tests nothing.
-pub fn over_at(run: &Seen) -> Nanos {
+pub fn over_at(run: &RunResult) -> Nanos {
     let answered = |sent: &Sent| match sent {
         Sent::Accepted { at } | Sent::Refused { at, .. } | Sent::ClientExited { at, .. } => *at,
         Sent::Unanswered => Nanos::MAX,
@@ -32,12 +32,12 @@ pub fn over_at(run: &Seen) -> Nanos {
 }
 
 /// The effects of a fault on the stream.
-fn effects<'r>(run: &'r Seen, fault: &'r Struck) -> &'r [String] {
+fn effects<'r>(run: &'r RunResult, fault: &'r InjectedFault) -> &'r [String] {
     if fault.at.is_some_and(|at| at > over_at(run)) { &[] } else { &fault.effects }
 }
 
 /// Why the schedule was not tested: no fault had an effect, or one was never injected.
-pub fn idle(plan: &HostsPlan, run: &Seen, faults: &[Fault]) -> Vec<String> {
+pub fn idle(plan: &HostsPlan, run: &RunResult, faults: &[Fault]) -> Vec<String> {
     let unreached = unreached(&plan.faults, &run.faults);
     let unreached = unreached.iter().map(aftermath_record::words::unreached);
     if plan.faults.is_empty() || faults.iter().any(|fault| !fault.met.is_empty()) {
@@ -54,7 +54,7 @@ pub fn idle(plan: &HostsPlan, run: &Seen, faults: &[Fault]) -> Vec<String> {
 }
 
 /// The faults that waited for a mark that was never set.
-pub fn unreached(planned: &[HostFault], injected: &[Struck]) -> Vec<Unreached> {
+pub fn unreached(planned: &[HostFault], injected: &[InjectedFault]) -> Vec<Unreached> {
     let planned = planned.iter().zip(injected);
     let missing = planned.filter(|(_, struck)| struck.at.is_none());
     let unreached = missing.map(|(fault, _)| Unreached {
@@ -66,7 +66,7 @@ pub fn unreached(planned: &[HostFault], injected: &[Struck]) -> Vec<Unreached> {
 }
 
 /// The record of a fault, without its recovery; `None` if it was never injected.
-pub fn injected(plan: &HostFault, hit: &Struck) -> Option<Fault> {
+pub fn injected(plan: &HostFault, hit: &InjectedFault) -> Option<Fault> {
     let entry = plan.settings.entry();
     Some(Fault {
         kind: entry.name.into(),
@@ -93,33 +93,35 @@ fn place(place: &HostPlace) -> String {
 
 /// When the last input in this time was due that the service rejected, and accepts without faults.
 /// That is downtime, even if no output is late.
-fn last_refused(judged: &ServiceRun, run: &Seen, time: Range<Nanos>) -> Option<Nanos> {
-    let twin = judged.twin.as_ref().ok()?;
+fn last_refused(judged: &ServiceRun, run: &RunResult, time: Range<Nanos>) -> Option<Nanos> {
+    let reference = judged.reference.as_ref().ok()?;
     let inputs = (0..).zip(&judged.plan.inputs).zip(&run.sent);
-    let refused = inputs.filter(|((id, _), sent)| sent.rejection().is_some() && twin.accepted(*id));
+    let refused =
+        inputs.filter(|((id, _), sent)| sent.rejection().is_some() && reference.accepted(*id));
     refused.map(|((_, input), _)| input.due).filter(|due| time.contains(due)).max()
 }
 
-/// The faults that struck, by start, with the recovery from each. `calm`: outputs while nothing
+/// The faults that struck, by start, with the recovery from each. `reference_outputs`: outputs while nothing
 /// failed.
 pub fn faults(
     judged: &ServiceRun,
-    run: &Seen,
-    (outputs, calm): (&ServiceOutputs, &[Delivery]),
+    run: &RunResult,
+    (outputs, reference_outputs): (&ServiceOutputs, &[Delivery]),
     ledger: &Ledger,
 ) -> Vec<Fault> {
     let is_uneven = judged.case.config.pace.spacing().is_none();
     let every = if is_uneven { SECOND } else { Nanos::MAX };
     let margin = if judged.capabilities().virtual_time { MARGIN } else { REAL_MARGIN };
-    let normal = NormalLag::new(calm, every, margin);
+    let normal = NormalLag::new(reference_outputs, every, margin);
     let struck = judged.plan.faults.iter().zip(&run.faults);
     let mut struck: Vec<_> = struck.filter_map(|(plan, hit)| Some((hit.at?, plan, hit))).collect();
     sort_by_key(&mut struck, |(at, ..)| *at);
     // A backend can miss what a fault hit. Outputs that differ show that it hit something.
     let counts = ledger.counts();
-    let differs = counts.lost + counts.wrong > 0 || counts.duplicates > outputs.repeated_in_twin;
+    let differs =
+        counts.lost + counts.wrong > 0 || counts.duplicates > outputs.repeated_in_reference;
     let is_inferred = differs && run.faults.iter().all(|hit| effects(run, hit).is_empty());
-    let met = |hit: &Struck| {
+    let met = |hit: &InjectedFault| {
         if is_inferred {
             vec!["outputs differ from the reference run".to_string()]
         } else {
@@ -137,7 +139,7 @@ pub fn faults(
             // Inputs that are due from now on meet the hosts that are left.
             activation: Some(from),
             normal: &normal,
-            pauses: is_uneven.then_some(&outputs.twin),
+            pauses: is_uneven.then_some(&outputs.reference),
             length_ns: run.length_ns,
             stopped_leader: false,
         };
@@ -151,7 +153,7 @@ pub fn faults(
         let silence_ns = recovery.silence_ns.max(unended);
         Recovery { late: Some(late || refused.is_some()), silence_ns, ..recovery }
     };
-    let fault = |(at, plan, hit): &(Nanos, &HostFault, &Struck)| {
+    let fault = |(at, plan, hit): &(Nanos, &HostFault, &InjectedFault)| {
         let recovery = (!met(hit).is_empty()).then(|| recovery(*at));
         Some(Fault { met: met(hit), recovery, ..injected(plan, hit)? })
     };

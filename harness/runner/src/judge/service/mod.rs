@@ -8,21 +8,21 @@ mod costs;
 mod evidence;
 mod faults;
 mod outputs;
-mod story;
+mod timeline;
 
 pub use evidence::ended;
 pub use faults::over_at;
 pub(super) use faults::{injected, unreached};
-pub use story::story;
+pub use timeline::timeline;
 
 use crate::judge::finding::Finding;
 use crate::judge::ledger::{Ledger, WITNESSES_MAX};
 use crate::judge::outputs::Outputs;
 use crate::judge::record::{Measurements, RunDescription, RunId, build};
-use crate::judge::signature::broken_respects;
+use crate::judge::signature::broken_properties;
 use crate::judge::status::{AfterHealing, Findings};
 use aftermath_core::hash::TraceHash;
-use aftermath_core::hosts::{Capabilities, HostsPlan, NoRun, Seen, Sent};
+use aftermath_core::hosts::{Capabilities, HostsPlan, RunError, RunResult, Sent};
 use aftermath_record::record::{
     Checker, Claimed, Counts, Guarantee, REAL, Record, SERVICE, ValueClass, Witness,
 };
@@ -39,8 +39,8 @@ pub struct ServiceRun<'a> {
     pub case: &'a ServiceCase,
     pub plan: &'a HostsPlan,
     /// Its packets and outputs, or why it has no result.
-    pub run: &'a Result<Seen, NoRun>,
-    pub twin: &'a Result<Seen, NoRun>,
+    pub run: &'a Result<RunResult, RunError>,
+    pub reference: &'a Result<RunResult, RunError>,
     pub after_healing: AfterHealing,
 }
 
@@ -50,25 +50,25 @@ impl ServiceRun<'_> {
     }
 
     /// The run and its reference run, if both were observed.
-    fn observed(&self) -> Option<(&Seen, &Seen)> {
-        let both = self.run.as_ref().ok().zip(self.twin.as_ref().ok());
-        both.filter(|(run, twin)| run.impossible.is_none() && twin.impossible.is_none())
+    fn observed(&self) -> Option<(&RunResult, &RunResult)> {
+        let both = self.run.as_ref().ok().zip(self.reference.as_ref().ok());
+        both.filter(|(run, reference)| run.impossible.is_none() && reference.impossible.is_none())
     }
 }
 
 /// Judges a run and writes its record.
 pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     let ServiceRun { scenario, case, plan, .. } = *judged;
-    let nothing = Seen { drained: true, ..Seen::default() };
-    let (run, twin) = judged.observed().unwrap_or((&nothing, &nothing));
-    let outputs = ServiceOutputs::new(judged, run, twin);
+    let nothing = RunResult { drained: true, ..RunResult::default() };
+    let (run, reference) = judged.observed().unwrap_or((&nothing, &nothing));
+    let outputs = ServiceOutputs::new(judged, run, reference);
     let ledger = Ledger::new(Outputs { list: &outputs.came, names: &outputs }, &outputs.expected);
     let (counts, pending) = (ledger.counts(), outputs.pending);
     let counts = Counts { pending, expected: counts.expected + pending, ..counts };
     // Real processes lag differently in each run, so their normal lag is that before the fault.
     let first = run.faults.iter().filter_map(|fault| fault.at).min().unwrap_or(Nanos::MAX);
-    let calm = if judged.capabilities().deterministic {
-        &outputs.twin
+    let reference_outputs = if judged.capabilities().deterministic {
+        &outputs.reference
     } else {
         &outputs.came[..outputs.came.partition_point(|output| output.at < first)]
     };
@@ -83,27 +83,27 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
         memory_bounded: None,
         settles: run.drained || run.pending.is_some(),
     };
-    let promise = case.config.claims.guarantee();
+    let claim = case.config.claims.guarantee();
     let mut evidence = ledger.witnesses(WITNESSES_MAX);
     evidence.extend((!observed.settles).then(|| stuck(run)));
-    let mut checked = promise;
+    let mut checked = claim;
     if evidence::aggregates_differ(judged, &counts) {
         (checked.gap, checked.value) = (true, ValueClass::Diverges);
     }
-    let (broken_promises, mut witnesses) = broken_respects(&checked, &observed, &counts, evidence);
+    let (broken_claims, mut witnesses) = broken_properties(&checked, &observed, &counts, evidence);
     witnesses.truncate(10);
     let mut violations = ledger.broken_identities();
     violations.extend(reference_violations(judged, &outputs));
     let unreached = unreached(&plan.faults, &run.faults);
-    let faults = faults::faults(judged, run, (&outputs, calm), &ledger);
+    let faults = faults::faults(judged, run, (&outputs, reference_outputs), &ledger);
     let findings = Findings {
         violations,
-        broken_promises,
+        broken_claims,
         beyond_claims: false,
         idle: case.no_faults().unwrap_or_else(|| faults::idle(plan, run, &faults)),
         unfinished: None,
-        evidence: evidence::collect(judged, run, twin, &counts),
-        claimed: Claimed::Guarantee(promise),
+        evidence: evidence::collect(judged, run, reference, &counts),
+        claimed: Claimed::Guarantee(claim),
         observed,
     };
     let inputs = run.sent.len() as u64;
@@ -112,7 +112,7 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
         world: if judged.capabilities().virtual_time { SERVICE } else { REAL },
         setting: service_setting(case, scenario.folder()),
         version: run.computer.as_ref().map(|computer| computer.engine.clone()),
-        schedule: case.generated.as_ref().and_then(|own| own.schedule.clone()),
+        schedule: case.generated.as_ref().and_then(|generated| generated.schedule.clone()),
         ..RunDescription::of_case(scenario, case.into(), id)
     };
     let measured = Measurements {
@@ -122,19 +122,19 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
         inputs: Some(inputs),
         refused: Some(inputs - findings.evidence.accepted),
         computer: run.computer.clone(),
-        overhead: costs::overhead(twin, calm),
+        overhead: costs::overhead(reference, reference_outputs),
         witnesses,
         handlers: run.packets.len() as u64,
         length_ns: run.length_ns,
         trace_hash: hash(run),
-        twin_hash: hash(twin),
+        twin_hash: hash(reference),
         ..Measurements::default()
     };
     build(description, measured, findings)
 }
 
 /// A hash of all packets and outputs.
-pub fn hash(seen: &Seen) -> String {
+pub fn hash(seen: &RunResult) -> String {
     let mut hash = TraceHash::default();
     for packet in &seen.packets {
         (packet.at, packet.from, packet.to, packet.bytes, packet.hash).hash(&mut hash);
@@ -148,20 +148,20 @@ pub fn hash(seen: &Seen) -> String {
 /// The violations of the reference run.
 fn reference_violations(judged: &ServiceRun, outputs: &ServiceOutputs) -> Vec<Finding> {
     let mut violations = Vec::new();
-    if outputs.repeated_in_twin > 0 && !judged.case.config.claims.guarantee().duplicates {
-        let outputs = plural(outputs.repeated_in_twin, "output");
+    if outputs.repeated_in_reference > 0 && !judged.case.config.claims.guarantee().duplicates {
+        let outputs = plural(outputs.repeated_in_reference, "output");
         let text = format!("{outputs} duplicated in the reference run, which has no faults");
         violations.push(Finding::new(Checker::Duplicate, text));
     }
-    if outputs.invented_in_twin > 0 {
-        let outputs = plural(outputs.invented_in_twin, "output");
+    if outputs.invented_in_reference > 0 {
+        let outputs = plural(outputs.invented_in_reference, "output");
         let text = format!("the reference run has {outputs} for ids that had not been sent");
         violations.push(Finding::new(Checker::Unexpected, text));
     }
     violations
 }
 
-fn stuck(run: &Seen) -> Witness {
+fn stuck(run: &RunResult) -> Witness {
     let unanswered = run.sent.iter().filter(|sent| **sent == Sent::Unanswered).count() as u64;
     Witness {
         checker: Checker::Stuck,

@@ -3,7 +3,7 @@
 
 use super::ServiceRun;
 use crate::judge::outputs::{Delivery, Names};
-use aftermath_core::hosts::{Output, PendingInputs, Seen};
+use aftermath_core::hosts::{Output, PendingInputs, RunResult};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, Payload, SemanticId};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,13 +13,13 @@ pub struct ServiceOutputs {
     /// The outputs that must come, once each.
     pub expected: Vec<Delivery>,
     /// The outputs of the run without faults, in the order of arrival, once each.
-    pub twin: Vec<Delivery>,
+    pub reference: Vec<Delivery>,
     /// Duplicate outputs of the reference run.
-    pub repeated_in_twin: u64,
+    pub repeated_in_reference: u64,
     /// Missing outputs that may still come. They are not in `expected`.
     pub pending: u64,
     /// Outputs of the reference run for inputs that had not been sent.
-    pub invented_in_twin: u64,
+    pub invented_in_reference: u64,
     texts: Texts,
 }
 
@@ -70,28 +70,28 @@ impl Texts {
 }
 
 impl ServiceOutputs {
-    pub fn new(judged: &ServiceRun, run: &Seen, twin: &Seen) -> ServiceOutputs {
+    pub fn new(judged: &ServiceRun, run: &RunResult, reference: &RunResult) -> ServiceOutputs {
         let mut texts = Texts::default();
-        let [came, mut reference] = [run, twin].map(|seen| -> Vec<Delivery> {
+        let [came, mut of_reference] = [run, reference].map(|seen| -> Vec<Delivery> {
             seen.outputs.iter().map(|output| texts.delivery(judged, output)).collect()
         });
-        reference.retain(|output| output.semantic.kind != INVENTED);
-        let genuine = reference.len();
+        of_reference.retain(|output| output.semantic.kind != INVENTED);
+        let genuine = of_reference.len();
         let mut known = BTreeSet::new();
-        reference.retain(|output| known.insert(output.semantic));
+        of_reference.retain(|output| known.insert(output.semantic));
 
         // Nothing is promised about a rejected input: its outputs are due only if they came.
         let arrived: BTreeSet<SemanticId> = came.iter().map(|output| output.semantic).collect();
-        let mut expected = reference.clone();
+        let mut expected = of_reference.clone();
         expected.retain(|due| run.accepted(due.semantic.index) || arrived.contains(&due.semantic));
 
         // The reference run does not know the outputs of an input that it rejected or dropped.
         let may_drop = judged.case.config.filters || judged.case.config.aggregates;
-        let in_reference = twin.inputs_with_output();
+        let in_reference = reference.inputs_with_output();
         for output in came.iter().filter(|output| output.semantic.kind != INVENTED) {
             let input = output.semantic.index;
-            let is_known = twin.accepted(input)
-                && twin.pending.is_none()
+            let is_known = reference.accepted(input)
+                && reference.pending.is_none()
                 && (may_drop || in_reference.contains(&input));
             if !is_known && known.insert(output.semantic) {
                 expected.push(output.clone());
@@ -101,7 +101,7 @@ impl ServiceOutputs {
         let in_run = run.inputs_with_output();
         for (input, planned) in (0..).zip(&judged.plan.inputs) {
             let has_output = in_run.contains(&input) || in_reference.contains(&input);
-            if !may_drop && !has_output && run.accepted(input) && !twin.accepted(input) {
+            if !may_drop && !has_output && run.accepted(input) && !reference.accepted(input) {
                 let (what, value) = (String::new(), String::new());
                 let any = Output { at: planned.due, input, what, value };
                 expected.push(texts.delivery(judged, &any));
@@ -109,18 +109,22 @@ impl ServiceOutputs {
         }
         ServiceOutputs {
             pending: remove_pending(&mut expected, &arrived, run),
-            repeated_in_twin: (genuine - reference.len()) as u64,
-            invented_in_twin: (twin.outputs.len() - genuine) as u64,
+            repeated_in_reference: (genuine - of_reference.len()) as u64,
+            invented_in_reference: (reference.outputs.len() - genuine) as u64,
             came,
             expected,
-            twin: reference,
+            reference: of_reference,
             texts,
         }
     }
 }
 
 /// Removes the missing outputs that pending work explains, and returns their number.
-fn remove_pending(expected: &mut Vec<Delivery>, arrived: &BTreeSet<SemanticId>, run: &Seen) -> u64 {
+fn remove_pending(
+    expected: &mut Vec<Delivery>,
+    arrived: &BTreeSet<SemanticId>,
+    run: &RunResult,
+) -> u64 {
     let Some(pending) = &run.pending else { return 0 };
     let missing = expected.iter().filter(|output| !arrived.contains(&output.semantic));
     let missing: BTreeSet<u64> = missing.map(|output| output.semantic.index).collect();

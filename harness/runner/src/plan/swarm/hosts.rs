@@ -52,7 +52,9 @@ impl Topology {
     pub fn within(mut self, swarm: &Swarm) -> Result<Topology, String> {
         let Some(targets) = &swarm.targets else { return Ok(self) };
         let has_link = |target| self.links.keys().any(|link| names_link(target, link));
-        if let Some(unknown) = targets.iter().find(|own| !self.is_node(own) && !has_link(own)) {
+        if let Some(unknown) =
+            targets.iter().find(|target| !self.is_node(target) && !has_link(target))
+        {
             return Err(format!(
                 "the target `{unknown}` is no host of the service ({}), and no link that carries \
                  packets without a fault; write links as \"a <-> b\", \"a -> b\" or \"a <-> *\"",
@@ -279,11 +281,14 @@ mod tests {
                 let is_on = |fault: &&FaultConfig| {
                     (instant(fault)..instant(fault) + fault.for_ns.unwrap()).contains(&at)
                 };
-                let down = faults.iter().filter(is_on).map(|own| &own.place.targets()[0].operator);
+                let down =
+                    faults.iter().filter(is_on).map(|fault| &fault.place.targets()[0].operator);
                 down.collect::<BTreeSet<_>>().len()
             };
             let all = schedules(&["process-crash", "pause"], limit);
-            let counts = all.iter().flat_map(|own| own.iter().map(|f| down_at(own, instant(f))));
+            let counts = all
+                .iter()
+                .flat_map(|schedule| schedule.iter().map(|f| down_at(schedule, instant(f))));
             assert_eq!(counts.max(), Some(limit as usize));
         }
     }

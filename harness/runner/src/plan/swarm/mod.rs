@@ -132,10 +132,7 @@ pub(crate) fn part<Kind: Copy>(draw: &mut Draw, kinds: &[Kind]) -> Vec<Kind> {
     let few = kinds.len() as u64 / 2;
     let one_of = if few > 2 && draw.below(2) == 1 { few } else { 2 };
     let part: Vec<_> = kinds.iter().copied().filter(|_| draw.below(one_of) == 0).collect();
-    match part.is_empty() {
-        true => vec![kinds[draw.below(kinds.len() as u64) as usize]],
-        false => part,
-    }
+    if part.is_empty() { vec![kinds[draw.below(kinds.len() as u64) as usize]] } else { part }
 }
 
 /// Draws a fault, if there is a place for its kind.

@@ -2,14 +2,14 @@
 
 use super::real_dir;
 use crate::{alone, plan};
-use aftermath_core::hosts::{Hosts, NoRun, Seen};
+use aftermath_core::hosts::{Hosts, RunError, RunResult};
 use aftermath_interpose::REPLACES;
 use std::fs::{self, File};
 use std::io::{Result, Write};
 use std::sync::mpsc::channel;
 
 /// A run whose host has `work` done by an earlier thread, and ignores the result.
-fn run(work: impl Fn() -> Result<()> + Send + 'static) -> std::result::Result<Seen, NoRun> {
+fn run(work: impl Fn() -> Result<()> + Send + 'static) -> std::result::Result<RunResult, RunError> {
     let (ask, asked) = channel::<std::sync::mpsc::Sender<Result<()>>>();
     std::thread::spawn(move || asked.iter().for_each(|answer| _ = answer.send(work())));
     let service = alone(move || {

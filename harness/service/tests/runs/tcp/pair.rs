@@ -3,7 +3,7 @@
 use super::IS_SIMULATED;
 pub(super) use super::net::{TcpListener, TcpStream};
 pub(super) use crate::{MS, plan};
-use aftermath_core::hosts::{HostFault, Hosts, Seen};
+use aftermath_core::hosts::{HostFault, Hosts, RunResult};
 use aftermath_service::{Service, Sink, System};
 pub(super) use std::future::pending;
 pub(super) use std::io::{self, ErrorKind};
@@ -38,7 +38,7 @@ pub(super) fn simulate<S, C>(
     server: fn(TcpListener) -> S,
     client: fn(String) -> C,
     faults: &[HostFault],
-) -> Option<Seen>
+) -> Option<RunResult>
 where
     S: Future<Output = io::Result<()>> + 'static,
     C: Future<Output = io::Result<String>> + 'static,
@@ -47,7 +47,7 @@ where
 }
 
 /// `None` in a build that does not simulate these sockets.
-pub(super) fn run(service: &Service, faults: &[HostFault]) -> Option<Seen> {
+pub(super) fn run(service: &Service, faults: &[HostFault]) -> Option<RunResult> {
     let mut plan = plan(1);
     (plan.faults, plan.quiet_ns, plan.longest_ns) = (faults.to_vec(), 3_000 * MS, 130_000 * MS);
     IS_SIMULATED.then(|| service.run(&plan).unwrap())
@@ -58,7 +58,7 @@ pub(super) fn text(result: io::Result<String>) -> String {
 }
 
 #[track_caller]
-pub(super) fn assert_result(seen: &Option<Seen>, expected: &str) {
+pub(super) fn assert_result(seen: &Option<RunResult>, expected: &str) {
     let Some(seen) = seen else { return };
     let result = seen.outputs.first().map(|output| &*output.value);
     assert_eq!(result, Some(expected), "{:?} {:?}", seen.ended, seen.faults);

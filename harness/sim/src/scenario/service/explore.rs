@@ -96,7 +96,7 @@ impl Exploration {
     pub fn without(mut self, kinds: &[&str]) -> Exploration {
         for kind in kinds {
             let kind = known(kind);
-            self.kinds.retain(|own| *own != kind);
+            self.kinds.retain(|other| *other != kind);
         }
         self
     }

@@ -5,9 +5,9 @@ use crate::grid::WIDTH;
 use crate::quantity::Quantity;
 use crate::record::{Check, Record, Status, Time};
 use crate::sample;
-use crate::story::Story;
 use crate::summary::Report;
 use crate::table::{render, render_in};
+use crate::timeline::Timeline;
 use std::path::Path;
 
 fn assert_has(text: &str, parts: &[&str]) {
@@ -39,7 +39,7 @@ fn histories_are_never_described_as_streams() {
     let (records, cases) = sample::clusters();
     let report = Report::of(&records, &cases);
     let mut text = render(&report, false);
-    text.extend(records.iter().map(|record| in_full(record, &Story::default())));
+    text.extend(records.iter().map(|record| in_full(record, &Timeline::default())));
     text.extend(report.rows.iter().map(|row| row.observed_words()));
     for word in ["once", "output", "input", "reference"] {
         assert!(!text.contains(word), "{word} in\n{text}");
@@ -79,14 +79,17 @@ fn a_case_that_breaks_in_another_way_than_expected_shows_that_run() {
 #[test]
 fn a_downtime_that_outlasts_the_load_is_a_lower_bound() {
     let mut records = [0, 1].map(|seed| sample::cluster("s", "c", seed));
-    records[1].history.iter_mut().for_each(|own| own.downtime = Time::MoreThanNs(7_900_000_000));
+    records[1]
+        .history
+        .iter_mut()
+        .for_each(|history| history.downtime = Time::MoreThanNs(7_900_000_000));
     let text = render(&Report::of(&records, &[]), false);
     assert_has(&text, &["> 4.5 s", "the load ended during the downtime in 1 of 2 runs"]);
 }
 
 #[test]
 fn one_run_is_explained_with_its_timeline_and_witness() {
-    let text = in_full(&sample::lost_writes("store", "async", 0), &Story::default());
+    let text = in_full(&sample::lost_writes("store", "async", 0), &Timeline::default());
     println!("{text}");
     let parts = [
         "62 acknowledged writes lost and two leaders for 5 s (allowed); 228 writes acknowledged",
@@ -121,7 +124,10 @@ fn a_long_name_continues_beside_the_outcome_and_a_busy_machine_is_noted_once() {
     let names = ["short", "synchronous replication, disk of the leader lost"];
     let mut records: Vec<Record> =
         names.iter().flat_map(|name| [0, 1].map(|seed| sample::cluster("s", name, seed))).collect();
-    records.iter_mut().flat_map(|own| &mut own.computer).for_each(|own| own.late_ns = u64::MAX);
+    records
+        .iter_mut()
+        .flat_map(|computer| &mut computer.computer)
+        .for_each(|computer| computer.late_ns = u64::MAX);
     let text = render(&Report::of(&records, &[]), false);
     let rows = text.lines().skip_while(|line| !line.contains("synchronous"));
     assert!(rows.take(2).all(|line| line.contains("= no ")), "{text}");

@@ -1,7 +1,7 @@
 //! A run beside the same run without faults, with the facts that several checkers need. They are
 //! computed once.
 
-use super::TwinFacts;
+use super::ReferenceFacts;
 use crate::dataflow::judge::failovers::{Failover, failovers};
 use crate::dataflow::judge::impact::{FaultFacts, fault_facts};
 use crate::dataflow::judge::metrics::recovery::{FaultRecovery, recoveries};
@@ -17,8 +17,8 @@ use std::collections::BTreeMap;
 pub struct Comparison<'a> {
     pub run: &'a RunLog,
     /// The same plan without faults.
-    pub twin: &'a RunLog,
-    pub twin_facts: &'a TwinFacts,
+    pub reference: &'a RunLog,
+    pub reference_facts: &'a ReferenceFacts,
     pub ledger: Ledger<'a>,
     /// The faults that struck, by start.
     pub faults: Vec<FaultFacts<'a>>,
@@ -33,17 +33,21 @@ pub struct Comparison<'a> {
 }
 
 impl<'a> Comparison<'a> {
-    pub fn new(run: &'a RunLog, twin: &'a RunLog, twin_facts: &'a TwinFacts) -> Comparison<'a> {
+    pub fn new(
+        run: &'a RunLog,
+        reference: &'a RunLog,
+        reference_facts: &'a ReferenceFacts,
+    ) -> Comparison<'a> {
         // An unfinished reference run does not say which outputs are expected.
         let mut ledger = Ledger::new(Outputs { list: &[], names: run }, &[]);
-        if twin.exceeded().is_none() {
-            ledger = Ledger::new(run.into(), expected(run, twin));
+        if reference.exceeded().is_none() {
+            ledger = Ledger::new(run.into(), expected(run, reference));
             ledger.check_values(&run.rewrites);
         }
         let faults = fault_facts(run);
         let failovers = failovers(run, &faults);
-        let recoveries = recoveries(run, twin, &faults, &twin_facts.normal_lag, &ledger);
-        let outages = outages(run, &faults, twin_facts.overloaded);
+        let recoveries = recoveries(run, reference, &faults, &reference_facts.normal_lag, &ledger);
+        let outages = outages(run, &faults, reference_facts.overloaded);
         let out_of_time = is_out_of_time(run) && gave_up(run, &outages).is_none();
         if run.exceeded().is_some() {
             // A replay may still have brought any output.
@@ -58,8 +62,8 @@ impl<'a> Comparison<'a> {
         }
         Comparison {
             run,
-            twin,
-            twin_facts,
+            reference,
+            reference_facts,
             ledger,
             faults,
             failovers,
@@ -78,9 +82,9 @@ impl<'a> Comparison<'a> {
     /// by the semantic kind of their outputs. On a branch with few tuples that can be long after
     /// other branches have moved on.
     pub fn windows_closing_after(&self, at: Nanos) -> BTreeMap<u16, Nanos> {
-        let systems = &self.twin.plan.systems;
+        let systems = &self.reference.plan.systems;
         let mut closing = BTreeMap::new();
-        for Delivery { semantic, scheduled, .. } in &self.twin.deliveries {
+        for Delivery { semantic, scheduled, .. } in &self.reference.deliveries {
             if *scheduled > at && systems.output_paths.is_of_window(systems, semantic) {
                 let first = closing.entry(semantic.kind).or_insert(*scheduled);
                 *first = (*first).min(*scheduled);
@@ -105,8 +109,8 @@ impl<'a> Comparison<'a> {
 }
 
 /// The outputs of the run without faults; if the run was ended early, those until then.
-fn expected<'a>(run: &RunLog, twin: &'a RunLog) -> &'a [Delivery] {
-    let all = &twin.deliveries[..];
+fn expected<'a>(run: &RunLog, reference: &'a RunLog) -> &'a [Delivery] {
+    let all = &reference.deliveries[..];
     if run.ended != Ended::Restarts {
         return all;
     }

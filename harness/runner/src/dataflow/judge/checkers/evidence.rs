@@ -13,12 +13,12 @@ use aftermath_record::record::{Claimed, Counts};
 use aftermath_record::words;
 
 pub fn collect(case: &Comparison, counts: &Counts, claimed: &Claimed) -> Evidence {
-    let mut system_failures = panics(case.twin, " in the reference run");
+    let mut system_failures = panics(case.reference, " in the reference run");
     if system_failures.is_empty() {
         system_failures = panics(case.run, "");
     }
     let may_hang = matches!(claimed, Claimed::Guarantee(claim) if !claim.settles);
-    let pending = if case.twin_facts.out_of_time {
+    let pending = if case.reference_facts.out_of_time {
         Some("the reference run had not drained".to_string())
     } else if case.out_of_time && counts.pending > 0 {
         Some(words::plural(counts.pending, "output"))
@@ -27,8 +27,9 @@ pub fn collect(case: &Comparison, counts: &Counts, claimed: &Claimed) -> Evidenc
     } else {
         None
     };
-    let reference_hangs = case.twin.ended != Ended::Drained && !case.twin_facts.out_of_time;
-    let stuck = [case.twin, case.run].into_iter().filter(|run| run.ended == Ended::Stuck);
+    let reference_hangs =
+        case.reference.ended != Ended::Drained && !case.reference_facts.out_of_time;
+    let stuck = [case.reference, case.run].into_iter().filter(|run| run.ended == Ended::Stuck);
     let starved = stuck.filter_map(starved).next().map(|node| {
         format!(
             "{node} spends all its time on checkpoints and none on tuples; raise `timing.interval`, \
@@ -36,13 +37,13 @@ pub fn collect(case: &Comparison, counts: &Counts, claimed: &Claimed) -> Evidenc
         )
     });
     let cause = starved.or_else(|| {
-        [case.twin, case.run].into_iter().any(keeps_timing_out).then(|| {
+        [case.reference, case.run].into_iter().any(keeps_timing_out).then(|| {
             "transactions timed out until the run ended, from a backlog or a bug; raise \
              `sink.transaction_timeout`"
                 .to_string()
         })
     });
-    let expired = case.twin_facts.lost_to_timeouts;
+    let expired = case.reference_facts.lost_to_timeouts;
     let reference_expires = (expired > 0).then(|| {
         format!(
             "even without a fault, {} lost to transactions that timed out; raise \
@@ -51,18 +52,18 @@ pub fn collect(case: &Comparison, counts: &Counts, claimed: &Claimed) -> Evidenc
         )
     });
     // A sweep omits the outputs that a fork shares with the reference run.
-    let omitted = case.twin_facts.outputs - case.twin.deliveries.len() as u64;
+    let omitted = case.reference_facts.outputs - case.reference.deliveries.len() as u64;
     Evidence {
-        cut_at_limit: stopped::reason(case.run, case.twin),
+        cut_at_limit: stopped::reason(case.run, case.reference),
         system_failures,
         reference_problem: reference_hangs
             .then(|| "the reference run does not drain".to_string())
             .or(reference_expires)
-            .or_else(|| case.twin_facts.silent_sink.clone()),
-        reference_is_partial: case.twin_facts.out_of_time
+            .or_else(|| case.reference_facts.silent_sink.clone()),
+        reference_is_partial: case.reference_facts.out_of_time
             || expired > 0
-            || matches!(case.twin.ended, Ended::Panicked | Ended::Limit(_)),
-        accepted: case.twin_facts.outputs,
+            || matches!(case.reference.ended, Ended::Panicked | Ended::Limit(_)),
+        accepted: case.reference_facts.outputs,
         delivered: counts.delivered + omitted,
         after_healing: after_healing(case),
         pending: pending.filter(|_| cause.is_none()),

@@ -25,7 +25,7 @@ use std::collections::BTreeSet;
 pub fn check(case: &Comparison) -> Vec<Witness> {
     let (run, faults) = (case.run, &case.faults[..]);
     let systems = &run.plan.systems;
-    if case.twin_facts.overloaded {
+    if case.reference_facts.overloaded {
         return Vec::new();
     }
     let kills = || faults.iter().filter(|fault| fault.kind.kills() && !fault.hit.already_down);

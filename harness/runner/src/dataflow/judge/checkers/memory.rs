@@ -4,7 +4,7 @@
 //! retained tuples in the last quarter are each above 1.25 times that of the second quarter and two
 //! tuples. All three, because a burst of outputs (a closing window) raises the maximum of the
 //! quarter that it falls into and says nothing about growth, while every log that is trimmed too
-//! late, or never, does not fall back to where it was either. Judged in the twin over the whole
+//! late, or never, does not fall back to where it was either. Judged in the reference run over the whole
 //! stream, and in the run from the last R3 on while every pair is complete. A stretch is long
 //! enough if it is at least eight times the interval M plus the span W, and four times that and
 //! what a trim takes (two saves, six hops, waiting for links, stores and copies); a shorter one is not
@@ -45,11 +45,11 @@ pub fn check(case: &Comparison) -> Memory {
                 Time::MoreThanNs(_) => Nanos::MAX,
                 Time::None => from.at,
             });
-            stretch(case.run, case.twin, repaired.max(recovered.max().unwrap_or(0)), end)
+            stretch(case.run, case.reference, repaired.max(recovered.max().unwrap_or(0)), end)
         }
     };
-    let steady = !case.twin_facts.overloaded && !case.twin_facts.has_idle_branch;
-    let judged: Vec<_> = [("reference run", case.twin_facts.memory), ("run", after)]
+    let steady = !case.reference_facts.overloaded && !case.reference_facts.has_idle_branch;
+    let judged: Vec<_> = [("reference run", case.reference_facts.memory), ("run", after)]
         .into_iter()
         .filter(|_| steady)
         .filter_map(|(which, stretch)| Some((which, stretch?)))
@@ -127,9 +127,10 @@ impl Quarter {
     fn follows_outputs(&self, earlier: &Quarter) -> bool {
         let [max, median, min] = [earlier.max, earlier.median, earlier.min]
             .map(|retained| retained * self.outputs / earlier.outputs.max(1));
-        match self.min <= earlier.median {
-            true => !self.exceeds(&Quarter { max, median, min, ..*earlier }),
-            false => self.min <= earlier.max && self.median <= median,
+        if self.min <= earlier.median {
+            !self.exceeds(&Quarter { max, median, min, ..*earlier })
+        } else {
+            self.min <= earlier.max && self.median <= median
         }
     }
 }

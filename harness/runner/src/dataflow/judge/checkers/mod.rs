@@ -28,7 +28,7 @@ use crate::dataflow::world::run::RunLog;
 use crate::judge::finding::Finding;
 use crate::judge::lag::{NormalLag, worst_lag};
 use crate::judge::ledger::WITNESSES_MAX;
-use crate::judge::signature::broken_respects;
+use crate::judge::signature::broken_properties;
 use crate::judge::status::{AfterHealing, Findings};
 use aftermath_record::record::{
     Checker, Claimed, Counts, Guarantee, LAG_MARGIN, Unreached, Witness,
@@ -38,7 +38,7 @@ use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
 
 /// Facts about a run without faults. They are the same for all runs that are compared with it.
-pub struct TwinFacts {
+pub struct ReferenceFacts {
     /// Lag up to which a run is back to normal, ns.
     pub lag_normal_ns: Nanos,
     /// Up to which lag an output is on time, by when its input was due.
@@ -61,23 +61,29 @@ pub struct TwinFacts {
     has_idle_branch: bool,
 }
 
-impl TwinFacts {
-    pub fn of(twin: &RunLog) -> TwinFacts {
-        let (lag, silent_sink) = (worst_lag(&twin.deliveries), idle::silent_sink(twin));
-        let out_of_time = is_out_of_time(twin);
+impl ReferenceFacts {
+    pub fn of(reference: &RunLog) -> ReferenceFacts {
+        let (lag, silent_sink) = (worst_lag(&reference.deliveries), idle::silent_sink(reference));
+        let out_of_time = is_out_of_time(reference);
         // The answer to the whole input may be far larger than a run that was ended early.
-        let is_whole = !out_of_time && !matches!(twin.ended, Ended::Panicked | Ended::Limit(_));
-        TwinFacts {
-            has_idle_branch: silent_sink.is_some() || idle::stalls(twin, lag),
+        let is_whole =
+            !out_of_time && !matches!(reference.ended, Ended::Panicked | Ended::Limit(_));
+        ReferenceFacts {
+            has_idle_branch: silent_sink.is_some() || idle::stalls(reference, lag),
             silent_sink,
             lag_normal_ns: lag + LAG_MARGIN,
-            normal_lag: normal_lag(twin),
-            overloaded: is_overloaded(twin),
-            outputs: twin.deliveries.len() as u64,
+            normal_lag: normal_lag(reference),
+            overloaded: is_overloaded(reference),
+            outputs: reference.deliveries.len() as u64,
             out_of_time,
-            lost_to_timeouts: lost_to_timeouts(twin),
-            wrong: if is_whole { reference::check(twin) } else { None },
-            memory: memory::stretch(twin, twin, 0, twin.plan.systems.workload.end_at),
+            lost_to_timeouts: lost_to_timeouts(reference),
+            wrong: if is_whole { reference::check(reference) } else { None },
+            memory: memory::stretch(
+                reference,
+                reference,
+                0,
+                reference.plan.systems.workload.end_at,
+            ),
         }
     }
 }
@@ -107,7 +113,7 @@ pub fn judge_without(case: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
     let unfinished = unfinished(case);
     // A run that was ended early has no final state.
     let is_cut_short = unfinished.is_some()
-        || run.exceeded().or(case.twin.exceeded()).is_some()
+        || run.exceeded().or(case.reference.exceeded()).is_some()
         || case.out_of_time
         || run.ended == Ended::Panicked;
     let state = if is_cut_short { Vec::new() } else { state::check(case) };
@@ -127,7 +133,7 @@ pub fn judge_without(case: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
     let said = |w: &Witness| Finding::new(w.checker, format!("{}: {}", w.checker, w.subject));
     // No claim excuses these: they are bugs of aftermath.
     let mut violations = case.ledger.broken_identities();
-    let mut witnesses = Vec::from_iter(case.twin_facts.wrong.clone());
+    let mut witnesses = Vec::from_iter(case.reference_facts.wrong.clone());
     violations.extend(witnesses.iter().map(said));
     // Every strategy promises these.
     let mut unkept = durability::check(case);
@@ -139,12 +145,12 @@ pub fn judge_without(case: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
     let mut broken: Vec<Finding> = unkept.iter().map(said).collect();
     witnesses.extend(unkept);
 
-    if let Claimed::Guarantee(promise) = &claimed {
+    if let Claimed::Guarantee(claim) = &claimed {
         let mut evidence = case.ledger.witnesses(WITNESSES_MAX);
         evidence.extend(state.into_iter().take(WITNESSES_MAX));
         evidence.extend(memory.witness);
         evidence.extend((!drained).then(|| stuck(run)));
-        let (sentences, evidence) = broken_respects(promise, &observed, &counts, evidence);
+        let (sentences, evidence) = broken_properties(claim, &observed, &counts, evidence);
         witnesses.extend(evidence);
         broken.extend(sentences);
     }
@@ -175,7 +181,7 @@ pub fn judge_without(case: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
     });
     let findings = Findings {
         violations,
-        broken_promises: broken,
+        broken_claims: broken,
         beyond_claims,
         idle,
         unfinished,

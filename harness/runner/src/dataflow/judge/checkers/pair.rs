@@ -20,7 +20,7 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
     let run = case.run;
     let systems = &run.plan.systems;
     let mut witnesses = Vec::new();
-    if case.twin_facts.overloaded {
+    if case.reference_facts.overloaded {
         return witnesses;
     }
     let bound = pair_timeout(run);

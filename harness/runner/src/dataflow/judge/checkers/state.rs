@@ -21,10 +21,11 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
             continue;
         }
         let name = format!("{}/{}", operator.name, instance.index);
-        let expected = leader(case.twin, instance).map(|digest| digest.state);
+        let expected = leader(case.reference, instance).map(|digest| digest.state);
         let leading = leader(case.run, instance);
         // The replicas of an arbitrary operator drift apart.
-        let drifts = operator.operator().is_some_and(|own| own.class() == OperatorClass::Arbitrary);
+        let drifts =
+            operator.operator().is_some_and(|logic| logic.class() == OperatorClass::Arbitrary);
         let standby = |(number, node): (usize, &NodeId)| {
             let own = case.run.nodes[node.index()].digest.as_ref()?;
             let has_all = own.position == leading?.position && own.state != leading?.state;

@@ -6,12 +6,15 @@ use aftermath_systems::protocol::{Nanos, OperatorId};
 use std::collections::BTreeSet;
 
 /// Why faults on the way to a sink would test nothing, if one gets no output.
-pub fn silent_sink(twin: &RunLog) -> Option<String> {
-    let systems = &twin.plan.systems;
+pub fn silent_sink(reference: &RunLog) -> Option<String> {
+    let systems = &reference.plan.systems;
     if !systems.output_paths.is_custom() {
         return None;
     }
-    let sinks = twin.deliveries.iter().filter_map(|own| systems.output_paths.sink(&own.semantic));
+    let sinks = reference
+        .deliveries
+        .iter()
+        .filter_map(|output| systems.output_paths.sink(&output.semantic));
     let reached: BTreeSet<usize> = sinks.map(OperatorId::index).collect();
     let (_, silent) = systems.operators.iter().enumerate().find(|(index, operator)| {
         matches!(operator.role, OperatorRole::Sink) && !reached.contains(index)
@@ -25,7 +28,7 @@ pub fn silent_sink(twin: &RunLog) -> Option<String> {
 
 /// Whether outputs wait for an eighth of the stream or longer, as behind a merge with an idle
 /// channel. The merge then needs ever more inputs, under any strategy.
-pub fn stalls(twin: &RunLog, worst_lag: Nanos) -> bool {
-    let systems = &twin.plan.systems;
+pub fn stalls(reference: &RunLog, worst_lag: Nanos) -> bool {
+    let systems = &reference.plan.systems;
     systems.output_paths.is_custom() && worst_lag > systems.workload.end_at / 8
 }

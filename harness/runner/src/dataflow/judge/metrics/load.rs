@@ -15,23 +15,22 @@ const MARGIN: Nanos = 1_000_000;
 /// outputs only the former can be seen. Of events that come at their own times, a burst is an
 /// overload that takes longer than an interval to be worked off. So is back-pressure that holds up
 /// a source for longer than an interval.
-pub fn is_overloaded(twin: &RunLog) -> bool {
-    let end = twin.plan.systems.workload.end_at;
-    let lags = twin.deliveries.iter().map(|delivery| (delivery.scheduled, lag(delivery)));
-    let piles_up = match twin.plan.is_uneven {
-        true => {
-            let least = twin.deliveries.iter().map(lag).min().unwrap_or(0);
-            let systems = &twin.plan.systems;
-            // Without any burst, outputs that a sink commits wait for up to an interval.
-            let commits = systems.edges.iter().any(|edge| edge.contract.commits);
-            let normal = systems.settings.interval * (1 + Nanos::from(commits));
-            worst_lag(&twin.deliveries) - least > normal
-        }
-        false => grows(lags, end),
+pub fn is_overloaded(reference: &RunLog) -> bool {
+    let end = reference.plan.systems.workload.end_at;
+    let lags = reference.deliveries.iter().map(|delivery| (delivery.scheduled, lag(delivery)));
+    let piles_up = if reference.plan.is_uneven {
+        let least = reference.deliveries.iter().map(lag).min().unwrap_or(0);
+        let systems = &reference.plan.systems;
+        // Without any burst, outputs that a sink commits wait for up to an interval.
+        let commits = systems.edges.iter().any(|edge| edge.contract.commits);
+        let normal = systems.settings.interval * (1 + Nanos::from(commits));
+        worst_lag(&reference.deliveries) - least > normal
+    } else {
+        grows(lags, end)
     };
-    let is_held_up = source_lag(twin) > twin.plan.systems.settings.interval;
+    let is_held_up = source_lag(reference) > reference.plan.systems.settings.interval;
     // Copies take longer as the state grows, so those of the last quarter count.
-    let mut loads = twin.nodes.iter().map(|node| {
+    let mut loads = reference.nodes.iter().map(|node| {
         node.log.cpu_ns.saturating_add(4 * stalled_ns(&node.log.stalls, end - end / 4, end))
     });
     loads.any(|load| load > end) || piles_up || is_held_up

@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 
 const MILLION: u128 = 1_000_000;
 
-/// Adds up the twin's traffic.
-pub fn overhead(twin: &RunLog) -> Overhead {
+/// Adds up the reference run's traffic.
+pub fn overhead(reference: &RunLog) -> Overhead {
     let (mut all, mut hop) = (Counters::default(), Counters::default());
-    for node in &twin.nodes {
+    for node in &reference.nodes {
         all.merge(&node.log.traffic);
         hop.merge(&node.log.hop_traffic);
     }
@@ -34,20 +34,20 @@ pub fn overhead(twin: &RunLog) -> Overhead {
         })
         .filter(|(_, traffic)| *traffic != Traffic::default())
         .collect();
-    let lags: u128 = twin.deliveries.iter().map(|d| u128::from(lag(d))).sum();
-    let saved = twin.nodes.iter().map(|node| node.log.saved_bytes);
+    let lags: u128 = reference.deliveries.iter().map(|d| u128::from(lag(d))).sum();
+    let saved = reference.nodes.iter().map(|node| node.log.saved_bytes);
     Overhead {
         traffic,
         bytes_per_hop_ppm: ppm(hop_extra, hop.bytes(Cause::Tuple)),
         bytes_ppm: ppm(all_extra, all.bytes(Cause::Tuple)),
-        checkpoints: twin.nodes.iter().map(|node| cuts(&node.log)).sum(),
-        saves: twin.nodes.iter().map(|node| node.log.saves).sum(),
+        checkpoints: reference.nodes.iter().map(|node| cuts(&node.log)).sum(),
+        saves: reference.nodes.iter().map(|node| node.log.saves).sum(),
         saved_bytes: Some(saved.fold(0, u64::saturating_add)),
-        cpu_ns: twin.nodes.iter().map(|node| node.log.cpu_ns).sum(),
-        lag_mean_ns: lags.checked_div(twin.deliveries.len() as u128).unwrap_or(0) as u64,
-        lag_p99_ns: p99_lag(&twin.deliveries),
-        lag_max_ns: worst_lag(&twin.deliveries),
-        retained_max: twin.retained.iter().copied().max().unwrap_or(0),
+        cpu_ns: reference.nodes.iter().map(|node| node.log.cpu_ns).sum(),
+        lag_mean_ns: lags.checked_div(reference.deliveries.len() as u128).unwrap_or(0) as u64,
+        lag_p99_ns: p99_lag(&reference.deliveries),
+        lag_max_ns: worst_lag(&reference.deliveries),
+        retained_max: reference.retained.iter().copied().max().unwrap_or(0),
     }
 }
 

@@ -24,7 +24,7 @@ pub struct FaultRecovery {
 /// Recovery from each fault that had an effect.
 pub fn recoveries(
     run: &RunLog,
-    twin: &RunLog,
+    reference: &RunLog,
     faults: &[FaultFacts],
     normal: &NormalLag,
     ledger: &Ledger,
@@ -43,7 +43,7 @@ pub fn recoveries(
             until,
             activation: activation(run, fault).filter(|at| (from..until).contains(at)),
             normal,
-            pauses: pauses.then_some(&twin.deliveries),
+            pauses: pauses.then_some(&reference.deliveries),
             length_ns: run.length_ns,
             stopped_leader: fault.kind.kills() && fault.hit.was_primary,
         };
@@ -59,10 +59,8 @@ pub fn recoveries(
             replay: since(phases.over, r2_at),
             ..own.recovery()
         };
-        let recovered = match run.plan.is_uneven {
-            true => window(until, false).recovery().r3,
-            false => recovery.r3,
-        };
+        let recovered =
+            if run.plan.is_uneven { window(until, false).recovery().r3 } else { recovery.r3 };
         list.push(FaultRecovery {
             fault: fault.hit.fault,
             at: from,

@@ -47,11 +47,11 @@ pub struct Probe {
     /// The marks of each machine, in order.
     pub marks: Vec<Vec<(Nanos, &'static str)>>,
     /// The faults, in the order in which they were drawn.
-    pub struck: Vec<Struck>,
+    pub struck: Vec<AimedFault>,
 }
 
 /// A fault as it happened.
-pub struct Struck {
+pub struct AimedFault {
     pub lasted: Range<Nanos>,
     /// The machine that it hit, or those at the ends of its links.
     pub nodes: Vec<NodeId>,
@@ -131,9 +131,10 @@ impl<'a> Aim<'a> {
         let is_last = before.len() + 1 >= self.swarm.most as usize;
         (0..TRIES).find_map(|_| {
             // The latest fault is followed most often.
-            let followed = match self.one_in(3) {
-                true => self.pick(&Vec::from_iter(&probe.struck)),
-                false => probe.struck.last(),
+            let followed = if self.one_in(3) {
+                self.pick(&Vec::from_iter(&probe.struck))
+            } else {
+                probe.struck.last()
             };
             let masked = followed.filter(|fault| self.is_masked(fault, &reached));
             let fault = match (self.at_pair(&reached, followed, is_last), masked) {
@@ -178,7 +179,7 @@ impl<'a> Aim<'a> {
     fn at_pair(
         &mut self,
         reached: &[Reached],
-        followed: Option<&Struck>,
+        followed: Option<&AimedFault>,
         is_last: bool,
     ) -> Option<(&'static FaultEntry, Start)> {
         let Pair { point, kind } = self.pair?;
@@ -202,7 +203,7 @@ impl<'a> Aim<'a> {
     }
 
     /// Whether no leader was replaced because of a fault.
-    fn is_masked(&self, fault: &Struck, reached: &[Reached]) -> bool {
+    fn is_masked(&self, fault: &AimedFault, reached: &[Reached]) -> bool {
         let systems = &self.plan.systems;
         let is_hit = |node: NodeId| {
             fault.nodes.iter().any(|hit| systems.node(*hit).instance == systems.node(node).instance)
@@ -241,7 +242,7 @@ impl<'a> Aim<'a> {
         Some(FaultConfig { settings: (kind.default)(), ..fault })
     }
 
-    fn lost_sender(&mut self, sender: NodeId, cut: &Struck) -> Option<FaultConfig> {
+    fn lost_sender(&mut self, sender: NodeId, cut: &AimedFault) -> Option<FaultConfig> {
         let (kind, place) = (self.allowed(FaultKind::MachineLoss)?, self.places.leader(sender)?);
         let during = cut.lasted.start..cut.lasted.end.min(self.swarm.span().end);
         let start = (!during.is_empty()).then(|| self.within(during))?;
@@ -254,7 +255,7 @@ impl<'a> Aim<'a> {
 
     /// Kills a leader while a masked fault lasts there. A lost spare, a late message or a failed
     /// save shows its harm only in a recovery.
-    fn exposing(&mut self, reached: &[Reached], masked: &Struck) -> Option<FaultConfig> {
+    fn exposing(&mut self, reached: &[Reached], masked: &AimedFault) -> Option<FaultConfig> {
         let kind = self.kill()?;
         let span = self.swarm.span();
         let during = masked.lasted.start.max(span.start)..masked.lasted.end.min(span.end);
@@ -266,7 +267,7 @@ impl<'a> Aim<'a> {
     }
 
     /// The time in which a fault lasts, or the system recovers from it.
-    fn aftermath(&self, fault: &Struck) -> Range<Nanos> {
+    fn aftermath(&self, fault: &AimedFault) -> Range<Nanos> {
         fault.lasted.start..fault.lasted.end.saturating_add(self.recovery_ns)
     }
 
@@ -276,7 +277,7 @@ impl<'a> Aim<'a> {
         start..end - (end - start) / 2
     }
 
-    fn start(&mut self, reached: &[Reached], followed: Option<&Struck>) -> Start {
+    fn start(&mut self, reached: &[Reached], followed: Option<&AimedFault>) -> Start {
         let span = self.swarm.span();
         let Some(fault) = followed else {
             let point = if self.one_in(4) { None } else { self.at_point(reached, self.early()) };
@@ -327,7 +328,7 @@ impl<'a> Aim<'a> {
         &mut self,
         kind: &FaultEntry,
         start: Start,
-        followed: Option<&Struck>,
+        followed: Option<&AimedFault>,
         reached: &[Reached],
     ) -> Option<FaultConfig> {
         let there = followed.and_then(|fault| self.pick(&fault.nodes));
@@ -371,9 +372,10 @@ impl<'a> Aim<'a> {
     ) -> FaultConfig {
         let drawn = (0..CHANCES).map(|_| (kind.draw)(&mut self.draw));
         let settings = drawn.max_by_key(chance).expect("there are several");
-        let for_ns = match self.one_in(if of_spare { 2 } else { 8 }) {
-            true => self.outlasting(start.instant),
-            false => Some(self.lasts(settings.effect())),
+        let for_ns = if self.one_in(if of_spare { 2 } else { 8 }) {
+            self.outlasting(start.instant)
+        } else {
+            Some(self.lasts(settings.effect()))
         };
         let for_ns = for_ns.map(|ns| ns.max(self.plan.tick_ns).next_multiple_of(GRAIN));
         FaultConfig { settings, place, at: start.at, for_ns, draws: None }

@@ -6,7 +6,7 @@
 //! schedules.
 
 pub mod aimed;
-mod felt;
+mod effective;
 mod place;
 pub mod points;
 mod promised;
@@ -71,7 +71,7 @@ impl FaultSpace for Dataflow<'_> {
 
     fn is_effective(&self, fault: &FaultConfig) -> bool {
         let planned = at_instant(&self.plan.systems, fault, instant(fault));
-        planned.iter().any(|fault| felt::is_felt(self.plan, fault))
+        planned.iter().any(|fault| effective::is_effective(self.plan, fault))
     }
 
     fn admits(&mut self, before: &[FaultConfig], fault: &FaultConfig) -> bool {

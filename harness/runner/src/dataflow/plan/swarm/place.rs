@@ -170,9 +170,10 @@ impl<'p> Places<'p> {
             LinkEnd { operator, instance, replica: instance.and(replica) }
         };
         let (from, to) = (end(from), end(to));
-        Some(match both {
-            true => FaultPlace::BothWays { between: [from, to] },
-            false => FaultPlace::OneWay { from, to },
+        Some(if both {
+            FaultPlace::BothWays { between: [from, to] }
+        } else {
+            FaultPlace::OneWay { from, to }
         })
     }
 

@@ -5,7 +5,7 @@ use super::output_buffer::{BufferedOutput, follows_outputs};
 use super::outside::committed;
 use super::process::Phase;
 use super::{Body, LeaseRequest, Machine, Mark, Origin, WorldRequest};
-use crate::dataflow::world::narrator::tell;
+use crate::dataflow::world::narrator::narrate;
 use crate::judge::outputs::Delivery;
 use aftermath_systems::plan::Plan;
 use aftermath_systems::protocol::{Cause, Effect, Item, Link, Nanos, NodeId, Transaction, Tuple};
@@ -100,7 +100,7 @@ impl Machine {
                 }
             }
             Effect::Mark(name) => {
-                tell!(DEBUG, now, "{}: {name}", self.name());
+                narrate!(DEBUG, now, "{}: {name}", self.name());
                 self.log.marks.push(Mark { at: now, name });
                 self.reach_point(now, name);
             }

@@ -8,7 +8,7 @@ use super::agenda::{Work, WorkClass};
 use super::process::Phase;
 use super::{FaultHit, FaultReached, HandlerId, Machine, WorldRequest};
 use crate::dataflow::plan::Awaited;
-use crate::dataflow::world::narrator::tell;
+use crate::dataflow::world::narrator::narrate;
 use aftermath_core::faults::Effect;
 use aftermath_systems::protocol::Nanos;
 
@@ -52,7 +52,7 @@ impl Machine {
         let planned = &self.plan.faults[fault];
         let effect = planned.effect;
         let healed = planned.for_ns.map(|length| now + length);
-        tell!(
+        narrate!(
             INFO,
             now,
             "{}: {} injected",
@@ -103,7 +103,7 @@ impl Machine {
     /// A fault that did not kill is over. After the last pause the process goes on with its parked
     /// work, in the old order.
     pub(super) fn end_fault(&mut self, now: Nanos, fault: usize) {
-        tell!(INFO, now, "{}: fault ended", self.name());
+        narrate!(INFO, now, "{}: fault ended", self.name());
         self.faults.slow.retain(|(slow, _)| *slow != fault);
         self.storage.faults.retain(|other| *other != fault);
         let was_paused = !self.faults.pauses.is_empty();

@@ -52,7 +52,7 @@ pub use receiving::LostFrames;
 pub use steps::{EffectKind, EventKind, Step};
 
 use crate::dataflow::plan::{Mutation, RunPlan};
-use crate::dataflow::world::narrator::tell;
+use crate::dataflow::world::narrator::narrate;
 use aftermath_core::hash::TraceHash;
 use aftermath_systems::context::Cx;
 use aftermath_systems::operator::Digest;
@@ -275,7 +275,7 @@ impl Machine {
     /// Lets the strategy handle one event, and carries out the effects that it asks for.
     fn handle(&mut self, now: Nanos, event: Event, origin: Origin) {
         let Some(node) = &mut self.process.node else { return };
-        tell!(TRACE, now, "{}: {event:?}", self.plan.systems.node(self.id).name);
+        narrate!(TRACE, now, "{}: {event:?}", self.plan.systems.node(self.id).name);
         self.handlers += 1;
         let (incarnation, number) = (self.process.incarnation, self.handlers);
         let handler = HandlerId { node: self.id.0, incarnation, number };

@@ -10,7 +10,7 @@ use super::{
     WorldRequest,
 };
 use crate::dataflow::plan::{Mutation, transfer};
-use crate::dataflow::world::narrator::tell;
+use crate::dataflow::world::narrator::narrate;
 use aftermath_core::faults::{Effect, Left};
 use aftermath_systems::node::Node;
 use aftermath_systems::operator::TooManyOutputs;
@@ -145,7 +145,7 @@ impl Machine {
         self.process.phase = Phase::Up;
         let incarnation = self.process.incarnation;
         if incarnation > 1 {
-            tell!(INFO, now, "{}: restarted from {from:?}", self.name());
+            narrate!(INFO, now, "{}: restarted from {from:?}", self.name());
             self.process.lineage = now;
             self.log.activations.push(now);
         }
@@ -170,7 +170,7 @@ impl Machine {
     }
 
     pub(super) fn activate(&mut self, now: Nanos) {
-        tell!(INFO, now, "{}: activated", self.name());
+        narrate!(INFO, now, "{}: activated", self.name());
         self.process.phase = Phase::Up;
         self.process.lineage = now;
         self.log.activations.push(now);
@@ -247,9 +247,10 @@ impl Machine {
         let Effect::Crash { closes_connections, leaves, wire_dies } = effect else { return };
         let already_down = self.is_down();
         // While several such faults overlap, the machine stays down until the last one is over.
-        self.process.down_until = match already_down {
-            true => healed.zip(self.process.down_until).map(|(a, b)| a.max(b)),
-            false => healed,
+        self.process.down_until = if already_down {
+            healed.zip(self.process.down_until).map(|(a, b)| a.max(b))
+        } else {
+            healed
         };
         if let Some(at) = healed {
             self.schedule_for_any(at, WorkClass::Fault, Work::Boot);
@@ -329,7 +330,7 @@ impl Machine {
         if let Some(hit) = self.latest_kill() {
             hit.healed = Some(now);
         }
-        tell!(INFO, now, "{}: fault ended", self.name());
+        narrate!(INFO, now, "{}: fault ended", self.name());
         self.process.phase = Phase::Loading;
         self.process.refuses = false;
         let stored = self.read_disk(now);

@@ -98,7 +98,7 @@ fn noise_is_no_dip_even_with_one_client() {
 #[test]
 fn a_cas_that_does_not_match_is_no_dip() {
     let mut recorded = run(|_, _| true);
-    let later = recorded.history.iter_mut().filter(|own| own.invoked_ns > 4_000 * MS);
+    let later = recorded.history.iter_mut().filter(|operation| operation.invoked_ns > 4_000 * MS);
     for operation in later.step_by(2) {
         operation.call = Call::new("cas", vec![1, 2]);
         operation.outcome = Outcome::Fail("mismatch".into());
@@ -140,7 +140,7 @@ fn intervals_cover_the_load_and_are_few() {
 #[test]
 fn the_warm_up_is_no_part_of_the_load() {
     let mut recorded = failover();
-    recorded.history.iter_mut().for_each(|own| own.invoked_ns += 4);
+    recorded.history.iter_mut().for_each(|operation| operation.invoked_ns += 4);
     let without = measured(recorded.clone());
     for (at, outcome) in
         [Outcome::Fail("down".into()), Outcome::Ok(Value::Null)].into_iter().enumerate()
@@ -162,7 +162,7 @@ fn the_warm_up_is_no_part_of_the_load() {
 #[test]
 fn a_slow_load_that_is_never_served_again_has_not_recovered() {
     let mut recorded = run(|_, at| at < 6_000);
-    recorded.history.retain(|own| own.invoked_ns % (1_000 * MS) == 0);
+    recorded.history.retain(|operation| operation.invoked_ns % (1_000 * MS) == 0);
     (recorded.faults[0].at, recorded.faults[0].until) = (Some(6_000 * MS), 7_000 * MS);
     let test = Test::new("kind = 'set', rate_per_s = 1, steady = '50%'", "");
     let history = test.judge(recorded).history.unwrap();

@@ -10,7 +10,7 @@ use crate::judge::record::RunId;
 use crate::plan::workload_run;
 use aftermath_core::Registry;
 use aftermath_core::check::{Call, Checker, Operation, Outcome, Tenure, Value};
-use aftermath_core::hosts::{Capabilities, Hosts, NoRun, Request, Response, Struck};
+use aftermath_core::hosts::{Capabilities, Hosts, InjectedFault, Request, Response, RunError};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Client, Recorded};
 use aftermath_record::evidence::Unproven;
@@ -31,7 +31,7 @@ const LOAD_END_MS: u64 = 8_000;
 struct Unused;
 
 impl Hosts for Unused {
-    fn execute(&self, _: &Request) -> Result<Response, NoRun> {
+    fn execute(&self, _: &Request) -> Result<Response, RunError> {
         Err("the runs are made by hand".into())
     }
 
@@ -69,7 +69,7 @@ impl Test {
         self.judge_result(&Ok(recorded))
     }
 
-    fn judge_result(&self, result: &Result<Recorded, NoRun>) -> Record {
+    fn judge_result(&self, result: &Result<Recorded, RunError>) -> Record {
         let (scenario, case) = (&self.scenario, &self.scenario.services[0]);
         let plan = &workload_run(&case.config, case.config.workload.as_ref().unwrap(), Seed(0), 0);
         let run = HistoryRun { scenario, case, plan, result, folder: Some("runs/0".to_string()) };
@@ -108,7 +108,7 @@ fn run(is_up: impl Fn(u64, u64) -> bool) -> Recorded {
         clients: (1..=3).map(client).collect(),
         history,
         leaders: Some(vec![tenure("n1", 0, 2_500), tenure("n2", 3_000, 8_300)]),
-        faults: vec![Struck { at: Some(2_000 * MS), until: 5_000 * MS, place, effects }],
+        faults: vec![InjectedFault { at: Some(2_000 * MS), until: 5_000 * MS, place, effects }],
         peer_bytes: vec![(0, 500), (2_000 * MS, 120_500), (LOAD_END_MS * MS, 9_000_000)],
         load_end_ns: LOAD_END_MS * MS,
         length_ns: 8_300 * MS,
@@ -151,7 +151,7 @@ fn without_final_read() -> Recorded {
 
 /// Adds a `has` of the first value.
 fn with_read(mut recorded: Recorded, is_found: bool) -> Recorded {
-    let at = recorded.history.partition_point(|own| own.invoked_ns < 4_010 * MS);
+    let at = recorded.history.partition_point(|operation| operation.invoked_ns < 4_010 * MS);
     let read = operation(0, 4_010, Call::new("has", 0), Outcome::Ok(is_found.into()));
     recorded.history.insert(at, read);
     recorded
@@ -165,7 +165,7 @@ fn assert_held(record: &Record) {
 #[track_caller]
 fn assert_broken(record: &Record, reason: &str) {
     assert_eq!(record.status, Status::Broken, "{:?}", record.reasons);
-    assert!(record.reasons.iter().any(|own| own.contains(reason)), "{:?}", record.reasons);
+    assert!(record.reasons.iter().any(|text| text.contains(reason)), "{:?}", record.reasons);
 }
 
 /// The first reason is the one that tables show.

@@ -111,7 +111,7 @@ fn a_system_that_recovers_only_after_the_load_holds() {
 #[test]
 fn writes_just_after_healing_do_not_show_that_the_system_stays_up() {
     let mut recorded = run(|_, at| at < 6_000);
-    recorded.history.iter_mut().for_each(|own| own.call = Call::new("ping", ()));
+    recorded.history.iter_mut().for_each(|operation| operation.call = Call::new("ping", ()));
     let record = Test::new("kind = 'ping'", "").judge(recorded);
     assert_inconclusive(&record, Some(Unproven::NoRecovery), "no write was acknowledged in the");
 }

@@ -64,7 +64,7 @@ fn was_blocked(case: &Comparison, fault: &FaultFacts, id: OperatorId) -> bool {
     let instances = systems.operator(id).instances.iter();
     let mut nodes = instances.flat_map(|instance| &systems.instance(*instance).replicas);
     nodes.any(|node| {
-        let flows = [case.run, case.twin].map(|run| &run.nodes[node.index()].log.flow);
+        let flows = [case.run, case.reference].map(|run| &run.nodes[node.index()].log.flow);
         flows.iter().any(|flow| flow.waited_within(fault.hit.at, Nanos::MAX))
     })
 }

@@ -121,7 +121,7 @@ impl<'a> Excuses<'a> {
             (Checker::Unexpected, "value", "unexpected", ledger.unexpected().to_vec()),
         ];
         let (mut sentences, mut witnesses, mut applied) = (Vec::new(), Vec::new(), BTreeSet::new());
-        for (kind, respect, adjective, mut outputs) in kinds {
+        for (kind, property, adjective, mut outputs) in kinds {
             // An error that the joined claim forbids is reported as a violation of that claim.
             if outputs.is_empty() || !allows(self.joined, kind) {
                 continue;
@@ -138,7 +138,7 @@ impl<'a> Excuses<'a> {
             }
             let Some(first) = outputs.iter().map(|output| output.scheduled).min() else { continue };
             let text = format!(
-                "unexplained {respect}: no injected fault explains {}, starting with the input \
+                "unexplained {property}: no injected fault explains {}, starting with the input \
                  at {}",
                 words::plural(outputs.len() as u64, &format!("{adjective} output")),
                 words::seconds(first)
@@ -243,7 +243,7 @@ impl Bound {
             return (Nanos::MAX, BTreeMap::new());
         }
         let forgotten = last.saturating_add(span_ns(systems));
-        let inputs = case.twin.deliveries.iter().map(|output| output.scheduled);
+        let inputs = case.reference.deliveries.iter().map(|output| output.scheduled);
         let next = inputs.filter(|due| *due > forgotten).min().unwrap_or(Nanos::MAX);
         (next, case.windows_closing_after(forgotten))
     }

@@ -107,7 +107,7 @@ fn standing(run: &RunLog) -> Claim {
         let id = OperatorId(index as u16);
         let situation = undisturbed(systems, id);
         claim.memory_bounded &= match run.plan.claim(id, &situation) {
-            Answer::Claim(promise) => promise.memory_bounded,
+            Answer::Claim(of_operator) => of_operator.memory_bounded,
             Answer::NotCovered(_) => false,
         };
     }

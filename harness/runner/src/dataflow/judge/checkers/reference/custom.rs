@@ -17,15 +17,15 @@ use std::collections::BTreeMap;
 type Row = (Nanos, Payload);
 
 /// The first output that a sink has received more or less often than the answer says.
-pub fn check(twin: &RunLog) -> Option<Witness> {
-    let systems = &twin.plan.systems;
+pub fn check(reference: &RunLog) -> Option<Witness> {
+    let systems = &reference.plan.systems;
     // By operator and instance; `None` if there is no answer.
     let mut emitted: Vec<Option<Vec<Vec<Row>>>> = Vec::new();
     for (id, spec) in (0..).map(OperatorId).zip(&systems.graph.operators) {
         let operator = systems.operator(id);
         if matches!(operator.role, OperatorRole::Sink) {
             let expected = received(systems, id, 0, &emitted);
-            if let Some(witness) = expected.and_then(|expected| compare(twin, id, &expected)) {
+            if let Some(witness) = expected.and_then(|expected| compare(reference, id, &expected)) {
                 return Some(witness);
             }
         }
@@ -47,11 +47,11 @@ pub fn check(twin: &RunLog) -> Option<Witness> {
     None
 }
 
-fn compare(twin: &RunLog, sink: OperatorId, expected: &[(usize, &Row)]) -> Option<Witness> {
-    let systems = &twin.plan.systems;
+fn compare(reference: &RunLog, sink: OperatorId, expected: &[(usize, &Row)]) -> Option<Witness> {
+    let systems = &reference.plan.systems;
     let expected =
         expected.iter().map(|(_, (at, payload))| (systems.workload.end_at.min(*at), payload));
-    let arrived = twin
+    let arrived = reference
         .deliveries
         .iter()
         .filter(|output| systems.output_paths.sink(&output.semantic) == Some(sink));
@@ -62,7 +62,7 @@ fn compare(twin: &RunLog, sink: OperatorId, expected: &[(usize, &Row)]) -> Optio
     let (at, payload) = *lists.iter().filter_map(|list| list.get(same)).min()?;
     let [wanted, found] =
         lists.map(|list| list.iter().filter(|row| **row == (at, payload)).count() as u64);
-    let (value, sink) = (twin.value(payload), &systems.operator(sink).name);
+    let (value, sink) = (reference.value(payload), &systems.operator(sink).name);
     Some(Witness {
         checker: Checker::Reference,
         subject: format!("{value} at `{sink}`, for the input at {}", seconds(at)),

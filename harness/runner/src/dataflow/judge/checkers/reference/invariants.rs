@@ -6,15 +6,15 @@ use crate::dataflow::world::run::RunLog;
 use crate::judge::outputs::Names;
 use aftermath_record::record::{Checker, Witness};
 
-pub fn check(twin: &RunLog) -> Option<Witness> {
-    let inputs = twin.plan.systems.workload.inputs.len() as i64;
-    match twin.plan.systems.pipeline {
-        "chain" | "filter" | "keyed-count" | "split-count" | "window" => wrong_key(twin),
-        "diamond" => wrong_key(twin).or_else(|| {
-            wrong_total("outputs of both branches", 2 * inputs, twin.deliveries.len() as i64)
+pub fn check(reference: &RunLog) -> Option<Witness> {
+    let inputs = reference.plan.systems.workload.inputs.len() as i64;
+    match reference.plan.systems.pipeline {
+        "chain" | "filter" | "keyed-count" | "split-count" | "window" => wrong_key(reference),
+        "diamond" => wrong_key(reference).or_else(|| {
+            wrong_total("outputs of both branches", 2 * inputs, reference.deliveries.len() as i64)
         }),
         "time-out" => {
-            let counts = twin.deliveries.iter().filter_map(|it| numbers(&it.payload).next());
+            let counts = reference.deliveries.iter().filter_map(|it| numbers(&it.payload).next());
             wrong_total("inputs in all windows", inputs, counts.sum())
         }
         _ => None,
@@ -22,13 +22,17 @@ pub fn check(twin: &RunLog) -> Option<Witness> {
 }
 
 /// The first output that lacks the key of its input.
-fn wrong_key(twin: &RunLog) -> Option<Witness> {
-    twin.deliveries.iter().find_map(|output| {
-        let input = twin.plan.systems.workload.inputs.get(output.semantic.index as usize);
+fn wrong_key(reference: &RunLog) -> Option<Witness> {
+    reference.deliveries.iter().find_map(|output| {
+        let input = reference.plan.systems.workload.inputs.get(output.semantic.index as usize);
         let key = input.and_then(|input| input.payload.key(0));
         (key != output.payload.key(0)).then(|| {
             let expected = key.map_or("nothing".to_string(), |key| format!("key {key}"));
-            witness(&twin.output(&output.semantic), expected, &twin.value(&output.payload))
+            witness(
+                &reference.output(&output.semantic),
+                expected,
+                &reference.value(&output.payload),
+            )
         })
     })
 }

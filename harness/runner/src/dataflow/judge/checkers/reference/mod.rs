@@ -1,7 +1,7 @@
-//! The twin itself is checked against an answer computed straight from the input: no dataflow, no
+//! The reference run itself is checked against an answer computed straight from the input: no dataflow, no
 //! operator code, a few lines a pipeline.
 //!
-//! Reports the first output of the twin that differs from the answer.
+//! Reports the first output of the reference run that differs from the answer.
 
 mod answer;
 mod custom;
@@ -19,26 +19,26 @@ use aftermath_systems::rescale::partition;
 use answer::{Answer, Identity};
 use std::collections::BTreeMap;
 
-/// The first difference between the twin and the direct answer.
-pub fn check(twin: &RunLog) -> Option<Witness> {
-    let systems = &twin.plan.systems;
+/// The first difference between the reference run and the direct answer.
+pub fn check(reference: &RunLog) -> Option<Witness> {
+    let systems = &reference.plan.systems;
     if systems.pipeline == Graph::CUSTOM {
-        return custom::check(twin);
+        return custom::check(reference);
     }
     if systems.pipeline == "nexmark-q12" {
-        return check_totals(twin);
+        return check_totals(reference);
     }
-    if let Some(witness) = invariants::check(twin) {
+    if let Some(witness) = invariants::check(reference) {
         return Some(witness);
     }
     let mut expected = answer(systems)?;
-    if is_answer(&twin.deliveries, &mut expected) {
+    if is_answer(&reference.deliveries, &mut expected) {
         return None;
     }
     let expected: BTreeMap<Identity, Vec<i64>> =
         expected.sorted().map(|(id, numbers)| (id, numbers.to_vec())).collect();
     let found: BTreeMap<Identity, Vec<i64>> =
-        twin.deliveries.iter().map(|d| (identity(d), numbers(&d.payload).collect())).collect();
+        reference.deliveries.iter().map(|d| (identity(d), numbers(&d.payload).collect())).collect();
     let ids = expected.keys().chain(found.keys());
     let differing = ids.into_iter().find(|id| expected.get(id) != found.get(id))?;
     let (kind, key, index) = *differing;
@@ -52,10 +52,11 @@ pub fn check(twin: &RunLog) -> Option<Witness> {
 }
 
 /// The first bidder whose bids are not as many as all windows together say.
-fn check_totals(twin: &RunLog) -> Option<Witness> {
-    let outputs = twin.deliveries.iter();
+fn check_totals(reference: &RunLog) -> Option<Witness> {
+    let outputs = reference.deliveries.iter();
     let outputs = outputs.map(|d| (identity(d), numbers(&d.payload).collect()));
-    let (expected, found) = (nexmark::q12_totals(&twin.plan.systems), nexmark::totals_of(outputs));
+    let (expected, found) =
+        (nexmark::q12_totals(&reference.plan.systems), nexmark::totals_of(outputs));
     let bidders = expected.keys().chain(found.keys());
     let bidder = bidders.into_iter().find(|bidder| expected.get(bidder) != found.get(bidder))?;
     let bids = |totals: &BTreeMap<u32, i64>| totals.get(bidder).copied().unwrap_or(0);

@@ -2,7 +2,7 @@
 
 use super::Scene;
 use crate::dataflow::world::machine::{Content, Passage};
-use aftermath_record::story::{Followed, Leg};
+use aftermath_record::timeline::{Followed, Leg};
 use aftermath_systems::protocol::{NodeId, SemanticId};
 use std::collections::BTreeMap;
 
@@ -18,7 +18,8 @@ pub fn follow(scene: &Scene, lanes: &[NodeId]) -> Option<Followed> {
     // An output that never came: the input that would have caused it found a dead machine.
     let arrived: std::collections::BTreeSet<_> =
         scene.run().deliveries.iter().map(|output| output.semantic).collect();
-    let never = scene.case.twin.deliveries.iter().filter(|out| !arrived.contains(&out.semantic));
+    let never =
+        scene.case.reference.deliveries.iter().filter(|out| !arrived.contains(&out.semantic));
     let never: BTreeMap<_, _> = never.map(|output| (output.scheduled, output.semantic)).collect();
     let lost = lanes.iter().flat_map(|node| scene.arrived(*node).iter().map(move |p| (*node, p)));
     let mut lost = lost.filter(|(_, passage)| passage.lost && scene.has(passage.at));

@@ -4,7 +4,7 @@ use super::Scene;
 use crate::dataflow::plan::reach;
 use crate::dataflow::world::machine::{Content, Passage};
 use aftermath_core::sorting::sort_by_key;
-use aftermath_record::story::{Lane, Micros};
+use aftermath_record::timeline::{Lane, Micros};
 use aftermath_systems::plan::OperatorRole;
 use aftermath_systems::protocol::{Nanos, NodeId};
 use std::collections::BTreeMap;

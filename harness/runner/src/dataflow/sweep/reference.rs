@@ -1,7 +1,7 @@
 //! The run without faults. Forks are compared with its states at the same input position, with its
 //! outputs, and with the part of its log that belongs to the fork.
 
-use crate::dataflow::judge::checkers::{TwinFacts, shortest_stretch};
+use crate::dataflow::judge::checkers::{ReferenceFacts, shortest_stretch};
 use crate::dataflow::plan::RunPlan;
 use crate::dataflow::world::machine::{Machine, MachineLog, Stripped};
 use crate::dataflow::world::run::RunLog;
@@ -15,10 +15,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-pub struct Twin {
-    /// Its log. [`Twin::open`] decides which outputs are in it.
+pub struct ReferenceRun {
+    /// Its log. [`ReferenceRun::open`] decides which outputs are in it.
     pub log: RunLog,
-    pub twin_facts: TwinFacts,
+    pub reference_facts: ReferenceFacts,
     /// The outputs of each node. Only sinks have any.
     pub outputs: Vec<Vec<Delivery>>,
     /// The node of each output, and its number there.
@@ -35,8 +35,8 @@ pub struct Twin {
     pub stretch_ns: Nanos,
 }
 
-impl Twin {
-    pub fn run(plan: &Rc<RunPlan>) -> Twin {
+impl ReferenceRun {
+    pub fn run(plan: &Rc<RunPlan>) -> ReferenceRun {
         let systems = &plan.systems;
         let mut states = vec![BTreeMap::new(); systems.instances.len()];
         let mut world = EventWorld::new(plan, false);
@@ -60,10 +60,20 @@ impl Twin {
         let index: BTreeMap<_, _> = numbered.collect();
         let is_unique = index.len() == outputs.iter().map(Vec::len).sum::<usize>();
         let log = RunLog::of(plan, Finished { ended, at: length_ns, machines }, Vec::new());
-        let twin_facts = TwinFacts::of(&log);
+        let reference_facts = ReferenceFacts::of(&log);
         let trimmed = trimming(log.nodes.iter().map(|node| &node.log), 0);
         let stretch_ns = shortest_stretch(plan, 0);
-        Twin { log, twin_facts, outputs, index, is_unique, states, trimmed, length_ns, stretch_ns }
+        ReferenceRun {
+            log,
+            reference_facts,
+            outputs,
+            index,
+            is_unique,
+            states,
+            trimmed,
+            length_ns,
+            stretch_ns,
+        }
     }
 
     /// The node of an output, and its number there.
@@ -72,7 +82,7 @@ impl Twin {
     }
 
     /// A function that finds the numbers of a node's outputs. It is fast for outputs that come in the
-    /// twin's order, from `next` on.
+    /// reference run's order, from `next` on.
     pub fn numbers(
         &self,
         node: usize,

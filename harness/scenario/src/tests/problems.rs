@@ -1,7 +1,7 @@
 use super::*;
 
 #[test]
-fn all_mistakes_come_at_once_with_their_places() {
+fn all_problems_come_at_once_with_their_places() {
     let text = r#"seeds = "5..5"
 [pipeline]
 name = "keyed-count"
@@ -72,7 +72,7 @@ fn an_empty_file_lacks_what_is_required() {
 
 /// One line after the minimal scenario, and what is said about it.
 #[test]
-fn each_mistake_has_its_message() {
+fn each_problem_has_its_message() {
     for (more, expected) in [
         ("[timing]\nmisses = 0", "8:10\n  |\n8 | misses = 0\n  |          ^\n"),
         ("[timing]\nmisses = 0", "`timing.misses` must be from 1 to 1000"),
@@ -137,7 +137,7 @@ fn each_mistake_has_its_message() {
 
 /// Settings of the top and of the sections that the minimal scenario has.
 #[test]
-fn each_mistake_at_the_top_has_its_message() {
+fn each_problem_at_the_top_has_its_message() {
     for (from, to, expected) in [
         ("keyed-count", "keyed-cuont", "did you mean `keyed-count`?"),
         ("name = \"keyed-count\"", "nam = \"keyed-count\"", "did you mean `name`?"),
@@ -214,7 +214,7 @@ fn a_length_of_nothing_is_refused() {
 }
 
 #[test]
-fn an_unknown_pipeline_hides_no_other_mistake_and_makes_none() {
+fn an_unknown_pipeline_hides_no_other_problem_and_makes_none() {
     let text = MINIMAL.replace("keyed-count\"", "wndow\"\nprotct = []");
     let more = "[network]\nedges = { \"a -> b\" = \"1us\" }\n[[fault]]\n\
                 machine-loss = { node = \"nope\" }\nat = \"0s\"\n\
@@ -227,7 +227,7 @@ fn an_unknown_pipeline_hides_no_other_mistake_and_makes_none() {
 }
 
 #[test]
-fn what_is_no_file_of_text_is_a_mistake() {
+fn what_is_no_file_of_text_is_a_problem() {
     let registry = Registry::built_in();
     let load =
         |path: &Path| super::super::load_file(path, &registry).map(|_| ()).unwrap_err().to_string();

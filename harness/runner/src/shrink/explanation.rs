@@ -39,7 +39,7 @@ pub fn headline(record: &Record) -> String {
 }
 
 /// The story, each line a comment.
-pub fn story(found: &Origin, record: &Record, description: Description) -> String {
+pub fn explanation(found: &Origin, record: &Record, description: Description) -> String {
     let mut text = String::new();
     let mut paragraph = |sentences: Vec<String>| {
         if !sentences.is_empty() {

@@ -1,4 +1,4 @@
-//! Messages about wrong scenarios: beside each file of `mistakes/` lies the whole output of `run`.
+//! Messages about wrong scenarios: beside each file of `problems/` lies the whole output of `run`.
 
 use super::committed;
 use crate::support::{Ran, Scratch, aftermath, command, finish, root};
@@ -16,7 +16,7 @@ fn refused(ran: Ran, name: &str) {
 }
 
 #[test]
-fn every_mistake_is_told_with_its_place_its_cause_and_what_to_write() {
+fn every_problem_is_told_with_its_place_its_cause_and_what_to_write() {
     let entries = std::fs::read_dir(root().join(FOLDER)).expect("the folder is there");
     let names = entries.map(|entry| entry.expect("it can be read").file_name());
     let names = names.map(|name| name.into_string().expect("a plain name"));

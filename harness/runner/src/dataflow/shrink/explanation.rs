@@ -3,7 +3,7 @@
 
 use crate::dataflow::world::machine::FaultHit;
 use crate::dataflow::world::run::RunLog;
-use crate::shrink::story::Description;
+use crate::shrink::explanation::Description;
 use aftermath_core::sorting::sort_by_key;
 use aftermath_record::explain::{Explanation, effects, explain};
 use aftermath_record::record::{Fault, Record};

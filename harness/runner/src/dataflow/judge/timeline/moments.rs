@@ -5,7 +5,7 @@ use crate::dataflow::judge::impact::FaultFacts;
 use crate::dataflow::world::machine::{Content, SentState};
 use crate::dataflow::world::run::RunLog;
 use aftermath_core::sorting::sort_by_key;
-use aftermath_record::story::{Moment, What};
+use aftermath_record::timeline::{Moment, What};
 use aftermath_systems::protocol::{Nanos, NodeId};
 
 /// A story has at most so many moments.

@@ -7,7 +7,7 @@ use super::targets::Targets;
 use crate::kernel::{PROBE_AFTER, Packet};
 use crate::log::Again;
 use aftermath_core::faults::{Effect, LinkEffect};
-use aftermath_core::hosts::Struck;
+use aftermath_core::hosts::InjectedFault;
 use std::collections::BTreeSet;
 
 /// Whether a fault is sure to begin or to end, so that the run has to wait for it.
@@ -68,7 +68,7 @@ impl World<'_> {
     }
 
     /// All faults as they were injected, with their effects.
-    pub(super) fn injected_faults(&mut self) -> Vec<Struck> {
+    pub(super) fn injected_faults(&mut self) -> Vec<InjectedFault> {
         (0..self.faults.len()).for_each(|fault| self.collect_effects(fault));
         self.faults.iter().map(|fault| fault.struck(&self.names)).collect()
     }

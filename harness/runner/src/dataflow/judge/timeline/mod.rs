@@ -13,7 +13,7 @@ use crate::dataflow::world::run::RunLog;
 use crate::judge::ledger::show;
 use crate::judge::outputs::Delivery;
 use crate::judge::surplus::{micros, surplus};
-use aftermath_record::story::{Dataflow, Micros, Operator, Phase, Said, Story, Values};
+use aftermath_record::timeline::{Dataflow, Micros, Operator, Phase, Said, Timeline, Values};
 use aftermath_systems::plan::{OperatorRole, Plan};
 use aftermath_systems::protocol::{Nanos, NodeId};
 use std::collections::BTreeMap;
@@ -53,39 +53,39 @@ impl Scene<'_> {
 }
 
 /// `stretch`: the instants between which messages are told; around the last fault, if left out.
-pub fn story(case: &Comparison, stretch: Option<&Range<Nanos>>) -> Story {
+pub fn timeline(case: &Comparison, stretch: Option<&Range<Nanos>>) -> Timeline {
     // The last fault that had an effect, as in tables.
     let last = case.faults.iter().rev();
     let fault = last.clone().find(|fault| fault.counts()).or(last.clone().next());
     let zero = fault.map_or(0, |fault| fault.hit.at);
     let wrong: Vec<Nanos> = case.ledger.wrong().map(|output| output.at).collect();
     let wrong = wrong.iter().min().zip(wrong.iter().max());
-    let mut expected = &case.twin.deliveries[..];
+    let mut expected = &case.reference.deliveries[..];
     if case.run.exceeded().is_some() {
         expected = &expected[..expected.partition_point(|output| output.at <= case.run.length_ns)];
     }
-    let mut story = Story {
+    let mut timeline = Timeline {
         dataflow: dataflow(&case.run.plan.systems, &case.faults),
         surplus: surplus(&case.run.deliveries, expected, zero),
         wrong: wrong.map(|(first, last)| (micros(*first, zero), micros(*last, zero))),
-        ..Story::default()
+        ..Timeline::default()
     };
     let has_messages = case.run.nodes.iter().all(|node| node.log.passages.is_some());
-    let Some(fault) = fault.filter(|_| has_messages) else { return story };
+    let Some(fault) = fault.filter(|_| has_messages) else { return timeline };
     let (from, to) = match stretch {
         Some(Range { start, end }) => (*start, *end.min(&case.run.length_ns)),
         None => around(case, fault),
     };
     let scene = Scene { case, fault, from, to };
     let lanes = lanes::choose(&scene);
-    story.stretch = (scene.micros(from), scene.micros(to));
-    story.lanes = lanes.iter().map(|node| lanes::lane(&scene, &lanes, *node)).collect();
-    story.messages = messages::messages(&scene, &lanes);
-    story.moments = moments::moments(&scene, &lanes);
-    story.phases = phases(&scene);
-    story.followed = follow::follow(&scene, &lanes);
-    story.values = around_first_wrong(&scene);
-    story
+    timeline.stretch = (scene.micros(from), scene.micros(to));
+    timeline.lanes = lanes.iter().map(|node| lanes::lane(&scene, &lanes, *node)).collect();
+    timeline.messages = messages::messages(&scene, &lanes);
+    timeline.moments = moments::moments(&scene, &lanes);
+    timeline.phases = phases(&scene);
+    timeline.followed = follow::follow(&scene, &lanes);
+    timeline.values = around_first_wrong(&scene);
+    timeline
 }
 
 /// From somewhat before the fault until outputs are normal again.
@@ -129,7 +129,8 @@ fn phases(scene: &Scene) -> Vec<Phase> {
 /// The operators and edges of a plan, and which operators the faults struck.
 pub fn dataflow(systems: &Plan, faults: &[FaultFacts]) -> Dataflow {
     let is_shown = |role: &OperatorRole| !matches!(role, OperatorRole::Coordinator);
-    let shown = systems.operators.iter().enumerate().filter(|(_, own)| is_shown(&own.role));
+    let shown =
+        systems.operators.iter().enumerate().filter(|(_, operator)| is_shown(&operator.role));
     let places: BTreeMap<usize, usize> =
         shown.clone().enumerate().map(|(place, (index, _))| (index, place)).collect();
     let struck = |index: usize| {
@@ -137,9 +138,9 @@ pub fn dataflow(systems: &Plan, faults: &[FaultFacts]) -> Dataflow {
             systems.instance(systems.node(fault.node).instance).operator.index() == index
         })
     };
-    let operator = |(index, own): (usize, &aftermath_systems::plan::OperatorPlan)| Operator {
-        name: own.name.clone(),
-        spares: systems.instance(own.instances[0]).replicas.len() as u16 - 1,
+    let operator = |(index, planned): (usize, &aftermath_systems::plan::OperatorPlan)| Operator {
+        name: planned.name.clone(),
+        spares: systems.instance(planned.instances[0]).replicas.len() as u16 - 1,
         struck: struck(index),
     };
     let edge = |edge: &aftermath_systems::plan::EdgePlan| {
@@ -161,8 +162,8 @@ fn around_first_wrong(scene: &Scene) -> Option<Values> {
     let is_same = |output: &&Delivery| {
         output.semantic.kind == first.semantic.kind && key(output) == key(first)
     };
-    let twin = scene.case.twin.deliveries.iter().filter(is_same);
-    let due: BTreeMap<_, _> = twin.map(|output| (output.semantic, &output.payload)).collect();
+    let reference = scene.case.reference.deliveries.iter().filter(is_same);
+    let due: BTreeMap<_, _> = reference.map(|output| (output.semantic, &output.payload)).collect();
     let came = run.deliveries.iter().filter(is_same).filter(|output| scene.has(output.at));
     let came: Vec<&Delivery> = came.collect();
     let place = came.iter().position(|output| std::ptr::eq(*output, first))?;

@@ -5,27 +5,27 @@ use super::threads::at_once;
 use crate::admission::take_turn;
 use crate::judge::record::RunId;
 use aftermath_record::record::RunIdentity;
-use aftermath_record::story::ToldRun;
 use aftermath_record::summary::Report;
+use aftermath_record::timeline::TracedRun;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Adds the runs to a report that its pictures show, as far as they are of these blocks and can be
 /// repeated. [`add_recorded`] adds those of real runs.
-pub fn tell(report: &mut Report, blocks: &[Block], jobs: usize) {
-    report.stories = stories(&report.wanted(), blocks, jobs);
+pub fn add_timelines(report: &mut Report, blocks: &[Block], jobs: usize) {
+    report.timelines = timelines(&report.wanted(), blocks, jobs);
 }
 
 /// Adds the timelines that a report shows from those that came with their runs.
-pub fn add_recorded(report: &mut Report, recorded: &[ToldRun]) {
+pub fn add_recorded(report: &mut Report, recorded: &[TracedRun]) {
     let wanted = report.wanted();
-    report.stories.extend(recorded.iter().filter(|told| wanted.contains(&told.run)).cloned());
-    report.stories.sort_by(|a, b| a.run.cmp(&b.run));
+    report.timelines.extend(recorded.iter().filter(|told| wanted.contains(&told.run)).cloned());
+    report.timelines.sort_by(|a, b| a.run.cmp(&b.run));
 }
 
 /// Repeats those of the runs that belong to these blocks, and returns their timelines in order.
 /// Real runs would differ the second time, and workloads have no timelines, so both are left out.
-pub fn stories(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<ToldRun> {
+pub fn timelines(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<TracedRun> {
     let (next, jobs) = (AtomicUsize::new(0), threads(blocks, jobs));
     let told = Mutex::new(Vec::new());
     at_once(jobs, &|| {
@@ -36,9 +36,9 @@ pub fn stories(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<Tol
                 continue;
             }
             let id = RunId { seed: run.seed, stratum: run.stratum };
-            let Some(story) = take_turn(jobs, || block.timeline(id)) else { continue };
+            let Some(timeline) = take_turn(jobs, || block.timeline(id)) else { continue };
             let run = run.clone();
-            told.lock().expect("no run panicked").push(ToldRun { run, story });
+            told.lock().expect("no run panicked").push(TracedRun { run, timeline });
         }
     });
     let mut told = told.into_inner().expect("no run panicked");

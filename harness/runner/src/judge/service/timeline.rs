@@ -3,12 +3,12 @@
 use super::ServiceRun;
 use super::outputs::ServiceOutputs;
 use crate::judge::surplus::surplus;
-use aftermath_core::hosts::{HostFault, OUTSIDE, Packet, Seen, Struck};
+use aftermath_core::hosts::{HostFault, InjectedFault, OUTSIDE, Packet, RunResult};
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::units::round_up;
 use aftermath_record::record::Record;
-use aftermath_record::story::{
-    Dataflow, Fate, Lane, Messages, Micros, Moment, Operator, Phase, Story, What,
+use aftermath_record::timeline::{
+    Dataflow, Fate, Lane, Messages, Micros, Moment, Operator, Phase, Timeline, What,
 };
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use std::collections::BTreeMap;
@@ -23,22 +23,22 @@ const LEAST: Nanos = 20 * MILLISECOND;
 
 /// `stretch`: the instants between which packets are told. If it is left out, they begin before the
 /// first fault that had an effect, and end after the recovery from the last one.
-pub fn story(judged: &ServiceRun, record: &Record, stretch: Option<&Range<Nanos>>) -> Story {
-    let Some((run, twin)) = judged.observed() else { return Story::default() };
-    let outputs = ServiceOutputs::new(judged, run, twin);
+pub fn timeline(judged: &ServiceRun, record: &Record, stretch: Option<&Range<Nanos>>) -> Timeline {
+    let Some((run, reference)) = judged.observed() else { return Timeline::default() };
+    let outputs = ServiceOutputs::new(judged, run, reference);
     let struck = judged.plan.faults.iter().zip(&run.faults);
     let struck: Vec<_> = struck.filter_map(|(plan, hit)| Some((hit.at?, plan, hit))).collect();
     let last = struck.iter().max_by_key(|(at, _, hit)| (!hit.effects.is_empty(), *at));
     let zero = last.map_or(0, |(at, ..)| *at);
     let micros = |at: Nanos| (at as i64 - zero as i64) / 1_000;
-    let mut story = Story {
+    let mut timeline = Timeline {
         strategy: judged.case.config.service.summary.to_string(),
         dataflow: dataflow(judged, run, &struck),
-        surplus: surplus(&outputs.came, &outputs.twin, zero),
-        ..Story::default()
+        surplus: surplus(&outputs.came, &outputs.reference, zero),
+        ..Timeline::default()
     };
     if last.is_none() {
-        return story;
+        return timeline;
     }
     let recovery = record.last_recovery();
     let normal = recovery.and_then(|recovery| recovery.r3.ns());
@@ -52,26 +52,30 @@ pub fn story(judged: &ServiceRun, record: &Record, stretch: Option<&Range<Nanos>
     };
     let shown = stretch.cloned().unwrap_or(around);
     let shown = shown.start..shown.end.min(run.length_ns);
-    story.stretch = (micros(shown.start), micros(shown.end));
-    story.lanes = lanes(run, &struck, &micros);
-    story.messages = messages(run, judged.plan.latency_ns, &shown, &micros);
-    let moment = |(at, plan, hit): &(Nanos, &HostFault, &Struck)| {
+    timeline.stretch = (micros(shown.start), micros(shown.end));
+    timeline.lanes = lanes(run, &struck, &micros);
+    timeline.messages = messages(run, judged.plan.latency_ns, &shown, &micros);
+    let moment = |(at, plan, hit): &(Nanos, &HostFault, &InjectedFault)| {
         let host = run.hosts.iter().position(|host| hit.place.split(' ').next() == Some(host))?;
         let lane = lane(run, host);
         let noun = plan.settings.entry().noun;
         let what = What::Fault(noun.strip_prefix("a ").unwrap_or(noun).to_string());
         shown.contains(at).then(|| Moment { at: micros(*at), lane, what, to: None })
     };
-    story.moments = struck.iter().filter_map(moment).collect();
-    sort_by_key(&mut story.moments, |moment| moment.at);
+    timeline.moments = struck.iter().filter_map(moment).collect();
+    sort_by_key(&mut timeline.moments, |moment| moment.at);
     let until = normal.map(|ns| (ns / 1_000) as Micros);
-    story.phases =
+    timeline.phases =
         until.map(|until| Phase { name: "recovering".into(), until }).into_iter().collect();
-    story
+    timeline
 }
 
 /// The client, the service and the sink. An engine and its consumer stand one behind the other.
-fn dataflow(judged: &ServiceRun, run: &Seen, struck: &[(Nanos, &HostFault, &Struck)]) -> Dataflow {
+fn dataflow(
+    judged: &ServiceRun,
+    run: &RunResult,
+    struck: &[(Nanos, &HostFault, &InjectedFault)],
+) -> Dataflow {
     let [own @ .., client, sink] = &run.hosts[..] else { return Dataflow::default() };
     let operator = |name: &str, struck| Operator { name: name.to_string(), spares: 0, struck };
     let is_hit = |host: &String| {
@@ -88,8 +92,8 @@ fn dataflow(judged: &ServiceRun, run: &Seen, struck: &[(Nanos, &HostFault, &Stru
 }
 
 fn lanes(
-    run: &Seen,
-    struck: &[(Nanos, &HostFault, &Struck)],
+    run: &RunResult,
+    struck: &[(Nanos, &HostFault, &InjectedFault)],
     micros: &dyn Fn(Nanos) -> Micros,
 ) -> Vec<Lane> {
     let lane = |host: &String| {
@@ -111,7 +115,7 @@ fn lanes(
 }
 
 /// The lane of a host: the client stands above the hosts of the service, and the sink below.
-fn lane(run: &Seen, host: usize) -> usize {
+fn lane(run: &RunResult, host: usize) -> usize {
     match host + OUTSIDE == run.hosts.len() {
         true => 0,
         false if host + 1 == run.hosts.len() => host,
@@ -120,7 +124,7 @@ fn lane(run: &Seen, host: usize) -> usize {
 }
 
 fn messages(
-    run: &Seen,
+    run: &RunResult,
     latency_ns: Nanos,
     shown: &Range<Nanos>,
     micros: &dyn Fn(Nanos) -> Micros,

@@ -3,7 +3,7 @@
 use super::Scene;
 use crate::dataflow::world::machine::{Content, Passage};
 use aftermath_core::units::round_up;
-use aftermath_record::story::{Fate, Messages};
+use aftermath_record::timeline::{Fate, Messages};
 use aftermath_systems::protocol::{NodeId, SemanticId};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -50,7 +50,7 @@ fn fates<'a>(scene: &'a Scene, lanes: &[NodeId]) -> Vec<(Fate, usize, &'a Passag
     let mut fates = Vec::new();
     for (lane, passage) in passages {
         let Content::Item { id, semantic, scheduled } = passage.content else { continue };
-        let normal = scene.case.twin_facts.normal_lag.at(scheduled);
+        let normal = scene.case.reference_facts.normal_lag.at(scheduled);
         let is_late = passage.at.saturating_sub(scheduled) > normal;
         let fate = if passage.lost {
             Fate::Lost

@@ -13,7 +13,7 @@
 //! [`Service::new`]: crate::Service::new
 
 use crate::exit;
-use aftermath_core::hosts::{NoRun, Request, Seen, Survey};
+use aftermath_core::hosts::{Request, RunError, RunResult, Survey};
 use aftermath_core::workload::Recorded;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -40,35 +40,35 @@ pub(crate) type Given = BTreeMap<String, String>;
 /// What a process returns of the run that it is asked for.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) enum Wanted {
-    /// A [`Seen`] for inputs, and a [`Recorded`] for a workload.
+    /// A [`RunResult`] for inputs, and a [`Recorded`] for a workload.
     Result,
     /// A [`Survey`].
     Survey,
 }
 
 /// The result of a run.
-pub(crate) trait RunResult: Serialize + DeserializeOwned + Send + 'static {
+pub(crate) trait Transferable: Serialize + DeserializeOwned + Send + 'static {
     /// The result of a run that the harness could not make.
     ///
     /// # Errors
     /// When this kind of result cannot say so.
-    fn impossible(why: String) -> Result<Self, NoRun>;
+    fn impossible(why: String) -> Result<Self, RunError>;
 }
 
-impl RunResult for Seen {
-    fn impossible(why: String) -> Result<Seen, NoRun> {
-        Ok(Seen::impossible(why))
+impl Transferable for RunResult {
+    fn impossible(why: String) -> Result<RunResult, RunError> {
+        Ok(RunResult::impossible(why))
     }
 }
 
-impl RunResult for Recorded {
-    fn impossible(why: String) -> Result<Recorded, NoRun> {
+impl Transferable for Recorded {
+    fn impossible(why: String) -> Result<Recorded, RunError> {
         Ok(Recorded { impossible: Some(why), ..Recorded::default() })
     }
 }
 
-impl RunResult for Survey {
-    fn impossible(why: String) -> Result<Survey, NoRun> {
+impl Transferable for Survey {
+    fn impossible(why: String) -> Result<Survey, RunError> {
         Err(why.into())
     }
 }
@@ -114,9 +114,9 @@ impl Way {
     ///
     /// # Errors
     /// Returns an error if the child process exits without a result, or reports an error.
-    pub fn run<T: RunResult>(&self, wanted: Wanted, request: &Request) -> Result<T, NoRun> {
+    pub fn run<T: Transferable>(&self, wanted: Wanted, request: &Request) -> Result<T, RunError> {
         if let Ok(asked) = std::env::var(ASKED) {
-            answer::<T>(&Err(NoRun::unsupported(format!(
+            answer::<T>(&Err(RunError::unsupported(format!(
                 "the process for a run of service {asked} cannot reach it, because service {} runs \
                  first. Describe all services of a test before the first of them runs",
                 self.service
@@ -148,7 +148,7 @@ impl Way {
         let (status, last) = (output.status, last_lines(&text));
         match exit::undecided(status, &excused) {
             Some(why) => T::impossible(format!("{why}. Its last output:\n{last}")),
-            None => Err(NoRun::from(format!(
+            None => Err(RunError::from(format!(
                 "the process of the run exited without a result ({status}). Its last output:\n{last}"
             ))),
         }
@@ -176,7 +176,7 @@ impl Way {
 }
 
 /// Tells the process that asked for a run how it went, and ends.
-pub(crate) fn answer<T: RunResult>(seen: &Result<T, NoRun>) -> ! {
+pub(crate) fn answer<T: Transferable>(seen: &Result<T, RunError>) -> ! {
     let seen = postcard::to_allocvec(seen).expect("plain values can be written");
     let told = exit::write_out(&[ANSWER, &seen].concat());
     std::process::exit(i32::from(told.is_err()))

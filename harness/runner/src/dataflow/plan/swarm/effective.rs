@@ -15,7 +15,7 @@ const EXPECTED: u64 = 5;
 const CERTAIN: u64 = 2;
 const MILLION: u64 = 1_000_000;
 
-pub fn is_felt(plan: &RunPlan, fault: &PlannedFault) -> bool {
+pub fn is_effective(plan: &RunPlan, fault: &PlannedFault) -> bool {
     let systems = &plan.systems;
     let length = fault.for_ns.unwrap_or(Nanos::MAX);
     let end = fault.at.saturating_add(length).min(systems.workload.end_at);

@@ -11,14 +11,15 @@ pub type Micros = i64;
 
 /// A line of `stories.jsonl`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct ToldRun {
+pub struct TracedRun {
     #[serde(flatten)]
     pub run: RunIdentity,
-    pub story: Story,
+    #[serde(rename = "story")]
+    pub timeline: Timeline,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Story {
+pub struct Timeline {
     /// The idea of the strategy in a few words: `a spare starts empty`.
     pub strategy: String,
     pub dataflow: Dataflow,
