@@ -52,13 +52,17 @@ pub struct Open {
     pub append: bool,
     pub truncate: bool,
     pub create: bool,
+    /// `O_EXCL`.
     pub exclusive: bool,
+    /// `O_DIRECTORY`.
     pub directory: bool,
+    /// `O_NOFOLLOW`.
     pub no_follow: bool,
     /// `O_TMPFILE`.
     pub unnamed: bool,
     /// `O_SYNC` or `O_DSYNC`.
     pub sync: bool,
+    /// The permissions of a new file, before the umask.
     pub mode: u32,
 }
 
@@ -78,7 +82,7 @@ pub enum Kind {
 }
 
 /// The metadata of a file. Times count from the Unix epoch.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stat {
     pub inode: u64,
     pub kind: Kind,
@@ -93,7 +97,7 @@ pub struct Stat {
 }
 
 /// An entry of a directory.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     pub name: OsString,
     pub inode: u64,
@@ -101,7 +105,7 @@ pub struct Entry {
 }
 
 /// The type of a lock.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lock {
     Shared,
     Exclusive,

@@ -6,10 +6,8 @@ use super::types::{Handle, Lock, fail};
 use std::io::Result;
 use std::ops::Range;
 
-impl Lock {
-    fn conflicts_with(self, other: Lock) -> bool {
-        self == Lock::Exclusive || other == Lock::Exclusive
-    }
+fn are_in_conflict(held: Lock, wanted: Lock) -> bool {
+    held == Lock::Exclusive || wanted == Lock::Exclusive
 }
 
 impl Disk {
@@ -20,7 +18,7 @@ impl Disk {
         let inode = state.opened(handle)?;
         state.file_mut(handle)?.lock = None;
         let mut held = state.open.values().filter(|file| file.inode == inode).flat_map(|f| f.lock);
-        if lock.is_some_and(|lock| held.any(|held| held.conflicts_with(lock))) {
+        if lock.is_some_and(|lock| held.any(|held| are_in_conflict(held, lock))) {
             return fail(libc::EWOULDBLOCK);
         }
         state.file_mut(handle)?.lock = lock;
@@ -75,7 +73,7 @@ impl Disk {
         let others =
             state.open.iter().filter(|(other, file)| **other != handle && file.inode == inode);
         let conflict = others.flat_map(|(_, file)| &file.ranges).find(|(held, kind)| {
-            held.start < range.end && range.start < held.end && kind.conflicts_with(lock)
+            held.start < range.end && range.start < held.end && are_in_conflict(*kind, lock)
         });
         Ok(conflict.cloned())
     }

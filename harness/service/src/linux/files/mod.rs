@@ -105,26 +105,11 @@ fn check_unmapped(process: &Process, handle: Handle) {
 
 /// Whether a directory has entries on the real machine, which the disk does not know of.
 fn has_real_entries(disk: &Disk, at: disk::At) -> Result<bool> {
-    let options = disk::Open { directory: true, no_follow: true, ..disk::Open::default() };
+    let options = Open { directory: true, no_follow: true, ..Open::default() };
     let Ok(dir) = disk.open(at, options) else { return Ok(false) };
     let entries = overlay::real_entries(disk, dir);
     disk.close(dir);
     Ok(!entries?.is_empty())
-}
-
-fn kind(kind: disk::Kind) -> Kind {
-    match kind {
-        disk::Kind::File => Kind::File,
-        disk::Kind::Directory => Kind::Directory,
-        disk::Kind::Symlink => Kind::Symlink,
-    }
-}
-
-fn disk_lock(lock: Lock) -> disk::Lock {
-    match lock {
-        Lock::Shared => disk::Lock::Shared,
-        Lock::Exclusive => disk::Lock::Exclusive,
-    }
 }
 
 fn entries(disk: &Disk, dir: Handle) -> Result<Vec<Entry>> {
@@ -134,10 +119,9 @@ fn entries(disk: &Disk, dir: Handle) -> Result<Vec<Entry>> {
     let dots = [".", ".."].into_iter().filter_map(|name| {
         let at = disk::At { dir: Some(dir), path: Path::new(name) };
         let inode = disk.stat(disk::Target::Path(at)).ok()?.inode;
-        Some(disk::Entry { name: name.into(), inode, kind: disk::Kind::Directory })
+        Some(Entry { name: name.into(), inode, kind: Kind::Directory })
     });
-    let entries = dots.chain(entries);
-    Ok(entries.map(|e| Entry { name: e.name, inode: e.inode, kind: kind(e.kind) }).collect())
+    Ok(dots.chain(entries).collect())
 }
 
 impl Files for NodeFiles {
@@ -155,24 +139,18 @@ impl Files for NodeFiles {
 
     fn open(&self, at: At, open: Open) -> Result<Descriptor> {
         let process = here()?;
-        let Open { read, write, append, truncate, create, exclusive, .. } = open;
-        let Open { directory, no_follow, unnamed, mode, .. } = open;
-        #[rustfmt::skip]
-        let options = disk::Open {
-            read, write, append, truncate, create, exclusive, directory, no_follow, unnamed, mode,
-        };
         let (disk, target) = (process.disk(), Target::Path(at));
         if open.changes() || self.real_path(target).is_some() {
             imported(disk, at)?;
         }
-        let creates = create && disk.stat(resolve(target)?).is_err();
-        let handle = disk.open(place(at)?, options)?;
+        let creates = open.create && disk.stat(resolve(target)?).is_err();
+        let handle = disk.open(place(at)?, open)?;
         let (syncs, listing) = (open.sync, Default::default());
         let file = OpenFile { process: process.clone(), handle, syncs, listing };
         let descriptor = table::add(Arc::new(file));
         if creates {
             process.point(Point::File, || format!("create {}", name(target)));
-        } else if truncate {
+        } else if open.truncate {
             check_unmapped(&process, handle);
             process.point(Point::File, || format!("truncate {}", name(target)));
         }
@@ -190,7 +168,7 @@ impl Files for NodeFiles {
 
     fn flags(&self, file: Descriptor) -> Result<Open> {
         let file = table::get(file)?;
-        let disk::Open { read, write, append, .. } = file.process.disk().options(file.handle)?;
+        let Open { read, write, append, .. } = file.process.disk().options(file.handle)?;
         Ok(Open { read, write, append, sync: file.syncs, ..Open::default() })
     }
 
@@ -275,7 +253,7 @@ impl Files for NodeFiles {
         waits: bool,
     ) -> Result<()> {
         let file = table::get(file)?;
-        let (process, handle, lock) = (file.process.clone(), file.handle, lock.map(disk_lock));
+        let (process, handle) = (file.process.clone(), file.handle);
         let attempt = move || match &range {
             Some(range) => process.disk().lock_range(handle, range.clone(), lock),
             None => process.disk().lock(handle, lock),
@@ -297,11 +275,7 @@ impl Files for NodeFiles {
         lock: Lock,
     ) -> Result<Option<(Range<u64>, Lock)>> {
         let file = table::get(file)?;
-        let conflict = file.process.disk().conflicting_lock(file.handle, range, disk_lock(lock))?;
-        Ok(conflict.map(|(range, lock)| match lock {
-            disk::Lock::Shared => (range, Lock::Shared),
-            disk::Lock::Exclusive => (range, Lock::Exclusive),
-        }))
+        file.process.disk().conflicting_lock(file.handle, range, lock)
     }
 
     fn list(&self, dir: Descriptor, take: &mut dyn FnMut(&Entry, u64) -> bool) -> Result<()> {
@@ -320,10 +294,7 @@ impl Files for NodeFiles {
     }
 
     fn stat(&self, target: Target) -> Result<Stat> {
-        let stat = here()?.disk().stat(resolve(target)?)?;
-        let disk::Stat { inode, len, links, mode, accessed, modified, changed, created, .. } = stat;
-        let kind = kind(stat.kind);
-        Ok(Stat { inode, kind, len, links, mode, accessed, modified, changed, created })
+        here()?.disk().stat(resolve(target)?)
     }
 
     fn set_mode(&self, target: Target, mode: u32) -> Result<()> {
