@@ -1,6 +1,6 @@
-//! Barrier alignment for custom coordinated strategies. A task with several inputs takes its
-//! snapshot when the barrier has arrived on all of them, and holds back each channel between its
-//! barrier and the last one.
+//! Barrier alignment for coordinated strategies. A task with several inputs takes its snapshot when
+//! the barrier has arrived on all of them, and holds back each channel between its barrier and the
+//! last one.
 
 use crate::context::Cx;
 use crate::protocol::{ChannelId, Item};
@@ -16,33 +16,57 @@ pub enum Step {
     Cut(u64),
 }
 
-/// The alignment state of one task.
-#[derive(Clone, Debug, Default)]
-pub struct Alignment {
+/// The alignment state of one task. `T` is what it keeps of an item that is held back.
+#[derive(Clone, Debug)]
+pub struct Alignment<T = (ChannelId, Item)> {
     /// The checkpoint being aligned.
     number: u64,
     /// The last checkpoint that was cut or restored.
-    done: u64,
+    pub(crate) done: u64,
     /// Channels whose barrier has arrived.
-    arrived: Vec<ChannelId>,
-    held: Vec<(ChannelId, Item)>,
+    pub(crate) arrived: Vec<ChannelId>,
+    held: Vec<T>,
+}
+
+impl Default for Alignment {
+    fn default() -> Alignment {
+        Alignment::after(0)
+    }
 }
 
 impl Alignment {
     /// An alignment that ignores the barriers up to checkpoint `number`.
     pub fn after(number: u64) -> Alignment {
-        Alignment { done: number, ..Alignment::default() }
+        Alignment::new(number)
     }
 
     /// Decides how to handle an item of `channel`.
     pub fn step(&mut self, cx: &Cx, channel: ChannelId, item: &Item) -> Step {
+        self.step_with(cx, channel, item, || (channel, item.clone()))
+    }
+}
+
+impl<T> Alignment<T> {
+    /// As [`Alignment::after`], for any `T`.
+    pub(crate) fn new(done: u64) -> Alignment<T> {
+        Alignment { number: 0, done, arrived: Vec::new(), held: Vec::new() }
+    }
+
+    /// As [`Alignment::step`]. `keep` is called if the item is held back.
+    pub(crate) fn step_with(
+        &mut self,
+        cx: &Cx,
+        channel: ChannelId,
+        item: &Item,
+        keep: impl FnOnce() -> T,
+    ) -> Step {
         match item {
             Item::Barrier(number) => self.barrier(cx, *number, channel),
-            item if self.arrived.contains(&channel) => {
-                self.held.push((channel, item.clone()));
+            Item::Tuple(_) if self.arrived.contains(&channel) => {
+                self.held.push(keep());
                 Step::Wait
             }
-            _ => Step::Take,
+            Item::Tuple(_) => Step::Take,
         }
     }
 
@@ -69,7 +93,7 @@ impl Alignment {
 
     /// Abandons the alignment of a checkpoint older than `number`. Returns the items that were held
     /// back, which must be processed before the new barrier.
-    pub fn supersede(&mut self, number: u64) -> Vec<(ChannelId, Item)> {
+    pub fn supersede(&mut self, number: u64) -> Vec<T> {
         if number <= self.number {
             return Vec::new();
         }
@@ -78,7 +102,7 @@ impl Alignment {
     }
 
     /// Returns the items that were held back, in the order of arrival.
-    pub fn release(&mut self) -> Vec<(ChannelId, Item)> {
+    pub fn release(&mut self) -> Vec<T> {
         std::mem::take(&mut self.held)
     }
 

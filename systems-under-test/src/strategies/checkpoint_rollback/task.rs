@@ -1,10 +1,11 @@
 //! A task of a region, or its spare. The coordinator tells it when to cut, to restart and to run.
 
-use super::barriers::{Alignment, Barriers, Step};
+use super::barriers::Barriers;
 use super::commits::Commits;
 use super::local::LocalCopies;
 use super::messages::{Deployment, RegionMessage};
 use super::part::{Cut, Part};
+use crate::blocks::{Alignment, Step};
 use crate::context::Cx;
 use crate::prelude::*;
 use crate::protocol::{InstanceId, Tuple};
@@ -41,7 +42,7 @@ pub(super) struct RegionTask {
     pub(super) term: Term,
 
     // Checkpoints:
-    pub(super) alignment: Alignment,
+    pub(super) alignment: Alignment<Received>,
     /// Number of the last checkpoint that was triggered here or restored.
     newest: u64,
     /// The last cut, while barriers of other channels are awaited.
@@ -163,8 +164,8 @@ impl ReplicaProtocol for RegionTask {
                 self.on_input(replica, &held);
             }
         }
-        match self.alignment.step(replica.cx, input) {
-            Step::Process => replica.process(input.channel, &input.item),
+        match self.checkpoints.barriers.step(&mut self.alignment, replica.cx, input) {
+            Step::Take => replica.process(input.channel, &input.item),
             Step::Wait => {}
             Step::Cut(number) => {
                 self.cut(replica, number, BTreeSet::new());
@@ -225,7 +226,7 @@ impl ReplicaProtocol for RegionTask {
             RestartFrom::SharedSlots { number, .. } => number,
             _ => 0,
         };
-        self.alignment = Alignment::after(self.newest, self.checkpoints.barriers);
+        self.alignment = Alignment::new(self.newest);
         self.commits.restored = self.newest;
         if matches!(from, RestartFrom::SharedSlots { .. }) {
             self.restore_keys(replica, stored);
@@ -357,7 +358,7 @@ impl RegionTask {
         RegionTask {
             checkpoints,
             term: 1,
-            alignment: Alignment::after(0, checkpoints.barriers),
+            alignment: Alignment::new(0),
             newest: 0,
             open_cut: None,
             cuts: VecDeque::new(),
