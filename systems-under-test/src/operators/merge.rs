@@ -4,6 +4,38 @@ use super::queue::{Item, Queue};
 use crate::operator::{Extent, InputChannel, StatePart, StateReader, StateWriter, mix};
 use crate::protocol::{Field, Payload, Position, Positions, StreamId, Tuple};
 
+/// Implements the named methods of `Operator` for a type that has the field `merge`, and a method
+/// `release` that processes what [`Merge::next`] returns. It is a macro because a second blanket
+/// implementation of `Operator` would conflict with that for `StatelessOperator`.
+macro_rules! forward_to_merge {
+    ($($method:ident),+) => { $(forward_to_merge!(@$method);)+ };
+    (@connect) => {
+        fn connect(&mut self, streams: &[StreamId]) {
+            self.merge.connect(streams);
+        }
+    };
+    (@apply) => {
+        fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
+            self.merge.push(input);
+            self.release(out);
+        }
+    };
+    (@streams_ended) => {
+        fn streams_ended(&mut self, _now: Nanos, ended: &[StreamId], out: &mut Outputs) {
+            self.merge.end(ended);
+            self.release(out);
+        }
+    };
+    (@end) => {
+        fn end(&mut self, out: &mut Outputs) {
+            self.merge.end_all();
+            self.release(out);
+        }
+    };
+}
+
+pub(super) use forward_to_merge;
+
 impl Item for Tuple {
     fn hash(&self) -> u64 {
         let semantic = self.semantic;

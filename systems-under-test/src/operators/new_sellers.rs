@@ -1,7 +1,7 @@
 //! People that register and sell within one window.
 
 use super::keyed::{Keyed, Value};
-use super::merge::Merge;
+use super::merge::{Merge, forward_to_merge};
 use super::open_window::OpenWindow;
 use crate::nexmark::Event;
 use crate::operator::{Operator, OperatorClass, Outputs, Span, StatePart, mix};
@@ -95,19 +95,7 @@ impl NewSellers {
 }
 
 impl Operator for NewSellers {
-    fn connect(&mut self, streams: &[StreamId]) {
-        self.merge.connect(streams);
-    }
-
-    fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
-        self.merge.push(input);
-        self.release(out);
-    }
-
-    fn streams_ended(&mut self, _now: Nanos, ended: &[StreamId], out: &mut Outputs) {
-        self.merge.end(ended);
-        self.release(out);
-    }
+    forward_to_merge!(connect, apply, streams_ended);
 
     fn end(&mut self, out: &mut Outputs) {
         self.merge.end_all();

@@ -1,7 +1,7 @@
 //! Auctions joined with their sellers, since the start of the stream.
 
 use super::keyed::{Keyed, Value};
-use super::merge::Merge;
+use super::merge::{Merge, forward_to_merge};
 use crate::nexmark::Event;
 use crate::operator::{Operator, OperatorClass, Outputs, StatePart, mix};
 use crate::protocol::{Field, Nanos, Payload, SemanticId, StreamId, Symbol, Tuple};
@@ -83,24 +83,7 @@ fn offer(person: u32, seller: Seller, auction: u32) -> (SemanticId, Payload) {
 }
 
 impl Operator for SellerJoin {
-    fn connect(&mut self, streams: &[StreamId]) {
-        self.merge.connect(streams);
-    }
-
-    fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
-        self.merge.push(input);
-        self.release(out);
-    }
-
-    fn streams_ended(&mut self, _now: Nanos, ended: &[StreamId], out: &mut Outputs) {
-        self.merge.end(ended);
-        self.release(out);
-    }
-
-    fn end(&mut self, out: &mut Outputs) {
-        self.merge.end_all();
-        self.release(out);
-    }
+    forward_to_merge!(connect, apply, streams_ended, end);
 
     fn entries_held(&self) -> usize {
         self.merge.len() + self.people.len() + self.auctions.len()

@@ -1,7 +1,7 @@
 //! Streams merged in the order of their schedules.
 
 use super::fold::Fold;
-use super::merge::Merge;
+use super::merge::{Merge, forward_to_merge};
 use crate::operator::{Operator, OperatorClass, Outputs, StatePart, mix};
 use crate::protocol::{Nanos, StreamId, Tuple};
 
@@ -34,24 +34,7 @@ impl SortedUnion {
 }
 
 impl Operator for SortedUnion {
-    fn connect(&mut self, streams: &[StreamId]) {
-        self.merge.connect(streams);
-    }
-
-    fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
-        self.merge.push(input);
-        self.release(out);
-    }
-
-    fn streams_ended(&mut self, _now: Nanos, ended: &[StreamId], out: &mut Outputs) {
-        self.merge.end(ended);
-        self.release(out);
-    }
-
-    fn end(&mut self, out: &mut Outputs) {
-        self.merge.end_all();
-        self.release(out);
-    }
+    forward_to_merge!(connect, apply, streams_ended, end);
 
     fn entries_held(&self) -> usize {
         self.merge.len()

@@ -1,6 +1,6 @@
 //! Inputs merged in event-time order, and otherwise unchanged.
 
-use super::merge::Merge;
+use super::merge::{Merge, forward_to_merge};
 use crate::operator::{InputChannel, Operator, OperatorClass, Outputs, Span, StatePart};
 use crate::protocol::{Nanos, Positions, StreamId, Tuple};
 
@@ -22,27 +22,10 @@ impl Union {
 }
 
 impl Operator for Union {
-    fn connect(&mut self, streams: &[StreamId]) {
-        self.merge.connect(streams);
-    }
+    forward_to_merge!(connect, apply, streams_ended, end);
 
     fn connect_channels(&mut self, channels: &[InputChannel]) {
         self.merge.connect_channels(channels);
-    }
-
-    fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
-        self.merge.push(input);
-        self.release(out);
-    }
-
-    fn streams_ended(&mut self, _now: Nanos, ended: &[StreamId], out: &mut Outputs) {
-        self.merge.end(ended);
-        self.release(out);
-    }
-
-    fn end(&mut self, out: &mut Outputs) {
-        self.merge.end_all();
-        self.release(out);
     }
 
     fn entries_held(&self) -> usize {

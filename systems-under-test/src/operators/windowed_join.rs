@@ -1,6 +1,6 @@
 //! Two streams joined by key and time.
 
-use super::merge::Merge;
+use super::merge::{Merge, forward_to_merge};
 use super::queue::Queue;
 use crate::operator::{InputChannel, Operator, OperatorClass, Outputs, Span, StatePart, mix};
 use crate::protocol::{Nanos, Payload, Positions, SemanticId, StreamId, Tuple};
@@ -146,6 +146,8 @@ fn hashed_id(both: [&Tuple; 2]) -> SemanticId {
 }
 
 impl Operator for WindowedJoin {
+    forward_to_merge!(apply, streams_ended, end);
+
     /// # Panics
     /// When there are not two streams: with more, nothing would say which side each is on.
     fn connect(&mut self, streams: &[StreamId]) {
@@ -157,21 +159,6 @@ impl Operator for WindowedJoin {
         self.left_ranks = channels.iter().filter(|channel| channel.input == 0).count();
         self.has_two_streams = channels.iter().flat_map(|channel| channel.streams).count() == 2;
         self.merge.connect_channels(channels);
-    }
-
-    fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
-        self.merge.push(input);
-        self.release(out);
-    }
-
-    fn streams_ended(&mut self, _now: Nanos, ended: &[StreamId], out: &mut Outputs) {
-        self.merge.end(ended);
-        self.release(out);
-    }
-
-    fn end(&mut self, out: &mut Outputs) {
-        self.merge.end_all();
-        self.release(out);
     }
 
     fn entries_held(&self) -> usize {
