@@ -1,6 +1,8 @@
 //! The tests, and the command under test.
 
+mod clusters;
 mod consumers;
+mod suite;
 mod verdicts;
 
 use aftermath_core::Registry;
@@ -12,6 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitCode, Output, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
+use suite::{quick, slow};
 
 const QUEUE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/real/queue.toml");
 
@@ -19,22 +22,6 @@ const POWER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/real/p
 
 /// A busy computer needs some time until a killed process is gone.
 const GONE_WITHIN_MS: u64 = 20_000;
-
-macro_rules! run { ($($test:path,)*) => { $(
-    if is_selected(stringify!($test)) {
-        println!("test {}", stringify!($test).replace('_', " "));
-        $test();
-    }
-)* } }
-
-// It uses the macro.
-mod clusters;
-
-/// Applies the name filters of `cargo test`. With any flag, all tests run.
-fn is_selected(test: &str) -> bool {
-    let mut filters = std::env::args().skip(1);
-    filters.len() == 0 || filters.any(|filter| filter.starts_with('-') || test.contains(&filter))
-}
 
 pub fn main() -> ExitCode {
     let registry = aftermath_real::with_engines(Registry::built_in());
@@ -45,21 +32,21 @@ pub fn main() -> ExitCode {
         consumers::main();
     }
     clusters::run_part();
-    clusters::run_tests();
-    run! {
-        each_promise_is_kept_when_processes_die,
-        a_queue_that_syncs_loses_nothing_with_its_power,
-        a_consumer_that_acknowledges_first_breaks_its_promise,
-        a_consumer_that_ends_by_itself_is_named,
-        impossible_faults_are_refused_before_the_first_run,
-        an_engine_that_is_not_installed_is_told_with_its_package,
-        a_killed_command_leaves_nothing,
-        an_interrupted_command_finishes_its_runs_and_leaves_nothing,
-        a_command_that_is_interrupted_twice_leaves_nothing,
-        verdicts::no_buggy_consumer_holds_and_every_corrected_one_does,
-        verdicts::one_changed_output_breaks_exactly_once,
-    }
-    ExitCode::SUCCESS
+    let mut tests = vec![
+        slow(each_promise_is_kept_when_processes_die),
+        quick(impossible_faults_are_refused_before_the_first_run),
+        quick(an_engine_that_is_not_installed_is_told_with_its_package),
+        slow(a_killed_command_leaves_nothing),
+        slow(a_queue_that_syncs_loses_nothing_with_its_power),
+        quick(a_consumer_that_ends_by_itself_is_named),
+        slow(a_command_that_is_interrupted_twice_leaves_nothing),
+        slow(a_consumer_that_acknowledges_first_breaks_its_promise).alone(),
+        slow(an_interrupted_command_finishes_its_runs_and_leaves_nothing).alone(),
+        slow(verdicts::no_buggy_consumer_holds_and_every_corrected_one_does).alone(),
+        slow(verdicts::one_changed_output_breaks_exactly_once).alone(),
+    ];
+    tests.extend(clusters::tests());
+    suite::run(tests)
 }
 
 /// A folder of a test. All processes of its commands have it as their folder for temporary files.
