@@ -2,5 +2,5 @@
 
 mod reader;
 #[cfg(all(feature = "real", target_os = "linux"))]
-mod recipes;
+pub mod recipes;
 mod scenarios;

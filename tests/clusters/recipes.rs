@@ -24,7 +24,7 @@ fn recipes() -> Vec<String> {
 
 /// Whether this machine lets the user make a cluster. If not, asserts that the run was rejected
 /// with a remedy. The question goes to util-linux, so that a bug of ours cannot skip a test.
-fn is_permitted(ran: &Ran) -> bool {
+pub fn is_permitted(ran: &Ran) -> bool {
     let mut unshare = command("unshare");
     unshare.args(["--user", "--map-root-user", "--net", "--mount", "--pid", "--fork"]);
     unshare.args(["--mount-proc", "true"]);

@@ -1,55 +1,12 @@
 //! One test for each line of `26e94f0/README.md`. The last line is tested in the parent module.
 
 use super::Release;
+use super::kept::{assert_kept, assert_report_keeps};
 use crate::support::files_of;
-use serde_json::{Value, json};
+use serde_json::json;
 
 fn release() -> Release {
     Release::copy("26e94f0")
-}
-
-/// Asserts that every value of `old` is unchanged in `new`. Objects may have gained fields.
-fn assert_kept(old: &Value, new: &Value, path: &str) {
-    match (old, new) {
-        (Value::Object(fields), Value::Object(_)) => {
-            for (key, value) in fields {
-                assert_kept(value, &new[key], &format!("{path}.{key}"));
-            }
-        }
-        (Value::Array(old), Value::Array(new)) => {
-            assert_eq!(old.len(), new.len(), "{path}");
-            for (index, (old, new)) in old.iter().zip(new).enumerate() {
-                assert_kept(old, new, &format!("{path}[{index}]"));
-            }
-        }
-        _ => assert_eq!(old, new, "{path}"),
-    }
-}
-
-/// The rows of a CSV file as objects, by column name.
-fn csv_rows(text: &str) -> Value {
-    let mut rows = text.lines().map(|line| {
-        let mut quoted = false;
-        let cells = line.split(move |c| {
-            quoted ^= c == '"';
-            c == ',' && !quoted
-        });
-        cells.collect::<Vec<_>>()
-    });
-    let header = rows.next().unwrap();
-    rows.map(|row| header.iter().copied().zip(row).collect::<Value>()).collect()
-}
-
-fn assert_report_keeps(release: &Release, folder: &str) {
-    release.run(&format!("report {folder}/records.jsonl --out new")).exits(0);
-    for file in ["records.jsonl", "cases.jsonl", "stories.jsonl"] {
-        let [old, new] =
-            [folder, "new"].map(|at| json!(release.json_lines(&format!("{at}/{file}"))));
-        assert_kept(&old, &new, &format!("{folder}/{file}"));
-    }
-    let [old, new] =
-        [folder, "new"].map(|at| csv_rows(&release.read(&format!("{at}/summary.csv"))));
-    assert_kept(&old, &new, &format!("{folder}/summary.csv"));
 }
 
 fn assert_same_counts(release: &Release, old: &str, new: &str) {

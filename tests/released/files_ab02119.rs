@@ -1,13 +1,10 @@
 //! Scenarios, flags and baselines of ab02119, and the warning about its meaning of `dedup = "off"`.
 
 use super::Release;
-use crate::support::{SMALL, parse, text_of};
+use crate::support::{SMALL, parse};
 
 fn release() -> Release {
-    let release = Release::copy("ab02119");
-    std::fs::create_dir(release.0.at("scenarios/data")).unwrap();
-    release.0.write("scenarios/data/flights.csv", text_of("scenarios/data/flights.csv"));
-    release
+    Release::copy("ab02119").with_flights()
 }
 
 #[test]

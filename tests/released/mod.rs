@@ -4,10 +4,12 @@
 
 mod files_26e94f0;
 mod files_ab02119;
+mod files_f5b96282;
+mod kept;
 mod programs;
 mod versions;
 
-use crate::support::{PROGRAM, Ran, Scratch, command, finish, root};
+use crate::support::{PROGRAM, Ran, Scratch, command, finish, root, text_of};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -26,10 +28,25 @@ impl Release {
         Release(copy)
     }
 
-    /// Runs aftermath in the copy. Arguments are separated by spaces.
+    /// Adds the large public data set, which the fixtures leave out.
+    fn with_flights(self) -> Release {
+        let file = "scenarios/data/flights.csv";
+        fs::create_dir_all(self.0.at("scenarios/data")).unwrap();
+        self.0.write(file, text_of(file));
+        self
+    }
+
+    /// Runs aftermath in the copy. Arguments are separated by spaces, except within `'…'`.
     fn run(&self, arguments: &str) -> Ran {
         let mut program = command(PROGRAM);
-        program.current_dir(self.0.path()).args(arguments.split(' '));
+        program.current_dir(self.0.path());
+        for (index, part) in arguments.split('\'').enumerate() {
+            if index % 2 == 1 {
+                program.arg(part);
+            } else {
+                program.args(part.split_whitespace());
+            }
+        }
         finish(program)
     }
 
@@ -72,7 +89,7 @@ fn files_below(path: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn every_released_command_has_its_flags() {
-    for (commit, commands) in [("ab02119", 11), ("26e94f0", 12)] {
+    for (commit, commands) in [("ab02119", 11), ("26e94f0", 12), ("f5b96282", 15)] {
         let release = Release::copy(commit);
         let list = release.read("commands.txt");
         assert_eq!(list.lines().count(), commands);

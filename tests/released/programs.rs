@@ -40,6 +40,11 @@ mod service {
     include!("26e94f0/programs/service.rs");
 }
 
+#[rustfmt::skip]
+#[allow(deprecated, unused, clippy::all)]
+#[path = "f5b96282/programs/mod.rs"]
+mod f5b96282;
+
 fn after_machine_loss(strategy: StrategyEntry) -> Status {
     let scratch = Scratch::new("released-strategy");
     let fault = "[[fault]]\nmachine-loss = { node = 'count' }\nat = '150ms'\n";
