@@ -5,6 +5,7 @@ mod client;
 
 pub use client::buy;
 
+use aftermath_net::fs::{self, File};
 use axum::Router;
 use axum::extract::{Path, State};
 use axum::http::{Method, StatusCode};
@@ -22,8 +23,8 @@ pub struct Settings {
     /// The charge completes even if the client disconnects. Otherwise axum cancels the handler, and
     /// the shop never records that it called the bank.
     pub finishes: bool,
-    /// The shop first asks the bank whether the order was charged. Otherwise a restarted shop
-    /// charges again for orders that it has forgotten.
+    /// The shop keeps receipts on its disk, and without one first asks the bank whether the order
+    /// was charged. Otherwise a restarted shop charges again for orders that it has forgotten.
     pub checks: bool,
 }
 
@@ -63,24 +64,37 @@ impl Shop {
     async fn charge(&self, order: u64) -> bool {
         let charge = Arc::clone(self.charges.lock().unwrap().entry(order).or_default());
         match self.settings.orders {
-            Orders::Forgotten => self.ask_bank(order).await.is_ok(),
+            Orders::Forgotten => self.settle(order).await.is_ok(),
             Orders::LookedUp => {
                 charge.initialized()
-                    || self.ask_bank(order).await.is_ok_and(|()| charge.set(()).is_ok())
+                    || self.settle(order).await.is_ok_and(|()| charge.set(()).is_ok())
             }
-            Orders::Awaited => charge.get_or_try_init(|| self.ask_bank(order)).await.is_ok(),
+            Orders::Awaited => charge.get_or_try_init(|| self.settle(order)).await.is_ok(),
         }
     }
 
-    async fn ask_bank(&self, order: u64) -> Result<(), Error> {
-        let path = format!("/charges/{order}");
-        let checks = self.settings.checks;
-        if checks && ask(Method::GET, "bank", path.clone()).await? == StatusCode::OK {
+    /// Has the bank charge an order. A receipt is written only after the charge, so one that is
+    /// lost or incomplete does no harm.
+    async fn settle(&self, order: u64) -> Result<(), Error> {
+        if !self.settings.checks {
+            return request_charge(order).await;
+        }
+        let receipt = format!("receipt-{order}");
+        if fs::try_exists(&receipt).await? {
             return Ok(());
         }
-        match ask(Method::POST, "bank", path).await? {
-            StatusCode::OK => Ok(()),
-            status => Err(status.to_string().into()),
+        if ask(Method::GET, "bank", format!("/charges/{order}")).await? != StatusCode::OK {
+            request_charge(order).await?;
         }
+        fs::write(&receipt, "charged\n").await?;
+        File::open(&receipt).await?.sync_all().await?;
+        Ok(File::open(".").await?.sync_all().await?)
+    }
+}
+
+async fn request_charge(order: u64) -> Result<(), Error> {
+    match ask(Method::POST, "bank", format!("/charges/{order}")).await? {
+        StatusCode::OK => Ok(()),
+        status => Err(status.to_string().into()),
     }
 }

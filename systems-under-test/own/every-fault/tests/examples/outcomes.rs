@@ -1,7 +1,7 @@
 //! What each fault does to the examples, checked against the table in `docs/results.md`.
 
 use super::{Example, examples};
-use aftermath::{Record, Status};
+use aftermath::{Record, ServiceScenario, Status};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 const OF_HOSTS: [&str; 13] = [
@@ -31,14 +31,25 @@ const OF_LINKS: [&str; 8] = [
     "heartbeat-loss",
 ];
 
+/// Whether a run is inconclusive only because its one fault was injected and had no effect.
+fn had_no_effect(record: &Record) -> bool {
+    record.status == Status::Inconclusive
+        && record.unproven.is_none()
+        && matches!(&record.faults[..], [fault] if fault.met.is_empty())
+}
+
 /// The worst outcome of these runs, in bold if it breaks the guarantee.
 fn outcome(records: &[Record]) -> String {
+    for record in records {
+        let is_judged = matches!(record.status, Status::Held | Status::Broken);
+        assert!(is_judged || had_no_effect(record), "{:?}: {record:?}", record.reasons);
+    }
     let any = |is: fn(&Record) -> bool| records.iter().any(is);
     let outcome = if any(|record| record.counts.lost > 0) {
         "lost"
     } else if any(|record| record.counts.duplicates > 0) {
         "duplicated"
-    } else if records.iter().all(|record| record.status == Status::Inconclusive) {
+    } else if records.iter().all(had_no_effect) {
         "no effect"
     } else {
         "held"
@@ -47,12 +58,32 @@ fn outcome(records: &[Record]) -> String {
     if breaks { format!("**{outcome}**") } else { outcome.to_string() }
 }
 
+/// A part of the error with which a fault at this target must be rejected, if it must.
+fn rejection(fault: &str, target: &str) -> Option<&'static str> {
+    match (fault, target) {
+        ("heartbeat-loss", _) => Some("without `port`"),
+        ("clock-offset", "leads") => Some("starts with the run"),
+        _ => None,
+    }
+}
+
+fn assert_rejected(scenario: &ServiceScenario, reason: &str) {
+    let panic = catch_unwind(AssertUnwindSafe(|| scenario.run())).expect_err("it is rejected");
+    let message = panic.downcast_ref::<String>().expect("the panic has a message");
+    assert!(message.contains(reason), "`{reason}` is missing in: {message}");
+}
+
 fn row(fault: &str, place: &str, examples: &[Example], at: fn(&Example) -> &str) -> String {
     let outcomes = examples.iter().map(|example| {
         let start = if fault == "clock-offset" { "0s" } else { "700ms..1200ms" };
         let scenario = example.scenario().fault(fault, at(example), start, "800ms");
-        let results = catch_unwind(AssertUnwindSafe(|| scenario.seeds(0..3).run()));
-        results.map_or("rejected".to_string(), |results| outcome(results.records()))
+        match rejection(fault, at(example)) {
+            Some(reason) => {
+                assert_rejected(&scenario, reason);
+                "rejected".to_string()
+            }
+            None => outcome(scenario.seeds(0..3).run().records()),
+        }
     });
     format!("| `{fault}` | {place} | {} |", outcomes.collect::<Vec<_>>().join(" | "))
 }
@@ -75,4 +106,22 @@ fn each_fault_does_to_the_examples_what_the_documentation_says() {
     let table = document.lines().skip_while(|line| !line.starts_with("| fault | where |"));
     let table: Vec<&str> = table.skip(2).take_while(|line| line.starts_with('|')).collect();
     assert!(table == rows, "docs/results.md must say:\n{}", rows.join("\n"));
+}
+
+/// Lost and torn writes show only after a restart, which the table does not have.
+#[test]
+fn the_shop_charges_once_if_it_goes_down_during_a_storage_fault() {
+    let [_, shop, _] = examples();
+    for (fault, outage) in [
+        ("storage-slow", "power-loss"),
+        ("storage-refuse", "power-loss"),
+        ("storage-lose", "power-loss"),
+        ("storage-tear", "process-crash"),
+    ] {
+        let scenario = shop.scenario().fault(fault, shop.host, "700ms", "800ms");
+        let results = scenario.fault(outage, shop.host, "1s..1400ms", "200ms").seeds(0..3).run();
+        let records = results.records();
+        assert!(records.iter().all(|record| record.status == Status::Held), "{records:?}");
+        assert!(records.iter().any(|record| !record.faults[0].met.is_empty()), "{fault}");
+    }
 }
