@@ -70,7 +70,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
-      - run: cargo +"$RUST" test --locked -p aftermath-service -p aftermath-interpose
+      - run: cargo +"$RUST" test --locked -p aftermath-service -p aftermath-service-tests -p aftermath-interpose
 
   windows:
     name: all but services on Windows

@@ -99,6 +99,7 @@ fn files_of_all(folder: &str) -> Vec<(String, Vec<u8>)> {
 const OF_CAMPAIGNS: &[&str] = &["campaign.lock", "failures/"];
 
 #[test]
+#[ignore = "gate"]
 fn the_number_of_threads_changes_nothing() {
     let scratch = Scratch::new("campaign-jobs");
     let ((path, one), four) = (whole(), scratch.at("four"));
@@ -115,6 +116,7 @@ fn the_number_of_threads_changes_nothing() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn joined_parts_give_the_report_of_the_whole_campaign() {
     let scratch = Scratch::new("campaign-parts");
     let (path, whole) = whole();
@@ -158,6 +160,7 @@ fn joined_parts_give_the_report_of_the_whole_campaign() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn joined_shards_show_the_same_typical_and_broken_runs_of_many_seeds() {
     let scratch = Scratch::new("campaign-pictures");
     // Few runs are broken, so some of the first six are beyond the candidates for a typical run.
@@ -245,6 +248,7 @@ fn killed(path: &str, out: &str, bytes: u64) -> bool {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_killed_campaign_continues_and_ends_with_the_same_bytes() {
     let scratch = Scratch::new("campaign-killed");
     let ((path, whole), out) = (whole(), scratch.at("out"));
@@ -283,6 +287,7 @@ fn a_torn_last_line_is_removed_and_its_run_repeated() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_folder_of_another_campaign_is_refused_with_the_difference() {
     let scratch = Scratch::new("campaign-refused");
     let (path, out) = (scenario(&scratch), scratch.at("out"));
@@ -323,6 +328,7 @@ fn a_folder_of_another_campaign_is_refused_with_the_difference() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn records_without_their_first_line_are_still_judged() {
     let scratch = Scratch::new("campaign-headless");
     let ((path, whole), out) = (whole(), scratch.at("out"));
@@ -404,6 +410,7 @@ fn after_a_time_limit_the_same_command_continues_the_campaign() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn fail_fast_stops_at_the_first_broken_run_and_writes_its_trace() {
     let scratch = Scratch::new("campaign-fail-fast");
     let planted = "scenarios/planted/delta-skipped.toml";

@@ -35,6 +35,7 @@ fn init_and_run(scratch: &Scratch, init: &[&str]) -> Ran {
 }
 
 #[test]
+#[ignore = "gate"]
 fn the_default_is_the_main_example() {
     let scratch = Scratch::new("init-flights");
     let ran = init_and_run(&scratch, &["init"]).exits(0);

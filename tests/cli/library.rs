@@ -27,7 +27,7 @@ fn a_broken_promise_panics_with_evidence_and_a_line_that_runs_it_again() {
     let planted = Scenario::load(root().join("scenarios/planted/static-role.toml")).seeds(3..4);
     let text = complaint(&planted).expect("the bug is found");
     assert!(text.contains("under passive-standby is broken"), "{text}");
-    let line = "AFTERMATH_SEED=3 cargo test library::a_broken_promise_panics";
+    let line = "AFTERMATH_SEED=3 cargo test cli::library::a_broken_promise_panics";
     assert!(text.contains(line), "{text}");
 }
 

@@ -68,6 +68,7 @@ fn a_line_may_have_32_mib() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_line_may_have_250_000_keys() {
     let line = |keys: usize, last: u8| {
         let more = String::from_iter((2..keys).map(|key| format!(",\"k{key}\":1")));

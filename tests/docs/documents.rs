@@ -318,23 +318,37 @@ fn shell(checkout: &support::Scratch, script: &str) -> std::process::Command {
 
 #[cfg(unix)]
 #[test]
-#[cfg_attr(debug_assertions, ignore = "takes long unless built with --release")]
+#[ignore = "gate"]
 fn the_commands_of_the_readme_print_its_table() {
     let checkout = checkout("readme");
     let blocks = blocks(&text_of("README.md"));
     let table = blocks.iter().find(|block| block.language == "text").expect("the table");
     let scripts: Vec<_> = blocks.iter().filter(|block| block.language == "sh").collect();
     assert_eq!(scripts.len(), 2, "in a checkout, and installed");
-    for script in scripts {
-        let ran = finish(shell(&checkout, &format!("set -e\n{}", script.text))).exits(0);
-        let shown = is_like(&ran.stdout, &format!("…\n{}…\n", table.text));
-        assert!(shown, "README.md:{} prints\n{}", script.line, ran.stdout);
+    let run = |script: &str| finish(shell(&checkout, &format!("set -e\n{script}"))).exits(0).stdout;
+    let printed = run(&scripts[0].text);
+    let shown = is_like(&printed, &format!("…\n{}…\n", table.text));
+    assert!(shown, "README.md:{} prints\n{printed}", scripts[0].line);
+    let figures = ["outcome", "tradeoff", "told-run"];
+    let figures = figures.iter().flat_map(|name| [format!("{name}.svg"), format!("{name}.png")]);
+    let others =
+        "records.jsonl cases.jsonl stories.jsonl summary.csv summary.md junit.xml report.html";
+    for file in figures.chain(others.split(' ').map(String::from)) {
+        let length = std::fs::metadata(checkout.at(&format!("aftermath-out/{file}")));
+        assert!(length.is_ok_and(|metadata| metadata.len() > 0), "{file}");
     }
+    // `init` writes the same scenario, and `.ci/installed` runs all of its seeds.
+    let printed = run(&format!("{} --seeds 1..2", scripts[1].text.trim_end()));
+    assert!(
+        printed.contains("flights: 10 runs"),
+        "README.md:{} prints\n{printed}",
+        scripts[1].line
+    );
 }
 
 #[cfg(unix)]
 #[test]
-#[cfg_attr(debug_assertions, ignore = "takes long unless built with --release")]
+#[ignore = "gate"]
 fn the_commands_of_the_tutorial_print_the_shown_output() {
     const TUTORIAL: &str = "docs/tutorial.md";
     let checkout = checkout("tutorial");

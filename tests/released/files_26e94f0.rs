@@ -68,6 +68,7 @@ fn simulated_runs_give_the_same_counts() {
 }
 
 #[test]
+#[ignore = "gate"]
 #[cfg(all(feature = "real", target_os = "linux"))]
 fn service_runs_give_the_same_counts() {
     let release = release();

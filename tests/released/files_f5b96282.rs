@@ -252,6 +252,7 @@ fn another_build_leaves_the_campaign_unchanged() {
 }
 
 #[test]
+#[ignore = "gate"]
 #[cfg(all(feature = "real", feature = "models", target_os = "linux"))]
 fn every_name_is_still_listed() {
     let release = release();

@@ -64,6 +64,7 @@ fn the_key_table_of_the_manual_is_generated_from_the_keys() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_key_is_listed_with_what_it_takes_its_default_and_what_it_is_for() {
     let told = |key: &str| aftermath(&["list", "keys", key]).exits(0).stdout;
     let misses = "  timing.misses = an integer, 1 to 1000 (default 3)\n      \

@@ -97,6 +97,7 @@ fn the_other_keys_limit_an_aimed_swarm_and_sources_fail() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn shards_add_up_to_the_coverage_of_the_whole_and_other_swarms_have_none() {
     let scratch = Scratch::new("aimed-shards");
     let path = scratch.write("aimed.toml", text("active-standby", "0..8", AIMED));

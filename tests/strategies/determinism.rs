@@ -3,6 +3,7 @@
 
 use crate::support;
 use crate::support::bless::committed;
+use crate::support::effort::{Effort, quick_and_gate};
 use crate::support::{SMALL, Scratch, aftermath, case, files_of, load, plan, run_one, text_of};
 use aftermath_core::Registry;
 use aftermath_runner::dataflow::world::machine::TraceEvent;
@@ -92,12 +93,12 @@ fn the_same_seed_gives_the_same_hash_twice_in_one_process() {
 
 /// If only one build fails, or no run was meant to change, that is a bug. `aftermath replay --trace`
 /// before and after the change shows the first event that differs.
-#[test]
-fn hashes_are_the_committed_ones_in_every_build() {
+fn hashes_are_the_committed_ones_in_every_build(_: Effort) {
     let lines =
         RUNS.iter().zip(&*HASHES).map(|(run, hash)| format!("{} | {hash:016x}\n", name(run)));
     committed(COMMITTED, &lines.collect::<String>());
 }
+quick_and_gate!(hashes_are_the_committed_ones_in_every_build);
 
 /// Runs the program into a directory; stdout and all files.
 fn outcome(scratch: &Scratch, name: &str, args: &[&str]) -> (String, Vec<(String, Vec<u8>)>) {

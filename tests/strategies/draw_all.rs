@@ -68,6 +68,7 @@ fn assert_drawn<'a>(owner: &str, docs: &[OptionDoc], drawn: impl Iterator<Item =
 }
 
 #[test]
+#[ignore = "gate"]
 fn every_option_of_every_registered_strategy_is_drawn() {
     for entry in registry().iter() {
         let own = DRAWN.iter().filter(|config| config.strategy.name == entry.name);
@@ -78,6 +79,7 @@ fn every_option_of_every_registered_strategy_is_drawn() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn every_pipeline_and_kind_of_operator_is_drawn_with_its_options() {
     for pipeline in pipelines::ALL {
         let own = DRAWN.iter().filter(|config| config.pipeline == pipeline.name);
@@ -99,6 +101,7 @@ fn written(config: &RunConfig) -> String {
 }
 
 #[test]
+#[ignore = "gate"]
 fn every_key_about_the_dataflow_and_its_machines_is_drawn() {
     let kept = [
         // The plan draws them from the seed.

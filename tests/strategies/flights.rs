@@ -33,6 +33,7 @@ fn of<'a>(records: &'a [Record], strategy: &str) -> Vec<&'a Record> {
 }
 
 #[test]
+#[ignore = "gate"]
 fn only_amnesia_loses_outputs_and_only_upstream_backup_needs_growing_memory() {
     let records = records();
     for record in &records {

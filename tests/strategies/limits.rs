@@ -165,6 +165,7 @@ fn the_numbers_of_a_stopped_run_meet_no_expectation_and_no_search() {
 
 /// `AFTERMATH_SEEDS` sets the number of seeds.
 #[test]
+#[ignore = "gate"]
 fn a_correct_strategy_is_inconclusive_wherever_its_run_is_ended() {
     let seeds = effort::seeds(2);
     let scenario = load("scenarios/explore.toml");

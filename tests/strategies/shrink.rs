@@ -82,6 +82,7 @@ fn swarm_for(bug: &str) -> Scenario {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_bug_that_a_swarm_found_becomes_a_file_that_fails_alone() {
     let scenario = parse(TRIMS, "scenarios/trims.toml");
     let (case, seed, found) = first_broken(&scenario);
@@ -122,6 +123,7 @@ fn a_bug_that_a_swarm_found_becomes_a_file_that_fails_alone() {
 /// The bug loses more outputs than the machine without memory does. Any run that loses none would
 /// miss the expectation as well, and say nothing about the bug.
 #[test]
+#[ignore = "gate"]
 fn a_planted_bug_stays_the_cause() {
     let faults = "[mixture]\nformat = \"amnesia\"\n\
                   [[fault]]\nmachine-loss = { node = \"format\" }\nat = \"80ms\"\nfor = \"20ms\"\n\

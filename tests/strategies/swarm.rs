@@ -170,6 +170,7 @@ fn planted(swarm: &str) -> String {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_planted_bug_is_found_within_thirty_seeds_and_its_schedule_is_printed() {
     let outcome = campaign(&parse(&planted("[faults.swarm]\n"), PATH));
     let broken = outcome.records.iter().find(|record| record.status == Status::Broken);

@@ -216,6 +216,7 @@ fn the_replay_command_of_a_mixture_works_in_a_shell_and_the_limit_of_pairs_holds
 }
 
 #[test]
+#[ignore = "gate"]
 fn any_number_of_threads_writes_the_same_bytes() {
     let scratch = Scratch::new("jobs");
     let path = scratch.at("small.toml");

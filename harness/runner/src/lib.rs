@@ -18,3 +18,4 @@ pub mod judge;
 pub mod plan;
 pub mod shrink;
 pub mod subject;
+pub mod threads;

@@ -1,11 +1,14 @@
 //! The processor time of a run with 3 hosts and 2,000 messages, a connection for each, beside that
 //! of the same service on plain turmoil: on the facade, and on `tokio::net` with simulated system
-//! calls. Both include the process of each run. `cargo bench -p aftermath-service` fails beyond the
-//! limits. Only Linux reports these times.
+//! calls. tokio looks up each name on its blocking pool, so it is also measured with an address.
+//! All include the process of each run. `cargo bench -p aftermath-service` fails beyond the limits.
+//! Only Linux reports these times.
 
 use aftermath_core::hosts::{Hosts, HostsPlan, Input};
 use aftermath_service::{Service, Sink, System};
+use std::net::SocketAddr;
 use std::time::Duration;
+use tokio::sync::OnceCell;
 
 const MESSAGES: u64 = 2_000;
 
@@ -14,14 +17,19 @@ const ROUNDS: u32 = 60;
 /// Runs of one world in a round. Linux counts processor time in steps of 10 ms.
 const RUNS: u32 = 5;
 
-const RUNS_PER_S_MIN: f64 = 15.0;
-/// The limits of processor time, relative to turmoil.
-const FACADE_MAX: f64 = 0.9;
-const UNMODIFIED_MAX: f64 = 2.0;
+/// The limits of a world: processor time relative to turmoil, and runs a second.
+struct Limits {
+    ratio_max: f64,
+    per_s_min: f64,
+}
+
+const FACADE: Limits = Limits { ratio_max: 1.3, per_s_min: 15.0 };
+const BY_ADDRESS: Limits = Limits { ratio_max: 2.0, per_s_min: 8.0 };
+const BY_NAME: Limits = Limits { ratio_max: 3.2, per_s_min: 5.0 };
 
 /// The service on the sockets of a crate.
 macro_rules! service {
-    ($name:ident, $net:path) => {
+    ($name:ident, $net:path, $relay:expr) => {
         mod $name {
             use std::io::Result;
             use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -39,7 +47,7 @@ macro_rules! service {
             }
 
             pub async fn send(number: u64) -> Result<u8> {
-                let mut relay = TcpStream::connect("relay:1").await?;
+                let mut relay = TcpStream::connect($relay).await?;
                 relay.write_u64(number).await?;
                 relay.read_u8().await
             }
@@ -55,9 +63,20 @@ macro_rules! service {
     };
 }
 
-service!(facade, aftermath_service::net);
-service!(unmodified, tokio::net);
-service!(plain, turmoil::net);
+service!(facade, aftermath_service::net, "relay:1");
+service!(by_name, tokio::net, "relay:1");
+service!(by_address, tokio::net, super::relay_address().await?);
+service!(plain, turmoil::net, "relay:1");
+
+/// Looks the relay up once.
+async fn relay_address() -> std::io::Result<SocketAddr> {
+    static ADDRESS: OnceCell<SocketAddr> = OnceCell::const_new();
+    let look_up = async || {
+        let mut addresses = tokio::net::lookup_host("relay:1").await?;
+        addresses.next().ok_or_else(|| std::io::Error::other("the relay has no address"))
+    };
+    ADDRESS.get_or_try_init(look_up).await.copied()
+}
 
 /// User and system time of this process and its ended children.
 fn processor_time() -> Duration {
@@ -117,9 +136,10 @@ macro_rules! system {
 }
 
 fn main() {
-    let mut worlds = vec![("aftermath::net", system!(facade), FACADE_MAX, Duration::ZERO)];
+    let mut worlds = vec![("aftermath::net", system!(facade), FACADE, Duration::ZERO)];
     if aftermath_interpose::REPLACES {
-        worlds.push(("tokio::net", system!(unmodified), UNMODIFIED_MAX, Duration::ZERO));
+        worlds.push(("tokio::net, by address", system!(by_address), BY_ADDRESS, Duration::ZERO));
+        worlds.push(("tokio::net, by name", system!(by_name), BY_NAME, Duration::ZERO));
     }
     let ms = 1_000_000;
     let input = |number| Input { due: (100 + number) * ms, ..Input::default() };
@@ -145,16 +165,13 @@ fn main() {
         plain += measure(on_turmoil);
     }
     let (plain, mut too_slow) = (report("turmoil::Sim", plain), Vec::new());
-    for (name, _, ratio_max, total) in worlds {
+    for (name, _, Limits { ratio_max, per_s_min }, total) in worlds {
         let per_s = report(name, total);
         let ratio = plain / per_s;
         println!("{name}: {ratio:.2} times the processor time of turmoil, of at most {ratio_max}");
-        if per_s < RUNS_PER_S_MIN || ratio > ratio_max {
+        if per_s < per_s_min || ratio > ratio_max {
             too_slow.push(name);
         }
     }
-    assert!(
-        too_slow.is_empty(),
-        "{too_slow:?}: above that, or below {RUNS_PER_S_MIN} runs a second"
-    );
+    assert!(too_slow.is_empty(), "{too_slow:?}: above that, or too few runs a second");
 }

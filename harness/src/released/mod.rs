@@ -18,6 +18,7 @@ pub mod explore {
     pub use aftermath_runner::subject::{
         activity, generated, references as twins, service, workload,
     };
+    pub use aftermath_runner::threads;
 
     pub mod sweep {
         pub use crate::sweep::*;

@@ -243,7 +243,7 @@ fn only_campaigns_and_sweeps_start_threads() {
             "harness/runner/src/explore/campaign.rs",
             "harness/runner/src/dataflow/sweep/mod.rs",
             "harness/runner/src/explore/timelines.rs",
-            "harness/runner/src/explore/threads.rs",
+            "harness/runner/src/threads.rs",
             // The first writes to a process while it reads from it, the second watches a run.
             "harness/service/src/subprocess.rs",
             "harness/service/src/service.rs",

@@ -69,6 +69,7 @@ fn one_crash_brings_back_an_old_journal_unless_the_primary_checks() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_small_id_cache_lets_a_resend_through() {
     let pair = pair().option("ha_policy", "lock-manager").option("id_cache_size", "1");
     assert_finds(pair, Exploration::runs(400), "duplicated");

@@ -37,6 +37,7 @@ fn a_cold_backup_loses_values() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_warm_backup_loses_values() {
     assert!(matches!(damage("warm", &[LONG_QUEUE, DEDUPLICATE]), (1.., 0)));
 }
@@ -47,6 +48,7 @@ fn a_hot_backup_with_a_short_queue_loses_values() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_mirror_with_a_short_queue_loses_values() {
     assert!(matches!(damage("hot-and-mirrored", &[SHORT_QUEUE]), (1.., 0)));
 }

@@ -191,10 +191,11 @@ fn the_worlds_agree_on_links_longer_than_an_outage() {
     every_fault_on("links longer than an outage", seeds(10));
 }
 
-fn the_worlds_agree_with_two_instances_and_jitter(effort: Effort) {
-    every_fault_on("two instances, jitter", effort.seeds(1, 10));
+#[test]
+#[ignore = "gate"]
+fn the_worlds_agree_with_two_instances_and_jitter() {
+    every_fault_on("two instances, jitter", seeds(10));
 }
-quick_and_gate!(the_worlds_agree_with_two_instances_and_jitter);
 
 #[test]
 #[ignore = "gate"]

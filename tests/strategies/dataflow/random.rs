@@ -117,6 +117,7 @@ fn random_scenario(seed: u64) -> String {
 }
 
 #[test]
+#[ignore = "gate"]
 fn no_strategy_is_broken_on_random_dataflows_and_the_worlds_agree() {
     let first = number("AFTERMATH_FIRST_SEED").unwrap_or(0);
     let mut statuses: BTreeMap<Status, u64> = BTreeMap::new();

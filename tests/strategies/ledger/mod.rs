@@ -66,6 +66,7 @@ fn copies(log: &RunLog) -> BTreeMap<SemanticId, u64> {
 }
 
 #[test]
+#[ignore = "gate"]
 fn every_output_is_accounted_for() {
     check(|_, judged| {
         let counts = judged.record.counts;
@@ -88,6 +89,7 @@ fn every_output_is_accounted_for() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn every_run_drains_and_every_reference_agrees_with_the_input() {
     check(|_, judged| {
         prop_assert_eq!(judged.run.ended, Ended::Drained);
@@ -125,6 +127,7 @@ fn a_run_is_its_reference_exactly_if_no_fault_struck() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn honest_strategies_keep_their_claims() {
     check(|_, judged| {
         let Record { status, reasons, replay, .. } = &judged.record;

@@ -6,12 +6,12 @@
 use crate::admission::take_turn;
 use crate::explore::choice::with_subject;
 use crate::explore::real_runs::RealRuns;
-use crate::explore::threads::at_once;
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
 use crate::plan::strata;
 use crate::subject::references::ReferenceCache;
 use crate::subject::{Cleared, JudgedRun};
+use crate::threads::at_once;
 use aftermath_core::hosts::{Feature, RunError};
 use aftermath_record::record::{CaseName, CaseResult, Record};
 use aftermath_record::timeline::{Timeline, TracedRun};

@@ -6,5 +6,4 @@ pub mod choice;
 pub mod crash_points;
 pub mod fault_search;
 pub mod real_runs;
-pub mod threads;
 pub mod timelines;

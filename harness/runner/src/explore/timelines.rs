@@ -1,9 +1,9 @@
 //! Runs again, with all messages, the runs that a report shows in pictures.
 
 use super::campaign::{Block, threads};
-use super::threads::at_once;
 use crate::admission::take_turn;
 use crate::judge::record::RunId;
+use crate::threads::at_once;
 use aftermath_record::record::RunIdentity;
 use aftermath_record::summary::Report;
 use aftermath_record::timeline::TracedRun;

@@ -31,7 +31,7 @@ use crate::admission::take_turn;
 use crate::dataflow::judge::stopped;
 use crate::dataflow::plan::RunPlan;
 use crate::dataflow::world::run::run;
-use crate::explore::threads::at_once;
+use crate::threads::at_once;
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort_by_key;
 use aftermath_record::evidence::Unproven;

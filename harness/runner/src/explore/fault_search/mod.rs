@@ -9,7 +9,6 @@ mod diagram;
 pub use coverage::Coverage;
 
 use super::crash_points::{CrashPoint, DOWN_NS, crash_points};
-use super::threads::in_order;
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
 use crate::plan::swarm::hosts::{self, Topology};
@@ -19,6 +18,7 @@ use crate::subject::activity::Activity;
 use crate::subject::generated::{NO_TARGET, with_faults};
 use crate::subject::of_service;
 use crate::subject::references::ReferenceCache;
+use crate::threads::in_order;
 use aftermath_core::hosts::RunError;
 use aftermath_core::seed::Seed;
 use aftermath_record::record::{CaseResult, Record, Status};
