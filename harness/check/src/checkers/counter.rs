@@ -69,7 +69,7 @@ impl Read {
         let is_low = self.shortfall() > 0;
         let (word, (bound, cause)) =
             if is_low { ("least", self.least) } else { ("most", self.most) };
-        let example = format_args!("{} instead of at {word} {bound}", self.sum);
+        let example = format!("{} instead of at {word} {bound}", self.sum);
         let witness: Vec<usize> = cause.into_iter().chain([self.index]).collect();
         findings.add(violation, count.try_into().unwrap_or(u64::MAX), example, &witness);
     }

@@ -77,6 +77,6 @@ fn report(part: &Part, machine: &Machine, culprit: usize, budget: Budget, findin
     }
     let (witness, is_whole) = witness::shrink(machine, culprit, budget);
     let note = if is_whole { "" } else { " (the witness is only the end of the proof)" };
-    let example = format_args!("no order of the operations explains {impossible}{note}");
+    let example = format!("no order of the operations explains {impossible}{note}");
     findings.add(NOT_LINEARIZABLE, 1, example, &witness);
 }
