@@ -44,7 +44,7 @@ fn the_working_directory_is_the_root_and_falls_back_to_the_real_one() {
         let before = fs::read_dir(".")?.count();
         let manifest = fs::read_to_string("Cargo.toml")?;
         let same = manifest == fs::read_to_string(here.join("Cargo.toml"))?;
-        let above = fs::exists("../interpose/Cargo.toml")?;
+        let above = fs::exists("../../interpose/Cargo.toml")?;
         Ok(format!("{} {before} {} {same} {above}", here.display(), &manifest[..9]))
     });
     if REPLACES {
