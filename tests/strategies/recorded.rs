@@ -1,4 +1,4 @@
-//! Recorded input, at their own times: the example, a stream with a long pause, one that
+//! Recorded input, at its own times: the example, a stream with a long pause, one that
 //! is slower than one event a second, and rows that cannot be read.
 
 use crate::support;

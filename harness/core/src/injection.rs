@@ -114,10 +114,10 @@ pub enum Exit {
     Success,
     /// `main` returned an error, or the process exited with another status or by a signal.
     Error,
-    /// `main` panicked.
-    Panic,
+    /// `main` panicked. The site is a hash of the file, line and column.
+    Panic { site: u64 },
     /// Another task panicked, and the process went on.
-    TaskPanic,
+    TaskPanic { site: u64 },
     /// The process did not become ready after its restart.
     Hang,
 }

@@ -1,4 +1,4 @@
-//! All problems of a file. The file is read once for each case and strategy, so a mistake may be
+//! All problems of a file. The file is read once for each case and strategy, so a problem may be
 //! found several times; it is reported once.
 
 use aftermath_tables::diagnostic::{Diagnostic, Problem, Source};
@@ -13,7 +13,7 @@ const PROBLEMS_MAX: usize = 1_000;
 pub struct Errors {
     /// By the place in bytes, with the readings in which each was found.
     problems: RefCell<BTreeMap<(usize, usize, Problem), BTreeSet<usize>>>,
-    /// Mistakes in recorded streams.
+    /// Problems in recorded streams.
     elsewhere: RefCell<Vec<Diagnostic>>,
     /// The case and strategy of each reading: `case "base" under amnesia`.
     readings: RefCell<Vec<String>>,

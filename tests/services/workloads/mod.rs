@@ -1,4 +1,4 @@
-//! Simulated services that are judged by their history. Each bug has a corrected reference run.
+//! Simulated services that are judged by their history. Each bug has a corrected version.
 
 mod builder;
 mod leaders;

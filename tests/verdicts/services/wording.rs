@@ -101,6 +101,36 @@ fn a_host_that_shuts_down_when_idle_may_say_so_in_other_words_than_in_the_refere
 }
 
 #[test]
+fn an_idle_panic_of_the_reference_run_excuses_no_panic_elsewhere_in_the_same_words() {
+    let scenario = worded(&["idle", "corrupt"], |system, text| {
+        retrying(system.host("a", move |host| async move {
+            let is_first = count_start(&host) == 1;
+            timeout(ms(30_000), relay()).await.unwrap_or(Ok(()))?;
+            assert!(is_first, "{text}");
+            assert!(!is_first, "{text}");
+            io::Result::Ok(())
+        }));
+    });
+    assert_all(scenario, Broken, "host a failed to recover");
+}
+
+#[test]
+fn an_idle_error_of_the_reference_run_excuses_no_failed_recovery_in_the_same_words() {
+    let scenario = worded(&["idle"], |system, text| {
+        retrying(system.host("a", move |host| async move {
+            if count_start(&host) == 1 {
+                timeout(ms(30_000), relay()).await.unwrap_or(Ok(()))?;
+            }
+            Err::<(), _>(io::Error::other(text))
+        }));
+    });
+    // The host returns long after the last output.
+    let crash = Fault::process_crash("a").lasting(ms(25_000));
+    let results = scenario.inputs(5, 25).inject(crash, ms(2_000)).run();
+    assert_verdict(&results.records()[0], Broken, "host a failed to recover");
+}
+
+#[test]
 fn the_errors_of_clients_and_the_finding_of_a_custom_checker_decide_nothing() {
     let scenario = worded(REASONS, |system, text| {
         system.host("a", |_| pending::<io::Result<()>>());

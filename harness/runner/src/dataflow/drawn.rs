@@ -62,7 +62,11 @@ fn backlog_outlasts_timeout(config: &RunConfig, seed: Seed) -> bool {
     config.cluster.network.bandwidth_bytes_per_s = 0;
     config.cluster.storage.bandwidth_bytes_per_s = 0;
     config.cluster.storage.restore_bytes_per_s = 0;
-    !timeouts_prevent_a_verdict(&run_of(&config), &reference_of(&config))
+    let (log, reference) = (run_of(&config), reference_of(&config));
+    let verdict = judge(&Comparison::new(&log, &reference, &ReferenceFacts::of(&reference)));
+    // The timeouts may have hidden a bug that shows without them.
+    verdict.findings.decide(None).status != Status::Broken
+        && !timeouts_prevent_a_verdict(&log, &reference)
 }
 
 fn timeouts_prevent_a_verdict(log: &RunLog, reference: &RunLog) -> bool {

@@ -260,10 +260,12 @@ impl<'p> World<'p> {
             None => None,
             Some(Ok(Ok(()))) => Some((Exit::Success, "returned".to_string())),
             Some(Ok(Err(why))) => Some((Exit::Error, format!("returned Err({why})"))),
-            Some(Err(_)) => panics.pop().map(|panic| (Exit::Panic, panic)),
+            Some(Err(_)) => {
+                panics.pop().map(|panic| (Exit::Panic { site: panic.site }, panic.text))
+            }
         };
-        for panic in panics {
-            self.record_end(host, Exit::TaskPanic, format!("a task {panic}"));
+        for panics::Panic { site, text } in panics {
+            self.record_end(host, Exit::TaskPanic { site }, format!("a task {text}"));
         }
         if let Some((exit, why)) = end {
             self.end_process(host, exit, why);
@@ -273,12 +275,12 @@ impl<'p> World<'p> {
 
     /// # Errors
     /// When the process has made a call that does not work in a simulated run.
-    fn check_calls(&self, host: usize, panics: &[String]) -> Result<(), String> {
+    fn check_calls(&self, host: usize, panics: &[panics::Panic]) -> Result<(), String> {
         if let Some(error) = process::refusal() {
             return Err(error.to_string());
         }
         if !aftermath_interpose::REPLACES
-            && panics.iter().any(|panic| panic.contains("signal driver"))
+            && panics.iter().any(|panic| panic.text.contains("signal driver"))
         {
             let host = &self.names[host];
             return Err(format!(
@@ -288,7 +290,7 @@ impl<'p> World<'p> {
         }
         // Without interposition the runtime has no I/O driver, and tokio panics this way.
         if aftermath_interpose::REPLACES
-            || !panics.iter().any(|panic| panic.contains("IO is disabled"))
+            || !panics.iter().any(|panic| panic.text.contains("IO is disabled"))
         {
             return Ok(());
         }

@@ -1,4 +1,4 @@
-//! Checkpoint-rollback with one problem, to test the judge with.
+//! Checkpoint-rollback with one bug, to test the judge with.
 
 use super::coordinator::Coordinator;
 use super::lease::LeasedCoordinator;

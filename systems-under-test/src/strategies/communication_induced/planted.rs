@@ -1,4 +1,4 @@
-//! Communication-induced checkpoints with one problem, to test the judge with.
+//! Communication-induced checkpoints with one bug, to test the judge with.
 
 use super::task::IndexedTask;
 use crate::node::Node;

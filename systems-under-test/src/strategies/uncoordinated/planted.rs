@@ -1,4 +1,4 @@
-//! Uncoordinated checkpoints with one problem, to test the judge with.
+//! Uncoordinated checkpoints with one bug, to test the judge with.
 
 use super::task::{LoggingTask, SpareMessage};
 use crate::node::Node;

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 /// So many wrong values and unexpected ids are looked at.
 const LOOKED_AT: usize = 100;
 
-/// Among so many lost ids, the reference run of an unexpected one is looked for.
+/// Among so many lost ids, the counterpart of an unexpected one is looked for.
 const LOST_MAX: usize = 100_000;
 
 pub fn warnings(all: &Differences, counts: &Counts) -> Vec<String> {

@@ -3,7 +3,7 @@
 use super::ServiceRun;
 use crate::judge::ledger::WITNESSES_MAX;
 use crate::judge::status::Evidence;
-use aftermath_core::hosts::{HostEnd, RunResult};
+use aftermath_core::hosts::{Exit, HostEnd, InjectedFault, RunResult};
 use aftermath_record::record::Counts;
 use aftermath_record::words::{client_error, plural, seconds};
 
@@ -49,24 +49,36 @@ pub fn collect(
     evidence
 }
 
-/// Whether a simulated host only shuts down once it has no work, as it does without a fault.
+/// Whether a simulated host only shuts down once it has no work, as it does without a fault. A panic
+/// must be at the same place in the code, and a failure just after a fault is a failed recovery.
 fn is_idle_exit(judged: &ServiceRun, seen: &RunResult, end: &HostEnd) -> bool {
-    let is_idle = |seen: &RunResult, own: &HostEnd| {
-        let busy_until = seen.outputs.last().map(|output| output.at + judged.plan.quiet_ns);
-        (&own.host, own.exit) == (&end.host, end.exit) && busy_until.is_some_and(|at| own.at >= at)
+    let quiet_ns = judged.plan.quiet_ns;
+    let is_idle = |run: &RunResult, other: &HostEnd| {
+        let busy_until = run.outputs.last().map(|output| output.at + quiet_ns);
+        (&other.host, other.exit) == (&end.host, end.exit)
+            && busy_until.is_some_and(|at| other.at >= at)
     };
+    let is_recovering = seen.faults.iter().any(|fault| {
+        targets(fault, &end.host)
+            && (fault.until..fault.until.saturating_add(quiet_ns)).contains(&end.at)
+    });
     let in_reference =
         |reference: &RunResult| reference.ended.iter().any(|end| is_idle(reference, end));
     judged.capabilities().virtual_time
         && is_idle(seen, end)
+        && (end.exit == Exit::Success || !is_recovering)
         && judged.reference.as_ref().is_ok_and(in_reference)
+}
+
+fn targets(fault: &InjectedFault, host: &str) -> bool {
+    fault.place.split([' ', ',']).any(|name| name == host)
 }
 
 /// "host a ended at 0.500 s although no fault had targeted it: returned Err(AddrInUse)".
 pub fn ended(seen: &RunResult, end: &HostEnd) -> String {
     let HostEnd { at, host, why, .. } = end;
     let mut earlier = seen.faults.iter().filter(|fault| fault.at.is_some_and(|start| start <= *at));
-    if earlier.any(|fault| fault.place.split([' ', ',']).any(|name| name == host)) {
+    if earlier.any(|fault| targets(fault, host)) {
         format!("host {host} failed to recover, at {}: {why}", seconds(*at))
     } else {
         format!("host {host} ended at {} although no fault had targeted it: {why}", seconds(*at))

@@ -35,7 +35,7 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
 }
 
 /// When the tasks and the sink had stored their parts of the checkpoint whose commit came too late,
-/// ns. `None`: no commit came. The coordinator's own save does not count: once it has begun, no
+/// ns. `None`: no commit came, or nothing was stored. The coordinator's own save does not count: once it has begun, no
 /// news can stop it.
 fn stored_at(run: &RunLog, sink: NodeId, timeout: &Timeout) -> Option<Nanos> {
     let (systems, number) = (&run.plan.systems, timeout.checkpoint?);
@@ -50,7 +50,7 @@ fn stored_at(run: &RunLog, sink: NodeId, timeout: &Timeout) -> Option<Nanos> {
         replicas.filter_map(|node| saved(node, &|key| key.number == number)).min()
     });
     let prepared = SaveKey { slot: u32::from(timeout.writer.0), number };
-    Some(parts.chain(saved(&sink, &|key| key == prepared)).max().unwrap_or(0))
+    parts.chain(saved(&sink, &|key| key == prepared)).max()
 }
 
 /// When the coordinator has heard of a timeout at the latest, ns: after two messages, which faults
