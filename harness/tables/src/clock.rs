@@ -9,7 +9,7 @@ use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime, Utc};
 pub enum Stamp {
     /// Since 1970, ns.
     Date(i128),
-    /// A plain number, in thousand-millionths: [`unit`] tells what it counts.
+    /// A plain number, in thousand-millionths: [`unit()`] tells what it counts.
     Number(i128),
 }
 

@@ -37,7 +37,7 @@ fn a_file_that_is_cut_off_or_names_a_column_twice_is_rejected() {
     compare(&scratch, ROWS, "tests/compare/parquet/twice.parquet").exits(2).complains("called `a`");
 }
 
-#[cfg_attr(feature = "parquet", ignore = "this build reads Parquet")]
+#[cfg(not(feature = "parquet"))]
 #[test]
 fn the_default_build_names_the_feature() {
     let ran =

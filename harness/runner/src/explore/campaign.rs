@@ -44,7 +44,7 @@ pub struct Outcome {
     pub cases: Vec<CaseResult>,
     /// Runs in which two worlds differ: bugs of aftermath. Their records are broken.
     pub disagreements: Vec<Disagreement>,
-    /// The timelines of real runs, for [`add_recorded`](super::tell::add_recorded).
+    /// The timelines of real runs, for [`add_recorded`](super::timelines::add_recorded).
     pub timelines: Vec<TracedRun>,
 }
 
