@@ -88,24 +88,34 @@ fn row(fault: &str, place: &str, examples: &[Example], at: fn(&Example) -> &str)
     format!("| `{fault}` | {place} | {} |", outcomes.collect::<Vec<_>>().join(" | "))
 }
 
-#[test]
-fn each_fault_does_to_the_examples_what_the_documentation_says() {
+/// Asserts that the table has exactly these faults at this place, with the outcomes that they have.
+fn assert_documented(faults: &[&str], place: &str, at: fn(&Example) -> &str) {
     // All services are described before the first of them runs.
     let examples = examples();
-    let hosts = OF_HOSTS.map(|fault| row(fault, "host", &examples, |example| example.host));
-    let links = OF_LINKS.map(|fault| {
-        [
-            row(fault, "client and host", &examples, |example| example.link),
-            row(fault, "host and host", &examples, |example| example.inner_link),
-        ]
-    });
-    let rows = [&hosts[..], links.as_flattened()].concat();
+    let rows = Vec::from_iter(faults.iter().map(|fault| row(fault, place, &examples, at)));
 
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/results.md");
     let document = std::fs::read_to_string(path).expect("the document is there");
     let table = document.lines().skip_while(|line| !line.starts_with("| fault | where |"));
-    let table: Vec<&str> = table.skip(2).take_while(|line| line.starts_with('|')).collect();
+    let mut table: Vec<&str> = table.skip(2).take_while(|line| line.starts_with('|')).collect();
+    assert_eq!(table.len(), OF_HOSTS.len() + 2 * OF_LINKS.len());
+    table.retain(|line| line.contains(&format!("` | {place} |")));
     assert!(table == rows, "docs/results.md must say:\n{}", rows.join("\n"));
+}
+
+#[test]
+fn faults_of_hosts_do_what_the_documentation_says() {
+    assert_documented(&OF_HOSTS, "host", |example| example.host);
+}
+
+#[test]
+fn faults_of_links_to_the_client_do_what_the_documentation_says() {
+    assert_documented(&OF_LINKS, "client and host", |example| example.link);
+}
+
+#[test]
+fn faults_of_links_between_hosts_do_what_the_documentation_says() {
+    assert_documented(&OF_LINKS, "host and host", |example| example.inner_link);
 }
 
 /// Lost and torn writes show only after a restart, which the table does not have.
