@@ -155,6 +155,23 @@ fn a_timeout_excuses_no_loss_that_the_writer_could_have_prevented() {
     }
 }
 
+/// The timeout moves across the instant at which its checkpoint is stored.
+#[test]
+fn a_silent_timeout_is_excused_only_where_an_honest_sink_loses_as_much() {
+    let path = "tests/strategies/silent-timeout.toml";
+    let honest = parse(&text_of(path), path);
+    let buggy = parse(&format!("plant = \"expired-silently\"\n{}", text_of(path)), path);
+    let mut outcomes = BTreeSet::new();
+    for (honest_case, buggy_case) in honest.cases.iter().zip(&buggy.cases) {
+        let (honest, buggy) = (judge(&honest, honest_case, 0), judge(&buggy, buggy_case, 0));
+        let lost = (honest.counts.lost, buggy.counts.lost);
+        assert_ne!(honest.status, Status::Broken, "{}: {}", honest.run.case, summary(&honest));
+        assert_eq!(buggy.status == Status::Broken, lost.1 > lost.0, "{}: {lost:?}", buggy.run.case);
+        outcomes.insert((lost.0 > 0, lost.1 > 0));
+    }
+    assert_eq!(outcomes, [(false, false), (false, true), (true, true)].into());
+}
+
 #[test]
 fn run_and_replay_name_the_excuses_that_applied() {
     let scratch = Scratch::new("excuses");

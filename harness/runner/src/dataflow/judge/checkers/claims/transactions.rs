@@ -3,7 +3,7 @@
 //!
 //! A sink that lets a transaction expire tells its writer, and the writer tells its coordinator,
 //! which completes no further checkpoint and rolls the region back. So outputs are lost only if all
-//! parts of a checkpoint with them were stored before that news could arrive.
+//! parts of a checkpoint with them were stored and reported before that news could arrive.
 
 use super::bounds::{Excuses, Scope};
 use super::table::Excuse;
@@ -21,8 +21,8 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
     let (run, systems) = (case.run, &case.run.plan.systems);
     for (sink, machine) in (0..).map(NodeId).zip(&run.nodes) {
         for timeout in &machine.log.timeouts {
-            let stored = stored_at(run, sink, timeout);
-            let expired = stored.is_some_and(|stored| stored <= known_by(case, sink, timeout));
+            let reported = reported_at(run, sink, timeout);
+            let expired = reported.is_some_and(|at| at <= known_by(case, sink, timeout));
             let lost = if expired { &timeout.lost[..] } else { &[] };
             for operator in operators_hit(systems, sink) {
                 let situation = Situation { expired, ..undisturbed(systems, operator) };
@@ -34,10 +34,10 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
     }
 }
 
-/// When the tasks and the sink had stored their parts of the checkpoint whose commit came too late,
-/// ns. `None`: no commit came, or nothing was stored. The coordinator's own save does not count: once it has begun, no
-/// news can stop it.
-fn stored_at(run: &RunLog, sink: NodeId, timeout: &Timeout) -> Option<Nanos> {
+/// When the coordinator had heard, at the earliest, that the tasks and the sink had stored their
+/// parts of the checkpoint whose commit came too late, ns. `None`: no commit came, or nothing was
+/// stored. The coordinator's own save does not count: once it has begun, no news can stop it.
+fn reported_at(run: &RunLog, sink: NodeId, timeout: &Timeout) -> Option<Nanos> {
     let (systems, number) = (&run.plan.systems, timeout.checkpoint?);
     let saved = |node: &NodeId, is_part: &dyn Fn(SaveKey) -> bool| {
         let mut saves = run.nodes[node.index()].log.saved_keys.iter();
@@ -50,7 +50,8 @@ fn stored_at(run: &RunLog, sink: NodeId, timeout: &Timeout) -> Option<Nanos> {
         replicas.filter_map(|node| saved(node, &|key| key.number == number)).min()
     });
     let prepared = SaveKey { slot: u32::from(timeout.writer.0), number };
-    parts.chain(saved(&sink, &|key| key == prepared)).max()
+    let stored = parts.chain(saved(&sink, &|key| key == prepared)).max()?;
+    Some(stored + run.plan.shortest_latency_ns())
 }
 
 /// When the coordinator has heard of a timeout at the latest, ns: after two messages, which faults
@@ -63,8 +64,7 @@ fn known_by(case: &Comparison, sink: NodeId, timeout: &Timeout) -> Nanos {
             || systems.node(*node).instance == writer
             || systems.coordinators(writer).contains(node)
     };
-    // Twice the time of two messages, as a margin.
-    let mut way = 4 * plan.longest_latency_ns();
+    let mut way = 2 * plan.longest_latency_ns();
     if plan.bandwidth_bytes_per_s > 0 {
         // Queues at links are only sampled, so the margin includes the detection timeout.
         let queued = run.waiting.iter().copied().max().unwrap_or(0);
