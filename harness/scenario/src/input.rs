@@ -22,7 +22,7 @@ type ReadAs = (PathBuf, Option<u64>, &'static str);
 #[derive(Debug)]
 pub struct Recordings {
     base_dir: PathBuf,
-    read: Mutex<BTreeMap<ReadAs, Result<Arc<Recording>, String>>>,
+    read: Mutex<BTreeMap<ReadAs, Result<Arc<Recording>, Problem>>>,
     events: EventFiles,
 }
 
@@ -38,7 +38,7 @@ impl Recordings {
         &self.base_dir
     }
 
-    fn read(&self) -> MutexGuard<'_, BTreeMap<ReadAs, Result<Arc<Recording>, String>>> {
+    fn read(&self) -> MutexGuard<'_, BTreeMap<ReadAs, Result<Arc<Recording>, Problem>>> {
         self.read.lock().expect("reading a stream does not panic")
     }
 
@@ -70,18 +70,13 @@ impl Recordings {
                     let n = list.len();
                     elsewhere(list);
                     let problems = if n == 1 { "an error" } else { "errors" };
-                    format!("the recorded stream `{file}` has {problems}")
+                    Problem::new(format!("the recorded stream `{file}` has {problems}"))
                 }
-                ReadError::File(why) => format!("cannot read `{file}`: {why}"),
+                ReadError::File(why) => Problem::new(format!("cannot read `{file}`: {why}"))
+                    .help("a path is relative to the scenario's directory"),
             })
         });
-        entry.clone().map_err(|why| {
-            if why.starts_with("cannot") {
-                Problem::new(why).help("a path is relative to the scenario's directory")
-            } else {
-                Problem::new(why)
-            }
-        })
+        entry.clone()
     }
 }
 
