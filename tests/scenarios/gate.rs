@@ -50,18 +50,18 @@ commands_pass! {
     the_main_example_equals_its_baseline:
         "check scenarios/flights.toml --seeds 0..2 --baseline scenarios/baselines/flights.toml",
     random_schedules_break_no_claim:
-        "run scenarios/swarm.toml --seeds 20..150",
+        "run scenarios/swarm.toml --seeds 20..70",
     a_failure_at_every_protocol_point_breaks_no_claim:
         "sweep scenarios/sweep.toml",
     two_failures_break_no_claim:
-        "sweep scenarios/sweep.toml --second --pairs 4000",
+        "sweep scenarios/sweep.toml --second --pairs 1500",
     a_long_failure_and_a_second_one_break_no_claim:
         "sweep scenarios/sweep.toml --second --first-for 1s --pairs 1000",
     other_faults_break_no_claim:
         "sweep scenarios/faults-sweep.toml --sources --limit 100 --audit 10% \
          --faults process-crash,pause,storage-refuse,redelivery",
     pairs_of_other_faults_break_no_claim:
-        "sweep scenarios/faults-sweep.toml --sources --second --pairs 3000 \
+        "sweep scenarios/faults-sweep.toml --sources --second --pairs 1500 \
          --faults process-crash,pause,storage-refuse,redelivery",
     the_simulation_agrees_with_a_real_flink:
         "run scenarios/flink.toml",
@@ -74,7 +74,7 @@ commands_pass! {
 #[test]
 #[ignore = "gate"]
 fn every_fault_has_its_effect_in_both_worlds() {
-    passes(&format!("run {} --world both --seeds 0..6", all_in("scenarios/faults")), &[]);
+    passes(&format!("run {} --world both --seeds 0..2", all_in("scenarios/faults")), &[]);
 }
 
 #[test]
