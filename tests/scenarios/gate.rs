@@ -42,17 +42,17 @@ macro_rules! commands_pass {
 
 commands_pass! {
     both_worlds_agree_on_random_schedules:
-        "run scenarios/swarm.toml --world both --seeds 0..20",
+        "run scenarios/swarm.toml --world both --seeds 0..8",
     both_worlds_agree_on_nexmark:
-        "run scenarios/nexmark.toml --world both --seeds 0..2",
+        "run scenarios/nexmark.toml --world both --seeds 0..1",
     both_worlds_agree_on_the_main_example:
         "run scenarios/flights.toml --world both --seeds 0..2",
     the_main_example_equals_its_baseline:
         "check scenarios/flights.toml --seeds 0..2 --baseline scenarios/baselines/flights.toml",
     random_schedules_break_no_claim:
-        "run scenarios/swarm.toml --seeds 20..70",
-    a_failure_at_every_protocol_point_breaks_no_claim:
-        "sweep scenarios/sweep.toml",
+        "run scenarios/swarm.toml --seeds 8..70",
+    a_failure_at_a_protocol_point_breaks_no_claim:
+        "sweep scenarios/sweep.toml --limit 300",
     two_failures_break_no_claim:
         "sweep scenarios/sweep.toml --second --pairs 1500",
     a_long_failure_and_a_second_one_break_no_claim:

@@ -14,18 +14,22 @@ rate_per_s = 1000
 generated = { tuples = 1000, keys = 10 }
 ";
 
-#[test]
-#[ignore = "gate"]
-fn a_scenario_changed_anywhere_is_an_answer() {
-    let bytes = FULL.as_bytes();
-    for at in 0..bytes.len() {
-        for new in [b'"', b'{', b'9', b'.', b'\n', b'z'] {
-            let mut changed = bytes.to_vec();
-            changed[at] = new;
-            let _ = read(&String::from_utf8_lossy(&changed));
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_scenario_changed_anywhere_is_an_answer() {
+        let bytes = FULL.as_bytes();
+        for at in 0..bytes.len() {
+            for new in [b'"', b'{', b'9', b'.', b'\n', b'z'] {
+                let mut changed = bytes.to_vec();
+                changed[at] = new;
+                let _ = read(&String::from_utf8_lossy(&changed));
+            }
+            let without = [&bytes[..at], &bytes[at + 1..]].concat();
+            let _ = read(&String::from_utf8_lossy(&without));
         }
-        let without = [&bytes[..at], &bytes[at + 1..]].concat();
-        let _ = read(&String::from_utf8_lossy(&without));
     }
 }
 

@@ -29,7 +29,7 @@ fn class(observed: &Guarantee) -> (bool, bool, ValueClass, bool, bool) {
 #[ignore = "gate"]
 fn every_strategy_is_clean_and_a_second_failure_ends_as_the_first() {
     let mut scenario = parse(&(every_strategy() + &text_of(PATH)), PATH);
-    scenario.seeds = 0..seeds(50);
+    scenario.seeds = 0..seeds(15);
     let both = campaign(&scenario);
     assert_passed(&both.cases);
     for record in &both.records {

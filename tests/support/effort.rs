@@ -2,6 +2,7 @@
 //!
 //! `cargo test` runs every test that is not ignored. The gate runs the ignored ones, in an optimised
 //! build. `.ci/wide` runs some of those again with more seeds, which it gives in `AFTERMATH_SEEDS`.
+//! Only it runs the ignored tests of a module named `wide`.
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Effort {

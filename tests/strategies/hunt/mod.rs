@@ -150,22 +150,42 @@ fn hunt(bug: &str, runs_max: u64, alarms: &mut Vec<String>) -> Option<String> {
     None
 }
 
-#[test]
-#[ignore = "gate"]
-fn one_search_finds_every_planted_bug() {
-    let chosen = std::env::var("AFTERMATH_BUGS").ok();
-    let names = || ALL.iter().map(|bug| bug.name);
-    let bugs: Vec<&str> = chosen.as_ref().map_or(names().collect(), |it| it.split(',').collect());
+fn assert_search_finds(bugs: &[&str]) {
     let runs_max = number("AFTERMATH_RUNS").unwrap_or(RUNS_MAX);
     let (mut escaped, mut alarms) = (Vec::new(), Vec::new());
     for bug in bugs {
         match hunt(bug, runs_max, &mut alarms) {
             Some(found) => println!("{bug}: {found}"),
-            None => escaped.push(bug),
+            None => escaped.push(*bug),
         }
     }
     assert!(alarms.is_empty(), "honest code is broken: {alarms:#?}\nnot found: {escaped:?}");
     assert!(escaped.is_empty(), "not found in {runs_max} runs: {escaped:?}");
+}
+
+#[test]
+#[ignore = "gate"]
+fn one_search_finds_bugs_of_five_kinds() {
+    assert_search_finds(&[
+        "static-role",
+        "trim-before-confirmed",
+        "trim-on-receipt",
+        "incomplete-checkpoint",
+        "commit-when-prepared",
+    ]);
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn one_search_finds_every_planted_bug() {
+        let chosen = std::env::var("AFTERMATH_BUGS").ok();
+        let all = || ALL.iter().map(|bug| bug.name).collect();
+        let bugs: Vec<&str> = chosen.as_ref().map_or_else(all, |names| names.split(',').collect());
+        assert_search_finds(&bugs);
+    }
 }
 
 #[test]

@@ -142,13 +142,23 @@ fn swarms_find_most_planted_bugs() {
     }
 }
 
-#[test]
-#[ignore = "gate"]
-fn honest_code_passes_under_the_same_schedules() {
-    for hunt in HUNTS {
-        for record in campaign(&hunt.scenario(true, 0..hunt.seeds)).records {
-            let reasons = record.reasons.join("; ");
-            assert_ne!(record.status, Status::Broken, "{}: {}: {reasons}", hunt.bug, record.replay);
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn honest_code_passes_under_the_same_schedules() {
+        for hunt in HUNTS {
+            for record in campaign(&hunt.scenario(true, 0..hunt.seeds)).records {
+                let reasons = record.reasons.join("; ");
+                assert_ne!(
+                    record.status,
+                    Status::Broken,
+                    "{}: {}: {reasons}",
+                    hunt.bug,
+                    record.replay
+                );
+            }
         }
     }
 }
