@@ -10,6 +10,7 @@
 //! still or is cut off, and while one of their instances has no living machine. A machine that died
 //! long before is no excuse. Overloaded runs are not judged, nor is a region whose coordinator has
 //! read a store that had lost its term: the members may ignore its commands, until one obeys.
+//! A replica that dies as it takes over from a living leader needs no successor if that one goes on.
 
 use super::Comparison;
 use crate::dataflow::judge::impact::FaultFacts;
@@ -34,7 +35,7 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
         let instance = systems.node(fault.node).instance;
         let replicas = &systems.instance(instance).replicas;
         let leads = leader(run, instance, fault.hit.at) == fault.node;
-        if replicas.len() == 1 || !leads {
+        if replicas.len() == 1 || !leads || left_its_predecessor_leading(case, fault) {
             continue;
         }
         let point = point(run, instance);
@@ -59,6 +60,24 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
         }));
     }
     witnesses
+}
+
+/// Whether a replica was killed as it took over from a living leader, which never heard of it.
+fn left_its_predecessor_leading(case: &Comparison, fault: &FaultFacts) -> bool {
+    let (run, at) = (case.run, fault.hit.at);
+    let instance = run.plan.systems.node(fault.node).instance;
+    let predecessor = leader(run, instance, at.saturating_sub(1));
+    let marks = |node: NodeId| run.nodes[node.index()].log.marks.iter();
+    let led_from = marks(predecessor).rfind(|mark| mark.name == "took-over" && mark.at < at);
+    let led = led_from.map_or(0, |mark| mark.at)..=at + take_over_timeout(run, instance);
+    let was_killed = case.faults.iter().any(|other| {
+        other.kind.kills() && other.node == predecessor && led.contains(&other.hit.at)
+    });
+    predecessor != fault.node
+        && run.plan.systems.region_of(fault.node).is_none()
+        && point(run, instance) == "took-over"
+        && !was_killed
+        && !marks(predecessor).any(|mark| mark.name == "deposed" && led.contains(&mark.at))
 }
 
 /// The point at which a replica takes over. Coordinators have one of their own.

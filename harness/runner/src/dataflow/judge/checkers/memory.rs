@@ -4,14 +4,15 @@
 //! retained tuples in the last quarter are each above 1.25 times that of the second quarter and two
 //! tuples. All three, because a burst of outputs (a closing window) raises the maximum of the
 //! quarter that it falls into and says nothing about growth, while every log that is trimmed too
-//! late, or never, does not fall back to where it was either. Judged in the reference run over the whole
-//! stream, and in the run from the last R3 on while every pair is complete. A stretch is long
+//! late, or never, does not fall back to where it was either. Judged in the reference run over the
+//! whole stream, and in the run from the last R3 on while every pair is complete. A stretch is long
 //! enough if it is at least eight times the interval M plus the span W, and four times that and
-//! what a trim takes (two saves, six hops, waiting for links, stores and copies); a shorter one is not
-//! judged, nor is anything where more comes in than is worked off, nor a stretch in which more
-//! comes in later on, as a whole or in its largest burst. The outputs of a join vary with its
-//! keys, so growth that the reference run's output rate explains is not judged either. If a
-//! change of parallelism has left a backlog, the stretch before that change is judged instead.
+//! what a trim takes (two saves, six hops, waiting for links, stores and copies); a shorter one is
+//! not judged, nor is anything where more comes in than is worked off, nor a stretch in which more
+//! comes in later on, as a whole or in its largest burst. The outputs of a join vary with its keys,
+//! so growth that the reference run's output rate explains is not judged either, nor growth that
+//! longer copies and saves explain. If a change of parallelism has left a backlog, the stretch
+//! before that change is judged instead.
 
 use super::Comparison;
 use crate::dataflow::plan::RunPlan;
@@ -112,6 +113,9 @@ pub struct Quarter {
     min: u64,
     /// Outputs of the reference run in this quarter.
     outputs: u64,
+    /// The interval, and four times the longest copy of the state and the longest wait for a link
+    /// or a device in this quarter, ns. A checkpoint that outlasts the interval delays the next.
+    cycle_ns: Nanos,
 }
 
 impl Quarter {
@@ -119,6 +123,13 @@ impl Quarter {
         grows(earlier.max, self.max)
             && grows(earlier.median, self.median)
             && grows(earlier.min, self.min)
+    }
+
+    /// Whether slower saves explain the growth since `earlier`: a state that grows takes longer.
+    fn follows_saves(&self, earlier: &Quarter) -> bool {
+        let [max, median, min] = [earlier.max, earlier.median, earlier.min]
+            .map(|retained| retained.saturating_mul(self.cycle_ns) / earlier.cycle_ns.max(1));
+        !self.exceeds(&Quarter { max, median, min, ..*earlier })
     }
 
     /// Whether more outputs explain the growth since `earlier`. They never do if memory no longer
@@ -192,18 +203,24 @@ pub fn stretch(run: &RunLog, reference: &RunLog, from: Nanos, to: Nanos) -> Opti
         let inside = samples(run).filter(|(at, _)| (from..to).contains(at));
         let mut retained: Vec<u64> = inside.map(|(_, retained)| retained).collect();
         retained.sort_unstable();
+        let waits = samples(run).zip(&run.waiting).filter(|((at, _), _)| (from..to).contains(at));
+        let waiting = waits.map(|(_, waiting)| *waiting).max().unwrap_or(0);
+        let stalls = run.nodes.iter().flat_map(|node| &node.log.stalls);
+        let copies = stalls.filter(|(at, _)| (from..to).contains(at));
+        let copying = copies.map(|(at, until)| until - at).max().unwrap_or(0);
         Quarter {
             max: retained.last().copied().unwrap_or(0),
             min: retained.first().copied().unwrap_or(0),
             median: retained.get(retained.len() / 2).copied().unwrap_or(0),
             outputs: outputs_before(to) - outputs_before(from),
+            cycle_ns: run.plan.systems.settings.interval + 4 * (waiting + copying),
         }
     };
     let (second, last) = (of(from + quarter, from + 2 * quarter), of(to - quarter, to));
     if !last.exceeds(&second) {
         return Some([second, last]);
     }
-    if last.follows_outputs(&second) {
+    if last.follows_outputs(&second) || last.follows_saves(&second) {
         return None;
     }
     match run.plan.systems.rescale.filter(|rescale| rescale.at < to) {

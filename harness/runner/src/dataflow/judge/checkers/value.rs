@@ -8,6 +8,7 @@
 //! values stay wrong.
 
 use super::Comparison;
+use crate::dataflow::judge::metrics::recovery::FaultRecovery;
 use crate::dataflow::plan::reach::span_ns;
 use crate::dataflow::world::machine::FaultHit;
 use crate::dataflow::world::run::RunLog;
@@ -34,7 +35,13 @@ pub fn classify(case: &Comparison) -> ValueClass {
         let fault = case.fault(recovery.fault);
         fault.kind.kills() && fault.hit.was_primary
     });
-    let back = stopped.try_fold(0, |latest, from| Some(from.back_at?.max(latest)));
+    // The first new output may come from another instance, before the successor leads.
+    let led_at = |from: &FaultRecovery| {
+        let instance = case.run.plan.systems.node(case.fault(from.fault).node).instance;
+        case.run.mark_after(instance, "took-over", from.at).unwrap_or(0)
+    };
+    let back =
+        stopped.try_fold(0, |latest, from| Some(from.back_at?.max(led_at(from)).max(latest)));
     let Some(back) = back else { return ValueClass::Converges };
     let recovered = led_on(case, recovered.max(back).max(set_back_until(case)));
     // Old inputs that come again spoil new outputs until then.

@@ -110,6 +110,15 @@ impl<'a> Excuses<'a> {
         }
     }
 
+    /// The claims so far, each with the start of its outage and its scope.
+    pub fn claims(&self) -> Vec<(Claim, Nanos, Scope)> {
+        let claim = |bound: &Bound| match bound.answer {
+            Answer::Claim(claim) => Some((claim, bound.outage.start, bound.scope.clone())),
+            Answer::NotCovered(_) => None,
+        };
+        self.bounds.iter().filter_map(claim).collect()
+    }
+
     /// The outputs that no excuse covers: one finding for each kind, and witnesses. Then the
     /// excuses that were the first to cover an output.
     pub fn unexplained(&self) -> (Vec<Finding>, Vec<Witness>, BTreeSet<Excuse>) {
@@ -166,17 +175,20 @@ pub fn fanning_out(systems: &Plan) -> impl Iterator<Item = &OperatorPlan> {
     systems.operators.iter().filter(|plan| plan.operator().is_some_and(|it| it.fans_out()))
 }
 
-/// Whether wrong values can change which outputs exist, because a custom dataflow has an operator
-/// that may drop tuples behind one with state.
-fn filters_by_state(systems: &Plan) -> bool {
+/// The operators of a custom dataflow that may drop tuples, and come behind one with state. There
+/// wrong values can change which outputs exist.
+pub fn filters_behind_state(systems: &Plan) -> impl Iterator<Item = OperatorId> {
     let specs = (0..).map(OperatorId).zip(&systems.graph.operators);
     let tasks = specs.filter_map(|(id, spec)| Some((id, spec, systems.operator(id).operator()?)));
-    let mut filters = tasks.clone().filter(|(_, spec, _)| !spec.kind.keeps_every_tuple);
-    systems.output_paths.is_custom()
-        && filters.any(|(filter, ..)| {
-            let mut stateful = tasks.clone().filter(|(.., task)| task.span() != Span::Stateless);
-            stateful.any(|(id, ..)| leads_to(systems, id, filter))
-        })
+    let filters = tasks.clone().filter(|(_, spec, _)| !spec.kind.keeps_every_tuple);
+    filters.map(|(id, ..)| id).filter(move |filter| {
+        let mut stateful = tasks.clone().filter(|(.., task)| task.span() != Span::Stateless);
+        systems.output_paths.is_custom() && stateful.any(|(id, ..)| leads_to(systems, id, *filter))
+    })
+}
+
+fn filters_by_state(systems: &Plan) -> bool {
+    filters_behind_state(systems).next().is_some()
 }
 
 impl Bound {

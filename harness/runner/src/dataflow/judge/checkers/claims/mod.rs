@@ -9,6 +9,7 @@ mod arrival;
 mod back_pressure;
 mod bounds;
 mod failover;
+mod filtered;
 mod gave_up;
 mod lost_saves;
 mod redelivered;
@@ -46,6 +47,7 @@ pub fn excuses<'a>(case: &'a Comparison<'a>, without: Option<Excuse>) -> Excuses
     transactions::add(case, &mut excuses);
     back_pressure::add(case, &mut excuses);
     failover::allow_rollbacks(case, &mut excuses);
+    filtered::add(case, &mut excuses);
     excuses
 }
 

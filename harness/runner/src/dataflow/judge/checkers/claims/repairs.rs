@@ -6,10 +6,11 @@
 
 use super::Comparison;
 use crate::dataflow::judge::failovers::Failover;
+use crate::dataflow::judge::impact::FaultFacts;
 use crate::dataflow::plan::PlannedPlace;
 use crate::dataflow::plan::reach::{self, span_ns, undisturbed};
 use aftermath_core::faults::{Effect, LinkEffect};
-use aftermath_systems::claim::{Answer, UnderRepair};
+use aftermath_systems::claim::{Answer, FaultKind, UnderRepair};
 use aftermath_systems::plan::{ChannelPlan, Plan, RegionPlan};
 use aftermath_systems::protocol::{InstanceId, Nanos, NodeId, OperatorId};
 use std::collections::BTreeMap;
@@ -39,7 +40,7 @@ impl Repairs {
             Some(recovery) => recovery.recovered_at.unwrap_or(Nanos::MAX),
             None => failover.at,
         };
-        let over = saved_anew(case, failover.repaired.max(recovered));
+        let over = saved_anew(case, failover, failover.repaired.max(recovered));
         let over = heard_by(case, failover, over);
         let fresh = Repair { since: failover.at, ..Repair::default() };
         let repair = self.0.entry((failover.instance, failover.killed)).or_insert(fresh);
@@ -163,13 +164,34 @@ fn heard_by(case: &Comparison, failover: &Failover, sent: Nanos) -> Nanos {
 }
 
 /// When all machines have saved or acknowledged anew the tuples that came until `from`, ns: two
-/// intervals and saves later, counted from the end of every fault that made saves fail meanwhile.
-fn saved_anew(case: &Comparison, from: Nanos) -> Nanos {
+/// intervals and saves later, counted from the end of every fault that made saves fail meanwhile,
+/// or kept the checkpoints of a receiver from its standby.
+fn saved_anew(case: &Comparison, failover: &Failover, from: Nanos) -> Nanos {
     let (plan, systems) = (&case.run.plan, &case.run.plan.systems);
     let cycles = systems.settings.interval.saturating_add(plan.longest_save_ns());
     let cycles = cycles.saturating_mul(2).saturating_add(span_ns(systems));
-    let refusing = case.faults.iter().map(|fault| fault.hit).filter(|hit| hit.saves.refused > 0);
-    refusing.fold(from.saturating_add(cycles), |over, hit| match hit.healed {
+    let outputs = &systems.instance(failover.instance).outputs;
+    let is_saving_receiver = |node: &NodeId| {
+        let instance = systems.node(*node).instance;
+        plan.strategy(systems.instance(instance).operator).trims_follow_saves()
+            && systems.instance(instance).replicas.len() > 1
+            && systems.region_of(*node).is_none()
+            && outputs.iter().any(|channel| systems.channel(*channel).to == instance)
+    };
+    let are_a_pair = |(one, other): &(NodeId, NodeId)| {
+        systems.node(*one).instance == systems.node(*other).instance && is_saving_receiver(one)
+    };
+    let stops_saves = |fault: &&FaultFacts| match &plan.faults[fault.hit.fault].place {
+        PlannedPlace::Links { pairs, .. } => {
+            fault.hit.touched.messages > 0 && pairs.iter().any(are_a_pair)
+        }
+        PlannedPlace::Node { .. } => {
+            fault.hit.saves.refused > 0
+                || (fault.kind == FaultKind::Pause && is_saving_receiver(&fault.node))
+        }
+    };
+    let stopping = case.faults.iter().filter(stops_saves).map(|fault| fault.hit);
+    stopping.fold(from.saturating_add(cycles), |over, hit| match hit.healed {
         _ if hit.at > over => over,
         Some(healed) => over.max(healed.saturating_add(cycles)),
         None => Nanos::MAX,

@@ -61,6 +61,8 @@ excuses! {
         "Table rows that a replaced leader overwrites with older ones without fencing."
     RescaledReplay "rescaled-replay" "rescaling.rs"
         "Duplicates and their effects, if keys move to other instances during a replay."
+    FilteredWrongValue "filtered-wrong-value" "filtered.rs"
+        "Outputs behind a filter of values, wherever the values that it reads may be wrong."
     LostSave "lost-save" "lost_saves.rs"
         "What the strategy claims after it has read a store that lost a durable save."
     TransactionTimeout "transaction-timeout" "transactions.rs"
