@@ -155,6 +155,44 @@ fn a_timeout_excuses_no_loss_that_the_writer_could_have_prevented() {
     }
 }
 
+#[test]
+fn a_window_of_processing_time_excuses_no_bug_in_another_branch() {
+    let text = r#"
+        strategies = ["passive-standby"]
+        input = { rate_per_s = 300, generated = { tuples = 1500, keys = 20 } }
+        timing.interval = "250ms"
+
+        [pipeline.operators]
+        in = { kind = "source" }
+        fork = { kind = "map", from = "in" }
+        count = { kind = "count", from = "fork" }
+        counts = { kind = "sink", from = "count" }
+        window = { kind = "timeout-window", from = "fork", window = "100ms" }
+        windows = { kind = "sink", from = "window" }
+
+        [[case]]
+        name = "fault"
+        fault = [
+            { slow-link = { between = ["fork", "window"], by = "20ms" }, at = "500ms", for = "100ms" },
+            { machine-loss = { node = "count" }, at = "3s", for = "1s" },
+        ]
+
+        [[case]]
+        name = "failover"
+        fault = [
+            { machine-loss = { node = "fork" }, at = "500ms", for = "100ms" },
+            { machine-loss = { node = "count" }, at = "3s", for = "1s" },
+        ]
+    "#;
+    for (plant, status) in [("", Status::NotCovered), ("plant = 'delta-skipped'", Status::Broken)] {
+        let scenario = parse(&format!("{plant}{text}"), "branches.toml");
+        for case in &scenario.cases {
+            let record = judge(&scenario, case, 0);
+            assert_eq!(record.status, status, "{}: {}", case.name, summary(&record));
+        }
+    }
+}
+
 /// The timeout moves across the instant at which its checkpoint is stored.
 #[test]
 fn a_silent_timeout_is_excused_only_where_an_honest_sink_loses_as_much() {

@@ -6,7 +6,7 @@
 //! message or when its oldest output is due. So an answer to one receiver changes when the others
 //! get their tuples.
 
-use super::arrival::changes_arrival;
+use super::arrival::{behind_arbitrary, changes_arrival};
 use super::bounds::{Excuses, Scope, downstream};
 use super::table::Excuse;
 use crate::dataflow::judge::checkers::Comparison;
@@ -26,8 +26,7 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
     let changed = |carriers: BTreeSet<OperatorId>, blocked: &dyn Fn(&OperatorId) -> bool| {
         let outputs = carriers.iter().flat_map(|id| &systems.operator(*id).outputs);
         let receivers = outputs.map(|edge| systems.edge(*edge).to);
-        let first = carriers.iter().copied().filter(blocked).chain(receivers).collect();
-        downstream(systems, downstream(systems, first).into_iter().filter(is_arbitrary).collect())
+        behind_arbitrary(systems, carriers.iter().copied().filter(blocked).chain(receivers))
     };
     if !(0..systems.operators.len()).any(|index| is_arbitrary(&OperatorId(index as u16))) {
         return;

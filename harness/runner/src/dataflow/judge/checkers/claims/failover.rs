@@ -1,7 +1,8 @@
 //! Excuses for the loss of a leader: what the strategies claim for it, and what their inputs and
 //! readers add to that.
 
-use super::bounds::{Excuses, OLD_ROWS, Scope};
+use super::arrival::behind_arbitrary;
+use super::bounds::{Excuses, OLD_ROWS, Scope, downstream};
 use super::repairs::Repairs;
 use super::sources::{keys_are_independent, resent_keys};
 use super::table::Excuse;
@@ -35,6 +36,10 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
                 (Answer::Claim(_), Some(keys)) if keys.is_empty() => {}
                 (Answer::Claim(_), Some(keys)) if keys_are_independent(systems) => {
                     excuses.add_scoped(Excuse::ResentInputs, answer, at, Scope::Keys(keys.clone()));
+                }
+                _ if excuse == Excuse::DelayedByFailover => {
+                    let changed = behind_arbitrary(systems, operators_hit(systems, failover.node));
+                    excuses.add_scoped(excuse, answer, at, Scope::Sinks(changed));
                 }
                 _ => {
                     let scope =
@@ -87,11 +92,6 @@ fn answers(
         return Vec::new();
     }
     let answer = |operator| {
-        if depends_on_arrival(systems, operator) {
-            // Any recovery delays tuples, and so changes the order in which they arrive.
-            let why = "a downstream operator depends on input arrival times";
-            return (Excuse::DelayedByFailover, Answer::NotCovered(why));
-        }
         let upstream_repeats = all.upstream_repeats(case, failover, operator);
         let under_repair = UnderRepair { upstream_repeats, ..repairs.at(case, failover, operator) };
         let situation = situation(case, failover, fault, operator, under_repair);
@@ -101,7 +101,20 @@ fn answers(
     let missed = hit.iter().filter(|operator| misses_inputs(run, **operator));
     let missed =
         missed.map(|operator| (Excuse::MissedInputs, gap(run, *operator))).collect::<Vec<_>>();
-    hit.into_iter().map(answer).chain(missed).collect()
+    // Any recovery delays tuples, and so changes the order in which they arrive.
+    let why = "a downstream operator depends on input arrival times";
+    let delayed = (Excuse::DelayedByFailover, Answer::NotCovered(why));
+    let changed = behind_arbitrary(systems, hit.iter().copied());
+    let feeds_other_sinks = |operator: OperatorId| {
+        let mut behind = downstream(systems, [operator].into()).into_iter();
+        behind.any(|id| systems.operator(id).outputs.is_empty() && !changed.contains(&id))
+    };
+    let of_operator = |operator| {
+        let delays = depends_on_arrival(systems, operator);
+        let claimed = (!delays || feeds_other_sinks(operator)).then(|| answer(operator));
+        delays.then_some(delayed).into_iter().chain(claimed)
+    };
+    hit.into_iter().flat_map(of_operator).chain(missed).collect()
 }
 
 /// Repeated inputs put old rows back. If a failover cuts them short, the newest does not return.
