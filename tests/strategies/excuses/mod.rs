@@ -8,7 +8,7 @@
 use crate::support::{
     Scratch, aftermath, judge, judge_logs, parse, reference_of, root, run_one, text_of,
 };
-use aftermath_record::record::{Record, Status};
+use aftermath_record::record::{Claimed, Record, Status};
 use aftermath_runner::dataflow::judge::checkers::{
     Comparison, Excuse, ReferenceFacts, judge_without,
 };
@@ -191,6 +191,29 @@ fn a_window_of_processing_time_excuses_no_bug_in_another_branch() {
             assert_eq!(record.status, status, "{}: {}", case.name, summary(&record));
         }
     }
+}
+
+#[test]
+fn a_filter_excuses_no_loss_after_a_failure_behind_it() {
+    let text = r#"
+        strategies = ["upstream-backup"]
+        input = { rate_per_s = 100, generated = { tuples = 200, keys = 5 } }
+        protection.dedup = "off"
+        pipeline.protect = ["map"]
+        fault = [{ machine-loss = { node = "map" }, at = "500ms" }]
+
+        [pipeline.operators]
+        in = { kind = "source" }
+        sum = { kind = "sum", from = "in" }
+        filter = { kind = "filter", from = "sum", keep = "odd-values" }
+        map = { kind = "map", from = "filter" }
+        count = { kind = "count", from = "map" }
+        out = { kind = "sink", from = "count" }
+    "#;
+    let scenario = parse(text, "behind.toml");
+    let record = judge(&scenario, &scenario.cases[0], 0);
+    assert_eq!(record.status, Status::Held, "{}", summary(&record));
+    assert!(matches!(record.claimed, Claimed::Guarantee(claim) if !claim.gap && !claim.state_same));
 }
 
 /// The timeout moves across the instant at which its checkpoint is stored.

@@ -5,6 +5,8 @@ use super::table::Excuse;
 use crate::dataflow::judge::checkers::Comparison;
 use aftermath_systems::claim::{Answer, Claim, Delivery, Value};
 use aftermath_systems::dataflow::OperatorSpec;
+use aftermath_systems::protocol::OperatorId;
+use std::collections::BTreeSet;
 
 /// Wherever wrong values are excused so far, the sinks behind such a filter may also miss outputs.
 pub fn add(case: &Comparison, excuses: &mut Excuses) {
@@ -15,16 +17,18 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
         systems.operator(*id).operator().is_some_and(|task| !task.fans_out())
             && !ignores_values(&systems.graph.operators[id.index()])
     });
-    let filtered = downstream(systems, by_value.collect());
-    if filtered.is_empty() {
+    let filters: BTreeSet<OperatorId> = by_value.collect();
+    if filters.is_empty() {
         return;
     }
     for (claim, at, scope) in excuses.claims() {
         let value = claim.value.min(joined.value);
-        let sinks = match scope {
-            Scope::Sinks(sinks) => &sinks & &filtered,
-            _ => filtered.clone(),
+        // A failure behind a filter does not change what the filter reads.
+        let reached = match scope {
+            Scope::Sinks(behind) => &behind & &filters,
+            _ => filters.clone(),
         };
+        let sinks = downstream(systems, reached);
         if value != Value::Same && !sinks.is_empty() {
             let answer = Answer::Claim(Claim { delivery: Delivery::GAP, value, ..Claim::PRECISE });
             excuses.add_scoped(Excuse::FilteredWrongValue, answer, at, Scope::Sinks(sinks));
