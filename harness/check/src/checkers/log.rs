@@ -264,21 +264,27 @@ impl<'a> Log<'a, '_> {
         }
     }
 
-    /// A place with two values is reported as that.
+    /// A place with two values is reported as that. One beyond the end of the final read may hold a
+    /// second copy, which a slow read has not reached.
     fn check_moves(&self, last: usize, lost: &BTreeSet<Name>, findings: &mut Findings) {
         let records = &self.reads[&last];
         let names = BTreeSet::from_iter(records.iter().map(|record| record.name()));
         let places = BTreeSet::from_iter(records.iter().map(|record| record.place()));
         let empty =
             self.places.iter().filter(|(place, all)| all.len() == 1 && !places.contains(*place));
-        for ((partition, _), values) in empty {
+        for (place @ (partition, offset), values) in empty {
             let Some((value, claim)) = values.first_key_value() else { continue };
             let name = (*partition, *value);
-            if names.contains(&name)
-                && !lost.contains(&name)
-                && self.part.order.precedes(claim.by, last)
-            {
+            let is_due = names.contains(&name) && self.part.order.precedes(claim.by, last);
+            if !is_due || lost.contains(&name) {
+                continue;
+            }
+            if places.range(*place..).next().is_some_and(|later| later.0 == *partition) {
                 findings.add(MOVED, 1, named(name), &[claim.by, last]);
+            } else {
+                let name = named(name);
+                findings
+                    .incomplete(format!("the final read ended before offset {offset} of {name}"));
             }
         }
     }

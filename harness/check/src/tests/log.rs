@@ -74,6 +74,9 @@ fn a_weaker_guarantee_allows_only_its_own_anomaly() {
     let late =
         "send [0,1]; send [0,2]; poll = [[0,1,2],[0,2,1]]; final = [[0,0,1],[0,1,2],[0,2,1]]";
     expect(AT_LEAST_ONCE, &[(moved, "offset-conflict 1 [0, 2]"), (late, "valid")]);
+    let slow = "send [0,1] = [0,1,1]; final = [[0,0,1]]";
+    let caught_up = format!("{slow}; final = [[0,0,1],[0,1,1]]");
+    expect(AT_LEAST_ONCE, &[(slow, "undecided: the final read ended"), (&caught_up, "valid")]);
     let retried = "send [0,1] = [0,2,1] & send [0,2]; final = [[0,0,1],[0,1,2],[0,2,1]]";
     expect(AT_LEAST_ONCE, &[(retried, "valid"), ("send [0,1]; final = []", "lost 1 [0, 1]")]);
 }
