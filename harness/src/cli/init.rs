@@ -59,7 +59,7 @@ const OWN_WORKSPACE: &str = "
 
 /// Writes a template, and prints its files and the command that runs it.
 pub fn init(args: &InitArgs, templates: &Templates) -> Result<Exit, UsageError> {
-    let printed = match ENGINES.iter().find(|it| args.template.as_deref() == Some(it.name)) {
+    let printed = match templates.engines().find(|it| args.template.as_deref() == Some(it.name)) {
         Some(engine) => write_translation(args, engine)?,
         None => write_template(args, templates).map_err(|message| wrong(harmless(&message)))?,
     };
@@ -162,10 +162,18 @@ impl Templates {
         table
     }
 
+    /// A program without templates has no `init`, and its own templates keep their names.
+    fn engines(&self) -> impl Iterator<Item = &'static Engine> + use<> {
+        let all = self.all;
+        ENGINES
+            .iter()
+            .filter(move |it| !all.is_empty() && all.iter().all(|own| own.name != it.name))
+    }
+
     /// The names and summaries, with those of the engines.
     fn listed(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
         let own = self.all.iter().map(|template| (template.name, template.summary));
-        own.chain(ENGINES.map(|engine| (engine.name, engine.summary)))
+        own.chain(self.engines().map(|engine| (engine.name, engine.summary)))
     }
 
     fn find(&self, name: Option<&str>) -> Result<&Template, String> {
@@ -351,6 +359,15 @@ mod tests {
         let folder = Unused::new("none");
         let error = write_template(&folder.args(None), &Templates::default()).unwrap_err();
         assert!(error.contains("no templates"), "{error}");
+    }
+
+    #[test]
+    fn a_template_of_the_program_comes_before_an_engine_of_its_name() {
+        const OWN: Template = Template { name: "flink", ..CRATE };
+        let names =
+            |all| Vec::from_iter(Templates { all, checkout: None }.engines().map(|it| it.name));
+        assert_eq!(names(&[OWN]), ["kafka-streams"]);
+        assert_eq!(names(&[]), [""; 0]);
     }
 
     #[test]
