@@ -5,6 +5,7 @@
 mod descriptor;
 mod layout;
 mod locks;
+mod mapping;
 mod path;
 mod real;
 
@@ -30,7 +31,7 @@ pub(super) fn install(files: &'static dyn Files, is_filtered: bool) {
 
 /// The frequent calls, which are cheaper through the GOT than through a trap.
 pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
-    vec![
+    let frequent = vec![
         (c"read", thin::<SYS_read, 3> as *const c_void),
         (c"write", thin::<SYS_write, 3> as *const c_void),
         (c"readv", thin::<SYS_readv, 3> as *const c_void),
@@ -41,7 +42,8 @@ pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
         (c"fsync", thin::<SYS_fsync, 1> as *const c_void),
         (c"fdatasync", thin::<SYS_fdatasync, 1> as *const c_void),
         (c"fcntl", thin::<SYS_fcntl, 3> as *const c_void),
-    ]
+    ];
+    [frequent, mapping::wrappers()].concat()
 }
 
 /// # Safety
@@ -54,7 +56,9 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
     // SAFETY: the caller's promise.
     unsafe {
         match number {
-            SYS_mmap => descriptor::map(files, args),
+            SYS_mmap | SYS_msync | SYS_munmap | SYS_mremap | SYS_mprotect | SYS_madvise => {
+                mapping::syscall(files, number, args)
+            }
             // Callers then fall back to read and write, as they must between file systems.
             SYS_copy_file_range => copies(files, first, args[2] as c_int, EXDEV),
             SYS_splice => copies(files, first, args[2] as c_int, EINVAL),

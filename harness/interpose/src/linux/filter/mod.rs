@@ -3,6 +3,8 @@
 //! It applies to the thread that installs it and to the threads started from there, for good. A
 //! smaller filter guards all other threads of the process.
 
+mod mappings;
+
 use super::gate::{FIRST_SOCKET, real, real_call_site};
 use crate::bpf::{ARCH, ARGS, AUDIT_ARCH, CALL_SITE, NUMBER, answer, jump, load, rule};
 use libc::*;
@@ -116,7 +118,7 @@ fn run_rules() -> Vec<Vec<sock_filter>> {
         rule(&[ALWAYS, LEGACY].concat(), &trap()),
         rule(CHANGING, &trap_if(0, BPF_JGT, 2, true)),
         rule(ON_DESCRIPTOR, &trap_if(0, BPF_JGE, FIRST_SOCKET as u32, true)),
-        rule(&[SYS_mmap], &trap_if(3, BPF_JSET, MAP_ANONYMOUS as u32, false)),
+        mappings::rules().concat(),
         // The kernel kills a process whose trapped thread has SIGSYS blocked.
         rule(&[SYS_rt_sigprocmask], &trap_if(0, BPF_JEQ, SIG_UNBLOCK as u32, false)),
         // A filter cannot read the flags of clone3. After ENOSYS, glibc calls clone.
