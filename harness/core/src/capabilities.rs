@@ -341,9 +341,27 @@ fn needs_hosts(effect: Effect) -> Option<FaultLimit> {
         Effect::Clock(_) => "only services and the nodes of a cluster have clocks of their own",
         Effect::Command => "only the nodes of a cluster run scripts",
         Effect::Cluster(_) => "only real clusters have this fault",
-        _ => return None,
+        _ => return needs_page_cache(effect),
     };
     Some(FaultLimit::Kind { why })
+}
+
+/// The options that only the disk of a service has.
+fn needs_page_cache(effect: Effect) -> Option<FaultLimit> {
+    let (key, usage, hint) = match effect {
+        Effect::Crash { leaves: Left::SizeOrData, .. } => {
+            ("independent_size", "with `independent_size`", "remove `independent_size`")
+        }
+        Effect::Storage(StorageEffect::FailMidway { partial_writes: true, .. }) => {
+            ("partial_writes", "with `partial_writes`", "remove `partial_writes`")
+        }
+        Effect::Storage(StorageEffect::FailMidway { .. }) => {
+            ("drops_pages", "with `drops_pages`", "remove `drops_pages`")
+        }
+        _ => return None,
+    };
+    let why = "it needs the simulated page cache of a service";
+    Some(FaultLimit::Setting { key, usage, why, hint })
 }
 
 fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
@@ -362,7 +380,9 @@ fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
 
 fn service_limit(effect: Effect) -> Option<FaultLimit> {
     match effect {
-        Effect::Terminate { .. } | Effect::Clock(_) => None,
+        Effect::Terminate { .. } | Effect::Clock(_) | Effect::Crash { .. } | Effect::Storage(_) => {
+            None
+        }
         _ => process_limit(effect),
     }
 }
@@ -398,7 +418,7 @@ fn engine_limit(effect: Effect) -> Option<FaultLimit> {
 
 fn real_engine_limit(effect: Effect) -> Option<FaultLimit> {
     let why = match effect {
-        Effect::Crash { leaves: Left::Written | Left::Synced, .. }
+        Effect::Crash { leaves: Left::Written | Left::Synced | Left::SizeOrData, .. }
         | Effect::Pause { .. }
         | Effect::Terminate { .. }
         | Effect::Command
@@ -455,7 +475,7 @@ fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
         | Effect::Clock(_)
         | Effect::Cluster(_)
         | Effect::Link(LinkEffect::Cut | LinkEffect::Slow { .. } | LinkEffect::Lose { .. }) => {
-            return None;
+            return needs_page_cache(effect);
         }
         Effect::Link(LinkEffect::LoseHeartbeats { .. }) => HEARTBEATS_ARE_OPAQUE,
         Effect::Link(_) => "the switch only drops and delays packets",
@@ -493,6 +513,21 @@ mod tests {
             "`faults.swarm` is not supported for real engines: it has no fault model to draw \
              schedules from; write the faults as [[fault]]; supported backends: strategies, \
              services, clusters"
+        );
+    }
+
+    #[test]
+    fn only_services_have_the_disk_options() {
+        let [loss, refuse] = [FaultKind::PowerLoss, FaultKind::StorageRefuse]
+            .map(|kind| Feature::fault(&(faults::of(kind).default)().with_disk_options()));
+        for backend in Capabilities::BUILT_IN {
+            let supported = [loss, refuse].map(|fault| backend.supports(fault));
+            assert_eq!(supported, [backend.name == "services"; 2], "{}", backend.name);
+        }
+        assert_eq!(
+            error(Capabilities::CLUSTERS, loss),
+            "`power-loss` with `independent_size` is not supported for clusters: it needs the \
+             simulated page cache of a service; remove `independent_size`"
         );
     }
 

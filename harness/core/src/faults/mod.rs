@@ -2,10 +2,12 @@
 //! write the file and its line below.
 
 use crate::seed::Draw;
+use crate::units::Share;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::Nanos;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
-use serde::{Deserialize, Serialize};
+use serde::ser::SerializeStruct;
+use serde::{Deserialize, Serialize, Serializer};
 
 /// One kind of fault. A value of the type holds its settings from the scenario.
 trait Fault: Default + JsonSchema {
@@ -141,6 +143,39 @@ impl FaultSettings {
         }
         self
     }
+
+    /// Turns on the options for the disk of a service. Kinds without any stay as they are.
+    pub fn with_disk_options(mut self) -> FaultSettings {
+        match &mut self {
+            FaultSettings::PowerLoss(loss) => loss.independent_size = true,
+            FaultSettings::StorageRefuse(refuse) => {
+                (refuse.partial_writes, refuse.drops_pages) = (true, true)
+            }
+            _ => {}
+        }
+        self
+    }
+}
+
+/// Writes settings that end with flags. A text leaves out those that are off, so that stored
+/// records stay the same. A plan for another process must have every field.
+fn serialize_flags<S: Serializer>(
+    serializer: S,
+    name: &'static str,
+    probability: Option<&Share>,
+    flags: &[(&'static str, bool)],
+) -> Result<S::Ok, S::Error> {
+    let is_text = serializer.is_human_readable();
+    let flags = flags.iter().filter(|(_, is_on)| *is_on || !is_text);
+    let fields = usize::from(probability.is_some()) + flags.clone().count();
+    let mut table = serializer.serialize_struct(name, fields)?;
+    if let Some(probability) = probability {
+        table.serialize_field("probability", probability)?;
+    }
+    for (key, is_on) in flags {
+        table.serialize_field(key, is_on)?;
+    }
+    table.end()
 }
 
 /// One of some values, drawn.
@@ -198,7 +233,9 @@ impl Effect {
             Effect::Link(LinkEffect::Again { .. }) => true,
             Effect::Link(effect) => effect.millionths().is_some_and(|m| m < CERTAIN),
             Effect::Storage(
-                StorageEffect::Refuse { millionths } | StorageEffect::Lose { millionths },
+                StorageEffect::Refuse { millionths }
+                | StorageEffect::FailMidway { millionths, .. }
+                | StorageEffect::Lose { millionths },
             ) => millionths < CERTAIN,
             Effect::Storage(_) | Effect::Crash { .. } => false,
             Effect::Pause { .. } | Effect::SlowServices { .. } => false,
@@ -242,6 +279,8 @@ pub enum Left {
     Written,
     /// Only what was fsynced.
     Synced,
+    /// As [`Left::Synced`], and a file may keep its new size without its new data, or the reverse.
+    SizeOrData,
     Nothing,
 }
 
@@ -310,6 +349,8 @@ pub enum StorageEffect {
     /// A save that starts during the fault fails with this probability, and the process gets an
     /// error.
     Refuse { millionths: u32 },
+    /// As [`StorageEffect::Refuse`], but a call that fails may have changed the file.
+    FailMidway { millionths: u32, partial_writes: bool, drops_pages: bool },
     /// A save that starts during the fault is reported durable and lost with this probability.
     Lose { millionths: u32 },
     /// A kill during the fault that interrupts a save to the local disk destroys the old version.
@@ -367,6 +408,18 @@ pub fn of(kind: FaultKind) -> &'static FaultEntry {
 mod tests {
     use super::*;
     use crate::seed::Seed;
+
+    #[test]
+    fn disk_options_are_written_only_if_they_are_on() {
+        let plain =
+            [FaultKind::PowerLoss, FaultKind::StorageRefuse].map(|kind| (of(kind).default)());
+        let text = serde_json::to_string(&plain).unwrap();
+        assert_eq!(text, r#"[{"power-loss":{}},{"storage-refuse":{"probability":"100%"}}]"#);
+        for settings in plain.map(FaultSettings::with_disk_options) {
+            let text = serde_json::to_string(&settings).unwrap();
+            assert_eq!(serde_json::from_str::<FaultSettings>(&text).unwrap(), settings);
+        }
+    }
 
     #[test]
     fn drawn_settings_do_something_and_not_always_the_same() {

@@ -24,6 +24,8 @@ pub(super) struct Cache {
     changes: VecDeque<(u64, Change)>,
     /// The sum of the weights of `changes`.
     weight: u64,
+    /// The sequence number at the start of the last fsync that did not fail.
+    pub submitted: u64,
 }
 
 #[derive(Clone)]
@@ -78,6 +80,11 @@ impl Cache {
         !self.changes.is_empty()
     }
 
+    /// Whether the device has another size than readers see.
+    pub fn is_resized(&self) -> bool {
+        self.current.len() != self.durable.len()
+    }
+
     pub fn change(&mut self, sequence: u64, change: Change) {
         change.apply(&mut self.current);
         self.weight += change.weight();
@@ -99,12 +106,39 @@ impl Cache {
         }
     }
 
+    /// Forgets the data of the writes after this sequence number that no fsync has begun to write,
+    /// and returns whether there were any. The file keeps its size.
+    ///
+    /// Linux marks such pages clean, and may evict them at any time. Here it does so at once.
+    pub fn drop_writes(&mut self, after: u64) -> bool {
+        let (after, mut has_dropped) = (after.max(self.submitted), false);
+        let mut content = self.durable.clone();
+        self.changes.retain_mut(|(sequence, change)| {
+            if let Change::Write { offset, bytes } = change
+                && *sequence > after
+            {
+                has_dropped = true;
+                let end = *offset + bytes.len() as u64;
+                if end <= content.len() {
+                    return false;
+                }
+                *change = Change::SetLen(end);
+            }
+            change.apply(&mut content);
+            true
+        });
+        self.current = content;
+        self.weight = self.changes.iter().map(|(_, change)| change.weight()).sum();
+        has_dropped
+    }
+
     /// Forgets the changes that are not durable.
     pub fn discard(&mut self) {
         *self = Cache::clean(std::mem::take(&mut self.durable));
     }
 
-    pub fn lose_power(&mut self, survival: Survival, draw: &mut Draw) {
+    /// Keeps a part of the changes. The size follows the data, unless `size` is given.
+    pub fn lose_power(&mut self, size: Option<Survival>, survival: Survival, draw: &mut Draw) {
         let mut steps = Vec::new();
         for (_, change) in &self.changes {
             if let Change::Write { offset, bytes } = change {
@@ -115,14 +149,17 @@ impl Cache {
             }
         }
         // The inode on the device is the one after `reach` steps.
-        let reach = survival.reach(steps.len(), draw);
+        let reach = size.unwrap_or(survival).reach(steps.len(), draw);
         let content = &mut self.durable;
         // Sectors that missed a write. A later version would contain it, so they get none.
         let mut stale = BTreeSet::new();
+        // The first sector that a lost truncation has cut or freed.
+        let mut freed = u64::MAX;
         for (index, step) in steps.into_iter().enumerate() {
             let has_inode = index < reach;
             match step {
-                Step::Sector(at, bytes) if has_inode || survival.reorders() => {
+                Step::Sector(at, _) if at / SECTOR >= freed => {}
+                Step::Sector(at, bytes) if has_inode || size.is_some() || survival.reorders() => {
                     let end = at + bytes.len() as u64;
                     if has_inode && end > content.len() {
                         content.set_len(end);
@@ -137,6 +174,11 @@ impl Cache {
                 Step::Whole(change) if has_inode => {
                     change.apply(content);
                     stale.split_off(&content.len().div_ceil(SECTOR));
+                }
+                Step::Whole(Change::SetLen(len)) if size.is_some() => {
+                    if *len < content.len() {
+                        freed = freed.min(len / SECTOR);
+                    }
                 }
                 // What follows a lost truncation went to blocks that the inode does not have.
                 _ => break,

@@ -5,6 +5,7 @@ use aftermath_core::faults::StorageEffect;
 use aftermath_core::seed::Draw;
 use std::collections::BTreeMap;
 use std::io::Result;
+use std::ops::Range;
 use std::time::Duration;
 
 pub(super) struct Device {
@@ -15,11 +16,26 @@ pub(super) struct Device {
     draw: Draw,
     /// Whether an fsync was skipped since the last power loss.
     pub has_skipped: bool,
+    /// The fault that has cut the last write short, and fails the next one.
+    exhausted: Option<usize>,
+}
+
+/// The `storage-refuse` fault that rejects a call.
+pub(super) struct Refusal {
+    pub fault: usize,
+    partial_writes: bool,
+    pub drops_pages: bool,
 }
 
 impl Device {
     pub fn new(draw: Draw) -> Device {
-        Device { faults: Vec::new(), effects: BTreeMap::new(), draw, has_skipped: false }
+        Device {
+            faults: Vec::new(),
+            effects: BTreeMap::new(),
+            draw,
+            has_skipped: false,
+            exhausted: None,
+        }
     }
 
     pub fn begin(&mut self, fault: usize, effect: StorageEffect) {
@@ -28,6 +44,7 @@ impl Device {
 
     pub fn end(&mut self, fault: usize) {
         self.faults.retain(|(number, _)| *number != fault);
+        self.exhausted.take_if(|number| *number == fault);
     }
 
     pub fn take_effects(&mut self, fault: usize) -> Vec<(&'static str, u64)> {
@@ -53,22 +70,56 @@ impl Device {
         tear.map(|(fault, _)| *fault)
     }
 
-    /// Lets a change or an fsync pass, unless `storage-refuse` rejects it with `ENOSPC`.
+    /// Whether a fault with `drops_pages` is active.
+    pub fn drops_pages(&self) -> bool {
+        let mut effects = self.faults.iter().map(|(_, effect)| effect);
+        effects.any(|effect| matches!(effect, StorageEffect::FailMidway { drops_pages: true, .. }))
+    }
+
+    /// Draws whether a fault rejects the current call.
+    pub fn refusal(&mut self) -> Option<Refusal> {
+        self.faults.iter().find_map(|&(fault, effect)| {
+            let (millionths, partial_writes, drops_pages) = match effect {
+                StorageEffect::Refuse { millionths } => (millionths, false, false),
+                StorageEffect::FailMidway { millionths, partial_writes, drops_pages } => {
+                    (millionths, partial_writes, drops_pages)
+                }
+                _ => return None,
+            };
+            let is_drawn = self.draw.below(1_000_000) < millionths.into();
+            is_drawn.then_some(Refusal { fault, partial_writes, drops_pages })
+        })
+    }
+
+    /// Fails the current call with `ENOSPC`, as an effect of this fault.
+    pub fn reject<T>(&mut self, fault: usize) -> Result<T> {
+        self.count(fault, "writes failed", 1);
+        fail(libc::ENOSPC)
+    }
+
+    /// Lets a change pass, unless `storage-refuse` rejects it.
     pub fn admit(&mut self) -> Result<()> {
-        for &(fault, effect) in &self.faults {
-            if let StorageEffect::Refuse { millionths } = effect
-                && self.draw.below(1_000_000) < millionths.into()
-            {
-                self.count(fault, "writes failed", 1);
-                return fail(libc::ENOSPC);
-            }
+        self.refusal().map_or(Ok(()), |refusal| self.reject(refusal.fault))
+    }
+
+    /// Lets a write to this range of a file pass, and returns where it ends. A short write ends at
+    /// a multiple of `block`.
+    pub fn admit_write(&mut self, range: Range<u64>, block: u64) -> Result<u64> {
+        if let Some(fault) = self.exhausted.take() {
+            return self.reject(fault);
         }
-        Ok(())
+        let Some(refusal) = self.refusal() else { return Ok(range.end) };
+        let (first, last) = (range.start / block, (range.end - 1) / block);
+        if !refusal.partial_writes || first == last {
+            return self.reject(refusal.fault);
+        }
+        self.exhausted = Some(refusal.fault);
+        self.count(refusal.fault, "writes cut short", 1);
+        Ok((first + 1 + self.draw.below(last - first)) * block)
     }
 
     /// Starts an fsync. Returns its extra delay, and whether the device only pretends to do it.
-    pub fn sync(&mut self) -> Result<(Duration, bool)> {
-        self.admit()?;
+    pub fn sync(&mut self) -> (Duration, bool) {
         let (mut delay, mut is_skipped) = (Duration::ZERO, false);
         for (fault, effect) in self.faults.clone() {
             match effect {
@@ -86,6 +137,6 @@ impl Device {
             }
         }
         self.has_skipped |= is_skipped;
-        Ok((delay, is_skipped))
+        (delay, is_skipped)
     }
 }

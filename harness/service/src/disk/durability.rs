@@ -2,7 +2,7 @@
 
 use super::survival::Survival;
 use super::tree::{Body, Ino, Tree};
-use super::types::Handle;
+use super::types::{Handle, fail};
 use super::{Disk, State};
 use std::collections::BTreeSet;
 use std::io::Result;
@@ -23,10 +23,28 @@ pub(crate) struct Fsync {
 }
 
 impl State {
-    fn begin_sync(&mut self, inode: Option<Ino>) -> Result<Fsync> {
-        let (delay, is_skipped) = self.device.sync()?;
-        let through = if is_skipped { 0 } else { self.tree.sequence };
-        Ok(Fsync { takes: if self.is_ideal { delay } else { FSYNC + delay }, inode, through })
+    fn begin_sync(&mut self, inode: Option<Ino>) -> Fsync {
+        let (delay, is_skipped) = self.device.sync();
+        let sequence = self.tree.sequence;
+        match inode.map(|inode| self.tree.cache_mut(inode)) {
+            Some(Ok(cache)) => cache.submitted = sequence,
+            Some(Err(_)) => {}
+            None => self.tree.submitted = sequence,
+        }
+        let through = if is_skipped { 0 } else { sequence };
+        Fsync { takes: if self.is_ideal { delay } else { FSYNC + delay }, inode, through }
+    }
+
+    /// Drops the pages that an fsync through `handle` has failed to write. As since Linux 4.13,
+    /// every other open handle of the file gets the error once too.
+    fn drop_pages(&mut self, handle: Handle, inode: Ino, fault: usize) {
+        let submitted = self.tree.submitted;
+        if self.tree.cache_mut(inode).is_ok_and(|cache| cache.drop_writes(submitted)) {
+            self.device.count(fault, "failed fsyncs that dropped pages", 1);
+            for (other, file) in &mut self.open {
+                file.has_error |= file.inode == inode && *other != handle;
+            }
+        }
     }
 }
 
@@ -35,12 +53,31 @@ impl Disk {
     pub fn begin_sync(&self, handle: Handle) -> Result<Fsync> {
         let mut state = self.state();
         let inode = state.opened(handle)?;
-        state.begin_sync(Some(inode))
+        if std::mem::take(&mut state.file_mut(handle)?.has_error) {
+            return fail(libc::ENOSPC);
+        }
+        if let Some(refusal) = state.device.refusal() {
+            if refusal.drops_pages {
+                state.drop_pages(handle, inode, refusal.fault);
+            }
+            return state.device.reject(refusal.fault);
+        }
+        Ok(state.begin_sync(Some(inode)))
+    }
+
+    /// How long an fsync takes that has just failed. With `drops_pages` it has reached the device,
+    /// so a loop that retries it outlasts the fault.
+    pub fn failed_sync_takes(&self) -> Option<Duration> {
+        self.state().device.drops_pages().then_some(FSYNC)
     }
 
     /// Starts a `syncfs`. If a fault rejects it, it makes nothing durable, like a failed `sync`.
     pub fn begin_sync_all(&self) -> Fsync {
-        self.state().begin_sync(None).unwrap_or(Fsync { takes: FSYNC, inode: None, through: 0 })
+        let mut state = self.state();
+        match state.device.admit() {
+            Ok(()) => state.begin_sync(None),
+            Err(_) => Fsync { takes: FSYNC, inode: None, through: 0 },
+        }
     }
 
     pub fn finish_sync(&self, fsync: Fsync) {
@@ -72,9 +109,16 @@ impl Disk {
     /// Keeps what was fsynced and a seeded part of the rest; after a skipped fsync, none of the
     /// rest. Returns the number of files and directories that had unsynced changes.
     pub fn lose_power(&self) -> u64 {
+        self.lose_power_with(false)
+    }
+
+    /// As [`Disk::lose_power`]. With `independent_size`, half of the resized files keep either their
+    /// new size or their new data.
+    pub fn lose_power_with(&self, independent_size: bool) -> u64 {
         self.close_all();
         let State { tree, device, crashes, is_ideal, .. } = &mut *self.state();
-        let (names, data) = if std::mem::take(&mut device.has_skipped) || *is_ideal {
+        let loses_all = std::mem::take(&mut device.has_skipped) || *is_ideal;
+        let (names, data) = if loses_all {
             (Survival::Nothing, Survival::Nothing)
         } else {
             (Survival::of_names(crashes), Survival::of_data(crashes, device.tear().is_some()))
@@ -85,7 +129,13 @@ impl Disk {
                 && cache.is_dirty()
             {
                 dirty.insert(*number);
-                cache.lose_power(data, crashes);
+                let may_split = independent_size && !loses_all && cache.is_resized();
+                if may_split && crashes.below(2) == 0 {
+                    let (size, data) = Survival::of_size_and_data(crashes);
+                    cache.lose_power(Some(size), data, crashes);
+                } else {
+                    cache.lose_power(None, data, crashes);
+                }
             }
         }
         let edits = tree.journal.lose_power(names, crashes);

@@ -1,11 +1,13 @@
 //! Calls on open files: opening, reading, writing and listing.
 
-use super::cache::{Cache, Change};
+use super::cache::{Cache, Change, SECTOR};
+use super::content::PAGE;
 use super::lookup::Lookup;
 use super::tree::{Body, Ino, UMASK};
 use super::types::{At, Entry, Handle, Kind, Open, fail};
 use super::{Disk, OpenFile, State};
 use std::io::{Result, SeekFrom};
+use std::ops::Range;
 use std::path::PathBuf;
 
 /// The largest size of a file, about that of ext4.
@@ -62,29 +64,35 @@ impl State {
         Ok(self.tree.cache(file.inode)?.content().read(offset, buffer))
     }
 
-    /// Returns the offset after the bytes. As on Linux, `O_APPEND` overrides `offset`.
-    fn write(&mut self, handle: Handle, bytes: &[u8], offset: u64) -> Result<u64> {
+    /// Returns the range of the file that was written. As on Linux, `O_APPEND` overrides `offset`.
+    fn write(&mut self, handle: Handle, bytes: &[u8], offset: u64) -> Result<Range<u64>> {
         let &OpenFile { inode, options, .. } = self.file(handle)?;
         if !options.write {
             return fail(libc::EBADF);
         }
         if bytes.is_empty() {
-            return Ok(offset);
+            return Ok(offset..offset);
         }
         let offset = if options.append { self.len(inode)? } else { offset };
-        let end = offset + bytes.len() as u64;
-        self.change(inode, end, Change::Write { offset, bytes: bytes.into() })?;
-        Ok(end)
+        let end = within_limit(offset + bytes.len() as u64)?;
+        // Space runs out at the end of a page. Unaligned records cross one sooner or later, so they
+        // are also cut at sectors, which a short run reaches.
+        let is_record = end > self.len(inode)? && !(offset | end).is_multiple_of(SECTOR);
+        let end = self.device.admit_write(offset..end, if is_record { SECTOR } else { PAGE })?;
+        let bytes = bytes[..(end - offset) as usize].into();
+        self.tree.change(inode, Change::Write { offset, bytes })?;
+        Ok(offset..end)
     }
 
-    /// Makes a change that reaches to the offset `end`.
-    fn change(&mut self, file: Ino, end: u64, change: Change) -> Result<()> {
-        if end > LEN_MAX {
-            return fail(libc::EFBIG);
-        }
+    fn resize(&mut self, file: Ino, len: u64) -> Result<()> {
+        let len = within_limit(len)?;
         self.device.admit()?;
-        self.tree.change(file, change)
+        self.tree.change(file, Change::SetLen(len))
     }
+}
+
+fn within_limit(len: u64) -> Result<u64> {
+    if len > LEN_MAX { fail(libc::EFBIG) } else { Ok(len) }
 }
 
 /// Rejects an offset that is negative as an `off_t`.
@@ -98,7 +106,15 @@ impl Disk {
         let (inode, path) = state.open_inode(at, options)?;
         state.handles += 1;
         let handle = Handle(state.handles);
-        let file = OpenFile { inode, options, position: 0, lock: None, ranges: Vec::new(), path };
+        let file = OpenFile {
+            inode,
+            options,
+            position: 0,
+            lock: None,
+            ranges: Vec::new(),
+            path,
+            has_error: false,
+        };
         state.open.insert(handle, file);
         Ok(handle)
     }
@@ -114,6 +130,7 @@ impl Disk {
     /// Closes every handle, as the end of a process does.
     pub fn close_all(&self) {
         let mut state = self.state();
+        state.tree.submitted = state.tree.sequence;
         for file in std::mem::take(&mut state.open).into_values() {
             state.evict(file.inode);
         }
@@ -144,16 +161,18 @@ impl Disk {
         self.state().read(handle, buffer, signed(offset)?)
     }
 
-    /// Writes all bytes or none.
+    /// Returns the number of bytes written. Only a fault with `partial_writes` makes it short.
     pub fn write(&self, handle: Handle, bytes: &[u8]) -> Result<usize> {
         let mut state = self.state();
         let position = state.file(handle)?.position;
-        state.file_mut(handle)?.position = state.write(handle, bytes, position)?;
-        Ok(bytes.len())
+        let written = state.write(handle, bytes, position)?;
+        state.file_mut(handle)?.position = written.end;
+        Ok((written.end - written.start) as usize)
     }
 
     pub fn write_at(&self, handle: Handle, bytes: &[u8], offset: u64) -> Result<usize> {
-        self.state().write(handle, bytes, signed(offset)?).map(|_| bytes.len())
+        let written = self.state().write(handle, bytes, signed(offset)?)?;
+        Ok((written.end - written.start) as usize)
     }
 
     pub fn seek(&self, handle: Handle, to: SeekFrom) -> Result<u64> {
@@ -178,7 +197,7 @@ impl Disk {
         if !state.file(handle)?.options.write {
             return fail(libc::EINVAL);
         }
-        state.change(inode, len, Change::SetLen(len))
+        state.resize(inode, len)
     }
 
     /// Extends a file that is shorter than `end`, as `fallocate` without flags.
@@ -191,7 +210,7 @@ impl Disk {
         if end <= state.len(inode)? {
             return Ok(());
         }
-        state.change(inode, end, Change::SetLen(end))
+        state.resize(inode, end)
     }
 
     /// The entries of a directory, sorted by name, without `.` and `..`.

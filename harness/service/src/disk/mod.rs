@@ -66,6 +66,8 @@ struct OpenFile {
     ranges: Vec<(Range<u64>, Lock)>,
     /// The absolute path at the time of opening.
     path: PathBuf,
+    /// Whether its next fsync must report that the fsync of another handle has dropped pages.
+    has_error: bool,
 }
 
 impl Disk {

@@ -24,6 +24,12 @@ impl Survival {
         pick(draw, &choices[usize::from(tears)..choices.len() - usize::from(tears)])
     }
 
+    /// For the size and the data of a file, if one of them is ahead of the other.
+    pub fn of_size_and_data(draw: &mut Draw) -> (Survival, Survival) {
+        let old_size = (Nothing, All);
+        pick(draw, &[old_size, old_size, (Nothing, Part(50)), (Part(100), All), (All, Nothing)])
+    }
+
     /// How many of `changes` changes, in order, the kernel had begun to write back.
     pub fn reach(self, changes: usize, draw: &mut Draw) -> usize {
         match self {
@@ -49,6 +55,6 @@ impl Survival {
     }
 }
 
-fn pick(draw: &mut Draw, choices: &[Survival]) -> Survival {
+fn pick<T: Copy>(draw: &mut Draw, choices: &[T]) -> T {
     choices[draw.below(choices.len() as u64) as usize]
 }

@@ -26,6 +26,9 @@ pub(super) struct Tree {
     pub now: Duration,
     /// The number of the last change of a file or directory.
     pub sequence: u64,
+    /// The last change before a `sync` or the end of a process. Changes up to it count as handed to
+    /// the device, so a failed fsync does not drop them.
+    pub submitted: u64,
     last: Ino,
     /// The number of inodes at which the unreachable ones are next removed.
     collect_at: usize,
@@ -91,6 +94,7 @@ impl Tree {
             journal: Journal::default(),
             now: Duration::ZERO,
             sequence: 0,
+            submitted: 0,
             last: ROOT - 1,
             collect_at: 0,
         };

@@ -61,12 +61,18 @@ impl Shared {
     /// Moves the write in flight to the page cache.
     fn land(&self) {
         let bytes = std::mem::take(&mut self.in_flight().bytes);
-        if bytes.is_empty() {
-            return;
-        }
-        match self.process.disk().write(self.handle, &bytes) {
-            Ok(written) => self.point(format_args!("write {written} bytes to")),
-            Err(error) => self.in_flight().error = Some(error),
+        let mut rest = &bytes[..];
+        while !rest.is_empty() {
+            match self.process.disk().write(self.handle, rest) {
+                Ok(written) => {
+                    rest = &rest[written..];
+                    self.point(format_args!("write {written} bytes to"));
+                }
+                Err(error) => {
+                    self.in_flight().error = Some(error);
+                    break;
+                }
+            }
         }
     }
 }

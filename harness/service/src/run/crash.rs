@@ -96,8 +96,8 @@ impl World<'_> {
         }
         match leaves {
             Left::Written => machine.disk.kill(),
-            Left::Synced => {
-                let lost = machine.disk.lose_power();
+            Left::Synced | Left::SizeOrData => {
+                let lost = machine.disk.lose_power_with(leaves == Left::SizeOrData);
                 fault.had("files and folders with writes that were not fsynced", lost);
             }
             Left::Nothing => machine.lose(),

@@ -174,6 +174,24 @@ impl Fault {
         Fault { settings: self.settings.with("wire", string("die")), ..self }
     }
 
+    /// For `storage_refuse`: a write may store its first blocks before the disk is full
+    /// (`partial_writes = true`).
+    pub fn partial_writes(self) -> Fault {
+        Fault { settings: self.settings.with("partial_writes", true), ..self }
+    }
+
+    /// For `storage_refuse`: a failed fsync drops the unsynced data, so a retry succeeds without it
+    /// (`drops_pages = true`).
+    pub fn drops_pages(self) -> Fault {
+        Fault { settings: self.settings.with("drops_pages", true), ..self }
+    }
+
+    /// For a power loss: a file's unsynced size and its unsynced data survive independently
+    /// (`independent_size = true`).
+    pub fn independent_size(self) -> Fault {
+        Fault { settings: self.settings.with("independent_size", true), ..self }
+    }
+
     /// For a clock offset or jump: the clock is set back (a negative `by`).
     ///
     /// # Panics

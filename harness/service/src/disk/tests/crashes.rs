@@ -130,7 +130,7 @@ fn sector(bytes: &[u8], index: usize, len: usize) -> Vec<u8> {
 
 #[test]
 fn each_sector_survives_in_a_version_since_the_last_fsync() {
-    for seed in seeds(1000) {
+    for (seed, independent_size) in seeds(1000).flat_map(|seed| [(seed, false), (seed, true)]) {
         let (disk, mut draw) = (Disk::new(seed, "a"), Seed(seed).stream("test"));
         let file = save(&disk, "f", b"");
         let mut versions = vec![Vec::new()];
@@ -148,7 +148,7 @@ fn each_sector_survives_in_a_version_since_the_last_fsync() {
             }
             versions.push(read(&disk, "f").unwrap());
         }
-        disk.lose_power();
+        disk.lose_power_with(independent_size);
         let found = read(&disk, "f").unwrap();
         let lens: BTreeSet<usize> = versions.iter().map(Vec::len).collect();
         assert!((lens.first()..=lens.last()).contains(&Some(&found.len())), "seed {seed}");

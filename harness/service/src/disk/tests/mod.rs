@@ -4,6 +4,7 @@ mod calls;
 mod crashes;
 #[cfg(target_os = "linux")]
 mod linux;
+mod options;
 
 use super::{Disk, Handle, Open, Target};
 use std::io::Result;

@@ -84,12 +84,18 @@ fn change<T>(apply: impl FnOnce(&Disk) -> Result<T>, what: impl FnOnce() -> Stri
     result
 }
 
-fn fsync(process: &Process, fsync: Fsync, what: impl FnOnce() -> String) {
+fn fsync(process: &Process, begun: Result<Fsync>, what: impl FnOnce() -> String) -> Result<()> {
+    let fsync = begun.inspect_err(|_| {
+        if let Some(time) = process.disk().failed_sync_takes() {
+            process.spend(time);
+        }
+    })?;
     process.spend(fsync.takes);
     // The process may have died meanwhile, and then has another disk.
     process.check_kept();
     process.disk().finish_sync(fsync);
     process.point(Point::File, what);
+    Ok(())
 }
 
 /// A mapping is a copy, which would not show a later change.
@@ -237,12 +243,11 @@ impl Files for NodeFiles {
         let process = here()?;
         match file {
             Some(file) => {
-                let begun = process.disk().begin_sync(table::get(file)?.handle)?;
-                fsync(&process, begun, || format!("fsync {}", name(Target::Descriptor(file))));
+                let begun = process.disk().begin_sync(table::get(file)?.handle);
+                fsync(&process, begun, || format!("fsync {}", name(Target::Descriptor(file))))
             }
-            None => fsync(&process, process.disk().begin_sync_all(), || "sync".to_string()),
+            None => fsync(&process, Ok(process.disk().begin_sync_all()), || "sync".to_string()),
         }
-        Ok(())
     }
 
     fn lock(
