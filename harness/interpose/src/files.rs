@@ -79,6 +79,7 @@ pub enum Kind {
     File,
     Directory,
     Symlink,
+    Socket,
 }
 
 /// The metadata of a file. Times count from the Unix epoch.

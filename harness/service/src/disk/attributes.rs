@@ -16,6 +16,7 @@ impl Disk {
         let (len, links) = match &found.body {
             Body::File(cache) => (cache.content().len(), links),
             Body::Symlink(target) => (target.as_os_str().len() as u64, links),
+            Body::Socket => (0, links),
             Body::Directory(_) if links == 0 => (0, 0),
             Body::Directory(dir) => {
                 let subdirectories = dir.entries.values().filter(|at| state.tree.is_dir(**at));

@@ -40,6 +40,7 @@ impl State {
             Kind::Directory => Ok((inode, path)),
             _ if options.directory || options.unnamed => fail(libc::ENOTDIR),
             Kind::Symlink if options.read || changes => fail(libc::ELOOP),
+            Kind::Socket if options.read || changes => fail(libc::ENXIO),
             _ if options.truncate => {
                 self.tree.change(inode, Change::SetLen(0)).map(|()| (inode, path))
             }

@@ -119,7 +119,7 @@ impl<'a> Lookup<'a> {
                 Body::Symlink(target) if follow || slot.slash => {
                     slot = self.follow(&slot, target)?
                 }
-                Body::File(_) if slot.slash => return fail(libc::ENOTDIR),
+                Body::File(_) | Body::Socket if slot.slash => return fail(libc::ENOTDIR),
                 _ => return Ok((slot, inode)),
             }
         }

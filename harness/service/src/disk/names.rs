@@ -46,6 +46,17 @@ impl Disk {
         Ok(())
     }
 
+    /// Creates the file of a Unix socket, and returns its inode.
+    #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), allow(dead_code))]
+    pub fn create_socket(&self, at: At) -> Result<u64> {
+        let mut state = self.state();
+        let slot = state.free_slot(at, false)?;
+        state.device.admit()?;
+        let socket = state.add(Body::Socket, 0o777 & !UMASK);
+        state.tree.edit(vec![slot.edit(Some(socket))]);
+        Ok(socket)
+    }
+
     /// Creates a hard link.
     pub fn link(&self, from: Target, to: At) -> Result<()> {
         let mut state = self.state();

@@ -51,6 +51,7 @@ pub(super) enum Body {
     File(Cache),
     Directory(Directory),
     Symlink(PathBuf),
+    Socket,
 }
 
 #[derive(Clone, Default)]
@@ -69,6 +70,7 @@ impl Inode {
             Body::File(_) => Kind::File,
             Body::Directory(_) => Kind::Directory,
             Body::Symlink(_) => Kind::Symlink,
+            Body::Socket => Kind::Socket,
         }
     }
 }

@@ -53,6 +53,7 @@ fn mode(file: &Stat) -> u32 {
         Kind::File => S_IFREG,
         Kind::Directory => S_IFDIR,
         Kind::Symlink => S_IFLNK,
+        Kind::Socket => S_IFSOCK,
     };
     kind | file.mode
 }
@@ -136,6 +137,7 @@ pub(super) fn dirent(entry: &Entry, next: u64) -> Vec<u8> {
         Kind::File => DT_REG,
         Kind::Directory => DT_DIR,
         Kind::Symlink => DT_LNK,
+        Kind::Socket => DT_SOCK,
     };
     let (inode, next) = (entry.inode.to_ne_bytes(), next.to_ne_bytes());
     let mut record = [&inode[..], &next, &(length as u16).to_ne_bytes(), &[kind], name].concat();

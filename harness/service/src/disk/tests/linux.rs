@@ -323,6 +323,7 @@ impl Pair {
             self.perform(Call::Stat(path.clone(), false)).unwrap();
             match kind {
                 Kind::Directory => self.compare(&path),
+                Kind::Socket => unreachable!("no call creates a socket"),
                 Kind::Symlink => drop(self.perform(Call::ReadLink(path)).unwrap()),
                 Kind::File => {
                     self.perform(Call::Open(path, Open { read: true, ..Open::default() })).unwrap();

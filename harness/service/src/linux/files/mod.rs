@@ -4,6 +4,8 @@
 //! point at which a fault can be injected.
 
 mod overlay;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+pub(super) mod socket;
 mod table;
 
 use crate::disk::{self, Disk, Fsync, Handle, OPERATION};
