@@ -27,14 +27,49 @@ pub fn unsimulated<T>(work: impl FnOnce() -> T) -> T {
     work()
 }
 
-pub(crate) mod signals {
-    use crate::signals::{Disposition, Statics};
+/// Always `None` here.
+pub fn blocking_call() -> Option<String> {
+    None
+}
+
+/// Ends the real process.
+pub fn end_program(status: i32) -> ! {
+    std::process::exit(status)
+}
+
+pub(crate) mod globals {
+    use crate::globals::{IsolationError, Owner, Sharing, Statics};
 
     /// Does nothing here.
     pub fn isolate(_group: Statics) {}
 
+    /// # Errors
+    /// Always here.
+    pub fn isolate_all(_sharing: &Sharing) -> Result<(), IsolationError> {
+        Err(IsolationError::Platform)
+    }
+
+    /// Always the test here.
+    pub fn current() -> Owner {
+        Owner::TEST
+    }
+
     /// Does nothing here.
-    pub fn switch_to(_process: u64) {}
+    pub fn switch_to(_owner: Owner) {}
+
+    /// Always `None` here.
+    pub fn late_library() -> Option<String> {
+        None
+    }
+
+    /// Always false here.
+    pub fn parks_on_own_static() -> bool {
+        false
+    }
+}
+
+pub(crate) mod signals {
+    use crate::signals::Disposition;
 
     /// No simulated process has a signal handler here.
     pub fn terminate() -> Disposition {
@@ -76,3 +111,30 @@ pub fn is_helper() -> bool {
 pub fn suspend(_condition: crate::threads::Condition) {
     panic!("only a helper can be suspended")
 }
+
+/// # Panics
+/// Always here, since no thread is a helper.
+pub fn spawn_local(_work: impl FnOnce() + 'static) {
+    panic!("only a simulated process has helpers")
+}
+
+/// The main thread of a process. Here that is the run's thread.
+pub struct MainThread(());
+
+impl MainThread {
+    /// Starts no thread here.
+    pub fn start() -> MainThread {
+        MainThread(())
+    }
+
+    /// Runs `job`.
+    pub fn run<T: 'static>(&self, job: impl FnOnce() -> T + 'static) -> Option<T> {
+        Some(job())
+    }
+
+    /// Does nothing here.
+    pub fn revive(&self) {}
+}
+
+/// Does nothing here.
+pub fn halt() {}

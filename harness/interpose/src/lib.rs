@@ -15,11 +15,11 @@
 //!
 //! A call is caught in one of two ways:
 //!
-//! - `begin` overwrites the addresses of libc functions in the program's GOT. A function of the
-//!   same name in this crate would be simpler, but the linker would take it for every program that
-//!   contains the crate, also for those that never call `begin`.
+//! - `begin` overwrites the addresses of libc functions in the GOT of the program and its
+//!   libraries. A function of the same name in this crate would be simpler, but the linker would
+//!   take it for every program that contains the crate, also for those that never call `begin`.
 //! - [`files::install`] adds a seccomp filter, whose SIGSYS handler gets the calls that bypass the
-//!   GOT: those of rustix, of shared libraries and of glibc itself.
+//!   GOT: those of rustix and of glibc itself.
 //!
 //! This works on Linux with glibc, on x86_64 and aarch64. Elsewhere, and if it is built with
 //! `AFTERMATH_NO_STILL=1`, the crate is empty: its functions do nothing, and [`REPLACES`] is false.
@@ -60,7 +60,11 @@ mod system;
 ))]
 mod bpf;
 
+pub mod date;
+
 pub mod files;
+
+pub mod globals;
 
 pub mod signals;
 
@@ -72,7 +76,8 @@ pub mod threads;
 pub mod trace;
 
 pub use system::{
-    REPLACES, begin, guard_other_threads, has_escaped, refusal, set_now, unsimulated,
+    REPLACES, begin, blocking_call, end_program, guard_other_threads, has_escaped, refusal,
+    set_now, unsimulated,
 };
 
 /// A call that the simulation does not support. It fails the run.

@@ -5,12 +5,10 @@
 //! restart does not correct them.
 
 use aftermath_core::faults::ClockEffect;
+use aftermath_interpose::date;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
-
-/// The wall clock at the start of every run: 2026-01-01, since the Unix epoch.
-const FIRST_DAY: Duration = Duration::from_secs(1_767_225_600);
 
 /// The rate of a correct clock, ppm.
 const NOMINAL: u128 = 1_000_000;
@@ -67,7 +65,7 @@ impl State {
     }
 
     fn wall(&self, now: Duration) -> Duration {
-        let correct = (FIRST_DAY + self.monotonic(now)).as_nanos();
+        let correct = (date::start() + self.monotonic(now)).as_nanos();
         nanos(self.faults.iter().fold(correct, |ns, fault| match fault.effect {
             ClockEffect::Offset { by_ns } | ClockEffect::Jump { by_ns } => {
                 ns.saturating_add_signed(by_ns.into())
@@ -114,7 +112,7 @@ impl Clock {
 
     /// The wall clock for the timestamps of files, which the host may never look at.
     pub fn timestamp(&self, now: Duration) -> Duration {
-        if self.is_touched() { self.state().wall(now) } else { FIRST_DAY + now }
+        if self.is_touched() { self.state().wall(now) } else { date::start() + now }
     }
 
     /// Notes that a process runs at `now`. That makes a drift effective once it amounts to a

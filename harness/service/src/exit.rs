@@ -1,4 +1,5 @@
-//! A host that calls `std::process::exit` or `abort`, which ends the whole run.
+//! A host that calls `std::process::exit` or `abort`, which ends the whole run unless the host has
+//! fresh globals.
 //!
 //! After a fault that can be a valid reaction, but no supervisor can restart the host. Since such a
 //! run sends no result, it keeps its output up to date on which hosts a fault would excuse.
@@ -43,7 +44,8 @@ pub(crate) fn undecided(status: ExitStatus, excused: &str) -> Option<String> {
     (is_deliberate && !excused.is_empty()).then(|| {
         format!(
             "the run exited ({status}) after a fault had hit {excused}. `std::process::exit` and \
-             `abort` end all hosts; to be restarted, return from the host's `main` or panic"
+             `abort` end all hosts; to be restarted, return from the host's `main` or panic, or call \
+             `system.fresh_globals()`"
         )
     })
 }

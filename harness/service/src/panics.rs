@@ -2,9 +2,15 @@
 //! service asks for the result of the task.
 
 use crate::process::Process;
+use crate::repeat::Needs;
 use aftermath_core::hash::TraceHash;
-use std::cell::RefCell;
+use aftermath_core::hosts::Exit;
+use aftermath_interpose::threads::is_helper;
+use std::any::Any;
+use std::cell::Cell;
 use std::hash::{Hash, Hasher};
+use std::panic::PanicHookInfo;
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 pub(crate) struct Panic {
     /// A hash of its file, line and column.
@@ -12,27 +18,78 @@ pub(crate) struct Panic {
     pub text: String,
 }
 
+type Hook = Box<dyn Fn(&PanicHookInfo) + Send + Sync>;
+
+/// The panics of tasks since the last question.
+static PANICS: Mutex<Vec<Panic>> = Mutex::new(Vec::new());
+
 thread_local! {
-    static PANICS: RefCell<Vec<Panic>> = const { RefCell::new(Vec::new()) };
+    /// The last panic of this thread outside a task.
+    static LAST: Cell<Option<Panic>> = const { Cell::new(None) };
 }
 
 /// Notes all later panics of this process, besides printing them.
 pub(crate) fn listen() {
-    let print = std::panic::take_hook();
-    std::panic::set_hook(Box::new(move |panic| {
-        if Process::is_dead_here() {
-            return;
+    // The hook captures nothing, so that each process can have a copy of it.
+    static PRINT: OnceLock<Hook> = OnceLock::new();
+    PRINT.get_or_init(std::panic::take_hook);
+    std::panic::set_hook(Box::new(|panic| {
+        if !Process::is_dead_here() {
+            Process::here().inspect(|process| note(process, panic));
+            PRINT.get().inspect(|print| print(panic));
         }
-        // "panicked at src/queue.rs:10:5:\nindex out of bounds"
-        let text = panic.to_string().replacen(":\n", ": ", 1);
-        let mut site = TraceHash::default();
-        panic.location().hash(&mut site);
-        PANICS.with_borrow_mut(|panics| panics.push(Panic { site: site.finish(), text }));
-        print(panic);
     }));
 }
 
-/// The panics of this thread since the last question.
+fn note(process: &Process, panic: &PanicHookInfo) {
+    // "panicked at src/queue.rs:10:5:\nindex out of bounds"
+    let text = panic.to_string().replacen(":\n", ": ", 1);
+    if !is_helper() {
+        check_runtime(process, &text);
+    }
+    let mut site = TraceHash::default();
+    panic.location().hash(&mut site);
+    let panic = Panic { site: site.finish(), text };
+    if !is_helper() || process.has_own_runtime() && tokio::task::try_id().is_some() {
+        PANICS.lock().unwrap_or_else(PoisonError::into_inner).push(panic);
+    } else {
+        let _ = LAST.try_with(|last| last.set(Some(panic)));
+    }
+}
+
+/// Handles the panics that the simulation's runtime causes, and that of production would not.
+pub(crate) fn check_runtime(process: &Process, text: &str) {
+    if text.contains("can call blocking only when running on the multi-threaded runtime") {
+        if aftermath_interpose::REPLACES {
+            Needs::add(|needs| _ = needs.multi_thread.insert(process.name().to_string()));
+        }
+        process.refuse("`block_in_place`", "It needs Linux with glibc. Use `spawn_blocking`");
+    } else if text.contains("Cannot start a runtime from within") && process.is_starting_the_run() {
+        process.refuse(
+            "`block_on` or a `#[tokio::main]` function within its runtime",
+            "Add such a host with `system.program(name, |_| main())`",
+        );
+    }
+}
+
+/// The panics of tasks since the last question.
 pub(crate) fn take() -> Vec<Panic> {
-    PANICS.take()
+    std::mem::take(&mut PANICS.lock().unwrap_or_else(PoisonError::into_inner))
+}
+
+/// The last panic of this helper outside a task.
+pub(crate) fn last_here() -> Option<Panic> {
+    LAST.take()
+}
+
+/// How a process ends whose `main` has panicked. A panic hook of the service may have hidden where.
+pub(crate) fn exit(panic: Option<Panic>) -> (Exit, String) {
+    let Panic { site, text } = panic.unwrap_or(Panic { site: 0, text: "panicked".to_string() });
+    (Exit::Panic { site }, text)
+}
+
+/// The message of a panic that was caught.
+pub(crate) fn message(payload: &(dyn Any + Send)) -> &str {
+    let text = payload.downcast_ref::<String>().map(String::as_str);
+    text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message")
 }

@@ -3,7 +3,7 @@
 use crate::difference::difference;
 use crate::subprocess::{self, Transferable, Wanted, Way};
 use crate::watch::{self, Progress};
-use crate::{System, panics, run};
+use crate::{System, globals, panics, run};
 use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError, RunResult, Survey};
 use aftermath_core::{OptionDoc, Options};
 use std::sync::Arc;
@@ -19,8 +19,7 @@ const CHECKS_PER_S: u64 = 4;
 
 const ESCAPED: &str = "a thread outside the simulation tried to change a real file or to use the \
                        real network, where no fault could reach it. Start the thread in a host's \
-                       `main`, link a library that starts threads statically, and send logs to \
-                       stdout or stderr";
+                       `main`, and send logs to stdout or stderr";
 
 /// Your service, ready to be run in the simulation.
 #[derive(Debug)]
@@ -88,7 +87,10 @@ fn perform<P: Send + 'static, T: Transferable>(
         describe(system);
         aftermath_interpose::guard_other_threads();
     };
-    let run = move |progress: &_| run(described(describe, variant), plan, progress);
+    let run = move |progress: &_| {
+        let result = run(described(describe, variant)?, plan, progress);
+        globals::finish().and(result)
+    };
     let result = run_here(seed, PATIENCE_S, run);
     let result = if aftermath_interpose::has_escaped() {
         Err(RunError::unsupported(ESCAPED))
@@ -134,11 +136,14 @@ impl Hosts for Service {
     }
 }
 
-fn described(describe: impl Fn(&mut System), variant: String) -> System {
+fn described(describe: impl Fn(&mut System), variant: String) -> Result<System, String> {
     let mut system = System { variant, ..System::default() };
     describe(&mut system);
     crate::linux::install();
-    system
+    if system.has_fresh_globals {
+        globals::isolate(&system.sharing)?;
+    }
+    Ok(system)
 }
 
 /// Makes a run in a new thread of this process, and watches it. `run` fails if the simulation does
@@ -177,14 +182,12 @@ fn run_here<T: Transferable>(
                 checks = if progress.turns() == turns { checks + 1 } else { 0 };
                 turns = progress.turns();
                 if checks >= patience_s * CHECKS_PER_S {
-                    return Err(progress.stuck(patience_s).into());
+                    return Err(progress.stuck(patience_s));
                 }
             }
             Err(RecvTimeoutError::Disconnected) => {
                 let panic = run.join().expect_err("the thread ended without a result");
-                let text = panic.downcast_ref::<String>().map(String::as_str);
-                let text = text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("no message");
-                return Err(format!("the run panicked: {text}").into());
+                return Err(format!("the run panicked: {}", panics::message(&*panic)).into());
             }
         }
     }
@@ -217,7 +220,7 @@ mod tests {
             default_drain: false,
             longest_ns: 1_000_000_000,
         };
-        let run = move |progress: &_| run::run(described(describe, String::new()), plan, progress);
+        let run = move |progress: &_| run::run(described(describe, String::new())?, plan, progress);
         let told = run_here(7, 1, run).expect_err("the run never ends");
         assert!(
             told.to_string().starts_with("host `a` has run for 1 s without yielding, at 3"),

@@ -3,7 +3,7 @@
 //! The span has no time, because spans of the service would keep that of their creation. The
 //! subscriber's timer reads the host's clock instead.
 
-use aftermath_interpose::signals::{Statics, isolate};
+use aftermath_interpose::globals::{Statics, isolate};
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Once, OnceLock};

@@ -12,7 +12,8 @@
 //!
 //! [`Service::new`]: crate::Service::new
 
-use crate::exit;
+use crate::repeat::Needs;
+use crate::{exit, globals};
 use aftermath_core::hosts::{Request, RunError, RunResult, Survey};
 use aftermath_core::workload::Recorded;
 use serde::de::DeserializeOwned;
@@ -22,6 +23,8 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{Read, Write};
 use std::process::{Command, Output, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::thread;
 
 /// Tells a process that it is asked for a run, and of which service.
@@ -80,6 +83,8 @@ pub(crate) struct Way {
     arguments: Vec<OsString>,
     /// The values of the service's options, which go with each request.
     pub options: Given,
+    /// Whether the hosts of a run have shared their globals.
+    pub shares_globals: Arc<AtomicBool>,
 }
 
 impl Way {
@@ -97,7 +102,12 @@ impl Way {
             }
             _ => std::env::args_os().skip(1).collect(),
         };
-        Way { service: format!("`{name}` ({})", DESCRIBED.get()), arguments, options: Given::new() }
+        Way {
+            service: format!("`{name}` ({})", DESCRIBED.get()),
+            arguments,
+            options: Given::new(),
+            shares_globals: Arc::default(),
+        }
     }
 
     /// The run that this process is asked for, if it is one of this service.
@@ -107,7 +117,9 @@ impl Way {
         }
         let mut plan = Vec::new();
         std::io::stdin().read_to_end(&mut plan).ok()?;
-        postcard::from_bytes(&plan).ok()
+        let (needs, asked) = postcard::from_bytes(&plan).ok()?;
+        Needs::install(needs);
+        Some(asked)
     }
 
     /// Makes a run in a new process.
@@ -122,13 +134,20 @@ impl Way {
                 self.service
             ))));
         }
-        let output = match self.start(wanted, request) {
-            Ok(output) => output,
-            Err(error) => {
-                return T::impossible(format!("cannot start a process for the run: {error}"));
+        let mut needs = Needs::default();
+        let (output, end) = loop {
+            let output = match self.start(wanted, request, &needs) {
+                Ok(output) => output,
+                Err(error) => {
+                    return T::impossible(format!("cannot start a process for the run: {error}"));
+                }
+            };
+            let end = output.stdout.windows(ANSWER.len()).position(|bytes| bytes == ANSWER);
+            match end.is_none().then(|| Needs::asked_in(&output.stdout)) {
+                Some(Some(more)) => needs = more,
+                _ => break (output, end),
             }
         };
-        let end = output.stdout.windows(ANSWER.len()).position(|bytes| bytes == ANSWER);
         let (stdout, excused) = exit::split(&output.stdout[..end.unwrap_or(output.stdout.len())]);
         let text = stdout + &String::from_utf8_lossy(&output.stderr);
         if std::env::var_os(ONE_SEED).is_some() {
@@ -140,9 +159,10 @@ impl Way {
             println!("--- {}, seed {seed}, {faults} faults:", self.service);
             println!("{text}");
         }
-        if let Some(Ok(answer)) =
+        if let Some(Ok((shares_globals, answer))) =
             end.map(|end| postcard::from_bytes(&output.stdout[end + ANSWER.len()..]))
         {
+            self.shares_globals.fetch_or(shares_globals, Relaxed);
             return answer;
         }
         let (status, last) = (output.status, last_lines(&text));
@@ -154,7 +174,7 @@ impl Way {
         }
     }
 
-    fn start(&self, wanted: Wanted, request: &Request) -> std::io::Result<Output> {
+    fn start(&self, wanted: Wanted, request: &Request, needs: &Needs) -> std::io::Result<Output> {
         let mut process = Command::new(std::env::current_exe()?)
             .args(&self.arguments)
             .env(ASKED, &self.service)
@@ -165,7 +185,7 @@ impl Way {
             .stderr(Stdio::piped())
             .spawn()?;
         let mut stdin = process.stdin.take().expect("it was asked for");
-        let plan = postcard::to_allocvec(&(&self.options, wanted, request))
+        let plan = postcard::to_allocvec(&(needs, (&self.options, wanted, request)))
             .expect("plain values can be written");
         // Beside reading, since the process may print before it reads.
         thread::scope(|scope| {
@@ -177,8 +197,13 @@ impl Way {
 
 /// Tells the process that asked for a run how it went, and ends.
 pub(crate) fn answer<T: Transferable>(seen: &Result<T, RunError>) -> ! {
-    let seen = postcard::to_allocvec(seen).expect("plain values can be written");
+    let seen =
+        postcard::to_allocvec(&(!globals::are_fresh(), seen)).expect("plain values can be written");
     let told = exit::write_out(&[ANSWER, &seen].concat());
+    // After an aborted run, the exit handlers would meet the globals of a host.
+    if aftermath_interpose::globals::current().is_isolated {
+        aftermath_interpose::end_program(told.is_err().into());
+    }
     std::process::exit(i32::from(told.is_err()))
 }
 

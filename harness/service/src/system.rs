@@ -8,6 +8,7 @@ use crate::task::Task;
 use aftermath_core::Options;
 use aftermath_core::check::{Call, Value};
 use aftermath_core::cluster::LEADER;
+use aftermath_interpose::globals::Sharing;
 use std::any::{Any, TypeId};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -28,6 +29,8 @@ pub(crate) type Watch = Box<dyn FnOnce(Sink) -> Task>;
 pub struct System {
     pub(crate) variant: String,
     pub(crate) options: Options,
+    pub(crate) has_fresh_globals: bool,
+    pub(crate) sharing: Sharing,
     pub(crate) hosts: Vec<(String, Main)>,
     pub(crate) source: Option<(String, Client)>,
     pub(crate) sink: Option<(String, Watch)>,
@@ -43,6 +46,62 @@ impl System {
     /// The values of the options that the service has declared, with their defaults filled in.
     pub fn options(&self) -> &Options {
         &self.options
+    }
+
+    /// Makes each start of a host a fresh process, with its own statics, thread-locals, C globals
+    /// and environment. A crash runs none of its code, and `std::process::exit` ends only that host.
+    /// Clients, the source and the sink keep the globals of the test.
+    ///
+    /// It needs Linux with glibc, and a program that is not stripped. Otherwise the test fails.
+    pub fn fresh_globals(&mut self) -> &mut System {
+        self.has_fresh_globals = true;
+        self
+    }
+
+    /// Exempts a `static` from [`fresh_globals`](Self::fresh_globals): the test and all hosts see
+    /// one value, which survives every fault. Use it for one through which the test observes hosts.
+    pub fn share<T: Sync>(&mut self, variable: &'static T) -> &mut System {
+        self.sharing.addresses.push(std::ptr::from_ref(variable).expose_provenance());
+        self
+    }
+
+    /// As [`share`](Self::share), for globals that the test cannot refer to. `name` is the path of a
+    /// crate, module or static (`"prometheus::registry"`), a shared library (`"libssl"`), or `"C"`
+    /// for all C and C++ code that is linked into the program.
+    pub fn share_named(&mut self, name: &str) -> &mut System {
+        self.sharing.names.push(name.to_string());
+        self
+    }
+
+    /// Lets the wall clock start at midnight UTC of this day instead of 2026-01-01, for example so
+    /// that a certificate is valid. It has no effect in the portable build.
+    ///
+    /// # Panics
+    /// Unless it is a day of the years 2002 to 2099.
+    #[track_caller]
+    pub fn start_date(&mut self, year: u32, month: u32, day: u32) -> &mut System {
+        assert!(
+            aftermath_interpose::date::set_start(year, month, day),
+            "`start_date({year}, {month}, {day})` is no day of the years 2002 to 2099; give the \
+             year, the month and the day, as in `start_date(2027, 3, 31)`"
+        );
+        self
+    }
+
+    /// As [`host`](Self::host), for a `main` that is not async: a `#[tokio::main]` function, or a
+    /// server with blocking calls. It needs Linux with glibc.
+    pub fn program<E: Debug>(
+        &mut self,
+        name: &str,
+        main: impl Fn(Host) -> Result<(), E> + 'static,
+    ) -> &mut System {
+        let main = Rc::new(move |host| main(host).map_err(|error| format!("{error:?}")));
+        let start = move |host| {
+            let main = Rc::clone(&main);
+            crate::program::blocking(move || main(host))
+        };
+        self.hosts.push((name.to_string(), Box::new(start)));
+        self
     }
 
     /// Adds a host. `main` is called when its process starts, and again after each crash. Other
@@ -207,12 +266,11 @@ impl Host {
     /// a service whose store is a value. A machine keeps one value of each type. Services that
     /// write files use [`fs`](crate::fs).
     ///
-    /// Keep only data in it, and do not change it in a destructor: it is ordinary memory, so unlike
-    /// a file it is not protected from the destructors of a process that has crashed.
+    /// Keep only data in it. With [`System::fresh_globals`], nothing changes it after a crash, and
+    /// nothing unlocks it: hold its lock across no `await`, send or file call.
     ///
-    /// After a crash at a send, other tasks that are ready can still change it, as if they had run
-    /// first. So use files to test the order of storing and acknowledging. A run is inconclusive
-    /// if a host that keeps a value crashes between blocking file calls.
+    /// Without that, the destructors of a crashed process can change it, and so can other tasks
+    /// that were ready. A run is then inconclusive if the host crashes between blocking file calls.
     ///
     /// ```
     /// # use aftermath_service::System;

@@ -47,18 +47,27 @@ impl Progress {
     }
 
     /// The error for a host that has not yielded for this long.
-    pub fn stuck(&self, seconds: u64) -> String {
+    pub fn stuck(&self, seconds: u64) -> RunError {
         let host = self.hosts.get().and_then(|hosts| hosts.get(self.host.load(Relaxed)));
         let Some(host) = host else {
             return format!(
                 "the closure that describes the system did not return within {seconds} s"
-            );
+            )
+            .into();
         };
+        if let Some(call) = aftermath_interpose::blocking_call() {
+            return RunError::unsupported(format!(
+                "host `{host}` used {call} at {} ms of virtual time. It is not simulated, and has \
+                 blocked for {seconds} s. Wait with the locks and channels of std or tokio",
+                self.ms.load(Relaxed)
+            ));
+        }
         format!(
             "host `{host}` has run for {seconds} s without yielding, at {} ms of virtual time. A \
              task loops without awaiting a message or a timer, or a thread spins without blocking. \
              Make it await a tokio future, or sleep",
             self.ms.load(Relaxed)
         )
+        .into()
     }
 }

@@ -5,9 +5,6 @@ use libc::clockid_t;
 use std::cell::Cell;
 use std::time::Duration;
 
-/// 2026-01-01: the date on which every run begins.
-const FIRST_DAY: Duration = Duration::from_secs(1_767_225_600);
-
 /// The time since boot when a run begins.
 const UPTIME: Duration = Duration::from_secs(1);
 
@@ -25,7 +22,7 @@ pub fn set_now(ns: u64) {
 pub(super) fn now(id: clockid_t) -> Duration {
     let (scheduler, outside) = (SCHEDULER.get(), Duration::from_nanos(NOW_NS.get()));
     if matches!(id, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE) {
-        scheduler.and_then(|scheduler| scheduler.wall()).unwrap_or(FIRST_DAY + outside)
+        scheduler.and_then(|scheduler| scheduler.wall()).unwrap_or(crate::date::start() + outside)
     } else {
         UPTIME + scheduler.and_then(|scheduler| scheduler.monotonic()).unwrap_or(outside)
     }

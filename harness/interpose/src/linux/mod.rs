@@ -5,6 +5,8 @@ mod dispatch;
 mod files;
 mod filter;
 mod gate;
+pub(crate) mod globals;
+mod images;
 mod outside;
 mod random;
 pub(crate) mod signals;
@@ -18,7 +20,9 @@ mod unsupported;
 pub use clock::set_now;
 pub use gate::{refusal, unsimulated};
 pub use outside::has_escaped;
-pub use threads::{Thread, is_helper, suspend};
+pub use threads::{
+    MainThread, Thread, blocking_call, end_program, halt, is_helper, spawn_local, suspend,
+};
 
 use libc::{c_char, c_int, c_void, clockid_t, timespec};
 use std::ffi::CStr;
@@ -102,6 +106,7 @@ pub fn guard_other_threads() {
 
 /// Makes this thread part of the run, with random numbers from `seed`.
 fn adopt(seed: u64) {
+    threads::note_thread();
     gate::join_run();
     random::seed(seed);
 }

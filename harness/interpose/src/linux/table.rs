@@ -1,7 +1,8 @@
 //! The table of addresses by which a program calls the functions of shared libraries. The loader
 //! fills it in when the program starts.
 
-use libc::{Elf64_Phdr, Elf64_Sym, c_int, c_void, dl_phdr_info, size_t};
+use super::images::{self, Image};
+use libc::{Elf64_Sym, c_void};
 use std::collections::BTreeMap;
 use std::ffi::CStr;
 use std::slice;
@@ -28,8 +29,8 @@ struct Relocation {
     addend: i64,
 }
 
-/// Makes the program call these functions in place of those that have their names. The first
-/// entry of a name counts.
+/// Makes the program and its libraries call these functions in place of those that have their
+/// names. The first entry of a name counts.
 ///
 /// # Safety
 /// Each function must take and return the same as the one that it replaces.
@@ -38,22 +39,23 @@ pub unsafe fn replace(replacements: &[(&'static CStr, *const c_void)]) {
     for (name, function) in replacements {
         functions.entry(name).or_insert(*function);
     }
-    // SAFETY: `in_program` gets this pointer back while the functions are borrowed.
-    unsafe { libc::dl_iterate_phdr(Some(in_program), (&raw mut functions).cast()) };
+    for image in images::loaded().iter().filter(|image| !image.is_system()) {
+        // SAFETY: the caller's promise.
+        unsafe { replace_in(image, &functions) };
+        // Only in the program, which comes first: `RTLD_NEXT` depends on the library that asks.
+        functions.remove(c"dlsym");
+    }
 }
 
-/// Called with the program first, and then with each library unless the answer is not 0.
-unsafe extern "C" fn in_program(info: *mut dl_phdr_info, _: size_t, ours: *mut c_void) -> c_int {
-    // SAFETY: `replace` gave the pointer; the loader describes the program as ELF prescribes, and
-    // keeps the description as long as the program runs.
+/// # Safety
+/// As for [`replace`].
+unsafe fn replace_in(image: &Image, functions: &Functions) {
+    let start = image.base as u64;
+    let Some(dynamic) = image.segments.iter().find(|part| part.p_type == libc::PT_DYNAMIC) else {
+        return;
+    };
+    // SAFETY: the loader describes the image as ELF prescribes.
     unsafe {
-        let functions = &*ours.cast::<Functions>();
-        let start = (*info).dlpi_addr;
-        let parts: &[Elf64_Phdr] =
-            slice::from_raw_parts((*info).dlpi_phdr, (*info).dlpi_phnum.into());
-        let Some(dynamic) = parts.iter().find(|part| part.p_type == libc::PT_DYNAMIC) else {
-            return 1;
-        };
         let mut told = [0; 24];
         let mut entry = (start + dynamic.p_vaddr) as *const Entry;
         while (*entry)[0] != 0 {
@@ -82,7 +84,6 @@ unsafe extern "C" fn in_program(info: *mut dl_phdr_info, _: size_t, ours: *mut c
             }
         }
     }
-    1
 }
 
 /// Writes into the table, which is read-only since the program started.

@@ -1,7 +1,7 @@
 //! Blocking calls. A helper is suspended; the run's thread runs helpers and lets local time pass.
 
+use super::Process;
 use super::threads::{self, Blocked, Helper, Reason, choose, resume, table};
-use super::{HERE, Process};
 use crate::watch;
 use aftermath_core::hosts::RunError;
 use aftermath_interpose::threads::{Condition, Waited, is_helper};
@@ -10,6 +10,9 @@ use std::time::Duration;
 
 /// How long the runtime's thread may wait for another thread without a timeout, in virtual time.
 const LONGEST_WAIT: Duration = Duration::from_secs(600);
+
+/// How long a sleep of the runtime's thread may keep packets from the other threads.
+const NETWORK_STALL: Duration = Duration::from_millis(100);
 
 /// How long a process that exits waits for its blocking tasks, in virtual time.
 const EXIT_WAIT: Duration = Duration::from_secs(10);
@@ -30,11 +33,31 @@ impl Process {
     /// A blocking call takes this long. The process may be dead afterwards, and other threads run
     /// meanwhile, so hold no lock.
     pub fn spend(&self, time: Duration) {
-        let is_here = HERE.with_borrow(|here| here.as_ref().map(Process::id) == Some(self.id()));
+        self.halt_if_frozen();
         let is_free = if self.is_dead() { self.may_run_dead() } else { time.is_zero() };
-        if is_here && !is_free {
+        if self.is_here() && !is_free {
             self.block(Reason::Call, Some(self.now() + time), &|| false);
         }
+    }
+
+    /// On the thread of the runtime, no packet arrives meanwhile, so that must not go on for ever.
+    pub(super) fn sleep(&self, time: Duration) {
+        let (end, turn) = (self.after(time), Duration::from_millis(self.0.turn_ms.load(Relaxed)));
+        let longest = if is_helper() {
+            Duration::MAX
+        } else if self.awaits_network() && !self.is_dead() {
+            NETWORK_STALL
+        } else {
+            LONGEST_WAIT
+        };
+        if end.saturating_sub(turn) > longest {
+            let what =
+                format!("used std::thread::sleep on its runtime's thread for over {longest:?}");
+            let hint = "No packet arrives meanwhile. Await `tokio::time::sleep`, or add the host \
+                        with `system.program`";
+            self.abort(&what, hint);
+        }
+        self.block(Reason::Sleep, Some(end), &|| false);
     }
 
     /// Blocks a helper until `ready` holds or the virtual time `deadline` has come, and returns
@@ -141,7 +164,8 @@ impl Process {
     /// Whether a thread of this dead process may go on from a system call. It could change kept
     /// values, and these count as durable.
     fn may_run_dead(&self) -> bool {
-        !self.0.host.uses_kept.load(Relaxed)
+        !self.is_frozen()
+            && !self.0.host.uses_kept.load(Relaxed)
             && self.0.calls_when_dead.fetch_add(1, Relaxed) < CALLS_WHEN_DEAD
     }
 
@@ -180,7 +204,7 @@ impl Process {
                     thread will release. If the lock is in a `static` or in `Host::kept`, a thread \
                     of another host or of a crashed process may hold it";
         // The end of a real process takes its locks and its pools with it.
-        if self.is_dead() || super::THREADS_LEFT.load(Relaxed) || super::refusal().is_some() {
+        if self.is_dead() || super::LOCKS_LEFT.load(Relaxed) || super::refusal().is_some() {
             self.abort("deadlocked", hint)
         }
         watch::abort(self.error("deadlocked", hint).into())

@@ -3,9 +3,10 @@
 //! A process can die in the middle of its turn. The run's thread cannot be stopped there, so the
 //! process runs on until tokio returns control, and later its destructors run. Only kept values
 //! show that: its files are a throwaway copy, its sockets block, and its marks, outputs and panics
-//! are ignored.
+//! are ignored. A process with fresh globals has its own main thread, which does stop there.
 
 mod blocking;
+mod end;
 mod host;
 mod idle;
 mod scheduler;
@@ -20,6 +21,8 @@ pub(crate) use scheduler::install;
 use crate::disk::Disk;
 use crate::kernel::Kernel;
 use crate::spans::{self, HostSpan};
+use aftermath_core::hosts::Exit;
+use aftermath_interpose::globals::{self, Owner};
 use std::cell::RefCell;
 use std::mem::ManuallyDrop;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed};
@@ -36,8 +39,8 @@ thread_local! {
 /// The error for the first unsupported call of the run.
 static REFUSAL: OnceLock<String> = OnceLock::new();
 
-/// Whether a process has ended while it had threads.
-static THREADS_LEFT: AtomicBool = AtomicBool::new(false);
+/// Whether a process has ended while it may have held a lock.
+static LOCKS_LEFT: AtomicBool = AtomicBool::new(false);
 
 /// One incarnation of a host, from its start to its exit or crash.
 #[derive(Clone)]
@@ -51,6 +54,12 @@ struct State {
     /// The disk once the process is dead.
     throwaway: OnceLock<Disk>,
     is_dead: AtomicBool,
+    /// Whether it has fresh globals.
+    is_isolated: bool,
+    is_thawed: AtomicBool,
+    /// Set if it has ended itself.
+    exit: Mutex<Option<(Exit, String)>>,
+    has_own_runtime: AtomicBool,
     /// The ms of its current or last turn.
     turn_ms: AtomicU64,
     /// Its local virtual time.
@@ -104,6 +113,10 @@ impl Process {
         static STARTED: AtomicU64 = AtomicU64::new(0);
         Process(Arc::new(State {
             id: STARTED.fetch_add(1, Relaxed),
+            is_isolated: host.is_node && crate::globals::are_fresh(),
+            is_thawed: false.into(),
+            exit: None.into(),
+            has_own_runtime: false.into(),
             host,
             kernel,
             disk,
@@ -134,7 +147,7 @@ impl Process {
         self.0.turn_ms.store(now.as_millis() as u64, Relaxed);
         self.set_now(now.max(self.now()));
         spans::isolate_subscribers();
-        aftermath_interpose::signals::switch_to(self.id());
+        globals::switch_to(self.owner());
         set_here(Some(self.clone()));
         Entered { _span: self.0.span.enter(self.name()) }
     }
@@ -142,6 +155,33 @@ impl Process {
     /// Unique within the run.
     pub fn id(&self) -> u64 {
         self.0.id
+    }
+
+    fn is_here(&self) -> bool {
+        HERE.with_borrow(|here| here.as_ref().map(Process::id) == Some(self.id()))
+    }
+
+    /// Whether it has fresh globals.
+    pub fn is_isolated(&self) -> bool {
+        self.0.is_isolated
+    }
+
+    pub fn owner(&self) -> Owner {
+        Owner { process: self.id(), is_isolated: self.is_isolated() }
+    }
+
+    /// Whether this is the first turn of the run.
+    pub fn is_starting_the_run(&self) -> bool {
+        self.0.turn_ms.load(Relaxed) == 0
+    }
+
+    /// Notes that its tasks run on helpers.
+    pub fn note_own_runtime(&self) {
+        self.0.has_own_runtime.store(true, Relaxed);
+    }
+
+    pub fn has_own_runtime(&self) -> bool {
+        self.0.has_own_runtime.load(Relaxed)
     }
 
     /// The name of its host.
@@ -176,7 +216,8 @@ impl Process {
     /// From here on, nothing that the process does has an effect.
     pub fn kill(&self) {
         collect_refusal();
-        THREADS_LEFT.fetch_or(self.has_threads(), Relaxed);
+        let keeps_guards = self.is_isolated() && self.0.host.uses_kept.load(Relaxed);
+        LOCKS_LEFT.fetch_or(self.has_threads() || keeps_guards, Relaxed);
         self.0.is_dead.store(true, Relaxed);
     }
 

@@ -1,9 +1,13 @@
 //! Answers the thread and clock calls that `aftermath_interpose` intercepts.
 
 use super::threads::{self, Reason};
-use super::{HERE, Process};
+use super::{HERE, LOCKS_LEFT, Process};
+use crate::repeat::Needs;
+use aftermath_core::hosts::Exit;
+use aftermath_interpose::globals;
 use aftermath_interpose::threads::{Scheduler, Thread, Wait, Waited, is_helper};
 use std::cell::Cell;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 /// A `sched_yield` takes this long at first, and longer each time, up to a millisecond. So a
@@ -46,6 +50,9 @@ impl Scheduler for Cooperative {
     }
 
     fn wait(&self, wait: Wait) -> Waited {
+        if !Needs::known().own_parking_lot && globals::parks_on_own_static() {
+            Needs::add(|needs| needs.own_parking_lot = true);
+        }
         let process = current();
         let deadline = wait.timeout.map(|timeout| process.after(timeout));
         let reason = Reason::Thread { key: wait.key, is_lock: wait.is_lock };
@@ -58,18 +65,25 @@ impl Scheduler for Cooperative {
 
     fn deadlocked(&self) {
         // Without helpers it may wait for a slow thread outside the run. The watchdog limits that.
-        if threads::any() {
+        if threads::any() || LOCKS_LEFT.load(Relaxed) {
             current().abort_deadlock();
         }
     }
 
     fn sleep(&self, time: Duration) {
+        current().sleep(time);
+    }
+
+    fn exit(&self, status: Option<u8>) {
         let process = current();
-        if !is_helper() {
-            let hint = "It would block the host's runtime. Await `tokio::time::sleep`";
-            process.refuse("std::thread::sleep", hint);
+        let (exit, why) = match status {
+            Some(0) => (Exit::Success, "exited with status 0".to_string()),
+            Some(status) => (Exit::Error, format!("exited with status {status}")),
+            None => (Exit::Error, "aborted".to_string()),
+        };
+        if process.is_isolated() {
+            process.exit(exit, why);
         }
-        process.block(Reason::Sleep, Some(process.after(time)), &|| false);
     }
 
     fn yield_now(&self) {

@@ -119,7 +119,7 @@ pub(super) fn refuse_if_shared() {
         process.refuse(
             "a file or socket on a thread that several processes share",
             "All hosts run in one program, so a pool in a `static` serves all of them and outlives \
-             a crash. Create the pool in the host's `main`, or use `spawn_blocking`",
+             a crash. Call `system.fresh_globals()`, and do not share the pool",
         );
     }
 }
@@ -198,6 +198,11 @@ pub(super) fn wake(key: usize, count: usize, is_release: bool) -> usize {
         // Nobody but the threads of a dead process waits for this work, so they are a global pool.
         // A real process would have started its own.
         for helper in waiting.into_iter().take(count) {
+            if helper.process.is_isolated() {
+                let what = "a shared pool or channel on which only a crashed process waits";
+                employer.refuse(what, "Create it in the host's `main`");
+                break;
+            }
             helper.process.0.threads.fetch_sub(1, Relaxed);
             employer.0.threads.fetch_add(1, Relaxed);
             helper.process = employer.clone();
@@ -233,7 +238,7 @@ pub(super) fn resume(index: usize) {
     {
         helper.process.advance_to(end);
     }
-    if helper.process.is_dead() && !was_dead {
+    if helper.process.is_dead() && !was_dead || helper.process.is_frozen() {
         return;
     }
     {
@@ -242,7 +247,11 @@ pub(super) fn resume(index: usize) {
         table.helpers[index..].rotate_left(1);
         table.running = table.helpers.len() - 1;
     }
-    helper.thread.resume();
+    if crate::globals::are_fresh() {
+        helper.process.owner().with(|| helper.thread.resume());
+    } else {
+        helper.thread.resume();
+    }
     if helper.thread.has_exited() {
         let table = &mut *table();
         table.helpers.remove(table.running);

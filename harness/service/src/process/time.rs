@@ -91,6 +91,7 @@ impl Process {
             self.cancel_probe();
         }
         self.set_now(time.max(self.now()));
+        self.halt_if_frozen();
     }
 
     /// Code that reads tokio's clock after a blocking call must see the time that it took.

@@ -6,8 +6,10 @@
 //!
 //! Most turns would find nothing to do. They are left out while the process is known to be idle.
 
+use crate::panics;
 use crate::process::{Idle, Process};
-use crate::task::Task;
+use crate::task::{Task, outcome};
+use aftermath_core::hosts::Exit;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
@@ -15,14 +17,18 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
-use tokio::task::{JoinError, JoinHandle, LocalSet};
+use tokio::task::{JoinHandle, LocalSet};
 use tokio::time::{Instant, advance, sleep, sleep_until};
 
 /// The first idle park polls the I/O and timer drivers, which may wake tasks.
 const IDLE_PARKS: usize = 2;
 
-/// The result of `main`, or its panic.
-pub(crate) type End = Result<Result<(), String>, JoinError>;
+/// How a process has ended by itself.
+pub(crate) enum End {
+    Exited((Exit, String)),
+    /// Its `main` has panicked.
+    Panicked,
+}
 
 pub(super) struct Executor {
     pub process: Process,
@@ -122,7 +128,7 @@ impl Executor {
     }
 
     /// Whether a turn in this ms would do nothing.
-    pub fn is_idle(&self, ms: u64) -> bool {
+    fn is_idle(&self, ms: u64) -> bool {
         self.idle.as_ref().is_some_and(|(until, idle)| {
             self.process.ticks_at(ms + 1) < *until
                 && !self.local_waker.is_woken.load(Relaxed)
@@ -186,7 +192,23 @@ impl Executor {
             .await;
         });
         let main = self.main.take_if(|main| main.is_finished() && !process.is_dead())?;
-        Some(self.runtime.block_on(main))
+        match self.runtime.block_on(main) {
+            Ok(result) => Some(End::Exited(outcome(result))),
+            Err(error) => {
+                // A panic hook of the service may have hidden it.
+                panics::check_runtime(process, &error.to_string());
+                Some(End::Panicked)
+            }
+        }
+    }
+
+    /// Whether `work`, which runs on another thread, wakes one of its tasks.
+    pub fn is_woken_by(&self, work: impl FnOnce()) -> bool {
+        let queued = || self.runtime.metrics().global_queue_depth();
+        let before = queued();
+        self.local_waker.is_woken.store(false, Relaxed);
+        work();
+        self.local_waker.is_woken.load(Relaxed) || queued() > before
     }
 
     /// Drops the tasks of the current process. If it is alive, its blocking tasks finish too.

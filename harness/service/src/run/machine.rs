@@ -1,16 +1,21 @@
 //! A simulated machine, and the process that it runs.
 
-use super::executor::{End, Executor};
+use super::executor::End;
+use super::instance::Instance;
 use crate::clock::Clock;
 use crate::disk::Disk;
 use crate::kernel::Kernel;
 use crate::log::Log;
 use crate::panics;
 use crate::process::{HostState, PointLog, Process};
+use crate::program;
+use crate::repeat::Needs;
 use crate::signal::Sigterm;
 use crate::system::{Host, Kept, Leadership, Leads, Main};
 use aftermath_interpose::signals::Disposition;
+use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 /// What a host is for.
@@ -31,8 +36,10 @@ pub(crate) struct Machine {
     pub disk: Disk,
     /// Its clock, its points and the packets that its process has sent ahead of time.
     pub state: Arc<HostState>,
-    main: Main,
-    executor: Option<Executor>,
+    main: Rc<Main>,
+    instance: Option<Instance>,
+    /// Earlier starts that were never dropped, and may hold a lock in a kept value.
+    crashed: Vec<Instance>,
     kept: Kept,
     leads: Leads,
     sigterm: Sigterm,
@@ -65,8 +72,9 @@ impl Machine {
             role,
             kernel,
             disk: Disk::new(seed, name),
-            main,
-            executor: None,
+            main: Rc::new(main),
+            instance: None,
+            crashed: Vec::new(),
             kept: Kept::default(),
             leads: Leads::default(),
             sigterm: Sigterm::default(),
@@ -80,16 +88,18 @@ impl Machine {
     }
 
     pub fn runs(&self) -> bool {
-        self.executor.is_some()
+        self.instance.is_some()
     }
 
     pub fn process(&self) -> Option<&Process> {
-        self.executor.as_ref().map(|executor| &executor.process)
+        self.instance.as_ref().map(|instance| &instance.process)
     }
 
     /// Whether its process is in a blocking call that lasts beyond this ms, or has died in one.
     pub fn is_blocked(&self, now: u64) -> bool {
-        self.process().is_some_and(|process| process.is_dead() || process.is_ahead_of(now))
+        self.process().is_some_and(|process| {
+            if process.is_dead() { process.exited().is_none() } else { process.is_ahead_of(now) }
+        })
     }
 
     /// Whether its process leads; `None` if it has not said so.
@@ -100,24 +110,30 @@ impl Machine {
     /// Starts its process.
     pub fn start(&mut self, log: &Log, now: Duration) {
         let process = Process::new(Arc::clone(&self.state), self.kernel.clone(), self.disk.clone());
-        let _here = process.enter(now);
         let (state, kept) = (Arc::clone(&self.state), Arc::clone(&self.kept));
         (self.leads, self.sigterm) = Default::default();
         let (leads, sigterm) = (Arc::clone(&self.leads), self.sigterm.clone());
         let host = Host { state, kept, leads, sigterm, log: log.clone() };
         (self.missed, self.silent) = (0, false);
-        self.executor = Some(Executor::start(process, || (self.main)(host)));
+        let main = Rc::clone(&self.main);
+        self.instance = Some(Instance::start(process, now, move || {
+            if Needs::known().multi_thread.contains(host.name()) {
+                program::multi_thread(move || main(host))
+            } else {
+                main(host)
+            }
+        }));
     }
 
     /// Ends its process. If that is alive, it exits: its destructors have an effect. The operating
     /// system closes the connections.
     pub fn stop(&mut self, now: Duration) {
-        if let Some(executor) = self.executor.take() {
-            let process = executor.process.clone();
-            let _here = process.enter(now);
-            executor.stop();
-            process.kill();
-            process.release_global_locks();
+        if let Some(instance) = self.instance.take() {
+            if !(instance.process.is_dead() && instance.process.is_isolated()) {
+                instance.stop(now);
+            } else if self.state.uses_kept.load(Relaxed) {
+                self.crashed.push(instance);
+            }
         }
         self.kernel.end_process();
         self.disk.close_all();
@@ -127,8 +143,14 @@ impl Machine {
 
     /// Sends SIGTERM to its process, if it has one.
     pub fn terminate(&mut self, now: Duration) -> Option<Disposition> {
-        let _here = self.process()?.enter(now);
-        Some(self.sigterm.send())
+        let sigterm = self.sigterm.clone();
+        // The thread halts if the handler exits.
+        Some(
+            self.instance
+                .as_ref()?
+                .within(now, move |_| sigterm.send())
+                .unwrap_or(Disposition::Handled),
+        )
     }
 
     /// Starts or heals a fault of its clock. `change` gets the time at which it applies.
@@ -159,7 +181,7 @@ impl Machine {
 
     /// The first ms from `now` on in which its process or its kernel may act by itself.
     pub fn next_event(&self, now: u64) -> u64 {
-        let wakes = match self.executor.as_ref().map(|executor| executor.idle_until(now)) {
+        let wakes = match self.instance.as_ref().map(|instance| instance.idle_until(now)) {
             None => u64::MAX,
             Some(Some(tick)) if !self.is_blocked(now) => {
                 self.state.clock.virtual_time(Duration::from_millis(tick)).as_millis() as u64
@@ -171,18 +193,25 @@ impl Machine {
 
     /// Its process runs for a millisecond. Returns the result of its `main` if that has ended.
     pub fn turn(&mut self, now: Duration) -> Option<End> {
-        let executor = self.executor.as_mut()?;
-        let (ms, has_packets) = (now.as_millis() as u64, self.has_packets);
+        let (instance, has_packets) = (self.instance.as_ref()?, self.has_packets);
         (self.has_packets, self.missed) = (false, 0);
         self.state.clock.note_turn(now);
-        if executor.is_idle(ms) {
+        if instance.idle_until(now.as_millis() as u64).is_some() {
             return None;
         }
-        let _here = executor.process.enter(now);
-        let end = executor.turn(ms, has_packets);
-        if executor.process.is_ahead_of(ms) && !executor.process.is_dead() {
-            executor.process.flush_packets();
+        instance.turn(now, has_packets)
+    }
+
+    /// After the run: fails if its process waits for a lock in a kept value. No destructor has
+    /// released that after a crash, whereas a real lock ends with its process.
+    pub fn check_kept_locks(&self, now: Duration) -> Result<(), String> {
+        if self.instance.as_ref().is_some_and(|instance| instance.waits_for(&self.crashed, now)) {
+            return Err(format!(
+                "host `{}` waits for a lock in `Host::kept` that it held when it crashed. Hold no \
+                 such lock across an `await`, or keep the data in files",
+                self.name
+            ));
         }
-        end
+        Ok(())
     }
 }

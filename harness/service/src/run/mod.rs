@@ -11,6 +11,7 @@ mod drain;
 mod executor;
 mod fault;
 mod inject;
+mod instance;
 mod leaders;
 mod machine;
 mod order;
@@ -33,6 +34,7 @@ use aftermath_core::seed::Seed;
 use aftermath_core::workload::Event;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use drain::Drain;
+use executor::End;
 use fault::Fault;
 use leaders::Leaders;
 use machine::{Machine, Role};
@@ -58,7 +60,9 @@ pub(crate) fn run(
     plan: HostsPlan,
     progress: &Progress,
 ) -> Result<RunResult, String> {
-    Ok(simulate(system, plan, progress, None)?.finish())
+    let mut world = simulate(system, plan, progress, None)?;
+    let result = world.finish();
+    world.check_kept_locks().map(|()| result)
 }
 
 /// As [`run`], but returns what the hosts did.
@@ -256,14 +260,10 @@ impl<'p> World<'p> {
         }
         let mut panics = panics::take();
         self.check_calls(host, &panics)?;
-        let end = match ended {
-            None => None,
-            Some(Ok(Ok(()))) => Some((Exit::Success, "returned".to_string())),
-            Some(Ok(Err(why))) => Some((Exit::Error, format!("returned Err({why})"))),
-            Some(Err(_)) => {
-                panics.pop().map(|panic| (Exit::Panic { site: panic.site }, panic.text))
-            }
-        };
+        let end = ended.map(|end| match end {
+            End::Exited(exit) => exit,
+            End::Panicked => panics::exit(panics.pop()),
+        });
         for panics::Panic { site, text } in panics {
             self.record_end(host, Exit::TaskPanic { site }, format!("a task {text}"));
         }

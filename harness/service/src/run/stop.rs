@@ -5,7 +5,8 @@
 use super::fault::Fault;
 use super::{World, ms};
 use aftermath_core::faults::Effect;
-use aftermath_interpose::signals::{Disposition, Statics, isolate};
+use aftermath_interpose::globals::{Statics, isolate};
+use aftermath_interpose::signals::Disposition;
 use aftermath_systems::protocol::Nanos;
 
 const SENT_SIGKILL: &str = "sent SIGKILL after the grace period";

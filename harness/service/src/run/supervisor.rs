@@ -82,6 +82,11 @@ impl World<'_> {
         }
     }
 
+    /// Call it once the result is complete, since it runs the destructors of crashed processes.
+    pub(super) fn check_kept_locks(&self) -> Result<(), String> {
+        self.machines.iter().try_for_each(|machine| machine.check_kept_locks(self.time()))
+    }
+
     /// Starts the hosts that are due. Only a fault that is still on excuses a new process.
     pub(super) fn restart_hosts(&mut self) {
         for host in 0..self.machines.len() {

@@ -34,7 +34,8 @@ pub(crate) fn record(
         Err(Stop::Impossible(why)) => Some(why),
         Err(Stop::Error(why)) => return Err(why),
     };
-    Ok(run.finish(impossible))
+    let recorded = run.finish(impossible);
+    run.world.check_kept_locks().map(|()| recorded)
 }
 
 /// As [`record`], but returns what the hosts did during the load.

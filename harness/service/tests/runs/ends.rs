@@ -79,8 +79,9 @@ fn a_socket_of_tokio_is_simulated_or_named() {
 fn calls_that_block_the_runtime_are_named() {
     let accept = alone(|| async { std::net::TcpListener::bind("0.0.0.0:1")?.accept().map(drop) });
     let sleep = alone(|| async {
-        std::thread::sleep(Duration::from_millis(1));
-        std::future::pending().await
+        loop {
+            std::thread::sleep(Duration::from_secs(1));
+        }
     });
     if !aftermath_interpose::REPLACES {
         // Nothing can notice these calls: they are real.
@@ -88,7 +89,7 @@ fn calls_that_block_the_runtime_are_named() {
     }
     let (accept, sleep) = (refused(&accept), refused(&sleep));
     assert!(accept.starts_with("host `a` used a blocking socket call"), "{accept}");
-    assert!(sleep.starts_with("host `a` used std::thread::sleep at 0 ms"), "{sleep}");
+    assert!(sleep.starts_with("host `a` used std::thread::sleep on its runtime's"), "{sleep}");
 }
 
 #[test]

@@ -8,6 +8,7 @@ mod disk;
 mod ends;
 mod faults;
 mod files;
+mod globals;
 mod kill;
 mod leaders;
 mod marks;

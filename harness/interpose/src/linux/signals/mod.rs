@@ -1,12 +1,9 @@
 //! Replaces the functions that install signal handlers or send signals, and `getpid`.
 
-mod statics;
-mod symbols;
-
-pub use statics::{isolate, switch_to};
-
 use super::gate::{call, fail, is_simulated, real, refuse, thin, to_libc};
-use crate::signals::{Disposition, Statics};
+use super::globals;
+use crate::globals::Statics;
+use crate::signals::Disposition;
 use crate::threads::SCHEDULER;
 use libc::{c_int, c_long, c_void, sighandler_t, siginfo_t};
 use std::collections::BTreeMap;
@@ -48,7 +45,7 @@ const FIRST_PID: c_int = 5_000_000;
 
 /// The pid of the simulated process whose code this thread runs.
 fn pid() -> Option<c_int> {
-    SCHEDULER.get()?.is_in_process().then(|| FIRST_PID + statics::current() as c_int)
+    SCHEDULER.get()?.is_in_process().then(|| FIRST_PID + globals::current().process as c_int)
 }
 
 /// The arguments of `tgkill` for the kernel, which does not know simulated pids.
@@ -112,7 +109,7 @@ unsafe extern "C" fn sigaction(
     if is_fixed || !(1..=libc::SIGRTMAX()).contains(&signal) {
         return to_libc(fail(libc::EINVAL)) as c_int;
     }
-    let (mut actions, key) = (actions(), (statics::current(), signal));
+    let (mut actions, key) = (actions(), (globals::current().process, signal));
     // SAFETY: each pointer is null or valid, and an action of zeros is the default one.
     unsafe {
         let previous = actions.get(&key).copied().unwrap_or(zeroed());
@@ -138,11 +135,11 @@ unsafe extern "C" fn signal(signal: c_int, handler: sighandler_t) -> sighandler_
 /// Delivers SIGTERM to the current process: calls its handler on this thread.
 pub fn terminate() -> Disposition {
     let mut actions = actions();
-    if !statics::is_isolated(Statics::Signals) {
+    if !globals::is_isolated(Statics::Signals) {
         let is_handled = actions.keys().any(|(_, signal)| *signal == libc::SIGTERM);
         return if is_handled { Disposition::Unknown } else { Disposition::Default };
     }
-    let key = (statics::current(), libc::SIGTERM);
+    let key = (globals::current().process, libc::SIGTERM);
     let Some(&action) = actions.get(&key) else { return Disposition::Default };
     if action.sa_flags & libc::SA_RESETHAND != 0 {
         actions.remove(&key);

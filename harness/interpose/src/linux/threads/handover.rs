@@ -1,16 +1,12 @@
 //! Passes the right to execute between the run's thread and a helper.
 
+use super::baton::Baton;
 use crate::system::gate;
 use crate::threads::Condition;
 use std::cell::Cell;
 use std::ptr;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
-use std::sync::atomic::{AtomicPtr, AtomicU32};
-
-const SUSPENDED: u32 = 0;
-const RUNNING: u32 = 1;
-const EXITED: u32 = 2;
+use std::sync::atomic::{AtomicBool, AtomicIsize, AtomicPtr, Ordering::Relaxed};
 
 thread_local! {
     // Constant and without a destructor, so the destructors of other thread-locals can block.
@@ -23,30 +19,12 @@ pub struct Thread(Arc<Shared>);
 
 #[derive(Default)]
 struct Shared {
-    /// A futex word.
-    state: AtomicU32,
+    baton: Baton,
+    has_exited: AtomicBool,
+    /// The id of its own kernel thread.
+    id: AtomicIsize,
     /// Points to a [`Condition`] on the helper's stack while it is in [`suspend`]; otherwise null.
     condition: AtomicPtr<()>,
-}
-
-impl Shared {
-    fn futex(&self, operation: libc::c_int, value: u32) {
-        let operation = (operation | libc::FUTEX_PRIVATE_FLAG) as usize;
-        let args = [self.state.as_ptr() as usize, operation, value as usize, 0, 0, 0];
-        // SAFETY: the word is borrowed, and a wait without a timeout takes no other pointer.
-        unsafe { gate::real(libc::SYS_futex, args) };
-    }
-
-    fn set(&self, state: u32) {
-        self.state.store(state, Release);
-        self.futex(libc::FUTEX_WAKE, 1);
-    }
-
-    fn wait_while(&self, state: u32) {
-        while self.state.load(Acquire) == state {
-            self.futex(libc::FUTEX_WAIT, state);
-        }
-    }
 }
 
 impl Thread {
@@ -61,14 +39,17 @@ impl Thread {
     pub fn resume(&self) {
         assert!(is_run_thread(), "only the run's thread resumes helpers");
         if !self.has_exited() {
-            self.0.set(RUNNING);
-            self.0.wait_while(RUNNING);
+            // SAFETY: the run's thread executes, so every helper that has not exited waits.
+            unsafe { self.0.baton.resume() };
+            if self.has_exited() {
+                self.0.baton.release();
+            }
         }
     }
 
     /// Whether the thread has ended, including the destructors of its thread-locals.
     pub fn has_exited(&self) -> bool {
-        self.0.state.load(Acquire) == EXITED
+        self.0.has_exited.load(Relaxed)
     }
 
     /// Evaluates the condition that the thread passed to [`suspend`].
@@ -85,7 +66,11 @@ impl Thread {
 
     /// Makes the current thread this helper, and waits until it is resumed for the first time.
     pub(super) fn begin(self) {
-        self.0.wait_while(SUSPENDED);
+        // SAFETY: `gettid` takes no arguments, and the thread keeps a reference until it exits.
+        unsafe {
+            self.0.id.store(gate::real(libc::SYS_gettid, [0; 6]), Relaxed);
+            self.0.baton.begin();
+        }
         OWN.set(Arc::into_raw(self.0));
     }
 }
@@ -95,8 +80,17 @@ pub(super) fn exit() {
     let own = OWN.replace(ptr::null());
     if !own.is_null() {
         // SAFETY: `begin` made the pointer from an `Arc`, and it is taken back only once.
-        unsafe { Arc::from_raw(own) }.set(EXITED);
+        let own = unsafe { Arc::from_raw(own) };
+        own.has_exited.store(true, Relaxed);
+        // SAFETY: this is the thread.
+        unsafe { own.baton.finish() };
     }
+}
+
+/// The thread id of the current helper, which may execute on another kernel thread.
+pub(super) fn id() -> Option<isize> {
+    // SAFETY: the thread owns a reference count until `exit` clears the pointer.
+    unsafe { OWN.get().as_ref() }.map(|own| own.id.load(Relaxed))
 }
 
 fn is_run_thread() -> bool {
@@ -117,7 +111,7 @@ pub fn suspend(condition: Condition) {
     // SAFETY: the thread owns a reference count until `exit` clears the pointer.
     let own = unsafe { OWN.get().as_ref() }.expect("only a helper can be suspended");
     own.condition.store((&raw const condition).cast_mut().cast(), Relaxed);
-    own.set(SUSPENDED);
-    own.wait_while(SUSPENDED);
+    // SAFETY: this is the thread.
+    unsafe { own.baton.suspend() };
     own.condition.store(ptr::null_mut(), Relaxed);
 }

@@ -2,12 +2,22 @@
 //!
 //! std, `parking_lot` and tokio wait with `syscall(SYS_futex, …)`; C code uses pthread functions.
 
+mod baton;
+mod blocked;
+#[cfg(target_arch = "x86_64")]
+mod context;
+mod exit;
 mod handover;
+mod main_thread;
 mod pthread;
 
+pub use blocked::blocking_call;
+pub(super) use blocked::note_thread;
+pub use exit::end_program;
 pub use handover::{Thread, is_helper, suspend};
+pub use main_thread::{MainThread, halt, spawn_local};
 
-use super::{clock, gate};
+use super::{clock, gate, globals};
 use crate::threads::{SCHEDULER, Scheduler, Wait, Waited};
 use libc::{c_int, c_long, c_void, clockid_t, timespec};
 use std::ffi::CStr;
@@ -23,7 +33,10 @@ const OUTSIDE_WAIT: timespec = timespec { tv_sec: 2, tv_nsec: 0 };
 /// The libc functions that this module replaces.
 pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
     let mut wrappers = pthread::wrappers();
+    wrappers.extend(exit::wrappers());
     wrappers.extend([
+        (c"gettid", gate::thin::<{ libc::SYS_gettid }, 0> as *const c_void),
+        (c"sched_getaffinity", sched_getaffinity as *const c_void),
         (c"nanosleep", gate::thin::<{ libc::SYS_nanosleep }, 2> as *const c_void),
         (c"sched_yield", gate::thin::<{ libc::SYS_sched_yield }, 0> as *const c_void),
         (c"clock_nanosleep", clock_nanosleep as *const c_void),
@@ -42,7 +55,7 @@ fn scheduler() -> Option<&'static dyn Scheduler> {
 /// Wakes simulated threads. The run's thread also does so between turns, outside any process.
 fn wake(key: usize, count: usize, is_release: bool) -> usize {
     let scheduler = SCHEDULER.get().filter(|_| gate::is_simulated());
-    scheduler.map_or(0, |scheduler| scheduler.wake(key, count, is_release))
+    scheduler.map_or(0, |scheduler| scheduler.wake(globals::lock_key(key), count, is_release))
 }
 
 /// Simulates futexes, sleeps and `sched_yield`.
@@ -54,6 +67,7 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
     unsafe {
         match number {
             libc::SYS_futex => futex(args),
+            libc::SYS_gettid => handover::id(),
             libc::SYS_nanosleep => sleep_for(duration(args[0] as *const timespec)),
             libc::SYS_clock_nanosleep => {
                 let time = duration(args[2] as *const timespec);
@@ -119,7 +133,12 @@ unsafe fn futex(args: [usize; 6]) -> Option<isize> {
                 _ => timeout.map(|at| until(libc::CLOCK_REALTIME, at)),
             };
             let is_lock = value == CONTENDED;
-            match scheduler.wait(Wait { key, timeout, is_lock, has_changed }) {
+            match scheduler.wait(Wait {
+                key: globals::lock_key(key),
+                timeout,
+                is_lock,
+                has_changed,
+            }) {
                 Waited::Woken => {}
                 Waited::TimedOut => return Some(gate::fail(libc::ETIMEDOUT)),
                 Waited::Stuck => {
@@ -148,6 +167,20 @@ unsafe fn futex(args: [usize; 6]) -> Option<isize> {
             gate::refuse("a futex operation that requeues or inherits priority", hint);
             Some(gate::fail(libc::ENOSYS))
         }
+    }
+}
+
+/// An isolated process has two CPUs, so that the size of its pools does not depend on the machine.
+unsafe extern "C" fn sched_getaffinity(thread: usize, size: usize, set: *mut u8) -> c_int {
+    // SAFETY: the caller gives a set of this size, of which the kernel may fill only a part.
+    unsafe {
+        set.write_bytes(0, size);
+        if size > 0 && scheduler().is_some() && globals::current().is_isolated {
+            set.write(0b11);
+            return 0;
+        }
+        let result = gate::real(libc::SYS_sched_getaffinity, [thread, size, set as usize, 0, 0, 0]);
+        gate::to_libc(result.min(0)) as c_int
     }
 }
 

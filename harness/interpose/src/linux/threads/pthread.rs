@@ -3,7 +3,7 @@
 
 use super::handover::{self, Thread};
 use super::{duration, scheduler, until, wake};
-use crate::system::{adopt, find, random};
+use crate::system::{adopt, find, globals, random};
 use crate::threads::{Scheduler, Wait, Waited};
 use libc::{c_int, c_void, clockid_t, pthread_attr_t, pthread_key_t, pthread_t, timespec};
 use std::collections::BTreeSet;
@@ -145,6 +145,7 @@ fn block(
     timeout: Option<Duration>,
     is_lock: bool,
 ) -> Waited {
+    let key = globals::lock_key(key);
     let waited = scheduler.wait(Wait { key, timeout, is_lock, has_changed: &|| false });
     if waited == Waited::Stuck {
         scheduler.deadlocked();
