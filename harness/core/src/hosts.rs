@@ -267,6 +267,16 @@ impl RunResult {
         self.outputs.iter().map(|output| output.input).collect()
     }
 
+    /// The last output or answer to the client. A later fault tests nothing.
+    pub fn over_at(&self) -> Nanos {
+        let answered = |sent: &Sent| match sent {
+            Sent::Accepted { at } | Sent::Refused { at, .. } | Sent::ClientExited { at, .. } => *at,
+            Sent::Unanswered => Nanos::MAX,
+        };
+        let outputs = self.outputs.iter().map(|output| output.at);
+        outputs.chain(self.sent.iter().map(answered)).max().unwrap_or(0)
+    }
+
     /// The first rejected input from this one on, with the reason.
     pub fn rejection_from(&self, input: usize) -> Option<(usize, &str)> {
         let mut later = self.sent.iter().enumerate().skip(input);
@@ -279,6 +289,10 @@ impl RunResult {
 pub struct Survey {
     /// All hosts; packets refer to them by their index here.
     pub hosts: Vec<String>,
+    /// The number of the system's own hosts, which come first.
+    pub nodes: usize,
+    /// The last output or answer, or the end of the load.
+    pub active_until: Nanos,
     /// The points of the system's own hosts, in order.
     pub points: Vec<HostPoint>,
     /// All packets between hosts, in the order in which they were sent.

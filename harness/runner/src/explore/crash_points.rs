@@ -4,7 +4,7 @@
 use crate::plan::swarm::hosts::{end, host};
 use crate::subject::activity::Activity;
 use aftermath_core::faults::{Effect, FaultEntry};
-use aftermath_core::hosts::PointKind;
+use aftermath_core::hosts::{HostPoint, PointKind};
 use aftermath_core::sorting::sort_by_key;
 use aftermath_scenario::config::{FaultAt, FaultConfig, PointNodes};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
@@ -26,20 +26,8 @@ pub struct CrashPoint {
 /// second of any, and those of a kind spread over the run.
 pub fn crash_points(activity: &Activity, kinds: &[&FaultEntry], down_ns: Nanos) -> Vec<CrashPoint> {
     let mut by_kind: BTreeMap<String, Vec<(&str, FaultAt)>> = BTreeMap::new();
-    let mut marks: BTreeMap<(&str, &str), u64> = BTreeMap::new();
-    let nodes = &activity.hosts[..activity.nodes];
-    let active = activity.points.iter().filter(|point| point.at <= activity.active_until);
-    for point in active.filter(|point| nodes.contains(&point.host)) {
-        let (at, what) = match point.kind {
-            PointKind::Send => (FaultAt::Send { send: point.nth }, ""),
-            PointKind::File => (FaultAt::FileOperation { file_operation: point.nth }, ""),
-            PointKind::Mark => {
-                let nth = marks.entry((&point.host, &point.description)).or_default();
-                *nth += 1;
-                let (mark, node) = (point.description.clone(), PointNodes(vec![end(&point.host)]));
-                (FaultAt::Mark { mark, node, nth: Some(*nth) }, "mark ")
-            }
-        };
+    for (point, at) in triggers(activity) {
+        let what = if point.kind == PointKind::Mark { "mark " } else { "" };
         let kind = format!("{}: {what}{}", point.host, without_numbers(&point.description));
         by_kind.entry(kind).or_default().push((&point.host, at));
     }
@@ -59,6 +47,27 @@ pub fn crash_points(activity: &Activity, kinds: &[&FaultEntry], down_ns: Nanos) 
     }
     sort_by_key(&mut ranked, |(rank, _)| *rank);
     ranked.into_iter().map(|(_, point)| point).collect()
+}
+
+/// The points of the nodes while the run is active, each with the start of a fault right after it.
+pub(super) fn triggers(activity: &Activity) -> Vec<(&HostPoint, FaultAt)> {
+    let mut marks: BTreeMap<(&str, &str), u64> = BTreeMap::new();
+    let (nodes, mut triggers) = (&activity.hosts[..activity.nodes], Vec::new());
+    let active = activity.points.iter().filter(|point| point.at <= activity.active_until);
+    for point in active.filter(|point| nodes.contains(&point.host)) {
+        let at = match point.kind {
+            PointKind::Send => FaultAt::Send { send: point.nth },
+            PointKind::File => FaultAt::FileOperation { file_operation: point.nth },
+            PointKind::Mark => {
+                let nth = marks.entry((&point.host, &point.description)).or_default();
+                *nth += 1;
+                let (mark, node) = (point.description.clone(), PointNodes(vec![end(&point.host)]));
+                FaultAt::Mark { mark, node, nth: Some(*nth) }
+            }
+        };
+        triggers.push((point, at));
+    }
+    triggers
 }
 
 /// Replaces each number by `N`.

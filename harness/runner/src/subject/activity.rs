@@ -5,12 +5,9 @@ use super::references::ReferenceCache;
 use super::service::ServiceSubject;
 use super::workload::WorkloadSubject;
 use crate::judge::record::RunId;
-use crate::judge::service::over_at;
 use crate::plan::swarm::hosts::Topology;
 use aftermath_core::cluster::LEADER;
-use aftermath_core::hosts::{
-    HostPoint, OUTSIDE, Packet, PacketKind, PointKind, Request, RunError, Survey,
-};
+use aftermath_core::hosts::{HostPoint, Packet, PacketKind, PointKind, Request, RunError, Survey};
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_systems::protocol::Nanos;
 
@@ -38,26 +35,32 @@ impl Activity {
         seed: u64,
         references: &ReferenceCache,
     ) -> Result<Activity, RunError> {
-        let (backend, id) = (&case.config.service.hosts, RunId { seed, stratum: None });
-        if let Some(subject) = WorkloadSubject::of(scenario, case) {
-            let plan = subject.plan(id);
-            let run = backend.record(&plan)?;
-            run.impossible.map_or(Ok(()), Err)?;
-            let Survey { hosts, packets, points, .. } = backend.survey(&Request::Workload(plan))?;
-            let (nodes, active_until) = (run.nodes.len(), run.load_end_ns);
-            return Ok(Activity { hosts, nodes, has_source: false, packets, points, active_until });
-        }
-        let subject = ServiceSubject { scenario, case, references };
-        let (plan, run) = subject.with_reference(seed, |reference| {
-            let plan = subject.plan(id, reference);
-            let run = if plan.faults.is_empty() { reference.clone() } else { backend.run(&plan) };
-            (plan, run)
-        });
-        let run = run?;
-        run.impossible.clone().map_or(Ok(()), Err)?;
-        let Survey { hosts, packets, points, .. } = backend.survey(&Request::Inputs(plan))?;
-        let (nodes, active_until) = (hosts.len().saturating_sub(OUTSIDE), over_at(&run));
-        Ok(Activity { hosts, nodes, has_source: true, packets, points, active_until })
+        let (backend, request) =
+            (&case.config.service.hosts, request(scenario, case, seed, references));
+        let impossible = match &request {
+            Request::Workload(plan) => backend.record(plan)?.impossible,
+            Request::Inputs(plan) if plan.faults.is_empty() => {
+                let subject = ServiceSubject { scenario, case, references };
+                subject.with_reference(seed, Clone::clone)?.impossible
+            }
+            Request::Inputs(plan) => backend.run(plan)?.impossible,
+        };
+        impossible.map_or(Ok(()), Err)?;
+        Activity::surveyed(scenario, case, seed, references)
+    }
+
+    /// As [`Activity::of`], without the run that checks that the case can be judged.
+    pub(crate) fn surveyed(
+        scenario: &Scenario,
+        case: &ServiceCase,
+        seed: u64,
+        references: &ReferenceCache,
+    ) -> Result<Activity, RunError> {
+        let request = request(scenario, case, seed, references);
+        let Survey { hosts, nodes, packets, points, active_until } =
+            case.config.service.hosts.survey(&request)?;
+        let has_source = matches!(request, Request::Inputs(_));
+        Ok(Activity { hosts, nodes, has_source, packets, points, active_until })
     }
 
     pub fn topology(&self) -> Topology {
@@ -78,4 +81,18 @@ impl Activity {
         }
         topology
     }
+}
+
+fn request(
+    scenario: &Scenario,
+    case: &ServiceCase,
+    seed: u64,
+    references: &ReferenceCache,
+) -> Request {
+    let id = RunId { seed, stratum: None };
+    if let Some(subject) = WorkloadSubject::of(scenario, case) {
+        return Request::Workload(subject.plan(id));
+    }
+    let subject = ServiceSubject { scenario, case, references };
+    Request::Inputs(subject.with_reference(seed, |reference| subject.plan(id, reference)))
 }

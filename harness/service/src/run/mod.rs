@@ -74,7 +74,9 @@ pub(crate) fn survey(
     let points = PointLog::default();
     let mut world = simulate(system, plan, progress, Some(&points))?;
     let mut survey = world.survey(&points);
-    let end = world.finish().length_ns;
+    let seen = world.finish();
+    let end = seen.length_ns;
+    survey.active_until = seen.over_at();
     survey.points.retain(|point| point.at < end);
     survey.packets.retain(|packet| packet.at < end);
     Ok(survey)
@@ -329,6 +331,8 @@ impl<'p> World<'p> {
     fn survey(&self, points: &PointLog) -> Survey {
         Survey {
             hosts: self.names.clone(),
+            nodes: self.machines.iter().filter(|machine| machine.role == Role::Node).count(),
+            active_until: self.now * MILLISECOND,
             points: std::mem::take(&mut points.lock().expect("no panic while it was locked")),
             packets: self.packets.clone(),
         }

@@ -51,6 +51,7 @@ pub(crate) fn survey_workload(
     }
     let mut survey = run.world.survey(&points);
     // No fault starts after the load.
+    survey.active_until = run.load_end_ns;
     survey.points.retain(|point| point.at < run.load_end_ns);
     Ok(survey)
 }

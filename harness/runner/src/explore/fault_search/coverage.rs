@@ -17,24 +17,61 @@ pub struct Coverage {
     pub suspicious: usize,
     /// Inconclusive runs whose schedule tested nothing.
     pub untested: usize,
-    /// The crash points that were tried, and all of them.
-    pub points: (usize, usize),
-    /// The same for kinds of point.
-    pub point_kinds: (usize, usize),
+    pub tried: Tried,
     /// For each kind of fault, the number of runs in which it had an effect.
     pub effective: Vec<(&'static str, usize)>,
 }
 
+/// The runs whose schedule was not random. A pair has the number that were tried, and of all.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub enum Tried {
+    #[default]
+    Nothing,
+    /// Crash points, and kinds of point.
+    Points { points: (usize, usize), kinds: (usize, usize) },
+    /// The runs of each aim, and the pairs of a situation and a kind of fault.
+    Aims { runs: Vec<(&'static str, usize)>, situations: (usize, usize) },
+}
+
+impl Tried {
+    /// The first `count` of these crash points.
+    pub(super) fn of_points(points: &[CrashPoint], count: usize) -> Tried {
+        let distinct = |some: &[CrashPoint]| {
+            some.iter().map(|point| &point.kind).collect::<BTreeSet<_>>().len()
+        };
+        let kinds = (distinct(&points[..count]), distinct(points));
+        Tried::Points { points: (count, points.len()), kinds }
+    }
+
+    /// Writes a line about so many runs.
+    fn write(&self, all: usize, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let random = |others: usize| plural((all - others) as u64, "random schedule");
+        match self {
+            Tried::Nothing => Ok(()),
+            Tried::Points { points, kinds } => writeln!(
+                f,
+                "{} of {} crashes at a send, file operation or mark, at {} of {} kinds of point; {}",
+                points.0,
+                points.1,
+                kinds.0,
+                kinds.1,
+                random(points.0)
+            ),
+            Tried::Aims { runs, situations: (tried, seen) } => {
+                write!(f, "aimed at {tried} of the {seen} situations seen: ")?;
+                runs.iter().try_for_each(|(aim, runs)| write!(f, "{runs} {aim}, "))?;
+                writeln!(f, "{}", random(runs.iter().map(|(_, runs)| runs).sum()))
+            }
+        }
+    }
+}
+
 impl Coverage {
-    pub(super) fn of(runs: &[Run], points: &[CrashPoint], kinds: &[&FaultEntry]) -> Coverage {
+    pub(super) fn of(runs: &[Run], tried: Tried, kinds: &[&FaultEntry]) -> Coverage {
         let count = |is: &dyn Fn(&Run) -> bool| runs.iter().filter(|run| is(run)).count();
         let inconclusive = count(&|run| run.record.status == Status::Inconclusive);
         let suspicious =
             count(&|run| run.record.status == Status::Inconclusive && run.record.casts_doubt());
-        let tried = &points[..count(&|run| run.point.is_some())];
-        let distinct = |some: &[CrashPoint]| {
-            some.iter().map(|point| &point.kind).collect::<BTreeSet<_>>().len()
-        };
         let effective = kinds.iter().map(|kind| {
             let has_effect = |run: &Run| {
                 run.record
@@ -49,8 +86,7 @@ impl Coverage {
             held: count(&|run| run.record.status == Status::Held),
             suspicious,
             untested: inconclusive - suspicious,
-            points: (tried.len(), points.len()),
-            point_kinds: (distinct(tried), distinct(points)),
+            tried,
             effective: effective.collect(),
         }
     }
@@ -58,7 +94,7 @@ impl Coverage {
 
 impl fmt::Display for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Coverage { runs, held, suspicious, untested, points, point_kinds, .. } = *self;
+        let Coverage { runs, held, suspicious, untested, .. } = *self;
         writeln!(
             f,
             "{}: {held} held, {} inconclusive ({suspicious} may hide a violation, {untested} \
@@ -66,15 +102,7 @@ impl fmt::Display for Coverage {
             plural(runs as u64, "run"),
             suspicious + untested
         )?;
-        writeln!(
-            f,
-            "{} of {} crashes at a send, file operation or mark, at {} of {} kinds of point; {}",
-            points.0,
-            points.1,
-            point_kinds.0,
-            point_kinds.1,
-            plural((runs - points.0) as u64, "random schedule")
-        )?;
+        self.tried.write(runs, f)?;
         let (some, none): (Vec<_>, Vec<_>) = self.effective.iter().partition(|(_, runs)| *runs > 0);
         if !some.is_empty() {
             let some: Vec<_> = some.iter().map(|(kind, runs)| format!("{kind} {runs}")).collect();

@@ -1,12 +1,13 @@
 //! Searches for a fault schedule that breaks a service, within a budget of runs.
 //!
-//! Crash points of the reference run alternate with swarm schedules. The nth run depends on the
-//! scenario alone, so the first failure is the same on any number of threads. It is then shrunk.
+//! By default, crash points of the reference run alternate with swarm schedules; `aimed` has the
+//! other order. In both, the first failure is the same on any number of threads. It is then shrunk.
 
+mod aimed;
 mod coverage;
 mod diagram;
 
-pub use coverage::Coverage;
+pub use coverage::{Coverage, Tried};
 
 use super::crash_points::{CrashPoint, DOWN_NS, crash_points};
 use crate::judge::judgement::{CaseVerdict, Expected};
@@ -44,6 +45,8 @@ pub struct Budget {
     /// The seeds of the inputs and of the service's own randomness; at least one.
     pub seeds: Range<u64>,
     pub jobs: usize,
+    /// Whether the likeliest faults come first, with the options of the disk.
+    pub is_aimed: bool,
 }
 
 /// The result of exploring one case under one variant.
@@ -104,20 +107,12 @@ pub fn explore(
     of_service(scenario, &fault_free, &references).preflight(id)?;
     let seeds = (budget.seeds.end - seed).min(SEEDS_MAX);
     let topologies = (0..seeds).map(|_| OnceLock::new()).collect();
-    let mut search = Search {
-        scenario,
-        fault_free: &fault_free,
-        swarm,
-        seed,
-        references,
-        points: Vec::new(),
-        topologies,
-    };
+    let mut search =
+        Search { scenario, fault_free: &fault_free, swarm, seed, references, topologies };
     // The expectations are about runs with faults.
     let plain = ServiceCase { expect: Expect::default(), ..fault_free.clone() };
     let record = search.judge(&plain, seed);
-    let (reference, mut expected) =
-        (Run { faults: Vec::new(), point: None, record }, Expected::default());
+    let (reference, mut expected) = (Run { faults: Vec::new(), record }, Expected::default());
     let mut coverage = Coverage::default();
     // No fault can add anything if the run without faults does not hold.
     let runs = if reference.record.status == Status::Held {
@@ -128,14 +123,17 @@ pub fn explore(
         if !kinds.iter().any(|kind| topology.has_target(kind)) {
             return Err(NO_TARGET.into());
         }
-        search.points = crash_points(&activity, &kinds, DOWN_NS);
-        search.points.retain(|point| {
-            topology.nodes.iter().any(|node| point.fault.place == hosts::host(node))
-        });
-        let is_broken = |run: &Run| run.record.status == Status::Broken;
-        search.topologies[0] = OnceLock::from(topology);
-        let runs = in_order(budget.runs, budget.jobs, |nth| search.nth(nth), is_broken);
-        coverage = Coverage::of(&runs, &search.points, &kinds);
+        search.topologies[0] = OnceLock::from(topology.clone());
+        let (runs, tried) = if budget.is_aimed {
+            aimed::runs(&search, budget)
+        } else {
+            let mut points = crash_points(&activity, &kinds, DOWN_NS);
+            points.retain(|point| {
+                topology.nodes.iter().any(|node| point.fault.place == hosts::host(node))
+            });
+            search.alternate(&points, budget)
+        };
+        coverage = Coverage::of(&runs, tried, &kinds);
         runs
     } else {
         vec![reference]
@@ -174,25 +172,43 @@ struct Search<'a> {
     /// The first seed, which the crash points belong to.
     seed: u64,
     references: ReferenceCache,
-    points: Vec<CrashPoint>,
     /// One for each seed.
     topologies: Vec<OnceLock<Topology>>,
 }
 
 struct Run {
     faults: Vec<FaultConfig>,
-    /// The index of its crash point; `None` for a swarm schedule.
-    point: Option<usize>,
     record: Record,
 }
 
+impl Run {
+    fn is_broken(&self) -> bool {
+        self.record.status == Status::Broken
+    }
+}
+
 impl Search<'_> {
-    /// Even runs take the next crash point, as long as there is one.
-    fn nth(&self, nth: usize) -> Run {
-        if let Some(point) = self.points.get(nth / 2).filter(|_| nth.is_multiple_of(2)) {
-            return self.run(self.seed, vec![point.fault.clone()], Some(nth / 2));
-        }
-        let schedule = nth - nth.div_ceil(2).min(self.points.len());
+    fn seeds(&self) -> Range<u64> {
+        self.seed..self.seed + self.topologies.len() as u64
+    }
+
+    /// Makes the runs of the default order. Even ones take the next crash point, as long as there
+    /// is one.
+    fn alternate(&self, points: &[CrashPoint], budget: &Budget) -> (Vec<Run>, Tried) {
+        let run = |nth: usize| {
+            let (seed, faults) = match points.get(nth / 2).filter(|_| nth.is_multiple_of(2)) {
+                Some(point) => (self.seed, vec![point.fault.clone()]),
+                None => self.random(nth - nth.div_ceil(2).min(points.len())),
+            };
+            self.run(seed, faults)
+        };
+        let runs = in_order(budget.runs, budget.jobs, run, Run::is_broken);
+        let tried = Tried::of_points(points, runs.len().div_ceil(2).min(points.len()));
+        (runs, tried)
+    }
+
+    /// The seed and the faults of the swarm schedule with this number.
+    fn random(&self, schedule: usize) -> (u64, Vec<FaultConfig>) {
         let draw = |index: usize| {
             let seed = self.seed + index as u64;
             let topology = self.topologies[index].get_or_init(|| {
@@ -209,15 +225,19 @@ impl Search<'_> {
         };
         // Another seed may not use what the kinds of fault need. The first one does.
         let drawn = Some(draw(schedule / PER_SEED % self.topologies.len()));
-        let (seed, faults) =
-            drawn.filter(|(_, faults)| !faults.is_empty()).unwrap_or_else(|| draw(0));
-        self.run(seed, faults, None)
+        drawn.filter(|(_, faults)| !faults.is_empty()).unwrap_or_else(|| draw(0))
     }
 
-    fn run(&self, seed: u64, faults: Vec<FaultConfig>, point: Option<usize>) -> Run {
+    /// What the hosts do under these faults, if the run has a result.
+    fn survey(&self, seed: u64, faults: &[FaultConfig]) -> Option<Activity> {
+        let case = with_faults(self.scenario, self.fault_free, faults.to_vec());
+        Activity::surveyed(self.scenario, &case, seed, &self.references).ok()
+    }
+
+    fn run(&self, seed: u64, faults: Vec<FaultConfig>) -> Run {
         let case = with_faults(self.scenario, self.fault_free, faults);
         let record = self.judge(&case, seed);
-        Run { faults: case.config.faults, point, record }
+        Run { faults: case.config.faults, record }
     }
 
     fn judge(&self, case: &ServiceCase, seed: u64) -> Record {

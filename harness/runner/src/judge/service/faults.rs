@@ -9,7 +9,7 @@ use crate::judge::ledger::Ledger;
 use crate::judge::outputs::Delivery;
 use crate::judge::recovery::Window;
 use crate::plan::awaited;
-use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, InjectedFault, RunResult, Sent};
+use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, InjectedFault, RunResult};
 use aftermath_core::sorting::sort_by_key;
 use aftermath_record::record::{Fault, Recovery, Time, Unreached};
 use aftermath_record::words::{NO_MARKED_HOST, seconds};
@@ -23,19 +23,9 @@ const MARGIN: Nanos = 2 * MILLISECOND;
 /// The same of real processes, which wait for their turn on a busy computer, ns.
 const REAL_MARGIN: Nanos = 20 * MILLISECOND;
 
-/// The last output or answer to the client. A later fault tests nothing.
-pub fn over_at(run: &RunResult) -> Nanos {
-    let answered = |sent: &Sent| match sent {
-        Sent::Accepted { at } | Sent::Refused { at, .. } | Sent::ClientExited { at, .. } => *at,
-        Sent::Unanswered => Nanos::MAX,
-    };
-    let outputs = run.outputs.iter().map(|output| output.at);
-    outputs.chain(run.sent.iter().map(answered)).max().unwrap_or(0)
-}
-
 /// The effects of a fault on the stream.
 fn effects<'r>(run: &'r RunResult, fault: &'r InjectedFault) -> &'r [String] {
-    if fault.at.is_some_and(|at| at > over_at(run)) { &[] } else { &fault.effects }
+    if fault.at.is_some_and(|at| at > run.over_at()) { &[] } else { &fault.effects }
 }
 
 /// Why the schedule was not tested: no fault had an effect, or one was never injected.
@@ -47,8 +37,8 @@ pub fn idle(plan: &HostsPlan, run: &RunResult, faults: &[Fault]) -> Vec<String> 
     }
     let struck = plan.faults.iter().zip(&run.faults);
     let mut late = struck.filter_map(|(fault, hit)| Some((fault, hit.at?)));
-    let late = late.find(|(_, at)| *at > over_at(run)).map(|(fault, at)| {
-        let (over, name) = (seconds(over_at(run)), fault.settings.entry().name);
+    let late = late.find(|(_, at)| *at > run.over_at()).map(|(fault, at)| {
+        let (over, name) = (seconds(run.over_at()), fault.settings.entry().name);
         format!(": the stream ended at {over}, and {name} was injected at {}", seconds(at))
     });
     let reason = format!("no fault had an effect{}", late.unwrap_or_default());

@@ -12,7 +12,6 @@ mod outputs;
 mod timeline;
 
 pub use evidence::ended;
-pub use faults::over_at;
 pub(super) use faults::{injected, unreached};
 pub use timeline::timeline;
 

@@ -49,7 +49,7 @@ impl Topology {
     ///
     /// # Errors
     /// If a target matches nothing.
-    pub fn within(mut self, swarm: &Swarm) -> Result<Topology, String> {
+    pub fn within(self, swarm: &Swarm) -> Result<Topology, String> {
         let Some(targets) = &swarm.targets else { return Ok(self) };
         let has_link = |target| self.links.keys().any(|link| names_link(target, link));
         if let Some(unknown) =
@@ -61,9 +61,15 @@ impl Topology {
                 self.nodes.join(", ")
             ));
         }
+        Ok(self.targeted(swarm))
+    }
+
+    /// As [`Topology::within`], for a run that may not have used every target.
+    pub(crate) fn targeted(mut self, swarm: &Swarm) -> Topology {
+        let Some(targets) = &swarm.targets else { return self };
         self.nodes.retain(|node| targets.contains(node));
         self.links.retain(|link, _| targets.iter().any(|target| names_link(target, link)));
-        Ok(Topology { has_leader: false, ..self })
+        Topology { has_leader: false, ..self }
     }
 
     /// Whether a kind of fault can have an effect anywhere.
@@ -74,13 +80,13 @@ impl Topology {
         }
     }
 
-    fn nodes_for(&self, kind: &FaultEntry) -> Vec<&str> {
+    pub(crate) fn nodes_for(&self, kind: &FaultEntry) -> Vec<&str> {
         let needs_disk = matches!((kind.default)().effect(), Effect::Storage(_));
         let nodes = self.nodes.iter().filter(|node| !needs_disk || self.disks.contains(*node));
         nodes.map(String::as_str).collect()
     }
 
-    fn links_for(&self, kind: &FaultEntry) -> Vec<(&str, &str)> {
+    pub(crate) fn links_for(&self, kind: &FaultEntry) -> Vec<(&str, &str)> {
         let effect = (kind.default)().effect();
         let links = self.links.iter().filter(|((from, _), traffic)| match effect {
             // TCP hides both from the service.
@@ -105,6 +111,12 @@ fn names_link(target: &str, (from, to): &(String, String)) -> bool {
         Some((a, b)) => (is(a, from) && is(b, to)) || (is(b, from) && is(a, to)),
         None => target.split_once("->").is_some_and(|(a, b)| is(a, from) && is(b, to)),
     }
+}
+
+/// Whether the targets of a swarm include this direction of a link.
+pub(crate) fn may_hit(swarm: &Swarm, from: &str, to: &str) -> bool {
+    let link = (from.to_string(), to.to_string());
+    swarm.targets.iter().all(|all| all.iter().any(|target| names_link(target, &link)))
 }
 
 /// Draws a schedule. It is empty if no kind of the swarm has a target.
@@ -208,10 +220,7 @@ impl FaultSpace for Service<'_> {
             // If it is one way, the node is mute for half of the links and deaf for the others.
             (from, to) = if from < to { (isolated, OTHERS) } else { (OTHERS, isolated) };
         }
-        let back = (to.to_string(), from.to_string());
-        let mut targets = self.swarm.targets.iter();
-        let may_hit_both = targets.all(|all| all.iter().any(|target| names_link(target, &back)));
-        Some(if draw.below(2) == 0 && may_hit_both {
+        Some(if draw.below(2) == 0 && may_hit(self.swarm, to, from) {
             FaultPlace::BothWays { between: [end(from), end(to)] }
         } else {
             FaultPlace::OneWay { from: end(from), to: end(to) }

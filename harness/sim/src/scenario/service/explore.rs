@@ -27,6 +27,7 @@ pub struct Exploration {
     /// As a scenario writes them.
     targets: Option<String>,
     threads: usize,
+    is_aimed: bool,
 }
 
 impl Exploration {
@@ -48,7 +49,18 @@ impl Exploration {
             kinds: Swarm::SERVICE_KINDS.to_vec(),
             targets: None,
             threads: std::thread::available_parallelism().map_or(1, usize::from),
+            is_aimed: false,
         }
+    }
+
+    /// Tries the likeliest faults first: just after an acknowledgement, between a write and its
+    /// fsync, at a disk call, just after a reconnect, and during the recovery from an earlier fault.
+    /// What a run reaches decides where later runs add a fault. A quarter of the runs stay random.
+    ///
+    /// Disks also fail in more ways: `power-loss` has `independent_size`, and `storage-refuse` has
+    /// `partial_writes` and `drops_pages`.
+    pub fn aimed(self) -> Exploration {
+        Exploration { is_aimed: true, ..self }
     }
 
     /// The most nodes that are crashed, stopped or paused at once; 1 by default. A node that has
@@ -148,9 +160,10 @@ fn known(kind: &str) -> &'static str {
 impl ServiceScenario {
     /// Searches for faults that break the claimed guarantee, instead of running written ones.
     ///
-    /// Half of the runs crash a host right after one of its sends, file operations or marks, and
-    /// the others have a random schedule. The search stops at the first failure and shrinks it. The
-    /// result is the same each time. Random schedules use the first 16 [seeds](Self::seeds).
+    /// Prefer an [aimed](Exploration::aimed) search. Otherwise half of the runs crash a host right
+    /// after one of its sends, file operations or marks, and the others have a random schedule. The
+    /// search stops at the first failure and shrinks it. The result is the same each time. It uses
+    /// the first 16 [seeds](Self::seeds).
     ///
     /// ```no_run
     /// # use aftermath_sim as aftermath;
@@ -160,7 +173,7 @@ impl ServiceScenario {
     /// Scenario::service("queue", system)
     ///     .claims(Guarantee::AtLeastOnce)
     ///     .inputs(50, 25)
-    ///     .explore(Exploration::runs(1000).at_most_down(1))
+    ///     .explore(Exploration::runs(1000).aimed())
     ///     .assert_held();
     /// ```
     ///
@@ -177,6 +190,7 @@ impl ServiceScenario {
             kinds,
             targets,
             threads,
+            is_aimed,
         } = exploration;
         assert!(!kinds.is_empty(), "the exploration has no kind of fault left; name one in `only`");
         assert!(
@@ -193,7 +207,8 @@ impl ServiceScenario {
         let mut own = self.clone();
         own.run.set("faults", Keys::default().with("swarm", swarm.inline()).inline());
         let scenario = own.scenario().read();
-        let budget = Budget { runs, shrink_runs, seeds: self.seeds.clone(), jobs: threads };
+        let budget =
+            Budget { runs, shrink_runs, seeds: self.seeds.clone(), jobs: threads, is_aimed };
         let mut findings = Vec::new();
         for case in &scenario.services {
             match explore(&scenario, case, &budget) {

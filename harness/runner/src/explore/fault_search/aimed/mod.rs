@@ -1,0 +1,175 @@
+//! The aimed order: the likeliest faults first, and then faults in what earlier runs have reached.
+//!
+//! The search goes in rounds. The schedules of a round are chosen before any of them runs, and its
+//! runs are studied in their order, so the number of threads changes nothing.
+//!
+//! | step | file |
+//! |---|---|
+//! | list the moments of a run | `moments` |
+//! | rate the faults that could start at each | `candidates` |
+//! | choose the next one | `queue`, one for each aim |
+//! | add it to the faults of that run | `schedule` |
+
+mod candidates;
+mod moments;
+mod queue;
+mod schedule;
+#[cfg(test)]
+mod tests;
+
+use super::coverage::Tried;
+use super::{Budget, Run, Search};
+use crate::subject::activity::Activity;
+use crate::threads::in_order;
+use aftermath_core::seed::{Draw, Seed};
+use aftermath_record::record::{Fault, Status};
+use aftermath_scenario::config::{FaultConfig, Swarm};
+use aftermath_systems::protocol::{Nanos, SECOND};
+use candidates::{Aim, Candidate, Offer, Source};
+use queue::Queue;
+use schedule::Base;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// The aims of the first runs.
+const OPENING: [Aim; 5] = [Aim::Send, Aim::File, Aim::Send, Aim::File, Aim::Send];
+/// The aims of later runs, in a cycle. One without candidates is skipped.
+const CYCLE: [Aim; 12] = {
+    use Aim::*;
+    [
+        Message, DiskError, Other, Recovery, File, Reconnect, Send, Recovery, File, DiskError,
+        Other, File,
+    ]
+};
+/// After the opening, one of so many runs has a random schedule, for bugs that no aim expects.
+const RANDOM: usize = 4;
+/// The fewest and the most runs of a round. Between them, a round adds a quarter to the runs.
+const ROUND: (usize, usize) = (8, 64);
+/// The seeds that join the search in each round.
+const SEEDS_PER_ROUND: usize = 2;
+/// How long after the planned end of the load a fault may start, if the service is still busy.
+const OVERTIME: Nanos = 20 * SECOND;
+
+/// Makes the runs, up to the first that is broken.
+pub(super) fn runs(search: &Search, budget: &Budget) -> (Vec<Run>, Tried) {
+    let (mut aimer, mut seeds) = (Aimer::new(search.swarm, search.seed), search.seeds());
+    let (mut runs, mut aims, mut studied) = (Vec::<Run>::new(), Vec::new(), 0);
+    let mut random = (0..).map(|nth| search.random(nth));
+    while runs.len() < budget.runs && !runs.last().is_some_and(Run::is_broken) {
+        let plain = seeds.by_ref().take(SEEDS_PER_ROUND).map(|seed| (seed, &[][..], &[][..]));
+        let open = runs[studied..].iter().filter(|run| {
+            run.record.status == Status::Held && run.faults.len() < search.swarm.most as usize
+        });
+        let open = open.map(|run| (run.record.run.seed, &run.faults[..], &run.record.faults[..]));
+        let bases = Vec::from_iter(plain.chain(open));
+        // In parts, since a survey has every packet of its run.
+        for bases in bases.chunks(budget.jobs.saturating_mul(2)) {
+            let survey = |index: usize| search.survey(bases[index].0, bases[index].1);
+            let surveys = in_order(bases.len(), budget.jobs, survey, |_| false);
+            for ((seed, faults, injected), activity) in bases.iter().zip(surveys) {
+                activity.iter().for_each(|run| aimer.study(*seed, faults, injected, run));
+            }
+        }
+        studied = runs.len();
+        let end = (studied + (studied / 4).clamp(ROUND.0, ROUND.1)).min(budget.runs);
+        let mut round = Vec::new();
+        for nth in studied..end {
+            let is_random = nth >= OPENING.len() && (nth + 1).is_multiple_of(RANDOM);
+            let (aim, schedule) = if is_random { None } else { aimer.next() }.unzip();
+            aims.push(aim);
+            round.extend(schedule.or_else(|| random.next().map(with_disk_options)));
+        }
+        let run = |index: usize| search.run(round[index].0, round[index].1.clone());
+        runs.extend(in_order(round.len(), budget.jobs, run, Run::is_broken));
+    }
+    let tried = aimer.tried(&aims[..runs.len()]);
+    (runs, tried)
+}
+
+/// A seed, and the faults to run it with.
+type Schedule = (u64, Vec<FaultConfig>);
+
+fn with_disk_options((seed, mut faults): Schedule) -> Schedule {
+    for fault in &mut faults {
+        fault.settings = fault.settings.clone().with_disk_options();
+    }
+    (seed, faults)
+}
+
+/// What the search has learnt from its runs.
+struct Aimer<'a> {
+    swarm: &'a Swarm,
+    draw: Draw,
+    queues: BTreeMap<Aim, Queue<(Rc<Base>, Candidate)>>,
+    /// The shapes and situations of the runs without faults.
+    ordinary: BTreeSet<String>,
+    /// The position in the opening and the cycle.
+    turn: usize,
+}
+
+impl Aimer<'_> {
+    fn new(swarm: &Swarm, seed: u64) -> Aimer<'_> {
+        let draw = Seed(seed).stream("swarm/aimed");
+        Aimer { swarm, draw, queues: BTreeMap::new(), ordinary: BTreeSet::new(), turn: 0 }
+    }
+
+    /// Queues the faults that could be added to a run.
+    fn study(&mut self, seed: u64, faults: &[FaultConfig], injected: &[Fault], run: &Activity) {
+        let (steps, messages) = (moments::steps(run, injected), moments::messages(run));
+        if faults.is_empty() {
+            let known = steps.iter().flat_map(|step| [&step.shape, &step.situation]);
+            self.ordinary.extend(known.cloned());
+        }
+        // A workload goes on until its faults are over.
+        let busy_until = if run.has_source { run.active_until } else { Nanos::MAX };
+        let base = Rc::new(Base {
+            seed,
+            faults: faults.to_vec(),
+            has_peers: run.nodes > 1,
+            busy_from: messages.first().map_or(0, |message| message.at),
+            latest: busy_until.min(self.swarm.span().end.saturating_add(OVERTIME)),
+        });
+        // An earlier fault would change the steps that a trigger counts.
+        let triggered = injected.iter().filter(|fault| fault.point.is_some());
+        let earliest = triggered.map(|fault| fault.at_ns).max().unwrap_or(0);
+        let topology = run.topology().targeted(self.swarm);
+        let source = Source {
+            topology: &topology,
+            faults: injected.iter().filter(|fault| !fault.met.is_empty()).collect(),
+            steps: &steps,
+            messages: &messages,
+            ordinary: &self.ordinary,
+        };
+        for kind in self.swarm.kinds() {
+            for Offer { aim, situation, weight, candidate } in source.offers(kind) {
+                if candidate.at >= earliest && base.admits(&candidate, self.swarm) {
+                    let group = format!("{} {situation}", kind.name);
+                    let queue = self.queues.entry(aim).or_default();
+                    queue.offer(group, weight, (Rc::clone(&base), candidate), &mut self.draw);
+                }
+            }
+        }
+    }
+
+    /// The next schedule; `None` if no aim has a candidate.
+    fn next(&mut self) -> Option<(Aim, Schedule)> {
+        (0..OPENING.len() + CYCLE.len()).find_map(|_| {
+            let in_cycle = self.turn.saturating_sub(OPENING.len()) % CYCLE.len();
+            let aim = *OPENING.get(self.turn).unwrap_or(&CYCLE[in_cycle]);
+            self.turn += 1;
+            let (base, candidate) = self.queues.get_mut(&aim)?.take(&mut self.draw)?;
+            let faults = base.extend((aim, &candidate), self.swarm, &mut self.draw)?;
+            Some((aim, (base.seed, faults)))
+        })
+    }
+
+    /// `aims` has one entry for each run: `None` for a random schedule.
+    fn tried(&self, aims: &[Option<Aim>]) -> Tried {
+        let count = |aim: Aim| aims.iter().filter(|of_run| **of_run == Some(aim)).count();
+        let situations = self.queues.values().map(Queue::tried);
+        Tried::Aims {
+            runs: self.queues.keys().map(|aim| (aim.words(), count(*aim))).collect(),
+            situations: situations.fold((0, 0), |sum, part| (sum.0 + part.0, sum.1 + part.1)),
+        }
+    }
+}

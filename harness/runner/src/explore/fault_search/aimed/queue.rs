@@ -1,0 +1,75 @@
+//! Candidates in groups, which get turns in proportion to their weights.
+
+use aftermath_core::seed::Draw;
+use std::collections::BTreeMap;
+
+/// The most candidates that a group keeps. Beyond it, a new one replaces a random old one.
+const KEPT_MAX: usize = 256;
+
+pub struct Queue<T>(BTreeMap<String, Group<T>>);
+
+struct Group<T> {
+    weight: u64,
+    /// Decides between groups that are due at once.
+    lot: u64,
+    turns: u64,
+    offered: u64,
+    candidates: Vec<T>,
+}
+
+impl<T> Default for Queue<T> {
+    fn default() -> Queue<T> {
+        Queue(BTreeMap::new())
+    }
+}
+
+impl<T> Queue<T> {
+    /// Adds a candidate. A group has the largest weight of its candidates, at least 1.
+    pub fn offer(&mut self, group: String, weight: u64, candidate: T, draw: &mut Draw) {
+        let group = self.0.entry(group).or_insert_with(|| {
+            let lot = draw.below(u64::MAX);
+            Group { weight: 1, lot, turns: 0, offered: 0, candidates: Vec::new() }
+        });
+        group.weight = group.weight.max(weight);
+        group.offered += 1;
+        if group.candidates.len() < KEPT_MAX {
+            group.candidates.push(candidate);
+        } else if let Some(old) = group.candidates.get_mut(draw.below(group.offered) as usize) {
+            *old = candidate;
+        }
+    }
+
+    /// Removes a random candidate of the group that has had the fewest turns for its weight.
+    pub fn take(&mut self, draw: &mut Draw) -> Option<T> {
+        let open = self.0.values_mut().filter(|group| !group.candidates.is_empty());
+        let due = |group: &Group<T>| ((3 * group.turns + 1) << 16) / group.weight;
+        let group = open.min_by_key(|group| (due(group), group.lot))?;
+        group.turns += 1;
+        Some(group.candidates.swap_remove(draw.below(group.candidates.len() as u64) as usize))
+    }
+
+    /// The number of groups that have had a turn, and of all groups.
+    pub fn tried(&self) -> (usize, usize) {
+        (self.0.values().filter(|group| group.turns > 0).count(), self.0.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use aftermath_core::seed::Seed;
+
+    #[test]
+    fn turns_follow_the_weights_and_each_candidate_comes_once() {
+        let (mut queue, draw) = (Queue::default(), &mut Seed(0).stream("test"));
+        for number in 0..100 {
+            let (group, weight) = if number < 40 { ("heavy", 3) } else { ("light", 1) };
+            queue.offer(group.into(), weight, number, draw);
+        }
+        let mut taken = Vec::from_iter(std::iter::from_fn(|| queue.take(draw)));
+        assert!(taken[0] < 40);
+        assert_eq!(taken[..40].iter().filter(|number| **number < 40).count(), 30);
+        taken.sort_unstable();
+        assert_eq!((taken, queue.tried()), (Vec::from_iter(0..100), (2, 2)));
+    }
+}
