@@ -123,7 +123,7 @@ fn status(report: &Report, row: &Row) -> TestCaseStatus {
                 Some(_) => (history_summary::verdict(row), evidence(report, row)),
                 None => ("no run was conclusive".to_owned(), String::new()),
             };
-            let why = row.inconclusive.as_ref().unwrap_or(&fallback);
+            let why = row.checks_open.first().or(row.inconclusive.as_ref()).unwrap_or(&fallback);
             said(TestCaseStatus::skipped(), &format!("inconclusive: {why}"), "inconclusive", &text)
         }
         Status::Held | Status::NotCovered => TestCaseStatus::success(),

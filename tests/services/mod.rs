@@ -1,6 +1,8 @@
 //! Simulated tokio services: the builder, scenarios, exploration, workloads and the models.
 
 #[cfg(unix)]
+mod aimed;
+#[cfg(unix)]
 mod builder;
 #[cfg(unix)]
 mod downtime;

@@ -13,7 +13,7 @@ pub use aftermath_record::record::Computer;
 use aftermath_systems::options::{OptionDoc, Options};
 use aftermath_systems::protocol::Nanos;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Why a run has no result or cannot start, with a hint.
@@ -240,6 +240,8 @@ pub struct RunResult {
     /// Hosts that ended, or in which a task panicked, without a fault or after their restart.
     pub ended: Vec<HostEnd>,
     pub marks: Vec<HostMark>,
+    /// The marks that some run of the case must reach, and whether this one did.
+    pub must_reach: BTreeMap<String, bool>,
     /// All packets between hosts, in the order in which they were sent.
     pub packets: Vec<Packet>,
     pub length_ns: Nanos,

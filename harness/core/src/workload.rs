@@ -6,6 +6,7 @@ use aftermath_check::{Isolation, Model, Operation, Rules, Tenure};
 use aftermath_record::record::Computer;
 use aftermath_systems::protocol::Nanos;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// The table `[workload]` of a scenario, with its defaults filled in.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -88,6 +89,8 @@ pub struct Recorded {
     pub hides_duplicates: bool,
     /// Why the run proves nothing, even if its history is valid.
     pub doubts: Vec<String>,
+    /// The marks that some run of the case must reach, and whether this one did.
+    pub must_reach: BTreeMap<String, bool>,
     /// What a reader of the result should know.
     pub notes: Vec<String>,
     /// The bytes that nodes had sent to each other by certain times, as (ns, total). There is a

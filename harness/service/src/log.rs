@@ -4,7 +4,7 @@ use crate::process::{HostState, Process};
 use aftermath_core::hosts::{HostMark, HostsPlan, Output, Sent};
 use aftermath_core::seed::Draw;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -34,6 +34,8 @@ pub(crate) struct Entries {
     answered: usize,
     pub outputs: Vec<Output>,
     pub marks: Vec<HostMark>,
+    /// The marks that some run must reach.
+    pub must_reach: BTreeSet<String>,
     /// The CPU time that hosts have booked until the last output.
     pub cpu_ns: Nanos,
     /// All of it so far. The wait at the end of a run counts in no metric.
@@ -74,6 +76,7 @@ impl Log {
             answered: 0,
             outputs,
             marks,
+            must_reach: BTreeSet::new(),
             cpu_ns: 0,
             spent_ns: 0,
             mark_crashes,
@@ -109,6 +112,12 @@ impl Log {
 }
 
 impl Entries {
+    /// For each mark that some run must reach, whether it is among these.
+    pub fn reached(&self, marks: &[HostMark]) -> BTreeMap<String, bool> {
+        let is_set = |name: &str| marks.iter().any(|mark| mark.name == name);
+        self.must_reach.iter().map(|name| (name.clone(), is_set(name))).collect()
+    }
+
     /// Gives up inputs that have waited for an answer too long. Returns whether all have one.
     pub fn all_answered(&mut self) -> bool {
         while let Some(input) = self.plan.inputs.get(self.answered) {

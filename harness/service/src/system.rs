@@ -31,6 +31,7 @@ pub struct System {
     pub(crate) options: Options,
     pub(crate) has_fresh_globals: bool,
     pub(crate) sharing: Sharing,
+    pub(crate) must_reach: Vec<String>,
     pub(crate) hosts: Vec<(String, Main)>,
     pub(crate) source: Option<(String, Client)>,
     pub(crate) sink: Option<(String, Watch)>,
@@ -115,6 +116,13 @@ impl System {
         E: Debug,
     {
         self.hosts.push((name.to_string(), Box::new(move |host| boxed(main(host)))));
+        self
+    }
+
+    /// Declares a [mark](Host::mark) that some run must reach, such as `"cut off a torn record"`.
+    /// A case in which no run does is inconclusive, since that code was not tested.
+    pub fn must_reach(&mut self, mark: &str) -> &mut System {
+        self.must_reach.push(mark.to_string());
         self
     }
 
@@ -296,6 +304,15 @@ impl Host {
         self.log.mark(&self.state, name);
         if let Some(process) = Process::here() {
             process.point(Point::Mark, || name.to_string());
+        }
+    }
+
+    /// Sets the [mark](Self::mark) if `condition` is true, and demands that of some run. Declare it
+    /// with [`System::must_reach`] too if this call itself may never be made.
+    pub fn sometimes(&self, mark: &str, condition: bool) {
+        self.log.lock().must_reach.insert(mark.to_string());
+        if condition {
+            self.mark(mark);
         }
     }
 

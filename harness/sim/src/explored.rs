@@ -38,8 +38,8 @@ impl Explored {
     ///
     /// # Panics
     /// If a run is broken; the message has the shrunk failure, its diagram and the code that
-    /// reproduces it. Also if no fault had an effect, or if an inconclusive run may hide a
-    /// violation.
+    /// reproduces it. Also if no fault had an effect, if an inconclusive run may hide a violation,
+    /// or if a mark was [never reached](ExploredCase::never_reached).
     #[track_caller]
     pub fn assert_held(&self) {
         assert!(self.cases.iter().all(|case| case.status() == Status::Held), "{self}");
@@ -62,7 +62,8 @@ impl Explored {
 }
 
 impl ExploredCase {
-    /// Broken if a run was. Inconclusive if no run tested anything, or if one may hide a violation.
+    /// Broken if a run was. Inconclusive if no run tested anything, if one may hide a violation, or
+    /// if a mark was [never reached](Self::never_reached).
     pub fn status(&self) -> Status {
         self.0.verdict.status
     }
@@ -70,6 +71,13 @@ impl ExploredCase {
     /// The number of runs with faults, up to and including the failure.
     pub fn runs(&self) -> usize {
         self.0.coverage.runs
+    }
+
+    /// The marks of [`System::must_reach`](crate::System::must_reach) and
+    /// [`Host::sometimes`](crate::Host::sometimes) that no run with faults has set.
+    pub fn never_reached(&self) -> Vec<&str> {
+        let marks = self.0.coverage.marks.iter();
+        marks.filter(|(_, runs)| **runs == 0).map(|(mark, _)| mark.as_str()).collect()
     }
 
     /// The shrunk failure; else the first run that may hide one; else the first run that held.

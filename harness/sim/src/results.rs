@@ -5,10 +5,11 @@ mod report;
 
 use aftermath_record::record::{CaseResult, Record, Status};
 use aftermath_record::summary::Report;
-use aftermath_record::table;
 use aftermath_record::timeline::TracedRun;
+use aftermath_record::{table, words};
 use aftermath_runner::explore::campaign::Outcome;
 use aftermath_scenario::config;
+use std::collections::BTreeMap;
 
 /// One record for each run, and a verdict for each case and strategy.
 #[derive(Clone, Debug)]
@@ -52,6 +53,20 @@ impl Results {
         &self.records
     }
 
+    /// The marks that must be reached, and that no run of some case and variant has set.
+    pub fn never_reached(&self) -> Vec<&str> {
+        let mut reached: BTreeMap<_, bool> = BTreeMap::new();
+        for record in &self.records {
+            for (mark, is_reached) in &record.must_reach {
+                *reached.entry((mark.as_str(), record.run.case_name())).or_default() |= is_reached;
+            }
+        }
+        reached.retain(|_, is_reached| !*is_reached);
+        let mut marks = Vec::from_iter(reached.into_keys().map(|(mark, _)| mark));
+        marks.dedup();
+        marks
+    }
+
     /// Passes if every guarantee and every expectation held in every run.
     ///
     /// # Panics
@@ -75,7 +90,10 @@ impl Results {
 fn one_line(case: &CaseResult, records: &[Record]) -> String {
     let in_doubt =
         records.iter().any(|record| record.run.case_name() == case.name() && record.casts_doubt());
+    let unmet = case.checks.iter().filter(|check| !check.held).map(words::failed_check);
+    let unmet = Vec::from_iter(unmet).join("; ");
     let verdict = match case.status {
+        Status::Inconclusive if !unmet.is_empty() => &format!("is inconclusive: {unmet}"),
         Status::Inconclusive if in_doubt => "is inconclusive",
         Status::Inconclusive => "is inconclusive: nothing was tested",
         _ => "is broken",

@@ -179,6 +179,7 @@ fn judge_alone(scenario: &config::Scenario, outcome: &mut Outcome) {
         let mut verdict = CaseVerdict::default();
         let records = outcome.records.iter().filter(|record| record.run.case_name() == case.name());
         records.for_each(|record| verdict.add(&expected, record));
+        verdict.waive_marks();
         *case = verdict.result(&expected, case.name());
     }
 }

@@ -176,6 +176,7 @@ fn kept(verdict: Status, row: &Row) -> String {
         Status::Broken if broken > 0 => format!("an expectation fails in {broken} of {runs}"),
         Status::Broken => "an expectation does not hold".to_owned(),
         _ if row.lacks_runs => words::incomplete(row.runs),
+        _ if !row.checks_open.is_empty() => format!("inconclusive: {}", row.checks_open[0]),
         Status::Inconclusive if !row.is_unproven() => {
             let had_effect = row[Quantity::FaultsMet].total > 0;
             let why = if had_effect { "see the notes" } else { "no fault had an effect" };

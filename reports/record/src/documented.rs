@@ -62,6 +62,7 @@ fn full() -> Vec<Record> {
     record.faults[0].point = Some("took-over".into());
     let text = String::new;
     record.unreached.push(Unreached { kind: text(), node: text(), point: text() });
+    record.must_reach.insert("compacted".into(), true);
     record.checks.push(check());
     record.reasons.push(text());
     let violations = vec![Violation { checker: Checker::Lost, property: Some(Property::Gap) }];
@@ -118,7 +119,8 @@ fn paths(value: &Value, path: &str, found: &mut BTreeSet<String>) {
             if is_guarantee {
                 found.insert(path.to_owned());
             }
-            let is_map = ["options", "runs", "overhead.traffic", "setting"].contains(&path);
+            let is_map =
+                ["must_reach", "options", "runs", "overhead.traffic", "setting"].contains(&path);
             for (key, value) in fields {
                 let key = if is_map { "*" } else { key };
                 let below = match path {

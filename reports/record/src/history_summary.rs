@@ -134,6 +134,7 @@ pub fn verdict(row: &Row) -> String {
         _ if is_broken_as_expected(row) => format!("{broken} of {} broken, as expected", row.runs),
         _ if broken > 0 => format!("{} broken", of_runs(broken, row)),
         _ if row.lacks_runs => words::incomplete(row.runs),
+        _ if !row.checks_open.is_empty() => format!("inconclusive: {}", row.checks_open[0]),
         _ if row.status == Status::Inconclusive => {
             format!("inconclusive in {}{as_expected}", of_runs(inconclusive, row))
         }

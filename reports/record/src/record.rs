@@ -441,6 +441,9 @@ pub struct Record {
     /// The faults that were never injected.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreached: Vec<Unreached>,
+    /// The marks that some run of the case must reach, and whether this one did.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub must_reach: BTreeMap<String, bool>,
     /// The faults that met protocol points; `None`: they are not those of an aimed swarm.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub coverage: Option<Box<RunCoverage>>,

@@ -39,6 +39,8 @@ pub struct Row {
     pub status: Status,
     /// Expectations about the case as a whole that did not hold.
     pub checks_broken: u64,
+    /// The checks over all runs that make the case inconclusive, as text.
+    pub checks_open: Vec<String>,
     /// Runs that kept their guarantee, and are broken because they missed an expectation.
     pub(crate) only_unmet: u64,
     /// The verdict on its case, which takes expectations into account; `None` while runs are missing.
@@ -305,6 +307,7 @@ impl Row {
             by_status: BTreeMap::new(),
             status: record.status,
             checks_broken: 0,
+            checks_open: Vec::new(),
             only_unmet: 0,
             case_verdict: None,
             lacks_runs: false,

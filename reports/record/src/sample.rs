@@ -44,6 +44,7 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
         counts: Counts { expected: 800, delivered: 800, unique: 800, ..Counts::default() },
         faults: Vec::new(),
         unreached: Vec::new(),
+        must_reach: Default::default(),
         overhead: Overhead {
             traffic: BTreeMap::from([("tuple".to_owned(), traffic(2_400, 240_000))]),
             cpu_ns: 900 * MS,

@@ -137,8 +137,14 @@ impl Summary {
     pub fn finish(mut self, cases: Vec<CaseResult>, planned: Option<u64>) -> Report {
         for row in &mut self.rows {
             let checks = cases.iter().filter(|case| row.is_of(case)).flat_map(|case| &case.checks);
-            row.checks_broken = checks.filter(|check| !check.held).count() as u64;
+            let unmet = checks.filter(|check| !check.held);
             let verdict = judgement(&cases, row).map(|case| case.status);
+            // Such a check lacks evidence, as that of a mark that no run has reached.
+            if verdict == Some(Status::Inconclusive) {
+                row.checks_open = unmet.map(crate::words::failed_check).collect();
+            } else {
+                row.checks_broken = unmet.count() as u64;
+            }
             row.case_verdict = verdict;
             row.history.iter_mut().for_each(|runs| runs.verdict = verdict);
         }

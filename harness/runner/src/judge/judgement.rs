@@ -137,6 +137,8 @@ pub struct CaseVerdict {
     memory_bounded: Option<bool>,
     /// One for each expected number.
     numbers: Vec<Spread>,
+    /// By mark that must be reached: the number of runs that did.
+    reached: BTreeMap<String, u64>,
 }
 
 impl CaseVerdict {
@@ -160,6 +162,9 @@ impl CaseVerdict {
             self.in_doubt |= is_unchecked;
             self.incomplete |= is_unchecked;
         }
+        for (mark, is_reached) in &record.must_reach {
+            *self.reached.entry(mark.clone()).or_default() += u64::from(*is_reached);
+        }
         let seen = &record.observed;
         self.gap |= seen.gap;
         self.duplicates |= seen.duplicates;
@@ -177,13 +182,19 @@ impl CaseVerdict {
         }
     }
 
+    /// Demands no mark, because the runs so far are only a part of their case.
+    pub fn waive_marks(&mut self) {
+        self.reached.clear();
+    }
+
     /// How many runs were taken in.
     pub fn runs(&self) -> u64 {
         self.by_status.values().sum()
     }
 
     /// The judgement: broken if a run is not as expected or a check over all runs fails;
-    /// inconclusive if no run was conclusive, or if one may hide a violation.
+    /// inconclusive if no run was conclusive, if one may hide a violation, or if none has set a mark
+    /// that must be reached.
     pub fn result(&self, expected: &Expected, name: CaseName) -> CaseResult {
         let is_unexpected = expected.status != Some(Status::Inconclusive) || self.incomplete;
         let has = |status: Status| self.by_status.contains_key(&status);
@@ -191,17 +202,22 @@ impl CaseVerdict {
         // Numbers over all runs mean nothing while one of them is in doubt.
         let in_doubt = self.in_doubt && !self.has_broken_enough(expected);
         let is_open = in_doubt || (self.has_histories && !conclusive);
-        let checks = if is_open && is_unexpected { Vec::new() } else { self.checks(expected) };
+        let mut checks = if is_open && is_unexpected { Vec::new() } else { self.checks(expected) };
         let failed = checks.iter().any(|check| !check.held);
+        let lacks_mark = self.reached.values().any(|runs| *runs == 0);
         let status = if failed || self.fails {
             Status::Broken
-        } else if (!conclusive || in_doubt) && is_unexpected {
+        } else if lacks_mark || ((!conclusive || in_doubt) && is_unexpected) {
             Status::Inconclusive
         } else if has(Status::NotCovered) {
             Status::NotCovered
         } else {
             Status::Held
         };
+        // A failure may be what kept the runs from a mark.
+        if status != Status::Broken {
+            checks.extend(self.reached.iter().map(|(mark, runs)| self.check_mark(mark, *runs)));
+        }
         let runs = self.by_status.iter();
         let CaseName { scenario, case, strategy } = name;
         let runs = runs.map(|(status, n)| (words::status(*status).to_string(), *n)).collect();
@@ -213,6 +229,15 @@ impl CaseVerdict {
             status,
             runs,
             checks,
+        }
+    }
+
+    fn check_mark(&self, mark: &str, runs: u64) -> Check {
+        Check {
+            what: format!("the mark `{mark}`"),
+            expected: "in at least 1".into(),
+            measured: format!("reached in {runs} of {}", plural(self.runs(), "run")),
+            held: runs > 0,
         }
     }
 

@@ -101,6 +101,7 @@ fn simulate<'p>(
     hosts.push((sink, Role::Sink, once(|log| watch(Sink(log.clone())))));
     // The process ends with the run, so nothing has to be taken down.
     let mut world = ManuallyDrop::new(World::new(hosts, plan, progress, points)?);
+    world.log.lock().must_reach.extend(system.must_reach);
     while !world.is_over() {
         let limit = world.last_ms();
         world.skip_idle_time(limit);
@@ -356,10 +357,12 @@ impl<'p> World<'p> {
             drained,
             pending: None,
             cpu_ns: log.cpu_ns,
+            must_reach: Default::default(),
             unstable_values: Default::default(),
             hosts: std::mem::take(&mut self.names),
         };
         self.drain.cut(&mut seen);
+        seen.must_reach = log.reached(&seen.marks);
         seen.impossible = self.undecided.take().or_else(|| self.unobserved(&seen));
         seen
     }

@@ -101,6 +101,7 @@ impl<'p> Run<'p> {
         };
         let mut world = World::new(hosts, without_inputs, progress, points)?;
         world.load_until = u64::MAX;
+        world.log.lock().must_reach.extend(system.must_reach);
         let workload = &plan.workload;
         let generator = Generator::new(workload.model, plan.seed, workload.reads, workload.keys);
         Ok(Run { world, plan, nodes, clients, generator, load_end_ns: 0, pending: None })
@@ -250,7 +251,9 @@ impl<'p> Run<'p> {
             name: machine.name.to_string(),
             is_affected: world.faults.iter().any(|fault| fault.has_hit(host)),
         });
+        let log = world.log.lock();
         Recorded {
+            must_reach: log.reached(&log.marks),
             impossible: world.undecided.take().or(impossible),
             nodes: world.names[..self.nodes].to_vec(),
             clients: clients.collect(),

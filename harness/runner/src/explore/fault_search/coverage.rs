@@ -5,7 +5,7 @@ use crate::explore::crash_points::CrashPoint;
 use aftermath_core::faults::FaultEntry;
 use aftermath_record::record::Status;
 use aftermath_record::words::plural;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// Counts of the runs with faults.
@@ -20,6 +20,8 @@ pub struct Coverage {
     pub tried: Tried,
     /// For each kind of fault, the number of runs in which it had an effect.
     pub effective: Vec<(&'static str, usize)>,
+    /// For each mark that must be reached, the number of runs that did.
+    pub marks: BTreeMap<String, usize>,
 }
 
 /// The runs whose schedule was not random. A pair has the number that were tried, and of all.
@@ -81,7 +83,12 @@ impl Coverage {
             };
             (kind.name, count(&has_effect))
         });
+        let mut marks: BTreeMap<String, usize> = BTreeMap::new();
+        for (mark, is_reached) in runs.iter().flat_map(|run| &run.record.must_reach) {
+            *marks.entry(mark.clone()).or_default() += usize::from(*is_reached);
+        }
         Coverage {
+            marks,
             runs: runs.len(),
             held: count(&|run| run.record.status == Status::Held),
             suspicious,
@@ -111,6 +118,11 @@ impl fmt::Display for Coverage {
         if !none.is_empty() {
             let none: Vec<_> = none.iter().map(|(kind, _)| *kind).collect();
             writeln!(f, "not tested: {}", none.join(", "))?;
+        }
+        let reached = self.marks.iter().filter(|(_, runs)| **runs > 0);
+        let reached = Vec::from_iter(reached.map(|(mark, runs)| format!("`{mark}` {runs}")));
+        if !reached.is_empty() {
+            writeln!(f, "runs that reached a mark: {}", reached.join(", "))?;
         }
         Ok(())
     }

@@ -136,6 +136,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         counts,
         faults,
         unreached,
+        must_reach: recorded.must_reach.clone(),
         computer: recorded.computer.clone(),
         history: Some(Box::new(history)),
         witnesses,

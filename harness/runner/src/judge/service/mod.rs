@@ -119,6 +119,7 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
         counts,
         faults,
         unreached,
+        must_reach: run.must_reach.clone(),
         inputs: Some(inputs),
         refused: Some(inputs - findings.evidence.accepted),
         computer: run.computer.clone(),

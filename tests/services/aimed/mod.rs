@@ -1,0 +1,75 @@
+//! The aimed order of `explore`, and marks that some run must reach.
+
+mod marks;
+mod store;
+
+use aftermath::{Exploration, ServiceScenario, Status};
+use store::{VARIANTS, store};
+
+fn aimed(runs: usize) -> Exploration {
+    Exploration::runs(runs).aimed().shrink_runs(0)
+}
+
+/// Makes the calls of a printed reproduction.
+fn paste(mut scenario: ServiceScenario, reproduction: &str) -> ServiceScenario {
+    for call in reproduction.replace("\\\"", "'")[1..].split(").") {
+        let (method, arguments) = call.split_once('(').expect("a call");
+        let texts = Vec::from_iter(arguments.split('"').skip(1).step_by(2));
+        scenario = match (method, &texts[..]) {
+            ("variants", names) => scenario.variants(names),
+            ("seeds", []) => {
+                let (from, to) = arguments.split_once("..").expect("a range");
+                scenario.seeds(from.parse().unwrap()..to.parse().unwrap())
+            }
+            ("fault", [kind, place, at, lasts]) => scenario.fault(kind, place, at, lasts),
+            ("fault_with", [kind, place, at, lasts, settings]) => {
+                scenario.fault_with(kind, place, at, lasts, settings)
+            }
+            ("run", []) => scenario,
+            _ => panic!("unexpected call {call}"),
+        };
+    }
+    scenario
+}
+
+#[test]
+fn a_missing_fsync_is_found_within_five_runs_whatever_the_seed() {
+    let buggy = store(|_| ()).variants(&["never-syncs"]);
+    for seed in 0..10 {
+        let explored = buggy.clone().seeds(seed..seed + 1).explore(aimed(5));
+        assert_eq!(explored.cases()[0].status(), Status::Broken, "seed {seed}: {explored}");
+    }
+}
+
+#[test]
+fn bugs_that_need_two_faults_are_found_shrunk_and_reproduced() {
+    let store = store(|_| ());
+    let explored = store.clone().variants(&VARIANTS[2..]).explore(aimed(150).shrink_runs(15));
+    for case in explored.cases() {
+        println!("{} runs: {}", case.runs(), case.reproduction());
+        assert!(case.status() == Status::Broken && case.example().counts.lost > 0, "{case}");
+        assert!(case.example().faults.len() <= 2, "{case}");
+        let pasted = paste(store.clone(), &case.reproduction()).run();
+        let [again] = pasted.records() else { panic!("not one run") };
+        assert_eq!((again.status, &again.trace_hash), (Status::Broken, &case.example().trace_hash));
+    }
+}
+
+#[test]
+fn a_correct_store_holds_under_every_kind_of_fault_on_any_number_of_threads() {
+    let store = store(|_| ());
+    let [one, five] = [1, 5].map(|threads| store.explore(aimed(60).threads(threads)));
+    one.assert_held();
+    assert_eq!(one.to_string(), five.to_string());
+    // These two need UDP.
+    assert!(one.to_string().contains("not tested: duplicate, reorder\n"), "{one}");
+}
+
+#[test]
+fn a_bug_beyond_the_fault_model_is_not_reached() {
+    let buggy = store(|_| ()).variants(&["rewrites-at-its-start"]);
+    let crashes = || aimed(30).only(&["process-crash", "connection-reset"]);
+    assert_eq!(buggy.explore(crashes()).cases()[0].status(), Status::Broken);
+    buggy.explore(crashes().at_most_faults(1)).assert_held();
+    buggy.explore(crashes().targets(&["a <-> *"])).assert_held();
+}
