@@ -117,17 +117,24 @@ fn explore_buggy(pair: &ServiceScenario, kinds: impl Fn(Exploration) -> Explorat
         return;
     }
     let runs = if to == Status::Broken { BUDGET } else { QUICK };
-    let exploration = kinds(Exploration::runs(runs)).shrink_runs(0);
-    let explored = pair.clone().variants(&["buggy"]).seeds(0..10).explore(exploration);
-    let buggy = &explored.cases()[0];
-    assert_eq!(buggy.status(), to, "{explored}");
-    let (thread, reason) = (std::thread::current(), &buggy.example().reasons[0]);
-    println!("{}: {to:?} in {} runs: {reason}", thread.name().unwrap_or_default(), buggy.runs());
+    for (order, exploration) in orders(kinds(Exploration::runs(runs)).shrink_runs(0)) {
+        let explored = pair.clone().variants(&["buggy"]).seeds(0..10).explore(exploration);
+        let buggy = &explored.cases()[0];
+        assert_eq!(buggy.status(), to, "{order}: {explored}");
+        let (thread, reason) = (std::thread::current(), &buggy.example().reasons[0]);
+        let test = thread.name().unwrap_or_default();
+        println!("{test}: {to:?} in {} runs of the {order} order: {reason}", buggy.runs());
+    }
+}
+
+fn orders(exploration: Exploration) -> [(&'static str, Exploration); 2] {
+    [("default", exploration.clone()), ("aimed", exploration.aimed())]
 }
 
 #[track_caller]
 fn explore_corrected(pair: &ServiceScenario, kinds: impl Fn(Exploration) -> Exploration) {
     let Some(runs) = requested_runs() else { return };
-    let exploration = kinds(Exploration::runs(runs)).shrink_runs(40);
-    pair.clone().variants(&["corrected"]).seeds(0..10).explore(exploration).assert_held();
+    for (_, exploration) in orders(kinds(Exploration::runs(runs)).shrink_runs(40)) {
+        pair.clone().variants(&["corrected"]).seeds(0..10).explore(exploration).assert_held();
+    }
 }
