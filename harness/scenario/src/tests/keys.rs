@@ -40,7 +40,7 @@ fn the_keys_in_the_schema_are_those_that_are_read() {
     run["input"]["generated"]["hot"] = Value::Null;
     same_keys(&schema, schema.named("Run"), &run, "run");
     for fault in faults::ALL {
-        let mut settings = serde_json::to_value((fault.default)()).unwrap();
+        let mut settings = serde_json::to_value((fault.default)().with_disk_options()).unwrap();
         if fault.name == "pause" {
             // It is written only if it is not 0.
             settings["pause"]["reads_late"] = Value::Null;
