@@ -246,17 +246,20 @@ impl Search<'_> {
 
     /// Writes a run out, shrunk if it is broken.
     fn example(&self, run: &Run, shrink_runs: u32) -> Example {
+        let (pruned, spent) =
+            if run.is_broken() { aimed::prune(self, run, shrink_runs) } else { (None, 0) };
+        let (faults_before, run) = (run.faults.len(), pruned.as_ref().unwrap_or(run));
         let (scenario, mut record) = (self.scenario, run.record.clone());
         let mut case = with_faults(scenario, self.fault_free, run.faults.clone());
         case.generated = None;
         let (seed, mut shrinking) = (record.run.seed, None);
         if record.status == Status::Broken {
             let (path, stop) = (Path::new(&scenario.path), &AtomicBool::new(false));
-            let limits = Limits { budget: shrink_runs, path, stop, progress: &|_| () };
+            let limits = Limits { budget: shrink_runs - spent, path, stop, progress: &|_| () };
             let limit = self.swarm.at_most_down;
             let (config, runs, is_smallest) =
                 shrink_schedule(scenario, &case, &record, limit, &limits);
-            shrinking = Some(Shrinking { faults_before: run.faults.len(), runs, is_smallest });
+            shrinking = Some(Shrinking { faults_before, runs: runs + spent, is_smallest });
             let small = ServiceCase { config, ..case.clone() };
             let again = self.judge(&small, seed);
             if again.status == Status::Broken {

@@ -9,13 +9,17 @@
 //! | rate the faults that could start at each | `candidates` |
 //! | choose the next one | `queue`, one for each aim |
 //! | add it to the faults of that run | `schedule` |
+//! | remove the faults that a failure does not need | `prune` |
 
 mod candidates;
 mod moments;
+mod prune;
 mod queue;
 mod schedule;
 #[cfg(test)]
 mod tests;
+
+pub(super) use prune::prune;
 
 use super::coverage::Tried;
 use super::{Budget, Run, Search};
