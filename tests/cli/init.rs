@@ -86,7 +86,10 @@ fn the_strategy_template_is_the_tested_crate_and_depends_on_this_checkout() {
     }
     let manifest: toml::Table = text_of(&scratch.at("Cargo.toml")).parse().unwrap();
     let checkout = crate::support::root().canonicalize().unwrap();
-    assert_eq!(manifest["dependencies"]["aftermath"]["path"].as_str(), checkout.to_str());
+    assert_eq!(
+        manifest["target"][elsewhere]["dependencies"]["aftermath"]["path"].as_str(),
+        checkout.to_str()
+    );
     assert_eq!(manifest["package"]["name"].as_str(), Some("resend-all"));
 }
 
@@ -189,6 +192,7 @@ fn manifest(from: &Path, folder: &str, more: &[&str]) -> toml::Table {
 #[cfg(unix)]
 fn the_service_depends_on_this_checkout_or_on_the_given_source() {
     let scratch = Scratch::new("init-source");
+    let elsewhere = r#"cfg(not(all(target_os = "linux", target_env = "gnu")))"#;
     let odd = "a \"quoted\" \\ checkout";
     for package in ["net", "sim"] {
         fs::create_dir_all(scratch.at(&format!("{odd}/harness/{package}"))).unwrap();
@@ -198,7 +202,7 @@ fn the_service_depends_on_this_checkout_or_on_the_given_source() {
     for (folder, more, checkout) in [("a", &[][..], ours), ("b", &["--source", odd], theirs)] {
         let manifest = manifest(scratch.path(), folder, more);
         let harness = checkout.canonicalize().unwrap().join("harness");
-        let net = manifest["dependencies"]["aftermath-net"]["path"].as_str();
+        let net = manifest["target"][elsewhere]["dependencies"]["aftermath-net"]["path"].as_str();
         let sim = manifest["dev-dependencies"]["aftermath"]["path"].as_str();
         assert_eq!((net, sim), (harness.join("net").to_str(), harness.join("sim").to_str()));
     }

@@ -1,8 +1,7 @@
-//! Runs the relay on a simulated network, crashes it, and checks that no accepted number is lost.
+//! Runs the relay on a simulated network, and searches for faults that lose an accepted number.
 
-use super::{ACK, publish, relay};
-use aftermath::{Guarantee, Scenario, Sink, System};
-use aftermath_net::net::TcpListener;
+use super::{ACK, TcpListener, publish, relay};
+use aftermath::{Exploration, Guarantee, Scenario, Sink, System};
 use std::io;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -11,16 +10,21 @@ async fn printer(sink: Sink) -> io::Result<()> {
     let listener = TcpListener::bind("0.0.0.0:7000").await?;
     loop {
         let (mut stream, _) = listener.accept().await?;
-        let Ok(number) = stream.read_u64().await else { continue };
-        sink.output(number, "printed");
-        let _ = stream.write_u8(ACK).await;
+        let sink = sink.clone();
+        tokio::spawn(async move {
+            sink.output(stream.read_u64().await?, "printed");
+            stream.write_u8(ACK).await
+        });
     }
 }
 
 #[test]
-fn accepted_numbers_survive_a_crash() {
-    // Hosts reach each other by name.
+fn accepted_numbers_survive_faults() {
     let system = |system: &mut System| {
+        // Each start of a host gets its own statics, as a new process does.
+        #[cfg(all(target_os = "linux", target_env = "gnu"))]
+        system.fresh_globals();
+        // Hosts reach each other by name.
         system
             .host("relay", |_| relay("0.0.0.0:7000", "printer:7000"))
             .source("client", |input| publish("relay:7000", input.id))
@@ -28,11 +32,10 @@ fn accepted_numbers_survive_a_crash() {
     };
     Scenario::service("relay", system)
         .claims(Guarantee::AtLeastOnce)
-        // Each seed picks a time in this range. The relay is down for 300 ms.
-        .fault("process-crash", "relay", "1s..1500ms", "300ms")
-        // 50 inputs, 25 per second.
-        .inputs(50, 25)
-        .seeds(0..10)
-        .run()
+        // 20 inputs, 25 per second.
+        .inputs(20, 25)
+        // Crashes, power losses and broken links, the likeliest first. A host that writes files also
+        // gets partial writes and failed fsyncs. Raise the number for a longer search.
+        .explore(Exploration::runs(50).aimed())
         .assert_held();
 }
