@@ -3,6 +3,11 @@
 //! This crate decodes the raw arguments and calls [`Files`]. Errors carry an errno
 //! ([`io::Error::from_raw_os_error`]).
 
+#[cfg(target_os = "linux")]
+#[doc(hidden)]
+pub mod probe;
+
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io::{self, SeekFrom};
 use std::ops::Range;
@@ -112,6 +117,28 @@ pub enum Lock {
     Exclusive,
 }
 
+/// A file in real memory, which is mapped in place of a simulated one. An error fails the run.
+pub trait Memory: Send {
+    /// Unique within the run.
+    fn id(&self) -> u64;
+    fn descriptor(&self) -> Descriptor;
+    fn read(&self, offset: u64, into: &mut [u8]);
+    fn write(&self, offset: u64, bytes: &[u8]);
+    fn set_len(&self, len: u64);
+
+    /// The first range from this offset on that is not a hole.
+    fn next_data(&self, from: u64) -> Option<Range<u64>>;
+}
+
+/// The address space of the real process.
+pub trait AddressSpace {
+    /// Creates an empty [`Memory`].
+    fn create(&self) -> io::Result<Box<dyn Memory>>;
+
+    /// The ids of the memories that have a mapping.
+    fn mapped(&self) -> io::Result<BTreeSet<u64>>;
+}
+
 /// The simulated file system of the calling thread's host. The methods are named after the system
 /// calls that they simulate.
 pub trait Files: Sync {
@@ -132,14 +159,16 @@ pub trait Files: Sync {
     /// Writes at `offset`, or else at the file's position.
     fn write(&self, file: Descriptor, bytes: &[u8], offset: Option<u64>) -> io::Result<usize>;
 
-    /// Fills a read-only or private memory mapping. `is_shared` if it must show later writes.
+    /// Returns the descriptor of the [`Memory`] to map. It is valid until the next call.
     fn map(
         &self,
         file: Descriptor,
-        into: &mut [u8],
-        offset: u64,
         is_shared: bool,
-    ) -> io::Result<()>;
+        space: &dyn AddressSpace,
+    ) -> io::Result<Descriptor>;
+
+    /// `msync` of these bytes of the file whose [`Memory`] has this id.
+    fn sync_mapped(&self, memory: u64, range: Range<u64>) -> io::Result<()>;
 
     fn seek(&self, file: Descriptor, to: SeekFrom) -> io::Result<u64>;
     fn set_len(&self, file: Descriptor, len: u64) -> io::Result<()>;

@@ -8,6 +8,7 @@ use super::content::{Content, pieces};
 use super::survival::Survival;
 use aftermath_core::seed::Draw;
 use std::collections::{BTreeSet, VecDeque};
+use std::ops::Range;
 use std::sync::Arc;
 
 /// The unit that the device writes atomically, in bytes.
@@ -54,6 +55,17 @@ impl Change {
         }
     }
 
+    /// The part of a write that lies in this range of the file, if any.
+    fn within(&self, range: Range<u64>) -> Option<Change> {
+        let Change::Write { offset, bytes } = self else { return None };
+        let index = |at: u64| at.saturating_sub(*offset).min(bytes.len() as u64) as usize;
+        match &bytes[index(range.start)..index(range.end)] {
+            [] => None,
+            part if part.len() == bytes.len() => Some(self.clone()),
+            part => Some(Change::Write { offset: range.start.max(*offset), bytes: part.into() }),
+        }
+    }
+
     /// Roughly the memory that the change holds, in bytes.
     fn weight(&self) -> u64 {
         64 + if let Change::Write { bytes, .. } = self { bytes.len() as u64 } else { 0 }
@@ -97,12 +109,33 @@ impl Cache {
         }
     }
 
-    /// Makes the changes up to this sequence number durable.
-    pub fn sync(&mut self, through: u64) {
+    /// Makes the changes up to this sequence number durable, except for writes outside `range`.
+    pub fn sync(&mut self, through: u64, range: &Range<u64>) {
         let count = self.changes.partition_point(|(sequence, _)| *sequence <= through);
-        for (_, change) in self.changes.drain(..count) {
-            change.apply(&mut self.durable);
+        let mut outside = Vec::new();
+        for (sequence, change) in self.changes.drain(..count) {
             self.weight -= change.weight();
+            let spared = match &change {
+                Change::Write { .. } => {
+                    if let Some(inside) = change.within(range.clone()) {
+                        inside.apply(&mut self.durable);
+                    }
+                    let parts =
+                        [0..range.start, range.end..u64::MAX].map(|part| change.within(part));
+                    outside.extend(parts.into_iter().flatten().map(|part| (sequence, part)));
+                    continue;
+                }
+                Change::SetLen(len) => *len,
+                Change::Replace(_) => 0,
+            };
+            change.apply(&mut self.durable);
+            // The earlier writes that stay unsynced must not bring back what this has removed.
+            outside
+                .retain_mut(|(_, write)| write.within(0..spared).map(|cut| *write = cut).is_some());
+        }
+        for (sequence, write) in outside.into_iter().rev() {
+            self.weight += write.weight();
+            self.changes.push_front((sequence, write));
         }
     }
 

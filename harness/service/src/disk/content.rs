@@ -6,6 +6,9 @@ use std::sync::Arc;
 
 pub(super) const PAGE: u64 = 4096;
 
+/// All bytes of a file, whatever its size.
+pub(super) const WHOLE: Range<u64> = 0..u64::MAX;
+
 #[derive(Clone, Default)]
 pub(super) struct Content {
     len: u64,
@@ -31,6 +34,11 @@ pub(super) fn pieces(
 impl Content {
     pub fn len(&self) -> u64 {
         self.len
+    }
+
+    /// The indices in this range of the pages that are not holes.
+    pub fn stored_pages(&self, indices: Range<u64>) -> impl Iterator<Item = u64> {
+        self.pages.range(indices).map(|(index, _)| *index)
     }
 
     /// Returns the number of bytes read, which is short only at the end of the file.

@@ -1,11 +1,13 @@
 //! fsync, and what is left after a crash.
 
+use super::content::WHOLE;
 use super::survival::Survival;
 use super::tree::{Body, Ino, Tree};
 use super::types::{Handle, fail};
 use super::{Disk, State};
 use std::collections::BTreeSet;
 use std::io::Result;
+use std::ops::Range;
 use std::time::Duration;
 
 /// The duration of an fsync on a healthy device.
@@ -20,10 +22,12 @@ pub(crate) struct Fsync {
     inode: Option<Ino>,
     /// The sequence number of the last change that it covers. 0 if the device skips it.
     through: u64,
+    /// The bytes of a file that it covers.
+    range: Range<u64>,
 }
 
 impl State {
-    fn begin_sync(&mut self, inode: Option<Ino>) -> Fsync {
+    fn begin_sync(&mut self, inode: Option<Ino>, range: Range<u64>) -> Fsync {
         let (delay, is_skipped) = self.device.sync();
         let sequence = self.tree.sequence;
         match inode.map(|inode| self.tree.cache_mut(inode)) {
@@ -32,14 +36,20 @@ impl State {
             None => self.tree.submitted = sequence,
         }
         let through = if is_skipped { 0 } else { sequence };
-        Fsync { takes: if self.is_ideal { delay } else { FSYNC + delay }, inode, through }
+        Fsync { takes: if self.is_ideal { delay } else { FSYNC + delay }, inode, through, range }
     }
 
     /// Drops the pages that an fsync through `handle` has failed to write. As since Linux 4.13,
     /// every other open handle of the file gets the error once too.
     fn drop_pages(&mut self, handle: Handle, inode: Ino, fault: usize) {
         let submitted = self.tree.submitted;
-        if self.tree.cache_mut(inode).is_ok_and(|cache| cache.drop_writes(submitted)) {
+        self.collect_stores(inode, WHOLE);
+        if let Ok(cache) = self.tree.cache_mut(inode)
+            && cache.drop_writes(submitted)
+        {
+            if let Some(mirror) = self.mirrors.get(&inode) {
+                mirror.show(cache.content());
+            }
             self.device.count(fault, "failed fsyncs that dropped pages", 1);
             for (other, file) in &mut self.open {
                 file.has_error |= file.inode == inode && *other != handle;
@@ -51,6 +61,11 @@ impl State {
 impl Disk {
     /// Starts an fsync of a file's content or a directory's entries.
     pub fn begin_sync(&self, handle: Handle) -> Result<Fsync> {
+        self.begin_sync_range(handle, WHOLE)
+    }
+
+    /// Starts an fsync of some pages of a file, as `msync` does.
+    pub fn begin_sync_range(&self, handle: Handle, range: Range<u64>) -> Result<Fsync> {
         let mut state = self.state();
         let inode = state.opened(handle)?;
         if std::mem::take(&mut state.file_mut(handle)?.has_error) {
@@ -62,7 +77,8 @@ impl Disk {
             }
             return state.device.reject(refusal.fault);
         }
-        Ok(state.begin_sync(Some(inode)))
+        state.collect_stores(inode, range.clone());
+        Ok(state.begin_sync(Some(inode), range))
     }
 
     /// How long an fsync takes that has just failed. With `drops_pages` it has reached the device,
@@ -74,18 +90,19 @@ impl Disk {
     /// Starts a `syncfs`. If a fault rejects it, it makes nothing durable, like a failed `sync`.
     pub fn begin_sync_all(&self) -> Fsync {
         let mut state = self.state();
+        state.collect_all_stores();
         match state.device.admit() {
-            Ok(()) => state.begin_sync(None),
-            Err(_) => Fsync { takes: FSYNC, inode: None, through: 0 },
+            Ok(()) => state.begin_sync(None, WHOLE),
+            Err(_) => Fsync { takes: FSYNC, inode: None, through: 0, range: WHOLE },
         }
     }
 
     pub fn finish_sync(&self, fsync: Fsync) {
-        let (tree, Fsync { inode, through, .. }) = (&mut self.state().tree, fsync);
+        let (tree, Fsync { inode, through, range, .. }) = (&mut self.state().tree, fsync);
         let mut has_entries = false;
         for (_, inode) in tree.inodes.range_mut(inode.map_or(0..=Ino::MAX, |one| one..=one)) {
             match &mut inode.body {
-                Body::File(cache) => cache.sync(through),
+                Body::File(cache) => cache.sync(through, &range),
                 _ => has_entries = true,
             }
         }
@@ -151,6 +168,7 @@ impl Disk {
     pub fn replace(&self) {
         let mut state = self.state();
         state.open.clear();
+        state.mirrors.clear();
         state.tree = Tree::new();
         state.device.has_skipped = false;
     }

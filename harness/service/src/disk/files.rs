@@ -41,9 +41,7 @@ impl State {
             _ if options.directory || options.unnamed => fail(libc::ENOTDIR),
             Kind::Symlink if options.read || changes => fail(libc::ELOOP),
             Kind::Socket if options.read || changes => fail(libc::ENXIO),
-            _ if options.truncate => {
-                self.tree.change(inode, Change::SetLen(0)).map(|()| (inode, path))
-            }
+            _ if options.truncate => self.change(inode, Change::SetLen(0)).map(|()| (inode, path)),
             _ => Ok((inode, path)),
         }
     }
@@ -57,12 +55,13 @@ impl State {
         Ok(self.tree.cache(file)?.content().len())
     }
 
-    fn read(&self, handle: Handle, buffer: &mut [u8], offset: u64) -> Result<usize> {
-        let file = self.file(handle)?;
-        if !file.options.read {
+    fn read(&mut self, handle: Handle, buffer: &mut [u8], offset: u64) -> Result<usize> {
+        let &OpenFile { inode, options, .. } = self.file(handle)?;
+        if !options.read {
             return fail(libc::EBADF);
         }
-        Ok(self.tree.cache(file.inode)?.content().read(offset, buffer))
+        self.collect_stores(inode, offset..offset + buffer.len() as u64);
+        Ok(self.tree.cache(inode)?.content().read(offset, buffer))
     }
 
     /// Returns the range of the file that was written. As on Linux, `O_APPEND` overrides `offset`.
@@ -81,14 +80,14 @@ impl State {
         let is_record = end > self.len(inode)? && !(offset | end).is_multiple_of(SECTOR);
         let end = self.device.admit_write(offset..end, if is_record { SECTOR } else { PAGE })?;
         let bytes = bytes[..(end - offset) as usize].into();
-        self.tree.change(inode, Change::Write { offset, bytes })?;
+        self.change(inode, Change::Write { offset, bytes })?;
         Ok(offset..end)
     }
 
     fn resize(&mut self, file: Ino, len: u64) -> Result<()> {
         let len = within_limit(len)?;
         self.device.admit()?;
-        self.tree.change(file, Change::SetLen(len))
+        self.change(file, Change::SetLen(len))
     }
 }
 
@@ -105,32 +104,19 @@ impl Disk {
     pub fn open(&self, at: At, options: Open) -> Result<Handle> {
         let mut state = self.state();
         let (inode, path) = state.open_inode(at, options)?;
-        state.handles += 1;
-        let handle = Handle(state.handles);
-        let file = OpenFile {
-            inode,
-            options,
-            position: 0,
-            lock: None,
-            ranges: Vec::new(),
-            path,
-            has_error: false,
-        };
-        state.open.insert(handle, file);
-        Ok(handle)
+        Ok(state.add_handle(inode, options, path))
     }
 
     /// Closes a handle, if it is open, and releases its locks.
     pub fn close(&self, handle: Handle) {
-        let mut state = self.state();
-        if let Some(file) = state.open.remove(&handle) {
-            state.evict(file.inode);
-        }
+        self.state().close(handle);
     }
 
-    /// Closes every handle, as the end of a process does.
+    /// Closes every handle and mapping, as the end of a process does.
     pub fn close_all(&self) {
         let mut state = self.state();
+        state.collect_all_stores();
+        state.mirrors.clear();
         state.tree.submitted = state.tree.sequence;
         for file in std::mem::take(&mut state.open).into_values() {
             state.evict(file.inode);
@@ -153,7 +139,8 @@ impl Disk {
 
     pub fn read(&self, handle: Handle, buffer: &mut [u8]) -> Result<usize> {
         let mut state = self.state();
-        let read = state.read(handle, buffer, state.file(handle)?.position)?;
+        let position = state.file(handle)?.position;
+        let read = state.read(handle, buffer, position)?;
         state.file_mut(handle)?.position += read as u64;
         Ok(read)
     }

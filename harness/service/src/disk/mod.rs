@@ -14,6 +14,8 @@ mod imports;
 mod journal;
 mod locks;
 mod lookup;
+mod mappings;
+mod mirror;
 mod names;
 mod survival;
 #[cfg(test)]
@@ -27,6 +29,7 @@ pub(crate) use types::{At, Entry, Handle, Kind, Lock, Open, Stat, Target};
 use aftermath_core::faults::StorageEffect;
 use aftermath_core::seed::{Draw, Seed};
 use device::Device;
+use mirror::Mirror;
 use std::collections::BTreeMap;
 use std::io::Result;
 use std::ops::Range;
@@ -47,6 +50,10 @@ struct State {
     open: BTreeMap<Handle, OpenFile>,
     /// The number of handles so far. None is used twice.
     handles: u64,
+    /// The files that the current process has mapped.
+    mirrors: BTreeMap<Ino, Mirror>,
+    /// How many of them still had a mapping at the last look.
+    mirrors_in_use: usize,
     device: Device,
     /// Decides what survives a power loss.
     crashes: Draw,
@@ -77,6 +84,8 @@ impl Disk {
             tree: Tree::new(),
             open: BTreeMap::new(),
             handles: 0,
+            mirrors: BTreeMap::new(),
+            mirrors_in_use: 0,
             device: Device::new(Seed(seed).stream(&format!("storage-faults/{host}"))),
             crashes: Seed(seed).stream(&format!("power-loss/{host}")),
             is_ideal: false,
@@ -163,6 +172,21 @@ impl State {
     fn add(&mut self, body: tree::Body, mode: u32) -> Ino {
         self.tree.collect_garbage(self.open.values().map(|file| file.inode));
         self.tree.add(body, mode)
+    }
+
+    fn add_handle(&mut self, inode: Ino, options: Open, path: PathBuf) -> Handle {
+        self.handles += 1;
+        let (handle, ranges) = (Handle(self.handles), Vec::new());
+        let file =
+            OpenFile { inode, options, position: 0, lock: None, ranges, path, has_error: false };
+        self.open.insert(handle, file);
+        handle
+    }
+
+    fn close(&mut self, handle: Handle) {
+        if let Some(file) = self.open.remove(&handle) {
+            self.evict(file.inode);
+        }
     }
 
     /// Drops the cached writes of a file that has neither a name nor a handle, as Linux does.

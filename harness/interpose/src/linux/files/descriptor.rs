@@ -1,11 +1,10 @@
 //! System calls on the descriptor of a simulated file.
 
 use super::layout::{self, buffer, error, slice};
-use super::{locks, real};
+use super::locks;
 use crate::files::{Descriptor, Files, Target};
 use crate::system::filter::{FADVISE, SYNC_FILE_RANGE};
-use crate::system::gate::{self, FIRST_FILE, fail, to_kernel};
-use crate::system::unsupported::refuse;
+use crate::system::gate::to_kernel;
 use libc::*;
 use std::io::{self, SeekFrom};
 
@@ -180,46 +179,4 @@ fn list(files: &dyn Files, dir: Descriptor, into: &mut [u8]) -> io::Result<usize
         !is_full
     })?;
     if is_full && used == 0 { error(EINVAL) } else { Ok(used) }
-}
-
-/// `mmap`. A mapping of a simulated file is a copy in anonymous memory.
-///
-/// # Safety
-/// The arguments must be valid for `mmap`.
-pub(super) unsafe fn map(files: &dyn Files, args: [usize; 6]) -> Option<isize> {
-    let [address, length, protection, flags, file, at] = args;
-    let (flags, file) = (flags as c_int, file as Descriptor);
-    let (is_shared, writes) = (flags & MAP_SHARED != 0, protection as c_int & PROT_WRITE != 0);
-    if flags & MAP_ANONYMOUS != 0 {
-        return None;
-    }
-    if file < FIRST_FILE {
-        return if is_shared && writes { real::change(files, file) } else { None };
-    }
-    match files.flags(file) {
-        Err(error) => return Some(to_kernel(Err(error))),
-        // Even without PROT_WRITE, which `mprotect` could add later.
-        Ok(open) if is_shared && open.write => {
-            return Some(refuse(
-                "a shared mmap of a file that is open for writing",
-                "Writes to memory cannot be simulated. Configure the service to use read and write",
-            ));
-        }
-        Ok(open) if !open.read || (is_shared && writes) => return Some(fail(EACCES)),
-        Ok(_) => {}
-    }
-    let placement = flags & (MAP_FIXED | MAP_FIXED_NOREPLACE);
-    let flags = (placement | MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE) as usize;
-    let writable = (PROT_READ | PROT_WRITE) as usize;
-    // SAFETY: the caller asked for a mapping at this place, and nobody else has the new one yet.
-    unsafe {
-        let start = gate::real(SYS_mmap, [address, length, writable, flags, usize::MAX, 0]);
-        if start < 0 {
-            return Some(start);
-        }
-        let filled = files.map(file, buffer(start as usize, length), at as u64, is_shared);
-        let finish = if filled.is_ok() { SYS_mprotect } else { SYS_munmap };
-        gate::real(finish, [start as usize, length, protection, 0, 0, 0]);
-        Some(to_kernel(filled.map(|()| start as usize)))
-    }
 }

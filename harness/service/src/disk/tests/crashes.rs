@@ -73,6 +73,18 @@ fn an_fsync_covers_only_what_was_written_before_it_began() {
 }
 
 #[test]
+fn a_sync_of_a_range_leaves_the_other_pages_at_risk() {
+    let found = outcomes(|disk| {
+        let file = save(disk, "f", b"");
+        disk.write_at(file, &[1; 4100], 4095).unwrap();
+        disk.set_len(file, 8193).unwrap();
+        disk.finish_sync(disk.begin_sync_range(file, 4096..8192).unwrap());
+    });
+    let file = |(before, after)| Some([&[0; 4095][..], &[before], &[1; 4096], &[after]].concat());
+    assert_eq!(found, [(0, 0), (0, 1), (1, 0), (1, 1)].map(file).into());
+}
+
+#[test]
 fn syncfs_covers_every_file_and_directory() {
     let found = outcomes(|disk| {
         disk.write(create(disk, "f"), b"x").unwrap();

@@ -9,7 +9,7 @@ fn refuse(disk: &Disk, partial_writes: bool, drops_pages: bool) {
     disk.begin(0, StorageEffect::FailMidway { millionths: 1_000_000, partial_writes, drops_pages });
 }
 
-pub(super) fn fail_fsync(disk: &Disk, file: Handle) {
+fn fail_fsync(disk: &Disk, file: Handle) {
     refuse(disk, false, true);
     assert!(disk.begin_sync(file).is_err());
     disk.end(0);

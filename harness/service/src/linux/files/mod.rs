@@ -11,7 +11,7 @@ mod table;
 use crate::disk::{self, Disk, Fsync, Handle, OPERATION};
 use crate::process::{Point, Process};
 use aftermath_interpose::files::{
-    At, Caller, Descriptor, Entry, Files, Kind, Lock, Open, Stat, Target,
+    AddressSpace, At, Caller, Descriptor, Entry, Files, Kind, Lock, Open, Stat, Target,
 };
 use std::io::{Error, ErrorKind, Result, SeekFrom};
 use std::ops::Range;
@@ -100,17 +100,6 @@ fn fsync(process: &Process, begun: Result<Fsync>, what: impl FnOnce() -> String)
     Ok(())
 }
 
-/// A mapping is a copy, which would not show a later change.
-fn check_unmapped(process: &Process, handle: Handle) {
-    let inode = || Some(process.disk().stat(disk::Target::Handle(handle)).ok()?.inode);
-    if table::is_mapped(process, inode) {
-        process.refuse(
-            "a write to a file that it has mapped with mmap",
-            "A simulated mapping does not show later writes. Configure the service to use read",
-        );
-    }
-}
-
 /// Whether a directory has entries on the real machine, which the disk does not know of.
 fn has_real_entries(disk: &Disk, at: disk::At) -> Result<bool> {
     let options = Open { directory: true, no_follow: true, ..Open::default() };
@@ -159,7 +148,6 @@ impl Files for NodeFiles {
         if creates {
             process.point(Point::File, || format!("create {}", name(target)));
         } else if open.truncate {
-            check_unmapped(&process, handle);
             process.point(Point::File, || format!("truncate {}", name(target)));
         }
         process.spend(OPERATION);
@@ -197,7 +185,6 @@ impl Files for NodeFiles {
 
     fn write(&self, descriptor: Descriptor, bytes: &[u8], offset: Option<u64>) -> Result<usize> {
         let file = table::get(descriptor)?;
-        check_unmapped(&file.process, file.handle);
         let written = change(
             |disk| match offset {
                 Some(offset) => disk.write_at(file.handle, bytes, offset),
@@ -211,11 +198,31 @@ impl Files for NodeFiles {
         Ok(written)
     }
 
-    fn map(&self, file: Descriptor, into: &mut [u8], offset: u64, is_shared: bool) -> Result<()> {
-        if is_shared {
-            table::note_mapping(&here()?, self.stat(Target::Descriptor(file))?.inode);
-        }
-        self.read(file, into, Some(offset)).map(drop)
+    fn map(
+        &self,
+        file: Descriptor,
+        is_shared: bool,
+        space: &dyn AddressSpace,
+    ) -> Result<Descriptor> {
+        let file = table::get(file)?;
+        // First, because another thread could free memory that is not mapped yet.
+        file.process.spend(OPERATION);
+        file.process.disk().map(file.handle, is_shared, space)
+    }
+
+    fn sync_mapped(&self, memory: u64, range: Range<u64>) -> Result<()> {
+        let process = here()?;
+        let Some(handle) = process.disk().mapped_file(memory) else {
+            process.refuse(
+                "msync on a mapping that another process made",
+                "A `static` or a captured variable has carried it across a restart or between \
+                 hosts. Map the file in the host's own code",
+            );
+            return fail(libc::ENOMEM);
+        };
+        let path = process.disk().path(handle)?;
+        let begun = process.disk().begin_sync_range(handle, range);
+        fsync(&process, begun, || format!("fsync {} (msync)", path.display()))
     }
 
     fn seek(&self, file: Descriptor, to: SeekFrom) -> Result<u64> {
@@ -231,7 +238,6 @@ impl Files for NodeFiles {
 
     fn set_len(&self, descriptor: Descriptor, len: u64) -> Result<()> {
         let file = table::get(descriptor)?;
-        check_unmapped(&file.process, file.handle);
         let what = || format!("truncate {}", name(Target::Descriptor(descriptor)));
         change(|disk| disk.set_len(file.handle, len), what)
     }

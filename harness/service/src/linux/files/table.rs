@@ -5,7 +5,7 @@
 use crate::disk::Handle;
 use crate::process::Process;
 use aftermath_interpose::files::{Descriptor, Entry, FIRST_DESCRIPTOR};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{Error, Result};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -35,16 +35,11 @@ impl Drop for OpenFile {
 struct Table {
     files: BTreeMap<Descriptor, Arc<OpenFile>>,
     next: Descriptor,
-    /// The process and inode of each shared memory mapping.
-    mapped: BTreeSet<(u64, u64)>,
 }
 
 fn table() -> MutexGuard<'static, Table> {
-    static TABLE: Mutex<Table> = Mutex::new(Table {
-        files: BTreeMap::new(),
-        next: FIRST_DESCRIPTOR,
-        mapped: BTreeSet::new(),
-    });
+    static TABLE: Mutex<Table> =
+        Mutex::new(Table { files: BTreeMap::new(), next: FIRST_DESCRIPTOR });
     TABLE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -74,15 +69,4 @@ pub(super) fn get(descriptor: Descriptor) -> Result<Arc<OpenFile>> {
 pub(super) fn remove(descriptor: Descriptor) -> Result<()> {
     let file = table().files.remove(&descriptor);
     file.map(drop).ok_or(Error::from_raw_os_error(libc::EBADF))
-}
-
-pub(super) fn note_mapping(process: &Process, inode: u64) {
-    table().mapped.insert((process.id(), inode));
-}
-
-/// Whether this process has ever mapped the inode. `inode` is asked only if any file is mapped.
-pub(super) fn is_mapped(process: &Process, inode: impl FnOnce() -> Option<u64>) -> bool {
-    let table = table();
-    !table.mapped.is_empty()
-        && inode().is_some_and(|inode| table.mapped.contains(&(process.id(), inode)))
 }

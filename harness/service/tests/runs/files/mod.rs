@@ -5,6 +5,7 @@
 mod durability;
 mod linux;
 mod machine;
+mod mappings;
 mod outside;
 mod refusals;
 
