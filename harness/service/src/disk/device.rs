@@ -8,12 +8,17 @@ use std::io::Result;
 use std::ops::Range;
 use std::time::Duration;
 
+/// Whether a fault applies to the current call.
+pub(crate) type Condition = Box<dyn FnMut() -> bool + Send>;
+
 pub(super) struct Device {
     /// The active faults, with their numbers.
     faults: Vec<(usize, StorageEffect)>,
+    /// For the active faults that reject calls only at times.
+    pub conditions: BTreeMap<usize, Condition>,
     /// How often each fault had each effect.
     effects: BTreeMap<(usize, &'static str), u64>,
-    draw: Draw,
+    pub draw: Draw,
     /// Whether an fsync was skipped since the last power loss.
     pub has_skipped: bool,
     /// The fault that has cut the last write short, and fails the next one.
@@ -31,6 +36,7 @@ impl Device {
     pub fn new(draw: Draw) -> Device {
         Device {
             faults: Vec::new(),
+            conditions: BTreeMap::new(),
             effects: BTreeMap::new(),
             draw,
             has_skipped: false,
@@ -44,6 +50,7 @@ impl Device {
 
     pub fn end(&mut self, fault: usize) {
         self.faults.retain(|(number, _)| *number != fault);
+        self.conditions.remove(&fault);
         self.exhausted.take_if(|number| *number == fault);
     }
 
@@ -86,7 +93,8 @@ impl Device {
                 }
                 _ => return None,
             };
-            let is_drawn = self.draw.below(1_000_000) < millionths.into();
+            let applies = self.conditions.get_mut(&fault).is_none_or(|condition| condition());
+            let is_drawn = applies && self.draw.below(1_000_000) < millionths.into();
             is_drawn.then_some(Refusal { fault, partial_writes, drops_pages })
         })
     }

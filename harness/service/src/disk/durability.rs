@@ -4,7 +4,7 @@ use super::content::WHOLE;
 use super::survival::Survival;
 use super::tree::{Body, Ino, Tree};
 use super::types::{Handle, fail};
-use super::{Disk, State};
+use super::{Disk, State, reseed};
 use std::collections::BTreeSet;
 use std::io::Result;
 use std::ops::Range;
@@ -134,6 +134,9 @@ impl Disk {
     pub fn lose_power_with(&self, independent_size: bool) -> u64 {
         self.close_all();
         let State { tree, device, crashes, is_ideal, .. } = &mut *self.state();
+        if independent_size {
+            reseed(crashes, tree);
+        }
         let loses_all = std::mem::take(&mut device.has_skipped) || *is_ideal;
         let (names, data) = if loses_all {
             (Survival::Nothing, Survival::Nothing)

@@ -23,6 +23,7 @@ mod tests;
 mod tree;
 mod types;
 
+pub(crate) use device::Condition;
 pub(crate) use durability::Fsync;
 pub(crate) use types::{At, Entry, Handle, Kind, Lock, Open, Stat, Target};
 
@@ -30,7 +31,7 @@ use aftermath_core::faults::StorageEffect;
 use aftermath_core::seed::{Draw, Seed};
 use device::Device;
 use mirror::Mirror;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, btree_map};
 use std::io::Result;
 use std::ops::Range;
 use std::path::PathBuf;
@@ -122,6 +123,16 @@ impl Disk {
         self.state().device.begin(fault, effect);
     }
 
+    /// Turns on a `storage-refuse` for the calls that meet a condition, unless it is on already.
+    pub fn begin_if(&self, fault: usize, effect: StorageEffect, condition: Condition) {
+        let State { device, tree, .. } = &mut *self.state();
+        if let btree_map::Entry::Vacant(entry) = device.conditions.entry(fault) {
+            entry.insert(condition);
+            device.begin(fault, effect);
+            reseed(&mut device.draw, tree);
+        }
+    }
+
     /// Turns off the fault with this number.
     pub fn end(&self, fault: usize) {
         self.state().device.end(fault);
@@ -135,6 +146,11 @@ impl Disk {
     fn state(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Lets the next draws depend on the moment, so that the schedules of one seed differ in them.
+fn reseed(draw: &mut Draw, tree: &Tree) {
+    *draw = Seed(draw.below(u64::MAX) ^ tree.sequence).stream("moment");
 }
 
 impl State {

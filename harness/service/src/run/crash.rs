@@ -18,6 +18,7 @@ impl World<'_> {
         }
         self.machines.iter().for_each(|machine| machine.state.expect_no_crash());
         self.log.lock().mark_crashes.clear();
+        self.arm_disk_faults();
         if self.looks_ahead() {
             return;
         }

@@ -129,7 +129,7 @@ impl Fault {
         }
         let begins = due && self.place.is_some();
         if begins {
-            self.state = State::On(now, self.written.for_ns.map(|length| now + ms(length)));
+            self.state = State::On(now, self.length().map(|length| now + length));
         }
         begins
     }
@@ -147,6 +147,11 @@ impl Fault {
     /// Whether it is a crash that has not begun.
     pub fn is_waiting_crash(&self) -> bool {
         self.state == State::Waiting && matches!(self.effect, Effect::Crash { .. })
+    }
+
+    /// Its duration in ms, if it has one of its own.
+    pub fn length(&self) -> Option<u64> {
+        self.written.for_ns.map(ms)
     }
 
     /// The point of its host after which it begins.

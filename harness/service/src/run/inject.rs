@@ -4,11 +4,14 @@ use super::World;
 use super::fault::Fault;
 use super::machine::Role;
 use super::targets::Targets;
+use crate::exit;
 use crate::kernel::{PROBE_AFTER, Packet};
 use crate::log::Again;
-use aftermath_core::faults::{Effect, LinkEffect};
+use crate::process::Process;
+use aftermath_core::faults::{Effect, LinkEffect, StorageEffect};
 use aftermath_core::hosts::InjectedFault;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// Whether a fault is sure to begin or to end, so that the run has to wait for it.
 pub(super) fn awaited(faults: &[Fault]) -> bool {
@@ -17,6 +20,14 @@ pub(super) fn awaited(faults: &[Fault]) -> bool {
         begins = fault.will_begin(begins);
         fault.will_end() || begins && fault.started().is_none()
     })
+}
+
+/// The host and effect of a `storage-refuse` with options that waits for a point.
+fn waiting_at_point(fault: &Fault) -> Option<(usize, StorageEffect)> {
+    let Effect::Storage(effect @ StorageEffect::FailMidway { .. }) = fault.effect else {
+        return None;
+    };
+    (fault.started().is_none() && fault.point().is_some()).then_some((fault.host()?, effect))
 }
 
 impl World<'_> {
@@ -50,6 +61,47 @@ impl World<'_> {
         if begins {
             self.begin(number);
         }
+    }
+
+    /// Tells the disks of the faults that start at a point, so that they can fail the very next call.
+    pub(super) fn arm_disk_faults(&self) {
+        for (number, fault) in self.faults.iter().enumerate() {
+            let Some((host, effect)) = waiting_at_point(fault) else { continue };
+            if self.starts_faults && !self.looks_ahead() {
+                self.arm(number, host, effect);
+            } else {
+                self.machines[host].disk.end(number);
+            }
+        }
+    }
+
+    /// Begins those whose point the last turn has passed, so that they excuse an exit in it.
+    pub(super) fn begin_armed_faults(&mut self) {
+        for number in 0..self.faults.len() {
+            if waiting_at_point(&self.faults[number]).is_some() && !self.looks_ahead() {
+                self.begin_if_due(number);
+            }
+        }
+    }
+
+    /// Lets a disk fail from the fault's point on, if it has one. The fault also ends by the local
+    /// time of the process, because the world stands still while its runtime retries a call.
+    fn arm(&self, number: usize, host: usize, effect: StorageEffect) {
+        let (fault, machine) = (&self.faults[number], &self.machines[host]);
+        let (point, length, state) = (fault.point(), fault.length(), Arc::clone(&machine.state));
+        let mut first_call = None;
+        let applies = move || {
+            if point.is_some_and(|(kind, nth)| state.points(kind) < nth) {
+                return false;
+            }
+            if point.is_some() && first_call.is_none() {
+                aftermath_interpose::unsimulated(|| exit::note_excused(&[&state.name]));
+            }
+            let now = Process::here().map_or(0, |process| process.now_ms());
+            let start = *first_call.get_or_insert(now);
+            length.is_none_or(|length| now < start + length)
+        };
+        machine.disk.begin_if(number, effect, Box::new(applies));
     }
 
     /// The last ms in which a fault began or ended, or is expected to.
@@ -88,6 +140,9 @@ impl World<'_> {
                 self.machines[host].change_clock(now, |clock, at| clock.begin(number, effect, at));
             }
             (Effect::Pause { .. }, Some(host)) => self.leaders.end(host),
+            (Effect::Storage(effect @ StorageEffect::FailMidway { .. }), Some(host)) => {
+                self.arm(number, host, effect);
+            }
             (Effect::Storage(effect), Some(host)) => self.machines[host].disk.begin(number, effect),
             (Effect::Link(LinkEffect::Cut | LinkEffect::Hold), _) => {
                 self.wire.cut(self.now, number, &mut self.faults);

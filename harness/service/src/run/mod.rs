@@ -261,6 +261,7 @@ impl<'p> World<'p> {
         if let Some(leads) = machine.leads() {
             self.leaders.observe(host, &machine.name, leads, self.now);
         }
+        self.begin_armed_faults();
         let mut panics = panics::take();
         self.check_calls(host, &panics)?;
         let end = ended.map(|end| match end {

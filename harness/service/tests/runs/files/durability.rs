@@ -1,7 +1,7 @@
 //! What survives a fault, for each way of making a write durable.
 
 use crate::{MS, alone, fault, on, plan};
-use aftermath_core::hosts::{Hosts, HostsPlan};
+use aftermath_core::hosts::{HostAt, HostFault, Hosts, HostsPlan, PointKind};
 use aftermath_interpose::REPLACES;
 use rustix::fs::OFlags;
 use std::fs::{self, File};
@@ -88,5 +88,22 @@ fn a_crash_releases_the_lock_of_a_leaked_file() {
         let faults = vec![fault(r#"{"process-crash": {}}"#, on("a"), 50, 10)];
         let seen = service.run(&HostsPlan { faults, longest_ns: 300 * MS, ..plan(1) }).unwrap();
         assert_eq!(seen.ended[0].why, "returned");
+    }
+}
+
+#[test]
+fn a_fault_with_options_fails_the_call_after_its_point_and_excuses_the_exit() {
+    let service = alone(|| async {
+        if let Ok(found) = fs::read("log") {
+            return Err(Error::other(format!("found {} bytes", found.len())));
+        }
+        fs::write("log", [1; 600])
+    });
+    if REPLACES {
+        let refuse = fault(r#"{"storage-refuse": {"partial_writes": true}}"#, on("a"), 0, 1);
+        let faults =
+            vec![HostFault { at: HostAt::Point { kind: PointKind::File, nth: 1 }, ..refuse }];
+        let seen = service.run(&HostsPlan { faults, longest_ns: 300 * MS, ..plan(1) }).unwrap();
+        assert!(seen.ended[0].why.contains("found 512 bytes"), "{:?}", seen.ended);
     }
 }

@@ -2,7 +2,7 @@
 
 use super::mapped;
 use crate::{MS, alone, fault, on, plan};
-use aftermath_core::hosts::{HostFault, Hosts, HostsPlan};
+use aftermath_core::hosts::{HostAt, HostFault, Hosts, HostsPlan, PointKind};
 use aftermath_interpose::REPLACES;
 use aftermath_interpose::files::probe::Mapping;
 use libc::{MS_ASYNC, MS_SYNC, PROT_READ, PROT_WRITE};
@@ -116,12 +116,11 @@ fn a_dead_process_stores_in_vain() {
 #[test]
 fn a_retried_msync_outlasts_the_fault_and_succeeds_without_the_stores() {
     let refuse = fault(r#"{"storage-refuse": {"drops_pages": true}}"#, on("a"), 10, 20);
-    assert_found(&[refuse, crash()], &["00"], |file, _| {
-        let mapping = Mapping::new(&file, 0..2 * HALF, PROT_READ, true)?;
-        std::thread::spawn(move || {
-            spend_ms(&file, 15).unwrap();
-            while mapping.sync(0..2 * HALF, MS_SYNC).is_err() {}
-        });
+    // The file is created, resized and synced, and so is its directory.
+    let refuse = HostFault { at: HostAt::Point { kind: PointKind::File, nth: 4 }, ..refuse };
+    assert_found(&[refuse, crash()], &["20"], |_, mapping| {
+        while mapping.sync(0..2 * HALF, MS_SYNC).is_err() {}
+        mapping.store(0, &[2]);
         Ok(())
     });
 }
