@@ -1,4 +1,4 @@
-//! The interface to simulated sockets, pipes, eventfds and epoll instances.
+//! The interface to simulated sockets, pipes, eventfds, timers and epoll instances.
 //!
 //! The system calls on them are decoded into calls of [`Sockets`]. Flags, option names and event
 //! masks keep Linux's numbers. An error is an OS error, or has a kind that stands for one.
@@ -41,6 +41,31 @@ pub fn errno(error: &std::io::Error) -> i32 {
     })
 }
 
+/// The pid, user and group of the calling process.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+pub fn credentials() -> [u32; 3] {
+    // SAFETY: these calls have no preconditions.
+    unsafe { [std::process::id(), libc::geteuid(), libc::getegid()] }
+}
+
+/// An `itimerspec`.
+#[derive(Clone, Copy, Debug)]
+pub struct Setting {
+    /// The first expiry; zero if the timer is disarmed.
+    pub value: Duration,
+    /// The period; zero if the timer expires once.
+    pub interval: Duration,
+}
+
+/// A timer that sends a signal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Alarm {
+    /// One of `setitimer`.
+    Interval(i32),
+    /// One of `timer_create`.
+    Posix(i32),
+}
+
 /// A `sockaddr`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Address {
@@ -48,8 +73,8 @@ pub enum Address {
     None,
     /// `AF_INET` or `AF_INET6`.
     Ip(SocketAddr),
-    /// `AF_UNIX`, with its path; empty for an end of a socket pair.
-    Unix(String),
+    /// `AF_UNIX`: a path, or a zero and an abstract name. Empty if the socket has no name.
+    Unix(Vec<u8>),
 }
 
 /// The result of [`Sockets::receive`].
@@ -60,7 +85,7 @@ pub struct Received {
     /// The bytes of a datagram that did not fit.
     pub truncated: usize,
     /// The sender of a datagram.
-    pub from: Option<SocketAddr>,
+    pub from: Option<Address>,
 }
 
 /// An `epoll_event`.
@@ -95,6 +120,17 @@ pub trait Sockets: Sync {
     fn pipe(&self, flags: i32) -> Result<[Fd; 2]>;
     fn event_fd(&self, value: u32, flags: i32) -> Result<Fd>;
     fn epoll_create(&self) -> Result<Fd>;
+    /// Opens a descriptor that fails the run when it is used.
+    fn unsupported(&self, refusal: crate::Refusal) -> Fd;
+
+    /// `timerfd_create`.
+    fn timer_create(&self, clock: i32, flags: i32) -> Result<Fd>;
+    /// `timerfd_settime`, while `CLOCK_MONOTONIC` shows `uptime`. Returns the old setting.
+    fn timer_set(&self, fd: Fd, flags: i32, new: Setting, uptime: Duration) -> Result<Setting>;
+    /// `timerfd_gettime`.
+    fn timer_get(&self, fd: Fd) -> Result<Setting>;
+    /// Arms an alarm, or disarms it with zero. Returns the time that it had left.
+    fn set_alarm(&self, alarm: Alarm, time: Duration) -> Result<Duration>;
 
     fn duplicate(&self, fd: Fd) -> Result<Fd>;
     fn close(&self, fd: Fd) -> Result<()>;

@@ -1,6 +1,6 @@
 //! System calls that no module simulates and that must not reach the kernel.
 
-use super::filter::{CHANGING, ON_DESCRIPTOR};
+use super::filter::{self, CHANGING, ON_DESCRIPTOR, SIGNAL_WAITS, UNSIMULATED};
 use super::gate::{self, FIRST_SOCKET, fail};
 use libc::{c_int, c_long};
 
@@ -11,7 +11,11 @@ pub(super) fn refuse(what: &'static str, hint: &'static str) -> isize {
 }
 
 /// Refuses a call that every other module has declined, if the kernel must not get it.
-pub(super) fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> {
+///
+/// # Safety
+/// The arguments must be valid for this system call.
+pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> {
+    const AVOID: &str = "This call is not simulated. Leave it out in tests";
     const ORDINARY_IO: &str = "It is not simulated. Configure the service to use ordinary reads \
                                and writes";
     const SELECT: (&str, &str) = (
@@ -33,16 +37,35 @@ pub(super) fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> {
         _ if args[0] as c_int >= FIRST_SOCKET
             && (CHANGING.contains(&number) || ON_DESCRIPTOR.contains(&number)) =>
         {
-            Some(on_descriptor(number))
+            by_name(number, " on a simulated descriptor", AVOID)
         }
+        // Without a key, no other process finds the object.
+        libc::SYS_shmget | libc::SYS_semget | libc::SYS_msgget
+            if args[0] as c_int == libc::IPC_PRIVATE =>
+        {
+            None
+        }
+        // SAFETY: the timeout is null or a `timespec`. With zero, the call only clears a signal.
+        libc::SYS_rt_sigtimedwait
+            if unsafe { (args[2] as *const [i64; 2]).as_ref() } == Some(&[0; 2]) =>
+        {
+            None
+        }
+        _ if SIGNAL_WAITS.contains(&number) => {
+            let hint = "Signals reach only handlers. Use `tokio::signal` or `sigaction`";
+            let result = by_name(number, " to wait for a signal", hint);
+            // A thread repeats such a call for ever, so the run must get a turn to end.
+            std::thread::yield_now();
+            result
+        }
+        _ if UNSIMULATED.contains(&number) => by_name(number, "", AVOID),
         _ => new_process(number, args),
     }
 }
 
-fn on_descriptor(number: c_long) -> isize {
+fn by_name(number: c_long, how: &str, hint: &'static str) -> Option<isize> {
     // A run ends at its first refusal, so little is leaked.
-    let what = format!("system call {number} on a simulated descriptor").leak();
-    refuse(what, "This call is not simulated (`ausyscall NUMBER` prints its name). Avoid it here")
+    Some(refuse(format!("`{}`{how}", filter::name(number)?).leak(), hint))
 }
 
 /// Refuses to start a process. It would run outside the simulation, and would inherit the filter

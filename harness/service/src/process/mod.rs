@@ -12,6 +12,8 @@ mod idle;
 mod scheduler;
 mod threads;
 mod time;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod timers;
 
 pub(crate) use aftermath_core::hosts::PointKind as Point;
 pub(crate) use host::{HostState, PointLog};

@@ -15,7 +15,7 @@ use tokio::time::{Instant, advance};
 /// The tokio runtime of a process.
 #[derive(Clone)]
 pub(super) struct Runtime {
-    handle: Handle,
+    pub handle: Handle,
     /// Its clock when it started, and the host's monotonic clock then, in whole ms.
     start: (Instant, u64),
     /// Wakes the future that a turn blocks on.
@@ -48,7 +48,7 @@ impl Process {
     }
 
     /// The virtual time at which `time` has passed on the host's monotonic clock.
-    pub(super) fn after(&self, time: Duration) -> Duration {
+    pub fn after(&self, time: Duration) -> Duration {
         let (clock, now) = (&self.0.host.clock, self.now());
         clock.virtual_time(clock.monotonic(now).saturating_add(time.min(A_CENTURY))).max(now)
     }

@@ -11,6 +11,7 @@ mod files;
 mod globals;
 mod kill;
 mod leaders;
+mod local;
 mod marks;
 mod points;
 mod probe;

@@ -26,9 +26,11 @@ const ALWAYS: &[c_long] = &[
     SENDFILE, SYS_copy_file_range, SYS_splice,
     // Sockets and events.
     SYS_socket, SYS_socketpair, SYS_pipe2, SYS_eventfd2, SYS_epoll_create1, SYS_ppoll, SYS_uname,
+    // Time.
+    SYS_timerfd_create, SYS_nanosleep, SYS_clock_nanosleep, SYS_setitimer, SYS_timer_delete,
     // Others.
     SYS_getrandom, SYS_execve, SYS_execveat, SYS_io_uring_setup, SYS_io_setup, SYS_pselect6,
-    SYS_getpid, SYS_kill, SYS_tgkill,
+    SYS_getpid, SYS_kill, SYS_tgkill, SYS_signalfd4,
 ];
 
 /// Older forms of those calls, which aarch64 does not have.
@@ -38,7 +40,7 @@ const LEGACY: &[c_long] = &[
     SYS_open, SYS_creat, SYS_stat, SYS_lstat, SYS_access, SYS_readlink, SYS_mkdir, SYS_mknod,
     SYS_unlink, SYS_rmdir, SYS_rename, SYS_link, SYS_symlink, SYS_chmod, SYS_chown, SYS_lchown,
     SYS_utime, SYS_utimes, SYS_futimesat, SYS_pipe, SYS_eventfd, SYS_epoll_create, SYS_poll,
-    SYS_fork, SYS_vfork, SYS_select,
+    SYS_fork, SYS_vfork, SYS_select, SYS_alarm,
 ];
 #[cfg(target_arch = "aarch64")]
 const LEGACY: &[c_long] = &[];
@@ -57,28 +59,56 @@ const ESCAPING: &[c_long] = &[
     #[cfg(target_arch = "x86_64")] SYS_symlink,
 ];
 
-/// Calls that change the file of their first argument, or send on it. They are trapped on every
-/// descriptor but stdin, stdout and stderr.
-#[rustfmt::skip]
-pub(super) const CHANGING: &[c_long] = &[
-    SYS_write, SYS_pwrite64, SYS_writev, SYS_pwritev, SYS_pwritev2, SYS_ftruncate, SYS_fallocate,
-    SYS_fchmod, SYS_fchown, SYS_fsetxattr, SYS_fremovexattr, SYS_flock, SYS_connect, SYS_sendto,
-    SYS_sendmsg, SYS_sendmmsg,
-];
+/// Defines lists of calls, and [`name`] for their members.
+macro_rules! named {
+    ($($(#[$doc:meta])* $list:ident = [$($(#[$arch:meta])? $call:ident,)*];)*) => {
+        $($(#[$doc])* pub(super) const $list: &[c_long] = &[$($(#[$arch])? $call),*];)*
 
-/// Other calls whose first argument is a descriptor. They are trapped if it is simulated.
-#[rustfmt::skip]
-pub(super) const ON_DESCRIPTOR: &[c_long] = &[
-    SYS_read, SYS_pread64, SYS_readv, SYS_preadv, SYS_preadv2, SYS_lseek, SYS_close, SYS_dup,
-    SYS_dup3, SYS_fcntl, SYS_ioctl, SYS_fsync, SYS_fdatasync, SYS_syncfs, SYNC_FILE_RANGE, FADVISE,
-    SYS_readahead, SYS_fstat, SYS_fstatfs, SYS_getdents64, SYS_fgetxattr, SYS_flistxattr, SYS_tee,
-    SYS_vmsplice, SYS_bind, SYS_listen, SYS_accept, SYS_accept4, SYS_shutdown, SYS_getsockname,
-    SYS_getpeername, SYS_getsockopt, SYS_setsockopt, SYS_recvfrom, SYS_recvmsg, SYS_recvmmsg,
-    SYS_epoll_ctl, SYS_epoll_pwait, SYS_epoll_pwait2,
-    #[cfg(target_arch = "x86_64")] SYS_epoll_wait,
-    #[cfg(target_arch = "x86_64")] SYS_dup2,
-    #[cfg(target_arch = "x86_64")] SYS_getdents,
-];
+        /// The name of a call that may be refused.
+        pub(super) fn name(number: c_long) -> Option<String> {
+            let names = [$($($(#[$arch])? ($call, stringify!($call)),)*)*];
+            let (_, name) = names.iter().find(|(call, _)| *call == number)?;
+            Some(name.trim_start_matches("SYS_").to_lowercase())
+        }
+    };
+}
+
+named! {
+    /// Calls that change the file of their first argument, or send on it. They are trapped on
+    /// every descriptor but stdin, stdout and stderr.
+    CHANGING = [
+        SYS_write, SYS_pwrite64, SYS_writev, SYS_pwritev, SYS_pwritev2, SYS_ftruncate,
+        SYS_fallocate, SYS_fchmod, SYS_fchown, SYS_fsetxattr, SYS_fremovexattr, SYS_flock,
+        SYS_connect, SYS_sendto, SYS_sendmsg, SYS_sendmmsg,
+    ];
+
+    /// Other calls whose first argument is a descriptor. They are trapped if it is simulated.
+    ON_DESCRIPTOR = [
+        SYS_read, SYS_pread64, SYS_readv, SYS_preadv, SYS_preadv2, SYS_lseek, SYS_close, SYS_dup,
+        SYS_dup3, SYS_fcntl, SYS_ioctl, SYS_fsync, SYS_fdatasync, SYS_syncfs, SYNC_FILE_RANGE,
+        FADVISE, SYS_readahead, SYS_fstat, SYS_fstatfs, SYS_getdents64, SYS_fgetxattr,
+        SYS_flistxattr, SYS_tee, SYS_vmsplice, SYS_bind, SYS_listen, SYS_accept, SYS_accept4,
+        SYS_shutdown, SYS_getsockname, SYS_getpeername, SYS_getsockopt, SYS_setsockopt,
+        SYS_recvfrom, SYS_recvmsg, SYS_recvmmsg, SYS_epoll_ctl, SYS_epoll_pwait, SYS_epoll_pwait2,
+        SYS_timerfd_settime, SYS_timerfd_gettime,
+        #[cfg(target_arch = "x86_64")] SYS_epoll_wait,
+        #[cfg(target_arch = "x86_64")] SYS_dup2,
+        #[cfg(target_arch = "x86_64")] SYS_getdents,
+    ];
+
+    /// Calls that wait for a signal.
+    SIGNAL_WAITS = [
+        SYS_rt_sigtimedwait, SYS_rt_sigsuspend,
+        #[cfg(target_arch = "x86_64")] SYS_pause,
+    ];
+
+    /// Calls that would use the timers, signals or shared state of the real machine.
+    UNSIMULATED = [
+        SYS_timer_settime, SYS_timer_gettime, SYS_getitimer, SYS_clock_settime, SYS_settimeofday,
+        SYS_sethostname, SYS_rt_sigqueueinfo, SYS_pidfd_open, SYS_shmget, SYS_semget, SYS_msgget,
+        SYS_mq_open,
+    ];
+}
 
 // Numbers that the `libc` crate does not have for both architectures.
 const IS_X86: bool = cfg!(target_arch = "x86_64");
@@ -115,7 +145,7 @@ fn load_program(rules: &[Vec<sock_filter>], flags: c_ulong) -> bool {
 
 fn run_rules() -> Vec<Vec<sock_filter>> {
     vec![
-        rule(&[ALWAYS, LEGACY].concat(), &trap()),
+        rule(&[ALWAYS, LEGACY, SIGNAL_WAITS, UNSIMULATED].concat(), &trap()),
         rule(CHANGING, &trap_if(0, BPF_JGT, 2, true)),
         rule(ON_DESCRIPTOR, &trap_if(0, BPF_JGE, FIRST_SOCKET as u32, true)),
         mappings::rules().concat(),

@@ -56,7 +56,10 @@ pub(super) fn encode(address: &Address) -> Vec<u8> {
     let family = |family: c_int| (family as u16).to_ne_bytes();
     match address {
         Address::None => Vec::new(),
-        Address::Unix(path) => [&family(libc::AF_UNIX), path.as_bytes()].concat(),
+        Address::Unix(name) => {
+            let end: &[u8] = if matches!(name[..], [1..=255, ..]) { &[0] } else { &[] };
+            [&family(libc::AF_UNIX), &name[..], end].concat()
+        }
         Address::Ip(SocketAddr::V4(address)) => {
             let (port, ip) = (address.port().to_be_bytes(), address.ip().octets());
             [&family(libc::AF_INET)[..], &port, &ip, &[0; 8]].concat()
@@ -78,7 +81,8 @@ fn decode(bytes: &[u8]) -> Option<Address> {
             let ip = *rest.get(6..)?.first_chunk::<16>()?;
             Address::Ip(SocketAddrV6::new(ip.into(), port?, 0, 0).into())
         }
-        libc::AF_UNIX => Address::Unix(String::from_utf8_lossy(rest).trim_matches('\0').into()),
+        libc::AF_UNIX if rest.starts_with(&[0]) => Address::Unix(rest.into()),
+        libc::AF_UNIX => Address::Unix(rest.split(|byte| *byte == 0).next()?.into()),
         _ => Address::None,
     })
 }

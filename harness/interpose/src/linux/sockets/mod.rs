@@ -1,9 +1,10 @@
-//! Decodes the system calls on sockets, pipes, eventfds and epoll instances for [`Sockets`].
+//! Decodes the system calls on sockets, pipes, eventfds, timers and epoll instances for [`Sockets`].
 
 mod descriptor;
 mod memory;
 mod names;
 mod readiness;
+mod timers;
 mod transfer;
 
 use super::gate::{call, fail, refuse, thin, to_libc};
@@ -12,6 +13,11 @@ use libc::{c_int, c_long, c_void};
 use memory::{bytes, read_address, write_address, write_sized};
 use std::ffi::CStr;
 use std::io::{Error, Result};
+
+const SIGNALFD: crate::Refusal = crate::Refusal {
+    what: "a `signalfd`",
+    hint: "Signals reach only handlers. Use `tokio::signal` or `sigaction`",
+};
 
 /// The libc functions to replace.
 pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
@@ -80,6 +86,7 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
                 .or_else(|| transfer::call(sockets, number, args))
                 .or_else(|| socket_call(sockets, number, args))
                 .or_else(|| descriptor::call(sockets, number, args))
+                .or_else(|| timers::call(sockets, number, args))
         } else {
             None
         }
@@ -87,6 +94,7 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
         .or_else(|| readiness::poll(sockets, number, args))
         .or_else(|| names::uname(sockets, number, args))
         .or_else(|| transfer::copy(number, args))
+        .or_else(|| timers::alarm(sockets, number, args))
     };
     Some(result?.map_or_else(|error| fail(errno(&error)), |value| value as isize))
 }
@@ -115,6 +123,8 @@ unsafe fn create(sockets: &dyn Sockets, number: c_long, args: [usize; 6]) -> Opt
         libc::SYS_socketpair => store(host()?.socket_pair(a, b), args[3]),
         libc::SYS_pipe2 => store(host()?.pipe(b), args[0]),
         libc::SYS_eventfd2 => host()?.event_fd(a as u32, b),
+        libc::SYS_timerfd_create => host()?.timer_create(a, b),
+        libc::SYS_signalfd4 => Ok(if a < 0 { host()?.unsupported(SIGNALFD) } else { a }),
         libc::SYS_epoll_create1 => host()?.epoll_create(),
         #[cfg(target_arch = "x86_64")]
         libc::SYS_pipe => store(host()?.pipe(0), args[0]),

@@ -87,7 +87,7 @@ unsafe fn destination(at: usize, length: usize) -> Result<Option<Address>> {
 /// As for [`write_address`].
 unsafe fn report(received: &Received, flags: c_int, sender: usize, length: usize) -> usize {
     // SAFETY: the caller's promise.
-    unsafe { write_address(&received.from.map_or(Address::None, Address::Ip), sender, length) };
+    unsafe { write_address(received.from.as_ref().unwrap_or(&Address::None), sender, length) };
     received.count + if flags & libc::MSG_TRUNC == 0 { 0 } else { received.truncated }
 }
 
@@ -100,7 +100,14 @@ unsafe fn send_message(
     flags: c_int,
 ) -> Result<usize> {
     if message.msg_controllen != 0 {
-        refuse("`sendmsg` with control messages", "They are not simulated. Send without them");
+        // SAFETY: the caller's promise.
+        let first = unsafe { libc::CMSG_FIRSTHDR(message).as_ref() };
+        let what = match first.map(|first| (first.cmsg_level, first.cmsg_type)) {
+            Some((libc::SOL_SOCKET, libc::SCM_RIGHTS)) => "`sendmsg` with `SCM_RIGHTS`",
+            Some((libc::SOL_SOCKET, libc::SCM_CREDENTIALS)) => "`sendmsg` with `SCM_CREDENTIALS`",
+            _ => "`sendmsg` with control messages",
+        };
+        refuse(what, "Control messages are not simulated. Send without them");
         return error(libc::EOPNOTSUPP);
     }
     // SAFETY: the caller's promise.
@@ -208,7 +215,7 @@ mod tests {
             waits.push(flags & libc::MSG_DONTWAIT == 0);
             let mut datagram = queue.next().map_or_else(|| error(libc::EAGAIN), Ok)?;
             let count = datagram.read_vectored(parts)?;
-            Ok(Received { count, truncated: datagram.len(), from: Some(address) })
+            Ok(Received { count, truncated: datagram.len(), from: Some(Address::Ip(address)) })
         };
         // SAFETY: `batch` passes valid messages.
         let simulated = batch(|messages| unsafe {

@@ -1,17 +1,24 @@
 //! An epoll instance. An object that changes wakes its registrations, which join a queue, so a
 //! wait looks at no idle descriptor.
 
-use super::{CLOSED, FAILED, error, lock};
+use super::timer::Timer;
+use super::{CLOSED, FAILED, check_owner, error, lock};
+use crate::process::Process;
 use aftermath_interpose::sockets::{Event, Fd};
 use std::collections::{BTreeMap, VecDeque};
 use std::io::Result;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Wake, Waker};
+use std::time::Duration;
+
+const REACTOR: &str = "reactor with a timerfd";
 
 pub(super) trait Watched: Send + Sync {
     /// The events that hold now. The waker is woken once, when the next one occurs.
     fn events(&self, waker: Option<&Waker>) -> u32;
+
+    fn timer(&self) -> Option<&Timer>;
 }
 
 #[derive(Default)]
@@ -19,6 +26,8 @@ struct Queue {
     registrations: Mutex<VecDeque<Arc<Registration>>>,
     /// Their number. Most waits find none, and then take no lock.
     length: AtomicUsize,
+    /// The process on whose clock the instance waits, once it has watched a timer.
+    timed_by: OnceLock<Process>,
 }
 
 impl Queue {
@@ -35,6 +44,7 @@ pub(super) struct Epoll {
     registrations: Mutex<BTreeMap<Fd, Arc<Registration>>>,
     /// The registrations that may have an event, in the order in which they were woken.
     woken: Arc<Queue>,
+    timers: Mutex<BTreeMap<Fd, Weak<dyn Watched>>>,
 }
 
 struct Registration {
@@ -52,6 +62,10 @@ impl Wake for Registration {
             && !self.is_queued.swap(true, Relaxed)
             && let Some(queue) = self.queue.upgrade()
         {
+            if let Some(owner) = queue.timed_by.get().filter(|owner| owner.is_dead()) {
+                // A reactor in a `static` has lost its thread, so nobody would see the event.
+                let _ = check_owner(owner, REACTOR);
+            }
             queue.change(|queue| queue.push_back(self));
         }
     }
@@ -65,6 +79,11 @@ impl Epoll {
         target: Arc<dyn Watched>,
         interest: Event,
     ) -> Result<()> {
+        if let Some(timer) = target.timer() {
+            self.woken.timed_by.get_or_init(|| timer.owner.clone());
+            lock(&self.timers).insert(fd, Arc::downgrade(&target));
+        }
+        self.woken.timed_by.get().map_or(Ok(()), |owner| check_owner(owner, REACTOR))?;
         let (mut registrations, target) = (lock(&self.registrations), Arc::downgrade(&target));
         // A descriptor that was closed without being deleted leaves an entry for another target.
         let known = registrations.get(&fd).filter(|known| known.target.ptr_eq(&target));
@@ -86,6 +105,12 @@ impl Epoll {
         registrations.insert(fd, Arc::clone(&new));
         new.wake();
         Ok(())
+    }
+
+    /// The time until the next of its timers expires. Queues those that have.
+    pub fn time_left(&self) -> Option<Duration> {
+        self.woken.timed_by.get()?;
+        lock(&self.timers).values().filter_map(|timer| timer.upgrade()?.timer()?.time_left()).min()
     }
 
     pub fn may_have_events(&self) -> bool {

@@ -2,7 +2,7 @@
 
 use super::address::{from_stack, to_stack};
 use super::options::Options;
-use super::{CLOSED, FAILED, READ_CLOSED, READABLE, WRITABLE};
+use super::{BACKLOG_MAX, CLOSED, FAILED, READ_CLOSED, READABLE, WRITABLE};
 use super::{error, lock, scatter, unsupported, when};
 use crate::kernel::{ANY_ADDRESS, DATAGRAM_BYTES_MAX, EndId, IPV6_LOOPBACK, Stack, Waiting};
 use crate::net::record_send;
@@ -13,11 +13,8 @@ use std::net::SocketAddrV4;
 use std::sync::{Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
-/// `net.core.somaxconn`.
-const BACKLOG_MAX: u32 = 4096;
-
 pub(super) struct IpSocket {
-    owner: Process,
+    pub owner: Process,
     /// `AF_INET` or `AF_INET6`.
     pub domain: i32,
     /// `SOCK_STREAM` or `SOCK_DGRAM`.
@@ -39,19 +36,6 @@ struct State {
 impl IpSocket {
     pub fn new(owner: Process, domain: i32, kind: i32) -> IpSocket {
         IpSocket { owner, domain, kind, options: Mutex::default(), state: Mutex::default() }
-    }
-
-    /// Fails the run if a live process uses the socket of another.
-    pub fn check_caller(&self) -> Result<()> {
-        let caller = Process::here();
-        if caller.is_none_or(|caller| caller.id() == self.owner.id() || caller.is_dead()) {
-            return Ok(());
-        }
-        unsupported(
-            &format!("a socket that another process of host `{}` opened", self.owner.name()),
-            "A `static` or a captured value is shared between hosts and survives crashes. Open \
-             the socket in `main`",
-        )
     }
 
     /// The state and the stack. Every call of a dead process would block.
@@ -295,7 +279,7 @@ impl IpSocket {
             let datagram = if peek { socket.peek().cloned() } else { socket.take() };
             let datagram = datagram.ok_or(ErrorKind::WouldBlock)?;
             let count = scatter(&datagram.payload, parts);
-            let from = Some(from_stack(self.domain, datagram.from));
+            let from = Some(self.reported(datagram.from));
             return Ok(Received { count, truncated: datagram.payload.len() - count, from });
         }
         let connection = stack.tcp.connection(state.connection.ok_or(ErrorKind::NotConnected)?);

@@ -1,19 +1,23 @@
-//! The sockets, pipes, eventfds and epoll instances of simulated hosts.
+//! The sockets, pipes, eventfds, timerfds and epoll instances of simulated hosts.
 //!
 //! The descriptors of all hosts are in one table, because a library may keep one in a `static`:
-//! tokio shares a socket pair among its runtimes. A TCP or UDP socket belongs to the process that
+//! tokio shares a socket pair among its runtimes. Any other socket belongs to the process that
 //! opened it. Every object is nonblocking; this module adds the waiting.
 
 mod address;
+mod alarm;
 mod epoll;
 mod ip;
 mod options;
 mod pipe;
 mod table;
+mod timer;
+mod unix;
 
 use crate::process::{Idle, Process};
+use aftermath_interpose::Refusal;
 use aftermath_interpose::sockets::{
-    Address, DESCRIPTORS, Event, Fd, Received, Sockets, Status, errno,
+    Address, Alarm, DESCRIPTORS, Event, Fd, Received, Setting, Sockets, Status, errno,
 };
 use epoll::{Epoll, Watched};
 use ip::IpSocket;
@@ -23,12 +27,20 @@ use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use table::{Object, Open};
+use timer::Timer;
+use unix::UnixSocket;
 
 const READABLE: u32 = libc::EPOLLIN as u32;
 const WRITABLE: u32 = libc::EPOLLOUT as u32;
 const READ_CLOSED: u32 = libc::EPOLLRDHUP as u32;
 const CLOSED: u32 = libc::EPOLLHUP as u32;
 const FAILED: u32 = libc::EPOLLERR as u32;
+
+/// `net.core.somaxconn`.
+const BACKLOG_MAX: u32 = 4096;
+
+const SEQPACKET: Refusal =
+    Refusal { what: "a `SOCK_SEQPACKET` socket", hint: "Use a stream or datagram socket" };
 
 /// The bits of a socket's type that are not flags.
 const TYPE_MASK: i32 = 0xf;
@@ -57,17 +69,23 @@ impl Sockets for Simulated {
         let object = match (domain, kind & TYPE_MASK, protocol) {
             (libc::AF_INET | libc::AF_INET6, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP)
             | (libc::AF_INET | libc::AF_INET6, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => {
-                let owner = Process::here().ok_or(ErrorKind::PermissionDenied)?;
-                Object::Ip(IpSocket::new(owner, domain, kind & TYPE_MASK))
+                Object::Ip(IpSocket::new(here()?, domain, kind & TYPE_MASK))
             }
-            (libc::AF_UNIX, ..) => Object::Unix,
+            (libc::AF_UNIX, libc::SOCK_STREAM | libc::SOCK_DGRAM, _) => {
+                Object::Unix(UnixSocket::new(here()?, kind & TYPE_MASK))
+            }
+            (libc::AF_UNIX, libc::SOCK_SEQPACKET, _) => Object::Unsupported(Arc::new(SEQPACKET)),
             (domain, kind, protocol) => {
                 let what = match (domain, kind) {
                     (libc::AF_NETLINK, _) => "a netlink socket, as `getifaddrs` does,".into(),
                     (libc::AF_PACKET, _) | (_, libc::SOCK_RAW) => "a raw socket".into(),
+                    (libc::AF_VSOCK, _) => "an `AF_VSOCK` socket".into(),
+                    _ if protocol == libc::IPPROTO_SCTP => "an SCTP socket".into(),
+                    _ if protocol == libc::IPPROTO_MPTCP => "an MPTCP socket".into(),
+                    _ if protocol == libc::IPPROTO_ICMP => "an ICMP socket".into(),
                     _ => format!("a socket of family {domain}, type {kind}, protocol {protocol}"),
                 };
-                return unsupported(&what, "Only TCP and UDP are simulated");
+                return unsupported(&what, "Only TCP, UDP and Unix sockets are simulated");
             }
         };
         Ok(table::open(object, kind))
@@ -75,10 +93,16 @@ impl Sockets for Simulated {
 
     fn socket_pair(&self, domain: i32, kind: i32) -> Result<[Fd; 2]> {
         match (domain, kind & TYPE_MASK) {
-            (libc::AF_UNIX, libc::SOCK_STREAM) => {
-                Ok(End::socket_pair().map(|end| table::open(Object::End(end), kind)))
+            (libc::AF_UNIX, libc::SOCK_STREAM | libc::SOCK_DGRAM) => {
+                let pair = UnixSocket::pair(&here()?, kind & TYPE_MASK);
+                Ok(pair.map(|socket| table::open(Object::Unix(socket), kind)))
             }
-            (libc::AF_UNIX, _) => unsupported("a pair of datagram sockets", "Use a stream pair"),
+            // std opens one before it forks.
+            (libc::AF_UNIX, libc::SOCK_SEQPACKET) => {
+                let pair = Arc::new(SEQPACKET);
+                Ok([pair.clone(), pair].map(|end| table::open(Object::Unsupported(end), kind)))
+            }
+            (libc::AF_UNIX, _) => unsupported("a pair of raw sockets", SEQPACKET.hint),
             _ => error(libc::EOPNOTSUPP),
         }
     }
@@ -94,6 +118,29 @@ impl Sockets for Simulated {
 
     fn epoll_create(&self) -> Result<Fd> {
         Ok(table::open(Object::Epoll(Epoll::default()), 0))
+    }
+
+    fn unsupported(&self, refusal: Refusal) -> Fd {
+        table::open(Object::Unsupported(Arc::new(refusal)), 0)
+    }
+
+    fn timer_create(&self, clock: i32, flags: i32) -> Result<Fd> {
+        if flags & !(libc::TFD_NONBLOCK | libc::TFD_CLOEXEC) != 0 {
+            return error(libc::EINVAL);
+        }
+        Ok(table::open(Object::Timer(Timer::new(here()?, clock)?), flags))
+    }
+
+    fn timer_set(&self, fd: Fd, flags: i32, new: Setting, uptime: Duration) -> Result<Setting> {
+        table::get(fd)?.timer().ok_or(ErrorKind::InvalidInput)?.set(flags, new, uptime)
+    }
+
+    fn timer_get(&self, fd: Fd) -> Result<Setting> {
+        Ok(table::get(fd)?.timer().ok_or(ErrorKind::InvalidInput)?.get())
+    }
+
+    fn set_alarm(&self, alarm: Alarm, time: Duration) -> Result<Duration> {
+        Ok(alarm::set(&here()?, alarm, time))
     }
 
     fn duplicate(&self, fd: Fd) -> Result<Fd> {
@@ -114,26 +161,33 @@ impl Sockets for Simulated {
 
     fn bind(&self, fd: Fd, address: Address) -> Result<()> {
         let open = table::get(fd)?;
-        if matches!(open.object, Object::Unix) {
-            return unix_socket(Some(&address));
+        if let Some(socket) = open.unix()? {
+            return socket.bind(&address);
         }
         open.ip()?.bind(address)
     }
 
     fn listen(&self, fd: Fd, backlog: i32) -> Result<()> {
-        table::get(fd)?.ip()?.listen(backlog)
+        let open = table::get(fd)?;
+        open.unix()?.map_or_else(|| open.ip()?.listen(backlog), |socket| socket.listen(backlog))
     }
 
     fn accept(&self, fd: Fd, flags: i32) -> Result<(Fd, Address)> {
         let open = table::get(fd)?;
+        if let Some(listener) = open.unix()? {
+            let socket = retry(&open, READABLE, 0, || listener.accept(open.blocks(0)))?;
+            let peer = socket.peer_address()?;
+            return Ok((table::open(Object::Unix(socket), flags), peer));
+        }
         let (socket, peer) = retry(&open, READABLE, 0, || open.ip()?.accept())?;
         Ok((table::open(Object::Ip(socket), flags), peer))
     }
 
     fn connect(&self, fd: Fd, address: Address) -> Result<()> {
         let open = table::get(fd)?;
-        if matches!(open.object, Object::Unix) {
-            return unix_socket(Some(&address));
+        if let Some(socket) = open.unix()? {
+            let wait = || wait_for(&open, libc::SO_SNDTIMEO, 0, || socket.has_room(None));
+            return retry_after(wait, || socket.connect(&address));
         }
         let connected = open.ip()?.connect(address);
         let has_begun = connected.as_ref().is_err_and(|error| errno(error) == libc::EINPROGRESS);
@@ -151,8 +205,8 @@ impl Sockets for Simulated {
             _ => return error(libc::EINVAL),
         };
         let open = table::get(fd)?;
-        if let Object::End(end) = &open.object {
-            end.shut_down(reads, writes);
+        if let Some(socket) = open.unix()? {
+            socket.shut_down(reads, writes);
             return Ok(());
         }
         open.ip()?.shut_down(reads, writes)
@@ -160,19 +214,20 @@ impl Sockets for Simulated {
 
     fn local_address(&self, fd: Fd) -> Result<Address> {
         let open = table::get(fd)?;
-        if open.is_unix() { Ok(Address::Unix(String::new())) } else { open.ip()?.local_address() }
+        open.unix()?.map_or_else(|| open.ip()?.local_address(), |socket| Ok(socket.local_address()))
     }
 
     fn peer_address(&self, fd: Fd) -> Result<Address> {
         let open = table::get(fd)?;
-        if open.is_unix() { Ok(Address::Unix(String::new())) } else { open.ip()?.peer_address() }
+        open.unix()?.map_or_else(|| open.ip()?.peer_address(), UnixSocket::peer_address)
     }
 
     fn option(&self, fd: Fd, level: i32, name: i32) -> Result<Vec<u8>> {
         let open = table::get(fd)?;
+        if let Some(socket) = open.unix()? {
+            return socket.option(level, name);
+        }
         let number = match (level, name) {
-            (libc::SOL_SOCKET, libc::SO_ERROR) if open.is_unix() => 0,
-            (libc::SOL_SOCKET, libc::SO_TYPE) if open.is_unix() => libc::SOCK_STREAM,
             (libc::SOL_SOCKET, libc::SO_ERROR) => {
                 open.ip()?.take_error().err().map_or(0, |error| errno(&error))
             }
@@ -222,7 +277,7 @@ impl Sockets for Simulated {
     fn receive(&self, fd: Fd, mut parts: &mut [IoSliceMut], flags: i32) -> Result<Received> {
         check_flags(flags)?;
         let (open, peek) = (table::get(fd)?, flags & libc::MSG_PEEK != 0);
-        let mut received = retry(&open, READABLE, flags, || open.receive(parts, peek))?;
+        let mut received = retry(&open, READABLE, flags, || open.receive(parts, flags))?;
         let fills = flags & libc::MSG_WAITALL != 0 && !peek && received.from.is_none();
         let mut count = received.count;
         while fills && count > 0 {
@@ -230,7 +285,7 @@ impl Sockets for Simulated {
             if parts.is_empty() {
                 break;
             }
-            let more = retry(&open, READABLE, flags, || open.receive(parts, false));
+            let more = retry(&open, READABLE, flags, || open.receive(parts, flags));
             count = more.map_or(0, |more| more.count);
             received.count += count;
         }
@@ -251,21 +306,24 @@ impl Sockets for Simulated {
     ) -> Result<usize> {
         let open = table::get(epoll)?;
         let epoll = open.epoll()?;
+        let left = epoll.time_left();
         let mut count = epoll.take_events(most, report);
         if count == 0
             && timeout != Some(Duration::ZERO)
             && let Some(process) = Process::here()
         {
-            let idle = || {
-                let open = Arc::clone(&open);
-                let has_events = move || open.epoll().is_ok_and(Epoll::may_have_events);
-                Idle { timeout, has_events: Box::new(has_events) }
-            };
-            if process.answer_probe(idle) {
+            if process.answer_probe(|| idle(&process, &open, timeout, left)) {
                 return Ok(0);
             }
             let deadline = deadline(&process, timeout);
-            while count == 0 && process.wait_until(deadline, || epoll.may_have_events()) {
+            while count == 0
+                && timer::wait_until(
+                    &process,
+                    deadline,
+                    || epoll.time_left(),
+                    || epoll.may_have_events(),
+                )
+            {
                 count = epoll.take_events(most, report);
             }
         }
@@ -286,7 +344,9 @@ impl Sockets for Simulated {
             && !is_ready()
             && let Some(process) = Process::here()
         {
-            process.wait_until(deadline(&process, timeout), is_ready);
+            let timers = || targets.iter().flatten().flatten().filter_map(|open| open.timer());
+            let time_left = || timers().filter_map(Timer::time_left).min();
+            timer::wait_until(&process, deadline(&process, timeout), time_left, is_ready);
         }
         Ok(events().collect())
     }
@@ -294,25 +354,43 @@ impl Sockets for Simulated {
 
 /// The object that epoll or `poll` is asked to watch.
 fn watched(fd: Fd) -> Result<Arc<Open>> {
-    let hint = "Only sockets, pipes and eventfds that a host has created can be watched";
+    let hint = "Only sockets, pipes, eventfds and timerfds that a host has created can be watched";
     if !DESCRIPTORS.contains(&fd) {
-        return unsupported(
-            "epoll or `poll` on a file, a timerfd or another real descriptor",
-            hint,
-        );
+        return unsupported("epoll or `poll` on a file or a real descriptor", hint);
     }
     let open = table::get(fd)?;
-    if matches!(open.object, Object::Epoll(_)) {
-        return unsupported("epoll or `poll` on an epoll instance", hint);
+    match &open.object {
+        Object::Epoll(_) => unsupported("epoll or `poll` on an epoll instance", hint),
+        Object::Unsupported(refusal) => table::refuse(refusal),
+        Object::Timer(timer) => check_owner(&timer.owner, "timerfd").map(|()| open),
+        _ => Ok(open),
     }
-    Ok(open)
+}
+
+/// What a runtime waits for that parks on this epoll instance, whose next timer has `left`.
+fn idle(
+    process: &Process,
+    open: &Arc<Open>,
+    timeout: Option<Duration>,
+    left: Option<Duration>,
+) -> Idle {
+    let (process, open, known) = (process.clone(), Arc::clone(open), timer::expiry(process, left));
+    let has_changed = move |epoll: &Epoll| {
+        timer::expiry(&process, epoll.time_left()) != known || epoll.may_have_events()
+    };
+    let has_events = Box::new(move || open.epoll().is_ok_and(&has_changed));
+    Idle { timeout: timeout.into_iter().chain(left).min(), has_events }
 }
 
 /// Repeats a call that would block whenever the event occurs, unless the caller does not wait.
-fn retry<T>(open: &Open, event: u32, flags: i32, mut call: impl FnMut() -> Result<T>) -> Result<T> {
+fn retry<T>(open: &Open, event: u32, flags: i32, call: impl FnMut() -> Result<T>) -> Result<T> {
+    retry_after(|| wait(open, event, flags), call)
+}
+
+fn retry_after<T>(wait: impl Fn() -> bool, mut call: impl FnMut() -> Result<T>) -> Result<T> {
     loop {
         match call() {
-            Err(error) if error.kind() == ErrorKind::WouldBlock && wait(open, event, flags) => {}
+            Err(error) if error.kind() == ErrorKind::WouldBlock && wait() => {}
             result => return result,
         }
     }
@@ -320,10 +398,17 @@ fn retry<T>(open: &Open, event: u32, flags: i32, mut call: impl FnMut() -> Resul
 
 /// Waits for the event if the descriptor is blocking. Returns whether it has occurred.
 fn wait(open: &Open, event: u32, flags: i32) -> bool {
+    if let Some(timer) = open.timer() {
+        return open.blocks(flags) && timer.wait();
+    }
+    let option = if event == READABLE { libc::SO_RCVTIMEO } else { libc::SO_SNDTIMEO };
+    wait_for(open, option, flags, || open.events(None) & (event | CLOSED | FAILED) != 0)
+}
+
+/// Waits if the descriptor is blocking, for as long as this socket option allows.
+fn wait_for(open: &Open, option: i32, flags: i32, is_ready: impl Fn() -> bool + Sync) -> bool {
     let Some(process) = open.blocks(flags).then(Process::here).flatten() else { return false };
-    let name = if event == READABLE { libc::SO_RCVTIMEO } else { libc::SO_SNDTIMEO };
-    let timeout = open.options().ok().and_then(|options| options.timeout(name));
-    let is_ready = || open.events(None) & (event | CLOSED | FAILED) != 0;
+    let timeout = open.options().ok().and_then(|options| options.timeout(option));
     process.wait_until(deadline(&process, timeout), is_ready)
 }
 
@@ -341,14 +426,20 @@ fn check_flags(flags: i32) -> Result<()> {
     if flags & libc::MSG_ERRQUEUE != 0 { error(libc::EAGAIN) } else { Ok(()) }
 }
 
-fn unix_socket<T>(address: Option<&Address>) -> Result<T> {
-    let hint = "Only pairs of Unix sockets are simulated. Use TCP on `localhost`";
-    match address {
-        // glibc asks the name service cache for users and groups, and does without it.
-        Some(Address::Unix(path)) if path.contains("/nscd/") => error(libc::ENOENT),
-        Some(Address::Unix(path)) => unsupported(&format!("the Unix socket `{path}`"), hint),
-        _ => unsupported("a Unix socket", hint),
+fn here() -> Result<Process> {
+    Ok(Process::here().ok_or(ErrorKind::PermissionDenied)?)
+}
+
+/// Fails the run if a live process uses an object of another.
+fn check_owner(owner: &Process, object: &str) -> Result<()> {
+    if Process::here().is_none_or(|caller| caller.id() == owner.id() || caller.is_dead()) {
+        return Ok(());
     }
+    unsupported(
+        &format!("a {object} that another process of host `{}` opened", owner.name()),
+        "A `static` or a captured value is shared between hosts and survives crashes. Open it in \
+         `main`, or call `System::fresh_globals`",
+    )
 }
 
 fn error<T>(number: i32) -> Result<T> {

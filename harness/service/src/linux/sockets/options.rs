@@ -36,9 +36,11 @@ fn default(level: i32, name: i32) -> Result<Vec<u8>> {
             return unsupported("a multicast group", "It is not simulated. Send to each host");
         }
         _ => {
+            let name = unsupported_name(level, name).map_or(name.to_string(), str::to_string);
             let level = match level {
                 SOCKET => "SOL_SOCKET".to_string(),
                 TCP => "IPPROTO_TCP".to_string(),
+                libc::IPPROTO_UDP => "IPPROTO_UDP".to_string(),
                 IP => "IPPROTO_IP".to_string(),
                 IPV6 => "IPPROTO_IPV6".to_string(),
                 other => other.to_string(),
@@ -48,6 +50,30 @@ fn default(level: i32, name: i32) -> Result<Vec<u8>> {
         }
     };
     Ok(number.to_ne_bytes().into())
+}
+
+/// The name of a common option that is not simulated.
+fn unsupported_name(level: i32, name: i32) -> Option<&'static str> {
+    macro_rules! names {
+        ($($level:ident: $($name:ident)*;)*) => {
+            match (level, name) {
+                $($((libc::$level, libc::$name) => Some(stringify!($name)),)*)*
+                _ => None,
+            }
+        };
+    }
+    names! {
+        SOL_SOCKET: SO_OOBINLINE SO_PASSCRED SO_PEERCRED SO_PEERSEC SO_BINDTODEVICE SO_DONTROUTE
+            SO_RCVLOWAT SO_SNDLOWAT SO_TIMESTAMP SO_TIMESTAMPNS SO_TIMESTAMPING SO_BUSY_POLL
+            SO_ATTACH_FILTER SO_RCVBUFFORCE SO_SNDBUFFORCE SO_PEEK_OFF;
+        IPPROTO_TCP: TCP_INFO TCP_CONGESTION TCP_SYNCNT TCP_LINGER2 TCP_WINDOW_CLAMP TCP_ULP
+            TCP_FASTOPEN_CONNECT TCP_MD5SIG;
+        IPPROTO_UDP: UDP_SEGMENT UDP_GRO UDP_CORK;
+        IPPROTO_IP: IP_PKTINFO IP_RECVTOS IP_RECVTTL IP_RECVERR IP_FREEBIND IP_TRANSPARENT IP_MTU
+            IP_MULTICAST_IF IP_MULTICAST_TTL IP_MULTICAST_LOOP;
+        IPPROTO_IPV6: IPV6_RECVPKTINFO IPV6_RECVTCLASS IPV6_RECVERR IPV6_DONTFRAG IPV6_MTU
+            IPV6_MULTICAST_IF IPV6_MULTICAST_HOPS IPV6_MULTICAST_LOOP;
+    }
 }
 
 impl Options {

@@ -1,6 +1,5 @@
-//! Pipes, socket pairs and eventfds. They connect tasks and threads, so no fault affects them.
+//! Pipes, Unix streams and eventfds. They connect tasks and threads, so no fault affects them.
 
-use super::options::Options;
 use super::{CLOSED, FAILED, READ_CLOSED, READABLE, WRITABLE, error, lock, scatter, when};
 use crate::kernel::Waiting;
 use bytes::{Buf, BytesMut};
@@ -9,30 +8,31 @@ use std::sync::{Arc, Mutex};
 use std::task::Waker;
 
 const PIPE_BYTES: usize = 64 << 10;
-const SOCKET_BYTES: usize = 208 << 10;
+pub(super) const SOCKET_BYTES: usize = 208 << 10;
 
-/// One direction of a pipe or socket pair.
+/// One direction of a pipe or Unix stream.
 #[derive(Default)]
 struct Channel {
     bytes: BytesMut,
     /// Whether either end has closed it.
     is_closed: bool,
+    /// Whether the reader has yet to learn that its own bytes were discarded.
+    is_reset: bool,
     reader: Waiting,
     writer: Waiting,
 }
 
 type Shared = Arc<Mutex<Channel>>;
 
-/// An end of a pipe, which has one channel, or of a socket pair, which has both.
+/// An end of a pipe, which has one channel, or of a Unix stream, which has both.
 pub(super) struct End {
     incoming: Option<Shared>,
     outgoing: Option<Shared>,
-    pub options: Mutex<Options>,
 }
 
 impl End {
     fn new(incoming: Option<&Shared>, outgoing: Option<&Shared>) -> End {
-        End { incoming: incoming.cloned(), outgoing: outgoing.cloned(), options: Mutex::default() }
+        End { incoming: incoming.cloned(), outgoing: outgoing.cloned() }
     }
 
     pub fn pipe() -> [End; 2] {
@@ -54,7 +54,7 @@ impl End {
         }
     }
 
-    pub fn is_socket(&self) -> bool {
+    fn is_socket(&self) -> bool {
         self.access() == libc::O_RDWR
     }
 
@@ -89,6 +89,9 @@ impl End {
         let Some(mut channel) = self.incoming.as_deref().map(lock) else {
             return error(libc::EBADF);
         };
+        if channel.bytes.is_empty() && std::mem::take(&mut channel.is_reset) {
+            return error(libc::ECONNRESET);
+        }
         if channel.bytes.is_empty() && !channel.is_closed {
             return error(libc::EAGAIN);
         }
@@ -98,6 +101,15 @@ impl End {
             channel.writer.wake();
         }
         Ok(count)
+    }
+
+    /// Gives the other end `ECONNRESET`.
+    pub fn reset(&self) {
+        self.outgoing.iter().for_each(|channel| lock(channel).is_reset = true);
+    }
+
+    pub fn take_reset(&self) -> bool {
+        self.incoming.iter().any(|channel| std::mem::take(&mut lock(channel).is_reset))
     }
 
     pub fn shut_down(&self, reads: bool, writes: bool) {
@@ -115,6 +127,7 @@ impl End {
         if let Some(mut channel) = self.incoming.as_deref().map(lock) {
             waker.inspect(|waker| channel.reader.add(waker));
             (events, read_closed) = (when(!channel.bytes.is_empty(), READABLE), channel.is_closed);
+            events |= when(channel.is_reset, FAILED);
         }
         if let Some(mut channel) = self.outgoing.as_deref().map(lock) {
             waker.inspect(|waker| channel.writer.add(waker));

@@ -4,7 +4,10 @@ use super::epoll::{Epoll, Watched};
 use super::ip::IpSocket;
 use super::options::Options;
 use super::pipe::{Counter, End};
-use super::{CLOSED, WRITABLE, error, lock, unix_socket, when};
+use super::timer::Timer;
+use super::unix::UnixSocket;
+use super::{check_owner, error, lock, unsupported, when};
+use aftermath_interpose::Refusal;
 use aftermath_interpose::sockets::{Address, DESCRIPTORS, Fd, Received, Status};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -29,11 +32,17 @@ pub(super) struct Open {
 
 pub(super) enum Object {
     Ip(IpSocket),
-    /// A Unix socket before `bind` or `connect`, which tell its path.
-    Unix,
+    Unix(UnixSocket),
     End(End),
     Counter(Counter),
+    Timer(Timer),
     Epoll(Epoll),
+    /// It fails the run when it is used.
+    Unsupported(Arc<Refusal>),
+}
+
+pub(super) fn refuse<T>(refusal: &Refusal) -> Result<T> {
+    unsupported(refusal.what, refusal.hint)
 }
 
 /// `flags` may have `O_NONBLOCK`, which equals `SOCK_NONBLOCK` and `EFD_NONBLOCK`.
@@ -82,25 +91,25 @@ impl Open {
     pub fn status(&self) -> Status {
         let (access, kind, unread) = match &self.object {
             Object::Ip(socket) => (libc::O_RDWR, libc::S_IFSOCK, socket.unread()),
-            Object::Unix => (libc::O_RDWR, libc::S_IFSOCK, 0),
-            Object::End(end) if end.is_socket() => (libc::O_RDWR, libc::S_IFSOCK, end.unread()),
+            Object::Unix(socket) => (libc::O_RDWR, libc::S_IFSOCK, socket.unread()),
             Object::End(end) => (end.access(), libc::S_IFIFO, end.unread()),
-            Object::Counter(_) | Object::Epoll(_) => (libc::O_RDWR, 0, 0),
+            _ => (libc::O_RDWR, 0, 0),
         };
         let flags = access | when(!self.blocks(0), libc::O_NONBLOCK as u32) as i32;
         Status { flags, mode: kind | 0o600, unread }
     }
 
-    pub fn is_unix(&self) -> bool {
-        matches!(&self.object, Object::Unix)
-            || matches!(&self.object, Object::End(end) if end.is_socket())
+    /// The Unix socket, if it is one, for a call of its process.
+    pub fn unix(&self) -> Result<Option<&UnixSocket>> {
+        if let Object::Unix(socket) = &self.object { socket.checked().map(Some) } else { Ok(None) }
     }
 
     /// The TCP or UDP socket, for a call of its process.
     pub fn ip(&self) -> Result<&IpSocket> {
         match &self.object {
-            Object::Ip(socket) => socket.check_caller().map(|()| socket),
-            _ => error(if self.is_unix() { libc::EINVAL } else { libc::ENOTSOCK }),
+            Object::Ip(socket) => check_owner(&socket.owner, "socket").map(|()| socket),
+            Object::Unsupported(refusal) => refuse(refusal),
+            _ => error(libc::ENOTSOCK),
         }
     }
 
@@ -111,8 +120,8 @@ impl Open {
     pub fn options(&self) -> Result<MutexGuard<'_, Options>> {
         match &self.object {
             Object::Ip(socket) => Ok(lock(&socket.options)),
-            Object::End(end) if end.is_socket() => Ok(lock(&end.options)),
-            Object::Unix => unix_socket(None),
+            Object::Unix(socket) => Ok(lock(&socket.options)),
+            Object::Unsupported(refusal) => refuse(refusal),
             _ => error(libc::ENOTSOCK),
         }
     }
@@ -120,19 +129,26 @@ impl Open {
     pub fn send(&self, parts: &[IoSlice], to: Option<&Address>) -> Result<usize> {
         match &self.object {
             Object::Ip(_) => self.ip()?.send(parts, to),
-            Object::Unix => unix_socket(to),
+            Object::Unix(socket) => socket.checked()?.send(parts, to),
             Object::End(end) => end.send(parts),
             Object::Counter(counter) => counter.add(parts),
-            Object::Epoll(_) => error(libc::EINVAL),
+            Object::Timer(_) | Object::Epoll(_) => error(libc::EINVAL),
+            Object::Unsupported(refusal) => refuse(refusal),
         }
     }
 
-    pub fn receive(&self, parts: &mut [IoSliceMut], peek: bool) -> Result<Received> {
+    pub fn receive(&self, parts: &mut [IoSliceMut], flags: i32) -> Result<Received> {
+        let peek = flags & libc::MSG_PEEK != 0;
         let count = match &self.object {
             Object::Ip(_) => return self.ip()?.receive(parts, peek),
             Object::End(end) => end.receive(parts, peek)?,
             Object::Counter(counter) => counter.take(parts)?,
-            Object::Unix | Object::Epoll(_) => return error(libc::EINVAL),
+            Object::Unix(socket) => {
+                return socket.checked()?.receive(parts, peek, self.blocks(flags));
+            }
+            Object::Timer(timer) => timer.take(parts)?,
+            Object::Unsupported(refusal) => return refuse(refusal),
+            Object::Epoll(_) => return error(libc::EINVAL),
         };
         Ok(Received { count, ..Received::default() })
     }
@@ -142,10 +158,15 @@ impl Watched for Open {
     fn events(&self, waker: Option<&Waker>) -> u32 {
         match &self.object {
             Object::Ip(socket) => socket.events(waker),
-            Object::Unix => WRITABLE | CLOSED,
+            Object::Unix(socket) => socket.events(waker),
             Object::End(end) => end.events(waker),
             Object::Counter(counter) => counter.events(waker),
-            Object::Epoll(_) => 0,
+            Object::Timer(timer) => timer.events(waker),
+            Object::Epoll(_) | Object::Unsupported(_) => 0,
         }
+    }
+
+    fn timer(&self) -> Option<&Timer> {
+        if let Object::Timer(timer) = &self.object { Some(timer) } else { None }
     }
 }

@@ -8,6 +8,7 @@ use rustix::fs::{CWD, FileType, Mode, RenameFlags};
 use std::fs::{self, File};
 use std::io::{Result, Write};
 use std::net::UdpSocket;
+use std::os::unix::net::{UnixListener, UnixStream};
 use std::sync::{Arc, OnceLock};
 
 /// Asserts that a host that makes this call fails the run, even if it ignores the call's error.
@@ -93,10 +94,19 @@ fn a_fifo() {
 
 #[test]
 fn an_unknown_call_on_a_file() {
-    assert_refused(
-        "system call",
-        || Ok(rustix::fs::fcntl_get_seals(File::create("f")?).map(drop)?),
-    );
+    assert_refused("`fcntl` on a simulated descriptor", || {
+        Ok(rustix::fs::fcntl_get_seals(File::create("f")?).map(drop)?)
+    });
+}
+
+#[test]
+fn a_unix_socket_of_the_real_machine() {
+    let path = real_dir("real-socket");
+    // The process of the run finds the test's socket there.
+    let (_listener, to) = (UnixListener::bind(&path), path.clone());
+    let what = format!("the Unix socket `{}` of the real machine", path.display());
+    assert_refused(&what, move || UnixStream::connect(&to).map(drop));
+    fs::remove_file(path).unwrap();
 }
 
 /// Asserts that this call is refused on a loopback socket that is connected to itself.

@@ -4,8 +4,11 @@ use super::IS_SIMULATED;
 use super::pair::*;
 use crate::{alone, fault, on};
 use aftermath_core::hosts::Hosts;
+use nix::sys::signal::{SigEvent, SigSet, SigevNotify, Signal};
 use socket2::{Domain, Socket, Type};
 use std::net::UdpSocket;
+use std::os::fd::AsFd;
+use std::os::unix::net::UnixStream;
 use std::sync::OnceLock;
 
 #[track_caller]
@@ -25,9 +28,63 @@ fn assert_refused(call: fn() -> io::Result<()>, named: &str) {
 }
 
 #[test]
-fn a_unix_socket_path() {
-    let bind = || tokio::net::UnixListener::bind("service.sock").map(drop);
-    assert_refused(bind, "the Unix socket `service.sock`");
+fn passing_a_descriptor() {
+    use rustix::net::{SendAncillaryBuffer, SendAncillaryMessage, SendFlags, sendmsg};
+    let send = || {
+        let (socket, peer) = UnixStream::pair()?;
+        let (mut space, fds) = ([std::mem::MaybeUninit::uninit(); 64], [peer.as_fd()]);
+        let mut control = SendAncillaryBuffer::new(&mut space);
+        control.push(SendAncillaryMessage::ScmRights(&fds));
+        Ok(sendmsg(socket, &[], &mut control, SendFlags::empty()).map(drop)?)
+    };
+    assert_refused(send, "`SCM_RIGHTS`");
+}
+
+#[test]
+fn sequenced_packets() {
+    let send = || Socket::pair(Domain::UNIX, Type::SEQPACKET, None)?.0.send(b"x").map(drop);
+    assert_refused(send, "`SOCK_SEQPACKET`");
+}
+
+#[test]
+fn a_signalfd() {
+    let read = || Ok(nix::sys::signalfd::SignalFd::new(&SigSet::all())?.read_signal().map(drop)?);
+    assert_refused(read, "`signalfd`");
+}
+
+#[test]
+fn a_thread_that_waits_for_signals() {
+    let start = || {
+        let wait = || while SigSet::from(Signal::SIGTERM).wait().is_err() {};
+        std::thread::Builder::new().spawn(wait).map(drop)
+    };
+    assert_refused(start, "`rt_sigtimedwait` to wait for a signal");
+}
+
+#[test]
+fn a_posix_timer_that_expires() {
+    use nix::sys::timer::{Expiration, Timer, TimerSetTimeFlags};
+    let arm = || {
+        let event =
+            SigEvent::new(SigevNotify::SigevSignal { signal: Signal::SIGALRM, si_value: 0 });
+        let timer = Box::leak(Box::new(Timer::new(nix::time::ClockId::CLOCK_MONOTONIC, event)?));
+        Ok(timer.set(Expiration::OneShot(ms(20).into()), TimerSetTimeFlags::empty())?)
+    };
+    assert_refused(arm, "`timer_create`, whose timer expired at 20 ms");
+}
+
+#[test]
+fn an_alarm_only_once_it_expires() {
+    let service = alone(|| async {
+        nix::unistd::alarm::set(1);
+        sleep(ms(300)).await;
+        assert_eq!(nix::unistd::alarm::set(1), Some(1));
+        pending().await
+    });
+    if IS_SIMULATED {
+        let error = service.run(&plan(300)).unwrap_err().to_string();
+        assert!(error.contains("`alarm` or `setitimer`, which expired at 1300 ms"), "{error}");
+    }
 }
 
 #[test]
@@ -43,7 +100,7 @@ fn an_ipv6_address() {
 #[test]
 fn an_unknown_option() {
     let set = || Socket::new(Domain::IPV4, Type::STREAM, None)?.set_out_of_band_inline(true);
-    assert_refused(set, "the socket option 10 of level SOL_SOCKET");
+    assert_refused(set, "the socket option SO_OOBINLINE of level SOL_SOCKET");
 }
 
 #[test]
