@@ -220,7 +220,11 @@ impl Process {
         collect_refusal();
         let keeps_guards = self.is_isolated() && self.0.host.uses_kept.load(Relaxed);
         LOCKS_LEFT.fetch_or(self.has_threads() || keeps_guards, Relaxed);
-        self.0.is_dead.store(true, Relaxed);
+        if !self.0.is_dead.swap(true, Relaxed)
+            && let Some(fork) = self.0.disk.detach_mappings()
+        {
+            self.0.throwaway.get_or_init(|| fork);
+        }
     }
 
     /// Dies in the middle of a turn. What it has sent so far still leaves the host.
