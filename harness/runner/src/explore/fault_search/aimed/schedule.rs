@@ -61,6 +61,13 @@ impl Base {
         let (kind, from) = (candidate.kind, &candidate.host);
         // The defaults of the kinds with an aim of their own hit for certain.
         let settings = if aim == Aim::Other { (kind.draw)(draw) } else { (kind.default)() };
+        // A delay matters once it exceeds a timeout.
+        let settings = match settings.effect() {
+            Effect::Link(LinkEffect::Slow { .. }) => {
+                settings.delaying_all(pick(draw, &[50, 300, 1_500]) * MILLISECOND)
+            }
+            _ => settings,
+        };
         let lengths_ms: &[u64] = match settings.effect() {
             _ if aim == Aim::Other => &[100, 300, 1_000, 3_000],
             Effect::Crash { .. } if self.has_peers => &[10, 300, 300, 2_000],
