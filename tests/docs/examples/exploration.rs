@@ -51,6 +51,8 @@ async fn printer(sink: Sink) -> io::Result<()> {
 
 fn explore_the_relay(answers_first: bool) -> Explored {
     let system = move |system: &mut System| {
+        #[cfg(all(target_os = "linux", target_env = "gnu"))]
+        system.fresh_globals();
         system
             .host("relay", move |_| relay(answers_first))
             .source("client", |input| send("relay", input.id))
@@ -59,7 +61,7 @@ fn explore_the_relay(answers_first: bool) -> Explored {
     Scenario::service("relay", system)
         .claims(Guarantee::AtLeastOnce)
         .inputs(20, 25)
-        .explore(Exploration::runs(40).at_most_down(1))
+        .explore(Exploration::runs(40).aimed())
 }
 
 #[test]
