@@ -38,6 +38,7 @@ mod strategy {
 #[allow(deprecated, unused, clippy::all)]
 mod service {
     include!("26e94f0/programs/service.rs");
+    include!("26e94f0/programs/surroundings.rs");
 }
 
 #[rustfmt::skip]

@@ -12,6 +12,12 @@ pub fn set_now(_ns: u64) {}
 /// Does nothing here.
 pub fn guard_other_threads() {}
 
+/// Always `None` here: a run starts its processes itself.
+#[cfg(unix)]
+pub fn next_child(_run: &std::os::unix::net::UnixStream) -> Option<fn()> {
+    None
+}
+
 /// Always false here.
 pub fn has_escaped() -> bool {
     false

@@ -11,7 +11,7 @@
 //! | signals, `getpid` | `tokio::signal` | see [`signals`] |
 //! | sockets, pipes, epoll, `getaddrinfo` | `std::net`, `tokio::net` | see [`sockets`] |
 //! | files and directories | `std::fs`, `tokio::fs` | see [`files`] |
-//! | new processes, io_uring, `select` | `Command` | an error, reported by [`refusal`] |
+//! | a node's new processes, io_uring, `select` | `Command` | an error, reported by [`refusal`] |
 //!
 //! A call is caught in one of two ways:
 //!
@@ -75,6 +75,8 @@ pub mod threads;
 #[cfg(all(target_os = "linux", feature = "trace"))]
 pub mod trace;
 
+#[cfg(unix)]
+pub use system::next_child;
 pub use system::{
     REPLACES, begin, blocking_call, end_program, guard_other_threads, has_escaped, refusal,
     set_now, unsimulated,

@@ -108,12 +108,25 @@ pub struct Status {
     pub unread: usize,
 }
 
+/// A pipe or a `SOCK_SEQPACKET` pair that nobody has waited for yet.
+#[derive(Debug, Default)]
+pub struct Inheritable {
+    /// The descriptors of each end. A pipe's first end reads.
+    pub ends: [Vec<Fd>; 2],
+    /// The bytes in it, if it is a pipe.
+    pub piped: Option<Vec<u8>>,
+}
+
 /// The system calls of a simulated host. A method does what the call of the same name does.
 pub trait Sockets: Sync {
     /// The host whose code this thread runs, if any. Only a host can create descriptors.
     fn host_name(&self) -> Option<String>;
     /// The addresses of a host name; none if it is unknown.
     fn resolve(&self, name: &str) -> Vec<IpAddr>;
+    /// Whether the calling process has started threads.
+    fn has_threads(&self) -> bool;
+    /// What the calling process may have opened for a child.
+    fn inheritable(&self) -> Vec<Inheritable>;
 
     fn socket(&self, domain: i32, kind: i32, protocol: i32) -> Result<Fd>;
     fn socket_pair(&self, domain: i32, kind: i32) -> Result<[Fd; 2]>;

@@ -22,6 +22,9 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{Read, Write};
+use std::net::Shutdown;
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
 use std::process::{Command, Output, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -175,22 +178,31 @@ impl Way {
     }
 
     fn start(&self, wanted: Wanted, request: &Request, needs: &Needs) -> std::io::Result<Output> {
-        let mut process = Command::new(std::env::current_exe()?)
+        let (stdin, theirs) = UnixStream::pair()?;
+        let process = Command::new(std::env::current_exe()?)
             .args(&self.arguments)
             .env(ASKED, &self.service)
             // Otherwise glibc asks the system for each page of memory that the run needs.
             .env("MALLOC_ARENA_MAX", "1")
-            .stdin(Stdio::piped())
+            .stdin(OwnedFd::from(theirs))
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()?;
-        let mut stdin = process.stdin.take().expect("it was asked for");
         let plan = postcard::to_allocvec(&(needs, (&self.options, wanted, request)))
             .expect("plain values can be written");
         // Beside reading, since the process may print before it reads.
         thread::scope(|scope| {
-            scope.spawn(move || stdin.write_all(&plan));
-            process.wait_with_output()
+            scope.spawn(|| {
+                let _ = (&stdin).write_all(&plan).and_then(|()| stdin.shutdown(Shutdown::Write));
+                // The run cannot start the processes of its sources, sinks and clients itself.
+                while let Some(child) = aftermath_interpose::next_child(&stdin) {
+                    thread::spawn(child);
+                }
+            });
+            let output = process.wait_with_output();
+            // One of those may have inherited the other end.
+            let _ = stdin.shutdown(Shutdown::Both);
+            output
         })
     }
 }

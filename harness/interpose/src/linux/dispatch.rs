@@ -4,11 +4,12 @@ use super::gate::{self, Simulate};
 use libc::{c_long, c_void};
 use std::ffi::CStr;
 
-/// In this order: threads, signals, sockets, files, and last the refusals.
+/// In this order: threads, children, signals, sockets, files, and last the refusals.
 #[rustfmt::skip]
 const MODULES: &[Simulate] = &[
     super::threads::syscall,
     super::random::syscall,
+    super::children::syscall,
     super::signals::syscall,
     super::sockets::syscall,
     super::files::syscall,
@@ -21,6 +22,7 @@ pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
     [
         vec![(c"syscall", gate::syscall as *const c_void)],
         super::threads::wrappers(),
+        super::children::wrappers(),
         super::signals::wrappers(),
         super::sockets::wrappers(),
         super::files::wrappers(),

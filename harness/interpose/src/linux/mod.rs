@@ -1,5 +1,6 @@
 //! The functions that answer in place of those of libc.
 
+mod children;
 mod clock;
 mod dispatch;
 mod files;
@@ -17,6 +18,7 @@ mod trap;
 mod unfiltered;
 mod unsupported;
 
+pub use children::next_child;
 pub use clock::set_now;
 pub use gate::{refusal, unsimulated};
 pub use outside::has_escaped;
@@ -97,10 +99,11 @@ pub fn install_files(files: &'static dyn crate::files::Files) {
 /// [`unsimulated`]; see [`has_escaped`]. This holds for the whole process and for good, so call it
 /// only in a process that ends with the run, and before [`install_files`].
 pub fn guard_other_threads() {
+    files::logs::find_all();
     gate::GUARD.get_or_init(|| outside::syscall);
     // Without seccomp, the guard still sees the calls that go through the GOT.
     if trap::install() {
-        filter::install_everywhere();
+        filter::install_everywhere(files::logs::any());
     }
 }
 

@@ -4,7 +4,7 @@
 //! no fault could reach that data, and the run would pass for the wrong reason.
 
 use super::gate::fail;
-use super::{files, filter};
+use super::{children, files, filter};
 use libc::{c_int, c_long};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
@@ -12,11 +12,23 @@ static HAS_ESCAPED: AtomicBool = AtomicBool::new(false);
 
 /// Whether a thread outside the run has tried to change a file or to use the network.
 pub fn has_escaped() -> bool {
-    HAS_ESCAPED.load(Relaxed)
+    HAS_ESCAPED.load(Relaxed) || files::logs::has_escaped()
 }
 
 /// Fails such a call with `EPERM`, and notes it.
-pub(super) fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> {
+///
+/// # Safety
+/// The arguments must be valid for this system call.
+pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> {
+    // SAFETY: the caller's promise.
+    unsafe {
+        if children::is_forking() {
+            return children::proxy::syscall(number, args);
+        }
+        if let Some(result) = files::logs::syscall(None, number, args) {
+            return Some(result);
+        }
+    }
     let escapes = match number {
         libc::SYS_socket => true,
         libc::SYS_copy_file_range | libc::SYS_splice => files::is_storage(args[2] as c_int),

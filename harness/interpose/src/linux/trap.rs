@@ -4,7 +4,7 @@
 //! stack. It may allocate, block and be entered again.
 
 use super::gate::{self, real};
-use super::{filter, signals, unsupported};
+use super::{children, filter, signals, unsupported};
 use libc::{c_int, c_long, c_void, siginfo_t, ucontext_t};
 
 /// SIGSYS in the kernel's signal mask.
@@ -44,7 +44,7 @@ unsafe extern "C" fn handle(_: c_int, info: *mut siginfo_t, context: *mut c_void
         } else if number == libc::SYS_tgkill {
             // glibc's `abort` and `pthread_kill`, which pass what `getpid` has told them.
             real(number, signals::with_real_pid(args))
-        } else if gate::is_simulated() {
+        } else if gate::is_simulated() || children::is_forking() {
             gate::call(number, args)
         } else {
             unsupported::new_process(number, args).unwrap_or_else(|| gate::call(number, args))

@@ -40,8 +40,14 @@ impl Process {
         }
     }
 
-    /// On the thread of the runtime, no packet arrives meanwhile, so that must not go on for ever.
     pub(super) fn sleep(&self, time: Duration) {
+        self.sleep_unless("std::thread::sleep", time, &|| false);
+    }
+
+    /// Blocks in `call` until `ready` holds or `time` has passed on the host's clock.
+    ///
+    /// On the thread of the runtime, no packet arrives meanwhile, so that must not go on for ever.
+    pub fn sleep_unless(&self, call: &str, time: Duration, ready: Condition) {
         let (end, turn) = (self.after(time), Duration::from_millis(self.0.turn_ms.load(Relaxed)));
         let longest = if is_helper() {
             Duration::MAX
@@ -51,13 +57,12 @@ impl Process {
             LONGEST_WAIT
         };
         if end.saturating_sub(turn) > longest {
-            let what =
-                format!("used std::thread::sleep on its runtime's thread for over {longest:?}");
+            let what = format!("used {call} on its runtime's thread for over {longest:?}");
             let hint = "No packet arrives meanwhile. Await `tokio::time::sleep`, or add the host \
                         with `system.program`";
             self.abort(&what, hint);
         }
-        self.block(Reason::Sleep, Some(end), &|| false);
+        self.block(Reason::Sleep, Some(end), ready);
     }
 
     /// Blocks a helper until `ready` holds or the virtual time `deadline` has come, and returns

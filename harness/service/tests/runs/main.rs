@@ -2,6 +2,7 @@
 
 #![cfg(unix)]
 
+mod children;
 mod clocks;
 mod deaths;
 mod disk;

@@ -5,6 +5,7 @@
 mod descriptor;
 mod layout;
 mod locks;
+pub(super) mod logs;
 mod mapping;
 mod path;
 mod real;
@@ -32,7 +33,7 @@ pub(super) fn install(files: &'static dyn Files, is_filtered: bool) {
 /// The frequent calls, which are cheaper through the GOT than through a trap.
 pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
     let frequent = vec![
-        (c"read", thin::<SYS_read, 3> as *const c_void),
+        (c"read", logs::read as *const c_void),
         (c"write", thin::<SYS_write, 3> as *const c_void),
         (c"readv", thin::<SYS_readv, 3> as *const c_void),
         (c"writev", thin::<SYS_writev, 3> as *const c_void),
@@ -55,6 +56,11 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
     let is_changing = filter::CHANGING.contains(&number);
     // SAFETY: the caller's promise.
     unsafe {
+        if logs::any()
+            && let Some(written) = logs::syscall(Some(files.caller()), number, args)
+        {
+            return Some(written);
+        }
         match number {
             SYS_mmap | SYS_msync | SYS_munmap | SYS_mremap | SYS_mprotect | SYS_madvise => {
                 mapping::syscall(files, number, args)
@@ -74,6 +80,10 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
             _ => None,
         }
     }
+}
+
+pub(super) fn caller() -> Caller {
+    FILES.get().map_or(Caller::Nobody, |files| files.caller())
 }
 
 fn copies(files: &dyn Files, from: c_int, to: c_int, errno: c_int) -> Option<isize> {

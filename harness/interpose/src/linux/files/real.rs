@@ -37,8 +37,8 @@ pub(super) fn change(files: &dyn Files, descriptor: c_int) -> Option<isize> {
     }
     Some(unsupported::refuse(
         "a descriptor of the real machine to write, lock or change a file",
-        "No fault could reach that state. Open the file for writing inside the host, and send \
-         logs to stdout or stderr",
+        "No fault could reach that state. Open the file for writing inside the host. A log that \
+         was opened before the run allows only `write`",
     ))
 }
 

@@ -30,7 +30,7 @@ const ALWAYS: &[c_long] = &[
     SYS_timerfd_create, SYS_nanosleep, SYS_clock_nanosleep, SYS_setitimer, SYS_timer_delete,
     // Others.
     SYS_getrandom, SYS_execve, SYS_execveat, SYS_io_uring_setup, SYS_io_setup, SYS_pselect6,
-    SYS_getpid, SYS_kill, SYS_tgkill, SYS_signalfd4,
+    SYS_getpid, SYS_kill, SYS_tgkill, SYS_signalfd4, SYS_wait4,
 ];
 
 /// Older forms of those calls, which aarch64 does not have.
@@ -57,6 +57,12 @@ const ESCAPING: &[c_long] = &[
     #[cfg(target_arch = "x86_64")] SYS_rename,
     #[cfg(target_arch = "x86_64")] SYS_link,
     #[cfg(target_arch = "x86_64")] SYS_symlink,
+];
+
+/// Calls that tell a data file from a log. While a log is open, they are trapped on real descriptors.
+#[rustfmt::skip]
+const ON_DATA: &[c_long] = &[
+    SYS_read, SYS_pread64, SYS_readv, SYS_preadv, SYS_preadv2, SYS_lseek, SYS_fsync, SYS_fdatasync,
 ];
 
 /// Defines lists of calls, and [`name`] for their members.
@@ -125,8 +131,10 @@ pub(super) fn install() -> bool {
 
 /// Installs the smaller filter on every thread. Call it before [`install`], whose filter would
 /// otherwise spread too.
-pub(super) fn install_everywhere() -> bool {
-    load_program(&outside_rules(), SECCOMP_FILTER_FLAG_TSYNC)
+pub(super) fn install_everywhere(has_logs: bool) -> bool {
+    let mut rules = outside_rules();
+    rules.extend(has_logs.then(|| rule(ON_DATA, &trap_if(0, BPF_JGT, 2, true))));
+    load_program(&rules, SECCOMP_FILTER_FLAG_TSYNC)
 }
 
 fn load_program(rules: &[Vec<sock_filter>], flags: c_ulong) -> bool {

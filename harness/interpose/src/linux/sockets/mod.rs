@@ -31,7 +31,6 @@ pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
         (c"write", on_any_thread::<{ libc::SYS_write }> as *const c_void),
         (c"close", on_any_thread::<{ libc::SYS_close }> as *const c_void),
         (c"fcntl", on_any_thread::<{ libc::SYS_fcntl }> as *const c_void),
-        (c"read", thin!(SYS_read, 3)),
         (c"writev", thin!(SYS_writev, 3)),
         (c"socketpair", thin!(SYS_socketpair, 4)),
         (c"bind", thin!(SYS_bind, 3)),
@@ -81,7 +80,9 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
     let sockets = installed?;
     // SAFETY: the caller's promise.
     let result = unsafe {
-        if is_simulated(args[0] as Fd) {
+        if let Some(result) = super::children::pipes::syscall(sockets, number, args) {
+            Some(result)
+        } else if is_simulated(args[0] as Fd) {
             readiness::epoll(sockets, number, args)
                 .or_else(|| transfer::call(sockets, number, args))
                 .or_else(|| socket_call(sockets, number, args))

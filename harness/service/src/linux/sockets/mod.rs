@@ -17,7 +17,7 @@ mod unix;
 use crate::process::{Idle, Process};
 use aftermath_interpose::Refusal;
 use aftermath_interpose::sockets::{
-    Address, Alarm, DESCRIPTORS, Event, Fd, Received, Setting, Sockets, Status, errno,
+    Address, Alarm, DESCRIPTORS, Event, Fd, Inheritable, Received, Setting, Sockets, Status, errno,
 };
 use epoll::{Epoll, Watched};
 use ip::IpSocket;
@@ -63,6 +63,14 @@ impl Sockets for Simulated {
         let found = names.resolve(name).or_else(|| names.resolve_loosely(name)).map(IpAddr::V4);
         let ipv6 = found.filter(IpAddr::is_loopback).map(|_| Ipv6Addr::LOCALHOST.into());
         found.into_iter().chain(ipv6).collect()
+    }
+
+    fn has_threads(&self) -> bool {
+        Process::here().is_some_and(|process| process.has_threads())
+    }
+
+    fn inheritable(&self) -> Vec<Inheritable> {
+        table::inheritable()
     }
 
     fn socket(&self, domain: i32, kind: i32, protocol: i32) -> Result<Fd> {

@@ -18,6 +18,8 @@ struct Channel {
     is_closed: bool,
     /// Whether the reader has yet to learn that its own bytes were discarded.
     is_reset: bool,
+    /// Whether anybody has asked for its events.
+    is_watched: bool,
     reader: Waiting,
     writer: Waiting,
 }
@@ -56,6 +58,13 @@ impl End {
 
     fn is_socket(&self) -> bool {
         self.access() == libc::O_RDWR
+    }
+
+    /// The identity and the bytes of a pipe that nobody has waited for.
+    pub fn unwatched(&self) -> Option<(usize, Vec<u8>)> {
+        let shared = self.incoming.as_ref().or(self.outgoing.as_ref())?;
+        let channel = lock(shared);
+        (!channel.is_watched).then(|| (Arc::as_ptr(shared).addr(), channel.bytes.to_vec()))
     }
 
     pub fn unread(&self) -> usize {
@@ -125,11 +134,13 @@ impl End {
     pub fn events(&self, waker: Option<&Waker>) -> u32 {
         let (mut events, mut read_closed, mut write_closed) = (0, false, false);
         if let Some(mut channel) = self.incoming.as_deref().map(lock) {
+            channel.is_watched = true;
             waker.inspect(|waker| channel.reader.add(waker));
             (events, read_closed) = (when(!channel.bytes.is_empty(), READABLE), channel.is_closed);
             events |= when(channel.is_reset, FAILED);
         }
         if let Some(mut channel) = self.outgoing.as_deref().map(lock) {
+            channel.is_watched = true;
             waker.inspect(|waker| channel.writer.add(waker));
             write_closed = channel.is_closed;
             events |= when(write_closed || self.room(&channel) > 0, WRITABLE);

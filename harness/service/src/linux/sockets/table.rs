@@ -6,11 +6,12 @@ use super::options::Options;
 use super::pipe::{Counter, End};
 use super::timer::Timer;
 use super::unix::UnixSocket;
-use super::{check_owner, error, lock, unsupported, when};
+use super::{SEQPACKET, check_owner, error, lock, unsupported, when};
+use crate::process::Process;
 use aftermath_interpose::Refusal;
-use aftermath_interpose::sockets::{Address, DESCRIPTORS, Fd, Received, Status};
+use aftermath_interpose::sockets::{Address, DESCRIPTORS, Fd, Inheritable, Received, Status};
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BTreeMap, BinaryHeap};
 use std::io::{IoSlice, IoSliceMut, Result};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -28,6 +29,8 @@ struct Table {
 pub(super) struct Open {
     pub object: Object,
     nonblocking: AtomicBool,
+    /// The id of the process that opened it.
+    opener: Option<u64>,
 }
 
 pub(super) enum Object {
@@ -47,7 +50,36 @@ pub(super) fn refuse<T>(refusal: &Refusal) -> Result<T> {
 
 /// `flags` may have `O_NONBLOCK`, which equals `SOCK_NONBLOCK` and `EFD_NONBLOCK`.
 pub(super) fn open(object: Object, flags: i32) -> Fd {
-    insert(Arc::new(Open { object, nonblocking: AtomicBool::new(flags & libc::O_NONBLOCK != 0) }))
+    let nonblocking = AtomicBool::new(flags & libc::O_NONBLOCK != 0);
+    insert(Arc::new(Open { object, nonblocking, opener: caller() }))
+}
+
+fn caller() -> Option<u64> {
+    Process::here().as_ref().map(Process::id)
+}
+
+/// The blocking pipes and `SOCK_SEQPACKET` pairs of the calling process that nobody has waited for.
+pub(super) fn inheritable() -> Vec<Inheritable> {
+    let (mut pairs, mut nonblocking) = (BTreeMap::<usize, Inheritable>::new(), Vec::new());
+    for (open, fd) in lock(&TABLE).entries.iter().zip(DESCRIPTORS) {
+        let Some(open) = open.as_ref().filter(|open| open.opener == caller()) else { continue };
+        let (id, is_second, piped) = match &open.object {
+            Object::End(end) => {
+                let Some((id, bytes)) = end.unwatched() else { continue };
+                (id, end.access() == libc::O_WRONLY, Some(bytes))
+            }
+            Object::Unsupported(pair) if **pair == SEQPACKET => {
+                let id = Arc::as_ptr(pair).addr();
+                (id, pairs.contains_key(&id), None)
+            }
+            _ => continue,
+        };
+        nonblocking.extend((!open.blocks(0)).then_some(id));
+        let pair = pairs.entry(id).or_insert(Inheritable { piped, ..Inheritable::default() });
+        pair.ends[usize::from(is_second)].push(fd);
+    }
+    pairs.retain(|id, _| !nonblocking.contains(id));
+    pairs.into_values().collect()
 }
 
 pub(super) fn insert(open: Arc<Open>) -> Fd {

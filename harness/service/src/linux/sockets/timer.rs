@@ -125,7 +125,7 @@ impl Timer {
         let has_changed = || self.events(None) != 0 || expiry() != known;
         match self.time_left().filter(|_| !self.owner.is_dead()) {
             Some(left) => {
-                self.owner.sleep_unless(left, has_changed);
+                self.owner.sleep_unless("a blocking read of a timerfd", left, &has_changed);
                 true
             }
             None => self.owner.wait_until(None, has_changed),

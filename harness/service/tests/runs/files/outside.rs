@@ -1,4 +1,4 @@
-//! A thread that was started before the hosts cannot write to the real disk for them.
+//! A thread that was started before the hosts may write their log, but not keep their data.
 
 use super::real_dir;
 use crate::{alone, plan};
@@ -38,12 +38,23 @@ fn it_cannot_create_a_file() {
 }
 
 #[test]
-fn it_cannot_write_to_an_open_file() {
+fn it_cannot_write_to_a_file_that_it_has_read() {
     let path = real_dir("outside-write");
     let file = File::options().create(true).append(true).open(&path).unwrap();
-    assert_refused(move || (&file).write_all(b"x"));
+    assert_refused(move || fs::read(real_dir("outside-write")).and((&file).write_all(b"x")));
     assert_eq!(fs::read(&path).unwrap(), b"");
     fs::remove_file(path).unwrap();
+}
+
+#[test]
+fn it_may_write_a_log_and_roll_it_over() {
+    let open = |name| File::options().create(true).append(true).open(real_dir(name));
+    let first = open("outside-log-1").unwrap();
+    run(move || (&first).write_all(b"x").and(open("outside-log-2")?.write_all(b"x"))).unwrap();
+    for path in ["outside-log-1", "outside-log-2"].map(real_dir) {
+        assert_eq!(fs::read(&path).unwrap(), b"x");
+        fs::remove_file(path).unwrap();
+    }
 }
 
 #[test]

@@ -6,9 +6,11 @@ use aftermath_core::hosts::{Hosts, HostsPlan};
 use aftermath_interpose::REPLACES;
 use rustix::fs::{CWD, FileType, Mode, RenameFlags};
 use std::fs::{self, File};
-use std::io::{Result, Write};
+use std::io::{Read, Result, Write};
 use std::net::UdpSocket;
+use std::os::unix::fs::FileExt;
 use std::os::unix::net::{UnixListener, UnixStream};
+use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 /// Asserts that a host that makes this call fails the run, even if it ignores the call's error.
@@ -38,12 +40,42 @@ fn a_child_process() {
 }
 
 #[test]
-fn a_write_to_a_file_that_was_opened_before_the_run() {
-    let path = real_dir("opened-before");
-    let file = Arc::new(File::options().create(true).append(true).open(&path).unwrap());
-    assert_refused("a descriptor of the real machine", move || (&*file).write_all(b"x"));
-    assert_eq!(fs::read(&path).unwrap(), b"");
+fn a_child_process_with_pipes() {
+    assert_refused("a child process", || std::process::Command::new("true").output().map(drop));
+}
+
+/// Tests that a file from before the run is refused if a host writes a line and then does this.
+macro_rules! data_files {
+    ($($name:ident: $call:expr,)*) => {$(
+        #[test]
+        fn $name() {
+            assert_refused_as_data(stringify!($name), $call);
+        }
+    )*};
+}
+
+fn assert_refused_as_data(name: &str, call: fn(&File, &Path) -> Result<()>) {
+    let path = real_dir(name);
+    let file = Arc::new(File::options().create(true).read(true).append(true).open(&path).unwrap());
+    let same = path.clone();
+    assert_refused("a descriptor of the real machine", move || {
+        writeln!(&*file, "line")?;
+        call(&file, &same)
+    });
+    assert_eq!(fs::read_to_string(&path).unwrap(), if REPLACES { "line\n" } else { "" });
     fs::remove_file(path).unwrap();
+}
+
+data_files! {
+    a_log_that_is_read_back: |file, _| file.read_at(&mut [0], 0).map(drop),
+    a_log_that_is_read_without_libc: |file, _| Ok(rustix::io::pread(file, &mut [0], 0).map(drop)?),
+    a_log_that_is_read_by_its_path: |_, path| File::open(path)?.read_exact(&mut [0]),
+    a_log_that_is_copied_to_the_disk: |_, path| File::options().append(true).open(path).map(drop),
+    a_log_that_is_measured: |_, path| path.metadata().map(drop),
+    a_log_that_is_synced: |file, _| file.sync_data(),
+    a_log_that_is_overwritten: |file, _| file.write_all_at(b"x", 0),
+    a_log_that_is_truncated: |file, _| file.set_len(0),
+    a_readable_log_with_binary_records: |mut file, _| file.write_all(&1_u64.to_be_bytes()),
 }
 
 #[test]
