@@ -13,6 +13,7 @@ const MODULES: &[Simulate] = &[
     super::signals::syscall,
     super::sockets::syscall,
     super::files::syscall,
+    super::vdso::syscall,
     super::unsupported::syscall,
 ];
 

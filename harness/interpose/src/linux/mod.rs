@@ -17,6 +17,7 @@ mod threads;
 mod trap;
 mod unfiltered;
 mod unsupported;
+mod vdso;
 
 pub use children::next_child;
 pub use clock::set_now;

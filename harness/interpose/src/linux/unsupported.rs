@@ -58,6 +58,9 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
             std::thread::yield_now();
             result
         }
+        libc::SYS_pidfd_open => {
+            by_name(number, ", as `tokio::process` does,", "Use `std::process::Command`")
+        }
         _ if UNSIMULATED.contains(&number) => by_name(number, "", AVOID),
         _ => new_process(number, args),
     }

@@ -28,6 +28,7 @@ const ALWAYS: &[c_long] = &[
     SYS_socket, SYS_socketpair, SYS_pipe2, SYS_eventfd2, SYS_epoll_create1, SYS_ppoll, SYS_uname,
     // Time.
     SYS_timerfd_create, SYS_nanosleep, SYS_clock_nanosleep, SYS_setitimer, SYS_timer_delete,
+    SYS_clock_gettime,
     // Others.
     SYS_getrandom, SYS_execve, SYS_execveat, SYS_io_uring_setup, SYS_io_setup, SYS_pselect6,
     SYS_getpid, SYS_kill, SYS_tgkill, SYS_signalfd4, SYS_wait4,
@@ -118,6 +119,7 @@ named! {
 
 // Numbers that the `libc` crate does not have for both architectures.
 const IS_X86: bool = cfg!(target_arch = "x86_64");
+pub(super) const PR_GET_AUXV: u32 = 0x4155_5856;
 pub(super) const FCHMODAT2: c_long = 452;
 pub(super) const RENAMEAT: c_long = if IS_X86 { 264 } else { 38 };
 pub(super) const SENDFILE: c_long = if IS_X86 { 40 } else { 71 };
@@ -156,6 +158,7 @@ fn run_rules() -> Vec<Vec<sock_filter>> {
         rule(&[ALWAYS, LEGACY, SIGNAL_WAITS, UNSIMULATED].concat(), &trap()),
         rule(CHANGING, &trap_if(0, BPF_JGT, 2, true)),
         rule(ON_DESCRIPTOR, &trap_if(0, BPF_JGE, FIRST_SOCKET as u32, true)),
+        rule(&[SYS_prctl], &trap_if(0, BPF_JEQ, PR_GET_AUXV, true)),
         mappings::rules().concat(),
         // The kernel kills a process whose trapped thread has SIGSYS blocked.
         rule(&[SYS_rt_sigprocmask], &trap_if(0, BPF_JEQ, SIG_UNBLOCK as u32, false)),
