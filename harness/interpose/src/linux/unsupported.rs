@@ -45,8 +45,9 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
         {
             None
         }
-        // SAFETY: the timeout is null or a `timespec`. With zero, the call only clears a signal.
+        // With a timeout of zero, the call only clears a signal.
         libc::SYS_rt_sigtimedwait
+            // SAFETY: the timeout is null or a `timespec`.
             if unsafe { (args[2] as *const [i64; 2]).as_ref() } == Some(&[0; 2]) =>
         {
             None
