@@ -121,6 +121,7 @@ fn sequence(path: &Path, seed: u64) -> Result<Vec<Outcome>> {
 }
 
 #[test]
+#[allow(clippy::disallowed_methods, reason = "within a run, randomness comes from its seed")]
 fn random_calls_on_mappings_behave_as_on_linux() {
     let path = real_dir("mapped");
     let service = program(move || {
