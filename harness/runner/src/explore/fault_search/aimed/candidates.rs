@@ -144,12 +144,14 @@ impl Source<'_> {
         let is_new = !self.ordinary.contains(&step.shape);
         let is_damaged =
             cause.node == step.point.host && (kills(cause) || cause.kind == "storage-refuse");
+        let is_peer_down = !is_damaged && kills(cause) && step.point.at < cause.healed_ns;
         let (phase, factor) = match sends {
             _ if is_new => ("new", 2 * NEW),
             0 if is_damaged && !self.ordinary.contains(&step.situation) => ("recovers", NEW),
             0 if is_damaged => ("recovers", 2),
             // What a node has stored on top of a bad recovery is lost at its next start.
             _ if is_damaged && step.action == Action::Answer => ("serves again", NEW),
+            _ if is_peer_down && aim == Aim::Send => ("lacks a peer", NEW),
             0..=2 if aim == Aim::Send => ("catches up", 1),
             _ => return None,
         };
