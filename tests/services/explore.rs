@@ -195,6 +195,21 @@ fn store() -> ServiceEntry {
 }
 
 #[test]
+fn the_aimed_order_finds_a_retry_and_a_lost_machine_too() {
+    let relays = Scenario::of(relays()).claims(Guarantee::AtMostOnce).inputs(10, 25);
+    let workload = Workload::of(Model::Set).rate_per_s(20).length(ms(500)).after(ms(300));
+    let store = Scenario::of(store()).workload(workload).drain_within(ms(2_000));
+    let aimed = |runs| Exploration::runs(runs).aimed().shrink_runs(0);
+    for explored in [
+        relays.explore(aimed(60).only(&["message-loss", "pause"])),
+        store.explore(aimed(100).with(&["machine-loss"])),
+    ] {
+        assert!(explored.cases().iter().all(|case| case.status() == Status::Broken), "{explored}");
+    }
+    store.explore(aimed(20)).assert_held();
+}
+
+#[test]
 fn machine_loss_is_explored_under_a_workload_only_when_asked_for() {
     let workload = Workload::of(Model::Set).rate_per_s(20).length(ms(500)).after(ms(300));
     let store = Scenario::of(store()).workload(workload).drain_within(ms(2_000));
