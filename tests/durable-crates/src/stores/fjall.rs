@@ -1,7 +1,7 @@
 //! fjall, an LSM tree with a journal. The durable call is `persist(PersistMode::SyncAll)`.
 
-use super::{Result, Store, decode, encode};
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};
+use set_server::{Result, Store, decode, encode};
 use std::path::Path;
 
 pub struct Fjall {

@@ -1,8 +1,8 @@
 //! okaywal, a write-ahead log. The durable call is `commit`. It has no other mode, so a write that
 //! need not be durable waits in memory for a batch of four.
 
-use super::{Result, Store, decode, encode};
 use okaywal::{Configuration, Entry, EntryId, LogManager, SegmentReader, WriteAheadLog};
+use set_server::{Result, Store, decode, encode};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read};

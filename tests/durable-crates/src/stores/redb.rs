@@ -1,7 +1,7 @@
 //! redb, a copy-on-write B-tree. The durable call is `commit` with `Durability::Immediate`.
 
-use super::{Result, Store, decode, encode};
 use redb::{Database, Durability, ReadableTable, TableDefinition};
+use set_server::{Result, Store, decode, encode};
 use std::path::Path;
 
 const TABLE: TableDefinition<i64, &[u8]> = TableDefinition::new("numbers");

@@ -1,22 +1,14 @@
-//! Explores each crate with no written fault.
+//! Explores crates in the default order, with no written fault.
 
-use crate::scenario;
-use crate::stores::{Fjall, Okaywal, Redb, Store};
-use aftermath::{Exploration, Explored};
+use super::{assert_broken, exploration};
+use crate::stores::{Fjall, Okaywal, Redb};
+use aftermath::Explored;
+use set_server::{Store, scenario};
 
 /// The stores have no network of their own, so only faults that reach the disk are drawn.
 fn explore<S: Store>(variant: &str) -> Explored {
-    let runs = std::env::var("AFTERMATH_EXPLORE_RUNS").map_or(300, |runs| runs.parse().unwrap());
-    let exploration = Exploration::runs(runs).shrink_runs(0);
-    let exploration = exploration.only(&["process-crash", "power-loss", "storage-refuse"]);
+    let exploration = exploration().only(&["process-crash", "power-loss", "storage-refuse"]);
     scenario::<S>().variants(&[variant]).explore(exploration)
-}
-
-#[track_caller]
-fn assert_broken(explored: Explored, evidence: &str) {
-    let text = explored.to_string();
-    println!("{text}");
-    assert!(text.contains(": broken in run ") && text.contains(evidence), "expected {evidence}");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! A server around a store, and its client. A request is a number to add, or `LIST`. The response
 //! is a list of numbers after its length.
 
-use crate::stores::{Result, Store};
+use crate::store::{Result, Store};
 use aftermath::history::{Call, ClientError, Value};
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
@@ -25,7 +25,7 @@ pub async fn host<S: Store>(settings: Settings) -> Result<()> {
     tokio::task::spawn_blocking(move || serve::<S>(settings)).await?
 }
 
-/// Exits at the first error of the store, so that the restart runs its recovery.
+/// Exits at the first fatal error of the store, so that the restart runs its recovery.
 fn serve<S: Store>(settings: Settings) -> Result<()> {
     let directory = Path::new(DIRECTORY);
     if !settings.creates_in_place && !directory.exists() {
@@ -49,8 +49,11 @@ fn serve<S: Store>(settings: Settings) -> Result<()> {
         let numbers = if request == LIST {
             store.numbers()?
         } else {
-            store.add(request, settings.is_durable)?;
-            Vec::new()
+            match store.add(request, settings.is_durable) {
+                Ok(()) => Vec::new(),
+                Err(error) if S::is_fatal(&error) => return Err(error),
+                Err(_) => continue,
+            }
         };
         let response = [numbers.len() as i64].into_iter().chain(numbers);
         let response: Vec<u8> = response.flat_map(i64::to_be_bytes).collect();
