@@ -328,7 +328,14 @@ fn every_file_has_a_header() {
 
 #[test]
 fn every_file_of_tests_is_run() {
-    let crates = ["tests/durable-crates/", "tests/fuzz/", "tests/porcupine/", "tests/schema/"];
+    let crates = [
+        "tests/durable-crates/",
+        "tests/embedded-stores/",
+        "tests/fuzz/",
+        "tests/porcupine/",
+        "tests/published-bugs/",
+        "tests/schema/",
+    ];
     let is_module = |source: &Source| {
         source.path != "tests/all.rs" && !crates.iter().any(|root| source.path.starts_with(root))
     };
