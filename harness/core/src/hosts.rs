@@ -122,6 +122,11 @@ pub trait Hosts: Send + Sync {
         None
     }
 
+    /// What the runs so far cannot have shown, for the reader of their results.
+    fn note(&self) -> Option<String> {
+        None
+    }
+
     /// The options that scenarios can set.
     fn options(&self) -> &'static [OptionDoc] {
         &[]

@@ -2,18 +2,36 @@
 
 use crate::repeat::Needs;
 use aftermath_interpose::globals::{self, IsolationError, Owner, Sharing};
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::OnceLock;
 
-static ARE_FRESH: AtomicBool = AtomicBool::new(false);
+pub(crate) const SHARED_NOTE: &str = "hosts share their globals, so data in a `static` survives every \
+    fault. Call `system.fresh_globals()` on Linux, or `system.shared_globals()` if that is intended";
+
+/// What a test has said about the globals of its hosts.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum Globals {
+    #[default]
+    Unstated,
+    Shared,
+    Fresh,
+}
+
+static GLOBALS: OnceLock<Globals> = OnceLock::new();
 
 pub(crate) fn are_fresh() -> bool {
-    ARE_FRESH.load(Relaxed)
+    GLOBALS.get() == Some(&Globals::Fresh)
+}
+
+pub(crate) fn are_shared_by_default() -> bool {
+    GLOBALS.get() == Some(&Globals::Unstated)
 }
 
 /// Call it after the system is described, and before its first host starts.
-pub(crate) fn isolate(sharing: &Sharing) -> Result<(), String> {
+pub(crate) fn install(stated: Globals, sharing: &Sharing) -> Result<(), String> {
+    if *GLOBALS.get_or_init(|| stated) != Globals::Fresh {
+        return Ok(());
+    }
     let sharing = Sharing { parking_lot: !Needs::known().own_parking_lot, ..sharing.clone() };
-    ARE_FRESH.store(true, Relaxed);
     globals::isolate_all(&sharing)
         .map_err(|error| format!("hosts cannot have fresh globals: {}", explain(error)))
 }

@@ -7,6 +7,7 @@ use crate::{System, globals, panics, run};
 use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError, RunResult, Survey};
 use aftermath_core::{OptionDoc, Options};
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
@@ -127,6 +128,10 @@ impl Hosts for Service {
         (self.warning)(&Options::resolve(self.options, &self.way.options))
     }
 
+    fn note(&self) -> Option<String> {
+        self.way.shares_globals.load(Relaxed).then(|| globals::SHARED_NOTE.to_string())
+    }
+
     fn capabilities(&self) -> Capabilities {
         Capabilities::SERVICES
     }
@@ -140,9 +145,7 @@ fn described(describe: impl Fn(&mut System), variant: String) -> Result<System, 
     let mut system = System { variant, ..System::default() };
     describe(&mut system);
     crate::linux::install();
-    if system.has_fresh_globals {
-        globals::isolate(&system.sharing)?;
-    }
+    globals::install(system.globals, &system.sharing)?;
     Ok(system)
 }
 

@@ -86,7 +86,7 @@ pub(crate) struct Way {
     arguments: Vec<OsString>,
     /// The values of the service's options, which go with each request.
     pub options: Given,
-    /// Whether the hosts of a run have shared their globals.
+    /// Whether the hosts of a run have shared their globals, without the test saying so.
     pub shares_globals: Arc<AtomicBool>,
 }
 
@@ -209,8 +209,8 @@ impl Way {
 
 /// Tells the process that asked for a run how it went, and ends.
 pub(crate) fn answer<T: Transferable>(seen: &Result<T, RunError>) -> ! {
-    let seen =
-        postcard::to_allocvec(&(!globals::are_fresh(), seen)).expect("plain values can be written");
+    let seen = postcard::to_allocvec(&(globals::are_shared_by_default(), seen))
+        .expect("plain values can be written");
     let told = exit::write_out(&[ANSWER, &seen].concat());
     // After an aborted run, the exit handlers would meet the globals of a host.
     if aftermath_interpose::globals::current().is_isolated {

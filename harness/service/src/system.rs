@@ -1,6 +1,7 @@
 //! The description of a system: hosts, and either a client and a sink, or the clients of a workload.
 
 use crate::client::{ClientError, Group};
+use crate::globals::Globals;
 use crate::log::{Input, Inputs, Log, Sink};
 use crate::process::{HostState, Point, Process};
 use crate::signal::Sigterm;
@@ -29,7 +30,7 @@ pub(crate) type Watch = Box<dyn FnOnce(Sink) -> Task>;
 pub struct System {
     pub(crate) variant: String,
     pub(crate) options: Options,
-    pub(crate) has_fresh_globals: bool,
+    pub(crate) globals: Globals,
     pub(crate) sharing: Sharing,
     pub(crate) must_reach: Vec<String>,
     pub(crate) hosts: Vec<(String, Main)>,
@@ -55,7 +56,13 @@ impl System {
     ///
     /// It needs Linux with glibc, and a program that is not stripped. Otherwise the test fails.
     pub fn fresh_globals(&mut self) -> &mut System {
-        self.has_fresh_globals = true;
+        self.globals = Globals::Fresh;
+        self
+    }
+
+    /// States that hosts share all globals on purpose. That is the default, but results note it.
+    pub fn shared_globals(&mut self) -> &mut System {
+        self.globals = Globals::Shared;
         self
     }
 

@@ -40,6 +40,10 @@ impl Hosts for Checked {
         self.hosts.survey(request)
     }
 
+    fn note(&self) -> Option<String> {
+        self.hosts.note()
+    }
+
     fn options(&self) -> &'static [OptionDoc] {
         self.hosts.options()
     }

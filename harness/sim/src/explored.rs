@@ -140,7 +140,11 @@ fn fault_call(fault: &FaultConfig) -> String {
 impl fmt::Display for Explored {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let cases: Vec<String> = self.cases.iter().map(ToString::to_string).collect();
-        f.write_str(&cases.join("\n"))
+        f.write_str(&cases.join("\n"))?;
+        if self.cases.iter().any(|case| case.status() == Status::Held) {
+            f.write_str(&self.scenario.note_lines())?;
+        }
+        Ok(())
     }
 }
 

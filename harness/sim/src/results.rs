@@ -16,7 +16,6 @@ use std::collections::BTreeMap;
 pub struct Results {
     records: Vec<Record>,
     cases: Vec<CaseResult>,
-    #[cfg_attr(not(feature = "full"), expect(dead_code, reason = "only reports need it"))]
     scenario: config::Scenario,
     /// The timelines of real runs, which cannot be repeated for a report.
     #[cfg_attr(not(feature = "full"), expect(dead_code, reason = "only reports need it"))]
@@ -83,6 +82,13 @@ impl Results {
             let report = Report::of(&self.records, &self.cases);
             panic!("{}\n\n{}", failed.join("\n"), table::render(&report, false));
         }
+        print!("{}", self.scenario.note_lines());
+    }
+
+    /// What these runs cannot have shown, such as the loss of data in a shared `static`.
+    /// [`assert_held`](Self::assert_held) prints it.
+    pub fn notes(&self) -> Vec<String> {
+        self.scenario.notes()
     }
 }
 

@@ -83,6 +83,8 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
     match args.format {
         Format::Human => {
             output.print(&format!("\n{}", table::render_in(&report, &args.out, screen())));
+            let notes = BTreeSet::from_iter(scenarios.iter().map(|it| it.note_lines()));
+            notes.iter().for_each(|note| output.print(note));
             if args.schedules {
                 output.print(&format!("\n{}", table::schedules(&outcome.records)));
             }

@@ -75,6 +75,7 @@ impl Hosts for Runs {
 }
 
 fn describe(system: &mut System) {
+    system.shared_globals();
     let (claim, settings): (String, Settings) =
         serde_json::from_str(system.variant()).expect("a plan of `Runs`");
     let claim = Claims::ALL.into_iter().find(|claims| claims.name() == claim);

@@ -168,7 +168,7 @@ fn recovery_discards_the_log_because_of_a_torn_record() {
 /// All hosts of a run share one address space, so a `static` survives every fault. The quick start
 /// states this limit. The same data in the process's own memory is found to be lost.
 #[test]
-fn data_in_a_static_is_a_documented_blind_spot() {
+fn data_in_a_static_survives_with_shared_globals_and_the_result_says_so() {
     static MEMORY: Mutex<String> = Mutex::new(String::new());
     let stores = stores(|system, is_local| {
         system.host("a", move |_| {
@@ -181,6 +181,6 @@ fn data_in_a_static_is_a_documented_blind_spot() {
     });
     let results = stores.inject(Fault::machine_loss("a").lasting(ms(300)), ms(1_010)).run();
     assert_eq!(runs_with_losses(&results), 1);
-    let page = crate::support::text_of("docs/services.md");
-    assert!(page.contains("**A `static` survives every fault.**"));
+    let [note] = &results.notes()[..] else { panic!("not one note: {:?}", results.notes()) };
+    assert!(note.contains("a `static` survives every fault"), "{note}");
 }

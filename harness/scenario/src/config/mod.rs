@@ -76,6 +76,17 @@ impl Scenario {
         warnings.iter().map(|warning| line(warning) + "\n").collect()
     }
 
+    /// The distinct notes of its backends on the runs so far.
+    pub fn notes(&self) -> Vec<String> {
+        let notes = self.services.iter().flat_map(|case| case.config.service.hosts.note());
+        BTreeSet::from_iter(notes).into_iter().collect()
+    }
+
+    /// The same as lines for a terminal.
+    pub fn note_lines(&self) -> String {
+        self.notes().iter().map(|note| format!("note: {note}\n")).collect()
+    }
+
     pub fn every_case(&self) -> impl Iterator<Item = AnyCase<'_>> {
         self.cases.iter().map(AnyCase::from).chain(self.services.iter().map(AnyCase::from))
     }

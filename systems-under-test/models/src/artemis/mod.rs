@@ -28,6 +28,7 @@ use std::rc::Rc;
 /// The service `artemis-model`, for a workload of the kind `set` or `queue`.
 pub fn service() -> ServiceEntry {
     service_with_options("artemis-model", OPTIONS, |system: &mut System| {
+        system.shared_globals();
         let settings = Settings::new(system.options());
         for name in [PRIMARY, BACKUP] {
             system.host(name, move |host| run_broker(host, settings));

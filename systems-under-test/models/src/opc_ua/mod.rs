@@ -25,6 +25,7 @@ use std::io::Result;
 /// The service `opc-ua-model`.
 pub fn service() -> ServiceEntry {
     service_with_options("opc-ua-model", OPTIONS, |system: &mut System| {
+        system.shared_globals();
         let config = Config::new(system.options());
         let [a, b] = SERVERS;
         system

@@ -83,6 +83,7 @@ const OPTIONS: &[OptionDoc] = &[
 /// The service `seamless-model`.
 pub fn service() -> ServiceEntry {
     service_with_options("seamless-model", OPTIONS, |system: &mut System| {
+        system.shared_globals();
         let options = system.options().clone();
         let lans = &LANS[..options.number("paths") as usize];
         let reboot_interval = duration(&options, "node_reboot_interval");

@@ -26,6 +26,7 @@ use config::{Config, OPTIONS};
 pub fn service() -> ServiceEntry {
     let warning = |options: &_| Config::new(options).warning();
     service_with_warning("tikv-model", OPTIONS, warning, |system: &mut System| {
+        system.shared_globals();
         let config = Config::new(system.options());
         for id in 1..=config.stores {
             system.host(&config::name(id), move |host| store::run(host, id, config));
