@@ -23,9 +23,14 @@ struct Limits {
     per_s_min: f64,
 }
 
-const FACADE: Limits = Limits { ratio_max: 1.3, per_s_min: 15.0 };
-const BY_ADDRESS: Limits = Limits { ratio_max: 2.0, per_s_min: 8.0 };
-const BY_NAME: Limits = Limits { ratio_max: 3.2, per_s_min: 5.0 };
+const FACADE: Limits = Limits { ratio_max: 1.15, per_s_min: 15.0 };
+const BY_ADDRESS: Limits = Limits { ratio_max: 1.7, per_s_min: 8.0 };
+const BY_NAME: Limits = Limits { ratio_max: 2.0, per_s_min: 5.0 };
+
+const FRESH: Limits = Limits { ratio_max: BY_NAME.ratio_max * FRESH_COST_MAX, ..BY_NAME };
+
+/// The processor time with fresh globals, relative to that without.
+const FRESH_COST_MAX: f64 = 1.15;
 
 /// The service on the sockets of a crate.
 macro_rules! service {
@@ -126,8 +131,9 @@ fn on_turmoil() {
 
 /// The service of a module as a system.
 macro_rules! system {
-    ($name:ident) => {
+    ($name:ident $(, $option:ident)?) => {
         Service::new(stringify!($name), |system: &mut System| {
+            $(system.$option();)?
             system.host("relay", |_| $name::relay());
             system.source("client", |input| $name::send(input.id));
             system.sink("sink", |sink: Sink| $name::receive(move |number| sink.output(number, "")));
@@ -140,6 +146,7 @@ fn main() {
     if aftermath_interpose::REPLACES {
         worlds.push(("tokio::net, by address", system!(by_address), BY_ADDRESS, Duration::ZERO));
         worlds.push(("tokio::net, by name", system!(by_name), BY_NAME, Duration::ZERO));
+        worlds.push(("with fresh globals", system!(by_name, fresh_globals), FRESH, Duration::ZERO));
     }
     let ms = 1_000_000;
     let input = |number| Input { due: (100 + number) * ms, ..Input::default() };
@@ -165,10 +172,17 @@ fn main() {
         plain += measure(on_turmoil);
     }
     let (plain, mut too_slow) = (report("turmoil::Sim", plain), Vec::new());
+    if let [_, _, (.., shared), (.., fresh)] = &worlds[..] {
+        let cost = fresh.div_duration_f64(*shared);
+        println!("fresh globals: {cost:.2} times the processor time, of at most {FRESH_COST_MAX}");
+        too_slow.extend((cost > FRESH_COST_MAX).then_some("fresh globals"));
+    }
     for (name, _, Limits { ratio_max, per_s_min }, total) in worlds {
         let per_s = report(name, total);
         let ratio = plain / per_s;
-        println!("{name}: {ratio:.2} times the processor time of turmoil, of at most {ratio_max}");
+        println!(
+            "{name}: {ratio:.2} times the processor time of turmoil, of at most {ratio_max:.2}"
+        );
         if per_s < per_s_min || ratio > ratio_max {
             too_slow.push(name);
         }
