@@ -12,7 +12,7 @@ mod explore;
 mod models;
 #[cfg(unix)]
 mod options;
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 mod own_service;
 mod queues;
 mod reader;

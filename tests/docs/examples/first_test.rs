@@ -1,10 +1,10 @@
 //! A first test of a service: a relay is crashed, and must not lose what it has acknowledged.
 
-use aftermath::net::{TcpListener, TcpStream}; // On Linux, `tokio::net` works as well.
 use aftermath::{Guarantee, Results, Scenario, Sink, System};
 use std::io;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
 use tokio::time::sleep;
 
 /// The service: forwards each number to the printer, and acknowledges it before or after that.
@@ -53,6 +53,7 @@ pub async fn printer(sink: Sink) -> io::Result<()> {
 fn crash_the_relay(answers_first: bool) -> Results {
     let system = move |system: &mut System| {
         system
+            .fresh_globals()
             .host("relay", move |_| relay(answers_first))
             .source("client", |input| publish(input.id))
             .sink("printer", printer);

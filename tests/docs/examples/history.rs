@@ -45,6 +45,7 @@ async fn perform(call: Call) -> Result<Value, ClientError> {
 fn crash_the_store(is_durable: bool) -> Results {
     let system = move |system: &mut System| {
         system
+            .fresh_globals()
             .host("store", move |host| {
                 store(if is_durable { host.kept() } else { Numbers::default() })
             })

@@ -1,12 +1,12 @@
 //! The complete files that the manual shows. They use only the public API.
 
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 mod exploration;
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 pub mod first_test;
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 mod history;
 pub mod operator;
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 mod shutdown;
 mod strategy;

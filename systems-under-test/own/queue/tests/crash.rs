@@ -6,6 +6,7 @@ fn accepted_messages_survive_a_crash() {
     let system = |system: &mut System| {
         let settings = Settings { waits_for_follower: true, steps_down: true };
         system
+            .fresh_globals()
             .host("a", move |_| serve("b", true, settings))
             .host("b", move |_| serve("a", false, settings))
             .source("client", |input| publish(&["a", "b"], input.id))
