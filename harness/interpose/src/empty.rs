@@ -38,6 +38,11 @@ pub fn blocking_call() -> Option<String> {
     None
 }
 
+/// Runs `start`.
+pub fn with_fixed_addresses<T>(start: impl FnOnce() -> T) -> T {
+    start()
+}
+
 /// Ends the real process.
 pub fn end_program(status: i32) -> ! {
     std::process::exit(status)

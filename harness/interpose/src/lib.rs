@@ -76,10 +76,9 @@ pub mod threads;
 pub mod trace;
 
 #[cfg(unix)]
-pub use system::next_child;
 pub use system::{
-    REPLACES, begin, blocking_call, end_program, guard_other_threads, has_escaped, refusal,
-    set_now, unsimulated,
+    REPLACES, begin, blocking_call, end_program, guard_other_threads, has_escaped, next_child,
+    refusal, set_now, unsimulated, with_fixed_addresses,
 };
 
 /// A call that the simulation does not support. It fails the run.

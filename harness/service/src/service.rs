@@ -20,7 +20,7 @@ const CHECKS_PER_S: u64 = 4;
 
 const ESCAPED: &str = "a thread outside the simulation tried to change a real file or to use the \
                        real network, where no fault could reach it. Start the thread in a host's \
-                       `main`, and send logs to stdout or stderr";
+                       `main`, and open a log before the hosts start";
 
 /// Your service, ready to be run in the simulation.
 #[derive(Debug)]

@@ -179,15 +179,16 @@ impl Way {
 
     fn start(&self, wanted: Wanted, request: &Request, needs: &Needs) -> std::io::Result<Output> {
         let (stdin, theirs) = UnixStream::pair()?;
-        let process = Command::new(std::env::current_exe()?)
+        let mut command = Command::new(std::env::current_exe()?);
+        command
             .args(&self.arguments)
             .env(ASKED, &self.service)
             // Otherwise glibc asks the system for each page of memory that the run needs.
             .env("MALLOC_ARENA_MAX", "1")
             .stdin(OwnedFd::from(theirs))
             .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()?;
+            .stderr(Stdio::piped());
+        let process = aftermath_interpose::with_fixed_addresses(move || command.spawn())?;
         let plan = postcard::to_allocvec(&(needs, (&self.options, wanted, request)))
             .expect("plain values can be written");
         // Beside reading, since the process may print before it reads.

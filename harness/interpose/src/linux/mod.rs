@@ -1,5 +1,6 @@
 //! The functions that answer in place of those of libc.
 
+mod addresses;
 mod children;
 mod clock;
 mod dispatch;
@@ -19,6 +20,7 @@ mod unfiltered;
 mod unsupported;
 mod vdso;
 
+pub use addresses::with_fixed_addresses;
 pub use children::next_child;
 pub use clock::set_now;
 pub use gate::{refusal, unsimulated};

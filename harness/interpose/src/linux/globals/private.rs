@@ -156,7 +156,7 @@ impl Heap {
         while at + 8 <= memory.end {
             // SAFETY: the word is aligned, and lies in a section that is loaded.
             let word = unsafe { *(at as *const usize) };
-            if word >= 1 << 16 && word < 1 << 48 && self.contains(word) {
+            if word >> 16 != 0 && word >> 48 == 0 && self.contains(word) {
                 return true;
             }
             at += 8;
