@@ -248,6 +248,8 @@ fn only_campaigns_and_sweeps_start_threads() {
             // The first writes to a process while it reads from it, the second watches a run.
             "harness/service/src/subprocess.rs",
             "harness/service/src/service.rs",
+            // The main thread of a host, which executes only while that of the run waits.
+            "harness/interpose/src/linux/threads/main_thread.rs",
             // It makes no run: it gives up on the check of a file after `--timeout`.
             "harness/src/cli/history.rs",
             // It watches real processes.
@@ -331,6 +333,7 @@ fn every_file_of_tests_is_run() {
     let crates = [
         "tests/durable-crates/",
         "tests/embedded-stores/",
+        "tests/verdicts/ordinary/",
         "tests/fuzz/",
         "tests/porcupine/",
         "tests/published-bugs/",
