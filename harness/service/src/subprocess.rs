@@ -188,7 +188,14 @@ impl Way {
             .stdin(OwnedFd::from(theirs))
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
-        let process = aftermath_interpose::with_fixed_addresses(move || command.spawn())?;
+        // Otherwise addresses stay random, so that a service that depends on them is noticed.
+        let process = if needs.own_parking_lot {
+            aftermath_interpose::with_fixed_addresses(|| command.spawn())?
+        } else {
+            command.spawn()?
+        };
+        // It holds the other end of the socket.
+        drop(command);
         let plan = postcard::to_allocvec(&(needs, (&self.options, wanted, request)))
             .expect("plain values can be written");
         // Beside reading, since the process may print before it reads.
