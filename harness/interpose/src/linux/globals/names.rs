@@ -15,7 +15,9 @@ fn segments(symbol: &str) -> Option<Segments<'_>> {
         [b'_', b'R', b'N', ..] => Some(Segments { rest: &symbol[2..], is_legacy: false }),
         [b'_', b'Z', b'N', ..] => {
             let (rest, hash) = symbol[3..].rsplit_once("17h")?;
-            (hash.as_bytes().get(16) == Some(&b'E')).then_some(Segments { rest, is_legacy: true })
+            let (hash, end) = hash.split_at_checked(16)?;
+            let is_rust = end.starts_with('E') && u64::from_str_radix(hash, 16).is_ok();
+            is_rust.then_some(Segments { rest, is_legacy: true })
         }
         _ => None,
     }

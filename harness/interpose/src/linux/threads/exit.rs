@@ -8,7 +8,7 @@ use std::ffi::CStr;
 pub(super) fn wrappers() -> [(&'static CStr, *const c_void); 3] {
     [
         (c"exit", exit as *const c_void),
-        (c"_exit", exit_at_once as *const c_void),
+        (c"_exit", exit_without_handlers as *const c_void),
         (c"abort", abort as *const c_void),
     ]
 }
@@ -25,7 +25,7 @@ extern "C" fn exit(status: c_int) -> ! {
     unsafe { find::<extern "C" fn(c_int) -> !>(c"exit")(status) }
 }
 
-extern "C" fn exit_at_once(status: c_int) -> ! {
+extern "C" fn exit_without_handlers(status: c_int) -> ! {
     end_process(Some(status));
     end_program(status)
 }
