@@ -86,10 +86,7 @@ fn the_strategy_template_is_the_tested_crate_and_depends_on_this_checkout() {
     }
     let manifest: toml::Table = text_of(&scratch.at("Cargo.toml")).parse().unwrap();
     let checkout = crate::support::root().canonicalize().unwrap();
-    assert_eq!(
-        manifest["target"][elsewhere]["dependencies"]["aftermath"]["path"].as_str(),
-        checkout.to_str()
-    );
+    assert_eq!(manifest["dependencies"]["aftermath"]["path"].as_str(), checkout.to_str());
     assert_eq!(manifest["package"]["name"].as_str(), Some("resend-all"));
 }
 
@@ -208,7 +205,10 @@ fn the_service_depends_on_this_checkout_or_on_the_given_source() {
     }
     let url = "file:///srv/aftermath.git";
     let manifest = manifest(scratch.path(), "c", &["--source", url]);
-    assert_eq!(manifest["dependencies"]["aftermath-net"]["git"].as_str(), Some(url));
+    assert_eq!(
+        manifest["target"][elsewhere]["dependencies"]["aftermath-net"]["git"].as_str(),
+        Some(url)
+    );
     let sim = &manifest["dev-dependencies"]["aftermath"];
     assert_eq!((sim["git"].as_str(), sim["package"].as_str()), (Some(url), Some("aftermath-sim")));
 }
