@@ -149,3 +149,6 @@ impl MainThread {
 
 /// Does nothing here.
 pub fn halt() {}
+
+/// Does nothing here.
+pub fn run_exit_handlers() {}

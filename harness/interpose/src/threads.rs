@@ -7,7 +7,9 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
-pub use crate::system::{MainThread, Thread, halt, is_helper, spawn_local, suspend};
+pub use crate::system::{
+    MainThread, Thread, halt, is_helper, run_exit_handlers, spawn_local, suspend,
+};
 
 /// A condition that a suspended thread waits for. Another thread evaluates it.
 pub type Condition<'a> = &'a (dyn Fn() -> bool + Sync);
@@ -67,6 +69,9 @@ pub trait Scheduler: Sync {
 
     /// Lets other threads run.
     fn yield_now(&self);
+
+    /// The current thread begins to unwind, after a panic or `resume_unwind`.
+    fn unwinds(&self);
 
     /// Ends the current process with a status, or by `abort`. If it returns, the real process ends.
     fn exit(&self, status: Option<u8>);

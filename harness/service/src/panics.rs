@@ -7,6 +7,7 @@ use aftermath_core::hash::TraceHash;
 use aftermath_core::hosts::Exit;
 use aftermath_interpose::threads::is_helper;
 use std::any::Any;
+use std::backtrace::Backtrace;
 use std::cell::Cell;
 use std::hash::{Hash, Hasher};
 use std::panic::PanicHookInfo;
@@ -18,12 +19,17 @@ pub(crate) struct Panic {
     pub text: String,
 }
 
+/// The panic of `block_in_place`.
+const NEEDS_WORKERS: &str = "can call blocking only when running on the multi-threaded runtime";
+
 type Hook = Box<dyn Fn(&PanicHookInfo) + Send + Sync>;
 
 /// The panics of tasks since the last question.
 static PANICS: Mutex<Vec<Panic>> = Mutex::new(Vec::new());
 
 thread_local! {
+    /// Whether our hook has seen the panic that is about to unwind.
+    static IS_NOTED: Cell<bool> = const { Cell::new(false) };
     /// The last panic of this thread outside a task.
     static LAST: Cell<Option<Panic>> = const { Cell::new(None) };
 }
@@ -49,7 +55,31 @@ fn note(process: &Process, panic: &PanicHookInfo) {
     }
     let mut site = TraceHash::default();
     panic.location().hash(&mut site);
-    let panic = Panic { site: site.finish(), text };
+    IS_NOTED.set(true);
+    record(process, Panic { site: site.finish(), text });
+}
+
+/// Notes a panic that went to a hook of the service instead of ours. If that hook `exits`, the exit
+/// stands for the panic.
+pub(crate) fn note_if_hidden(process: &Process, exits: bool) {
+    if IS_NOTED.take() || process.is_dead() {
+        return;
+    }
+    let stack = aftermath_interpose::unsimulated(|| Backtrace::force_capture().to_string());
+    // `resume_unwind` calls no hook, and is no new panic.
+    if !stack.contains("panic_with_hook") {
+        return;
+    }
+    if !is_helper() && stack.contains("worker::block_in_place") {
+        check_runtime(process, NEEDS_WORKERS);
+    }
+    if !exits {
+        let text = "panicked under a panic hook of the service".to_string();
+        record(process, Panic { site: 0, text });
+    }
+}
+
+fn record(process: &Process, panic: Panic) {
     if !is_helper() || process.has_own_runtime() && tokio::task::try_id().is_some() {
         PANICS.lock().unwrap_or_else(PoisonError::into_inner).push(panic);
     } else {
@@ -59,7 +89,7 @@ fn note(process: &Process, panic: &PanicHookInfo) {
 
 /// Handles the panics that the simulation's runtime causes, and that of production would not.
 pub(crate) fn check_runtime(process: &Process, text: &str) {
-    if text.contains("can call blocking only when running on the multi-threaded runtime") {
+    if text.contains(NEEDS_WORKERS) {
         if aftermath_interpose::REPLACES {
             Needs::add(|needs| _ = needs.multi_thread.insert(process.name().to_string()));
         }

@@ -3,7 +3,7 @@
 use crate::panics;
 use crate::process::Process;
 use crate::task::{Task, outcome};
-use aftermath_interpose::threads::spawn_local;
+use aftermath_interpose::threads::{run_exit_handlers, spawn_local};
 use std::future::{pending, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
@@ -22,6 +22,7 @@ pub(crate) fn blocking(main: impl FnOnce() -> Result<(), String> + 'static) -> T
                 let result = catch_unwind(AssertUnwindSafe(main));
                 let (exit, why) =
                     result.map_or_else(|_| panics::exit(panics::last_here()), outcome);
+                run_exit_handlers();
                 process.exit(exit, why);
             });
         } else {

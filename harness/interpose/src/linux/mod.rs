@@ -26,7 +26,8 @@ pub use clock::set_now;
 pub use gate::{refusal, unsimulated};
 pub use outside::has_escaped;
 pub use threads::{
-    MainThread, Thread, blocking_call, end_program, halt, is_helper, spawn_local, suspend,
+    MainThread, Thread, blocking_call, end_program, halt, is_helper, run_exit_handlers,
+    spawn_local, suspend,
 };
 
 use libc::{c_char, c_int, c_void, clockid_t, timespec};

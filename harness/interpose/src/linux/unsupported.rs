@@ -39,6 +39,9 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
         {
             by_name(number, " on a simulated descriptor", AVOID)
         }
+        // Tests without fresh globals have always reached the machine with these.
+        libc::SYS_getitimer | libc::SYS_timer_gettime | libc::SYS_shmget | libc::SYS_semget | libc::SYS_msgget | libc::SYS_mq_open
+            if !super::globals::current().is_isolated => None,
         // Without a key, no other process finds the object.
         libc::SYS_shmget | libc::SYS_semget | libc::SYS_msgget
             if args[0] as c_int == libc::IPC_PRIVATE =>

@@ -20,12 +20,15 @@ thread_local! {
 }
 
 /// Schedules the threads that processes start from here on, in an order drawn from `seed`.
-pub(crate) fn install(seed: u64) {
+/// `on_unwind` is called on a thread that begins to unwind, and with true if it exits while it panics.
+pub(crate) fn install(seed: u64, on_unwind: fn(&Process, bool)) {
     threads::seed(seed);
-    aftermath_interpose::threads::install(&Cooperative);
+    aftermath_interpose::threads::install(Box::leak(Box::new(Cooperative { on_unwind })));
 }
 
-struct Cooperative;
+struct Cooperative {
+    on_unwind: fn(&Process, bool),
+}
 
 fn current() -> Process {
     Process::here().expect("it is called only within a process")
@@ -74,7 +77,14 @@ impl Scheduler for Cooperative {
         current().sleep(time);
     }
 
+    fn unwinds(&self) {
+        (self.on_unwind)(&current(), false);
+    }
+
     fn exit(&self, status: Option<u8>) {
+        if std::thread::panicking() {
+            (self.on_unwind)(&current(), true);
+        }
         let process = current();
         let (exit, why) = match status {
             Some(0) => (Exit::Success, "exited with status 0".to_string()),

@@ -6,7 +6,7 @@
 use super::executor::{End, Executor};
 use crate::process::Process;
 use crate::task::Task;
-use aftermath_interpose::threads::MainThread;
+use aftermath_interpose::threads::{MainThread, run_exit_handlers};
 use std::cell::RefCell;
 use std::mem::ManuallyDrop;
 use std::rc::Rc;
@@ -14,6 +14,7 @@ use std::time::Duration;
 
 pub(super) struct Instance {
     pub process: Process,
+    pub started: Duration,
     /// It stays borrowed if the thread halts.
     executor: ManuallyDrop<Rc<RefCell<Option<Executor>>>>,
     thread: Option<MainThread>,
@@ -26,7 +27,12 @@ impl Instance {
         main: impl FnOnce() -> Task + 'static,
     ) -> Instance {
         let thread = process.is_isolated().then(MainThread::start);
-        let instance = Instance { process: process.clone(), executor: Default::default(), thread };
+        let instance = Instance {
+            process: process.clone(),
+            started: now,
+            executor: Default::default(),
+            thread,
+        };
         instance.within(now, |executor| *executor = Some(Executor::start(process, main)));
         instance
     }
@@ -72,6 +78,9 @@ impl Instance {
         let process = self.process.clone();
         self.within(now, move |executor| {
             executor.take().into_iter().for_each(Executor::stop);
+            if !process.is_dead() {
+                run_exit_handlers();
+            }
             process.kill();
             process.release_global_locks();
         });

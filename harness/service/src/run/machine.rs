@@ -204,14 +204,25 @@ impl Machine {
 
     /// After the run: fails if its process waits for a lock in a kept value. No destructor has
     /// released that after a crash, whereas a real lock ends with its process.
-    pub fn check_kept_locks(&self, now: Duration) -> Result<(), String> {
-        if self.instance.as_ref().is_some_and(|instance| instance.waits_for(&self.crashed, now)) {
-            return Err(format!(
-                "host `{}` waits for a lock in `Host::kept` that it held when it crashed. Hold no \
-                 such lock across an `await`, or keep the data in files",
-                self.name
-            ));
-        }
-        Ok(())
+    pub fn check_kept_locks(
+        &self,
+        now: Duration,
+        unserved: Option<Duration>,
+    ) -> Result<(), String> {
+        let Some(instance) = self.instance.as_ref().filter(|_| !self.crashed.is_empty()) else {
+            return Ok(());
+        };
+        // The tasks of a runtime that the host has built cannot be dropped or watched.
+        let waits = if instance.process.has_own_runtime() {
+            (unserved > Some(instance.started)).then_some("has not served again, and may wait")
+        } else {
+            instance.waits_for(&self.crashed, now).then_some("waits")
+        };
+        let Some(waits) = waits else { return Ok(()) };
+        Err(format!(
+            "host `{}` {waits} for a lock in `Host::kept` that it held when it crashed. Hold no such \
+             lock across an `await`, or keep the data in files",
+            self.name
+        ))
     }
 }

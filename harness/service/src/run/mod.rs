@@ -62,7 +62,9 @@ pub(crate) fn run(
 ) -> Result<RunResult, String> {
     let mut world = simulate(system, plan, progress, None)?;
     let result = world.finish();
-    world.check_kept_locks().map(|()| result)
+    let last = (0..).zip(&world.plan.inputs).last();
+    let unserved = last.filter(|(id, _)| !result.accepted(*id)).map(|(_, input)| input.due);
+    world.check_kept_locks(unserved).map(|()| result)
 }
 
 /// As [`run`], but returns what the hosts did.
@@ -160,7 +162,7 @@ impl<'p> World<'p> {
         progress: &'p Progress,
         points: Option<&PointLog>,
     ) -> Result<World<'p>, String> {
-        process::install(plan.seed);
+        process::install(plan.seed, panics::note_if_hidden);
         let names: Vec<String> = hosts.iter().map(|(name, ..)| name.clone()).collect();
         let addresses = Arc::new(Names::new(&names)?);
         progress.begin(names.clone());

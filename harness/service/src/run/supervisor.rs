@@ -83,8 +83,10 @@ impl World<'_> {
     }
 
     /// Call it once the result is complete, since it runs the destructors of crashed processes.
-    pub(super) fn check_kept_locks(&self) -> Result<(), String> {
-        self.machines.iter().try_for_each(|machine| machine.check_kept_locks(self.time()))
+    /// `unserved_ns` is the time of the last request, if that has failed.
+    pub(super) fn check_kept_locks(&self, unserved_ns: Option<u64>) -> Result<(), String> {
+        let unserved = unserved_ns.map(std::time::Duration::from_nanos);
+        self.machines.iter().try_for_each(|machine| machine.check_kept_locks(self.time(), unserved))
     }
 
     /// Starts the hosts that are due. Only a fault that is still on excuses a new process.

@@ -35,7 +35,8 @@ pub(crate) fn record(
         Err(Stop::Error(why)) => return Err(why),
     };
     let recorded = run.finish(impossible);
-    run.world.check_kept_locks().map(|()| recorded)
+    let unserved = recorded.history.last().filter(|last| !last.is_ok()).map(|last| last.invoked_ns);
+    run.world.check_kept_locks(unserved).map(|()| recorded)
 }
 
 /// As [`record`], but returns what the hosts did during the load.

@@ -253,3 +253,60 @@ fn a_test_sets_the_date() {
     let error = no_day.run(&with([])).unwrap_err().to_string();
     assert!(error.contains("`start_date(2027, 2, 29)` is no day"), "{error}");
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_signalfd_is_refused_only_with_fresh_globals() {
+    use nix::sys::signalfd::{SfdFlags, SigSet, SignalFd};
+    async fn poll(host: Host) {
+        let signals = SignalFd::with_flags(&SigSet::all(), SfdFlags::SFD_NONBLOCK).unwrap();
+        host.mark(&format!("{:?}", signals.read_signal()));
+    }
+    let isolated = fresh(|system| hosts(system, &["a"], poll));
+    let shared = fresh(|system| hosts(system.shared_globals(), &["a"], poll));
+    assert_unsupported(&isolated, "host `a` used a `signalfd`");
+    assert_eq!(marks(&run(&shared, &with([]))), ["Ok(None)"]);
+}
+
+#[test]
+fn a_panic_hook_of_the_service_hides_no_panic_and_invents_none() {
+    async fn main(host: Host) {
+        std::panic::set_hook(Box::new(|_| {}));
+        if host.name() == "panics" {
+            tokio::spawn(async { panic!("no leader") });
+        }
+        _ = std::panic::catch_unwind(|| std::panic::resume_unwind(Box::new("cancelled")));
+    }
+    let isolated = fresh(|system| hosts(system, &["panics", "unwinds"], main));
+    let shared = fresh(|system| hosts(system.shared_globals(), &["panics", "unwinds"], main));
+    for service in [isolated, shared].into_iter().filter(|_| REPLACES) {
+        let ends = service.run(&with([])).unwrap().ended;
+        let ends = Vec::from_iter(ends.iter().map(|end| (&*end.host, end.exit)));
+        assert!(matches!(ends[..], [("panics", Exit::TaskPanic { .. })]), "{ends:?}");
+    }
+}
+
+#[test]
+fn a_host_can_block_under_a_panic_hook_that_exits() {
+    let service = fresh(|system| {
+        hosts(system, &["a"], |host| async move {
+            std::panic::set_hook(Box::new(|_| std::process::exit(1)));
+            block_in_place(|| host.mark("blocked"));
+        });
+    });
+    assert_marks(&service, &with([]), &["blocked"]);
+}
+
+#[test]
+fn a_program_that_keeps_a_value_and_never_serves_again_is_not_accused() {
+    #[tokio::main]
+    async fn serve(host: Host) -> io::Result<()> {
+        let _guard = host.kept::<Arc<tokio::sync::Mutex<()>>>().lock_owned().await;
+        let _listener = tokio::net::TcpListener::bind("0.0.0.0:1").await?;
+        pending().await
+    }
+    let service = fresh(|system| {
+        system.program("a", serve).source("client", |_| tokio::net::TcpStream::connect("a:1"));
+    });
+    assert_unsupported(&service, "may wait for a lock in `Host::kept`");
+}

@@ -125,3 +125,57 @@ fn captured_channel_wakes_a_thread_of_another_host() {
     };
     right(set(system), runs(6).only(&["power-loss"]).targets(&["a"]));
 }
+
+/// The buggy one names its files by unseeded random numbers, so a restart overwrites them.
+#[test]
+fn random_numbers_of_libc_repeat_after_a_restart() {
+    async fn main(buggy: bool) -> R {
+        fs::create_dir_all("/records")?;
+        serve(async |request| {
+            if request == LIST {
+                let files = fs::read_dir("/records")?.map(|file| fs::read(file?.path()));
+                return Ok(parse(&files.collect::<io::Result<Vec<_>>>()?.concat()));
+            }
+            // SAFETY: one thread of a run executes at a time.
+            let random = unsafe { i64::from(libc::rand()) + libc::lrand48() };
+            fs::write(
+                format!("/records/{}", if buggy { random } else { request }),
+                record(request),
+            )?;
+            Ok(vec![])
+        })
+        .await
+    }
+    right(set(|s, buggy| store(s, move || main(buggy))), runs(10).only(&["process-crash"]));
+}
+
+/// Both save their numbers in an `atexit` handler, which the buggy one skips with `_exit`.
+#[test]
+fn saves_in_an_exit_handler() {
+    static NUMBERS: Mutex<Vec<u8>> = Mutex::new(Vec::new());
+    extern "C" fn save() {
+        fs::write("/numbers", &*NUMBERS.lock().unwrap()).unwrap();
+    }
+    async fn main(host: aftermath::Host, buggy: bool) -> R {
+        *NUMBERS.lock().unwrap() = fs::read("/numbers").unwrap_or_default();
+        // SAFETY: the handler takes no argument.
+        unsafe { libc::atexit(save) };
+        tokio::spawn(async move {
+            host.terminated().await;
+            // SAFETY: it has no preconditions.
+            if buggy { unsafe { libc::_exit(0) } } else { std::process::exit(0) }
+        });
+        serve(async |request| {
+            let mut numbers = NUMBERS.lock().unwrap();
+            if request != LIST {
+                numbers.extend(record(request));
+            }
+            Ok(parse(&numbers))
+        })
+        .await
+    }
+    let system = |s: &mut System, buggy| {
+        s.host("a", move |host| main(host, buggy)).clients("client", 2, |_| perform);
+    };
+    right(set(system), runs(10).only(&["process-stop"]));
+}

@@ -1,9 +1,11 @@
-//! One copy of some memory, or of the environment, for each owner.
+//! One copy of some memory, of the environment, and of libc's random state, for each owner.
 
 use std::ops::Range;
 
 unsafe extern "C" {
     static mut environ: *mut usize;
+    fn initstate(seed: u32, state: *mut u32, bytes: usize) -> *mut u32;
+    fn setstate(state: *mut u32) -> *mut u32;
 }
 
 /// Owners are small numbers.
@@ -101,6 +103,27 @@ impl Environments {
                 self.saved[from] = environment();
             }
             environ = self.saved[to].as_mut_ptr();
+        }
+    }
+}
+
+/// For each owner that has run: the address of the state of `rand` and `random`, and the state of
+/// `drand48`. An unseeded process repeats the numbers of its predecessor, as a real one does.
+#[derive(Default)]
+pub(super) struct Generators(Vec<Option<(usize, [u16; 3])>>);
+
+impl Generators {
+    pub fn switch(&mut self, from: usize, to: usize) {
+        self.0.resize(self.0.len().max(from.max(to) + 1), None);
+        // SAFETY: a state is new and never freed, or libc has returned it. `seed48` reads three
+        // numbers, and returns the address of the previous three.
+        unsafe {
+            let (outgoing, mut seed) = match self.0[to] {
+                Some((state, seed)) => (setstate(state as _), seed),
+                // What glibc starts with.
+                None => (initstate(1, vec![0; 32].leak().as_mut_ptr(), 128), [0; 3]),
+            };
+            self.0[from] = Some((outgoing as usize, *libc::seed48(seed.as_mut_ptr()).cast()));
         }
     }
 }

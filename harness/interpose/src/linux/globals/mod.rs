@@ -7,7 +7,7 @@ mod private;
 
 use super::images;
 use crate::globals::{IsolationError, Owner, Sharing, Statics};
-use copies::{Copies, Environments};
+use copies::{Copies, Environments, Generators};
 use elf::Variable;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -27,7 +27,7 @@ static LIBRARIES: OnceLock<Vec<String>> = OnceLock::new();
 
 struct State {
     groups: Vec<(Statics, Copies)>,
-    all: Option<(Copies, Environments)>,
+    all: Option<(Copies, Environments, Generators)>,
 }
 
 fn state() -> MutexGuard<'static, State> {
@@ -86,7 +86,7 @@ pub fn isolate_all(sharing: &Sharing) -> Result<(), IsolationError> {
     // SAFETY: the ranges lie in sections of mutable data.
     let mut copies = unsafe { Copies::new(ranges) };
     below(&["parking_lot_core"]).for_each(|table| copies.reset(&table.memory, table.stored));
-    state().all = Some((copies, Environments::of_test()));
+    state().all = Some((copies, Environments::of_test(), Generators::default()));
     IS_ACTIVE.store(true, Relaxed);
     Ok(())
 }
@@ -126,10 +126,11 @@ pub fn switch_to(owner: Owner) {
         copies.switch(previous.index(), owner.index());
     }
     let (from, to) = (previous.index_of_all(), owner.index_of_all());
-    if let Some((copies, environments)) = all
+    if let Some((copies, environments, generators)) = all
         && from != to
     {
         copies.switch(from, to);
+        generators.switch(from, to);
         // SAFETY: they are set once, in a static, and no other thread of the run executes.
         unsafe { environments.switch(from, to) };
     }

@@ -125,7 +125,9 @@ unsafe fn create(sockets: &dyn Sockets, number: c_long, args: [usize; 6]) -> Opt
         libc::SYS_pipe2 => store(host()?.pipe(b), args[0]),
         libc::SYS_eventfd2 => host()?.event_fd(a as u32, b),
         libc::SYS_timerfd_create => host()?.timer_create(a, b),
-        libc::SYS_signalfd4 => Ok(if a < 0 { host()?.unsupported(SIGNALFD) } else { a }),
+        libc::SYS_signalfd4 if crate::globals::current().is_isolated => {
+            Ok(if a < 0 { host()?.unsupported(SIGNALFD) } else { a })
+        }
         libc::SYS_epoll_create1 => host()?.epoll_create(),
         #[cfg(target_arch = "x86_64")]
         libc::SYS_pipe => store(host()?.pipe(0), args[0]),

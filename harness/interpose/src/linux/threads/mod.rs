@@ -10,10 +10,11 @@ mod exit;
 mod handover;
 mod main_thread;
 mod pthread;
+mod unwind;
 
 pub use blocked::blocking_call;
 pub(super) use blocked::note_thread;
-pub use exit::end_program;
+pub use exit::{end_program, run_exit_handlers};
 pub use handover::{Thread, is_helper, suspend};
 pub use main_thread::{MainThread, halt, spawn_local};
 
@@ -34,6 +35,7 @@ const OUTSIDE_WAIT: timespec = timespec { tv_sec: 2, tv_nsec: 0 };
 pub(super) fn wrappers() -> Vec<(&'static CStr, *const c_void)> {
     let mut wrappers = pthread::wrappers();
     wrappers.extend(exit::wrappers());
+    wrappers.push(unwind::wrapper());
     wrappers.extend([
         (c"gettid", gate::thin::<{ libc::SYS_gettid }, 0> as *const c_void),
         (c"sched_getaffinity", sched_getaffinity as *const c_void),

@@ -47,12 +47,6 @@ fn sequenced_packets() {
 }
 
 #[test]
-fn a_signalfd() {
-    let read = || Ok(nix::sys::signalfd::SignalFd::new(&SigSet::all())?.read_signal().map(drop)?);
-    assert_refused(read, "`signalfd`");
-}
-
-#[test]
 fn a_thread_that_waits_for_signals() {
     let start = || {
         let wait = || while SigSet::from(Signal::SIGTERM).wait().is_err() {};
