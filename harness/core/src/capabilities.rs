@@ -191,6 +191,14 @@ impl Capabilities {
         ..Capabilities::REAL_PROCESSES
     };
 
+    /// The same clusters in virtual time.
+    pub const DETERMINISTIC_CLUSTERS: Capabilities = Capabilities {
+        name: "deterministic clusters",
+        deterministic: true,
+        virtual_time: true,
+        ..Capabilities::CLUSTERS
+    };
+
     /// The built-in backends.
     pub const BUILT_IN: [Capabilities; 5] = [
         Capabilities::STRATEGIES,

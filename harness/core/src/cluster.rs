@@ -25,6 +25,9 @@ pub const MINORITY: &str = "minority";
 /// As the target of a fault: all clients.
 pub const CLIENTS: &str = "clients";
 
+/// The log of a deterministic run that has the lines of all hosts, in the order of virtual time.
+pub const MERGED_LOG: &str = "cluster.log";
+
 /// How long a fault waits for its target, such as a leader.
 pub const TARGET_WAIT_NS: Nanos = 5_000_000_000;
 
@@ -57,6 +60,10 @@ pub struct ClusterSpec {
     pub needs: BTreeMap<String, String>,
     /// Runs in the first node after `setup`, and prints the version of the system.
     pub version_from: Option<String>,
+    /// Whether all processes run in virtual time, so that a seed gives the same run every time.
+    pub deterministic: bool,
+    /// Whether the result must say who led when. In real time that is always observed.
+    pub needs_leaders: bool,
 }
 
 /// Nodes that run the same commands.

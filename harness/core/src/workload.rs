@@ -62,6 +62,8 @@ pub struct Recorded {
     pub impossible: Option<String>,
     /// The test environment, if the processes were real.
     pub computer: Option<Computer>,
+    /// A hash of the system calls and packets of a deterministic cluster.
+    pub hash: Option<u64>,
     /// The first line that `system.version_from` printed.
     pub version: Option<String>,
     pub nodes: Vec<String>,

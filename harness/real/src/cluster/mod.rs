@@ -104,6 +104,10 @@ impl Hosts for Cluster {
     }
 
     fn capabilities(&self) -> Capabilities {
-        Capabilities::CLUSTERS
+        if self.0.deterministic {
+            Capabilities::DETERMINISTIC_CLUSTERS
+        } else {
+            Capabilities::CLUSTERS
+        }
     }
 }

@@ -62,7 +62,16 @@ pub fn read(settings: &Settings, reader: &Reader) -> Option<ClusterSpec> {
             settings.error("here", error.help("write its path from the folder of this file"));
         }
     }
-    let spec = ClusterSpec { folder, roles, client, vars, needs, version_from };
+    let spec = ClusterSpec {
+        folder,
+        roles,
+        client,
+        vars,
+        needs,
+        version_from,
+        deterministic: false,
+        needs_leaders: true,
+    };
     has_distinct_names(settings, &spec).then_some(spec)
 }
 

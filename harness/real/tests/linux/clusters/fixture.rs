@@ -57,6 +57,8 @@ impl Fixture {
             vars: BTreeMap::new(),
             needs: BTreeMap::new(),
             version_from: None,
+            deterministic: false,
+            needs_leaders: true,
         };
         let workload = Workload {
             model: Model::Set,
