@@ -37,6 +37,7 @@ pub fn errno(error: &std::io::Error) -> i32 {
         ErrorKind::InvalidInput => libc::EINVAL,
         ErrorKind::NotConnected => libc::ENOTCONN,
         ErrorKind::TimedOut => libc::ETIMEDOUT,
+        ErrorKind::Unsupported => libc::EOPNOTSUPP,
         _ => libc::EIO,
     })
 }
@@ -75,6 +76,44 @@ pub enum Address {
     Ip(SocketAddr),
     /// `AF_UNIX`: a path, or a zero and an abstract name. Empty if the socket has no name.
     Unix(Vec<u8>),
+}
+
+/// The bytes of a `sockaddr_in`, `sockaddr_in6` or `sockaddr_un`.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+pub fn encode(address: &Address) -> Vec<u8> {
+    let family = |family: i32| (family as u16).to_ne_bytes();
+    match address {
+        Address::None => Vec::new(),
+        Address::Unix(name) => {
+            let end: &[u8] = if matches!(name[..], [1..=255, ..]) { &[0] } else { &[] };
+            [&family(libc::AF_UNIX), &name[..], end].concat()
+        }
+        Address::Ip(SocketAddr::V4(address)) => {
+            let (port, ip) = (address.port().to_be_bytes(), address.ip().octets());
+            [&family(libc::AF_INET)[..], &port, &ip, &[0; 8]].concat()
+        }
+        Address::Ip(SocketAddr::V6(address)) => {
+            let (port, ip) = (address.port().to_be_bytes(), address.ip().octets());
+            [&family(libc::AF_INET6)[..], &port, &[0; 4], &ip, &[0; 4]].concat()
+        }
+    }
+}
+
+/// `None` if the bytes are too few for their family.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+pub fn decode(bytes: &[u8]) -> Option<Address> {
+    let (family, rest) = bytes.split_first_chunk()?;
+    let port = rest.first_chunk().copied().map(u16::from_be_bytes);
+    Some(match i32::from(u16::from_ne_bytes(*family)) {
+        libc::AF_INET => Address::Ip((*rest.get(2..)?.first_chunk::<4>()?, port?).into()),
+        libc::AF_INET6 => {
+            let ip = *rest.get(6..)?.first_chunk::<16>()?;
+            Address::Ip((ip, port?).into())
+        }
+        libc::AF_UNIX if rest.starts_with(&[0]) => Address::Unix(rest.into()),
+        libc::AF_UNIX => Address::Unix(rest.split(|byte| *byte == 0).next()?.into()),
+        _ => Address::None,
+    })
 }
 
 /// The result of [`Sockets::receive`].

@@ -20,6 +20,7 @@ pub fn run_part() {
         Some(tracer::PART) => tracer::main(arguments),
         Some(sandbox::PART) => sandbox::main(),
         Some(controller::PART) => controller::main(),
+        Some(controller::SIMULATED) => controller::simulated(),
         Some(protocol::AGENT) => agent::main(),
         Some(fence::PART) => fence::main(arguments),
         _ => return,

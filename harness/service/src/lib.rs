@@ -54,6 +54,9 @@ mod kernel;
 mod linux;
 mod log;
 pub mod net;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[doc(hidden)]
+pub mod network;
 mod panics;
 mod process;
 mod program;

@@ -53,7 +53,21 @@ impl Clock {
 
     /// How far a clock is ahead of the machine's now.
     pub(super) fn ahead(self, is_wall: bool) -> i64 {
-        self.gained(now(CLOCK_MONOTONIC)) + if is_wall { self.step_ns } else { 0 }
+        self.ahead_at(now(CLOCK_MONOTONIC), is_wall)
+    }
+
+    /// The same at a time of the machine's monotonic clock.
+    pub fn ahead_at(self, now_ns: i64, is_wall: bool) -> i64 {
+        self.gained(now_ns) + if is_wall { self.step_ns } else { 0 }
+    }
+
+    /// The machine's time at which these clocks have advanced by `ns`, or change their rate before.
+    pub fn after(self, now_ns: i64, ns: i64) -> i64 {
+        if now_ns >= self.anchor_ns {
+            return now_ns.saturating_add(self.real_span(ns));
+        }
+        let before = Clock { ppm: self.ppm_before, ..self };
+        now_ns.saturating_add(before.real_span(ns)).min(self.anchor_ns)
     }
 
     /// The machine's time in which these clocks advance by `ns`, rounded up.

@@ -9,11 +9,14 @@
 //! | `tracee` | the registers and the memory of a stopped thread |
 //! | `syncs` | the calls that make files durable |
 //! | `clock`, `vdso`, `waits` | a clock of the processes' own: its value, reading it, waiting for it |
+//! | `step/` | the means for a tracer that runs one thread at a time, in virtual time |
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "it runs in real time")]
 
 mod clock;
 mod filter;
+#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+pub mod step;
 mod syncs;
 mod threads;
 mod tracee;
@@ -37,6 +40,19 @@ pub const TRACES: bool = cfg!(any(target_arch = "x86_64", target_arch = "aarch64
 
 /// Whether it can also change what a call does, as clocks and failed syncs need.
 pub const REWRITES: bool = cfg!(target_arch = "x86_64");
+
+/// The number of the call that [`ask`] makes. Linux has none such.
+pub const ASK: libc::c_long = 0xaf7;
+
+/// Passes a message to the tracer of this process, and returns its answer.
+///
+/// # Errors
+/// `ENOSYS` if no tracer takes messages.
+pub fn ask(message: &[u8]) -> io::Result<u64> {
+    // SAFETY: the kernel rejects the call, and a tracer only reads the message.
+    let answer = unsafe { libc::syscall(ASK, message.as_ptr(), message.len()) };
+    u64::try_from(answer).map_err(|_| io::Error::last_os_error())
+}
 
 /// A thread that traces the commands given to it, with all that they start. They die with this
 /// process. It collects the exits of all children of this process, so a process has one at most.

@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicI32, Ordering};
 use std::sync::mpsc::Receiver;
 use std::time::{Duration, Instant};
 
-const OPTIONS: c_int = PTRACE_O_TRACEEXEC
+pub(super) const OPTIONS: c_int = PTRACE_O_TRACEEXEC
     | PTRACE_O_TRACEFORK
     | PTRACE_O_TRACEVFORK
     | PTRACE_O_TRACECLONE
@@ -26,7 +26,7 @@ const OPTIONS: c_int = PTRACE_O_TRACEEXEC
     | PTRACE_O_EXITKILL;
 
 /// The signal of a stop at the end of a call.
-const RETURNED: c_int = SIGTRAP | 0x80;
+pub(super) const RETURNED: c_int = SIGTRAP | 0x80;
 const EVENT_STOP: c_int = 128;
 
 /// An eventfd that ends the loop's sleep.

@@ -11,7 +11,7 @@ const NUMBER_REGISTER: usize = 120;
 const GET_SYSCALL_INFO: c_long = 0x420e;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Tracee(pub pid_t);
+pub struct Tracee(pub(super) pid_t);
 
 /// The kernel's `ptrace_syscall_info`.
 #[repr(C)]
@@ -27,9 +27,21 @@ pub struct Call {
     data: u64,
 }
 
+impl Call {
+    #[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+    pub fn new(number: i64, args: [u64; 6]) -> Call {
+        Call { number, args, ..Call::default() }
+    }
+}
+
 impl Tracee {
     /// A request whose address and data are plain numbers.
-    pub fn request(self, request: impl Into<i64>, address: usize, data: usize) -> io::Result<()> {
+    pub(super) fn request(
+        self,
+        request: impl Into<i64>,
+        address: usize,
+        data: usize,
+    ) -> io::Result<()> {
         // SAFETY: none of the callers' requests touches the memory of this process.
         let result =
             unsafe { syscall(SYS_ptrace, request.into(), self.0 as c_long, address, data) };
@@ -37,7 +49,7 @@ impl Tracee {
     }
 
     /// The call at whose start or end it has stopped.
-    pub fn call(self) -> io::Result<Call> {
+    pub(super) fn call(self) -> io::Result<Call> {
         let mut call = Call::default();
         let (id, size) = (self.0 as c_long, size_of::<Call>());
         // SAFETY: the kernel writes at most `size` bytes, and any bytes are a valid `Call`.
@@ -60,16 +72,24 @@ impl Tracee {
     }
 
     pub fn read<const N: usize>(self, address: u64) -> io::Result<[i64; N]> {
-        let mut words = [0; N];
-        let [here, there] = vectors(words.as_mut_ptr(), address, N);
-        // SAFETY: the kernel writes to `words` only, which has this length.
-        complete(unsafe { process_vm_readv(self.0, &here, 1, &there, 1, 0) }, N).map(|()| words)
+        let mut words = [[0; 8]; N];
+        self.read_bytes(address, words.as_flattened_mut()).map(|()| words.map(i64::from_ne_bytes))
     }
 
     pub fn write(self, address: u64, words: &[i64]) -> io::Result<()> {
-        let [here, there] = vectors(words.as_ptr().cast_mut(), address, words.len());
-        // SAFETY: the kernel only reads `words`, which has this length.
-        complete(unsafe { process_vm_writev(self.0, &here, 1, &there, 1, 0) }, words.len())
+        self.write_bytes(address, &Vec::from_iter(words.iter().flat_map(|it| it.to_ne_bytes())))
+    }
+
+    pub fn read_bytes(self, address: u64, bytes: &mut [u8]) -> io::Result<()> {
+        let [here, there] = vectors(bytes.as_mut_ptr(), address, bytes.len());
+        // SAFETY: the kernel writes to `bytes` only, which has this length.
+        complete(unsafe { process_vm_readv(self.0, &here, 1, &there, 1, 0) }, bytes.len())
+    }
+
+    pub fn write_bytes(self, address: u64, bytes: &[u8]) -> io::Result<()> {
+        let [here, there] = vectors(bytes.as_ptr().cast_mut(), address, bytes.len());
+        // SAFETY: the kernel only reads `bytes`, which has this length.
+        complete(unsafe { process_vm_writev(self.0, &here, 1, &there, 1, 0) }, bytes.len())
     }
 
     /// The path of one of its files in /proc.
@@ -78,13 +98,13 @@ impl Tracee {
     }
 }
 
-fn vectors(here: *mut i64, there: u64, words: usize) -> [iovec; 2] {
-    [here.cast(), there as *mut c_void].map(|iov_base| iovec { iov_base, iov_len: 8 * words })
+fn vectors(here: *mut u8, there: u64, iov_len: usize) -> [iovec; 2] {
+    [here.cast(), there as *mut c_void].map(|iov_base| iovec { iov_base, iov_len })
 }
 
-fn complete(bytes: isize, words: usize) -> io::Result<()> {
+fn complete(bytes: isize, wanted: usize) -> io::Result<()> {
     match usize::try_from(bytes) {
-        Ok(bytes) if bytes == 8 * words => Ok(()),
+        Ok(bytes) if bytes == wanted => Ok(()),
         Ok(_) => Err(io::Error::from_raw_os_error(EFAULT)),
         Err(_) => Err(io::Error::last_os_error()),
     }

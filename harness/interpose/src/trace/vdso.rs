@@ -18,7 +18,33 @@ const SLOTS: [u64; 2] = [8, 48];
 
 /// The functions, with their offsets in the code.
 const FUNCTIONS: [(&str, u64); 3] = [("clock_gettime", 96), ("gettimeofday", 104), ("time", 112)];
-const CODE_BYTES: usize = 512;
+pub(super) const CODE_BYTES: usize = 512;
+
+/// The start of the code: [`FUNCTIONS`], on top of a `clock_gettime` at the label 21.
+#[cfg(target_arch = "x86_64")]
+macro_rules! entries {
+    () => {
+        concat!(
+            "20: .org 20b + 96\n",
+            "    jmp 21f\n",
+            "    .org 20b + 104\n",
+            "    jmp 28f\n",
+            "    .org 20b + 112\n",
+            // time(rdi)
+            "    push rdi; sub rsp, 16; xor edi, edi; mov rsi, rsp; call 21f\n",
+            "    pop rax; pop rcx; pop rdi; test rdi, rdi; jz 2f; mov [rdi], rax\n",
+            "2:  ret\n",
+            // gettimeofday(rdi, rsi)
+            "28: test rsi, rsi; jz 2f; mov qword ptr [rsi], 0\n",
+            "2:  push rdi; sub rsp, 16; xor edi, edi; mov rsi, rsp; call 21f\n",
+            "    pop r8; pop rax; pop rdi; test rdi, rdi; jz 2f\n",
+            "    mov [rdi], r8; xor edx, edx; mov ecx, 1000; div rcx; mov [rdi + 8], rax\n",
+            "2:  xor eax, eax; ret\n",
+        )
+    };
+}
+#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+pub(super) use entries;
 
 #[cfg(target_arch = "x86_64")]
 std::arch::global_asm!(
@@ -27,21 +53,7 @@ std::arch::global_asm!(
     ".globl aftermath_vdso_code",
     ".hidden aftermath_vdso_code",
     "aftermath_vdso_code:",
-    "20: .org aftermath_vdso_code + 96",
-    "    jmp 21f",
-    "    .org aftermath_vdso_code + 104",
-    "    jmp 28f",
-    "    .org aftermath_vdso_code + 112",
-    // time(rdi)
-    "    push rdi; sub rsp, 16; xor edi, edi; mov rsi, rsp; call 21f",
-    "    pop rax; pop rcx; pop rdi; test rdi, rdi; jz 2f; mov [rdi], rax",
-    "2:  ret",
-    // gettimeofday(rdi, rsi)
-    "28: test rsi, rsi; jz 2f; mov qword ptr [rsi], 0",
-    "2:  push rdi; sub rsp, 16; xor edi, edi; mov rsi, rsp; call 21f",
-    "    pop r8; pop rax; pop rdi; test rdi, rdi; jz 2f",
-    "    mov [rdi], r8; xor edx, edx; mov ecx, 1000; div rcx; mov [rdi + 8], rax",
-    "2:  xor eax, eax; ret",
+    entries!(),
     // clock_gettime(edi, rsi). A coarse clock becomes the fine one, or drift would turn it back.
     "21: movsxd rdi, edi; lea eax, [rdi - 5]; cmp eax, 1; cmovbe edi, eax",
     "    mov r9d, {own}; mov eax, 228; syscall; test rax, rax; jnz 27f",
@@ -91,6 +103,11 @@ pub(super) struct Vdso {
 impl Vdso {
     /// Makes it from that of this process.
     pub fn new() -> io::Result<Vdso> {
+        Vdso::with(code(), &[])
+    }
+
+    /// The same with other code, and without the `hidden` functions.
+    pub fn with(code: &[u8; CODE_BYTES], hidden: &[&str]) -> io::Result<Vdso> {
         let missing = || io::Error::other("the kernel has no vDSO");
         let maps = fs::read("/proc/self/maps")?;
         let maps = String::from_utf8_lossy(&maps);
@@ -100,7 +117,7 @@ impl Vdso {
             numbers.next().flatten().zip(numbers.next().flatten()).ok_or_else(missing)?;
         let mut image = vec![0; (end - start) as usize];
         File::open("/proc/self/mem")?.read_exact_at(&mut image, start)?;
-        rewrite(&mut image)
+        rewrite(&mut image, code, hidden)
             .ok_or_else(|| io::Error::other("the kernel's vDSO has no free space"))?;
         Ok(Vdso { image, slot: 0 })
     }
@@ -126,12 +143,17 @@ impl Vdso {
 
 /// The memory of a process, and the address of its vDSO.
 fn open(tracee: Tracee) -> io::Result<(File, u64)> {
+    let base = auxiliary(tracee, libc::AT_SYSINFO_EHDR as usize)?;
+    Ok((File::options().write(true).open(tracee.file("mem"))?, base))
+}
+
+/// A value of the auxiliary vector of a process.
+pub(super) fn auxiliary(tracee: Tracee, key: usize) -> io::Result<u64> {
     let vector = fs::read(tracee.file("auxv"))?;
     let mut pairs = vector.chunks_exact(16);
-    let pair = pairs.find(|pair| number(pair, 0, 8) == Some(libc::AT_SYSINFO_EHDR as usize));
+    let pair = pairs.find(|pair| number(pair, 0, 8) == Some(key));
     // The vector of a process that is exiting is empty.
-    let base = pair.and_then(|pair| number(pair, 8, 8)).ok_or(io::ErrorKind::NotFound)?;
-    Ok((File::options().write(true).open(tracee.file("mem"))?, base as u64))
+    Ok(pair.and_then(|pair| number(pair, 8, 8)).ok_or(io::ErrorKind::NotFound)? as u64)
 }
 
 fn number(bytes: &[u8], at: usize, length: usize) -> Option<usize> {
@@ -140,7 +162,7 @@ fn number(bytes: &[u8], at: usize, length: usize) -> Option<usize> {
 }
 
 /// Points the symbols of an ELF image to the code, and puts that at its end.
-fn rewrite(image: &mut [u8]) -> Option<()> {
+fn rewrite(image: &mut [u8], code: &[u8; CODE_BYTES], hidden: &[&str]) -> Option<()> {
     const LOAD: usize = 1;
     const DYNAMIC_SYMBOLS: usize = 11;
     let elf = &image.to_vec();
@@ -160,11 +182,14 @@ fn rewrite(image: &mut [u8]) -> Option<()> {
     for symbol in (first..first + number(elf, symbols + 32, 8)?).step_by(24) {
         let name = elf.get(names + number(elf, symbol, 4)?..)?.split(|byte| *byte == 0).next()?;
         let name = name.strip_prefix(b"__vdso_").unwrap_or(name);
+        if hidden.iter().any(|hidden| hidden.as_bytes() == name) {
+            image[symbol..symbol + 4].fill(0);
+        }
         if let Some((_, offset)) = FUNCTIONS.iter().find(|(known, _)| known.as_bytes() == name) {
             let address = (number(elf, loaded + 16, 8)? + code_at) as u64 + offset;
             image[symbol + 8..symbol + 16].copy_from_slice(&address.to_ne_bytes());
         }
     }
-    image[code_at..].copy_from_slice(code());
+    image[code_at..].copy_from_slice(code);
     Some(())
 }

@@ -2,10 +2,11 @@
 //! probes for the controller. When it exits, the kernel kills all processes of the host.
 
 use super::log::Log;
+use super::orders::Order;
 use super::protocol::{self, Config, End, Exit, Reply, Request, ScriptResult, reply};
 use super::sync::{Lock, exit_on_panic};
 use super::traced::Traced;
-use super::{layout, mounts, user};
+use super::{layout, mounts, syncs, user};
 use crate::os::identity::Identity;
 use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
@@ -52,6 +53,9 @@ pub fn main() -> io::Result<()> {
         is_terminating: AtomicBool::new(false),
         traced: OnceLock::new(),
     });
+    if agent.config.is_simulated {
+        Order::Enter(agent.config.name.clone()).give();
+    }
     if agent.config.is_client {
         unshare(CloneFlags::CLONE_NEWIPC)?;
         agent.enter()?;
@@ -85,8 +89,12 @@ impl Agent {
         if let Some(uid) = self.config.uid {
             user::enter_namespace(uid, CloneFlags::empty())?;
         }
-        if let Some(trace) = self.config.trace {
-            let _ = self.traced.set(Traced::start(&self.config, trace)?);
+        match self.config.trace {
+            Some(trace) if self.config.is_simulated => {
+                _ = Order::Watch(syncs::folders(&self.config)?, trace).give()
+            }
+            Some(trace) => _ = self.traced.set(Traced::start(&self.config, trace)?),
+            None => {}
         }
         let start = self.spawn(&mut self.logged_shell(&self.config.start))?;
         reply(&Reply::Started);
@@ -172,11 +180,16 @@ impl Agent {
                         reply(&Reply::Finished { id, result });
                     });
                 }
+                Request::Retrace(trace) if self.config.is_simulated => {
+                    _ = Order::Retrace(trace).give()
+                }
                 Request::Retrace(trace) => {
                     self.traced.get().into_iter().for_each(|it| it.change(trace))
                 }
                 Request::Flush { id } => {
-                    if let Some(Err(error)) = self.traced.get().map(Traced::flush) {
+                    if self.config.is_simulated {
+                        Order::Flush.give();
+                    } else if let Some(Err(error)) = self.traced.get().map(Traced::flush) {
                         reply(&Reply::Untraced(error.to_string()));
                     }
                     let result = ScriptResult { exit: Exit::SUCCESS, errors: String::new() };

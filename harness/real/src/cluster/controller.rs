@@ -5,31 +5,38 @@ use super::answer::Answers;
 use super::client::Client;
 use super::disk::Disk;
 use super::exchange::{self, Purpose, Request, Response};
-use super::leaders::Term;
+use super::leaders::{Leaders, Term};
+use super::log;
 use super::network::Network;
 use super::node::Node;
+use super::orders::Order;
 use super::protocol::Trace;
 use super::run::{ClientSlot, Progress, Run};
 use super::switch::Switch;
 use super::sync::{Lock, exit_on_panic, in_parallel};
 use super::topology::{Topology, client_name, node_address};
 use super::{
-    controls, doubts, faults, fence, finish, load, mounts, reads, schedule, startup, supervisor,
+    controls, doubts, faults, fence, finish, load, mounts, reads, schedule, simulator, startup,
+    supervisor,
 };
 use crate::os::delays::Delays;
+use crate::os::spawn::subprocess;
 use crate::throughput::most_per_s;
 use aftermath_core::check::{Generator, Operation, Tenure};
-use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::cluster::{ClusterSpec, MERGED_LOG};
 use aftermath_core::faults::{ClockEffect, ClusterEffect, Effect, Left, StorageEffect};
 use aftermath_core::hosts::{Computer, HostFault, HostPlace, InjectedFault};
 use aftermath_core::workload::{self, Recorded, WorkloadPlan};
 use aftermath_interpose::trace::Watch;
 use std::io;
+use std::process::Stdio;
 use std::sync::Arc;
 use std::thread::{self, available_parallelism};
 use std::time::Instant;
 
 pub const PART: &str = "cluster-controller";
+/// The controller as a child of the simulator.
+pub const SIMULATED: &str = "cluster-simulated";
 
 pub fn main() -> io::Result<()> {
     // Anywhere else, it would change the machine's mounts and network.
@@ -44,11 +51,31 @@ pub fn main() -> io::Result<()> {
     });
     mounts::prepare_sandbox()?;
     let Request::Run(spec, plan, purpose) = exchange::read_request()? else {
-        let network = Network::start(Switch::new(vec![(0, node_address(0))], 0));
+        let network = Network::start(Switch::new(vec![(0, node_address(0))], 0), false);
         return network.plug(0, node_address(0)).map(drop).map_err(no_network);
     };
+    if spec.deterministic {
+        return simulator::run(subprocess(SIMULATED).stdin(Stdio::null()), &spec, &plan);
+    }
+    control(&spec, *plan, purpose)
+}
+
+pub fn simulated() -> io::Result<()> {
+    if std::os::unix::process::parent_id() != 1 {
+        return Err(io::Error::other("only aftermath itself can start a controller"));
+    }
+    // Without the simulator, no file can be read after this.
+    simulator::join()?;
+    exit_on_panic();
+    match exchange::read_request()? {
+        Request::Run(spec, plan, purpose) => control(&spec, *plan, purpose),
+        Request::Probe => Ok(()),
+    }
+}
+
+fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Result<()> {
     // The threads of a run are never joined: they end with the process.
-    let run: &'static Run = Box::leak(Box::new(build(&spec, *plan)?));
+    let run: &'static Run = Box::leak(Box::new(build(spec, plan)?));
     let listener = fence::listen()?;
     let delays = Arc::new(Delays::default());
     let (runtime, timer) =
@@ -57,10 +84,15 @@ pub fn main() -> io::Result<()> {
     thread::spawn(move || fence::serve(run, &listener));
     thread::spawn(|| supervisor::supervise(run));
     thread::spawn(move || {
+        if run.spec.deterministic {
+            Order::AwaitRefusal.give();
+            // The simulator fills the reason in.
+            return run.abort(String::new());
+        }
         runtime.block_on(async {
             run.load_start.wait();
             timer.measure().await
-        })
+        });
     });
     thread::spawn(move || run.ending.set(execute(run, purpose, begun).err()));
     let ending = run.ending.wait().clone();
@@ -84,7 +116,7 @@ fn no_network(error: io::Error) -> io::Error {
 fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     let topology = Topology::new(spec, plan.seed);
     topology.create_files(spec, fence::PART)?;
-    let network = Network::start(Switch::new(topology.sides(), plan.seed));
+    let network = Network::start(Switch::new(topology.sides(), plan.seed), spec.deterministic);
     // Most of the time is spent waiting for the kernel.
     let nodes = in_parallel(topology.nodes, |(host, role)| {
         let equipment = equip(spec, &plan, host.name())?;
@@ -117,13 +149,14 @@ fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     };
     let workload = &plan.workload;
     let generator = Generator::new(workload.model, plan.seed, workload.reads, workload.keys);
+    let leaders = Leaders::new(!spec.deterministic || spec.needs_leaders || workload.single_leader);
     Ok(Run {
         spec: spec.clone(),
         plan,
         network,
         nodes,
         clients,
-        leaders: Default::default(),
+        leaders,
         workload: Lock::new(Progress { generator, history: Vec::new() }),
         recorded: Lock::new(recorded),
         load_start: Default::default(),
@@ -212,10 +245,12 @@ fn cpu_ns(run: &Run) -> u64 {
 fn collect(run: &Run, delays: &Delays) -> Recorded {
     let mut recorded = run.recorded.lock().clone();
     recorded.history = run.workload.lock().history.clone();
-    recorded.leaders = run.candidates().next().map(|_| tenures(run, &run.leaders.terms()));
-    recorded.unobserved = tenures(run, &run.leaders.unobserved());
+    if run.leaders.are_always_watched {
+        recorded.leaders = run.candidates().next().map(|_| tenures(run, &run.leaders.terms()));
+        recorded.unobserved = tenures(run, &run.leaders.unobserved());
+    }
     recorded.length_ns = run.now_ns();
-    recorded.computer = Some(Computer {
+    recorded.computer = (!run.spec.deterministic).then(|| Computer {
         engine: format!("a cluster of {}", recorded.nodes.join(", ")),
         cores: available_parallelism().map_or(1, |cores| cores.get() as u32),
         late_ns: delays.longest(),
@@ -227,8 +262,13 @@ fn collect(run: &Run, delays: &Delays) -> Recorded {
     });
     let nodes = run.nodes.iter().map(|node| (node.name().to_string(), &node.host.log));
     let clients = run.clients.iter().enumerate().map(|(n, slot)| (client_name(n), &slot.log));
+    let logs = Vec::from_iter(nodes.chain(clients));
     recorded.logs =
-        nodes.chain(clients).map(|(host, log)| (format!("{host}.log"), log.contents())).collect();
+        logs.iter().map(|(host, log)| (format!("{host}.log"), log.contents())).collect();
+    if run.spec.deterministic {
+        let origin = run.load_start.get().copied().unwrap_or_else(Instant::now);
+        recorded.logs.push((MERGED_LOG.into(), log::merge(&logs, origin)));
+    }
     recorded
 }
 

@@ -100,7 +100,7 @@ pub fn check_successes_while_down(run: &Run) {
 
 /// Takes back the effects of faults on a node that never exchanged a packet, while others did.
 pub fn check_isolated_targets(run: &Run) {
-    let has_talked = |node: &Node| run.network.with_switch(|it| it.has_talked(node.host.number));
+    let has_talked = |node: &Node| run.network.has_talked(node.host.number);
     let terms = run.leaders.terms();
     let has_led = |node: &Node| terms.iter().any(|term| term.node == node.host.number);
     let unused = run.nodes.iter().filter(|node| !has_talked(node) && !has_led(node));

@@ -25,12 +25,16 @@ const REMOVED: &[&str] = &[
     "XDG_RUNTIME_DIR",
 ];
 
+/// The variables that a deterministic run inherits in any case.
+const STABLE: &[&str] =
+    &["CLASSPATH", "HOME", "JAVA_HOME", "LANG", "NODE_PATH", "PATH", "PYTHONPATH", "USER"];
+
 /// The variables that all hosts have in common.
 pub fn common(spec: &ClusterSpec, seed: u64) -> Variables {
     let here =
         if needs_alias(spec) { layout::inside(layout::HERE).into() } else { spec.folder.clone() };
     let nodes: Vec<String> = spec.nodes().map(|(name, _)| name).collect();
-    let mut variables = inherited();
+    let mut variables = inherited(spec);
     variables.extend(spec.vars.clone());
     let own = [
         ("AFTERMATH", layout::inside(layout::PROGRAM)),
@@ -55,18 +59,37 @@ pub fn path(spec: &ClusterSpec, here: &Path) -> String {
     format!("{}:{}:{SBIN}", here.join(TOOLS).display(), user.as_deref().unwrap_or(DEFAULT_PATH))
 }
 
-fn inherited() -> Variables {
+/// Every variable moves a program's memory, and so can change a deterministic run. Such a run gets
+/// only those that are the same in each of a user's shells, and those that its scripts name.
+fn inherited(spec: &ClusterSpec) -> Variables {
+    let of_roles = spec.roles.iter().flat_map(|role| {
+        [&role.ready, &role.leads, &role.setup, &role.prepare]
+            .into_iter()
+            .flatten()
+            .chain([&role.start])
+    });
+    let scripts = of_roles.chain(&spec.version_from).chain([&spec.client.run]);
+    let named = BTreeSet::from_iter(
+        scripts.flat_map(|script| script.split('$').skip(1)).filter_map(|rest| {
+            rest.trim_start_matches('{')
+                .split(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+                .next()
+        }),
+    );
     std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
         .filter(|(name, _)| {
             !REMOVED.contains(&name.as_str()) && !name.to_ascii_lowercase().ends_with("_proxy")
+        })
+        .filter(|(name, _)| {
+            !spec.deterministic || STABLE.contains(&&**name) || named.contains(&**name)
         })
         .collect()
 }
 
 /// The user's files and folders that hosts need, and that their fresh folders would hide.
 pub fn kept_paths(spec: &ClusterSpec) -> BTreeSet<PathBuf> {
-    let mut variables = inherited();
+    let mut variables = inherited(spec);
     variables.retain(|name, _| ["PATH", "HOME", "PREFIX"].iter().any(|end| name.ends_with(end)));
     let values = variables.values().chain(spec.vars.values()).chain(spec.needs.keys());
     let named = values.flat_map(|value| value.split(':')).map(PathBuf::from);

@@ -25,7 +25,7 @@ pub enum Purpose {
     SelfTest,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct Response {
     pub recorded: Recorded,
     /// The results of a self-test.

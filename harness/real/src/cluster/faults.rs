@@ -3,6 +3,7 @@
 use super::client::Handle;
 use super::instance::{Instance, Life};
 use super::node::Node;
+use super::orders::Order;
 use super::protocol::Exit;
 use super::run::Run;
 use super::switch::Rule;
@@ -17,7 +18,7 @@ use aftermath_core::seed::{Draw, Seed};
 use rustix::process::Signal;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 /// A fault that has found its target.
@@ -159,9 +160,7 @@ impl<'r> Active<'r> {
         let run = self.run;
         run.sample_peer_bytes();
         self.started = Instant::now();
-        run.network.with_switch(|switch| {
-            self.rules.drain(..).for_each(|rule| switch.add_rule(self.number, rule));
-        });
+        run.network.add_rules(self.number, std::mem::take(&mut self.rules));
         let mut recorded = run.recorded.lock();
         for (nth, (client, slot)) in recorded.clients.iter_mut().zip(&run.clients).enumerate() {
             let hosts = [slot.node, run.nodes.len() + nth];
@@ -318,7 +317,7 @@ impl<'r> Active<'r> {
     }
 
     pub fn heal(self) -> Result<(), String> {
-        let frames = self.run.network.with_switch(|switch| switch.remove_rule(self.number));
+        let frames = self.run.network.remove_rules(self.number);
         let is_slow = matches!(self.effect, Effect::Link(LinkEffect::Slow { .. }));
         let verb = if is_slow { "delayed" } else { "dropped" };
         self.handles().for_each(Handle::release);
@@ -380,12 +379,20 @@ impl<'r> Active<'r> {
 
 /// The syncs of a node that faults with this effect have hit so far.
 fn syncs_hit(node: &Node, effect: Effect) -> u64 {
-    let of_life = |life: &Arc<Life>| match effect {
-        Effect::Storage(StorageEffect::Slow { .. }) => life.delayed_syncs.load(Ordering::SeqCst),
-        Effect::Storage(StorageEffect::Refuse { .. }) => life.failed_syncs.load(Ordering::SeqCst),
-        _ => 0,
+    let host = node.host.number;
+    let (order, count): (_, fn(&Life) -> &AtomicU64) = match effect {
+        Effect::Storage(StorageEffect::Slow { .. }) => {
+            (Order::DelayedSyncs(host), |life| &life.delayed_syncs)
+        }
+        Effect::Storage(StorageEffect::Refuse { .. }) => {
+            (Order::FailedSyncs(host), |life| &life.failed_syncs)
+        }
+        _ => return 0,
     };
-    node.lives().iter().map(of_life).sum()
+    if node.host.config.is_simulated {
+        return order.give();
+    }
+    node.lives().iter().map(|life| count(life).load(Ordering::SeqCst)).sum()
 }
 
 fn kills(effect: Effect) -> bool {

@@ -92,7 +92,7 @@ fn write_and_read(run: &Run, start_ns: u64) -> Result<Option<usize>, String> {
 }
 
 fn wait_for_one_leader(run: &Run, deadline: Instant) {
-    let begun = Instant::now();
+    let (begun, _interest) = (Instant::now(), run.watch_leaders());
     poll_until(deadline, || {
         let mut up = run.candidates().filter(|node| node.is_expected_up()).peekable();
         let is_over = up.peek().is_none()
@@ -105,7 +105,7 @@ fn wait_for_one_leader(run: &Run, deadline: Instant) {
 
 /// The leader's client. If there is none, the clients of running nodes take turns after errors.
 pub fn choose_client(run: &Run, errors: usize) -> usize {
-    let leader = run.leaders.current().pop();
+    let leader = run.leader();
     let of_leader = run.clients.iter().position(|slot| Some(slot.node) == leader);
     of_leader.unwrap_or_else(|| {
         let mut clients: Vec<usize> = run.clients_up().collect();

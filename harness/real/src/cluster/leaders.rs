@@ -1,14 +1,18 @@
-//! Who leads when. A thread for each node runs its leader probe about ten times a second.
+//! Who leads when. A thread for each node runs its leader probe about ten times a second. In
+//! virtual time probes cost more than the cluster, so they run only while the answer is needed.
 
 use super::instance::Instance;
 use super::node::Node;
 use super::protocol::{Exit, ScriptResult};
-use super::sync::{Lock, sleep_until};
+use super::sync::{Lock, poll_until, sleep_until};
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Condvar};
 use std::time::{Duration, Instant};
 
 const PERIOD: Duration = Duration::from_millis(100);
+
+/// How long the first answers are waited for when probing starts again.
+pub const WARM_UP: Duration = Duration::from_millis(150);
 
 /// A probe that fails only after this long has not seen whether the node led meanwhile.
 const OBSERVES_WITHIN: Duration = Duration::from_secs(2);
@@ -22,11 +26,26 @@ pub struct Term {
     pub until: Instant,
 }
 
-#[derive(Default)]
-pub struct Leaders(Lock<State>);
+pub struct Leaders {
+    pub are_always_watched: bool,
+    state: Lock<State>,
+    demanded: Condvar,
+}
+
+/// Keeps the probes running.
+pub struct Interest<'l>(&'l Leaders);
+
+impl Drop for Interest<'_> {
+    fn drop(&mut self) {
+        self.0.state.lock().interests -= 1;
+    }
+}
 
 #[derive(Default)]
 struct State {
+    interests: u32,
+    /// Probes that started before this time are outdated, because none followed them.
+    valid_from: Option<Instant>,
     terms: Vec<Term>,
     /// The times in which a node ran and its probes observed nothing.
     unobserved: Vec<Term>,
@@ -68,17 +87,49 @@ impl State {
 }
 
 impl Leaders {
+    pub fn new(are_always_watched: bool) -> Leaders {
+        let state = Lock::new(State { interests: are_always_watched.into(), ..State::default() });
+        Leaders { are_always_watched, state, demanded: Condvar::new() }
+    }
+
+    /// Starts the probes unless they run, and gives them a moment to answer.
+    pub fn demand(&self, candidates: &[&Node]) -> Interest<'_> {
+        let valid_from = {
+            let mut state = self.state.lock();
+            state.interests += 1;
+            if state.interests == 1 {
+                state.valid_from = Some(Instant::now() - PERIOD);
+            }
+            state.valid_from
+        };
+        self.demanded.notify_all();
+        if let Some(from) = valid_from {
+            poll_until(from + PERIOD + WARM_UP, || {
+                let mut up = candidates.iter().filter(|node| node.running().is_some());
+                up.all(|node| self.is_probed_since(node.host.number, from)).then_some(())
+            });
+        }
+        Interest(self)
+    }
+
+    /// Whether a probe has told what this node is now.
+    pub fn is_known(&self, node: usize) -> bool {
+        let valid_from = self.state.lock().valid_from;
+        valid_from.is_none_or(|from| self.is_probed_since(node, from))
+    }
+
     /// Probes a node for the rest of the run. Calls `on_timeout` when it stops answering although
     /// it is not paused: it may then lead unobserved.
     pub fn watch(&self, node: &Node, probe: &str, on_timeout: impl Fn()) -> ! {
         let mut previous = Exit::SUCCESS;
         loop {
+            drop(self.demanded.wait_while(self.state.lock(), |state| state.interests == 0));
             let started = Instant::now();
             if let Some(instance) = node.running().filter(|instance| instance.has_started()) {
                 let asked = (started, Arc::clone(&instance), instance.resumes());
-                self.0.lock().asked.insert(node.host.number, asked);
+                self.state.lock().asked.insert(node.host.number, asked);
                 let result = instance.probe(probe);
-                self.0.lock().end_probe(node.host.number, Some(result.exit));
+                self.state.lock().end_probe(node.host.number, Some(result.exit));
                 if result.exit == Exit::TimedOut && previous != result.exit && !instance.is_paused()
                 {
                     on_timeout();
@@ -92,7 +143,7 @@ impl Leaders {
 
     fn record(&self, node: usize, instance: Arc<Instance>, started: Instant, result: ScriptResult) {
         let (now, resumes) = (Instant::now(), instance.resumes());
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         let previous =
             state.latest.get(&node).filter(|last| Arc::ptr_eq(&last.instance, &instance));
         let since = previous.and_then(|last| last.leads_since);
@@ -120,9 +171,10 @@ impl Leaders {
 
     /// The running nodes whose last probe succeeded. The one that began to lead last comes last.
     pub fn current(&self) -> Vec<usize> {
-        let state = self.0.lock();
+        let state = self.state.lock();
         let running = state.latest.iter().filter(|(_, last)| last.instance.end().is_none());
         let mut leaders: Vec<(Instant, usize)> = running
+            .filter(|(_, last)| Some(last.started) >= state.valid_from)
             .filter_map(|(node, last)| Some((last.term.and(last.leads_since)?, *node)))
             .collect();
         leaders.sort();
@@ -131,16 +183,16 @@ impl Leaders {
 
     /// Whether a probe of this node has finished that started after this time.
     pub fn is_probed_since(&self, node: usize, time: Instant) -> bool {
-        self.0.lock().latest.get(&node).is_some_and(|last| last.started >= time)
+        self.state.lock().latest.get(&node).is_some_and(|last| last.started >= time)
     }
 
     pub fn last_result(&self, node: usize) -> Option<ScriptResult> {
-        self.0.lock().latest.get(&node).map(|last| last.result.clone())
+        self.state.lock().latest.get(&node).map(|last| last.result.clone())
     }
 
     /// The times in which a node ran and its probes hung or could not run. Call it at the end.
     pub fn unobserved(&self) -> Vec<Term> {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         Vec::from_iter(state.asked.keys().copied())
             .into_iter()
             .for_each(|node| state.end_probe(node, None));
@@ -149,6 +201,6 @@ impl Leaders {
 
     /// In the order of their start.
     pub fn terms(&self) -> Vec<Term> {
-        self.0.lock().terms.clone()
+        self.state.lock().terms.clone()
     }
 }

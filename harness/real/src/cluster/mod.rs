@@ -14,7 +14,8 @@
 //! | `startup`, `load`, `schedule`, `finish` | the phases of a run |
 //! | `reads`, `replicas`, `doubts`, `controls` | the evidence that a run needs, and the self-test |
 //! | `faults`, `targets`, `shapes` | injecting and healing |
-//! | `disk`, `traced` | the disk and the clock of a node, from the controller and from the inside |
+//! | `disk`, `traced`, `syncs` | the disk and the clock of a node, from outside and from inside |
+//! | `simulator`, `orders` | virtual time, with a tracer around the controller |
 //! | `leaders`, `supervisor`, `fence` | threads that watch the nodes |
 //! | `node`, `instance`, `client`, `answer`, `host`, `log` | the controller's side of the hosts |
 //! | `agent`, `protocol` | the inside of a host |
@@ -44,6 +45,7 @@ mod mounts;
 mod netlink;
 mod network;
 mod node;
+mod orders;
 pub mod protocol;
 mod reads;
 mod replicas;
@@ -51,10 +53,13 @@ mod run;
 pub mod sandbox;
 mod schedule;
 mod shapes;
+#[cfg_attr(not(all(target_arch = "x86_64", target_env = "gnu")), path = "no_simulator.rs")]
+mod simulator;
 mod startup;
 mod supervisor;
 mod switch;
 mod sync;
+mod syncs;
 mod targets;
 mod topology;
 mod traced;
@@ -93,6 +98,9 @@ impl Hosts for Cluster {
     fn check(&self, request: &Request) -> Result<(), RunError> {
         static PROBE: OnceLock<Result<(), String>> = OnceLock::new();
         validate::validate(&self.0, workload(request)?)?;
+        if self.0.deterministic {
+            simulator::check()?;
+        }
         PROBE.get_or_init(sandbox::probe).clone()?;
         Ok(validate::check_machine(workload(request)?)?)
     }

@@ -1,9 +1,13 @@
 //! The network of a run. Each host has a network namespace with one end of a veth pair. The other
 //! ends have no addresses, and threads copy frames between them through packet sockets.
+//!
+//! In a deterministic run the simulator carries the packets. The links then only show the hosts
+//! their addresses.
 
 use super::frame;
 use super::netlink::{Netlink, Peer};
-use super::switch::Switch;
+use super::orders::Order;
+use super::switch::{Rule, Switch};
 use super::sync::Lock;
 use nix::errno::Errno;
 use nix::ifaddrs::getifaddrs;
@@ -41,6 +45,7 @@ pub struct Network {
     /// Signals that the next delayed frame has changed.
     delayed: Condvar,
     next_index: AtomicU32,
+    is_simulated: bool,
 }
 
 struct State {
@@ -59,20 +64,49 @@ impl State {
 
 impl Network {
     /// Starts a switch in the network namespace of this process, which must be a new one.
-    pub fn start(switch: Switch) -> Arc<Network> {
+    pub fn start(switch: Switch, is_simulated: bool) -> Arc<Network> {
         disable_ipv6();
         let network = Arc::new(Network {
             state: Lock::new(State { switch, ports: BTreeMap::new() }),
             delayed: Condvar::new(),
             next_index: AtomicU32::new(FIRST_PORT_INDEX),
+            is_simulated,
         });
         let shared = Arc::clone(&network);
         thread::spawn(move || shared.deliver_delayed());
         network
     }
 
-    pub fn with_switch<T>(&self, use_switch: impl FnOnce(&mut Switch) -> T) -> T {
-        use_switch(&mut self.state.lock().switch)
+    /// The answer of the simulator, if there is one.
+    fn order(&self, order: Order) -> Option<u64> {
+        self.is_simulated.then(|| order.give())
+    }
+
+    /// Starts the rules of a fault, all at one instant.
+    pub fn add_rules(&self, fault: usize, rules: Vec<Rule>) {
+        let switch = &mut self.state.lock().switch;
+        if !self.is_simulated {
+            rules.into_iter().for_each(|rule| switch.add_rule(fault, rule));
+        } else if !rules.is_empty() {
+            Order::AddRule(fault, rules.iter().flat_map(|rule| switch.links(rule)).collect())
+                .give();
+        }
+    }
+
+    /// Returns the number of packets that they have dropped or delayed.
+    pub fn remove_rules(&self, fault: usize) -> u64 {
+        let packets = self.order(Order::RemoveRule(fault));
+        packets.unwrap_or_else(|| self.state.lock().switch.remove_rule(fault))
+    }
+
+    pub fn has_talked(&self, host: usize) -> bool {
+        let bytes = self.order(Order::HostBytes(host));
+        bytes.map_or_else(|| self.state.lock().switch.has_talked(host), |bytes| bytes > 0)
+    }
+
+    /// The bytes that nodes have sent to nodes.
+    pub fn peer_bytes(&self) -> u64 {
+        self.order(Order::PeerBytes).unwrap_or_else(|| self.state.lock().switch.peer_bytes())
     }
 
     /// Creates a network namespace for a host, connects it to the switch, and returns it.
@@ -85,6 +119,9 @@ impl Network {
             scope.spawn(|| enter_new_namespace(host, address, &peer)).join().expect("no panic")
         })?;
         Netlink::open()?.set_up(index)?;
+        if self.order(Order::Plug(host)).is_some() {
+            return Ok(namespace);
+        }
         let port = Arc::new(open_port(&name)?);
         self.state.lock().ports.insert(host, Arc::clone(&port));
         let network = Arc::clone(self);
@@ -94,6 +131,7 @@ impl Network {
 
     /// Disconnects a host's namespace for good.
     pub fn unplug(&self, host: usize) {
+        self.order(Order::Unplug(host));
         self.state.lock().ports.remove(&host);
     }
 

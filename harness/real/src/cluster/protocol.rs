@@ -25,6 +25,8 @@ pub struct Config {
     pub start: String,
     /// A client's script gets the agent's stdin and stdout, so its agent exchanges no messages.
     pub is_client: bool,
+    /// Whether it runs in virtual time, where the simulator is its tracer.
+    pub is_simulated: bool,
     /// Set if a fault needs the tracer.
     pub trace: Option<Trace>,
 }

@@ -1,7 +1,7 @@
 //! The state that the threads of a run share.
 
 use super::client::{Client, Handle};
-use super::leaders::Leaders;
+use super::leaders::{Interest, Leaders};
 use super::log::Log;
 use super::network::Network;
 use super::node::Node;
@@ -110,9 +110,20 @@ impl Run {
         self.nodes.iter().filter(|node| node.role.leads.is_some())
     }
 
+    /// Has the leader probes run for as long as the result is kept.
+    pub fn watch_leaders(&self) -> Interest<'_> {
+        self.leaders.demand(&Vec::from_iter(self.candidates()))
+    }
+
+    /// The node that began to lead last, of those that lead now.
+    pub fn leader(&self) -> Option<usize> {
+        let _interest = self.watch_leaders();
+        self.leaders.current().pop()
+    }
+
     pub fn sample_peer_bytes(&self) {
         let mut recorded = self.recorded.lock();
-        let bytes = self.network.with_switch(|switch| switch.peer_bytes());
+        let bytes = self.network.peer_bytes();
         recorded.peer_bytes.push((self.now_ns(), bytes));
     }
 }

@@ -43,6 +43,9 @@ pub fn probe() -> Result<(), String> {
 pub fn run(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Recorded, String> {
     let begun = Instant::now();
     let Response { recorded, busy, .. } = respond(spec, plan, Purpose::Workload)?;
+    if spec.deterministic {
+        return Ok(recorded);
+    }
     Ok(Recorded { harness_ns: begun.elapsed().saturating_sub(busy).as_nanos() as u64, ..recorded })
 }
 

@@ -1,8 +1,10 @@
 //! When faults start and heal, and when the load ends. Each group of faults has a thread.
 
 use super::faults::{self, Active};
+use super::leaders::WARM_UP;
 use super::run::Run;
 use super::sync::{in_parallel, sleep_until};
+use super::targets::needs_leader;
 use aftermath_core::hosts::{HostAt, HostFault};
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering;
@@ -58,8 +60,12 @@ fn inject<'r>(
         }
         HostAt::Mark { .. } | HostAt::Point { .. } => unreachable!("the plan has been validated"),
     };
+    sleep_until(due - WARM_UP);
+    let is_aimed = group.iter().any(|number| needs_leader(&run.plan.faults[*number].place));
+    let interest = is_aimed.then(|| run.watch_leaders());
     sleep_until(due);
     let all = faults::start(run, group)?;
+    drop(interest);
     let started = all.first().map_or_else(Instant::now, |active| active.started);
     group.iter().for_each(|number| _ = starts[*number].set(started));
     in_parallel(&all, Active::complete).into_iter().collect::<Result<(), String>>()?;

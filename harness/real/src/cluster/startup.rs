@@ -155,7 +155,7 @@ pub fn version(node: &Node, script: &str) -> Result<String, String> {
 /// Waits until exactly one node leads, if any has a leader probe.
 pub fn wait_for_leader(run: &Run) -> Result<(), String> {
     let Some(first) = run.candidates().next() else { return Ok(()) };
-    let begun = Instant::now();
+    let (begun, _interest) = (Instant::now(), run.watch_leaders());
     let results = || {
         run.candidates().filter_map(|node| Some((node, run.leaders.last_result(node.host.number)?)))
     };
@@ -205,7 +205,7 @@ pub fn warm_up(run: &Run) -> Result<(), String> {
     let within = run.ready_within();
     start_clients(run)?;
     let deadline = Instant::now() + within;
-    let leader = run.leaders.current().pop();
+    let leader = run.leader();
     let first = run.clients.iter().position(|slot| Some(slot.node) == leader).unwrap_or(0);
     let mut timeouts = 0;
     for client in (0..run.clients.len()).cycle().skip(first) {

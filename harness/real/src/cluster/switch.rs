@@ -19,14 +19,11 @@ pub struct Rule {
 }
 
 impl Rule {
-    fn applies(&self, from: usize, to: usize, frame: &[u8]) -> bool {
-        let is_forward = self.from.contains(&from) && self.to.contains(&to);
-        if self.both_ways {
-            is_forward || self.from.contains(&to) && self.to.contains(&from)
-        } else {
-            // Without ARP, the other direction would fail too.
-            is_forward && frame::lookup_target(frame).is_none()
-        }
+    fn applies(&self, link: [usize; 2], sides: &[usize]) -> bool {
+        let is_named = |host: &usize| self.from.contains(host) || self.to.contains(host);
+        let [from, to] = link.map(|host| if is_named(&host) { host } else { sides[host] });
+        let leads = |from, to| self.from.contains(from) && self.to.contains(to);
+        from != to && (leads(&from, &to) || self.both_ways && leads(&to, &from))
     }
 }
 
@@ -80,6 +77,13 @@ impl Switch {
     /// Returns the number of frames that the rules of the fault have dropped or delayed.
     pub fn remove_rule(&mut self, fault: usize) -> u64 {
         self.rules.extract_if(.., |(own, ..)| *own == fault).map(|(.., frames)| frames).sum()
+    }
+
+    /// The senders and receivers between which a rule applies.
+    pub fn links(&self, rule: &Rule) -> Vec<(usize, usize)> {
+        let hosts = || 0..self.sides.len();
+        let all = hosts().flat_map(|from| hosts().map(move |to| (from, to)));
+        all.filter(|(from, to)| rule.applies([*from, *to], &self.sides)).collect()
     }
 
     pub fn has_talked(&self, host: usize) -> bool {
@@ -137,10 +141,9 @@ impl Switch {
             .is_some_and(|target| target != self.addresses[to] && self.addresses.contains(&target));
         let (mut delay_ns, mut is_dropped) = (0u64, false);
         for (_, rule, frames) in &mut self.rules {
-            let is_named = |host: &usize| rule.from.contains(host) || rule.to.contains(host);
-            let [from, to] =
-                [from, to].map(|host| if is_named(&host) { host } else { self.sides[host] });
-            if from == to || !rule.applies(from, to, frame) {
+            // Without ARP, the other direction would fail too.
+            let is_spared = !rule.both_ways && frame::lookup_target(frame).is_some();
+            if is_spared || !rule.applies([from, to], &self.sides) {
                 continue;
             }
             match rule.effect {

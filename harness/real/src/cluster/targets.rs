@@ -5,6 +5,7 @@ use super::sync::poll_until;
 use super::topology::client_name;
 use aftermath_core::cluster::TARGET_WAIT_NS;
 use aftermath_core::cluster::{CLIENTS, FOLLOWER, LEADER, MAJORITY, MINORITY, OTHERS, RANDOM};
+use aftermath_core::hosts::HostPlace;
 use aftermath_core::seed::Seed;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -21,6 +22,15 @@ pub fn resolve<const N: usize>(
     poll_until(Instant::now() + Duration::from_nanos(TARGET_WAIT_NS), || {
         resolve_now(run, fault, lists)
     })
+}
+
+/// Whether resolving a place needs to know who leads.
+pub fn needs_leader(place: &HostPlace) -> bool {
+    let is_relative = |name: &String| name == LEADER || name == FOLLOWER;
+    match place {
+        HostPlace::Host(name) | HostPlace::Marked(name) => is_relative(name),
+        HostPlace::Link { from, to, .. } => from.iter().chain(to).any(is_relative),
+    }
 }
 
 /// The end of a link that the fault cuts off or slows down, as opposed to the rest of the cluster.
@@ -82,8 +92,11 @@ fn resolve_now<const N: usize>(
         let found: Vec<usize> = match name {
             LEADER => vec![*leaders.iter().rfind(|node| is_awake(run, **node))?],
             FOLLOWER => {
-                let is_follower =
-                    |node: &usize| run.nodes[*node].role.leads.is_some() && !leaders.contains(node);
+                let is_follower = |node: &usize| {
+                    run.nodes[*node].role.leads.is_some()
+                        && run.leaders.is_known(*node)
+                        && !leaders.contains(node)
+                };
                 vec![*shuffled(run, FOLLOWER, awake().filter(is_follower)).first()?]
             }
             _ if run.spec.has_name(name) => {

@@ -39,6 +39,7 @@ impl Topology {
             uid: None,
             start: spec.client.run.clone(),
             is_client: true,
+            is_simulated: spec.deterministic,
             trace: None,
         };
         let mut nodes = Vec::new();

@@ -3,12 +3,10 @@
 use super::layout;
 use super::protocol::{self, Config, Reply, Trace};
 use super::sync::Lock;
-use crate::disk::{Durable, Model};
-use crate::tracer::is_within;
-use aftermath_core::seed::{Draw, Seed};
+use super::syncs::{Syncs, folders};
 use aftermath_interpose::trace::{Observer, SyncCall, Tracer};
 use std::io;
-use std::path::PathBuf;
+use std::path::Path;
 use std::process::{Command, ExitStatus};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -16,35 +14,21 @@ use std::time::Duration;
 
 pub struct Traced {
     tracer: Tracer,
-    state: Arc<Lock<State>>,
+    state: Arc<Lock<Syncs>>,
     /// The exits of all processes of the node, which the tracer collects.
     pub exits: Lock<Receiver<(u32, ExitStatus)>>,
 }
 
-struct State {
-    trace: Trace,
-    disk: Durable,
-}
-
 struct Watcher {
-    state: Arc<Lock<State>>,
-    /// The folders of the disk, under each path that they have in the node.
-    folders: Vec<PathBuf>,
-    draw: Draw,
+    state: Arc<Lock<Syncs>>,
     exits: Sender<(u32, ExitStatus)>,
 }
 
 impl Traced {
     pub fn start(config: &Config, trace: Trace) -> io::Result<Traced> {
-        let inside = |folder: String| PathBuf::from(layout::inside(&folder));
-        let roots = layout::disk(&config.name).map(inside).to_vec();
-        let private = config.mounts.private.iter().map(std::fs::canonicalize);
-        let folders = private.chain(roots.iter().cloned().map(Ok)).collect::<io::Result<_>>()?;
-        let disk = Durable::open(roots, inside(layout::durable(&config.name)))?;
-        let state = Arc::new(Lock::new(State { trace, disk }));
-        let (exits, exited) = channel();
-        let draw = Seed(trace.seed).stream(&format!("syncs/{}", config.name));
-        let watcher = Watcher { state: Arc::clone(&state), folders, draw, exits };
+        let syncs = Syncs::open(&config.name, folders(config)?, trace, layout::inside)?;
+        let (state, (exits, exited)) = (Arc::new(Lock::new(syncs)), channel());
+        let watcher = Watcher { state: Arc::clone(&state), exits };
         let tracer = Tracer::start(trace.watch, trace.clock, watcher)?;
         Ok(Traced { tracer, state, exits: Lock::new(exited) })
     }
@@ -66,25 +50,19 @@ impl Traced {
 
 impl Observer for Watcher {
     fn delay(&mut self, sync: &SyncCall) -> Duration {
-        let delay_ns = self.state.lock().trace.sync_delay_ns;
-        if delay_ns == 0 || matches!(sync, SyncCall::Writes(_)) || !is_within(sync, &self.folders) {
-            return Duration::ZERO;
+        let delay_ns = self.state.lock().delay(sync);
+        if delay_ns > 0 {
+            protocol::reply(&Reply::SyncDelayed);
         }
-        protocol::reply(&Reply::SyncDelayed);
         Duration::from_nanos(delay_ns)
     }
 
     fn sync(&mut self, sync: &SyncCall) -> io::Result<bool> {
-        if !is_within(sync, &self.folders) {
-            return Ok(true);
-        }
-        let State { trace, disk } = &mut *self.state.lock();
-        let may_fail = matches!(sync, SyncCall::File(..));
-        if may_fail && self.draw.below(1_000_000) < trace.failing_ppm.into() {
+        let succeeds = self.state.lock().make(sync, Path::new("/"))?;
+        if !succeeds {
             protocol::reply(&Reply::SyncFailed);
-            return Ok(false);
         }
-        disk.sync(sync, if trace.is_harsh { Model::Harsh } else { Model::Ext4 }).map(|()| true)
+        Ok(succeeds)
     }
 
     fn exited(&mut self, id: u32, status: ExitStatus) {

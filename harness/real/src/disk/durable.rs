@@ -9,6 +9,7 @@ use std::io;
 use std::ops::Range;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 const NAMES: &str = "names";
 const COMMITTED: &str = "committed";
@@ -34,6 +35,8 @@ pub struct Durable {
     /// `None` until the first [`Durable::flush`]. Syncs before that need no copies.
     pub(super) names: Option<Names>,
     pub(super) lister: Lister,
+    /// Whether the tracer dates each change to the nanosecond, where the kernel would round down.
+    pub has_exact_dates: bool,
 }
 
 impl Durable {
@@ -41,7 +44,13 @@ impl Durable {
         fs::create_dir_all(&store)?;
         let names = unless_gone(fs::read(store.join(NAMES)))?;
         let names = names.map(|bytes| postcard::from_bytes(&bytes).map_err(io::Error::other));
-        Ok(Durable { roots, store, names: names.transpose()?, lister: Lister::default() })
+        Ok(Durable {
+            roots,
+            store,
+            names: names.transpose()?,
+            lister: Lister::default(),
+            has_exact_dates: false,
+        })
     }
 
     /// Whether a store has been flushed.
@@ -136,6 +145,9 @@ impl Durable {
         let mut options = File::options();
         let marker = options.write(true).create(true).open(self.store.join(COMMITTED))?;
         marker.write_all_at(b"\n", 0)?;
+        if self.has_exact_dates {
+            marker.set_modified(UNIX_EPOCH + UNIX_EPOCH.elapsed().unwrap_or_default())?;
+        }
         let tree = self.settled_tree()?;
         let Some(old) = self.names.as_ref().filter(|old| **old != tree.names) else {
             return Ok(());

@@ -160,6 +160,11 @@ impl Stack {
         Ok(())
     }
 
+    /// Whether this is an address of the host on which no UDP socket is bound.
+    pub fn refuses_datagrams(&mut self, to: SocketAddrV4) -> bool {
+        is_local(self.address, to) && self.udp.receiver(to).is_none()
+    }
+
     pub fn receive(&mut self, packet: Packet) {
         if let Some(header) = packet.tcp {
             if let Some(reset) = self.tcp.receive(header, &packet) {

@@ -18,7 +18,7 @@ mod order;
 mod stop;
 mod supervisor;
 mod targets;
-mod wire;
+pub(crate) mod wire;
 mod workload;
 
 pub(crate) use workload::{record, survey_workload};

@@ -18,6 +18,30 @@ use std::collections::{BTreeMap, BTreeSet};
 /// After so many ms without an answer, TCP sends a packet again.
 const REPEATED_AFTER: u64 = 200;
 
+/// What the wire needs to know of a fault.
+pub(crate) trait LinkFault {
+    /// Its effect on packets from one host to another, if it is on and about them.
+    fn on_link(&self, from: usize, to: usize) -> Option<LinkEffect>;
+    /// It had this effect so many more times.
+    fn had(&mut self, effect: &str, times: u64);
+    /// Whether the network keeps the packets that it holds back.
+    fn keeps_packets(&self) -> bool;
+}
+
+impl LinkFault for Fault {
+    fn on_link(&self, from: usize, to: usize) -> Option<LinkEffect> {
+        Fault::on_link(self, from, to)
+    }
+
+    fn had(&mut self, effect: &str, times: u64) {
+        Fault::had(self, effect, times);
+    }
+
+    fn keeps_packets(&self) -> bool {
+        self.effect == Effect::Link(LinkEffect::Hold)
+    }
+}
+
 #[derive(Clone)]
 struct Parcel {
     /// The numbers of the hosts.
@@ -97,7 +121,7 @@ impl Wire {
         now: u64,
         (from, to): (usize, usize),
         packet: Packet,
-        faults: &mut [Fault],
+        faults: &mut [impl LinkFault],
     ) {
         self.sent += 1;
         let place = packet.tcp.map(|header| (header.receiver, self.sent));
@@ -115,7 +139,7 @@ impl Wire {
         parcels.into_iter().flatten().map(|(at, _)| *at).chain(resets).chain(ready).min()
     }
 
-    fn pass(&mut self, now: u64, parcel: Parcel, faults: &mut [Fault]) {
+    fn pass(&mut self, now: u64, parcel: Parcel, faults: &mut [impl LinkFault]) {
         let fate = self.fate(now, &parcel, faults);
         // Nothing waits for a bare acknowledgement, since any later segment replaces it.
         if let Some(place) = parcel.place
@@ -142,7 +166,7 @@ impl Wire {
         }
     }
 
-    fn fate(&mut self, now: u64, parcel: &Parcel, faults: &mut [Fault]) -> Fate {
+    fn fate(&mut self, now: u64, parcel: &Parcel, faults: &mut [impl LinkFault]) -> Fate {
         let (tcp, mut late_by, mut copy_after) = (parcel.place.is_some(), 0, None);
         for (number, fault) in faults.iter_mut().enumerate() {
             let Some(effect) = fault.on_link(parcel.from, parcel.to) else { continue };
@@ -199,7 +223,12 @@ impl Wire {
     }
 
     /// The fault that has cut the ACKs for this segment's sender for a retransmission timeout.
-    fn stalling_fault(&mut self, now: u64, parcel: &Parcel, faults: &[Fault]) -> Option<usize> {
+    fn stalling_fault(
+        &mut self,
+        now: u64,
+        parcel: &Parcel,
+        faults: &[impl LinkFault],
+    ) -> Option<usize> {
         let (receiver, _) = parcel.place?;
         let number = faults.iter().position(|fault| {
             matches!(
@@ -238,7 +267,7 @@ impl Wire {
     pub fn repeat(
         &mut self,
         now: u64,
-        faults: &mut [Fault],
+        faults: &mut [impl LinkFault],
         is_open: impl Fn(usize, EndId) -> bool,
     ) {
         for parcel in self.dropped.remove(&now).unwrap_or_default() {
@@ -278,7 +307,7 @@ impl Wire {
     }
 
     /// A fault that cuts a link has begun: packets that are under way meet it as well.
-    pub fn cut(&mut self, now: u64, number: usize, faults: &mut [Fault]) {
+    pub fn cut(&mut self, now: u64, number: usize, faults: &mut [impl LinkFault]) {
         let met = |parcel: &mut Parcel| faults[number].on_link(parcel.from, parcel.to).is_some();
         let met: Vec<Parcel> =
             self.under_way.values_mut().flat_map(|parcels| parcels.extract_if(.., met)).collect();
@@ -289,12 +318,12 @@ impl Wire {
 
     /// A fault that held packets back is over. Unless the network has kept them, their senders
     /// have to repeat them.
-    pub fn release(&mut self, now: u64, number: usize, faults: &mut [Fault]) {
+    pub fn release(&mut self, now: u64, number: usize, faults: &mut [impl LinkFault]) {
         if let Some(stall) = self.stalls.remove(&number) {
             self.dropped.entry(now).or_default().extend(stall.unsent);
         }
         let held = self.held.remove(&number).unwrap_or_default();
-        if faults[number].effect == Effect::Link(LinkEffect::Hold) {
+        if faults[number].keeps_packets() {
             held.into_iter().for_each(|parcel| self.pass(now, parcel, faults));
         } else {
             self.dropped.entry(now).or_default().extend(held);

@@ -1,9 +1,8 @@
 //! Buffers and socket addresses in the memory of a caller.
 
-use crate::sockets::Address;
-use libc::{c_int, socklen_t};
+use crate::sockets::{Address, decode, encode};
+use libc::socklen_t;
 use std::io::{Error, Result};
-use std::net::{SocketAddr, SocketAddrV6};
 use std::slice;
 
 /// # Safety
@@ -49,40 +48,4 @@ pub(super) unsafe fn read_address(at: usize, length: usize) -> Result<Address> {
     // SAFETY: the caller's promise.
     let address = decode(unsafe { bytes(at, length as socklen_t as usize) });
     address.ok_or(Error::from_raw_os_error(libc::EINVAL))
-}
-
-/// The bytes of a `sockaddr_in`, `sockaddr_in6` or `sockaddr_un`.
-pub(super) fn encode(address: &Address) -> Vec<u8> {
-    let family = |family: c_int| (family as u16).to_ne_bytes();
-    match address {
-        Address::None => Vec::new(),
-        Address::Unix(name) => {
-            let end: &[u8] = if matches!(name[..], [1..=255, ..]) { &[0] } else { &[] };
-            [&family(libc::AF_UNIX), &name[..], end].concat()
-        }
-        Address::Ip(SocketAddr::V4(address)) => {
-            let (port, ip) = (address.port().to_be_bytes(), address.ip().octets());
-            [&family(libc::AF_INET)[..], &port, &ip, &[0; 8]].concat()
-        }
-        Address::Ip(SocketAddr::V6(address)) => {
-            let (port, ip) = (address.port().to_be_bytes(), address.ip().octets());
-            [&family(libc::AF_INET6)[..], &port, &[0; 4], &ip, &[0; 4]].concat()
-        }
-    }
-}
-
-/// `None` if the bytes are too few for their family.
-fn decode(bytes: &[u8]) -> Option<Address> {
-    let (family, rest) = bytes.split_first_chunk()?;
-    let port = rest.first_chunk().copied().map(u16::from_be_bytes);
-    Some(match c_int::from(u16::from_ne_bytes(*family)) {
-        libc::AF_INET => Address::Ip((*rest.get(2..)?.first_chunk::<4>()?, port?).into()),
-        libc::AF_INET6 => {
-            let ip = *rest.get(6..)?.first_chunk::<16>()?;
-            Address::Ip(SocketAddrV6::new(ip.into(), port?, 0, 0).into())
-        }
-        libc::AF_UNIX if rest.starts_with(&[0]) => Address::Unix(rest.into()),
-        libc::AF_UNIX => Address::Unix(rest.split(|byte| *byte == 0).next()?.into()),
-        _ => Address::None,
-    })
 }

@@ -1,6 +1,6 @@
 //! Host names: `getaddrinfo`, and `uname`, on which `gethostname` is built.
 
-use super::memory::encode;
+use crate::sockets::encode;
 use crate::sockets::{Address, INSTALLED, Sockets};
 use crate::system::gate::{real, refuse};
 use libc::{addrinfo, c_char, c_int, c_long};

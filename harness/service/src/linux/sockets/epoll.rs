@@ -14,11 +14,13 @@ use std::time::Duration;
 
 const REACTOR: &str = "reactor with a timerfd";
 
-pub(super) trait Watched: Send + Sync {
+pub trait Watched: Send + Sync {
     /// The events that hold now. The waker is woken once, when the next one occurs.
     fn events(&self, waker: Option<&Waker>) -> u32;
 
-    fn timer(&self) -> Option<&Timer>;
+    fn timer(&self) -> Option<&Timer> {
+        None
+    }
 }
 
 #[derive(Default)]
@@ -28,6 +30,8 @@ struct Queue {
     length: AtomicUsize,
     /// The process on whose clock the instance waits, once it has watched a timer.
     timed_by: OnceLock<Process>,
+    /// Woken whenever one joins.
+    watcher: Option<Waker>,
 }
 
 impl Queue {
@@ -40,7 +44,7 @@ impl Queue {
 }
 
 #[derive(Default)]
-pub(super) struct Epoll {
+pub struct Epoll {
     registrations: Mutex<BTreeMap<Fd, Arc<Registration>>>,
     /// The registrations that may have an event, in the order in which they were woken.
     woken: Arc<Queue>,
@@ -67,11 +71,30 @@ impl Wake for Registration {
                 let _ = check_owner(owner, REACTOR);
             }
             queue.change(|queue| queue.push_back(self));
+            queue.watcher.iter().for_each(Waker::wake_by_ref);
         }
     }
 }
 
 impl Epoll {
+    /// An instance that wakes `watcher` whenever it may have a new event.
+    pub fn watched_by(watcher: Waker) -> Epoll {
+        let woken = Arc::new(Queue { watcher: Some(watcher), ..Queue::default() });
+        Epoll { woken, ..Epoll::default() }
+    }
+
+    /// Whether a wait would report an event.
+    pub fn has_events(&self) -> bool {
+        while let Some(first) = self.woken.change(|queue| queue.front().cloned()) {
+            if first.events(&Waker::from(Arc::clone(&first))) != 0 {
+                return true;
+            }
+            self.woken.change(VecDeque::pop_front);
+            first.is_queued.store(false, Relaxed);
+        }
+        false
+    }
+
     pub fn control(
         &self,
         operation: i32,
@@ -134,12 +157,16 @@ impl Epoll {
 }
 
 impl Registration {
+    fn events(&self, waker: &Waker) -> u32 {
+        let target = self.target.upgrade().filter(|_| self.is_armed.load(Relaxed));
+        target.map_or(0, |it| it.events(Some(waker)) & (self.interest.mask | CLOSED | FAILED))
+    }
+
     fn take_event(self: Arc<Self>) -> Option<Event> {
         self.is_queued.store(false, Relaxed);
-        let target = self.target.upgrade().filter(|_| self.is_armed.load(Relaxed))?;
         let Event { mask: interest, data } = self.interest;
         let waker = Waker::from(Arc::clone(&self));
-        let mask = target.events(Some(&waker)) & (interest | CLOSED | FAILED);
+        let mask = self.events(&waker);
         if mask == 0 {
             return None;
         }

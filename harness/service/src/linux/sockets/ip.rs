@@ -3,23 +3,33 @@
 use super::address::{from_stack, to_stack};
 use super::options::Options;
 use super::{BACKLOG_MAX, CLOSED, FAILED, READ_CLOSED, READABLE, WRITABLE};
-use super::{error, lock, scatter, unsupported, when};
-use crate::kernel::{ANY_ADDRESS, DATAGRAM_BYTES_MAX, EndId, IPV6_LOOPBACK, Stack, Waiting};
+use super::{check_owner, error, lock, scatter, unsupported, when};
+use crate::kernel::{
+    ANY_ADDRESS, DATAGRAM_BYTES_MAX, EndId, IPV6_LOOPBACK, Kernel, Stack, Waiting,
+};
 use crate::net::record_send;
 use crate::process::Process;
-use aftermath_interpose::sockets::{Address, Received};
+use aftermath_interpose::sockets::{Address, Received, errno};
 use std::io::{ErrorKind, IoSlice, IoSliceMut, Result};
 use std::net::SocketAddrV4;
 use std::sync::{Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
-pub(super) struct IpSocket {
-    pub owner: Process,
+#[derive(Clone)]
+pub(crate) enum Owner {
+    Process(Process),
+    /// The real processes of a host, whose tracer closes their sockets.
+    Host(Kernel),
+}
+
+pub struct IpSocket {
+    owner: Owner,
     /// `AF_INET` or `AF_INET6`.
     pub domain: i32,
     /// `SOCK_STREAM` or `SOCK_DGRAM`.
     pub kind: i32,
-    pub options: Mutex<Options>,
+    pub(super) options: Mutex<Options>,
     state: Mutex<State>,
 }
 
@@ -34,26 +44,34 @@ struct State {
 }
 
 impl IpSocket {
-    pub fn new(owner: Process, domain: i32, kind: i32) -> IpSocket {
+    pub(crate) fn new(owner: Owner, domain: i32, kind: i32) -> IpSocket {
         IpSocket { owner, domain, kind, options: Mutex::default(), state: Mutex::default() }
     }
 
     /// The state and the stack. Every call of a dead process would block.
     fn lock(&self) -> Result<(MutexGuard<'_, State>, MutexGuard<'_, Stack>)> {
         let state = lock(&self.state);
-        let stack = self.owner.kernel().call().ok().filter(|_| !self.owner.is_dead());
+        let stack = match &self.owner {
+            Owner::Process(process) => process.kernel().call().ok().filter(|_| !process.is_dead()),
+            Owner::Host(kernel) => kernel.call().ok(),
+        };
         Ok((state, stack.ok_or(ErrorKind::WouldBlock)?))
     }
 
-    fn is_tcp(&self) -> bool {
+    pub(super) fn check_caller(&self) -> Result<()> {
+        let Owner::Process(owner) = &self.owner else { return Ok(()) };
+        check_owner(owner, "socket")
+    }
+
+    pub fn is_tcp(&self) -> bool {
         self.kind == libc::SOCK_STREAM
     }
 
-    pub fn protocol(&self) -> i32 {
+    fn protocol(&self) -> i32 {
         if self.is_tcp() { libc::IPPROTO_TCP } else { libc::IPPROTO_UDP }
     }
 
-    pub fn is_listening(&self) -> bool {
+    fn is_listening(&self) -> bool {
         lock(&self.state).is_listening
     }
 
@@ -159,12 +177,40 @@ impl IpSocket {
         state.connection.map_or(Ok(()), |id| stack.tcp.connection(id).take_error())
     }
 
-    pub fn apply_options(&self) {
+    pub fn option(&self, level: i32, name: i32) -> Result<Vec<u8>> {
+        let number = match (level, name) {
+            (libc::SOL_SOCKET, libc::SO_ERROR) => {
+                self.take_error().err().map_or(0, |it| errno(&it))
+            }
+            (libc::SOL_SOCKET, libc::SO_TYPE) => self.kind,
+            (libc::SOL_SOCKET, libc::SO_DOMAIN) => self.domain,
+            (libc::SOL_SOCKET, libc::SO_PROTOCOL) => self.protocol(),
+            (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => self.is_listening().into(),
+            _ => return lock(&self.options).get(level, name),
+        };
+        Ok(number.to_ne_bytes().into())
+    }
+
+    /// `SO_RCVTIMEO` or `SO_SNDTIMEO`.
+    pub fn timeout(&self, name: i32) -> Option<Duration> {
+        lock(&self.options).timeout(name)
+    }
+
+    /// Whether it is a UDP socket that is connected to a closed port of its own host.
+    pub fn is_refused(&self) -> bool {
+        let Ok((state, mut stack)) = self.lock() else { return false };
+        !self.is_tcp()
+            && self.peer(&state, &mut stack).is_some_and(|to| stack.refuses_datagrams(to))
+    }
+
+    pub fn set_option(&self, level: i32, name: i32, value: &[u8]) -> Result<()> {
+        lock(&self.options).set(level, name, value)?;
         if let Ok((state, mut stack)) = self.lock()
             && let Some(id) = state.connection
         {
             stack.tcp.connection(id).set_options(lock(&self.options).for_connection());
         }
+        Ok(())
     }
 
     pub fn shut_down(&self, reads: bool, writes: bool) -> Result<()> {
@@ -234,7 +280,10 @@ impl IpSocket {
     pub fn send(&self, parts: &[IoSlice], to: Option<&Address>) -> Result<usize> {
         let (count, to) =
             if self.is_tcp() { self.send_stream(parts)? } else { self.send_datagram(parts, to)? };
-        if (count > 0 || !self.is_tcp()) && record_send(&self.owner, count, to).is_pending() {
+        if (count > 0 || !self.is_tcp())
+            && let Owner::Process(owner) = &self.owner
+            && record_send(owner, count, to).is_pending()
+        {
             return error(libc::EAGAIN);
         }
         Ok(count)

@@ -19,8 +19,9 @@ use aftermath_interpose::Refusal;
 use aftermath_interpose::sockets::{
     Address, Alarm, DESCRIPTORS, Event, Fd, Inheritable, Received, Setting, Sockets, Status, errno,
 };
-use epoll::{Epoll, Watched};
-use ip::IpSocket;
+pub use epoll::{Epoll, Watched};
+pub use ip::IpSocket;
+pub(crate) use ip::Owner;
 use pipe::{Counter, End};
 use std::io::{Error, ErrorKind, IoSlice, IoSliceMut, Result};
 use std::net::{IpAddr, Ipv6Addr};
@@ -77,7 +78,7 @@ impl Sockets for Simulated {
         let object = match (domain, kind & TYPE_MASK, protocol) {
             (libc::AF_INET | libc::AF_INET6, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP)
             | (libc::AF_INET | libc::AF_INET6, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => {
-                Object::Ip(IpSocket::new(here()?, domain, kind & TYPE_MASK))
+                Object::Ip(IpSocket::new(Owner::Process(here()?), domain, kind & TYPE_MASK))
             }
             (libc::AF_UNIX, libc::SOCK_STREAM | libc::SOCK_DGRAM, _) => {
                 Object::Unix(UnixSocket::new(here()?, kind & TYPE_MASK))
@@ -235,26 +236,15 @@ impl Sockets for Simulated {
         if let Some(socket) = open.unix()? {
             return socket.option(level, name);
         }
-        let number = match (level, name) {
-            (libc::SOL_SOCKET, libc::SO_ERROR) => {
-                open.ip()?.take_error().err().map_or(0, |error| errno(&error))
-            }
-            (libc::SOL_SOCKET, libc::SO_TYPE) => open.ip()?.kind,
-            (libc::SOL_SOCKET, libc::SO_DOMAIN) => open.ip()?.domain,
-            (libc::SOL_SOCKET, libc::SO_PROTOCOL) => open.ip()?.protocol(),
-            (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => open.ip()?.is_listening().into(),
-            _ => return open.options()?.get(level, name),
-        };
-        Ok(number.to_ne_bytes().into())
+        open.ip()?.option(level, name)
     }
 
     fn set_option(&self, fd: Fd, level: i32, name: i32, value: &[u8]) -> Result<()> {
         let open = table::get(fd)?;
-        open.options()?.set(level, name, value)?;
         if let Object::Ip(socket) = &open.object {
-            socket.apply_options();
+            return socket.set_option(level, name, value);
         }
-        Ok(())
+        open.options()?.set(level, name, value)
     }
 
     fn send(
@@ -454,11 +444,10 @@ fn error<T>(number: i32) -> Result<T> {
     Err(Error::from_raw_os_error(number))
 }
 
-/// Fails the run, and the call.
+/// Fails the run, and the call. Outside a service, the error says what was used.
 fn unsupported<T>(what: &str, hint: &str) -> Result<T> {
-    if let Some(process) = Process::here() {
-        process.refuse(what, hint);
-    }
+    let process = Process::here().ok_or_else(|| Error::new(ErrorKind::Unsupported, what))?;
+    process.refuse(what, hint);
     error(libc::EOPNOTSUPP)
 }
 

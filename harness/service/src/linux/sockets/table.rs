@@ -6,7 +6,7 @@ use super::options::Options;
 use super::pipe::{Counter, End};
 use super::timer::Timer;
 use super::unix::UnixSocket;
-use super::{SEQPACKET, check_owner, error, lock, unsupported, when};
+use super::{SEQPACKET, error, lock, unsupported, when};
 use crate::process::Process;
 use aftermath_interpose::Refusal;
 use aftermath_interpose::sockets::{Address, DESCRIPTORS, Fd, Inheritable, Received, Status};
@@ -139,7 +139,7 @@ impl Open {
     /// The TCP or UDP socket, for a call of its process.
     pub fn ip(&self) -> Result<&IpSocket> {
         match &self.object {
-            Object::Ip(socket) => check_owner(&socket.owner, "socket").map(|()| socket),
+            Object::Ip(socket) => socket.check_caller().map(|()| socket),
             Object::Unsupported(refusal) => refuse(refusal),
             _ => error(libc::ENOTSOCK),
         }

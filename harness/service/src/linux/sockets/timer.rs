@@ -11,8 +11,8 @@ use std::sync::Mutex;
 use std::task::Waker;
 use std::time::Duration;
 
-pub(super) struct Timer {
-    pub owner: Process,
+pub struct Timer {
+    pub(super) owner: Process,
     is_realtime: bool,
     state: Mutex<State>,
 }
@@ -38,7 +38,7 @@ fn duration(ns: i128) -> Duration {
 }
 
 impl Timer {
-    pub fn new(owner: Process, clock: i32) -> Result<Timer> {
+    pub(super) fn new(owner: Process, clock: i32) -> Result<Timer> {
         let is_realtime = match clock {
             libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_ALARM => true,
             libc::CLOCK_MONOTONIC | libc::CLOCK_BOOTTIME | libc::CLOCK_BOOTTIME_ALARM => false,

@@ -1,0 +1,105 @@
+//! The means for a tracer that runs one thread at a time, and answers its calls. It decides nothing:
+//! that is left to `aftermath-lockstep`, which has no unsafe code.
+
+mod signals;
+mod start;
+mod time;
+
+pub use super::tracee::Tracee;
+pub use libc::user_regs_struct as Registers;
+pub use start::{Filter, spawn};
+pub use time::{EPOCH_NS, Loader, lend_time, lent_time};
+
+use super::syncs::{self, Entered, SyncCall};
+use super::threads::RETURNED;
+use super::tracee::Call;
+use libc::*;
+use std::io;
+
+/// Why a thread no longer runs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Stop {
+    /// It is about to make a call.
+    Entered,
+    /// The call of [`Tracee::finish_call`] has returned.
+    Returned,
+    /// It has created a thread or a process.
+    Cloned,
+    /// It has loaded a new program.
+    Loaded,
+    /// It is about to get this signal.
+    Signal(c_int),
+    /// It is gone, with this wait status.
+    Ended(c_int),
+}
+
+/// Waits for this thread, or for any.
+pub fn wait(tracee: Option<Tracee>) -> io::Result<(Tracee, Stop)> {
+    let mut status = 0;
+    // SAFETY: it writes only to `status`.
+    let id = unsafe { waitpid(tracee.map_or(-1, Tracee::id), &mut status, __WALL) };
+    checked(id.into())?;
+    let stop = match (status >> 16, WSTOPSIG(status)) {
+        _ if !WIFSTOPPED(status) => Stop::Ended(status),
+        (PTRACE_EVENT_SECCOMP, _) => Stop::Entered,
+        (PTRACE_EVENT_EXEC, _) => Stop::Loaded,
+        (PTRACE_EVENT_FORK | PTRACE_EVENT_VFORK | PTRACE_EVENT_CLONE, _) => Stop::Cloned,
+        (_, RETURNED) => Stop::Returned,
+        (_, signal) => Stop::Signal(signal),
+    };
+    Ok((Tracee(id), stop))
+}
+
+fn checked(result: c_long) -> io::Result<c_long> {
+    if result < 0 { Err(io::Error::last_os_error()) } else { Ok(result) }
+}
+
+impl Tracee {
+    pub fn id(self) -> pid_t {
+        self.0
+    }
+
+    /// Lets it run, with this signal or 0.
+    pub fn resume(self, signal: c_int) -> io::Result<()> {
+        self.request(PTRACE_CONT, 0, signal as usize)
+    }
+
+    /// Lets it make the call that it has entered, and stop again.
+    pub fn finish_call(self) -> io::Result<()> {
+        self.request(PTRACE_SYSCALL, 0, 0)
+    }
+
+    /// # Safety
+    /// The request must write at most one `T`, of which any bytes must be valid.
+    unsafe fn get<T>(self, request: c_uint, address: usize) -> io::Result<T> {
+        // SAFETY: the caller vouches for both.
+        unsafe {
+            let mut value: T = std::mem::zeroed();
+            checked(ptrace(request, self.0, address, &raw mut value)).map(|_| value)
+        }
+    }
+
+    pub fn registers(self) -> io::Result<Registers> {
+        // SAFETY: it writes the registers, which are plain numbers.
+        unsafe { self.get(PTRACE_GETREGS, 0) }
+    }
+
+    pub fn set_registers(self, registers: &Registers) -> io::Result<()> {
+        // SAFETY: the kernel only reads them.
+        checked(unsafe { ptrace(PTRACE_SETREGS, self.0, 0usize, &raw const *registers) }).map(drop)
+    }
+
+    /// The new thread, after [`Stop::Cloned`].
+    pub fn child(self) -> io::Result<Tracee> {
+        // SAFETY: it writes one number.
+        unsafe { self.get(PTRACE_GETEVENTMSG, 0) }.map(|id: c_ulong| Tracee(id as pid_t))
+    }
+
+    /// What a call makes durable, apart from opening a file.
+    pub fn syncs(self, number: c_long, args: [u64; 6]) -> io::Result<Vec<SyncCall>> {
+        match syncs::enter(self, &Call::new(number, args))? {
+            Entered::Syncs(syncs) => Ok(syncs),
+            Entered::Opens | Entered::Other => Ok(Vec::new()),
+        }
+    }
+}

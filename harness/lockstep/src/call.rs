@@ -1,0 +1,160 @@
+//! A system call that has stopped, the memory that it points to, and its possible outcomes.
+
+use aftermath_interpose::sockets::errno;
+use aftermath_interpose::trace::step::Tracee;
+use libc::{EINVAL, c_long};
+use std::io::{self, ErrorKind};
+
+pub const SECOND: i64 = 1_000_000_000;
+pub const MILLISECOND: i64 = 1_000_000;
+pub const MICROSECOND: i64 = 1_000;
+
+#[derive(Clone, Copy)]
+pub struct Call {
+    pub thread: Tracee,
+    /// The first thread of its process.
+    pub process: Tracee,
+    pub host: Option<usize>,
+    pub number: c_long,
+    pub args: [u64; 6],
+}
+
+pub enum Outcome {
+    /// The kernel makes the call. It takes no virtual time, and the thread goes on.
+    Pass,
+    /// The same for a call that has been answered.
+    Free(i64),
+    /// It has this result. It takes time, counts for the hash, and may let another thread run.
+    Done(i64),
+    /// It is tried again when its thread is woken.
+    Blocked(OnSignal),
+}
+
+/// What a signal handler does to a blocked call.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum OnSignal {
+    Fails,
+    /// It starts again under `SA_RESTART`.
+    Restarts,
+    /// The handler waits for the call.
+    Waits,
+}
+
+pub enum Failure {
+    Errno(i32),
+    /// What the process did that cannot be simulated, to follow its name.
+    Refused(String),
+    /// The thread has died.
+    Gone,
+}
+
+pub type Result<T = Outcome> = std::result::Result<T, Failure>;
+
+pub fn fail<T>(number: i32) -> Result<T> {
+    Err(Failure::Errno(number))
+}
+
+pub fn refuse<T>(what: &str) -> Result<T> {
+    Err(Failure::unsupported(what))
+}
+
+impl Failure {
+    fn unsupported(what: &str) -> Failure {
+        Failure::Refused(format!("used {what}, which is not simulated"))
+    }
+
+    /// An error of the tracer itself, which the program must not take for one of its call.
+    pub fn untraceable(error: impl Into<io::Error>) -> Failure {
+        Failure::Refused(format!("cannot be traced ({})", error.into()))
+    }
+}
+
+impl From<io::Error> for Failure {
+    fn from(error: io::Error) -> Failure {
+        match (error.kind(), error.raw_os_error()) {
+            (ErrorKind::Unsupported, None) => Failure::unsupported(&error.to_string()),
+            (_, Some(libc::ESRCH | libc::EPERM | libc::EMFILE | libc::ENOMEM)) => {
+                Failure::untraceable(error)
+            }
+            _ => Failure::Errno(errno(&error)),
+        }
+    }
+}
+
+impl From<rustix::io::Errno> for Failure {
+    fn from(error: rustix::io::Errno) -> Failure {
+        io::Error::from(error).into()
+    }
+}
+
+impl Call {
+    /// An argument of type `int`, whose upper half is undefined.
+    pub fn int(&self, index: usize) -> i32 {
+        self.args[index] as i32
+    }
+
+    /// The same call with another value of one argument.
+    pub fn with(mut self, index: usize, value: u64) -> Call {
+        self.args[index] = value;
+        self
+    }
+
+    /// Another call of the same thread.
+    pub fn other(mut self, number: c_long, args: &[u64]) -> Call {
+        self.args[..args.len()].copy_from_slice(args);
+        Call { number, ..self }
+    }
+
+    pub fn bytes(&self, at: u64, length: usize) -> Result<Vec<u8>> {
+        /// No call that is read whole takes more.
+        const LENGTH_MAX: usize = 16 << 20;
+        if length > LENGTH_MAX {
+            return fail(EINVAL);
+        }
+        let mut bytes = vec![0; length];
+        self.thread.read_bytes(at, &mut bytes)?;
+        Ok(bytes)
+    }
+
+    pub fn read_int(&self, at: u64) -> Result<i32> {
+        let mut bytes = [0; 4];
+        self.thread.read_bytes(at, &mut bytes)?;
+        Ok(i32::from_ne_bytes(bytes))
+    }
+
+    /// Does nothing if the pointer is null, like the two that follow.
+    pub fn put_int(&self, at: u64, value: i32) -> Result<()> {
+        if at == 0 { Ok(()) } else { Ok(self.thread.write_bytes(at, &value.to_ne_bytes())?) }
+    }
+
+    pub fn put(&self, at: u64, words: &[i64]) -> Result<()> {
+        if at == 0 { Ok(()) } else { Ok(self.thread.write(at, words)?) }
+    }
+
+    /// Writes as much as the `socklen_t` at `length_at` allows, and sets that to the full length.
+    pub fn put_sized(&self, at: u64, length_at: u64, bytes: &[u8]) -> Result<()> {
+        if at == 0 {
+            return Ok(());
+        }
+        let room = usize::try_from(self.read_int(length_at)?).or(fail(EINVAL))?;
+        self.thread.write_bytes(at, &bytes[..room.min(bytes.len())])?;
+        self.put_int(length_at, bytes.len() as i32)
+    }
+
+    /// A `timespec` (`unit` 1) or a `timeval` (`unit` 1,000) as ns; `None` for a null pointer.
+    pub fn time(&self, at: u64, unit: i64) -> Result<Option<i64>> {
+        if at == 0 {
+            return Ok(None);
+        }
+        let [seconds, rest] = self.thread.read(at)?;
+        if seconds < 0 || !(0..SECOND / unit).contains(&rest) {
+            return fail(EINVAL);
+        }
+        Ok(Some(seconds.saturating_mul(SECOND).saturating_add(rest * unit)))
+    }
+}
+
+/// The inverse of [`Call::time`].
+pub fn split(ns: i64, unit: i64) -> [i64; 2] {
+    [ns.div_euclid(SECOND), ns.rem_euclid(SECOND) / unit]
+}

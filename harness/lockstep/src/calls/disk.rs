@@ -1,0 +1,141 @@
+//! Real files: their syncs, which take virtual time and never reach the disk, and their dates.
+
+use super::descriptors::{copy, path};
+use crate::call::{
+    Call, Failure, MICROSECOND, MILLISECOND, OnSignal, Outcome, Result, SECOND, fail, split,
+};
+use crate::file::{Inode, Kind};
+use crate::time::{START_NS, real_date};
+use crate::world::World;
+use aftermath_interpose::trace::SyncCall;
+use aftermath_interpose::trace::step::EPOCH_NS;
+use libc::*;
+use rustix::fs::{Timespec, Timestamps};
+
+/// A sync takes between this and three times as long.
+const SYNC_NS: i64 = MILLISECOND / 2;
+
+/// The kernel's stamps lag behind the clock by less than this.
+const STAMP_LAG_NS: i64 = 20 * MILLISECOND;
+
+impl World {
+    pub(super) fn sync(&mut self, call: &Call) -> Result {
+        let has_file = !matches!(call.number, SYS_sync | SYS_msync);
+        let is_disk = !has_file || matches!(self.subject(call)?.kind, Kind::Disk(_));
+        let Some(host) = call.host.filter(|_| is_disk) else { return Ok(Outcome::Pass) };
+        let syncs = call.thread.syncs(call.number, call.args).map_err(Failure::untraceable)?;
+        let mut ns = SYNC_NS;
+        if self.wait(call).deadline.is_none() {
+            let delay = syncs.iter().map(|sync| self.supervisor.delay(host, sync)).max();
+            ns += (self.schedule.below(2 * SYNC_NS as u64) + delay.unwrap_or(0)) as i64;
+        }
+        if !self.has_timed_out(call, Some(ns)) {
+            return Ok(Outcome::Blocked(OnSignal::Waits));
+        }
+        syncs.iter().try_for_each(|sync| self.make_durable(call, sync)).map(|()| Outcome::Done(0))
+    }
+
+    fn make_durable(&mut self, call: &Call, sync: &SyncCall) -> Result<()> {
+        let Some(host) = call.host else { return Ok(()) };
+        let made = self.supervisor.sync(host, call.thread.file("root").as_ref(), sync);
+        if made.map_err(Failure::untraceable)? { Ok(()) } else { fail(EIO) }
+    }
+
+    /// An `open` that may create a file, empty it, or make its writes synchronous.
+    pub(super) fn create(&mut self, call: &Call, flags: c_int) -> Result {
+        let result = self.perform(call)?;
+        let fd = result as c_int;
+        if fd >= 0
+            && let Kind::Disk(inode) = self.file(call, fd)?.kind
+        {
+            if std::fs::metadata(path(call, fd)).is_ok_and(|file| file.len() == 0) {
+                self.stamp(call, fd, inode)?;
+            }
+            if flags & O_DSYNC != 0 {
+                self.make_durable(call, &SyncCall::Writes(path(call, fd).into()))?;
+            }
+        }
+        Ok(Outcome::Free(result))
+    }
+
+    /// A call that changes the contents of a file. Other threads can see that, so it is scheduled.
+    pub(super) fn modify(&mut self, call: &Call, fd: c_int) -> Result {
+        let (Kind::Disk(inode), Some(_)) = (&self.file(call, fd)?.kind, call.host) else {
+            return Ok(Outcome::Pass);
+        };
+        if call.number == SYS_pwritev2 && call.int(5) & (RWF_SYNC | RWF_DSYNC) != 0 {
+            self.make_durable(call, &SyncCall::Writes(path(call, fd).into()))?;
+        }
+        let result = self.perform(call)?;
+        if result >= 0 {
+            self.stamp(call, fd, *inode)?;
+            self.thread(call.thread).idle_calls = 0;
+        }
+        Ok(Outcome::Done(result))
+    }
+
+    /// Notes the virtual date of a change. The real one is made exact, because a loss of power goes
+    /// by whether a change came before a sync, and one tick of the kernel can hold many of both.
+    fn stamp(&mut self, call: &Call, fd: c_int, inode: Inode) -> Result<()> {
+        self.modified.insert(inode, self.time.shown(call.host, true));
+        let [tv_sec, tv_nsec] = split(real_date(), 1);
+        let now = Timespec { tv_sec, tv_nsec };
+        // This fails for a file of another user, which is on no disk of a node.
+        let _ = rustix::fs::futimens(
+            copy(call, fd)?,
+            &Timestamps { last_access: now, last_modification: now },
+        );
+        Ok(())
+    }
+
+    /// Replaces the dates that the kernel has given a file during the run.
+    pub(super) fn stat(&mut self, call: &Call) -> Result {
+        if call.host.is_none() {
+            return Ok(Outcome::Pass);
+        }
+        let result = self.perform(call)?;
+        if result != 0 {
+            return Ok(Outcome::Free(result));
+        }
+        let at = call.args[match call.number {
+            SYS_statx => 4,
+            SYS_newfstatat => 2,
+            _ => 1,
+        }];
+        let mut words: [i64; 18] = call.thread.read(at)?;
+        // The indices are those of words in `struct statx` and `struct stat`.
+        let (inode, mode, dates, modified) = if call.number == SYS_statx {
+            let device = makedev(words[17] as u32, (words[17] >> 32) as u32);
+            ((device, words[4] as u64), words[3] >> 32, 8..16, 14)
+        } else {
+            ((words[0] as u64, words[1] as u64), words[3], 9..15, 11)
+        };
+        let mut date = words[modified].saturating_mul(SECOND).saturating_add(words[modified + 1]);
+        if (self.begun - STAMP_LAG_NS..=real_date()).contains(&date) {
+            let known = self.modified.get(&inode).filter(|_| mode as mode_t & S_IFMT == S_IFREG);
+            date = known.copied().unwrap_or(EPOCH_NS + START_NS);
+        }
+        words[dates].as_chunks_mut().0.fill(split(date, 1));
+        call.put(at, &words).map(|()| Outcome::Free(0))
+    }
+
+    /// `utimensat` and its ancestors, for which "now" must be the virtual date.
+    pub(super) fn touch(&mut self, call: &Call) -> Result {
+        let date = self.time.shown(call.host, true);
+        let (index, mut times) = match call.number {
+            SYS_utime => (1, [[date / SECOND; 2]; 2]),
+            SYS_utimes => (1, [split(date, MICROSECOND); 2]),
+            SYS_futimesat => (2, [split(date, MICROSECOND); 2]),
+            _ => (2, [split(date, 1); 2]),
+        };
+        if call.host.is_none() || call.args[index] != 0 && call.number != SYS_utimensat {
+            return Ok(Outcome::Pass);
+        }
+        for (time, offset) in times.iter_mut().zip([0, 16]).filter(|_| call.args[index] != 0) {
+            let given: [i64; 2] = call.thread.read(call.args[index] + offset)?;
+            *time = if given[1] == UTIME_NOW { *time } else { given };
+        }
+        let bytes = Vec::from_iter(times.as_flattened().iter().flat_map(|it| it.to_ne_bytes()));
+        self.perform_with(call, index, &bytes).map(|(result, _)| Outcome::Free(result))
+    }
+}

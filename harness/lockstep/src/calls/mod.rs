@@ -1,0 +1,127 @@
+//! The answers to the calls that stop. Each is written so that it can be tried any number of times.
+
+mod clock;
+mod descriptors;
+mod disk;
+mod futex;
+mod machine;
+mod message;
+mod readiness;
+mod sockets;
+mod transfer;
+mod unix;
+mod waits;
+
+use crate::call::{Call, Failure, OnSignal, Outcome, Result, fail, refuse};
+use crate::filter::describe;
+use crate::stops::sends_signal;
+use crate::supervisor::Answer;
+use crate::world::World;
+use aftermath_interpose::trace::ASK;
+use libc::*;
+
+impl World {
+    pub fn answer(&mut self, call: &Call) -> Result {
+        match call.number {
+            SYS_futex => self.futex(call),
+            SYS_sched_yield => Ok(Outcome::Done(0)),
+            SYS_clock_gettime | SYS_gettimeofday | SYS_time => self.read_clock(call),
+            SYS_nanosleep | SYS_clock_nanosleep => self.sleep(call),
+            SYS_alarm
+            | SYS_setitimer
+            | SYS_getitimer
+            | SYS_timer_create..=SYS_timer_delete
+            | SYS_timerfd_create
+            | SYS_timerfd_settime
+            | SYS_timerfd_gettime => self.answer_timer(call),
+
+            SYS_read | SYS_readv | SYS_pread64 | SYS_preadv | SYS_preadv2 => self.read(call),
+            SYS_write | SYS_writev | SYS_pwrite64 | SYS_pwritev | SYS_pwritev2 => self.write(call),
+            SYS_sendfile => self.send_file(call),
+            // As for a file that cannot be spliced. Programs then read and write.
+            SYS_splice => fail(EINVAL),
+            SYS_socket => self.open_socket(call),
+            SYS_connect..=SYS_getpeername
+            | SYS_setsockopt
+            | SYS_getsockopt
+            | SYS_accept4
+            | SYS_sendmmsg
+            | SYS_recvmmsg => self.answer_socket(call),
+
+            SYS_poll | SYS_ppoll => self.poll(call),
+            SYS_select | SYS_pselect6 => self.select(call),
+            SYS_epoll_create | SYS_epoll_create1 => self.open_epoll(call),
+            SYS_epoll_ctl => self.control_epoll(call),
+            SYS_epoll_wait | SYS_epoll_pwait | SYS_epoll_pwait2 => self.await_epoll(call),
+
+            SYS_close | SYS_close_range => self.close(call),
+            SYS_dup | SYS_dup2 | SYS_dup3 => self.duplicate(call),
+            SYS_fcntl => self.fcntl(call),
+            SYS_ioctl => self.ioctl(call),
+
+            SYS_open => self.create(call, call.int(1)),
+            SYS_openat => self.create(call, call.int(2)),
+            SYS_creat => self.create(call, O_TRUNC),
+            SYS_ftruncate | SYS_fallocate => self.modify(call, call.int(0)),
+            SYS_copy_file_range => self.modify(call, call.int(2)),
+            SYS_fsync | SYS_fdatasync | SYS_sync | SYS_syncfs | SYS_msync => self.sync(call),
+            SYS_stat | SYS_fstat | SYS_lstat | SYS_newfstatat | SYS_statx => self.stat(call),
+            SYS_utime | SYS_utimes | SYS_futimesat | SYS_utimensat => self.touch(call),
+
+            SYS_execve | SYS_execveat | SYS_exit_group => Ok(Outcome::Pass),
+            SYS_exit => self.exit_thread(call),
+            SYS_wait4 | SYS_waitid => self.await_child(call),
+            SYS_flock => self.try_without_waiting(call, 1, LOCK_NB),
+            SYS_msgsnd => self.try_without_waiting(call, 3, IPC_NOWAIT),
+            SYS_msgrcv => self.try_without_waiting(call, 4, IPC_NOWAIT),
+            SYS_semop | SYS_semtimedop => self.change_semaphores(call),
+            SYS_unshare | SYS_setns if call.host.is_none() => Ok(Outcome::Pass),
+            SYS_unshare if call.int(0) & (CLONE_NEWNET | CLONE_FILES) == 0 => Ok(Outcome::Pass),
+            SYS_unshare | SYS_setns => refuse("a namespace of its own"),
+
+            number if sends_signal(number) => self.send_signal(call),
+            SYS_pause => Ok(Outcome::Blocked(OnSignal::Fails)),
+            SYS_rt_sigsuspend => {
+                self.wait(call).mask_at = call.args[0];
+                Ok(Outcome::Blocked(OnSignal::Fails))
+            }
+            SYS_rt_sigtimedwait => self.await_signal(call),
+            SYS_signalfd => self.open_signals(call, 0),
+            SYS_signalfd4 => self.open_signals(call, call.int(3)),
+
+            SYS_getrandom
+            | SYS_getcpu
+            | SYS_sched_getaffinity
+            | SYS_sched_setaffinity
+            | SYS_sysinfo
+            | SYS_getrusage
+            | SYS_times
+            | SYS_statfs
+            | SYS_fstatfs
+            | SYS_adjtimex
+            | SYS_clock_adjtime => self.describe_machine(call),
+            ASK => self.ask_supervisor(call),
+            number => refuse(&describe(number)),
+        }
+    }
+
+    fn ask_supervisor(&mut self, call: &Call) -> Result {
+        let message = call.bytes(call.args[0], call.args[1] as usize)?;
+        let answer = self.supervisor.answer(call.host, &message, &mut self.network);
+        match answer.map_err(Failure::untraceable)? {
+            Answer::Number(number) => return Ok(Outcome::Done(number as i64)),
+            Answer::Enter(host) => self.process(call.process).host = Some(host),
+            Answer::SetClock(clock) => {
+                call.host.inspect(|host| self.time.clocks[*host] = clock);
+                let own = self.processes.iter().filter(|(_, process)| process.host == call.host);
+                own.for_each(|(id, _)| self.wake_process(*id));
+            }
+            Answer::AwaitRefusal if self.refusal.is_some() => {}
+            Answer::AwaitRefusal => {
+                self.parents.add(Some(&self.threads[&call.thread].waker));
+                return Ok(Outcome::Blocked(OnSignal::Waits));
+            }
+        }
+        Ok(Outcome::Done(0))
+    }
+}

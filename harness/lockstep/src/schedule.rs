@@ -1,0 +1,179 @@
+//! Who runs next, and how virtual time passes.
+
+use crate::call::{Call, Failure, MICROSECOND, MILLISECOND, Outcome, Result, SECOND};
+use crate::cores;
+use crate::supervisor::Ending;
+use crate::thread::Wait;
+use crate::time::Deadline;
+use crate::watchers::lock;
+use crate::world::World;
+use aftermath_interpose::trace::step::Tracee;
+use aftermath_systems::operator::mix;
+use std::io;
+
+/// The virtual time that a scheduled call takes. The code between two calls takes none.
+const CALL_NS: i64 = 2 * MICROSECOND;
+
+/// Linux wakes a sleeper up to so much later, by default.
+const SLACK_NS: i64 = 50 * MICROSECOND;
+
+/// After a call, the next thread is drawn once in so many times. Otherwise the same one goes on.
+const PREEMPTION: u64 = 8;
+
+/// A thread is busy waiting after so many calls that neither wait nor move data. It then sleeps
+/// after each, a nanosecond for every such call, so that it cannot hold time back.
+const IDLE_CALLS: i64 = 1_000;
+
+/// The first process has so long to exit after a refusal.
+const EXITS_WITHIN: i64 = SECOND;
+
+impl World {
+    pub fn run(mut self) -> io::Result<Ending> {
+        let (mut last, mut end) = (self.first, i64::MAX);
+        while self.status.is_none() && self.time.now < end {
+            self.deliver_due()?;
+            let Some(id) = self.pick(last) else {
+                let Some(next) = self.next_event() else { break };
+                self.time.now = next.max(self.time.now + 1);
+                continue;
+            };
+            last = id;
+            let process = self.thread(id).process;
+            match self.take_turn(id) {
+                Ok(()) => {}
+                Err(Failure::Gone) => self.settle()?,
+                Err(Failure::Refused(what)) => self.refuse(process, &what),
+                Err(Failure::Errno(number)) => {
+                    let error = io::Error::from_raw_os_error(number);
+                    self.refuse(process, &format!("cannot be traced ({error})"));
+                }
+            }
+            if self.refusal.is_some() {
+                end = end.min(self.time.now + EXITS_WITHIN);
+            }
+        }
+        self.watchdog.watch(None);
+        let hash = mix(self.hash, self.network.hash);
+        Ok(Ending { hash, refusal: self.refusal, has_succeeded: self.status == Some(0) })
+    }
+
+    fn deliver_due(&mut self) -> io::Result<()> {
+        self.network.advance((self.time.now / MILLISECOND) as u64);
+        self.streams.wake_changed()?;
+        self.expire_timers()?;
+        while self.alarms.first().is_some_and(|(at, _)| *at <= self.time.now) {
+            lock(&self.ready).extend(self.alarms.pop_first().map(|(_, id)| id));
+        }
+        Ok(())
+    }
+
+    fn next_event(&self) -> Option<i64> {
+        let packet = self.network.next_event().map(|ms| ms as i64 * MILLISECOND);
+        let timers = self.timers.values().filter_map(|it| Some(self.time.due(it.host, it.next?)));
+        timers.chain(packet).chain(self.alarms.first().map(|(at, _)| *at)).min()
+    }
+
+    fn pick(&mut self, last: Tracee) -> Option<Tracee> {
+        let ready = &mut *lock(&self.ready);
+        ready.retain(|id| {
+            self.threads.get(id).is_some_and(|thread| {
+                let process = &self.processes[&thread.process];
+                thread.lent_to.is_none() && !process.is_paused && !process.is_refused
+            })
+        });
+        let drawn = match ready.len() {
+            0 | 1 => *ready.first()?,
+            _ if ready.contains(&last) && self.schedule.below(PREEMPTION) > 0 => last,
+            count => *ready.iter().nth(self.schedule.below(count as u64) as usize)?,
+        };
+        let signalled = self.processes.get_mut(&self.threads[&drawn].process)?.signalled.take();
+        ready.take(&signalled.filter(|id| ready.contains(id)).unwrap_or(drawn))
+    }
+
+    /// Runs a thread until it has made a scheduled call, or blocks.
+    fn take_turn(&mut self, id: Tracee) -> Result<()> {
+        let core = self.watchdog.watch(Some((id, self.threads[&id].process)));
+        cores::bind(0, &mut self.core, core);
+        cores::bind(id.id(), &mut self.thread(id).core, core);
+        self.set_alarm(id, None);
+        // A thread that was woken goes on in the same turn, or another might take its signal.
+        if self.thread(id).is_blocked && matches!(self.attempt(id)?, Outcome::Blocked(_)) {
+            return Ok(());
+        }
+        self.lend_time(id)?;
+        while self.run_to_call(id)? {
+            match self.attempt(id)? {
+                Outcome::Pass => {}
+                Outcome::Free(_) => id.set_registers(&self.thread(id).registers)?,
+                Outcome::Done(_) => {
+                    self.requeue(id);
+                    break;
+                }
+                Outcome::Blocked(_) => break,
+            }
+        }
+        Ok(())
+    }
+
+    /// Tries the call at which a thread has stopped. An interrupted call is `Free`.
+    fn attempt(&mut self, id: Tracee) -> Result {
+        let call = self.call_of(id);
+        let mut outcome = match self.answer(&call) {
+            Err(Failure::Errno(number)) => Outcome::Done((-number).into()),
+            outcome => outcome?,
+        };
+        if let Outcome::Blocked(on_signal) = outcome {
+            let Some(result) = self.interrupt(&call, on_signal)? else {
+                let thread = self.thread(id);
+                (thread.is_blocked, thread.idle_calls) = (true, 0);
+                return Ok(outcome);
+            };
+            self.charge(&call, result);
+            outcome = Outcome::Free(result);
+        } else if let Outcome::Done(result) = outcome {
+            self.charge(&call, result);
+        }
+        self.set_alarm(id, None);
+        let thread = self.thread(id);
+        (thread.is_blocked, thread.wait) = (false, Wait::default());
+        if let Outcome::Free(result) | Outcome::Done(result) = outcome {
+            thread.registers.rax = result as u64;
+            if thread.is_at_entry {
+                // The kernel skips the call.
+                thread.registers.orig_rax = u64::MAX;
+            }
+        }
+        Ok(outcome)
+    }
+
+    pub fn charge(&mut self, call: &Call, result: i64) {
+        self.time.now += CALL_NS;
+        self.process(call.process).cpu_ns += CALL_NS;
+        let words = [call.thread.id().into(), call.number, result, self.time.now];
+        self.hash = words.into_iter().fold(self.hash, |hash, word| mix(hash, word as u64));
+    }
+
+    /// Lets a thread compete for the next turn.
+    pub fn requeue(&mut self, id: Tracee) {
+        let thread = self.thread(id);
+        thread.idle_calls += 1;
+        match thread.idle_calls {
+            ..IDLE_CALLS => thread.waker.wake_by_ref(),
+            calls => self.set_alarm(id, Some(self.time.now + calls.min(MILLISECOND))),
+        }
+    }
+
+    /// Whether a call has reached the deadline of its first attempt. If not, it is woken then.
+    pub fn has_reached(&mut self, call: &Call, deadline: Deadline) -> bool {
+        let deadline = *self.wait(call).deadline.get_or_insert(deadline);
+        let has_reached = self.time.left(call.host, deadline) <= 0;
+        let due = self.time.due(call.host, deadline).saturating_add(SLACK_NS);
+        self.set_alarm(call.thread, (!has_reached).then_some(due));
+        has_reached
+    }
+
+    /// The same for a timeout in ns, if there is one.
+    pub fn has_timed_out(&mut self, call: &Call, timeout: Option<i64>) -> bool {
+        timeout.is_some_and(|ns| self.has_reached(call, self.time.after(call.host, ns)))
+    }
+}

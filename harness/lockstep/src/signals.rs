@@ -1,0 +1,155 @@
+//! Signals stay in the kernel, which delivers them when a thread next runs. The tracer looks which
+//! are pending, and ends the calls that they would interrupt.
+
+use crate::call::{Call, Failure, OnSignal, Outcome, Result, fail, refuse, split};
+use crate::file::Kind;
+use crate::procfs;
+use crate::world::World;
+use aftermath_interpose::trace::step::Tracee;
+use libc::*;
+use std::io;
+use std::sync::atomic::Ordering::Relaxed;
+
+/// The kernel turns it into `EINTR`, or restarts the call after the handler.
+const ERESTARTSYS: i64 = 512;
+
+const IGNORED_BY_DEFAULT: u64 = bit(SIGCHLD) | bit(SIGCONT) | bit(SIGURG) | bit(SIGWINCH);
+
+const fn bit(signal: c_int) -> u64 {
+    1 << (signal - 1)
+}
+
+/// The signals that a thread catches, and those that it ignores. A tracee is sent these too.
+fn actions(id: Tracee) -> [u64; 2] {
+    let [caught, ignored] = ["SigCgt", "SigIgn"]
+        .map(|key| u64::from_str_radix(&procfs::status(id, key), 16).unwrap_or(0));
+    [caught, ignored | IGNORED_BY_DEFAULT & !caught]
+}
+
+impl World {
+    /// Looks which signals are pending for a process. Returns those for any of its threads too.
+    pub fn refresh_signals(&mut self, id: Tracee) -> io::Result<u64> {
+        let process = self.processes.get_mut(&id).ok_or(io::ErrorKind::NotFound)?;
+        process.pending = process.threads.first().map_or(Ok(0), |any| any.pending_signals(true))?;
+        let mut all = process.pending;
+        for id in &process.threads {
+            let pending = id.pending_signals(false)?;
+            self.threads.entry(*id).and_modify(|thread| thread.pending = pending);
+            all |= pending;
+        }
+        for file in process.files.values() {
+            if let Kind::Signals(taken, level) = &file.kind {
+                level.set(all & taken.load(Relaxed));
+            }
+        }
+        Ok(all)
+    }
+
+    /// Pauses, resumes or wakes a process as its pending signals demand.
+    pub fn notice_signals(&mut self, id: Tracee) -> io::Result<()> {
+        let all = self.refresh_signals(id)?;
+        let is_paused = all & bit(SIGSTOP) != 0;
+        if std::mem::replace(&mut self.process(id).is_paused, is_paused) != is_paused {
+            self.parents.wake_all();
+        } else if all == 0 {
+            return Ok(());
+        }
+        self.wake_process(id);
+        let process = &self.processes[&id];
+        let takes = |id: &Tracee| self.mask(*id).is_ok_and(|mask| process.pending & !mask != 0);
+        self.process(id).signalled = process.threads.iter().copied().find(takes);
+        Ok(())
+    }
+
+    fn mask(&self, id: Tracee) -> io::Result<u64> {
+        match self.threads[&id].wait.mask_at {
+            0 => id.blocked_signals(),
+            at => id.read(at).map(|[mask]| mask as u64),
+        }
+    }
+
+    /// The kernel is about to deliver this signal.
+    pub fn take_signal(&mut self, id: Tracee, signal: c_int) -> Result<()> {
+        let may_stop = matches!(signal, SIGSTOP | SIGTSTP | SIGTTIN | SIGTTOU);
+        if may_stop && actions(id).iter().all(|set| set & bit(signal) == 0) {
+            return refuse("job control");
+        }
+        self.refresh_signals(self.threads[&id].process)?;
+        Ok(())
+    }
+
+    /// The result of a call that would block, if a signal ends it.
+    pub fn interrupt(&mut self, call: &Call, on_signal: OnSignal) -> Result<Option<i64>> {
+        let id = call.thread;
+        let known = self.threads[&id].pending | self.processes[&call.process].pending;
+        if known == 0 || on_signal == OnSignal::Waits {
+            return Ok(None);
+        }
+        let open = (id.pending_signals(false)? | id.pending_signals(true)?) & !self.mask(id)?;
+        if open == 0 || open & !actions(id)[1] == 0 {
+            return Ok(None);
+        }
+        self.report_time_left(call)?;
+        match self.wait(call).mask_at {
+            // The kernel restarts only a call that it has made.
+            0 => self.perform(&call.other(SYS_getpid, &[]))?,
+            // It returns at once, and restores the mask after the handler.
+            at => self.perform(&call.other(SYS_rt_sigsuspend, &[at, 8]))?,
+        };
+        Ok(Some(match self.wait(call).moved {
+            0 if on_signal == OnSignal::Restarts => -ERESTARTSYS,
+            0 => (-EINTR).into(),
+            moved => moved as i64,
+        }))
+    }
+
+    pub fn report_time_left(&self, call: &Call) -> Result<()> {
+        let wait = &self.threads[&call.thread].wait;
+        let Some(((at, unit), deadline)) = wait.left_at.zip(wait.deadline) else { return Ok(()) };
+        match call.put(at, &split(self.time.left(call.host, deadline).max(0), unit)) {
+            // A timeout may be a constant.
+            Err(Failure::Errno(EFAULT)) => Ok(()),
+            reported => reported,
+        }
+    }
+
+    /// `kill` and its relatives.
+    pub fn send_signal(&mut self, call: &Call) -> Result {
+        let result = self.perform(call)?;
+        self.settle().map_err(Failure::untraceable)?;
+        if self.threads.contains_key(&call.thread) {
+            Ok(Outcome::Done(result))
+        } else {
+            Err(Failure::Gone)
+        }
+    }
+
+    /// `rt_sigtimedwait`.
+    pub fn await_signal(&mut self, call: &Call) -> Result {
+        let timeout = call.time(call.args[2], 1)?;
+        let (result, _) = self.perform_with(call, 2, &[0; size_of::<timespec>()])?;
+        if result != i64::from(-EAGAIN) {
+            self.refresh_signals(call.process)?;
+            return Ok(Outcome::Done(result));
+        }
+        if self.has_timed_out(call, timeout) {
+            fail(EAGAIN)
+        } else {
+            Ok(Outcome::Blocked(OnSignal::Fails))
+        }
+    }
+
+    /// `signalfd`. A real one would show the tracer its own signals.
+    pub fn open_signals(&mut self, call: &Call, flags: c_int) -> Result {
+        let [set] = call.thread.read(call.args[1])?.map(|set| set as u64);
+        let outcome = if call.int(0) == -1 {
+            self.open(call, Kind::Signals(set.into(), Default::default()), flags)?
+        } else {
+            let Kind::Signals(taken, _) = &self.subject(call)?.kind else { return fail(EINVAL) };
+            taken.store(set, Relaxed);
+            Outcome::Done(self.perform(call)?)
+        };
+        self.refresh_signals(call.process)?;
+        Ok(outcome)
+    }
+}

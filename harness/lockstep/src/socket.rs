@@ -1,0 +1,47 @@
+//! A simulated TCP or UDP socket. Unlike a service, a process looks names up over UDP, and would
+//! wait seconds for a name server that its host does not have. So a closed local port refuses.
+
+use crate::watchers::Watchers;
+use aftermath_interpose::sockets::{Address, Received};
+use aftermath_service::network::IpSocket;
+use std::io::{ErrorKind, IoSlice, IoSliceMut, Result};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::task::Waker;
+
+pub struct Socket {
+    pub ip: IpSocket,
+    was_refused: AtomicBool,
+    watchers: Watchers,
+}
+
+impl Socket {
+    pub fn new(ip: IpSocket) -> Socket {
+        Socket { ip, was_refused: false.into(), watchers: Watchers::default() }
+    }
+
+    pub fn take_refusal(&self) -> Result<()> {
+        let was_refused = self.was_refused.swap(false, Relaxed);
+        if was_refused { Err(ErrorKind::ConnectionRefused.into()) } else { Ok(()) }
+    }
+
+    pub fn send(&self, bytes: &[u8], to: Option<&Address>) -> Result<usize> {
+        self.take_refusal()?;
+        let count = self.ip.send(&[IoSlice::new(bytes)], to)?;
+        if to.is_none() && self.ip.is_refused() {
+            self.was_refused.store(true, Relaxed);
+            self.watchers.wake_all();
+        }
+        Ok(count)
+    }
+
+    pub fn receive(&self, bytes: &mut [u8], peek: bool) -> Result<Received> {
+        self.take_refusal()?;
+        self.ip.receive(&mut [IoSliceMut::new(bytes)], peek)
+    }
+
+    pub fn events(&self, waker: Option<&Waker>) -> u32 {
+        self.watchers.add(waker.filter(|_| !self.ip.is_tcp()));
+        let failed = if self.was_refused.load(Relaxed) { libc::EPOLLERR as u32 } else { 0 };
+        self.ip.events(waker) | failed
+    }
+}

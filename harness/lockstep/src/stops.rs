@@ -1,0 +1,166 @@
+//! Runs one thread to its next stop, and has the kernel make calls in its name.
+
+use crate::call::{Call, Failure, Result, refuse};
+use crate::world::World;
+use aftermath_interpose::trace::Clock;
+use aftermath_interpose::trace::step::{self, Registers, Stop, Tracee};
+use libc::*;
+
+/// The length of the instruction `syscall`.
+const SYSCALL_BYTES: u64 = 2;
+
+/// Code may keep data this far below its stack pointer.
+const RED_ZONE: u64 = 128;
+
+/// Whether a call can end other threads. Then they must be waited for too: the kernel reports the
+/// first thread of a process only after the others.
+fn may_end_threads(number: c_long) -> bool {
+    matches!(number, SYS_execve | SYS_execveat | SYS_exit | SYS_exit_group) || sends_signal(number)
+}
+
+pub fn sends_signal(number: c_long) -> bool {
+    matches!(
+        number,
+        SYS_kill
+            | SYS_tkill
+            | SYS_tgkill
+            | SYS_rt_sigqueueinfo
+            | SYS_rt_tgsigqueueinfo
+            | SYS_pidfd_send_signal
+    )
+}
+
+impl World {
+    pub fn call_of(&self, id: Tracee) -> Call {
+        let thread = &self.threads[&id];
+        let Registers { orig_rax, rdi, rsi, rdx, r10, r8, r9, .. } = thread.registers;
+        let (process, args) = (thread.process, [rdi, rsi, rdx, r10, r8, r9]);
+        Call {
+            thread: id,
+            process,
+            host: self.processes[&process].host,
+            number: orig_rax as c_long,
+            args,
+        }
+    }
+
+    /// Gives a thread its registers, with the time if its clocks are right.
+    pub fn lend_time(&mut self, id: Tracee) -> Result<()> {
+        let host = self.processes[&self.threads[&id].process].host;
+        let is_right = host.is_some() && self.time.clock(host) == Clock::default();
+        let now = is_right.then_some(self.time.now);
+        let registers = &mut self.thread(id).registers;
+        step::lend_time(registers, now);
+        Ok(id.set_registers(registers)?)
+    }
+
+    /// Returns whether the thread has entered a call. If not, something else has ended its turn.
+    pub fn run_to_call(&mut self, id: Tracee) -> Result<bool> {
+        let mut may_end_others = may_end_threads(self.thread(id).registers.orig_rax as c_long);
+        let mut signal = 0;
+        loop {
+            id.resume(signal)?;
+            let stop = self.next_stop(id, may_end_others)?;
+            if stop == Stop::Loaded {
+                return self.replace_program(id).map(|()| false);
+            }
+            let (registers, thread) = (id.registers()?, self.thread(id));
+            let Some(read) = step::lent_time(&thread.registers, &registers) else {
+                return refuse("the GS register");
+            };
+            (thread.registers, thread.is_at_entry) = (registers, stop == Stop::Entered);
+            self.time.now = self.time.now.max(read);
+            match stop {
+                // Only `syscall` leaves its return address there.
+                Stop::Entered if registers.rcx == registers.rip => return Ok(true),
+                Stop::Cloned => return self.adopt_child(id).map(|()| false),
+                Stop::Signal(SIGSEGV) if self.read_counter(id) => return Ok(false),
+                Stop::Signal(taken) => {
+                    self.take_signal(id, taken)?;
+                    (signal, may_end_others) = (taken, true);
+                }
+                _ => return refuse("a 32-bit system call"),
+            }
+        }
+    }
+
+    fn next_stop(&mut self, id: Tracee, may_end_others: bool) -> Result<Stop> {
+        loop {
+            let (stopped, stop) =
+                step::wait((!may_end_others).then_some(id)).map_err(Failure::untraceable)?;
+            let Stop::Ended(status) = stop else {
+                return self
+                    .watchdog
+                    .finding()
+                    .map_or(Ok(stop), |what| Err(Failure::Refused(what)));
+            };
+            self.ended.insert(stopped, status);
+            if stopped == id {
+                return Err(Failure::Gone);
+            }
+        }
+    }
+
+    /// Answers `rdtsc` or `rdtscp`, if the thread has faulted at one. The counter runs at 1 GHz.
+    fn read_counter(&mut self, id: Tracee) -> bool {
+        let call = self.call_of(id);
+        let ticks = self.time.shown(call.host, false) as u64;
+        let registers = &mut self.thread(id).registers;
+        match call.bytes(registers.rip, 3).as_deref() {
+            Ok([0x0f, 0x31, _]) => registers.rip += 2,
+            Ok([0x0f, 0x01, 0xf9]) => (registers.rip, registers.rcx) = (registers.rip + 3, 0),
+            _ => return false,
+        }
+        (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
+        self.charge(&call, 0);
+        self.requeue(id);
+        true
+    }
+
+    /// Has the kernel make a call that does not block, and returns its result or negated error.
+    pub fn perform(&mut self, call: &Call) -> Result<i64> {
+        let id = call.thread;
+        let entry = self.thread(id).registers;
+        if !std::mem::take(&mut self.thread(id).is_at_entry) {
+            // The thread enters its call again, and runs no signal handler on the way.
+            let blocked = id.blocked_signals()?;
+            id.block_signals(u64::MAX)?;
+            id.set_registers(&Registers {
+                rip: entry.rip - SYSCALL_BYTES,
+                rax: entry.orig_rax,
+                ..entry
+            })?;
+            id.resume(0)?;
+            self.expect(call, Stop::Entered)?;
+            id.block_signals(blocked)?;
+        }
+        let ([rdi, rsi, rdx, r10, r8, r9], orig_rax) = (call.args, call.number as u64);
+        id.set_registers(&Registers { orig_rax, rdi, rsi, rdx, r10, r8, r9, ..entry })?;
+        id.finish_call()?;
+        self.expect(call, Stop::Returned)?;
+        Ok(id.registers()?.rax as i64)
+    }
+
+    /// The same with an argument that points to these bytes. Also returns what became of them.
+    pub fn perform_with(
+        &mut self,
+        call: &Call,
+        index: usize,
+        bytes: &[u8],
+    ) -> Result<(i64, Vec<u8>)> {
+        let at = (self.thread(call.thread).registers.rsp - RED_ZONE - bytes.len() as u64) & !15;
+        // Below the stack of a goroutine lies another.
+        let saved = call.bytes(at, bytes.len()).or_else(|_| refuse("a full stack"))?;
+        call.thread.write_bytes(at, bytes)?;
+        let result = (self.perform(&call.with(index, at))?, call.bytes(at, bytes.len())?);
+        call.thread.write_bytes(at, &saved)?;
+        Ok(result)
+    }
+
+    fn expect(&mut self, call: &Call, expected: Stop) -> Result<()> {
+        match self.next_stop(call.thread, may_end_threads(call.number))? {
+            stop if stop == expected => Ok(()),
+            stop => Err(Failure::Refused(format!("cannot be traced (it stopped with {stop:?})"))),
+        }
+    }
+}

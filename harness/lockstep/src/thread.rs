@@ -1,0 +1,129 @@
+//! What the tracer knows of a thread and of a process.
+
+use crate::file::File;
+use crate::time::Deadline;
+use crate::watchers::lock;
+use aftermath_interpose::trace::step::{Registers, Tracee};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+use std::task::{Wake, Waker};
+
+/// The threads that may be able to go on.
+pub type Ready = Arc<Mutex<BTreeSet<Tracee>>>;
+
+pub struct Thread {
+    pub process: Tracee,
+    /// At its last stop, or as it will go on.
+    pub registers: Registers,
+    /// Whether the kernel has yet to make its call.
+    pub is_at_entry: bool,
+    pub is_blocked: bool,
+    pub wait: Wait,
+    pub waker: Waker,
+    /// When it is woken at the latest.
+    pub alarm: Option<i64>,
+    /// The child of its `vfork`, until that gives the memory back.
+    pub lent_to: Option<Tracee>,
+    /// Signals for this very thread.
+    pub pending: u64,
+    /// Its calls since it last waited or moved data.
+    pub idle_calls: i64,
+    /// The real core to which it is bound.
+    pub core: Option<usize>,
+}
+
+/// What is kept between the attempts of one call.
+#[derive(Default)]
+pub struct Wait {
+    pub deadline: Option<Deadline>,
+    /// The object of the call, which stays open for it.
+    pub file: Option<Arc<File>>,
+    /// The bytes that it has moved.
+    pub moved: usize,
+    /// The address of the signal mask that holds during the call, or 0.
+    pub mask_at: u64,
+    /// Where an interrupted call reports the time that was left, and in which unit.
+    pub left_at: Option<(u64, i64)>,
+    pub futex: Option<Futex>,
+}
+
+#[derive(Clone, Copy)]
+pub struct Futex {
+    pub address: u64,
+    pub value: i32,
+    pub bits: i32,
+    pub is_private: bool,
+    /// Waiters are woken in this order.
+    pub serial: u64,
+    pub is_woken: bool,
+}
+
+struct Wakeup(Tracee, Ready);
+
+impl Wake for Wakeup {
+    fn wake(self: Arc<Self>) {
+        lock(&self.1).insert(self.0);
+    }
+}
+
+impl Thread {
+    pub fn new(id: Tracee, process: Tracee, registers: Registers, ready: &Ready) -> Thread {
+        Thread {
+            process,
+            registers,
+            is_at_entry: false,
+            is_blocked: false,
+            wait: Wait::default(),
+            waker: Arc::new(Wakeup(id, Arc::clone(ready))).into(),
+            alarm: None,
+            lent_to: None,
+            pending: 0,
+            idle_calls: 0,
+            core: None,
+        }
+    }
+}
+
+#[derive(Default)]
+pub struct Process {
+    pub host: Option<usize>,
+    pub parent: Option<Tracee>,
+    pub threads: BTreeSet<Tracee>,
+    /// All simulated descriptors, and the real ones that it has used.
+    pub files: BTreeMap<i32, Arc<File>>,
+    /// The numbers of its timers, by the ids that it knows them by.
+    pub timers: BTreeMap<i32, u64>,
+    /// Signals for any of its threads.
+    pub pending: u64,
+    /// The thread that Linux would give those to, and that therefore runs first.
+    pub signalled: Option<Tracee>,
+    /// Whether SIGSTOP is pending. It is never delivered, and SIGCONT takes it back.
+    pub is_paused: bool,
+    /// Whether it has done something that is not simulated, and stands still for good.
+    pub is_refused: bool,
+    /// The virtual time that its calls have taken.
+    pub cpu_ns: i64,
+}
+
+pub struct Timer {
+    pub host: Option<usize>,
+    /// Whether absolute times are those of the wall clock.
+    pub is_wall: bool,
+    pub next: Option<Deadline>,
+    pub interval: i64,
+    /// The expiries since its last signal.
+    pub overruns: i64,
+    pub expiry: Expiry,
+}
+
+pub enum Expiry {
+    Counts(std::sync::Weak<crate::file::Level>),
+    /// A signal of 0 is not sent.
+    Signals {
+        process: Tracee,
+        thread: Option<Tracee>,
+        signal: i32,
+        id: i32,
+        value: i64,
+    },
+}

@@ -1,0 +1,136 @@
+//! The state of a run. The other modules add their methods to it.
+
+use crate::call::Call;
+use crate::file::{File, Inode};
+use crate::procfs;
+use crate::stream::Streams;
+use crate::supervisor::{Host, Supervisor};
+use crate::thread::{Process, Ready, Thread, Timer, Wait};
+use crate::time::{START_NS, Time, real_date};
+use crate::watchdog::Watchdog;
+use crate::watchers::{Watchers, lock};
+use aftermath_core::seed::{Draw, Seed};
+use aftermath_interpose::trace::Clock;
+use aftermath_interpose::trace::step::{self, Loader, Tracee};
+use aftermath_service::network::Network;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::process::Command;
+use std::sync::Arc;
+
+pub struct World {
+    pub hosts: Vec<Host>,
+    pub supervisor: Box<dyn Supervisor>,
+    pub first: Tracee,
+    pub threads: BTreeMap<Tracee, Thread>,
+    pub processes: BTreeMap<Tracee, Process>,
+    /// The threads that have ended and are still listed above, with their wait status.
+    pub ended: BTreeMap<Tracee, i32>,
+    /// That of the first process.
+    pub status: Option<i32>,
+    pub ready: Ready,
+    pub alarms: BTreeSet<(i64, Tracee)>,
+    /// Woken when a process ends, is paused or is refused.
+    pub parents: Watchers,
+    pub time: Time,
+    pub timers: BTreeMap<u64, Timer>,
+    pub network: Network,
+    pub streams: Arc<Streams>,
+    /// Simulated sockets in a Unix socket, each with the inode of its real one and its host.
+    pub passed: Vec<(Inode, Arc<File>, Option<usize>)>,
+    /// The virtual date of the last write to each file.
+    pub modified: BTreeMap<Inode, i64>,
+    /// The real date of the start.
+    pub begun: i64,
+    pub loader: Loader,
+    pub watchdog: Arc<Watchdog>,
+    /// The real core to which the tracer is bound.
+    pub core: Option<usize>,
+    pub schedule: Draw,
+    pub randomness: Draw,
+    pub hash: u64,
+    pub refusal: Option<String>,
+    serial: u64,
+}
+
+impl World {
+    pub fn start(
+        command: &mut Command,
+        hosts: Vec<Host>,
+        seed: u64,
+        supervisor: Box<dyn Supervisor>,
+    ) -> io::Result<World> {
+        let (seed, addresses) = (Seed(seed), Vec::from_iter(hosts.iter().map(|it| it.address)));
+        let mut world = World {
+            time: Time { now: START_NS, clocks: vec![Clock::default(); hosts.len()] },
+            hosts,
+            supervisor,
+            threads: BTreeMap::new(),
+            processes: BTreeMap::new(),
+            ended: BTreeMap::new(),
+            status: None,
+            ready: Ready::default(),
+            alarms: BTreeSet::new(),
+            parents: Watchers::default(),
+            timers: BTreeMap::new(),
+            network: Network::new(&addresses, seed.stream("loss")).map_err(io::Error::other)?,
+            streams: Streams::new()?,
+            passed: Vec::new(),
+            modified: BTreeMap::new(),
+            begun: real_date(),
+            loader: Loader::new()?,
+            watchdog: Watchdog::start(),
+            core: None,
+            schedule: seed.stream("schedule"),
+            randomness: seed.stream("randomness"),
+            hash: 0,
+            refusal: None,
+            serial: 0,
+            first: step::spawn(command)?,
+        };
+        world.add_thread(world.first, world.first)?;
+        world.prepare_program(world.first)?;
+        Ok(world)
+    }
+
+    /// A number that is larger than all before.
+    pub fn serial(&mut self) -> u64 {
+        self.serial += 1;
+        self.serial
+    }
+
+    pub fn thread(&mut self, id: Tracee) -> &mut Thread {
+        self.threads.get_mut(&id).expect("a thread is listed until it is buried")
+    }
+
+    pub fn process(&mut self, id: Tracee) -> &mut Process {
+        self.processes.get_mut(&id).expect("a process is listed as long as its threads")
+    }
+
+    pub fn wait(&mut self, call: &Call) -> &mut Wait {
+        &mut self.thread(call.thread).wait
+    }
+
+    pub fn wake_process(&self, id: Tracee) {
+        lock(&self.ready).extend(&self.processes[&id].threads);
+    }
+
+    pub fn set_alarm(&mut self, id: Tracee, at: Option<i64>) {
+        if let Some(old) = std::mem::replace(&mut self.thread(id).alarm, at) {
+            self.alarms.remove(&(old, id));
+        }
+        self.alarms.extend(at.map(|at| (at, id)));
+    }
+
+    /// Stops a process for good, because it did something that is not simulated.
+    pub fn refuse(&mut self, id: Tracee, what: &str) {
+        let host = self.processes.get_mut(&id).and_then(|process| {
+            process.is_refused = true;
+            process.host
+        });
+        let place = host.map(|host| format!(" on {}", self.hosts[host].name)).unwrap_or_default();
+        let name = procfs::read(id, "comm");
+        self.refusal.get_or_insert(format!("`{}`{place} {what}", name.trim().escape_debug()));
+        self.parents.wake_all();
+    }
+}

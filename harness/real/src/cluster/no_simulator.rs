@@ -1,0 +1,20 @@
+//! Stands in for `simulator.rs` on the platforms that have none.
+
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::workload::WorkloadPlan;
+use std::io;
+use std::process::Command;
+
+pub fn check() -> Result<(), String> {
+    Err("deterministic clusters need Linux with glibc on x86_64; run the cluster in real time, \
+         without `--deterministic` or that key"
+        .into())
+}
+
+pub fn join() -> io::Result<()> {
+    check().map_err(io::Error::other)
+}
+
+pub fn run(_: &mut Command, _: &ClusterSpec, _: &WorkloadPlan) -> io::Result<()> {
+    join()
+}
