@@ -133,6 +133,8 @@ pub struct Search<'a> {
     pub jobs: usize,
     /// Where they are run, if not where the scenario says.
     pub worlds: Option<Worlds>,
+    /// Whether a cluster runs in virtual time, whatever its scenario says.
+    pub deterministic: bool,
 }
 
 /// A case under a strategy.
@@ -321,6 +323,9 @@ impl Search<'_> {
 
     /// Whether it can be run.
     fn check(&self, scenario: &Scenario) -> Result<(), String> {
+        if let Some(quantity) = self.until.quantity() {
+            scenario.every_case().try_for_each(|case| case.require_probes(quantity))?;
+        }
         let campaign = self.campaign(scenario);
         campaign.check().map_err(|error| error.to_string())?;
         let runs = campaign.runs();
@@ -336,6 +341,9 @@ impl Search<'_> {
     /// The scenario with the parameter at one value, and only the cases that are searched.
     fn scenario(&self, units: u64, only: Option<&Name>) -> Result<Scenario, String> {
         let mut scenario = self.whole(units)?;
+        if self.deterministic {
+            scenario.make_deterministic()?;
+        }
         let is_wanted = |case: AnyCase| {
             let named =
                 self.strategies.is_empty() || self.strategies.iter().any(|name| case.uses(name));

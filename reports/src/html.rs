@@ -63,17 +63,18 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
         .map(|c| Value::from(format!("{}: {} / {}", c.scenario, c.case, c.strategy)))
         .collect();
     let page = context! {
-        systems => Systems::of(report).map(|compared| systems::values(report, &compared, &sections)).transpose()?,
-        scenarios,
-        silent,
-        missing => cells::missing(report),
-        cross_checked => cells::cross_checked(report),
-        warnings => report.warnings.clone(),
-        real => rows.iter().any(Row::is_real),
-        any_history => rows.iter().any(|row| row.history.is_some()),
-        only_histories => only_histories(rows),
-        only_clusters => only_histories(rows) && rows.iter().all(Row::is_real),
-    };
+            systems => Systems::of(report).map(|compared| systems::values(report, &compared, &sections)).transpose()?,
+            scenarios,
+            silent,
+            missing => cells::missing(report),
+            cross_checked => cells::cross_checked(report),
+            warnings => report.warnings.clone(),
+            real => rows.iter().any(Row::is_in_real_time),
+    deterministic_clusters => rows.iter().any(|row| row.is_real() && !row.is_in_real_time()),
+            any_history => rows.iter().any(|row| row.history.is_some()),
+            only_histories => only_histories(rows),
+            only_clusters => only_histories(rows) && rows.iter().all(Row::is_in_real_time),
+        };
     fill("report.html", page)
 }
 

@@ -200,6 +200,7 @@ fn run(record: &Record) -> String {
     };
     let mut text = format!("\n{title}\n");
     text.extend(lines.iter().map(|line| format!("  {line}\n")));
+    text.extend(run.repeated.map(|repeated| format!("  {repeated}\n")));
     text.extend(run.logs.map(|folder| format!("  history and logs: {folder}\n")));
     text + &format!("  replay: {}\n", run.replay)
 }
@@ -226,7 +227,8 @@ fn properties(row: &Row) -> Vec<Property> {
         Vec::from_iter((row[Quantity::Stopped].n > 0).then_some((Quantity::Stopped, "downtime")))
     };
     for (quantity, title) in columns {
-        let clock = if quantity.is_time() && !row.is_real() { "virtual time, " } else { "" };
+        let clock =
+            if quantity.is_time() && !row.is_in_real_time() { "virtual time, " } else { "" };
         let mean = plain(&cells::cell(row, quantity));
         list.push(Property::new(format!("{title} ({clock}mean)"), mean));
     }

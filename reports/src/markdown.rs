@@ -224,6 +224,7 @@ fn broken(title: &str, record: &Record) -> String {
     let mut text = format!("**{}**\n\n", escaped(title));
     if record.history.is_some() {
         text.extend(run.reasons.iter().chain(&run.faults).map(|sentence| item(sentence)));
+        text.extend(run.repeated.map(item));
         text.extend(run.logs.map(|folder| item(&format!("history and logs: {folder}"))));
         if !run.evidence.is_empty() {
             text += &format!("\n{}", fenced("text", &run.evidence));

@@ -21,7 +21,7 @@ pub struct Capabilities {
     /// Whether the harness sees the sends and file operations of hosts, so that a fault can start
     /// right after one.
     pub points: bool,
-    /// Whether the seed can draw the fault schedule of a run. If runs are deterministic, it can
+    /// Whether the seed can draw the fault schedule of a run. If runs are simulated, it can
     /// draw the settings too.
     pub random_schedules: bool,
     /// Whether a scenario can supply the consumer program.
@@ -226,6 +226,13 @@ impl Capabilities {
     pub const ANY_ENGINE: Capabilities =
         Capabilities { name: "engines", custom_consumer: true, ..Capabilities::SIMULATED_QUEUE };
 
+    /// Whether the system runs inside the harness, where a run is cheap and must repeat. The real
+    /// processes of a deterministic cluster are slow, and may depend on something that is not
+    /// simulated.
+    pub fn is_simulated(&self) -> bool {
+        self.deterministic && !self.supervises
+    }
+
     /// Whether the backend has a feature.
     pub fn supports(&self, feature: Feature) -> bool {
         self.obstacle(feature).is_none()
@@ -270,7 +277,11 @@ impl Capabilities {
             Feature::Check | Feature::Shrink => (
                 self.deterministic,
                 "it needs deterministic runs",
-                "use `aftermath run`, and write limits as `expect`",
+                if self.name == Capabilities::CLUSTERS.name {
+                    "add `--deterministic` to run the cluster in virtual time"
+                } else {
+                    "use `aftermath run`, and write limits as `expect`"
+                },
             ),
             Feature::Sweep => (
                 self.state_machines || self.points,
@@ -283,7 +294,7 @@ impl Capabilities {
                 "write the faults as [[fault]]",
             ),
             Feature::Draw => (
-                self.random_schedules && self.deterministic,
+                self.random_schedules && self.is_simulated(),
                 "its settings cannot change from seed to seed",
                 "write `matrix`, which runs a case for each value",
             ),

@@ -131,6 +131,11 @@ pub enum Blindness {
 }
 
 impl ClusterSpec {
+    /// Whether both start the same processes in the same way, whatever they observe.
+    pub fn starts_like(&self, other: &ClusterSpec) -> bool {
+        *self == ClusterSpec { needs_leaders: self.needs_leaders, ..other.clone() }
+    }
+
     /// Whether a role or a node has this name. It then hides a word such as [`RANDOM`].
     pub fn has_name(&self, name: &str) -> bool {
         self.nodes().any(|(node, role)| node == name || role.name == name)

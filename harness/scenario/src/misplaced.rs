@@ -5,7 +5,8 @@ use aftermath_tables::diagnostic::Problem;
 use std::fmt;
 
 /// The keys of a run that only clusters have.
-const CLUSTER_KEYS: &[&str] = &["nodes", "client", "vars", "needs", "here"];
+const CLUSTER_KEYS: &[&str] =
+    &["nodes", "client", "vars", "needs", "here", "deterministic", "observe_leaders"];
 
 /// Rejects the keys of clusters and workloads in a file about strategies.
 pub fn reject_workload(settings: &Settings) {
@@ -21,6 +22,10 @@ pub fn misplaced(key: &str, subject: impl fmt::Display) -> Option<Problem> {
     let (users, help) = match key {
         "workload" => ("clusters and services", "write [input], or test [[nodes]] or a [service]"),
         "nodes" => ("clusters", "put [[nodes]] in a separate scenario file"),
+        "deterministic" => (
+            "clusters",
+            "remove it: simulated runs are always deterministic, and real engines never are",
+        ),
         _ if CLUSTER_KEYS.contains(&key) => ("clusters", "remove it, or add [[nodes]]"),
         _ => return None,
     };

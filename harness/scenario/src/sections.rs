@@ -135,6 +135,11 @@ pub struct Run {
     /// The folder that the scripts of a cluster know as `$HERE`, relative to this file. Default: the
     /// folder of this file.
     pub here: Option<String>,
+    /// Whether a cluster runs in virtual time, where a seed gives the same run every time.
+    pub deterministic: bool,
+    /// Whether a deterministic cluster polls `leads` throughout the run, which is slow. It does so
+    /// anyway for `workload.single_leader`, or if `expect` has `split_brain`.
+    pub observe_leaders: bool,
     /// The programs or files that a cluster needs, each with how to install it.
     pub needs: BTreeMap<String, String>,
     /// The input that the source emits.

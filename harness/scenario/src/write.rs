@@ -213,6 +213,9 @@ pub(super) fn service_keys(
         run.client = Some(Client::of(&spec.client, config.patience_ns));
         run.vars.0.extend(spec.vars.iter().map(|(name, text)| (name.clone(), (**text).into())));
         run.needs = spec.needs.clone();
+        run.deterministic = spec.deterministic;
+        // Probes are part of the run, and the expectation that asked for them may not be written.
+        run.observe_leaders = spec.deterministic && spec.needs_leaders && !workload.single_leader;
     }
     // Under a workload, the default of `service.patience` is not that of its table.
     without_defaults(&run, &[told, &["service.patience"]].concat())

@@ -30,8 +30,9 @@ use std::time::Duration;
 /// Each run is compared with the same run without faults, or judged by the history of its clients.
 /// Tokio services and the recovery strategies of stream processors run in a deterministic
 /// simulation, where a seed reproduces a run exactly. Clusters, message queues and your consumers
-/// run as real processes in real time, so their runs vary. `compare` checks the output files of any
-/// other system, and `history` checks a recorded history, such as one from Jepsen.
+/// run as real processes in real time, so their runs vary; with `--deterministic`, a cluster runs
+/// in virtual time and repeats. `compare` checks the output files of any other system, and
+/// `history` checks a recorded history, such as one from Jepsen.
 #[derive(Parser, Debug)]
 #[command(name = "aftermath", version, after_help = help::PROGRAM)]
 pub struct Args {
@@ -101,11 +102,14 @@ pub struct Selection {
     /// Seeds from A up to but not including B; default: the scenario's
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     pub seeds: Option<Range<u64>>,
-    /// Parallel runs; default: the number of cores, or 1 for clusters
+    /// Parallel runs; default: the number of cores, or 1 for clusters in real time
     #[arg(long, value_name = "N", value_parser = jobs)]
     pub jobs: Option<u16>,
     #[arg(long, value_name = "WORLD", value_parser = worlds(), help = help::WORLD)]
     pub world: Option<Worlds>,
+    /// Run a cluster in virtual time, where a seed gives the same run every time
+    #[arg(long)]
+    pub deterministic: bool,
 }
 
 // No doc comment, as above.
@@ -304,6 +308,9 @@ pub struct OneRun {
     /// The stratum of a stratified case
     #[arg(long, value_name = "N")]
     pub stratum: Option<u32>,
+    /// Run a cluster in virtual time, where a seed gives the same run every time
+    #[arg(long)]
+    pub deterministic: bool,
 }
 
 #[derive(ClapArgs, Debug)]

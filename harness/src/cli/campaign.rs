@@ -6,7 +6,7 @@ use super::failures::{self, ShrinkLimits, Unwritten};
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, screen, wrong};
 use super::progress::Progress;
 use super::run::verdict;
-use super::selection::{describe, keep_cases, known, load, require};
+use super::selection::{describe, keep_cases, known, load, require, set_mode};
 use super::{engines, interrupt};
 use crate::records::{
     CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Shard, pictured_runs,
@@ -34,6 +34,7 @@ const RUNS_MAX: u64 = 50_000_000;
 /// Makes the runs of a campaign that its folder does not have yet, and writes the report of all.
 pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let mut scenarios = load(&args.scenarios, &args.case, registry)?;
+    set_mode(&mut scenarios, args.selection.deterministic)?;
     keep_cases(&mut scenarios, &args.case)?;
     require(&scenarios, Feature::Campaign)?;
     known(&args.selection.strategy, &scenarios, registry)?;

@@ -158,9 +158,10 @@ fn text(
     ))
 }
 
-/// The timeline and the trace of a run. Both are empty for a real run, which would differ.
+/// The timeline and the trace of a run. Both are empty for real processes, whose runs are slow and
+/// may differ.
 fn repeat(record: &Record, block: &Block) -> Result<(Timeline, String), Unwritten> {
-    if !block.case.capabilities().deterministic {
+    if !block.case.capabilities().is_simulated() {
         return Ok(Default::default());
     }
     let id = RunId { seed: record.run.seed, stratum: record.run.stratum };

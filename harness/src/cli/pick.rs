@@ -6,7 +6,7 @@ use super::folder::Folder;
 use super::output::{
     Output, UsageError, check_real_runs, complain, disagree, harmless, screen, wrong,
 };
-use super::selection::{NO_CASE, describe, keep_cases, known, load};
+use super::selection::{NO_CASE, describe, keep_cases, known, load, set_mode};
 use super::{engines, interrupt, progress};
 use crate::pick::{
     Candidate, Fit, Late, Ranking, Requirements, Trial, check_alternatives, delay_faults,
@@ -32,6 +32,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// Runs a scenario, and prints the cheapest case and strategy that meets the requirements.
 pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let mut scenarios = load(std::slice::from_ref(&args.scenario), &args.case, registry)?;
+    set_mode(&mut scenarios, args.selection.deterministic)?;
     keep_cases(&mut scenarios, &args.case)?;
     known(&args.selection.strategy, &scenarios, registry)?;
     let (scenario, campaign) = (&scenarios[0], args.selection.campaign(&scenarios));

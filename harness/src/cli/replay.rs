@@ -7,6 +7,7 @@ use super::engines;
 use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, harmless, wrong};
+use super::selection::set_mode;
 use aftermath_core::Registry;
 use aftermath_runner::dataflow::aim;
 use aftermath_runner::dataflow::drawn::drawn_case;
@@ -43,6 +44,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     let path = std::slice::from_ref(&args.run.scenario);
     let mut scenarios =
         engines::load(path, args.run.case.as_slice(), args.engine.as_slice(), registry)?;
+    set_mode(&mut scenarios, args.run.deterministic)?;
     scenarios[0].demanded = args.guarantee;
     let scenario = &scenarios[0];
     let (case, id) = choose(scenario, &args.run).map_err(wrong)?;

@@ -5,7 +5,7 @@ use super::exit::Exit;
 use super::folder::Folder;
 use super::interrupt;
 use super::output::{Output, UsageError, complain, disagree, harmless, screen, wrong};
-use super::selection::{full_name, known};
+use super::selection::{full_name, known, set_mode};
 use crate::search::{Curve, Found, Search, Seen, Until};
 use aftermath_core::Registry;
 use aftermath_record::measure::bare_share_warning;
@@ -18,8 +18,9 @@ use std::mem::discriminant;
 pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let selection = &args.selection;
     // The search reports errors itself, with its setting applied.
-    let scenario =
+    let mut scenario =
         aftermath_scenario::load_cases(&args.scenario, registry, None, args.case.as_slice()).ok();
+    set_mode(scenario.as_mut_slice(), selection.deterministic)?;
     known(&selection.strategy, scenario.as_slice(), registry)?;
     if discriminant(&args.from) != discriminant(&args.to) || args.from.units() >= args.to.units() {
         return Err(wrong(format!(
@@ -46,6 +47,7 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         case: args.case.as_ref().map(|name| full_name(scenario.as_slice(), name)),
         jobs: selection.campaign(scenario.as_slice()).jobs,
         worlds: selection.world,
+        deterministic: selection.deterministic,
     };
     if let Some(scenario) = &scenario {
         complain(&scenario.warning_lines());

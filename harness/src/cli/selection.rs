@@ -75,6 +75,14 @@ pub fn load(
     if problems.is_empty() { Ok(scenarios) } else { Err(UsageError(problems)) }
 }
 
+/// Applies `--deterministic`.
+pub fn set_mode(scenarios: &mut [Scenario], deterministic: bool) -> Result<(), UsageError> {
+    if deterministic {
+        scenarios.iter_mut().try_for_each(Scenario::make_deterministic).map_err(wrong)?;
+    }
+    Ok(())
+}
+
 /// The name of the case that tables show as `name`; else `name` itself.
 pub fn full_name(scenarios: &[Scenario], name: &str) -> String {
     let cases = || scenarios.iter().flat_map(Scenario::every_case).map(|case| case.name());

@@ -59,5 +59,6 @@ pub fn run(scenarios: &[Scenario]) -> Result<Exit, UsageError> {
 
 fn is_same_recipe(one: &ServiceCase, other: &ServiceCase) -> bool {
     let model = |case: &ServiceCase| case.config.workload.as_ref().map(|workload| workload.model);
-    one.config.cluster == other.config.cluster && model(one) == model(other)
+    let clusters = one.config.cluster.as_ref().zip(other.config.cluster.as_ref());
+    clusters.is_some_and(|(one, other)| one.starts_like(other)) && model(one) == model(other)
 }

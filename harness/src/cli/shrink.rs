@@ -5,7 +5,7 @@ use super::choose::choose;
 use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, complain, wrong};
-use super::selection::{load, require};
+use super::selection::{load, require, set_mode};
 use super::{interrupt, progress};
 use crate::shrink::{Limits, ShrinkError, Shrunk, Size, shrink as search};
 use aftermath_core::Registry;
@@ -19,8 +19,9 @@ use std::sync::atomic::Ordering;
 
 /// Shrinks one run, and writes the smallest scenario.
 pub fn shrink(args: &ShrinkArgs, registry: &Registry) -> Result<Exit, UsageError> {
-    let scenarios =
+    let mut scenarios =
         load(std::slice::from_ref(&args.run.scenario), args.run.case.as_slice(), registry)?;
+    set_mode(&mut scenarios, args.run.deterministic)?;
     require(&scenarios, Feature::Shrink)?;
     let scenario = &scenarios[0];
     let (case, id) = choose(scenario, &args.run).map_err(wrong)?;

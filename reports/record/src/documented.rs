@@ -94,6 +94,7 @@ fn full() -> Vec<Record> {
     history.notes.push(text());
     history.anomalies[0].cycle.push(crate::history::Dependency { kind: text(), text: text() });
     history.intervals[0].lost = 1;
+    history.repeated = Some(true);
     (history.failover, history.lost_after_healing) = (Some(true), true);
     history.availability = Some(history.times().into_owned());
     record.history = Some(history);

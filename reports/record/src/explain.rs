@@ -27,6 +27,8 @@ pub struct Explanation {
     /// The reasons for its status.
     pub reasons: Vec<String>,
     pub evidence: Vec<String>,
+    /// Whether a second run of its seed was the same, if one was made.
+    pub repeated: Option<&'static str>,
     /// The folder of its history and logs, relative to the report.
     pub logs: Option<String>,
     /// The command that runs it again.
@@ -53,6 +55,7 @@ pub fn explain(record: &Record) -> Explanation {
         happened: words::happened(record),
         reasons: record.reasons.clone(),
         evidence: record.witnesses.iter().map(words::witness).collect(),
+        repeated: None,
         logs: None,
         replay: record.replay.clone(),
     }

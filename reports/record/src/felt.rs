@@ -1,6 +1,6 @@
 //! The downtime and recovery time of a whole run, from those of its faults.
 
-use crate::record::{Disruption, LAG_MARGIN, REAL, Record, Recovery, SERVICE, Time, ValueClass};
+use crate::record::{Disruption, LAG_MARGIN, Record, Recovery, SERVICE, Time, ValueClass};
 
 impl Record {
     /// Whether a new output lagged more than any of the reference run during a recovery.
@@ -74,7 +74,8 @@ impl Record {
     /// value as diverging.
     fn stays_wrong(&self) -> bool {
         self.observed.value == ValueClass::Diverges
-            && ![SERVICE, REAL].contains(&self.run.world.as_str())
+            && self.run.world != SERVICE
+            && !self.run.is_real()
             && self.last_recovery().is_some_and(|last| last.disruption.is_some())
     }
 

@@ -154,6 +154,10 @@ pub struct History {
     /// Whether all lost writes were made after healing, the last write of the run included.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lost_after_healing: bool,
+    /// Whether a second run of the seed had the same hash and history; `None` if none was made.
+    /// Only broken runs of deterministic clusters are made twice.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repeated: Option<bool>,
     /// What else a reader of the result should know.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,

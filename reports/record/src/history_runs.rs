@@ -43,6 +43,8 @@ pub struct HistoryRuns {
     pub notes: Vec<(String, u64)>,
     /// Whether a run has lost writes that a fault may have delayed.
     pub may_be_late: bool,
+    /// The number of broken runs that differed when they were made again.
+    pub unrepeated: u64,
     worst: Option<Record>,
     /// The first inconclusive run that casts doubt, or else the first inconclusive one.
     inconclusive: Option<Record>,
@@ -141,6 +143,7 @@ impl HistoryRuns {
         }
         let has_lost = history.violations().any(|anomaly| anomaly.kind == kind::LOST);
         self.may_be_late |= has_lost && !history.lost_after_healing;
+        self.unrepeated += u64::from(history.repeated == Some(false));
         self.unmet += u64::from(record.checks.iter().any(|check| !check.held));
         let unchecked = self.unchecked.iter().chain(&history.unchecked);
         self.unchecked = words::distinct(unchecked.cloned());

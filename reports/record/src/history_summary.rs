@@ -297,6 +297,10 @@ pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
         if count == row.runs { String::new() } else { format!(" (in {})", of_runs(count, row)) }
     };
     notes.extend(runs.notes.iter().map(|(note, count)| format!("{note}{}", of_some(*count))));
+    if runs.unrepeated > 0 {
+        let broken = plural(row.count(Status::Broken), "broken run");
+        notes.push(format!("{} of {broken} did not repeat from the same seed", runs.unrepeated));
+    }
     if row.is_real() && runs.may_be_late {
         let waits_in_full = row.setting.iter().flat_map(|setting| setting.values().flatten());
         let waits_in_full = waits_in_full.into_iter().any(|key| key.starts_with("drain_within"));

@@ -33,6 +33,9 @@ pub const SERVICE: &str = "service";
 /// results.
 pub const REAL: &str = "real";
 
+/// The world of deterministic clusters: real processes in virtual time.
+pub const DETERMINISTIC: &str = "deterministic";
+
 /// The world of outputs that another system wrote: its records have no seed, fault, time or cost.
 pub const OBSERVED: &str = "observed";
 
@@ -378,7 +381,7 @@ pub struct RunIdentity {
     /// The stratum of a stratified case, counted from 0.
     pub stratum: Option<u32>,
     /// The world in which the run was made: `events`, `turmoil`, or `both`, which agreed unless
-    /// `reasons` say otherwise; or [`SERVICE`], [`REAL`] or [`OBSERVED`].
+    /// `reasons` say otherwise; or [`SERVICE`], [`REAL`], [`DETERMINISTIC`] or [`OBSERVED`].
     #[serde(default = "events")]
     pub world: String,
     /// Reserved for numbering several runs of one seed; aftermath does not write it.
@@ -387,6 +390,11 @@ pub struct RunIdentity {
 }
 
 impl RunIdentity {
+    /// Whether the run was of real processes, in real or in virtual time.
+    pub fn is_real(&self) -> bool {
+        self.world == REAL || self.world == DETERMINISTIC
+    }
+
     /// The scenario, case and strategy of the run.
     pub fn case_name(&self) -> CaseName {
         let RunIdentity { scenario, case, strategy, .. } = self.clone();
@@ -478,7 +486,7 @@ pub struct Record {
     pub retained_unpaired: u64,
     /// The number of events that machines handled.
     pub handlers: u64,
-    /// Length of the run, ns; virtual time unless the processes are real.
+    /// Length of the run, ns; virtual time unless the world is [`REAL`].
     pub length_ns: u64,
     /// Malformed rows of the recorded stream that were left out.
     #[serde(default, skip_serializing_if = "is_zero")]
@@ -600,7 +608,7 @@ impl Record {
 
     /// A number that only simulated runs have.
     pub(crate) fn simulated(&self, number: u64) -> Option<u64> {
-        (self.run.world != REAL).then_some(number)
+        (!self.run.is_real()).then_some(number)
     }
 
     /// Recovery from the last fault that had an effect; the `recovery.*` quantities are about this one.

@@ -190,6 +190,11 @@ impl Row {
     /// Whether its runs were real processes. These cannot prove a guarantee, so reports give the
     /// number of runs without a violation.
     pub fn is_real(&self) -> bool {
+        self.first.is_real()
+    }
+
+    /// Whether its times are wall-clock times.
+    pub fn is_in_real_time(&self) -> bool {
         self.first.world == REAL
     }
 

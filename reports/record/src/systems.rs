@@ -26,6 +26,8 @@ const HIDDEN_RATIO: f64 = 10.0;
 pub enum Form {
     /// The system itself, as real processes.
     Real,
+    /// The same processes in virtual time.
+    VirtualTime,
     /// The system's own code in the simulator.
     Simulated,
     /// Other code that imitates the system.
@@ -36,8 +38,10 @@ impl Form {
     fn of(row: &Row, runs: &SystemRuns) -> Form {
         if runs.is_model {
             Form::Model
-        } else if row.is_real() {
+        } else if row.is_in_real_time() {
             Form::Real
+        } else if row.is_real() {
+            Form::VirtualTime
         } else {
             Form::Simulated
         }
@@ -46,6 +50,7 @@ impl Form {
     pub fn word(self) -> &'static str {
         match self {
             Form::Real => "real",
+            Form::VirtualTime => "virtual-time",
             Form::Simulated => "simulated",
             Form::Model => "model",
         }
@@ -158,6 +163,7 @@ fn by_case(rows: &[Row]) -> impl Iterator<Item = &[Row]> {
 fn noun(form: Form) -> &'static str {
     match form {
         Form::Real => "real system",
+        Form::VirtualTime => "deterministic cluster",
         Form::Simulated => "simulated system",
         Form::Model => "model",
     }

@@ -97,13 +97,13 @@ pub fn require_world(scenario: &Scenario, case: AnyCase) -> Result<(), RunError>
 }
 
 impl<'a> Campaign<'a> {
-    /// All runs of these scenarios, on all cores. If one has a cluster, runs are made one at a
-    /// time, because they would change each other's timing.
+    /// All runs of these scenarios, on all cores. If one has a cluster in real time, runs are made
+    /// one at a time, because they would change each other's timing.
     pub fn of(scenarios: &'a [Scenario]) -> Campaign<'a> {
-        let mut cases = scenarios.iter().flat_map(|scenario| &scenario.services);
-        let has_cluster = cases.any(|case| case.config.cluster.is_some());
+        let cases = scenarios.iter().flat_map(Scenario::every_case);
+        let has_real_time = cases.filter_map(AnyCase::cluster).any(|spec| !spec.deterministic);
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let jobs = if has_cluster { 1 } else { cores };
+        let jobs = if has_real_time { 1 } else { cores };
         Campaign { scenarios, seeds: None, strategies: Vec::new(), jobs, worlds: None }
     }
 }

@@ -1,5 +1,5 @@
-//! Real runs of workloads. They cannot be repeated, so each is written to its own folder as soon as
-//! it ends. They are slow, so a set-up that fails is not tried again for every seed.
+//! Workloads on real processes. A run may not repeat, so each is written to its own folder as soon
+//! as it ends. Runs are slow, so a set-up that fails is not tried again for every seed.
 
 use crate::judge::record::RunId;
 use crate::plan::settled_service;
@@ -57,21 +57,23 @@ impl RealRuns {
 
     /// The folder of a run, if it is written.
     pub fn folder(&self, subject: &WorkloadSubject, id: RunId) -> Option<PathBuf> {
-        let out = self.out.as_ref().filter(|_| !subject.capabilities().deterministic)?;
+        let out = self.out.as_ref().filter(|_| !subject.capabilities().is_simulated())?;
         Some(out.join(run_folder(subject, id)))
     }
 
     /// Makes a run and writes its files. Returns `None` if its case cannot be set up, which gets no
     /// verdict but an entry in [`RealRuns::errors`]. A simulated run is only made.
     pub fn run(&self, subject: &WorkloadSubject, id: RunId) -> Option<WorkloadRun> {
-        if subject.capabilities().deterministic {
+        if subject.capabilities().is_simulated() {
             return Some(subject.run_with_history(id, None));
         }
         let case = case_folder(subject);
         if self.state().skips(&case, subject) {
             return None;
         }
-        let run = subject.run_with_history(id, self.out.as_ref().map(|_| run_folder(subject, id)));
+        let mut run =
+            subject.run_with_history(id, self.out.as_ref().map(|_| run_folder(subject, id)));
+        subject.confirm(id, &mut run);
         let folder = self.folder(subject, id);
         if let Some(folder) = &folder
             && let Err(error) = write(folder, subject, &run)
@@ -80,7 +82,11 @@ impl RealRuns {
             self.state().unwritten.get_or_insert(message);
         }
         let mut state = self.state();
-        let Some(why) = run.obstacle().filter(|_| !state.working.contains(&case)) else {
+        // A deterministic run is inconclusive instead: its record must not depend on which run of
+        // the case ends first.
+        let is_kept = state.working.contains(&case)
+            || subject.capabilities().deterministic && run.result.is_ok();
+        let Some(why) = run.obstacle().filter(|_| !is_kept) else {
             state.working.insert(case);
             return Some(run);
         };
@@ -127,11 +133,13 @@ impl State {
         if self.failures.iter().any(|failure| failure.case == case) {
             return true;
         }
-        let cluster = &subject.case.config.cluster;
-        if cluster.is_none() || self.working.contains(case) {
+        let Some(cluster) = &subject.case.config.cluster else { return false };
+        if self.working.contains(case) {
             return false;
         }
-        let same = self.failures.iter_mut().find(|failure| failure.cluster == *cluster);
+        let same = self.failures.iter_mut().find(|failure| {
+            failure.cluster.as_ref().is_some_and(|failed| failed.starts_like(cluster))
+        });
         same.map(|failure| failure.skipped.insert(subject.case.name.clone())).is_some()
     }
 }

@@ -186,12 +186,15 @@ pub fn line_about(command: &str, (scenario, case): (&Scenario, AnyCase), id: Run
     line += &scenario.engine.as_ref().map_or_else(String::new, |name| option("engine", name));
     line += &option("case", case.name());
     // A case of a cluster has one variant.
-    if !matches!(case, AnyCase::Service(case) if case.config.cluster.is_some()) {
+    if case.cluster().is_none() {
         line += &option("strategy", case.label());
     }
     line += &format!(" --seed {}", id.seed);
     if let Some(stratum) = id.stratum {
         line += &format!(" --stratum {stratum}");
+    }
+    if case.is_deterministic_cluster() {
+        line += " --deterministic";
     }
     line
 }

@@ -11,7 +11,7 @@ use aftermath_core::hosts::{Capabilities, Request, RunError};
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
-use aftermath_record::record::Record;
+use aftermath_record::record::{Record, Status};
 use aftermath_record::timeline::Timeline;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_scenario::{Heading, write_service};
@@ -86,6 +86,20 @@ impl<'a> WorkloadSubject<'a> {
         WorkloadRun { record: record(&run, id), result }
     }
 
+    /// Makes a broken run of a deterministic backend again, and records whether it repeated. The
+    /// verdict stays, because the first history is evidence either way.
+    pub(crate) fn confirm(&self, id: RunId, run: &mut WorkloadRun) {
+        if self.capabilities().deterministic
+            && run.record.status == Status::Broken
+            && let (Ok(first), Some(history)) = (&run.result, &mut run.record.history)
+        {
+            let second = self.case.config.service.hosts.record(&self.plan(id));
+            let is_same =
+                |second: Recorded| second.hash == first.hash && second.history == first.history;
+            history.repeated = Some(second.is_ok_and(is_same));
+        }
+    }
+
     /// The record and the size of a run, without its history.
     pub fn judged(&self, WorkloadRun { record, result }: WorkloadRun) -> JudgedRun {
         let run = result.unwrap_or_default();
@@ -100,12 +114,12 @@ impl<'a> WorkloadSubject<'a> {
         JudgedRun { record, size, difference: None, timeline: None }
     }
 
-    /// Checks that the backend supports the plan. A deterministic backend also makes the run twice.
+    /// Checks that the backend supports the plan. A simulated backend also makes the run twice.
     fn try_plan(&self, plan: &WorkloadPlan) -> Result<(), RunError> {
         let (hosts, capabilities) = (&self.case.config.service.hosts, self.capabilities());
         require_faults(capabilities, &plan.faults)?;
         hosts.check(&Request::Workload(plan.clone()))?;
-        if !capabilities.deterministic {
+        if !capabilities.is_simulated() {
             return Ok(());
         }
         let first = hosts.record(plan)?;

@@ -61,6 +61,28 @@ pub struct Scenario {
 }
 
 impl Scenario {
+    /// Makes every case run in virtual time, as `--deterministic` asks.
+    ///
+    /// # Errors
+    /// Returns the reason with a hint if the scenario is not about a cluster.
+    pub fn make_deterministic(&mut self) -> Result<(), String> {
+        if let Some(other) = self.every_case().find(|case| case.cluster().is_none()) {
+            let hint = if other.capabilities().deterministic {
+                "omit it: these runs are always deterministic"
+            } else {
+                "omit it, or use the engine `simulated`"
+            };
+            let path = &self.path;
+            return Err(format!(
+                "{path}: --deterministic is for clusters, which have [[nodes]]; {hint}"
+            ));
+        }
+        for case in &mut self.services {
+            case.config.change_cluster(&self.registry, |spec| spec.deterministic = true);
+        }
+        Ok(())
+    }
+
     /// The folder of its file, from which recorded streams are named.
     pub fn folder(&self) -> &Path {
         Path::new(&self.path).parent().unwrap_or(Path::new(""))

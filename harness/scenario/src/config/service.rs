@@ -1,12 +1,12 @@
 //! A run of a service after reading, and what cases of services and of strategies have in common.
 
-use super::{Case, Draws, Engine, Expect, FaultConfig, InputConfig, Kept, Pace, Swarm};
+use super::{Case, Draws, Engine, Expect, FaultConfig, InputConfig, Kept, Pace, Quantity, Swarm};
 use crate::system::System;
-use aftermath_core::ServiceEntry;
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::Capabilities;
 use aftermath_core::workload::Workload;
+use aftermath_core::{Registry, ServiceEntry};
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -80,6 +80,14 @@ pub struct ServiceConfig {
 }
 
 impl ServiceConfig {
+    /// Changes its cluster, if it has one, together with the backend that runs it.
+    pub(crate) fn change_cluster(&mut self, registry: &Registry, change: fn(&mut ClusterSpec)) {
+        if let (Some(spec), Some(backend)) = (&mut self.cluster, registry.clusters()) {
+            change(spec);
+            self.service.hosts = backend(spec.clone());
+        }
+    }
+
     /// The options that tables show beside the label. Those of a service are among its settings.
     pub fn shown_options(&self) -> BTreeMap<String, String> {
         self.engine.as_ref().map(|_| self.options.clone()).unwrap_or_default()
@@ -130,6 +138,36 @@ impl<'a> AnyCase<'a> {
             AnyCase::Strategy(_) => Capabilities::STRATEGIES,
             AnyCase::Service(case) => case.config.service.hosts.capabilities(),
         }
+    }
+
+    /// Its cluster, if it has `[[nodes]]`.
+    pub fn cluster(self) -> Option<&'a ClusterSpec> {
+        match self {
+            AnyCase::Strategy(_) => None,
+            AnyCase::Service(case) => case.config.cluster.as_ref(),
+        }
+    }
+
+    /// Whether it is a cluster in virtual time.
+    pub fn is_deterministic_cluster(self) -> bool {
+        self.cluster().is_some_and(|spec| spec.deterministic)
+    }
+
+    /// Checks that its runs observe leaders, if a limit outside the scenario needs that. Probes
+    /// change a deterministic run, so only the scenario can turn them on, or a replay would differ.
+    ///
+    /// # Errors
+    /// Returns the reason with a hint.
+    pub fn require_probes(self, quantity: Quantity) -> Result<(), String> {
+        let is_blind = self.cluster().is_some_and(|spec| spec.deterministic && !spec.needs_leaders);
+        if is_blind && quantity == Quantity::SplitBrain {
+            return Err(format!(
+                "case \"{}\" does not measure `split_brain` in virtual time; add \
+                 `observe_leaders = true` to its scenario",
+                self.name()
+            ));
+        }
+        Ok(())
     }
 
     /// Whether it runs a workload, and so is judged by its history.

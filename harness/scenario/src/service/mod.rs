@@ -10,7 +10,9 @@ mod workload;
 
 pub use engine::unknown_engine;
 
-use crate::config::{Bound, Engine, Expect, InputConfig, Kept, Pace, ServiceCase, ServiceConfig};
+use crate::config::{
+    Bound, Engine, Expect, InputConfig, Kept, Pace, Quantity, ServiceCase, ServiceConfig,
+};
 use crate::faults::{cluster_swarm, service_swarm};
 use crate::formulas::written;
 use crate::input::{self, Consumer};
@@ -146,8 +148,11 @@ pub fn cases(
 ) -> Vec<ServiceCase> {
     reader.errors.begin(format!("case \"{name}\""));
     let subject = Subject::of(&settings);
-    let case = |config: ServiceConfig| {
+    let case = |mut config: ServiceConfig| {
         let expect = expect.under(config.label());
+        if expect.bounds().any(|(quantity, _)| *quantity == Quantity::SplitBrain) {
+            config.change_cluster(reader.registry, |spec| spec.needs_leaders = true);
+        }
         let unmeasured = expect.needs_history().filter(|_| config.workload.is_none());
         for error in formula(&expect, subject, &config).into_iter().chain(unmeasured) {
             reader.errors.note(place, error);

@@ -22,6 +22,8 @@ pub const KEYS: &[&str] = &[
     "vars",
     "needs",
     "here",
+    "deterministic",
+    "observe_leaders",
     "workload",
     "fault",
     "faults",
@@ -62,6 +64,7 @@ pub fn read(settings: &Settings, reader: &Reader) -> Option<ClusterSpec> {
             settings.error("here", error.help("write its path from the folder of this file"));
         }
     }
+    let is_on = |path| settings.get(path).is_some_and(|value| *value == true);
     let spec = ClusterSpec {
         folder,
         roles,
@@ -69,8 +72,8 @@ pub fn read(settings: &Settings, reader: &Reader) -> Option<ClusterSpec> {
         vars,
         needs,
         version_from,
-        deterministic: false,
-        needs_leaders: true,
+        deterministic: is_on("deterministic"),
+        needs_leaders: is_on("observe_leaders") || is_on("workload.single_leader"),
     };
     has_distinct_names(settings, &spec).then_some(spec)
 }

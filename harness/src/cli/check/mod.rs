@@ -6,7 +6,7 @@ use super::args::CheckArgs;
 use super::exit::Exit;
 use super::folder::{Folder, folder_of};
 use super::output::{Output, UsageError, complain, disagree, harmless, wrong};
-use super::selection::{NO_CASE, known, load, require};
+use super::selection::{NO_CASE, known, load, require, set_mode};
 use super::{interrupt, progress};
 use crate::baseline::{Baseline, FailOn, RUNS_MAX, Rows, rows};
 use aftermath_core::Registry;
@@ -39,6 +39,7 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     }
     let mut scenarios = load(&args.scenarios, &[], registry)?;
     scenarios.iter_mut().for_each(|scenario| scenario.demanded = args.guarantee);
+    set_mode(&mut scenarios, args.selection.deterministic)?;
     require(&scenarios, Feature::Check)?;
     known(&args.selection.strategy, &scenarios, registry)?;
     let campaign = args.selection.campaign(&scenarios);

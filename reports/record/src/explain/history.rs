@@ -22,8 +22,18 @@ pub fn explain(record: &Record, own: &History) -> Explanation {
         happened: words::happened(record),
         reasons: record.reasons.clone(),
         evidence: history::evidence(own),
+        repeated: own.repeated.map(repeated),
         logs: own.folder.clone(),
         replay: record.replay.clone(),
+    }
+}
+
+fn repeated(is_same: bool) -> &'static str {
+    if is_same {
+        "the run repeated: a second run of the seed had the same hash and history"
+    } else {
+        "the run did not repeat: a second run of the seed differed, so a replay may not show this \
+         failure; the recorded history still does"
     }
 }
 
@@ -55,10 +65,13 @@ pub fn in_full(record: &Record, own: &History) -> String {
     let length = time(record.length_ns as f64);
     let end = if record.run.world == REAL {
         format!("real processes, {length}; the next run of this seed may end differently")
+    } else if record.run.is_real() {
+        format!("run hash {}; real processes, {length} of virtual time", record.trace_hash)
     } else {
         format!("history hash {}; {length} of virtual time", record.trace_hash)
     };
     lines.push((2, end));
+    lines.extend(own.repeated.map(|is_same| (2, repeated(is_same).to_owned())));
     lines.iter().map(|(indent, line)| format!("{:indent$}{}\n", "", clean(line))).collect()
 }
 

@@ -36,6 +36,7 @@ pub(super) fn write(failure: &Failure<'_>, folder: &Path, colour: bool) -> Strin
         text.extend(run.faults.iter().map(|fault| fact("fault", fault)));
         text.extend(run.reasons.iter().map(|reason| fact("reason", reason)));
         text += &witnesses(history, colour);
+        text.extend(run.repeated.map(|repeated| fact("rerun", repeated)));
         if let Some(logs) = &run.logs {
             text += &format!("    logs      {}\n", path(folder, logs));
             if record.schedule.is_some() {

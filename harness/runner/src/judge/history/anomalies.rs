@@ -97,7 +97,8 @@ impl Checked {
             ));
         }
         // A real node that is still starting may have the missing writes on its disk.
-        let is_starting = recorded.computer.is_some() && !recorded.not_ready.is_empty();
+        let is_real = recorded.computer.is_some() || recorded.hash.is_some();
+        let is_starting = is_real && !recorded.not_ready.is_empty();
         let violations = violations.into_iter().map(|anomaly| (anomaly, false));
         for (anomaly, allowed) in
             violations.chain(allowed.into_iter().map(|anomaly| (anomaly, true)))

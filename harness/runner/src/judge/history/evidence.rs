@@ -71,7 +71,8 @@ fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
         return AfterHealing::Served;
     }
     if is_served {
-        let when = if backend.virtual_time { "again after a restart" } else { "after the faults" };
+        let when =
+            if backend.is_simulated() { "again after a restart" } else { "after the faults" };
         return AfterHealing::NotSeen(format!(
             "{} did not get ready {when}; see the log, or raise `drain_within`",
             list(recorded.not_ready.clone())
@@ -92,10 +93,11 @@ fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
         time(waited as f64),
         shorten(last.to_string())
     );
-    // Real time is too short to tell a slow recovery from none. The write that is in flight when the
-    // load ends may be the last to succeed, hence the margin.
+    // Real time is too short to tell a slow recovery from none, and a cluster gets the same verdict
+    // in virtual time. The write that is in flight when the load ends may be the last to succeed,
+    // hence the margin.
     let is_ample = waited.saturating_add(plan.timeout_ns) >= AfterHealing::AMPLE_NS;
-    if backend.virtual_time && is_ample && acknowledged.is_some() && load.healed_ns.is_some() {
+    if backend.is_simulated() && is_ample && acknowledged.is_some() && load.healed_ns.is_some() {
         AfterHealing::Never(format!("the service never recovered: {symptom}"))
     } else {
         AfterHealing::NotSeen(format!("{symptom}; if recovery is only slow, raise `drain_within`"))

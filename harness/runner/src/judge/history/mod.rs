@@ -33,7 +33,7 @@ use aftermath_core::sorting::sort_by_key;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_record::history::{Event, History, Tenure, kind};
 use aftermath_record::record::{
-    Claimed, Counts, Fault, Guarantee, REAL, Record, SERVICE, Unreached, ValueClass,
+    Claimed, Counts, DETERMINISTIC, Fault, Guarantee, REAL, Record, SERVICE, Unreached, ValueClass,
 };
 use aftermath_record::words;
 use aftermath_scenario::config::{Scenario, ServiceCase};
@@ -81,7 +81,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         expected_status: case.expect.status.map(|status| words::status(status).to_string()),
         nodes: result.as_ref().map(|recorded| recorded.nodes.clone()).unwrap_or_default(),
         folder: run.folder.clone(),
-        ..measure(&load, &faults, backend.virtual_time)
+        ..measure(&load, &faults, backend.is_simulated())
     };
     let mut history = History { stale: history.count(kind::STALE), ..history };
     if history.count(kind::LOST) > Some(0) {
@@ -126,7 +126,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
     };
     let description = RunDescription {
         options: case.config.shown_options(),
-        world: if backend.virtual_time { SERVICE } else { REAL },
+        world: world(backend),
         setting: service_setting(case, scenario.folder()),
         version: recorded.version.clone(),
         schedule: case.generated.as_ref().and_then(|generated| generated.schedule.clone()),
@@ -141,10 +141,18 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         history: Some(Box::new(history)),
         witnesses,
         length_ns: recorded.length_ns,
-        trace_hash: hash(&recorded.history),
+        trace_hash: hash(recorded),
         ..Measurements::default()
     };
     build(description, measured, findings)
+}
+
+fn world(backend: Capabilities) -> &'static str {
+    match (backend.virtual_time, backend.supervises) {
+        (false, _) => REAL,
+        (true, true) => DETERMINISTIC,
+        (true, false) => SERVICE,
+    }
 }
 
 fn mark_lost(history: &mut History, load: &Load) {
@@ -242,9 +250,13 @@ fn idle(plan: &WorkloadPlan, faults: &[Fault], unreached: &[Unreached]) -> Vec<S
     reasons
 }
 
-fn hash(history: &[Operation]) -> String {
+/// A hash of the history, and of the calls and packets of a deterministic cluster.
+fn hash(recorded: &Recorded) -> String {
     let mut hash = TraceHash::default();
-    for operation in history {
+    if let Some(of_calls) = recorded.hash {
+        hash.write_u64(of_calls);
+    }
+    for operation in &recorded.history {
         let Operation { client, call, invoked_ns, completed_ns, .. } = operation;
         (client, &call.f, &call.key, &call.value, invoked_ns, completed_ns).hash(&mut hash);
         (operation.result(), operation.is_fail()).hash(&mut hash);
