@@ -56,6 +56,9 @@ pub struct Swarm {
     /// that has lost its disk counts for the rest of the run. Default: 1.
     #[schemars(range(min = 1, max = 1000))]
     pub at_most_down: Option<u32>,
+    /// Whether half of the `process-crash` and `power-loss` faults of a cluster hit all nodes at
+    /// once. These do not count towards `at_most_down`.
+    pub all_at_once: bool,
     /// The hosts and links of a service or a cluster that faults may hit: "a", "a <-> b", "a -> b", or "a <-> *"
     /// for all links of a host. Default: all.
     #[schemars(length(min = 1), extend("uniqueItems" = true))]

@@ -99,6 +99,11 @@ fn read(
     }
     settings.get("faults.swarm").filter(|value| value.is_object())?;
     let said: Swarm = settings.read("faults.swarm")?;
+    if said.all_at_once && backend.is_simulated() {
+        let error = Problem::new("`all_at_once` is for clusters");
+        let help = "remove it, or write a [[fault]] whose `node` is a list";
+        settings.key_error("faults.swarm.all_at_once", error.help(help));
+    }
     for fault in said.kinds().iter().filter(|_| said.kinds.is_some()) {
         if let Err(error) = backend.require(Feature::fault(&(fault.default)())) {
             let help = format!("a swarm cannot draw `{}` here: remove it from `kinds`", fault.name);

@@ -19,6 +19,9 @@ const STRETCH: u64 = 16;
 /// How much more often `partition` is drawn than another kind.
 const PARTITION_WEIGHT: usize = 3;
 
+/// The kinds that `all_at_once` applies to. They leave each node what it has synced.
+const ALL_AT_ONCE: [&str; 2] = ["process-crash", "power-loss"];
+
 /// Draws a schedule. It is empty if no kind of the swarm has a target.
 ///
 /// # Errors
@@ -54,6 +57,10 @@ pub fn draw(swarm: &Swarm, spec: &ClusterSpec, mut draw: Draw) -> Result<Vec<Fau
     Ok(schedule(&mut draw, swarm, &kinds, &mut space))
 }
 
+fn all_of(nodes: &[String]) -> FaultPlace {
+    FaultPlace::nodes(nodes.iter().flat_map(|node| host(node).targets().to_vec()).collect())
+}
+
 struct Cluster<'a> {
     service: Service<'a>,
     /// The nodes that form majorities.
@@ -71,8 +78,10 @@ impl FaultSpace for Cluster<'_> {
     fn place(&self, draw: &mut Draw, kind: &FaultEntry, there: &[Target]) -> Option<FaultPlace> {
         let Service { swarm, topology } = self.service;
         if (kind.default)().effect().splits_nodes() {
-            let nodes = self.members.iter().flat_map(|node| host(node).targets().to_vec());
-            return Some(FaultPlace::nodes(nodes.collect()));
+            return Some(all_of(&self.members));
+        }
+        if swarm.all_at_once && ALL_AT_ONCE.contains(&kind.name) && draw.below(2) == 0 {
+            return Some(all_of(&topology.nodes));
         }
         let cut_off = match draw.below(6) {
             _ if kind.place == Place::Node || swarm.targets.is_some() => None,
@@ -111,7 +120,9 @@ impl FaultSpace for Cluster<'_> {
     }
 
     fn admits(&mut self, before: &[FaultConfig], fault: &FaultConfig) -> bool {
-        let all = [before, std::slice::from_ref(fault)].concat();
+        let mut all = [before, std::slice::from_ref(fault)].concat();
+        // The limit is not about the faults that hit all nodes at once.
+        all.retain(|fault| fault.place.targets().len() == 1);
         let limit = self.service.swarm.at_most_down;
         limit.is_none_or(|limit| most_down_if(&all, TARGET_WAIT_NS) <= limit as usize)
     }
