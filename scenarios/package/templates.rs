@@ -98,6 +98,7 @@ const ALL: &[Template] = &[
             ("aftermath_client.py", include_str!("../clusters/aftermath_client.py")),
         ],
         command: "aftermath run cluster.toml",
-        next_step: "Then put your system's commands into cluster.toml, and its calls into client.py.",
+        next_step: "Then put your system's commands into cluster.toml, and its calls into client.py.\n\
+                    With --deterministic, it runs in virtual time, and each seed repeats.",
     },
 ];

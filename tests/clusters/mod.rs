@@ -1,5 +1,6 @@
 //! Clusters of real processes.
 
+mod deterministic;
 mod reader;
 #[cfg(all(feature = "real", target_os = "linux"))]
 pub mod recipes;

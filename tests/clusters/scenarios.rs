@@ -3,8 +3,9 @@
 
 use crate::support::{Scratch, aftermath, files_of};
 use aftermath_core::Registry;
-use aftermath_core::check::{Call, Operation, Outcome, Value};
+use aftermath_core::check::{Call, Operation, Outcome, Tenure, Value};
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::hash::TraceHash;
 use aftermath_core::hosts::{
     Capabilities, HostAt, HostFault, Hosts, InjectedFault, Request, Response, RunError,
 };
@@ -19,6 +20,7 @@ use aftermath_runner::judge::record::RunId;
 use aftermath_scenario as scenario;
 use aftermath_scenario::config::Scenario;
 use std::fs;
+use std::hash::{Hash, Hasher};
 use std::io::Write;
 use std::slice;
 use std::sync::Arc;
@@ -26,7 +28,7 @@ use std::sync::atomic::AtomicBool;
 
 const MS: u64 = 1_000_000;
 
-const SCENARIO: &str = r#"
+pub const SCENARIO: &str = r#"
 seeds = "0..3"
 vars = { MODE = "safe" }
 nodes = [{ count = 2, start = "serve" }]
@@ -46,9 +48,12 @@ impl Mock {
 
 impl Hosts for Mock {
     fn capabilities(&self) -> Capabilities {
-        let deterministic = ["claims to repeat", "repeats"].contains(&self.mode());
+        if self.0.deterministic {
+            return Capabilities::DETERMINISTIC_CLUSTERS;
+        }
+        let is_simulated = ["claims to repeat", "repeats"].contains(&self.mode());
         let mut capabilities = Capabilities::CLUSTERS;
-        capabilities.deterministic = deterministic;
+        (capabilities.deterministic, capabilities.supervises) = (is_simulated, !is_simulated);
         capabilities
     }
 
@@ -76,7 +81,15 @@ impl Hosts for Mock {
         };
         let add = |n: u64| operation(Call::new("add", n), n * 50 * MS, ().into());
         let mut history: Vec<Operation> = (0..=41).map(add).collect();
-        let loses = ["loses", "repeats"].contains(&mode) && !plan.faults.is_empty();
+        let calls = file.metadata().expect("it is open").len();
+        let is_power_loss = |fault: &&HostFault| fault.settings.entry().name == "power-loss";
+        let outages = || plan.faults.iter().filter(is_power_loss);
+        let loses = match mode {
+            "loses" | "repeats" | "drifts" | "still starting" => !plan.faults.is_empty(),
+            "loses once" => calls == 1,
+            "no fsync" => outages().any(|a| outages().any(|b| a.at == b.at && a.place != b.place)),
+            _ => false,
+        };
         let kept: Vec<u64> = (0..=41).filter(|n| !loses || *n != 9).collect();
         history.push(operation(Call::new("final", ()), 2_100 * MS, Value::from(kept)));
         let inject = |fault: &HostFault| {
@@ -84,11 +97,19 @@ impl Hosts for Mock {
             let effects = vec!["killed the node".to_string()];
             InjectedFault { at: Some(at), until: at + 500 * MS, place: "n1".into(), effects }
         };
-        let calls = file.metadata().expect("it is open").len();
+        let mut hash = TraceHash::default();
+        let (ClusterSpec { roles, client, vars, needs_leaders, .. }, here) =
+            (&self.0, self.0.folder.canonicalize().expect("$HERE exists"));
+        format!("{plan:?} {roles:?} {client:?} {vars:?} {needs_leaders} {here:?}").hash(&mut hash);
+        (mode == "drifts").then_some(calls).hash(&mut hash);
+        let leader = Tenure { node: "n1".into(), from_ns: 0, until_ns: 2_200 * MS };
         Ok(Response::Workload(Recorded {
             nodes: self.0.nodes().map(|(name, _)| name).collect(),
             clients: vec![Client { name: "c1".into(), node: None, is_affected: false }],
             history,
+            hash: self.0.deterministic.then(|| hash.finish()),
+            leaders: needs_leaders.then(|| vec![leader]),
+            not_ready: Vec::from_iter((mode == "still starting").then(|| "n1".to_string())),
             faults: plan.faults.iter().map(inject).collect(),
             load_end_ns: 2_000 * MS,
             length_ns: 2_200 * MS,
@@ -99,20 +120,20 @@ impl Hosts for Mock {
     }
 }
 
-fn load(scratch: &Scratch, text: &str) -> Scenario {
+pub fn load(scratch: &Scratch, text: &str) -> Scenario {
     let registry = Registry::built_in().with_clusters(|spec| Arc::new(Mock(spec)));
     let scenario = scenario::parse(text, "pair.toml", scratch.path(), &registry);
     scenario.unwrap_or_else(|errors| panic!("{errors}"))
 }
 
 /// The scenario with one case for each mode, named after it.
-fn in_modes(scratch: &Scratch, modes: &[&str]) -> Scenario {
+pub fn in_modes(scratch: &Scratch, modes: &[&str]) -> Scenario {
     let case = |mode| format!("[[case]]\nname = '{mode}'\nset = {{ 'vars.MODE' = '{mode}' }}\n");
     load(scratch, &(SCENARIO.to_string() + &modes.iter().map(case).collect::<String>()))
 }
 
 /// Runs a scenario into the scratch folder. Returns the outcome and the errors.
-fn run(scratch: &Scratch, scenario: &Scenario) -> (campaign::Outcome, Vec<String>) {
+pub fn run(scratch: &Scratch, scenario: &Scenario) -> (campaign::Outcome, Vec<String>) {
     let campaign = Campaign::of(slice::from_ref(scenario));
     campaign.check().expect("it can be run");
     let real = RealRuns::in_folder(scratch.path());
@@ -124,7 +145,7 @@ fn run(scratch: &Scratch, scenario: &Scenario) -> (campaign::Outcome, Vec<String
     (campaign.run_with(Some(&real), &is_on_disk, &AtomicBool::new(false)), real.errors())
 }
 
-fn calls(scratch: &Scratch) -> usize {
+pub fn calls(scratch: &Scratch) -> usize {
     fs::read(scratch.at("calls")).map_or(0, |calls| calls.len())
 }
 
@@ -258,7 +279,7 @@ fn the_backend_is_checked_before_the_first_run() {
 }
 
 #[test]
-fn a_deterministic_workload_is_traced_and_shrunk_and_gets_no_folder() {
+fn a_simulated_workload_is_traced_and_shrunk_and_gets_no_folder() {
     let scratch = Scratch::new("workload-shrink");
     let second = "for = \"500ms\" }, { pause = { node = \"n2\" }, at = \"1s\" }";
     let text = SCENARIO.replace("safe", "repeats").replace("for = \"500ms\" }", second);

@@ -249,12 +249,22 @@ fn fault_table() -> String {
     table
 }
 
+fn support(backend: Capabilities, feature: Feature) -> &'static str {
+    let is_cluster = backend.name == Capabilities::CLUSTERS.name;
+    if backend.supports(feature) {
+        "yes"
+    } else if is_cluster && Capabilities::DETERMINISTIC_CLUSTERS.supports(feature) {
+        "with `--deterministic`"
+    } else {
+        NO
+    }
+}
+
 fn command_table() -> String {
     let mut table = head(&["command or key"]);
     for feature in [Feature::COMMANDS, KEYS].concat() {
         let program = if KEYS.contains(&feature) { "" } else { "aftermath " };
-        let cells = Capabilities::BUILT_IN
-            .map(|backend| if backend.supports(feature) { "yes" } else { NO }.to_string());
+        let cells = Capabilities::BUILT_IN.map(|backend| support(backend, feature).to_string());
         table += &row([format!("`{program}{}`", feature.name())].into_iter().chain(cells));
     }
     table

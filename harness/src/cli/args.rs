@@ -330,6 +330,9 @@ pub struct ReplayArgs {
     #[arg(long, value_name = "FROM..UNTIL", num_args = 0..=1, require_equals = true,
         default_missing_value = "..", value_parser = instants)]
     pub trace: Option<Range<Nanos>>,
+    /// Also print the logs of a deterministic cluster, merged in the order of virtual time
+    #[arg(long)]
+    pub log: bool,
     /// Write a message sequence diagram to this file: SVG, or PNG if the name ends in .png
     #[arg(long, value_name = "FILE")]
     pub diagram: Option<PathBuf>,

@@ -242,7 +242,9 @@ impl Session<'_> {
             "time limit reached"
         };
         let runs = plural(progress.done(), "run");
-        let rate = format!("{runs} in this session, {:.0} per second", progress.rate());
+        let (seconds, unit) =
+            if progress.rate() < 1.0 { (3600.0, "hour") } else { (1.0, "second") };
+        let rate = format!("{runs} in this session, {:.0} per {unit}", progress.rate() * seconds);
         let rate = (progress.done() > 0).then_some(rate);
         let disagreement = disagreement.into_inner().expect("no run panicked");
         let timelines = timelines.into_inner().expect("no run panicked");

@@ -12,6 +12,7 @@ use aftermath_record::timeline::Timeline;
 use aftermath_record::words::plural;
 use aftermath_runner::explore::campaign::Block;
 use aftermath_runner::judge::record::{RunId, line_about};
+use aftermath_runner::shrink::input_noun;
 use std::fs;
 use std::io;
 use std::path::Path;
@@ -120,7 +121,7 @@ fn shrunk(
                 "smallest: {}: {}, {}",
                 path.display(),
                 plural(shrunk.after.faults, "fault"),
-                plural(shrunk.after.tuples, "tuple")
+                plural(shrunk.after.tuples, input_noun(record))
             );
             Ok((told, shrunk.is_done(budget)))
         }

@@ -73,6 +73,10 @@ Under a [workload], runs are judged by their history instead. Each run of a clus
 once to runs/SCENARIO/CASE/SEED/ in --out, with its history and logs. If the first run of a case
 cannot be set up, the case gets no verdict and the exit code is 2.
 
+With --deterministic, a cluster runs in virtual time, and a seed gives the same run on one machine
+with the same files. A broken run is made twice, and the result says whether it repeated. A run that
+cannot be set up or simulated is inconclusive.
+
 Examples:
   aftermath run scenarios/flights.toml --strategy passive-standby --seeds 0..200
   aftermath run scenarios/flights.toml --guarantee at-least-once
@@ -94,7 +98,10 @@ Exit codes: 0 held, 1 broken, 2 wrong usage, invalid scenario or write error, 3 
 pub const CHECK: &str = "\
 The baseline stores the settings of each case, and the verdict and every number
 of each run. A simulated run depends only on its scenario and seed, so an
-unchanged program prints nothing. check rejects real processes.
+unchanged program prints nothing. check rejects real processes, except for a
+cluster with --deterministic. Its runs also depend on the machine and the
+installed files, so use budgets or tolerances on other machines. A changed hash
+alone never fails.
 
 --fail-on change fails on any difference. --fail-on regression passes
 improvements; it fails if a run is worse or cannot be compared, and if a case is
@@ -120,9 +127,9 @@ Examples:
   aftermath check s.toml --baseline budgets.toml --fail-on budget
 
 Exit codes: 0 passed or blessed; 1 failed; 2 wrong usage, invalid scenario,
-unusable baseline or write error; 3 a case is inconclusive, with --guarantee or
---fail-on budget; 4 nothing ran; 101 a bug in aftermath; 130 interrupted, with
-nothing written.";
+unusable baseline or write error; 3 a case is inconclusive, with --guarantee,
+--fail-on budget or a cluster; 4 nothing ran; 101 a bug in aftermath;
+130 interrupted, with nothing written.";
 
 /// Below `aftermath campaign --help`.
 pub const CAMPAIGN: &str = "\
@@ -136,7 +143,8 @@ Files in the folder:
                    writes: cases.jsonl, report.html, summary.csv, junit.xml and so on
   campaign.lock    locked by the running process; names the shard and the build
   failures/        the first three runs of each kind of failure with their traces, and a shrunk
-                   scenario for each of the first five kinds; neither for real runs
+                   scenario for each of the first five kinds; clusters have no traces, and runs in
+                   real time are not shrunk
   runs/            the record, history and logs of each run of a cluster
 
 `aftermath report` merges shards, in any order, into the records and numbers of the whole
@@ -198,7 +206,8 @@ usage, invalid scenario or write error; 3 no pick, and evidence is missing for s
 pub const REPLAY: &str = "\
 Every broken run is printed with the command that replays it. A simulated run is executed twice,
 and both executions must match event by event. Real processes get the same inputs and fault
-schedule again, but their timing and outcome may differ.
+schedule again, but their timing and outcome may differ. A cluster with --deterministic repeats its
+run, prints its hash, and writes the logs of all hosts to cluster.log in the order of virtual time.
 
 A trace identifies each effect by node, #incarnation.handler and index, and a fault can be
 injected there: at = { node = \"delays/0/0\", incarnation = 1, handler = 57, effect = 2 } is just
@@ -256,7 +265,7 @@ pub const SHRINK: &str = "\
 Shrinking keeps the seed, and removes faults, tuples, keys, operators and settings while the run
 still shows the same violation. It works on your own fault schedules and on those of a swarm. The
 resulting scenario has the timeline in a comment and fails when it is run. Once the bug is fixed,
-keep it as a regression test.
+keep it as a regression test. A cluster needs --deterministic, and only its faults are removed.
 
 Examples:
   aftermath shrink scenarios/swarm.toml --case window --strategy upstream-backup --seed 17

@@ -23,6 +23,7 @@ use aftermath_runner::subject::references::ReferenceCache;
 use aftermath_runner::subject::service::ServiceSubject;
 use aftermath_runner::subject::workload::WorkloadSubject;
 
+use aftermath_core::cluster::MERGED_LOG;
 use aftermath_core::seed::Seed;
 use aftermath_record::explain::in_full;
 use aftermath_record::record::{Record, RunIdentity, Status};
@@ -38,8 +39,9 @@ use std::rc::Rc;
 
 /// Runs one run again and tells what happened.
 pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError> {
-    if args.trace.is_some() && args.format == Format::Json {
-        return Err(wrong("--trace prints text and cannot be combined with --format json"));
+    if (args.trace.is_some() || args.log) && args.format == Format::Json {
+        let flag = if args.log { "--log" } else { "--trace" };
+        return Err(wrong(format!("{flag} prints text and cannot be combined with --format json")));
     }
     let path = std::slice::from_ref(&args.run.scenario);
     let mut scenarios =
@@ -54,6 +56,10 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     }
     if args.world.is_some() {
         require_world(scenario, case).map_err(wrong)?;
+    }
+    if args.log && !case.is_deterministic_cluster() {
+        let hint = if case.cluster().is_some() { "add --deterministic" } else { "use --trace" };
+        return Err(wrong(format!("--log is for deterministic clusters; {hint}")));
     }
     // Each kind of subject supports other options.
     match case {
@@ -148,7 +154,8 @@ fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exi
     Ok(print(args, &told.record, &told.timeline, events).exit(exit(&told.record)))
 }
 
-/// The same for a run under a workload. A real run gets the same faults, but may end differently.
+/// The same for a run under a workload. A run in real time gets the same faults, but may end
+/// differently.
 fn workload(args: &ReplayArgs, subject: &WorkloadSubject, id: RunId) -> Result<Exit, UsageError> {
     if args.diagram.is_some() || args.stretch.is_some() {
         return Err(wrong(
@@ -163,12 +170,22 @@ fn workload(args: &ReplayArgs, subject: &WorkloadSubject, id: RunId) -> Result<E
     let run = real.run(subject, id);
     check_real_runs(&real)?;
     let mut run = run.expect("a run is missing only after an error");
-    let events = args.trace.as_ref().map(|range| harmless(&run.trace(range)));
+    let mut logs = run.result.iter().flat_map(|recorded| &recorded.logs);
+    let merged = logs.find(|(name, _)| name == MERGED_LOG).map(|(_, log)| log);
+    let log_file = merged.and(folder.as_ref()).map(|folder| folder.join(MERGED_LOG));
+    let log = merged.filter(|_| args.log).map(|log| String::from_utf8_lossy(log).into_owned());
+    let trace = args.trace.as_ref().map(|range| run.trace(range));
+    let events = log.into_iter().chain(trace).reduce(|log, trace| log + &trace);
+    let events = events.map(|events| harmless(&events));
     if let (Some(history), Format::Human) = (&mut run.record.history, args.format) {
         // The record names the folder from `--out`, and the reader opens it from here.
         history.folder = folder.map(|folder| folder.display().to_string());
     }
-    Ok(print(args, &run.record, &Timeline::default(), events).exit(exit(&run.record)))
+    let mut output = print(args, &run.record, &Timeline::default(), events);
+    if let (Some(file), Format::Human) = (log_file, args.format) {
+        output.print_verbatim(&harmless(&format!("\nmerged log: {}\n", file.display())));
+    }
+    Ok(output.exit(exit(&run.record)))
 }
 
 /// # Errors

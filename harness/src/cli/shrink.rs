@@ -10,6 +10,7 @@ use super::{interrupt, progress};
 use crate::shrink::{Limits, ShrinkError, Shrunk, Size, shrink as search};
 use aftermath_core::Registry;
 use aftermath_core::hosts::Feature;
+use aftermath_record::explain::explain;
 use aftermath_record::files::write_whole;
 use aftermath_record::words::plural;
 use aftermath_systems::options::readable_duration;
@@ -46,7 +47,7 @@ pub fn shrink(args: &ShrinkArgs, registry: &Registry) -> Result<Exit, UsageError
         Err(error) => {
             complain(&format!("{error}\n"));
             return Ok(match error {
-                ShrinkError::NotBroken(_) => Exit::Inconclusive,
+                ShrinkError::NotBroken(_) | ShrinkError::NotRepeated => Exit::Inconclusive,
                 ShrinkError::Refused(_) => Exit::Usage,
                 ShrinkError::Different(_) => Exit::Bug,
             });
@@ -71,14 +72,21 @@ fn summary(shrunk: &Shrunk, path: &Path, interrupted: bool) -> String {
     let Shrunk { before, after, .. } = shrunk;
     let count = |of: fn(&Size) -> u64| (of(before).to_string(), of(after).to_string());
     let keys = |size: &Size| size.keys.map_or("-".to_string(), |keys| keys.to_string());
-    let rows = [
-        ("faults", count(|size| size.faults)),
-        ("tuples", count(|size| size.tuples)),
-        ("keys", (keys(before), keys(after))),
-        ("operators", count(|size| size.operators)),
-        ("machines", count(|size| size.machines)),
-        ("length", (readable_duration(before.length_ns), readable_duration(after.length_ns))),
-    ];
+    let mut rows = vec![("faults", count(|size| size.faults))];
+    if shrunk.record.run.is_real() {
+        rows.push(("operations", count(|size| size.tuples)));
+    } else {
+        rows.extend([
+            ("tuples", count(|size| size.tuples)),
+            ("keys", (keys(before), keys(after))),
+            ("operators", count(|size| size.operators)),
+            ("machines", count(|size| size.machines)),
+        ]);
+    }
+    rows.push((
+        "length",
+        (readable_duration(before.length_ns), readable_duration(after.length_ns)),
+    ));
     let mut text =
         format!("The shrunk run still fails with this violation: {}\n\n", shrunk.signature);
     let _ = writeln!(text, "{:10} {:>16} {:>16}", "", "before", "after");
@@ -92,6 +100,9 @@ fn summary(shrunk: &Shrunk, path: &Path, interrupted: bool) -> String {
     };
     let runs = plural(u64::from(shrunk.evaluations), "run");
     let _ = writeln!(text, "\n{runs}; {end}");
+    if let Some(repeated) = explain(&shrunk.record).repeated {
+        let _ = writeln!(text, "run hash {}\n{repeated}", shrunk.record.trace_hash);
+    }
     let _ = writeln!(text, "written: {}", path.display());
     let _ = writeln!(text, "{}", shrunk.record.replay);
     text

@@ -99,6 +99,7 @@ impl Requirements {
     /// Names a quantity that none can, with the reason and a hint.
     pub fn check_measurable(&self, blocks: &[Block]) -> Result<(), String> {
         for quantity in self.quantities() {
+            blocks.iter().try_for_each(|block| block.case.require_probes(quantity))?;
             let reasons: Option<Vec<&str>> =
                 blocks.iter().map(|block| why_unmeasurable(quantity, block.case)).collect();
             if let Some([why, ..]) = reasons.as_deref() {

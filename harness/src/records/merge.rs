@@ -72,6 +72,22 @@ fn result_of(record: &Record) -> Record {
     Record { replay: String::new(), ..record.clone() }
 }
 
+/// Rejects a case that has runs in both real and virtual time, which its row would average.
+/// `worlds` has the world of each case of real processes so far.
+fn require_one_clock(
+    worlds: &mut BTreeMap<CaseName, String>,
+    run: &RunIdentity,
+) -> Result<(), LineError> {
+    if run.is_real() && *worlds.entry(run.case_name()).or_insert(run.world.clone()) != run.world {
+        return Err(LineError(format!(
+            "{} has runs in both real and virtual time; report on each separately, or change the \
+             `name` of one scenario",
+            run.case_name()
+        )));
+    }
+    Ok(())
+}
+
 impl MergedRecords {
     /// # Errors
     /// When a file cannot be read, when two records of one run differ, and when scenarios of two
@@ -109,6 +125,7 @@ impl MergedRecords {
         cases.retain(|case| !numbers.has(&case.name()));
         let (mut starts, mut runs) = (Vec::new(), Vec::new());
         let mut start = 0;
+        let mut clocks = BTreeMap::new();
         for (path, folder) in paths.iter().zip(&folder_of) {
             let mut judged = folder.as_ref().and_then(|folder| folders.get_mut(folder));
             starts.push(start);
@@ -121,6 +138,7 @@ impl MergedRecords {
                         let why = "written by `aftermath compare`, which produces its own report";
                         return Err(LineError(why.to_string()));
                     }
+                    require_one_clock(&mut clocks, &record.run)?;
                     let number = numbers.find(&record).next().map(|number| number.run);
                     let number = number.unwrap_or_else(|| outside(&record));
                     if let Some(judged) = &mut judged {

@@ -26,6 +26,9 @@ pub struct PlannedScenario {
     /// From the first seed up to but not including the last.
     seeds: (u64, u64),
     world: String,
+    /// Whether all cases are clusters in virtual time, as `--deterministic` makes them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    deterministic: bool,
     cases: Vec<PlannedCase>,
 }
 
@@ -75,6 +78,7 @@ impl CampaignPlan {
                 content: scenario.content.clone(),
                 seeds: (seeds.start, seeds.end),
                 world: worlds.name().to_string(),
+                deterministic: blocks.iter().all(|block| block.case.is_deterministic_cluster()),
                 cases: cases.collect(),
             }
         });
@@ -159,7 +163,11 @@ impl CampaignPlan {
     fn facts(&self) -> BTreeMap<String, String> {
         let mut facts = BTreeMap::from([("version of aftermath".into(), self.program.clone())]);
         for scenario in &self.scenarios {
-            let PlannedScenario { name, path, content, seeds, world, cases } = scenario;
+            let PlannedScenario { name, path, content, seeds, world, deterministic, cases } =
+                scenario;
+            if *deterministic {
+                facts.insert(format!("--deterministic for {name}"), String::new());
+            }
             facts.extend([
                 (format!("path of {name}"), path.clone()),
                 (format!("content of {name} and of the files that it reads"), content.clone()),

@@ -23,7 +23,11 @@ pub fn settled(
     with_instants(written, Instants::new(config.pace, tick, seed, stratum))
 }
 
-pub(super) fn with_instants(written: &[FaultConfig], mut instants: Instants) -> Vec<FaultConfig> {
+/// Each fault with its instant written out, in the order of the file.
+pub(super) fn each_with_instant(
+    written: &[FaultConfig],
+    mut instants: Instants,
+) -> Vec<(Nanos, FaultConfig)> {
     let settle = |fault: &FaultConfig| {
         let instant = instants.next(fault);
         // A fault that follows a trigger waits as well.
@@ -31,7 +35,12 @@ pub(super) fn with_instants(written: &[FaultConfig], mut instants: Instants) -> 
         let at = if waits { fault.at.clone() } else { FaultAt::Instant(Time(instant)) };
         (instant, FaultConfig { at, ..fault.clone() })
     };
-    let mut list: Vec<_> = written.iter().map(settle).collect();
+    written.iter().map(settle).collect()
+}
+
+/// The same in the order of time.
+pub(super) fn with_instants(written: &[FaultConfig], instants: Instants) -> Vec<FaultConfig> {
+    let mut list = each_with_instant(written, instants);
     sort_by_key(&mut list, |(instant, _)| *instant);
     let mut faults: Vec<_> = list.into_iter().map(|(_, fault)| fault).collect();
     FaultConfig::number(&mut faults);

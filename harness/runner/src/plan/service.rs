@@ -1,6 +1,6 @@
 //! Plans a run of a service or a cluster: its inputs or its workload, and its faults.
 
-use super::instants::{Instants, Ordinal, with_instants};
+use super::instants::{Instants, Ordinal, each_with_instant, with_instants};
 use super::workload::{instants, payloads};
 use aftermath_core::cluster::{FOLLOWER, LEADER};
 use aftermath_core::faults::Effect;
@@ -116,7 +116,15 @@ fn faults(
 
 /// The same faults without anything that the seed decides.
 pub fn settled_service(config: &ServiceConfig, seed: Seed, stratum: u32) -> Vec<FaultConfig> {
-    with_instants(&config.faults, instants_of(config, seed, stratum))
+    let instants = instants_of(config, seed, stratum);
+    if config.cluster.as_ref().is_some_and(|spec| spec.deterministic) {
+        // Only the same plan gives the same run, so the faults keep their order.
+        return each_with_instant(&config.faults, instants)
+            .into_iter()
+            .map(|(_, fault)| fault)
+            .collect();
+    }
+    with_instants(&config.faults, instants)
 }
 
 /// The mark or point that a fault waits for, for people: `2nd leads of a`.

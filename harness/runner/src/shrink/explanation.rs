@@ -33,6 +33,11 @@ pub struct Description {
     pub events: Vec<String>,
 }
 
+/// What [`Size::tuples`] counts in a run.
+pub fn input_noun(record: &Record) -> &'static str {
+    if record.history.is_some() { "operation" } else { "tuple" }
+}
+
 /// The violation in one line.
 pub fn headline(record: &Record) -> String {
     record.reasons.join("; ").chars().take(HEADLINE_MAX).collect()
@@ -96,8 +101,11 @@ fn outcome(record: &Record) -> Vec<String> {
     ];
     let others = others.iter().filter(|(count, _)| *count > 0);
     counts.extend(others.map(|(count, how)| format!("{count} {how}")));
-    let mut lines = vec![format!("{}.", counts.join(", "))];
-    lines.extend(explain(record).evidence.iter().map(|sentence| format!("- {sentence}")));
+    let run = explain(record);
+    // A history has no outputs that arrive.
+    let summary = if record.history.is_some() { capital(&run.happened) } else { counts.join(", ") };
+    let mut lines = vec![format!("{summary}.")];
+    lines.extend(run.evidence.iter().map(|sentence| format!("- {sentence}")));
     for fault in &record.faults {
         let Some(recovery) = fault.recovery else { continue };
         let name = format!("{} of {}", fault.kind, fault.node);
@@ -122,7 +130,7 @@ fn origin(found: &Origin) -> Vec<String> {
     let run = &record.run;
     let stratum = run.stratum.map_or(String::new(), |stratum| format!(", stratum {stratum}"));
     let size = |size: &Size| {
-        format!("{} and {}", plural(size.faults, "fault"), plural(size.tuples, "tuple"))
+        format!("{} and {}", plural(size.faults, "fault"), plural(size.tuples, input_noun(record)))
     };
     let end = match is_smallest {
         true => "Nothing more can be removed.",

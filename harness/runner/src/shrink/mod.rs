@@ -13,10 +13,12 @@ pub mod service;
 pub(crate) mod tree;
 pub(crate) mod trials;
 
+pub use explanation::input_noun;
 pub use tree::{TreeShrinker, document};
 
 use crate::judge::signature::Signature;
 use crate::subject::{JudgedRun, Size};
+use aftermath_record::grid::clean;
 use aftermath_record::record::Record;
 use aftermath_record::words::status;
 use aftermath_scenario::Diagnostics;
@@ -68,7 +70,7 @@ impl Shrunk {
 
 #[derive(Debug, thiserror::Error)]
 pub enum ShrinkError {
-    #[error("the run is {}, so there is nothing to shrink", status(.0.status))]
+    #[error("the run is {}, so there is nothing to shrink{}", status(.0.status), first_reason(.0))]
     NotBroken(Box<Record>),
     /// The reader refuses the scenario with the drawn faults.
     #[error("the faults generated from this seed cannot be written as a scenario:\n{0}")]
@@ -79,6 +81,16 @@ pub enum ShrinkError {
          bug in aftermath:\n{0}"
     )]
     Different(String),
+    /// The same for a cluster, whose programs may depend on something that is not simulated.
+    #[error(
+        "the run did not repeat, so it cannot be shrunk: the same seed and faults no longer show \
+         the violation; docs/deterministic-clusters.md says what a seed depends on"
+    )]
+    NotRepeated,
+}
+
+fn first_reason(record: &Record) -> String {
+    record.reasons.first().map_or_else(String::new, |reason| format!(": {}", clean(reason)))
 }
 
 /// Searches for the smallest scenario that is broken like the run `found`, and writes its file.
@@ -100,7 +112,10 @@ pub(crate) fn smallest(mut trials: Trials, found: &JudgedRun) -> Result<Shrunk, 
     let explanation = explanation::explanation(&origin, &run.record, description);
     let text = format!("{explanation}\n{}", trials.best_text(&explanation::headline(&run.record)));
     // The text that the caller gets is read and run once more.
-    let record = trials.repeat(&text)?;
+    let mut record = trials.repeat(&text)?;
+    if let Some(history) = record.history.as_mut().filter(|_| record.run.is_real()) {
+        history.repeated = Some(record.trace_hash == run.record.trace_hash);
+    }
     let Some(signature) = trials.violation(&record) else {
         return Err(ShrinkError::Different(text));
     };

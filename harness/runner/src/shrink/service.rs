@@ -1,5 +1,6 @@
 //! Shrinks a broken run of a service: fewer faults, settings and inputs, as long as the run shows
-//! the same violation. The code of the service stays as it is.
+//! the same violation. The code of the service stays as it is. A cluster only loses faults: its
+//! runs take seconds, and with other scripts or variables it would be another system.
 
 use super::explanation::Description;
 use super::tree::{TreeShrinker, document, reduce_list};
@@ -25,7 +26,8 @@ use toml::Table;
 const FIRST_POINTS: u64 = 12;
 
 struct ServiceReducer {
-    /// The step of each round that changes the scenario's tables: [`settings`] or [`faults`].
+    /// The step of each round that changes the scenario's tables: [`settings`], [`faults`] or
+    /// [`fewer_faults`].
     step: fn(&mut Trials) -> Option<()>,
     /// The limit of the swarm that generated the faults. Beyond it, a correct service may fail.
     at_most_down: Option<u32>,
@@ -43,13 +45,21 @@ pub fn shrink(
     limits: &Limits,
 ) -> Result<Shrunk, ShrinkError> {
     let at_most_down = case.config.swarm.as_ref().and_then(|swarm| swarm.at_most_down);
-    let reducer =
-        ServiceReducer { step: settings, at_most_down, references: ReferenceCache::default() };
+    let (is_cluster, references) = (case.config.cluster.is_some(), ReferenceCache::default());
+    let reducer = if is_cluster {
+        // Removing a fault takes no further node down.
+        ServiceReducer { step: fewer_faults, at_most_down: None, references }
+    } else {
+        ServiceReducer { step: settings, at_most_down, references }
+    };
     let mut case = of_seed(scenario, case, id.seed, &reducer.references).into_owned();
     let found = of_service(scenario, &case, &reducer.references).run(id);
     case.config.faults = settled_service(&case.config, Seed(id.seed), id.stratum.unwrap_or(0));
     let written = Scenario { services: vec![case], ..scenario.clone() };
-    smallest(Trials::new(&reducer, limits, written, &found.record)?, &found)
+    match smallest(Trials::new(&reducer, limits, written, &found.record)?, &found) {
+        Err(ShrinkError::Different(_)) if is_cluster => Err(ShrinkError::NotRepeated),
+        shrunk => shrunk,
+    }
 }
 
 /// Shrinks only the faults and the inputs of a broken run, so that the result can be written as a
@@ -95,7 +105,11 @@ impl Reducer for ServiceReducer {
         let noun = if config.workload.is_some() { "operation" } else { "input" };
         let inputs = plural(run.size.tuples, noun);
         let setting = vec![
-            format!("The service is {service}, run as {label}, with {inputs}."),
+            if config.cluster.is_some() {
+                format!("The cluster runs the workload {label} in virtual time, with {inputs}.")
+            } else {
+                format!("The service is {service}, run as {label}, with {inputs}.")
+            },
             format!("Claimed: {claimed}. Observed: {observed}."),
         ];
         let events = faults.iter().map(|fault| format!("{}.", capital(fault))).collect();
@@ -130,6 +144,14 @@ fn faults(trials: &mut Trials) -> Option<()> {
         trials.shows(&Table::from_iter(rest.clone().into_iter().chain(tree.clone())).to_string())
     };
     TreeShrinker { tree, shows: &mut shows }.round()
+}
+
+/// Removes whole faults, and changes nothing else.
+fn fewer_faults(trials: &mut Trials) -> Option<()> {
+    let config = best(trials).clone();
+    reduce_list(config.faults.clone(), |faults| {
+        shows_config(trials, &ServiceConfig { faults: faults.to_vec(), ..config.clone() })
+    })
 }
 
 /// Bisection misses early points, since neighbouring ones are of different kinds.

@@ -143,7 +143,7 @@ impl Findings {
         let why = match args.guarantee {
             Some(demanded) => format!("{} was demanded and not shown", demanded.name()),
             None if args.fail_on == FailOn::Budget => "`aftermath run` says why".to_string(),
-            None => return None,
+            None => return self.add_unobserved(outcome),
         };
         for case in outcome.cases.iter().filter(|case| case.status == Status::Held) {
             if let Some(idle) =
@@ -157,6 +157,27 @@ impl Findings {
         for case in outcome.cases.iter().filter(|case| case.status == Status::Inconclusive) {
             count += 1;
             self.add_wrong(format!("{}: inconclusive: {why}", case.name()));
+        }
+        counted(count, "inconclusive")
+    }
+
+    /// Adds the inconclusive cases of clusters. Nothing tries a cluster before its runs, so one that
+    /// cannot start would otherwise match its baseline and pass.
+    fn add_unobserved(&mut self, outcome: &Outcome) -> Option<String> {
+        let mut count = 0;
+        for case in outcome.cases.iter().filter(|case| case.status == Status::Inconclusive) {
+            let mut runs = outcome
+                .records
+                .iter()
+                .filter(|record| record.run.is_real() && record.run.case_name() == case.name());
+            if let Some(run) = runs.find(|record| record.status == Status::Inconclusive) {
+                count += 1;
+                self.add_wrong(format!(
+                    "{}: inconclusive: {}",
+                    case.name(),
+                    run.reasons.join("; ")
+                ));
+            }
         }
         counted(count, "inconclusive")
     }

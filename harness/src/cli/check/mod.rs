@@ -5,7 +5,7 @@ mod findings;
 use super::args::CheckArgs;
 use super::exit::Exit;
 use super::folder::{Folder, folder_of};
-use super::output::{Output, UsageError, complain, disagree, harmless, wrong};
+use super::output::{Output, UsageError, check_real_runs, complain, disagree, harmless, wrong};
 use super::selection::{NO_CASE, known, load, require, set_mode};
 use super::{interrupt, progress};
 use crate::baseline::{Baseline, FailOn, RUNS_MAX, Rows, rows};
@@ -18,6 +18,7 @@ use aftermath_record::summary::{BaselineCheck, Report};
 use aftermath_reports::write;
 use aftermath_reports::write::is_file_of_report;
 use aftermath_runner::explore::campaign::{Campaign, Outcome};
+use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::explore::timelines::add_timelines;
 use aftermath_scenario::config::{AnyCase, Scenario};
 use aftermath_tables::diagnostic::nearest;
@@ -50,6 +51,13 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
         let warnings = baseline.budgets.iter().filter_map(|it| bare_share_warning(&it.text));
         complain(&String::from_iter(warnings));
     }
+    for block in campaign.blocks() {
+        let budgets = baseline.budgets.iter().filter(|budget| budget.is_about(&block.name()));
+        for quantity in budgets.filter_map(|budget| budget.quantity()) {
+            let probes = block.case.require_probes(quantity);
+            probes.map_err(|why| wrong(format!("{}: {why}", args.baseline.display())))?;
+        }
+    }
     let runs = campaign.runs();
     if runs > RUNS_MAX as u64 {
         return Err(wrong(format!(
@@ -75,12 +83,14 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
         )));
     }
     let bar = progress::bar(runs);
-    let outcome = campaign.run_until(&|_| bar.inc(1), stop);
+    let real = args.out.as_deref().map_or_else(RealRuns::default, RealRuns::in_folder);
+    let outcome = campaign.run_with(Some(&real), &|_| bar.inc(1), stop);
     bar.finish_and_clear();
     if stop.load(Ordering::Relaxed) && (outcome.records.len() as u64) < runs {
         complain("interrupted: nothing was compared, and nothing was written\n");
         return Ok(Exit::Interrupted);
     }
+    check_real_runs(&real)?;
     if let Some(first) = outcome.disagreements.first() {
         return Ok(disagree(first, outcome.disagreements.len() as u64));
     }
