@@ -26,6 +26,7 @@ fn what_a_swarm_does_not_say_has_its_default() {
         sources: false,
         beyond_claims: false,
         at_most_down: None,
+        all_at_once: false,
         targets: None,
     };
     assert_eq!(drawn(good(swarm(""))), expected);
@@ -44,6 +45,7 @@ fn what_a_swarm_does_not_say_has_its_default() {
         sources: false,
         beyond_claims: true,
         at_most_down: None,
+        all_at_once: false,
         targets: None,
     };
     assert_eq!(drawn(good(swarm(settings))), expected);
