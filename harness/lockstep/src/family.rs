@@ -32,12 +32,15 @@ impl World {
             SYS_vfork => CLONE_VFORK,
             _ => 0,
         };
-        step::wait(Some(child))?;
+        if self.newborn.take() != Some(child) {
+            step::wait(Some(child))?;
+        }
         let is_thread = flags & CLONE_THREAD != 0;
         if !is_thread {
-            let Process { host, files, .. } = &self.processes[&call.process];
-            let (host, files, parent) = (*host, files.clone(), Some(call.process));
-            self.processes.insert(child, Process { host, files, parent, ..Process::default() });
+            let Process { host, ref files, has_signalfd, .. } = self.processes[&call.process];
+            let (files, parent) = (files.clone(), Some(call.process));
+            let process = Process { host, files, parent, has_signalfd, ..Process::default() };
+            self.processes.insert(child, process);
         }
         self.add_thread(child, if is_thread { call.process } else { child })?;
         if is_thread != (flags & CLONE_FILES != 0) {

@@ -37,12 +37,22 @@ impl World {
             self.threads.entry(*id).and_modify(|thread| thread.pending = pending);
             all |= pending;
         }
-        for file in process.files.values() {
-            if let Kind::Signals(taken, level) = &file.kind {
-                level.set(all & taken.load(Relaxed));
+        Ok(all)
+    }
+
+    /// A signalfd has the signals of whichever thread looks at it.
+    pub fn update_signalfds(&self, call: &Call) -> io::Result<()> {
+        let process = &self.processes[&call.process];
+        if process.has_signalfd {
+            let pending =
+                call.thread.pending_signals(true)? | call.thread.pending_signals(false)?;
+            for file in process.files.values() {
+                if let Kind::Signals(taken, level) = &file.kind {
+                    level.set(pending & taken.load(Relaxed));
+                }
             }
         }
-        Ok(all)
+        Ok(())
     }
 
     /// Pauses, resumes or wakes a process as its pending signals demand.
@@ -149,7 +159,7 @@ impl World {
             taken.store(set, Relaxed);
             Outcome::Done(self.perform(call)?)
         };
-        self.refresh_signals(call.process)?;
+        self.process(call.process).has_signalfd = true;
         Ok(outcome)
     }
 }

@@ -88,6 +88,10 @@ impl World {
         loop {
             let (stopped, stop) =
                 step::wait((!may_end_others).then_some(id)).map_err(Failure::untraceable)?;
+            if stopped != id && stop == Stop::Signal(SIGSTOP) {
+                self.newborn = Some(stopped);
+                continue;
+            }
             let Stop::Ended(status) = stop else {
                 return self
                     .watchdog

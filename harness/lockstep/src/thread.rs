@@ -95,6 +95,7 @@ pub struct Process {
     pub timers: BTreeMap<i32, u64>,
     /// Signals for any of its threads.
     pub pending: u64,
+    pub has_signalfd: bool,
     /// The thread that Linux would give those to, and that therefore runs first.
     pub signalled: Option<Tracee>,
     /// Whether SIGSTOP is pending. It is never delivered, and SIGCONT takes it back.

@@ -26,7 +26,9 @@ pub struct World {
     pub processes: BTreeMap<Tracee, Process>,
     /// The threads that have ended and are still listed above, with their wait status.
     pub ended: BTreeMap<Tracee, i32>,
-    /// That of the first process.
+    /// A new thread that has reported before its parent.
+    pub newborn: Option<Tracee>,
+    /// The wait status of the first process.
     pub status: Option<i32>,
     pub ready: Ready,
     pub alarms: BTreeSet<(i64, Tracee)>,
@@ -68,6 +70,7 @@ impl World {
             threads: BTreeMap::new(),
             processes: BTreeMap::new(),
             ended: BTreeMap::new(),
+            newborn: None,
             status: None,
             ready: Ready::default(),
             alarms: BTreeSet::new(),
@@ -128,9 +131,11 @@ impl World {
             process.is_refused = true;
             process.host
         });
-        let place = host.map(|host| format!(" on {}", self.hosts[host].name)).unwrap_or_default();
         let name = procfs::read(id, "comm");
-        self.refusal.get_or_insert(format!("`{}`{place} {what}", name.trim().escape_debug()));
+        self.refusal.get_or_insert(match host.map(|host| &self.hosts[host].name) {
+            Some(host) => format!("`{}` on {host} {what}", name.trim().escape_debug()),
+            None => format!("aftermath's own process {what}"),
+        });
         self.parents.wake_all();
     }
 }

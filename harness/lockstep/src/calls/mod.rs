@@ -7,12 +7,13 @@ mod futex;
 mod machine;
 mod message;
 mod readiness;
+mod relay;
 mod sockets;
 mod transfer;
 mod unix;
 mod waits;
 
-use crate::call::{Call, Failure, OnSignal, Outcome, Result, fail, refuse};
+use crate::call::{Call, Failure, OnSignal, Outcome, Result, refuse};
 use crate::filter::describe;
 use crate::stops::sends_signal;
 use crate::supervisor::Answer;
@@ -38,8 +39,7 @@ impl World {
             SYS_read | SYS_readv | SYS_pread64 | SYS_preadv | SYS_preadv2 => self.read(call),
             SYS_write | SYS_writev | SYS_pwrite64 | SYS_pwritev | SYS_pwritev2 => self.write(call),
             SYS_sendfile => self.send_file(call),
-            // As for a file that cannot be spliced. Programs then read and write.
-            SYS_splice => fail(EINVAL),
+            SYS_splice => self.splice(call),
             SYS_socket => self.open_socket(call),
             SYS_connect..=SYS_getpeername
             | SYS_setsockopt

@@ -24,6 +24,7 @@ impl World {
     }
 
     pub(super) fn poll(&mut self, call: &Call) -> Result {
+        self.update_signalfds(call)?;
         let [at, count, time_at, mask_at, ..] = call.args;
         let timeout = if call.number == SYS_poll {
             millis(call.int(2))
@@ -52,6 +53,7 @@ impl World {
     }
 
     pub(super) fn select(&mut self, call: &Call) -> Result {
+        self.update_signalfds(call)?;
         let [_, sets @ .., time_at, mask_at] = call.args;
         let count = usize::try_from(call.int(0)).or(fail(EINVAL))?;
         let unit = if call.number == SYS_select { MICROSECOND } else { 1 };
@@ -113,6 +115,7 @@ impl World {
     }
 
     pub(super) fn await_epoll(&mut self, call: &Call) -> Result {
+        self.update_signalfds(call)?;
         let file = self.subject(call)?;
         let (Kind::Epoll(epoll, watchers), most @ 1..) = (&file.kind, call.int(2)) else {
             return fail(EINVAL);

@@ -14,7 +14,7 @@ use rustix::net::sockopt::Timeout;
 use std::mem::offset_of;
 
 /// The most bytes that are copied at a time. It is more than any datagram has.
-const CHUNK: usize = 256 << 10;
+pub const CHUNK: usize = 256 << 10;
 
 /// The offset that a call names, if it does not use the file's own.
 fn position(call: &Call) -> Option<u64> {
@@ -41,14 +41,13 @@ impl World {
                 level.set(0);
                 Ok(Outcome::Done(count))
             }
-            Kind::Signals(taken, _) => {
-                let pending =
-                    call.thread.pending_signals(true)? | call.thread.pending_signals(false)?;
-                if pending & taken.load(std::sync::atomic::Ordering::Relaxed) == 0 {
+            Kind::Signals(_, level) => {
+                self.update_signalfds(call)?;
+                if level.get() == 0 {
                     return self.block_on(call, &file, Timeout::Recv, 0);
                 }
                 let result = self.perform(call)?;
-                self.refresh_signals(call.process)?;
+                level.set(0);
                 Ok(Outcome::Done(result))
             }
             _ if message.length() == 0 => Ok(Outcome::Done(0)),
@@ -140,7 +139,13 @@ impl World {
         }
     }
 
-    fn fail_to_send(&mut self, call: &Call, file: &File, flags: c_int, failure: Failure) -> Result {
+    pub(super) fn fail_to_send(
+        &mut self,
+        call: &Call,
+        file: &File,
+        flags: c_int,
+        failure: Failure,
+    ) -> Result {
         let Failure::Errno(error) = failure else { return Err(failure) };
         if error == EAGAIN {
             return self.block_on(call, file, Timeout::Send, flags);
@@ -149,37 +154,6 @@ impl World {
             call.thread.signal(call.process, SIGPIPE)?;
         }
         self.end_early(call, error)
-    }
-
-    pub(super) fn send_file(&mut self, call: &Call) -> Result {
-        let (file, [_, _, offset_at, length, ..]) = (self.subject(call)?, call.args);
-        if !matches!(self.file(call, call.int(1))?.kind, Kind::Disk(_)) {
-            return fail(EINVAL);
-        } else if !file.can_block() {
-            return self.modify(call, call.int(0));
-        }
-        let source = copy(call, call.int(1))?;
-        loop {
-            let [at] = if offset_at == 0 {
-                [tell(&source)? as i64]
-            } else {
-                call.thread.read(offset_at)?
-            };
-            let moved = self.wait(call).moved;
-            let mut bytes = vec![0; CHUNK.min(length as usize - moved)];
-            let read @ 1.. = rustix::io::pread(&source, &mut bytes[..], at as u64)? else {
-                return Ok(Outcome::Done(moved as i64));
-            };
-            let count = match send_some(&file, &bytes[..read], None) {
-                Ok(count) => count,
-                Err(failure) => return self.fail_to_send(call, &file, 0, failure),
-            };
-            self.count_moved(call, count);
-            call.put(offset_at, &[at + count as i64])?;
-            if offset_at == 0 {
-                seek(&source, SeekFrom::Current(count as i64))?;
-            }
-        }
     }
 
     pub(super) fn receive(&mut self, call: &Call, file: &File, message: &Message) -> Result {
@@ -225,7 +199,7 @@ impl World {
     }
 }
 
-fn send_some(file: &File, bytes: &[u8], to: Option<&Address>) -> Result<usize> {
+pub fn send_some(file: &File, bytes: &[u8], to: Option<&Address>) -> Result<usize> {
     match &file.kind {
         Kind::Socket(socket) => Ok(socket.send(bytes, to)?),
         Kind::Stream(it) => Ok(it.without_blocking(|| rustix::io::write(&it.fd, bytes))??),
@@ -233,7 +207,7 @@ fn send_some(file: &File, bytes: &[u8], to: Option<&Address>) -> Result<usize> {
     }
 }
 
-fn receive_some(file: &File, room: usize, peek: bool) -> Result<(Vec<u8>, Received)> {
+pub fn receive_some(file: &File, room: usize, peek: bool) -> Result<(Vec<u8>, Received)> {
     match &file.kind {
         Kind::Socket(socket) => {
             let mut bytes = vec![0; room.min(socket.ip.unread())];
