@@ -8,7 +8,7 @@ use crate::time::Deadline;
 use crate::watchers::lock;
 use crate::world::World;
 use aftermath_interpose::trace::step::Tracee;
-use aftermath_systems::operator::mix;
+use std::hash::Hasher;
 use std::io;
 
 /// The virtual time that a scheduled call takes. The code between two calls takes none.
@@ -53,7 +53,8 @@ impl World {
             }
         }
         self.watchdog.watch(None);
-        let hash = mix(self.hash, self.network.hash);
+        self.hash.write_u64(self.network.hash);
+        let hash = self.hash.finish();
         Ok(Ending { hash, refusal: self.refusal, has_succeeded: self.status == Some(0) })
     }
 
@@ -150,7 +151,7 @@ impl World {
         self.time.now += CALL_NS;
         self.process(call.process).cpu_ns += CALL_NS;
         let words = [call.thread.id().into(), call.number, result, self.time.now];
-        self.hash = words.into_iter().fold(self.hash, |hash, word| mix(hash, word as u64));
+        words.into_iter().for_each(|word| self.hash.write_u64(word as u64));
     }
 
     /// Lets a thread compete for the next turn.

@@ -9,6 +9,7 @@ use crate::thread::{Process, Ready, Thread, Timer, Wait};
 use crate::time::{START_NS, Time, real_date};
 use crate::watchdog::Watchdog;
 use crate::watchers::{Watchers, lock};
+use aftermath_core::hash::TraceHash;
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_interpose::trace::Clock;
 use aftermath_interpose::trace::step::{self, Loader, Tracee};
@@ -50,7 +51,7 @@ pub struct World {
     pub core: Option<usize>,
     pub schedule: Draw,
     pub randomness: Draw,
-    pub hash: u64,
+    pub hash: TraceHash,
     pub refusal: Option<String>,
     serial: u64,
 }
@@ -86,7 +87,7 @@ impl World {
             core: None,
             schedule: seed.stream("schedule"),
             randomness: seed.stream("randomness"),
-            hash: 0,
+            hash: TraceHash::default(),
             refusal: None,
             serial: 0,
             first: step::spawn(command)?,

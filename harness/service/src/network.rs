@@ -55,11 +55,13 @@ impl Network {
     pub fn new(addresses: &[Ipv4Addr], draw: Draw) -> Result<Network, String> {
         let names = Vec::from_iter(addresses.iter().map(Ipv4Addr::to_string));
         let names = Arc::new(Names::new(&names)?);
+        let mut wire = Wire::new(0, draw);
+        wire.backs_off = true;
         Ok(Network {
             kernels: (0..addresses.len()).map(|host| Kernel::new(host, names.clone())).collect(),
             names,
             plugged: BTreeSet::new(),
-            wire: Wire::new(0, draw),
+            wire,
             rules: Vec::new(),
             now: 0,
             traffic: BTreeMap::new(),

@@ -18,6 +18,11 @@ use std::collections::{BTreeMap, BTreeSet};
 /// After so many ms without an answer, TCP sends a packet again.
 const REPEATED_AFTER: u64 = 200;
 
+/// The age of a segment at its next retransmission, if each timeout is twice the last.
+fn retransmission(age: u64) -> u64 {
+    ((age.div_ceil(REPEATED_AFTER) + 1).next_power_of_two() - 1) * REPEATED_AFTER
+}
+
 /// What the wire needs to know of a fault.
 pub(crate) trait LinkFault {
     /// Its effect on packets from one host to another, if it is on and about them.
@@ -50,6 +55,8 @@ struct Parcel {
     packet: Packet,
     /// `None` for a datagram.
     place: Option<Place>,
+    /// The ms at which it was first sent.
+    sent_at: u64,
 }
 
 /// The effect of all faults of a link on one packet.
@@ -94,6 +101,8 @@ pub(crate) struct Wire {
     resets: BTreeMap<u64, Vec<(usize, Packet)>>,
     /// When the last packet arrives that a fault has slowed or doubled.
     pub late_until: u64,
+    /// Whether a sender doubles its timeout during a partition. If not, it sends again at healing.
+    pub backs_off: bool,
     draw: Draw,
 }
 
@@ -112,6 +121,7 @@ impl Wire {
             dead: BTreeSet::new(),
             resets: BTreeMap::new(),
             late_until: 0,
+            backs_off: false,
             draw,
         }
     }
@@ -128,7 +138,7 @@ impl Wire {
         if let Some((receiver, _)) = place.filter(|_| packet.kind() == PacketKind::Reset) {
             self.lose_unsent(receiver);
         }
-        self.pass(now, Parcel { from, to, packet, place }, faults);
+        self.pass(now, Parcel { from, to, packet, place, sent_at: now }, faults);
     }
 
     /// The first ms from `now` on in which a packet that no fault holds arrives or is sent again.
@@ -291,7 +301,7 @@ impl Wire {
             self.spare = parcels;
         }
         for parcel in self.ready.drain(..) {
-            let Parcel { from, to, packet, place } = parcel;
+            let Parcel { from, to, packet, place, .. } = parcel;
             match place.filter(|(end, _)| self.dead.contains(end)) {
                 None => each(to, packet),
                 // As a firewall answers that has forgotten the connection.
@@ -325,6 +335,14 @@ impl Wire {
         let held = self.held.remove(&number).unwrap_or_default();
         if faults[number].keeps_packets() {
             held.into_iter().for_each(|parcel| self.pass(now, parcel, faults));
+        } else if self.backs_off {
+            let mut oldest = BTreeMap::new();
+            for parcel in held {
+                let end = parcel.place.filter(|_| !parcel.packet.payload.is_empty());
+                let since = end.map(|(end, _)| *oldest.entry(end).or_insert(parcel.sent_at));
+                let due = since.map_or(now, |since| since + retransmission(now - since));
+                self.dropped.entry(due).or_default().push(parcel);
+            }
         } else {
             self.dropped.entry(now).or_default().extend(held);
         }
@@ -342,5 +360,14 @@ impl Wire {
     pub fn break_ends(&mut self, now: u64, ends: BTreeSet<EndId>, resets: Vec<(usize, Packet)>) {
         self.dead.extend(ends);
         self.resets.entry(now + self.latency).or_default().extend(resets);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn retransmissions_back_off() {
+        let ages = [1, 200, 201, 5_000, 30_000].map(super::retransmission);
+        assert_eq!(ages, [200, 200, 600, 6_200, 51_000]);
     }
 }
