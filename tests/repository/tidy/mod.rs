@@ -252,8 +252,9 @@ fn only_campaigns_and_sweeps_start_threads() {
             "harness/interpose/src/linux/threads/main_thread.rs",
             // It makes no run: it gives up on the check of a file after `--timeout`.
             "harness/src/cli/history.rs",
-            // It watches real processes.
+            // These watch real processes.
             "harness/interpose/src/trace/mod.rs",
+            "harness/lockstep/src/watchdog.rs",
         ];
         // A real broker has a thread for each client.
         let is_real = source.path.starts_with("harness/real/");
