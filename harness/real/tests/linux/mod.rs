@@ -25,7 +25,9 @@ const GONE_WITHIN_MS: u64 = 20_000;
 
 pub fn main() -> ExitCode {
     let registry = aftermath_real::with_engines(Registry::built_in());
-    if std::env::args().nth(1).is_some_and(|argument| argument == "run") {
+    // Without a scenario, `check` or `replay` is a filter of test names.
+    let has_scenario = std::env::args().nth(2).is_some_and(|argument| argument.ends_with(".toml"));
+    if has_scenario || std::env::args().nth(1).is_some_and(|argument| argument == "run") {
         return cli::main(&registry);
     }
     if std::env::args().nth(1).is_some_and(|argument| argument == consumers::COMMAND) {

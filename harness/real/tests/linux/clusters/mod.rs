@@ -1,5 +1,6 @@
 //! The cluster backend, called directly. Nodes and clients are sh scripts.
 
+mod deterministic;
 mod faults;
 mod fixture;
 mod isolation;
@@ -52,8 +53,22 @@ pub fn tests() -> Vec<Test> {
         slow(setups::a_client_that_breaks_the_protocol_is_reported).alone(),
         slow(setups::a_client_that_never_answers_is_reported_after_three_timeouts).alone(),
     ];
+    let in_virtual_time = [
+        slow(deterministic::a_seed_repeats_its_run_and_another_seed_does_not),
+        slow(deterministic::the_merged_log_has_the_lines_of_all_hosts_in_order),
+        slow(deterministic::clocks_jump_and_drift_by_the_given_amounts),
+        slow(deterministic::a_call_that_is_not_simulated_is_inconclusive),
+        slow(deterministic::a_thread_that_spins_is_inconclusive),
+        slow(deterministic::a_wait_in_the_kernel_is_inconclusive),
+        slow(deterministic::leaders_are_probed_only_when_needed_and_faults_still_hit_them),
+        slow(deterministic::a_shrunk_scenario_has_only_the_fault_that_matters_and_replays),
+        slow(deterministic::a_cluster_passes_its_own_baseline_until_it_gets_slower),
+    ];
     let mut tests = vec![quick(setups::bad_plans_and_missing_programs_are_rejected_before_a_run)];
     tests.extend(with_cluster.map(|test| test.only_if(is_permitted)));
+    if cfg!(all(target_arch = "x86_64", target_env = "gnu")) {
+        tests.extend(in_virtual_time.map(|test| test.only_if(is_permitted)));
+    }
     tests
 }
 
