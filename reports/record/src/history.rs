@@ -254,6 +254,14 @@ pub struct Anomaly {
     pub cycle: Vec<Dependency>,
 }
 
+impl Anomaly {
+    /// Whether some of its lost writes were only read, and never acknowledged. Records say that in
+    /// the text alone, so it decides words and no verdict.
+    pub(crate) fn has_unacknowledged(&self) -> bool {
+        self.kind == kind::LOST && self.text.contains("read and then lost: ")
+    }
+}
+
 /// Why one transaction of a cycle comes before the next.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Dependency {

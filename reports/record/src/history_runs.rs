@@ -61,6 +61,8 @@ pub struct AnomalyTotal {
     pub allowed: bool,
     /// Its size in the runs that had it, which are `size.n`: a count, or ns for split brain.
     pub size: Spread,
+    /// Whether it counts lost writes that were only read, and never acknowledged.
+    pub has_unacknowledged: bool,
 }
 
 /// One run in a list of runs.
@@ -124,9 +126,15 @@ impl HistoryRuns {
                 .iter()
                 .position(|anomaly| anomaly.kind == kind && anomaly.allowed == allowed);
             let at = known.unwrap_or_else(|| {
-                self.anomalies.push(AnomalyTotal { kind, allowed, size: Spread::default() });
+                self.anomalies.push(AnomalyTotal {
+                    kind,
+                    allowed,
+                    size: Spread::default(),
+                    has_unacknowledged: false,
+                });
                 self.anomalies.len() - 1
             });
+            self.anomalies[at].has_unacknowledged |= anomaly.has_unacknowledged();
             self.anomalies[at].size.add(Number::Exactly(history.size_of(anomaly)));
         }
         if let Some(failure) = words::history::failure(record) {

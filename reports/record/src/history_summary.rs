@@ -8,9 +8,10 @@ use crate::outcome::NO_GUARANTEE;
 use crate::quantity::Quantity;
 use crate::record::Status;
 use crate::row::Row;
+use crate::words::history::unacknowledged_phrase;
 pub use crate::words::history::{
-    SERVES_AGAIN, anomaly_phrase, claimed, duration, exits, failover, failure, guarantee_against,
-    is_as_expected, operation, witness_meaning,
+    SERVES_AGAIN, anomaly_phrase, claimed, duration, exits, failover, failure, finding_phrase,
+    guarantee_against, is_as_expected, operation, witness_meaning,
 };
 use crate::words::history::{counted, main_guarantees};
 use crate::words::{self, capital, distinct, list, plural};
@@ -89,7 +90,12 @@ pub fn findings(row: &Row) -> Vec<Finding> {
 
 /// "28 stale reads, in 3 of 5 runs", "2 duplicates (allowed)".
 pub(crate) fn anomaly_words(total: &AnomalyTotal, row: &Row) -> String {
-    let phrase = anomaly_phrase(&total.kind, total.size.mean().unwrap_or_default().round());
+    let size = total.size.mean().unwrap_or_default().round();
+    let phrase = if total.has_unacknowledged {
+        unacknowledged_phrase(size)
+    } else {
+        anomaly_phrase(&total.kind, size)
+    };
     let allowed = if total.allowed { " (allowed)" } else { "" };
     format!("{phrase}{allowed}{}", share(total.size.n, row))
 }

@@ -27,6 +27,19 @@ pub fn guarantee_against(anomaly: &str) -> &'static str {
     }
 }
 
+pub(crate) fn unacknowledged_phrase(size: f64) -> String {
+    format!("{} lost after being acknowledged or read", counted(size, "write"))
+}
+
+/// [`anomaly_phrase`] for the anomaly of one run.
+pub fn finding_phrase(anomaly: &Anomaly, size: f64) -> String {
+    if anomaly.has_unacknowledged() {
+        unacknowledged_phrase(size)
+    } else {
+        anomaly_phrase(&anomaly.kind, size)
+    }
+}
+
 /// A kind of anomaly with its size: "28 stale reads", "two leaders for 5 s". `size` is a count or a
 /// mean of counts, and ns for split brain.
 pub fn anomaly_phrase(anomaly: &str, size: f64) -> String {
@@ -120,7 +133,7 @@ pub(crate) fn happened(record: &Record, history: &History) -> String {
     }
     let mut found: Vec<String> = Vec::new();
     for anomaly in &history.anomalies {
-        let phrase = anomaly_phrase(&anomaly.kind, history.size_of(anomaly) as f64);
+        let phrase = finding_phrase(anomaly, history.size_of(anomaly) as f64);
         found.push(if anomaly.allowed { format!("{phrase} (allowed)") } else { phrase });
     }
     found.extend(failure(record).map(str::to_owned));
@@ -184,6 +197,9 @@ pub fn operation(operation: &Operation) -> String {
 /// Why the operations of a witness prove its anomaly, in one sentence.
 pub fn witness_meaning(anomaly: &Anomaly) -> &'static str {
     match &*anomaly.kind {
+        kind::LOST if anomaly.has_unacknowledged() => {
+            "The write was acknowledged or read, and the final read does not have it."
+        }
         kind::LOST => "The write was acknowledged, and the final read does not have it.",
         kind::STALE => "The write was acknowledged before the read began, and the read missed it.",
         kind::UNEXPECTED => "No write that may have taken effect explains the last result.",
@@ -222,4 +238,26 @@ pub fn is_as_expected(record: &Record) -> bool {
     let expected = record.history.as_ref().and_then(|history| history.expected_status.as_deref());
     expected.unwrap_or(super::status(Status::Held)) == super::status(record.status)
         && record.checks.iter().all(|check| check.held)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_write_that_was_only_read_is_not_called_acknowledged() {
+        let lost = |text: &str| Anomaly {
+            kind: kind::LOST.into(),
+            count: 2,
+            text: text.into(),
+            allowed: false,
+            witness: Vec::new(),
+            cycle: Vec::new(),
+        };
+        let read = lost("2 unacknowledged writes were read and then lost: 8, 9");
+        assert_eq!(finding_phrase(&read, 2.0), "2 writes lost after being acknowledged or read");
+        assert!(witness_meaning(&read).starts_with("The write was acknowledged or read"));
+        let acknowledged = lost("2 acknowledged writes were lost: 8, 9");
+        assert_eq!(finding_phrase(&acknowledged, 2.0), "2 acknowledged writes lost");
+    }
 }

@@ -63,7 +63,7 @@ fn case<'a>(row: &'a Row, rows: &[Row]) -> Option<CaseScenes<'a>> {
     let allowed = history.anomalies.iter().filter(|it| it.allowed && !it.cycle.is_empty());
     let proven = history.violations().chain(allowed).filter(|anomaly| !anomaly.witness.is_empty());
     let witnesses = proven.take(WITNESSES_MAX).map(|anomaly| {
-        let found = history_summary::anomaly_phrase(&anomaly.kind, anomaly.count as f64);
+        let found = history_summary::finding_phrase(anomaly, anomaly.count as f64);
         let title = format!("{title}: {found}{}", if anomaly.allowed { ", allowed" } else { "" });
         if anomaly.cycle.is_empty() {
             witness::witness(&anomaly.witness, &title, witness_meaning(anomaly))
