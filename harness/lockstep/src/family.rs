@@ -37,9 +37,11 @@ impl World {
         }
         let is_thread = flags & CLONE_THREAD != 0;
         if !is_thread {
-            let Process { host, ref files, has_signalfd, .. } = self.processes[&call.process];
+            let Process { host, ref files, has_signalfd, fault_handler, .. } =
+                self.processes[&call.process];
             let (files, parent) = (files.clone(), Some(call.process));
-            let process = Process { host, files, parent, has_signalfd, ..Process::default() };
+            let process =
+                Process { host, files, parent, has_signalfd, fault_handler, ..Process::default() };
             self.processes.insert(child, process);
         }
         self.add_thread(child, if is_thread { call.process } else { child })?;
@@ -58,6 +60,7 @@ impl World {
         self.process(id).threads.clone().into_iter().for_each(|old| self.remove_thread(old));
         self.add_thread(id, id)?;
         let process = self.process(id);
+        process.fault_handler = None;
         process.files.retain(|fd, _| fs::read_link(id.file(&format!("fd/{fd}"))).is_ok());
         for timer in process.timers.split_off(&(ALARM + 1)).values() {
             self.timers.remove(timer);

@@ -5,7 +5,7 @@ use aftermath_interpose::trace::step::Filter;
 use libc::*;
 
 /// An `open` with one of these changes a file, or how it becomes durable.
-pub const CHANGING: c_int = O_CREAT | O_TRUNC | O_DSYNC;
+const CHANGING: c_int = O_CREAT | O_TRUNC | O_DSYNC;
 
 #[rustfmt::skip]
 pub const FILTER: Filter = Filter {
@@ -18,11 +18,9 @@ pub const FILTER: Filter = Filter {
         SYS_semctl, SYS_msgget, SYS_msgctl,
         // Files.
         SYS_lseek, SYS_access, SYS_faccessat, SYS_faccessat2, SYS_getdents, SYS_getdents64,
-        SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_rename, SYS_renameat, SYS_renameat2, SYS_mkdir,
-        SYS_mkdirat, SYS_rmdir, SYS_link, SYS_linkat, SYS_unlink, SYS_unlinkat, SYS_symlink,
-        SYS_symlinkat, SYS_readlink, SYS_readlinkat, SYS_chmod, SYS_fchmod, SYS_fchmodat,
-        SYS_fchmodat2, SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat, SYS_umask, SYS_mknod,
-        SYS_mknodat, SYS_truncate, SYS_fadvise64, SYS_readahead, SYS_sync_file_range, SYS_getxattr,
+        SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_readlink, SYS_readlinkat, SYS_chmod, SYS_fchmod,
+        SYS_fchmodat, SYS_fchmodat2, SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat, SYS_umask,
+        SYS_mknod, SYS_mknodat, SYS_fadvise64, SYS_readahead, SYS_sync_file_range, SYS_getxattr,
         SYS_lgetxattr, SYS_fgetxattr, SYS_setxattr, SYS_lsetxattr, SYS_fsetxattr, SYS_listxattr,
         SYS_llistxattr, SYS_flistxattr, SYS_removexattr, SYS_lremovexattr, SYS_fremovexattr,
         SYS_mount, SYS_umount2, SYS_chroot, SYS_pivot_root,
@@ -36,14 +34,19 @@ pub const FILTER: Filter = Filter {
         SYS_getrlimit, SYS_setrlimit, SYS_prlimit64, SYS_uname, SYS_sethostname, SYS_clock_getres,
         SYS_getpriority, SYS_setpriority, SYS_ioprio_get, SYS_ioprio_set, SYS_sched_getparam,
         SYS_sched_setparam, SYS_sched_getscheduler, SYS_sched_setscheduler, SYS_sched_getattr,
-        SYS_sched_setattr, SYS_sched_get_priority_min, SYS_sched_get_priority_max, SYS_rt_sigaction,
+        SYS_sched_setattr, SYS_sched_get_priority_min, SYS_sched_get_priority_max,
         SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_rt_sigpending, SYS_sigaltstack,
         // Users.
         SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid, SYS_getresuid, SYS_getresgid,
         SYS_getgroups, SYS_setuid, SYS_setgid, SYS_setreuid, SYS_setregid, SYS_setresuid,
         SYS_setresgid, SYS_setfsuid, SYS_setfsgid, SYS_setgroups, SYS_capget, SYS_capset,
     ],
-    allowed_without: &[(SYS_open, 1, CHANGING), (SYS_openat, 2, CHANGING), (SYS_msync, 2, MS_SYNC)],
+    allowed_unless: &[
+        (SYS_open, 1, BPF_JSET, CHANGING),
+        (SYS_openat, 2, BPF_JSET, CHANGING),
+        (SYS_msync, 2, BPF_JSET, MS_SYNC),
+        (SYS_rt_sigaction, 0, BPF_JEQ, SIGSEGV),
+    ],
     // Many kernels and containers lack these, so programs do without.
     missing: &[SYS_rseq, SYS_io_uring_setup, SYS_openat2, SYS_perf_event_open, SYS_userfaultfd],
 };

@@ -9,7 +9,7 @@
 //! |---|---|
 //! | `world`, `thread`, `call`, `supervisor` | the state of a run, and its interface |
 //! | `schedule`, `stops` | who runs next; running a thread to its next stop |
-//! | `family`, `signals`, `timers`, `time` | births and deaths; signals; timers; clocks |
+//! | `family`, `signals`, `timers`, `time`, `counter` | births and deaths; signals; timers; clocks |
 //! | `file`, `socket`, `stream`, `watchers`, `procfs` | what a descriptor stands for |
 //! | `filter`, `calls/` | which calls stop, and their answers |
 //! | `watchdog`, `cores` | the two parts that live in real time |
@@ -20,6 +20,7 @@
 mod call;
 mod calls;
 mod cores;
+mod counter;
 mod family;
 mod file;
 mod filter;

@@ -17,6 +17,7 @@ pub enum Volatile {
     Machine,
     Uptime,
     Uuid,
+    Mounts,
     ProcessStat,
     ProcessStatus,
     /// The kernel's list of sockets, which lacks the simulated ones.
@@ -39,6 +40,7 @@ impl Volatile {
             }
             ["proc", "sys", .., "file-nr"] => Volatile::Fixed("1024\t0\t1048576\n"),
             ["proc", .., "net", "tcp" | "tcp6" | "udp" | "udp6"] => Volatile::Sockets,
+            ["proc", .., "mountinfo" | "mounts"] => Volatile::Mounts,
             ["proc", .., "stat"] => Volatile::ProcessStat,
             ["proc", .., "status"] => Volatile::ProcessStatus,
             ["proc", .., "statm"] => Volatile::Fixed("4096 4096 0 0 0 0 0\n"),
@@ -83,6 +85,7 @@ impl Volatile {
                 let [a, b, c, d, e] = [32, 16, 12, 12, 48].map(|bits| draw.below(1 << bits));
                 format!("{a:08x}-{b:04x}-4{c:03x}-8{d:03x}-{e:012x}\n")
             }
+            Volatile::Mounts => real.lines().zip(1..).map(mount).collect(),
             Volatile::ProcessStat => process_stat(real).unwrap_or_default(),
             Volatile::ProcessStatus => by_line(&|key, line| match key {
                 "State" if !line.contains('Z') => Some("State:\tS (sleeping)".into()),
@@ -104,6 +107,23 @@ fn with_numbers(line: &str, number: i64) -> String {
         if is_number { format!("{name}{number}") } else { word.into() }
     });
     Vec::from_iter(words).join(" ")
+}
+
+/// A mount without the ids that the kernel has given it, its user, and the folder of the run.
+fn mount((line, nth): (&str, u32)) -> String {
+    let is_kept = |option: &&str| !option.starts_with("uid=") && !option.starts_with("gid=");
+    let plain = |field: &str| Vec::from_iter(field.split(',').filter(is_kept)).join(",");
+    let mut fields = Vec::from_iter(line.split(' ').map(plain));
+    if let [id, parent, device, root, _, _, _, ..] = &mut fields[..] {
+        (*id, *parent) = (nth.to_string(), "1".into());
+        if device.starts_with("0:") {
+            *device = format!("0:{nth}");
+        }
+        if !line.contains(" - cgroup") {
+            *root = "/".into();
+        }
+    }
+    fields.join(" ") + "\n"
 }
 
 /// The fields are numbered as in proc_pid_stat(5).
@@ -151,6 +171,8 @@ mod tests {
         assert_eq!(status.unwrap(), "PPid:\t1\nVmRSS: 16384 kB\n");
         let pressure = shown("/proc/pressure/cpu", "some avg10=1.25 total=99\n");
         assert_eq!(pressure.unwrap(), "some avg10=0 total=0\n");
+        let mounts = shown("/proc/9/mountinfo", "731 702 0:64 /run-8 /run rw - tmpfs t rw,uid=7\n");
+        assert_eq!(mounts.unwrap(), "1 1 0:1 / /run rw - tmpfs t rw\n");
         assert_eq!(Volatile::of("/data/proc/stat"), None);
     }
 }

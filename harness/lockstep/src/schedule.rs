@@ -127,6 +127,8 @@ impl World {
             let Some(result) = self.interrupt(&call, on_signal)? else {
                 let thread = self.thread(id);
                 (thread.is_blocked, thread.idle_calls) = (true, 0);
+                // Or a thread that keeps being woken in vain would stop the clock.
+                self.time.now += CALL_NS / 2;
                 return Ok(outcome);
             };
             self.charge(&call, result);
@@ -162,6 +164,17 @@ impl World {
             ..IDLE_CALLS => thread.waker.wake_by_ref(),
             calls => self.set_alarm(id, Some(self.time.now + calls.min(MILLISECOND))),
         }
+    }
+
+    /// Whether other threads get a chance before this call, which must then block. Free calls may
+    /// have come before it, such as reading what it overwrites or closing what it locks.
+    pub fn gives_way(&mut self, call: &Call) -> bool {
+        let gives_way = !self.thread(call.thread).is_blocked && self.schedule.below(2) == 0;
+        if gives_way {
+            self.contenders.wake_all();
+            self.thread(call.thread).waker.wake_by_ref();
+        }
+        gives_way
     }
 
     /// Whether a call has reached the deadline of its first attempt. If not, it is woken then.

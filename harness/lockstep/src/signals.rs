@@ -15,12 +15,12 @@ const ERESTARTSYS: i64 = 512;
 
 const IGNORED_BY_DEFAULT: u64 = bit(SIGCHLD) | bit(SIGCONT) | bit(SIGURG) | bit(SIGWINCH);
 
-const fn bit(signal: c_int) -> u64 {
+pub const fn bit(signal: c_int) -> u64 {
     1 << (signal - 1)
 }
 
 /// The signals that a thread catches, and those that it ignores. A tracee is sent these too.
-fn actions(id: Tracee) -> [u64; 2] {
+pub fn actions(id: Tracee) -> [u64; 2] {
     let [caught, ignored] = ["SigCgt", "SigIgn"]
         .map(|key| u64::from_str_radix(&procfs::status(id, key), 16).unwrap_or(0));
     [caught, ignored | IGNORED_BY_DEFAULT & !caught]

@@ -7,7 +7,7 @@ use aftermath_interpose::trace::step::{self, Registers, Stop, Tracee};
 use libc::*;
 
 /// The length of the instruction `syscall`.
-const SYSCALL_BYTES: u64 = 2;
+pub const SYSCALL_BYTES: u64 = 2;
 
 /// Code may keep data this far below its stack pointer.
 const RED_ZONE: u64 = 128;
@@ -72,9 +72,14 @@ impl World {
             self.time.now = self.time.now.max(read);
             match stop {
                 // Only `syscall` leaves its return address there.
-                Stop::Entered if registers.rcx == registers.rip => return Ok(true),
+                Stop::Entered if registers.rcx == registers.rip => {
+                    if !self.restore_fault_handler(id)? {
+                        return Ok(true);
+                    }
+                    signal = 0;
+                }
                 Stop::Cloned => return self.adopt_child(id).map(|()| false),
-                Stop::Signal(SIGSEGV) if self.read_counter(id) => return Ok(false),
+                Stop::Signal(SIGSEGV) if self.read_counter(id)? => return Ok(false),
                 Stop::Signal(taken) => {
                     self.take_signal(id, taken)?;
                     (signal, may_end_others) = (taken, true);
@@ -103,22 +108,6 @@ impl World {
                 return Err(Failure::Gone);
             }
         }
-    }
-
-    /// Answers `rdtsc` or `rdtscp`, if the thread has faulted at one. The counter runs at 1 GHz.
-    fn read_counter(&mut self, id: Tracee) -> bool {
-        let call = self.call_of(id);
-        let ticks = self.time.shown(call.host, false) as u64;
-        let registers = &mut self.thread(id).registers;
-        match call.bytes(registers.rip, 3).as_deref() {
-            Ok([0x0f, 0x31, _]) => registers.rip += 2,
-            Ok([0x0f, 0x01, 0xf9]) => (registers.rip, registers.rcx) = (registers.rip + 3, 0),
-            _ => return false,
-        }
-        (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
-        self.charge(&call, 0);
-        self.requeue(id);
-        true
     }
 
     /// Has the kernel make a call that does not block, and returns its result or negated error.

@@ -44,6 +44,7 @@ pub struct Wait {
     pub mask_at: u64,
     /// Where an interrupted call reports the time that was left, and in which unit.
     pub left_at: Option<(u64, i64)>,
+    pub has_synced: bool,
     pub futex: Option<Futex>,
 }
 
@@ -95,6 +96,7 @@ pub struct Process {
     pub timers: BTreeMap<i32, u64>,
     /// Signals for any of its threads.
     pub pending: u64,
+    pub fault_handler: Option<FaultHandler>,
     pub has_signalfd: bool,
     /// The thread that Linux would give those to, and that therefore runs first.
     pub signalled: Option<Tracee>,
@@ -104,6 +106,14 @@ pub struct Process {
     pub is_refused: bool,
     /// The virtual time that its calls have taken.
     pub cpu_ns: i64,
+}
+
+/// The action of a process that catches SIGSEGV.
+#[derive(Clone, Copy)]
+pub struct FaultHandler {
+    pub action: [u8; 32],
+    /// Whether the kernel has removed it because of `rdtsc`.
+    pub is_lost: bool,
 }
 
 pub struct Timer {

@@ -35,6 +35,8 @@ pub struct World {
     pub alarms: BTreeSet<(i64, Tracee)>,
     /// Woken when a process ends, is paused or is refused.
     pub parents: Watchers,
+    /// The threads that wait for a lock of the kernel.
+    pub contenders: Watchers,
     pub time: Time,
     pub timers: BTreeMap<u64, Timer>,
     pub network: Network,
@@ -76,6 +78,7 @@ impl World {
             ready: Ready::default(),
             alarms: BTreeSet::new(),
             parents: Watchers::default(),
+            contenders: Watchers::default(),
             timers: BTreeMap::new(),
             network: Network::new(&addresses, seed.stream("loss")).map_err(io::Error::other)?,
             streams: Streams::new()?,

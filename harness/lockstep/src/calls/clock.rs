@@ -3,11 +3,16 @@
 use crate::call::{Call, MICROSECOND, OnSignal, Outcome, Result, SECOND, fail, split};
 use crate::time::{Deadline, is_cpu_clock, is_wall_clock, real_date};
 use crate::world::World;
+use aftermath_interpose::trace::Clock;
 use libc::*;
 
 impl World {
     pub(super) fn read_clock(&mut self, call: &Call) -> Result {
         let ([a, b, ..], date) = (call.args, self.time.shown(call.host, true));
+        // Each reading of a wrong clock is a call, and of a right one only every 32nd.
+        if self.time.clock(call.host) != Clock::default() && self.schedule.below(32) > 0 {
+            self.thread(call.thread).idle_calls -= 1;
+        }
         match (call.number, call.int(0)) {
             (SYS_time, _) => {
                 return call.put(a, &[date / SECOND]).map(|()| Outcome::Done(date / SECOND));

@@ -14,6 +14,9 @@ use std::sync::atomic::Ordering::Relaxed;
 /// /dev/random and /dev/urandom.
 const RANDOM_DEVICES: [dev_t; 2] = [makedev(1, 8), makedev(1, 9)];
 
+/// /dev/ptmx.
+const TERMINAL_MASTER: dev_t = makedev(5, 2);
+
 /// A descriptor of the tracer for the same open file.
 pub fn copy(call: &Call, fd: c_int) -> Result<OwnedFd> {
     let from = |id, flags| {
@@ -66,6 +69,8 @@ impl World {
                 Volatile::of(&name).map_or(Kind::Plain, Kind::Volatile)
             }
             S_IFREG | S_IFDIR if name.starts_with('/') => Kind::Disk(inode),
+            // The kernel passes its bytes on in real time.
+            S_IFCHR if about.st_rdev == TERMINAL_MASTER => return refuse("a pseudo-terminal"),
             S_IFCHR if RANDOM_DEVICES.contains(&about.st_rdev) => Kind::Random,
             _ => {
                 let serial = self.serial();
@@ -117,6 +122,9 @@ impl World {
             }
             F_SETFL => self.set_nonblocking(call, call.int(2) & O_NONBLOCK != 0),
             F_SETLK | F_OFD_SETLK => return self.perform(call).map(Outcome::Done),
+            F_SETLKW | F_OFD_SETLKW if self.gives_way(call) => {
+                return Ok(Outcome::Blocked(OnSignal::Waits));
+            }
             command @ (F_SETLKW | F_OFD_SETLKW) => {
                 let command = if command == F_SETLKW { F_SETLK } else { F_OFD_SETLK };
                 let result = self.perform(&call.with(1, command as u64))?;

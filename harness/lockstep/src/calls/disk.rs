@@ -23,16 +23,30 @@ impl World {
         let has_file = !matches!(call.number, SYS_sync | SYS_msync);
         let is_disk = !has_file || matches!(self.subject(call)?.kind, Kind::Disk(_));
         let Some(host) = call.host.filter(|_| is_disk) else { return Ok(Outcome::Pass) };
-        let syncs = call.thread.syncs(call.number, call.args).map_err(Failure::untraceable)?;
-        let mut ns = SYNC_NS;
-        if self.wait(call).deadline.is_none() {
-            let delay = syncs.iter().map(|sync| self.supervisor.delay(host, sync)).max();
-            ns += (self.schedule.below(2 * SYNC_NS as u64) + delay.unwrap_or(0)) as i64;
+        if !self.wait(call).has_synced {
+            let syncs = call.thread.syncs(call.number, call.args).map_err(Failure::untraceable)?;
+            let new = syncs.iter().filter(|_| !self.threads[&call.thread].is_blocked);
+            let delay = new.map(|sync| self.supervisor.delay(host, sync)).max().unwrap_or(0);
+            if !self.has_timed_out(call, Some(delay as i64)) {
+                return Ok(Outcome::Blocked(OnSignal::Waits));
+            }
+            // What other threads write from now on is not covered.
+            syncs.iter().try_for_each(|sync| self.make_durable(call, sync))?;
+            let wait = self.wait(call);
+            (wait.has_synced, wait.deadline) = (true, None);
         }
-        if !self.has_timed_out(call, Some(ns)) {
-            return Ok(Outcome::Blocked(OnSignal::Waits));
+        let ns = SYNC_NS + self.schedule.below(2 * SYNC_NS as u64) as i64;
+        let is_over = self.has_timed_out(call, Some(ns));
+        Ok(if is_over { Outcome::Done(0) } else { Outcome::Blocked(OnSignal::Waits) })
+    }
+
+    /// A call that changes the names in a folder, or a file by its name.
+    pub(super) fn change_path(&mut self, call: &Call) -> Result {
+        match call.host {
+            None => Ok(Outcome::Pass),
+            Some(_) if self.gives_way(call) => Ok(Outcome::Blocked(OnSignal::Waits)),
+            Some(_) => self.perform(call).map(Outcome::Done),
         }
-        syncs.iter().try_for_each(|sync| self.make_durable(call, sync)).map(|()| Outcome::Done(0))
     }
 
     fn make_durable(&mut self, call: &Call, sync: &SyncCall) -> Result<()> {
@@ -43,19 +57,28 @@ impl World {
 
     /// An `open` that may create a file, empty it, or make its writes synchronous.
     pub(super) fn create(&mut self, call: &Call, flags: c_int) -> Result {
+        if call.host.is_some() && self.gives_way(call) {
+            return Ok(Outcome::Blocked(OnSignal::Waits));
+        }
+        let lookup = match call.args {
+            [folder, path, ..] if call.number == SYS_openat => [folder, path, 0],
+            [path, ..] => [AT_FDCWD as u64, path, 0],
+        };
+        let is_changed = flags & (O_TRUNC | O_EXCL) != 0
+            || self.perform(&call.other(SYS_faccessat, &lookup))? < 0;
         let result = self.perform(call)?;
         let fd = result as c_int;
         if fd >= 0
             && let Kind::Disk(inode) = self.file(call, fd)?.kind
         {
-            if std::fs::metadata(path(call, fd)).is_ok_and(|file| file.len() == 0) {
+            if is_changed {
                 self.stamp(call, fd, inode)?;
             }
             if flags & O_DSYNC != 0 {
                 self.make_durable(call, &SyncCall::Writes(path(call, fd).into()))?;
             }
         }
-        Ok(Outcome::Free(result))
+        Ok(if call.host.is_some() { Outcome::Done(result) } else { Outcome::Free(result) })
     }
 
     /// A call that changes the contents of a file. Other threads can see that, so it is scheduled.
@@ -63,6 +86,9 @@ impl World {
         let (Kind::Disk(inode), Some(_)) = (&self.file(call, fd)?.kind, call.host) else {
             return Ok(Outcome::Pass);
         };
+        if self.gives_way(call) {
+            return Ok(Outcome::Blocked(OnSignal::Waits));
+        }
         if call.number == SYS_pwritev2 && call.int(5) & (RWF_SYNC | RWF_DSYNC) != 0 {
             self.make_durable(call, &SyncCall::Writes(path(call, fd).into()))?;
         }
@@ -116,6 +142,10 @@ impl World {
             date = known.copied().unwrap_or(EPOCH_NS + START_NS);
         }
         words[dates].as_chunks_mut().0.fill(split(date, 1));
+        if call.number == SYS_statx {
+            // The date of birth never changes.
+            words[10..12].copy_from_slice(&split(EPOCH_NS + START_NS, 1));
+        }
         call.put(at, &words).map(|()| Outcome::Free(0))
     }
 

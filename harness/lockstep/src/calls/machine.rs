@@ -18,6 +18,7 @@ impl World {
             SYS_getrandom => {
                 let bytes = self.random_bytes(b as usize);
                 call.thread.write_bytes(a, &bytes)?;
+                self.count_moved(call, bytes.len());
                 return Ok(Outcome::Done(bytes.len() as i64));
             }
             SYS_getcpu => call.put_int(a, 0).and(call.put_int(b, 0))?,

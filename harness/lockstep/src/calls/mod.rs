@@ -61,7 +61,10 @@ impl World {
 
             SYS_open => self.create(call, call.int(1)),
             SYS_openat => self.create(call, call.int(2)),
-            SYS_creat => self.create(call, O_TRUNC),
+            SYS_creat => self.create(call, O_CREAT | O_TRUNC),
+            SYS_rename | SYS_renameat | SYS_renameat2 | SYS_link | SYS_linkat | SYS_unlink
+            | SYS_unlinkat | SYS_symlink | SYS_symlinkat | SYS_mkdir | SYS_mkdirat | SYS_rmdir
+            | SYS_truncate => self.change_path(call),
             SYS_ftruncate | SYS_fallocate => self.modify(call, call.int(0)),
             SYS_copy_file_range => self.modify(call, call.int(2)),
             SYS_fsync | SYS_fdatasync | SYS_sync | SYS_syncfs | SYS_msync => self.sync(call),
@@ -71,6 +74,9 @@ impl World {
             SYS_execve | SYS_execveat | SYS_exit_group => Ok(Outcome::Pass),
             SYS_exit => self.exit_thread(call),
             SYS_wait4 | SYS_waitid => self.await_child(call),
+            SYS_flock if call.int(1) & LOCK_NB == 0 && self.gives_way(call) => {
+                Ok(Outcome::Blocked(OnSignal::Waits))
+            }
             SYS_flock => self.try_without_waiting(call, 1, LOCK_NB),
             SYS_msgsnd => self.try_without_waiting(call, 3, IPC_NOWAIT),
             SYS_msgrcv => self.try_without_waiting(call, 4, IPC_NOWAIT),
@@ -80,6 +86,7 @@ impl World {
             SYS_unshare | SYS_setns => refuse("a namespace of its own"),
 
             number if sends_signal(number) => self.send_signal(call),
+            SYS_rt_sigaction => self.note_fault_handler(call),
             SYS_pause => Ok(Outcome::Blocked(OnSignal::Fails)),
             SYS_rt_sigsuspend => {
                 self.wait(call).mask_at = call.args[0];

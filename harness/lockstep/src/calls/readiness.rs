@@ -4,6 +4,7 @@ use crate::call::{
     Call, Failure, MICROSECOND, MILLISECOND, OnSignal, Outcome, Result, SECOND, fail,
 };
 use crate::file::Kind;
+use crate::procfs;
 use crate::watchers::Watchers;
 use crate::world::World;
 use aftermath_interpose::sockets::Event;
@@ -55,7 +56,11 @@ impl World {
     pub(super) fn select(&mut self, call: &Call) -> Result {
         self.update_signalfds(call)?;
         let [_, sets @ .., time_at, mask_at] = call.args;
-        let count = usize::try_from(call.int(0)).or(fail(EINVAL))?;
+        let mut count = usize::try_from(call.int(0)).or(fail(EINVAL))?;
+        if count > FD_SETSIZE {
+            // Linux reads no more of the sets than the table of descriptors is long.
+            count = count.min(procfs::status(call.thread, "FDSize").parse().unwrap_or(count));
+        }
         let unit = if call.number == SYS_select { MICROSECOND } else { 1 };
         let timeout =
             match (call.number == SYS_select && time_at != 0).then(|| call.thread.read(time_at)) {

@@ -26,6 +26,7 @@ impl World {
     pub(super) fn read(&mut self, call: &Call) -> Result {
         let file = self.subject(call)?;
         if matches!(file.kind, Kind::Disk(_) | Kind::Plain | Kind::Epoll(..)) {
+            self.thread(call.thread).idle_calls = 0;
             return Ok(Outcome::Pass);
         }
         let message = Message::of(call)?;

@@ -4,7 +4,7 @@
 use super::descriptors::copy;
 use super::message::Message;
 use crate::call::{Call, OnSignal, Outcome, Result, refuse};
-use crate::file::{File, Kind};
+use crate::file::{File, Kind, WRITABLE};
 use crate::stream::Stream;
 use crate::world::World;
 use libc::*;
@@ -33,6 +33,14 @@ impl World {
             if call.number == SYS_connect && file.blocks(0) {
                 return Ok(self.retry_if_busy(call, result, OnSignal::Restarts));
             } else if result == i64::from(-EAGAIN) {
+                // It is writable if the full receiver is not its peer, and then nothing wakes it.
+                if sends
+                    && stream.events(None) & WRITABLE != 0
+                    && file.blocks(message.flags)
+                    && !self.has_timed_out(call, file.timeout(direction))
+                {
+                    return Ok(self.retry_if_busy(call, result, OnSignal::Restarts));
+                }
                 return self.block_on(call, file, direction, message.flags);
             } else if result >= 0 && message.header_at != 0 {
                 self.follow_descriptors(call, sends)?;

@@ -70,6 +70,7 @@ impl World {
         if ![EAGAIN, ENOMSG].contains(&(-result as c_int)) {
             return Outcome::Done(result);
         }
+        self.contenders.add(Some(&self.threads[&call.thread].waker));
         self.set_alarm(call.thread, Some(self.time.now + RETRY_NS));
         Outcome::Blocked(on_signal)
     }

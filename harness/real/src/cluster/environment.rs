@@ -26,8 +26,17 @@ const REMOVED: &[&str] = &[
 ];
 
 /// The variables that a deterministic run inherits in any case.
-const STABLE: &[&str] =
-    &["CLASSPATH", "HOME", "JAVA_HOME", "LANG", "NODE_PATH", "PATH", "PYTHONPATH", "USER"];
+const STABLE: &[&str] = &[
+    "CLASSPATH",
+    "HOME",
+    "JAVA_HOME",
+    "LANG",
+    "LD_LIBRARY_PATH",
+    "NODE_PATH",
+    "PATH",
+    "PYTHONPATH",
+    "USER",
+];
 
 /// The variables that all hosts have in common.
 pub fn common(spec: &ClusterSpec, seed: u64) -> Variables {

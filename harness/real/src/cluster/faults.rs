@@ -160,6 +160,7 @@ impl<'r> Active<'r> {
         let run = self.run;
         run.sample_peer_bytes();
         self.started = Instant::now();
+        self.note_links("starts");
         run.network.add_rules(self.number, std::mem::take(&mut self.rules));
         let mut recorded = run.recorded.lock();
         for (nth, (client, slot)) in recorded.clients.iter_mut().zip(&run.clients).enumerate() {
@@ -318,6 +319,7 @@ impl<'r> Active<'r> {
 
     pub fn heal(self) -> Result<(), String> {
         let frames = self.run.network.remove_rules(self.number);
+        self.note_links("heals");
         let is_slow = matches!(self.effect, Effect::Link(LinkEffect::Slow { .. }));
         let verb = if is_slow { "delayed" } else { "dropped" };
         self.handles().for_each(Handle::release);
@@ -356,6 +358,14 @@ impl<'r> Active<'r> {
     /// Whether it is over once it is complete, whatever its duration.
     pub fn is_momentary(&self) -> bool {
         self.effect == Effect::Command
+    }
+
+    /// A fault of links has no node of its own, so the first one's log has it, for the merged log.
+    fn note_links(&self, what: &str) {
+        if self.run.spec.deterministic && matches!(self.fault.place, HostPlace::Link { .. }) {
+            let name = self.fault.settings.entry().name;
+            self.run.nodes[0].host.log.note(&format!("{name} of {} {what}", self.place));
+        }
     }
 
     fn draw(&self, node: &Node) -> Draw {

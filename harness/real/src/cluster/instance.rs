@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 /// The agent enforces timeouts. The controller gives up this much later.
 const REPLY_WITHIN: Duration = Duration::from_secs(10);
 
-const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+pub const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An exit this soon after an operator's command is its effect: `kill` does not wait for one.
 const COMMAND_ACTS_FOR: Duration = Duration::from_secs(1);

@@ -7,7 +7,7 @@ use std::process::Command;
 
 pub fn check() -> Result<(), String> {
     Err("deterministic clusters need Linux with glibc on x86_64; run the cluster in real time, \
-         without `--deterministic` or that key"
+         without `--deterministic` or `deterministic = true`"
         .into())
 }
 

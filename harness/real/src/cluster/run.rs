@@ -1,11 +1,12 @@
 //! The state that the threads of a run share.
 
 use super::client::{Client, Handle};
+use super::instance::PROBE_TIMEOUT;
 use super::leaders::{Interest, Leaders};
 use super::log::Log;
 use super::network::Network;
 use super::node::Node;
-use super::sync::Lock;
+use super::sync::{Lock, poll_until};
 use aftermath_core::check::{Generator, Operation};
 use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::workload::{Event, Recorded, WorkloadPlan};
@@ -118,7 +119,12 @@ impl Run {
     /// The node that began to lead last, of those that lead now.
     pub fn leader(&self) -> Option<usize> {
         let _interest = self.watch_leaders();
-        self.leaders.current().pop()
+        poll_until(Instant::now() + 2 * PROBE_TIMEOUT, || {
+            let mut up = self.candidates().filter(|node| node.running().is_some());
+            let is_known = up.all(|node| self.leaders.is_known(node.host.number));
+            let leader = self.leaders.current().pop();
+            (is_known || leader.is_some()).then_some(leader)
+        })?
     }
 
     pub fn sample_peer_bytes(&self) {

@@ -18,7 +18,8 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::process::Command;
 
-const HINT: &str = "run the cluster in real time, without `--deterministic` or that key";
+const HINT: &str =
+    "run the cluster in real time, without `--deterministic` or `deterministic = true`";
 
 pub fn check() -> Result<(), String> {
     Ok(())
@@ -38,7 +39,7 @@ pub fn run(controller: &mut Command, spec: &ClusterSpec, plan: &WorkloadPlan) ->
     let ending = aftermath_lockstep::run(controller, hosts, plan.seed, Box::new(faults));
     let Ending { hash, refusal, has_succeeded } = ending.unwrap_or_else(|error| {
         let why = format!(
-            "aftermath cannot trace its own children ({error}): it needs Linux 5.6 with seccomp and \
+            "aftermath cannot trace its own children ({error}): it needs Linux 5.11 with seccomp and \
              ptrace, and no debugger around it"
         );
         Ending { hash: 0, refusal: Some(why), has_succeeded: false }

@@ -37,7 +37,11 @@ impl Project {
     #[track_caller]
     fn command(&self, arguments: &str, code: i32) -> String {
         let Project(place) = self;
-        let mut command = Command::new(std::env::current_exe().expect("it runs"));
+        // A replay inherits a descriptor, which must not change its run.
+        let extra = if arguments.starts_with("replay") { "5</dev/null" } else { "" };
+        let mut command = Command::new("sh");
+        command.args(["-c", &format!("exec \"$@\" {extra}"), "sh"]);
+        command.arg(std::env::current_exe().expect("it runs"));
         command.args(arguments.split(' ')).current_dir(&place.0).env("TMPDIR", place.temporary());
         let output = command.output().expect("it can be started");
         assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");

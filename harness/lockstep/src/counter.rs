@@ -1,0 +1,71 @@
+//! `rdtsc` faults, so that the tracer can answer it. The counter runs at 1 GHz.
+//!
+//! If the thread blocks SIGSEGV at that moment, the kernel unblocks it and removes its handler. Go
+//! and Java need that handler, so it is put back at the next call.
+
+use crate::call::{Call, Outcome, Result, refuse};
+use crate::signals::{actions, bit};
+use crate::stops::SYSCALL_BYTES;
+use crate::thread::FaultHandler;
+use crate::world::World;
+use aftermath_interpose::trace::step::Tracee;
+use libc::{SIGSEGV, SYS_rt_sigaction};
+
+fn catches_faults(id: Tracee) -> bool {
+    actions(id)[0] & bit(SIGSEGV) != 0
+}
+
+impl World {
+    /// Returns whether the thread has faulted at `rdtsc` or `rdtscp`, and answers that.
+    pub fn read_counter(&mut self, id: Tracee) -> Result<bool> {
+        let call = self.call_of(id);
+        let ticks = self.time.shown(call.host, false) as u64;
+        let is_lost = self.process(call.process).fault_handler.is_some_and(|it| it.is_lost);
+        let registers = &mut self.thread(id).registers;
+        match call.bytes(registers.rip, 3).as_deref() {
+            Ok([0x0f, 0x31, _]) => registers.rip += 2,
+            Ok([0x0f, 0x01, 0xf9]) => (registers.rip, registers.rcx) = (registers.rip + 3, 0),
+            _ if is_lost => {
+                return refuse("a SIGSEGV handler right after `rdtsc` with that signal blocked");
+            }
+            _ => return Ok(false),
+        }
+        (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
+        if let Some(handler) = &mut self.process(call.process).fault_handler
+            && !is_lost
+            && !catches_faults(id)
+        {
+            handler.is_lost = true;
+            id.block_signals(id.blocked_signals()? | bit(SIGSEGV))?;
+        }
+        self.charge(&call, 0);
+        self.requeue(id);
+        Ok(true)
+    }
+
+    /// `rt_sigaction` for SIGSEGV.
+    pub fn note_fault_handler(&mut self, call: &Call) -> Result {
+        let mut action = [0; 32];
+        if call.thread.read_bytes(call.args[1], &mut action).is_err() {
+            return Ok(Outcome::Pass);
+        }
+        let result = self.perform(call)?;
+        let handler =
+            catches_faults(call.thread).then_some(FaultHandler { action, is_lost: false });
+        self.process(call.process).fault_handler = handler;
+        Ok(Outcome::Free(result))
+    }
+
+    /// Returns whether that was needed. The thread then enters its call again.
+    pub fn restore_fault_handler(&mut self, id: Tracee) -> Result<bool> {
+        let call = self.call_of(id);
+        let handler = &mut self.process(call.process).fault_handler;
+        let Some(FaultHandler { action, is_lost: true }) = *handler else { return Ok(false) };
+        *handler = Some(FaultHandler { action, is_lost: false });
+        self.perform_with(&call.other(SYS_rt_sigaction, &[SIGSEGV as u64, 0, 0, 8]), 1, &action)?;
+        let registers = &mut self.thread(id).registers;
+        (registers.rip, registers.rax) = (registers.rip - SYSCALL_BYTES, registers.orig_rax);
+        id.set_registers(registers)?;
+        Ok(true)
+    }
+}
