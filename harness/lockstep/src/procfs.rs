@@ -85,7 +85,12 @@ impl Volatile {
                 let [a, b, c, d, e] = [32, 16, 12, 12, 48].map(|bits| draw.below(1 << bits));
                 format!("{a:08x}-{b:04x}-4{c:03x}-8{d:03x}-{e:012x}\n")
             }
-            Volatile::Mounts => real.lines().zip(1..).map(mount).collect(),
+            Volatile::Mounts => {
+                // The folder of the run has another name each time.
+                let own = format!("{}/", std::env::current_dir().unwrap_or_default().display());
+                let own = own.replace(' ', "\\040");
+                real.replace(&own, "/run/").lines().zip(1..).map(mount).collect()
+            }
             Volatile::ProcessStat => process_stat(real).unwrap_or_default(),
             Volatile::ProcessStatus => by_line(&|key, line| match key {
                 "State" if !line.contains('Z') => Some("State:\tS (sleeping)".into()),
@@ -109,7 +114,7 @@ fn with_numbers(line: &str, number: i64) -> String {
     Vec::from_iter(words).join(" ")
 }
 
-/// A mount without the ids that the kernel has given it, its user, and the folder of the run.
+/// A mount without the ids that the kernel has given it, its user and its source folder.
 fn mount((line, nth): (&str, u32)) -> String {
     let is_kept = |option: &&str| !option.starts_with("uid=") && !option.starts_with("gid=");
     let plain = |field: &str| Vec::from_iter(field.split(',').filter(is_kept)).join(",");
