@@ -111,8 +111,11 @@ impl Readers<'_> {
     /// Returns whether a client has reported pending work.
     fn read(&mut self, clients: &[usize]) -> Result<bool, String> {
         let mut has_pending = false;
+        let begun_ns = self.run.now_ns();
         for read in in_parallel(clients, |client| perform_aside(self.run, *client, final_call())) {
             let (mut read, pending) = read?;
+            // The reads of a round overlap, so that the checker takes none for merely late.
+            read.invoked_ns = begun_ns;
             let client = read.client as usize;
             has_pending |= pending > 0;
             if let aftermath_core::check::Outcome::Ok(Value::List(values)) = &mut read.outcome {
@@ -193,12 +196,8 @@ fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Res
         pause = (2 * pause).min(LONGEST_PAUSE);
         has_pending = readers.read(&Vec::from_iter(open))?;
     }
-    // The checker judges by the last read of the history, so that must be the worst.
-    let worst =
-        readers.lacks().into_iter().filter(|(_, lacks)| *lacks > 0).max_by_key(|(_, lacks)| *lacks);
-    if let Some((worst, _)) = worst {
-        readers.read(&[worst])?;
-    }
+    // The checker judges by the last reads of the history, so those must be the incomplete ones.
+    readers.read(&readers.behind())?;
     if let behind @ [_, ..] = &readers.behind()[..] {
         let is_unsettled = has_pending
             || readers.changed.elapsed() < drain / 6

@@ -17,7 +17,7 @@ pub fn lost_writes<'a>(load: &Load<'a>) -> Vec<&'a Operation> {
     let reads = history.iter().filter(|op| ["final", "dequeue"].contains(&&*op.call.f));
     let mut results = reads.filter_map(Operation::result);
     let results: Vec<&Value> = match model {
-        Model::Set => results.next_back().into_iter().collect(),
+        Model::Set => return lost_adds(load),
         Model::Queue => results.collect(),
         Model::Log => results.next_back().into_iter().flat_map(|all| model.values(all)).collect(),
         Model::ListAppend => return lost_appends(load),
@@ -26,6 +26,17 @@ pub fn lost_writes<'a>(load: &Load<'a>) -> Vec<&'a Operation> {
     let values = |result: &'a Value| result.as_list().unwrap_or(std::slice::from_ref(result));
     let seen: BTreeSet<&Value> = results.into_iter().flat_map(values).collect();
     load.acknowledged_writes().filter(|write| !seen.contains(&write.call.value)).collect()
+}
+
+/// The adds that the last final read lacks, or one that overlaps it.
+fn lost_adds<'a>(load: &Load<'a>) -> Vec<&'a Operation> {
+    let finals = load.recorded.history.iter().filter(|op| op.call.f == "final" && op.is_ok());
+    let Some(last) = finals.clone().next_back() else { return Vec::new() };
+    let reads = finals.filter(|read| read.completed_ns > last.invoked_ns || *read == last);
+    let reads = reads.filter_map(|read| Some(BTreeSet::from_iter(read.result()?.as_list()?)));
+    let reads = Vec::from_iter(reads);
+    let is_lost = |add: &&Operation| reads.iter().any(|read| !read.contains(&add.call.value));
+    load.acknowledged_writes().filter(is_lost).collect()
 }
 
 /// The transactions with an append that the last final read of its key lacks.

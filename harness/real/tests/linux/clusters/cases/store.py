@@ -17,7 +17,8 @@ log = os.fdopen(os.open(path or os.devnull, os.O_RDWR | os.O_CREAT | os.O_APPEND
 
 
 def add(value, forward):
-    values.add(value)
+    if str(value) not in env(f"IGNORED_BY_{env('NAME')}", "").split():
+        values.add(value)
     for outbox in outboxes.values() if forward else []:
         outbox.put(json.dumps(["copy", value]).encode() + b"\n")
 
