@@ -109,10 +109,13 @@ impl Durable {
         self.copy(id).with_extension("sync")
     }
 
-    /// Whether the journal has been committed since a file was last changed.
+    /// Whether the journal has been committed since a file was last changed. A date that the server
+    /// has set does not tell. The answer is then yes, since ext4 may commit at any time.
     pub(super) fn is_committed(&self, file: &Metadata) -> bool {
         let changed = |file: &Metadata| (file.mtime(), file.mtime_nsec());
-        fs::metadata(self.store.join(COMMITTED)).is_ok_and(|it| changed(file) <= changed(&it))
+        let is_postdated = file.mtime() > file.ctime() + 1;
+        let commit = fs::metadata(self.store.join(COMMITTED));
+        commit.is_ok_and(|commit| is_postdated || changed(file) <= changed(&commit))
     }
 
     fn save(&mut self, path: &Path, bytes: Range<u64>) -> io::Result<()> {

@@ -9,6 +9,7 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::PathBuf;
+use std::time::{Duration, UNIX_EPOCH};
 
 struct Server {
     root: PathBuf,
@@ -110,6 +111,20 @@ fn on_ext4_a_sync_of_another_file_makes_a_truncation_durable() {
     };
     assert_eq!(outcomes(Model::Ext4, cut), only("o"));
     assert!(outcomes(Model::Harsh, cut).contains(&Some("old".to_string())));
+}
+
+#[test]
+fn a_durable_truncation_stays_whatever_date_the_server_gives_the_file() {
+    for years in [10, 130] {
+        let cut = |server: &mut Server| {
+            let file = File::options().write(true).open(server.root.join("a")).unwrap();
+            file.set_len(1).unwrap();
+            file.set_modified(UNIX_EPOCH + Duration::from_secs(years * 365 * 86_400)).unwrap();
+            server.append("b", b"new");
+            server.sync("b");
+        };
+        assert_eq!(outcomes(Model::Ext4, cut), only("o"), "{years} years after 1970");
+    }
 }
 
 #[test]
