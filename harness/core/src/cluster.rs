@@ -25,8 +25,7 @@ pub const MINORITY: &str = "minority";
 /// As the target of a fault: all clients.
 pub const CLIENTS: &str = "clients";
 
-/// The log of a deterministic run that has the lines of all hosts, in the order of virtual time.
-pub const MERGED_LOG: &str = "cluster.log";
+pub use aftermath_record::history::MERGED_LOG;
 
 /// How long a fault waits for its target, such as a leader.
 pub const TARGET_WAIT_NS: Nanos = 5_000_000_000;

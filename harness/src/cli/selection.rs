@@ -4,7 +4,7 @@ use super::args::{Command, Selection};
 use super::output::{UsageError, complain, wrong};
 use aftermath_core::Registry;
 use aftermath_core::hosts::Feature;
-use aftermath_record::words::{distinct, plural, shown_case};
+use aftermath_record::words::{distinct, list, plural, shown_case};
 use aftermath_runner::explore::campaign::{Block, Campaign};
 use aftermath_runner::judge::record::quote;
 use aftermath_scenario as scenario;
@@ -191,14 +191,26 @@ pub fn describe(scenario: &Scenario, campaign: &Campaign) -> String {
     let instants = instants
         .map_or(String::new(), |most| format!(", {} of the fault", plural(most.into(), "instant")));
     let runs = plural(blocks.iter().map(Block::runs).sum(), "run");
-    let sample = sample(&blocks);
+    let notes = sample(&blocks) + &virtual_time(&blocks);
     let (name, about) = (&scenario.name, &scenario.about);
     let colon = if about.is_empty() { "" } else { ": " };
     let left_out: String =
         left_out(scenario).into_iter().map(|line| format!("  {line}\n")).collect();
     format!(
-        "{name}{colon}{about}\n  {runs}: {cases}, {strategies}, {seeds}{instants}\n{sample}{left_out}"
+        "{name}{colon}{about}\n  {runs}: {cases}, {strategies}, {seeds}{instants}\n{notes}{left_out}"
     )
+}
+
+/// Says which clusters are deterministic, since their tables look like those of real time.
+fn virtual_time(blocks: &[Block]) -> String {
+    let deterministic = blocks.iter().filter(|block| block.case.is_deterministic_cluster());
+    let names = distinct(deterministic.clone().map(|block| format!("\"{}\"", block.case.name())));
+    let which = match deterministic.count() {
+        0 => return String::new(),
+        all if all == blocks.len() => String::new(),
+        _ => format!(" in {}", list(names)),
+    };
+    format!("  times are virtual{which}: computing takes no time\n")
 }
 
 /// How many runs are cross-checked on turmoil, if only a sample is.

@@ -75,6 +75,9 @@ pub mod kind {
 /// The file in the folder of a broken run of a cluster that has its faults written out.
 pub const SCENARIO: &str = "scenario.toml";
 
+/// The log of a deterministic run that has the lines of all hosts, in the order of virtual time.
+pub const MERGED_LOG: &str = "cluster.log";
+
 /// The findings and measurements of a history. Times count from the start of the run, in ns.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct History {

@@ -8,6 +8,7 @@ use aftermath_record::cells::verdict_badge;
 use aftermath_record::explain::explain;
 use aftermath_record::fields::means_and_ranges;
 use aftermath_record::files::RenderError;
+use aftermath_record::history::MERGED_LOG;
 use aftermath_record::history_summary::{self as summary, ListedRun};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{Record, Status};
@@ -139,7 +140,7 @@ fn case(report: &Report, scenes: &CaseScenes, rows: &[Row]) -> Result<Value, Ren
         events => events.collect::<Vec<_>>(),
         checks => checks.collect::<Vec<_>>(),
         expected_status => history.and_then(|history| history.expected_status.clone()),
-        links => history.map(|history| links(history.folder.as_deref(), &history.nodes)),
+        links => history.map(|history| links(row, history.folder.as_deref(), &history.nodes)),
     })
 }
 
@@ -170,7 +171,7 @@ fn run_list(row: &Row, name: &str, most: usize) -> Value {
             name => seed_name((run.seed, run.stratum)),
             status => words::status(run.status),
             downtime => summary::duration(run.downtime),
-            links => links(run.folder.as_deref(), nodes),
+            links => links(row, run.folder.as_deref(), nodes),
         }
     };
     let listed: Vec<Value> = runs.iter().flat_map(|runs| &runs.runs).take(most).map(run).collect();
@@ -178,10 +179,11 @@ fn run_list(row: &Row, name: &str, most: usize) -> Value {
 }
 
 /// Links to a run's history, to the logs of its nodes, and to its folder.
-fn links(folder: Option<&str>, nodes: &[String]) -> Vec<Value> {
+fn links(row: &Row, folder: Option<&str>, nodes: &[String]) -> Vec<Value> {
     let Some(folder) = folder.and_then(relative_url) else { return Vec::new() };
     let logs = nodes.iter().map(|node| format!("{node}.log"));
-    let files = ["history.jsonl".to_owned()].into_iter().chain(logs);
+    let merged = (!row.is_in_real_time()).then(|| MERGED_LOG.to_owned());
+    let files = ["history.jsonl".to_owned()].into_iter().chain(merged).chain(logs);
     let files = files.map(|file| (encoded(&file), file));
     let all = files.chain([(String::new(), "all files".to_owned())]);
     // Percent-encoding has left nothing that HTML would have to escape.
