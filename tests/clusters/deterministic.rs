@@ -102,6 +102,15 @@ fn only_broken_runs_are_made_again_and_reports_say_whether_they_repeated() {
         }
         assert!(!text.contains("wall-clock"));
     }
+    assert!(file("out/report.html").contains("/0/cluster.log\">cluster.log</a>"));
+}
+
+#[test]
+fn a_campaign_without_a_folder_makes_broken_runs_again_too() {
+    let scratch = Scratch::new("virtual-no-folder");
+    let scenario = [flagged(in_modes(&scratch, &["safe", "loses", "drifts"]))];
+    let records = Campaign::of(&scenario).run(&|_| ()).records;
+    assert_eq!([0, 3, 6].map(|nth| repeated(&records[nth])), [None, Some(true), Some(false)]);
 }
 
 #[test]

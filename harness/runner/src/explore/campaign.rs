@@ -380,9 +380,10 @@ impl Unit<'_> {
     ) -> Option<Vec<JudgedRun>> {
         let &Block { scenario, case, worlds, .. } = self.of;
         with_sharing(scenario, case, (self.seed, worlds), references, |subject| {
-            let run = |id| match real.zip(subject.as_workload()) {
-                Some((real, workload)) => Some(workload.judged(real.run(workload, id)?)),
-                None => Some(subject.run(id)),
+            let run = |id| match (subject.as_workload(), real) {
+                (Some(workload), Some(real)) => Some(workload.judged(real.run(workload, id)?)),
+                (Some(workload), None) => Some(workload.judged(workload.run_and_confirm(id, None))),
+                (None, _) => Some(subject.run(id)),
             };
             self.ids().map(run).collect()
         })

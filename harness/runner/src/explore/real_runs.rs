@@ -71,9 +71,7 @@ impl RealRuns {
         if self.state().skips(&case, subject) {
             return None;
         }
-        let mut run =
-            subject.run_with_history(id, self.out.as_ref().map(|_| run_folder(subject, id)));
-        subject.confirm(id, &mut run);
+        let run = subject.run_and_confirm(id, self.out.as_ref().map(|_| run_folder(subject, id)));
         let folder = self.folder(subject, id);
         if let Some(folder) = &folder
             && let Err(error) = write(folder, subject, &run)

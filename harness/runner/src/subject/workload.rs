@@ -86,10 +86,12 @@ impl<'a> WorkloadSubject<'a> {
         WorkloadRun { record: record(&run, id), result }
     }
 
-    /// Makes a broken run of a deterministic backend again, and records whether it repeated. The
-    /// verdict stays, because the first history is evidence either way.
-    pub(crate) fn confirm(&self, id: RunId, run: &mut WorkloadRun) {
-        if self.capabilities().deterministic
+    /// The same, but a broken run of a deterministic cluster is made again, to record whether it
+    /// repeated. The verdict stays, because the first history is evidence either way.
+    pub(crate) fn run_and_confirm(&self, id: RunId, folder: Option<String>) -> WorkloadRun {
+        let (mut run, capabilities) = (self.run_with_history(id, folder), self.capabilities());
+        if capabilities.deterministic
+            && !capabilities.is_simulated()
             && run.record.status == Status::Broken
             && let (Ok(first), Some(history)) = (&run.result, &mut run.record.history)
         {
@@ -98,6 +100,7 @@ impl<'a> WorkloadSubject<'a> {
                 |second: Recorded| second.hash == first.hash && second.history == first.history;
             history.repeated = Some(second.is_ok_and(is_same));
         }
+        run
     }
 
     /// The record and the size of a run, without its history.
