@@ -153,6 +153,7 @@ fn parse(text: &str) -> Result<Baseline, String> {
     if version == Some(1) {
         rows.values_mut().for_each(upgrade::from_format_1);
     }
+    rows.values_mut().filter(|row| row.has_history()).for_each(upgrade::reword_history);
     if version.is_some_and(|version| version <= EARLIER_FORMAT) {
         rows.values_mut().for_each(|row| row.definitions = Definitions::Earlier);
     }
@@ -305,7 +306,7 @@ fn flatten<'a>(name: &str, value: &'a toml::Value, list: &mut Vec<(String, &'a t
 mod tests {
     use super::*;
     use crate::baseline::value::rank;
-    use aftermath_record::quantity::Number;
+    use aftermath_record::quantity::{Number, Quantity};
 
     fn name(parts: [&str; 3]) -> CaseName {
         let [scenario, case, strategy] = parts.map(str::to_string);
@@ -350,6 +351,26 @@ mod tests {
             "{text}"
         );
         assert!(text.contains("\nlost = 0\n"), "the same in all runs: {text}");
+    }
+
+    #[test]
+    fn the_guarantee_that_was_stored_for_a_history_is_read_as_its_findings() {
+        for (stored, of_history) in [
+            ("exactly once", "no lost, duplicated or wrong value found"),
+            ("at most once; stuck", "lost writes; stuck"),
+            ("some lost, some twice, wrong values", "lost writes, duplicates, wrong results"),
+            ("duplicates", "duplicates"),
+            ("unknown", "unknown"),
+        ] {
+            let acknowledged = format!("{} = 7", Quantity::Acknowledged.name());
+            for (line, expected) in [(acknowledged.as_str(), of_history), ("lost = 0", stored)] {
+                let text =
+                    sample().text().replace("lost = 0", &format!("{line}\nobserved = '{stored}'"));
+                let rows = Baseline::parse(&text).expect("a baseline").rows;
+                let observed = &rows[&name(["s", "base", "amnesia"])].values["observed"];
+                assert_eq!(observed[0], Value::Text(expected.into()));
+            }
+        }
     }
 
     #[test]

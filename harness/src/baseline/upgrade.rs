@@ -1,7 +1,7 @@
-//! Converts the rows of a format 1 baseline, which releases ab02119 and 26e94f0 wrote.
+//! Converts the rows of baselines that earlier releases wrote.
 //!
-//! Format 1 omits a quantity that no run had a value for. The current format writes "nothing", so
-//! that an omitted quantity can only be one that was added to aftermath later.
+//! Format 1, of ab02119 and 26e94f0, omits a quantity that no run had a value for. The current format
+//! writes "nothing", so that an omitted quantity can only be one that was added to aftermath later.
 
 use super::Row;
 use super::value::Value;
@@ -53,6 +53,17 @@ pub fn from_format_1(row: &mut Row) {
             if let Value::Text(text) = value {
                 *text = guarantee(text);
             }
+        }
+    }
+}
+
+/// Release f5b96282 stored what it found in a history as a delivery guarantee.
+pub fn reword_history(row: &mut Row) {
+    for value in row.values.get_mut("observed").into_iter().flatten() {
+        if let Value::Text(text) = value
+            && let Some(observed) = verdict::read_guarantee(text)
+        {
+            *text = verdict::findings(&observed);
         }
     }
 }

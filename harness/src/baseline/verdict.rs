@@ -4,6 +4,7 @@
 use aftermath_record::record::{Claimed, Guarantee, Record, Status, ValueClass};
 
 pub const NOT_COVERED: &str = "not covered";
+const NO_FINDING: &str = "no lost, duplicated or wrong value found";
 
 pub fn status(status: Status) -> &'static str {
     match status {
@@ -24,11 +25,33 @@ pub fn claimed(claimed: &Claimed) -> String {
 
 /// The observed guarantee, unless evidence for it is missing.
 pub fn observed(record: &Record) -> String {
-    if record.unproven.is_some() { "unknown".to_string() } else { guarantee(&record.observed) }
+    if record.unproven.is_some() {
+        "unknown".to_string()
+    } else if record.history.is_some() {
+        findings(&record.observed)
+    } else {
+        guarantee(&record.observed)
+    }
 }
 
 pub fn guarantee(guarantee: &Guarantee) -> String {
-    let mut text = outputs(guarantee.gap, guarantee.duplicates, guarantee.value);
+    with_state(outputs(guarantee.gap, guarantee.duplicates, guarantee.value), guarantee)
+}
+
+/// What was found in a history. It names no guarantee, because many workloads cannot show lost
+/// writes or duplicates.
+pub fn findings(observed: &Guarantee) -> String {
+    let found = [
+        (observed.gap, "lost writes"),
+        (observed.duplicates, "duplicates"),
+        (observed.value == ValueClass::Converges, "wrong results for a while"),
+        (observed.value == ValueClass::Diverges, "wrong results"),
+    ];
+    let found = Vec::from_iter(found.into_iter().filter_map(|(is, text)| is.then_some(text)));
+    with_state(if found.is_empty() { NO_FINDING.to_string() } else { found.join(", ") }, observed)
+}
+
+fn with_state(mut text: String, guarantee: &Guarantee) -> String {
     for (applies, suffix) in [
         (!guarantee.state_same, "; state differs"),
         (guarantee.memory_bounded == Some(false), "; unbounded memory"),
@@ -52,7 +75,7 @@ pub fn read_guarantee(text: &str) -> Option<Guarantee> {
             Guarantee { gap, duplicates, value, state_same, memory_bounded, settles }
         })
     });
-    all.find(|candidate| guarantee(candidate) == text)
+    all.find(|candidate| guarantee(candidate) == text || findings(candidate) == text)
 }
 
 /// The part of a guarantee that is about delivery and values.

@@ -119,6 +119,8 @@ pub fn the_merged_log_has_the_lines_of_all_hosts_in_order() {
     }
     let replayed = project.command("replay noisy.toml --log", 0);
     assert!(replayed.contains(&project.file(&record, MERGED_LOG)), "{replayed}");
+    let printed = project.command("run noisy.toml", 0);
+    assert!(printed.contains("\n  times are virtual: computing takes no time\n"), "{printed}");
 }
 
 pub fn clocks_jump_and_drift_by_the_given_amounts() {
@@ -197,6 +199,8 @@ pub fn a_cluster_passes_its_own_baseline_until_it_gets_slower() {
     let check = "check noisy.toml --baseline baseline.toml";
     project.command(&format!("{check} --bless"), 0);
     assert_eq!(project.command(check, 0), "");
+    let stored = std::fs::read_to_string(project.0.0.join("baseline.toml")).expect("it is written");
+    assert!(stored.contains("observed = \"no lost, duplicated or wrong value found\""), "{stored}");
     let client = include_str!("cases/deterministic/client.sh");
     project.0.write("client.sh", &client.replace("case $line", "sleep 0.01; case $line"));
     let text = project.command(&format!("{check} --fail-on regression"), 1);
