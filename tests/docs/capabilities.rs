@@ -37,7 +37,7 @@ const EFFECTS: &[Effects] = &[
         strategies: "The machine goes silent. Its disk keeps only completed saves.",
         services: "The host goes silent, and loses its page cache.",
         real: Some(
-            "Engine only. It is killed, its disk keeps only fsynced data, and it restarts after `for`.",
+            "Engine only. It is killed, its disk keeps what ext4 would, and it restarts after `for`.",
         ),
     },
     Effects {

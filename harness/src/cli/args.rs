@@ -476,7 +476,7 @@ pub struct HistoryArgs {
     /// What the system claims to be
     #[arg(long, value_name = "MODEL", value_parser = models())]
     pub model: Model,
-    /// The guarantee of a set, queue or counter; default: exactly-once
+    /// The guarantee of a set, queue, log or counter; default: exactly-once
     #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
     pub claims: Option<Claims>,
     /// Allow a queue to deliver values out of order

@@ -89,6 +89,7 @@ fn uncounted(guarantee: &Guarantee, record: &Record) -> Option<&'static str> {
     let is_blind = (!guarantee.gap && lacks(Quantity::Lost))
         || (!guarantee.duplicates && lacks(Quantity::Duplicates));
     is_blind.then_some(
-        "this workload does not count both lost and duplicated writes; use a set, queue or counter",
+        "this workload does not count both lost and duplicated writes; use a set, queue, log or \
+         counter",
     )
 }

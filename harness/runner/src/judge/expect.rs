@@ -135,7 +135,7 @@ pub(super) fn why_unmeasured(quantity: Quantity, record: &Record) -> String {
     }
     let needs = match quantity {
         Quantity::Lost | Quantity::Unexpected | Quantity::Pending => {
-            "the final read of a set, queue or counter"
+            "the final read of a set, queue, log or counter"
         }
         Quantity::Duplicates => {
             "a counter or unique ids, or a set or queue that returns a value twice if it was written twice"
