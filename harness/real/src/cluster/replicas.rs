@@ -104,6 +104,8 @@ struct Readers<'r> {
     failed: BTreeMap<usize, Operation>,
     /// Values that were written aside, and that the history must not see.
     hidden: Vec<Value>,
+    /// The reads that are in the history.
+    recorded: Vec<Operation>,
     changed: Instant,
 }
 
@@ -133,6 +135,16 @@ impl Readers<'_> {
             }
         }
         Ok(has_pending)
+    }
+
+    /// Puts the last read of each client into the history.
+    fn record(&mut self) {
+        for read in self.served.values() {
+            if !self.recorded.contains(read) {
+                load::record(self.run, read.clone());
+                self.recorded.push(read.clone());
+            }
+        }
     }
 
     /// For each client, the writes that another has read and it has not.
@@ -170,8 +182,14 @@ fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Res
     let last =
         run.workload.lock().history.iter().rfind(|op| op.is_ok() && op.call.f == "final").cloned();
     let Some(last) = last else { return Ok(()) };
-    let (served, failed) = ([(first, last.clone())].into(), BTreeMap::new());
-    let mut readers = Readers { run, served, failed, hidden: Vec::new(), changed: Instant::now() };
+    let mut readers = Readers {
+        run,
+        served: [(first, last.clone())].into(),
+        failed: BTreeMap::new(),
+        hidden: Vec::new(),
+        recorded: vec![last],
+        changed: Instant::now(),
+    };
     let mut has_pending = readers.read(others)?;
     if let disjoint @ [_, ..] = &readers.disjoint_from(first)[..] {
         let consumes;
@@ -196,8 +214,14 @@ fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Res
         pause = (2 * pause).min(LONGEST_PAUSE);
         has_pending = readers.read(&Vec::from_iter(open))?;
     }
-    // The checker judges by the last reads of the history, so those must be the incomplete ones.
-    readers.read(&readers.behind())?;
+    readers.record();
+    // The checker judges by the last reads of the history, so those must be the incomplete ones. A
+    // write of unknown outcome is lost only if a read has seen it before they began.
+    if let behind @ [_, ..] = &readers.behind()[..] {
+        std::thread::sleep(FIRST_PAUSE);
+        readers.read(behind)?;
+        readers.record();
+    }
     if let behind @ [_, ..] = &readers.behind()[..] {
         let is_unsettled = has_pending
             || readers.changed.elapsed() < drain / 6
@@ -210,10 +234,5 @@ fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Res
         }
     }
     readers.failed.values().for_each(|read| report_failure(run, read));
-    readers
-        .served
-        .into_values()
-        .filter(|read| *read != last)
-        .for_each(|read| load::record(run, read));
     Ok(())
 }

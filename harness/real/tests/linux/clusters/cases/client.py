@@ -17,6 +17,8 @@ for line in sys.stdin:
             value = json.loads(connection.makefile().readline())
         if env("CONSUME") and request["f"] == "final":
             value = consumed = consumed + value
+        if str(request.get("value")) in env("UNANSWERED", "").split():
+            raise TimeoutError("the answer is lost")
         response = {"type": "ok", "value": value and value[: int(env("PAGE", 99999))]}
     except (OSError, ValueError) as error:
         response = {"type": env("ON_ERROR", "unknown"), "error": str(error)}
