@@ -35,22 +35,43 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
 
-  wide:
-    name: wide checks
+  # Together, the steps of .ci/wide take longer than one job may run.
+  wide-steps:
+    name: the list of wide checks
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: |
+          names=$(.ci/wide --list | cut -d ' ' -f 1 | jq --raw-input --null-input -c '[inputs]')
+          echo "names=$names" >>"$GITHUB_OUTPUT"
+
+  wide:
+    name: wide ${{ matrix.step }}
+    needs: wide-steps
+    strategy:
+      fail-fast: false
+      matrix:
+        step: ${{ fromJSON(needs.wide-steps.outputs.names) }}
     runs-on: ubuntu-latest
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
         # One step installs from this clone, which must not be shallow.
         with: { fetch-depth: 0 }
-      - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
+      - run: rustup toolchain install "$RUST" --profile minimal --component clippy --no-self-update
       - run: rustup default "$RUST"
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       # For the recipes of MySQL, OpenSearch and Kubernetes.
       - uses: mamba-org/setup-micromamba@v2
       # Some steps install packages, and one changes to another user.
-      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/wide
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/wide "$STEP"
+        env:
+          STEP: ${{ matrix.step }}
 
   action:
     name: the action, on the golden baseline
