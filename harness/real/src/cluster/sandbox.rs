@@ -11,6 +11,7 @@ use aftermath_core::workload::{Recorded, WorkloadPlan};
 use nix::sched::CloneFlags;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use std::io;
+use std::os::fd::RawFd;
 use std::process::Stdio;
 use std::time::Instant;
 
@@ -91,6 +92,7 @@ fn launch(request: &Request) -> Result<Guard, String> {
 
 /// Creates the namespaces, and starts the controller as their first process.
 pub fn main() -> io::Result<()> {
+    close_inherited()?;
     // Each host costs the controller some files, and servers want many.
     let (_, most_files) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, most_files.min(OPEN_FILES), most_files)?;
@@ -103,4 +105,18 @@ pub fn main() -> io::Result<()> {
         Some(code) => std::process::exit(code),
         None => Err(io::Error::other("the controller was killed")),
     }
+}
+
+/// Closes what the caller of aftermath has left open, as `time -o` and `flock` do. Such a file would
+/// count as data of each node, and a socket would lead out of the sandbox.
+fn close_inherited() -> io::Result<()> {
+    let listed = std::fs::read_dir("/proc/self/fd")?.collect::<io::Result<Vec<_>>>()?;
+    let numbers = listed.into_iter().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    // One of them is that of the listing, which is closed by now.
+    for descriptor in Vec::<RawFd>::from_iter(numbers) {
+        if descriptor > nix::libc::STDERR_FILENO {
+            let _ = nix::unistd::close(descriptor);
+        }
+    }
+    Ok(())
 }

@@ -2,9 +2,11 @@
 
 use super::super::Place;
 use super::fixture::{Fixture, MS, log, node};
+use super::verdicts::CASES;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::json;
 use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
@@ -31,6 +33,19 @@ pub fn nodes_have_no_route_out_and_no_access_to_the_kernel() {
         fails sh -c 'env | grep -i "^[a-z]*_proxy="'"#,
     );
     assert_eq!(fixture.record().faults[0].effects, ["n2 ran the command"]);
+}
+
+pub fn nodes_do_not_inherit_the_descriptors_of_the_caller() {
+    let place = Place::new("cluster-inherited");
+    for name in ["fsync.toml", "store.py", "client.py"] {
+        place.write(name, &std::fs::read_to_string(Path::new(CASES).join(name)).expect("a case"));
+    }
+    let mut command = Command::new("sh");
+    command.args(["-c", "exec \"$0\" run fsync.toml 7>times.txt"]).current_dir(&place.0);
+    command.arg(std::env::current_exe().expect("it runs")).env("TMPDIR", place.temporary());
+    let output = command.output().expect("it can be started");
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && !text.contains("times.txt"), "{output:?}");
 }
 
 pub fn commands_get_their_variables_user_and_files() {

@@ -35,6 +35,7 @@ pub fn tests() -> Vec<Test> {
         slow(faults::a_fault_without_a_target_does_not_start),
         slow(faults::a_fenced_node_stays_off),
         slow(faults::exits_are_reported_and_only_a_supervisor_restarts),
+        slow(isolation::nodes_do_not_inherit_the_descriptors_of_the_caller),
         slow(isolation::commands_get_their_variables_user_and_files),
         slow(setups::restricted_namespaces_are_reported_with_the_remedies),
         slow(isolation::a_finished_or_killed_run_leaves_nothing),

@@ -3,7 +3,7 @@
 use crate::linux::Place;
 use std::path::Path;
 
-const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/linux/clusters/cases");
+pub const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/linux/clusters/cases");
 
 /// A scenario, its exit code, and parts of its output.
 type Case = (&'static str, i32, &'static [&'static str]);
