@@ -110,7 +110,8 @@ pub fn main() -> ! {
         processed: BTreeSet::new(),
         resume_at: 0,
     };
-    if restarted {
+    // On a busy machine the fault may come before the stall, and find a job in the spool.
+    if restarted || consumer.name == "job-spool" && state("job").exists() {
         consumer.recover();
     }
     fs::write(state("pid"), process::id().to_string()).unwrap();
@@ -238,7 +239,8 @@ impl Consumer {
                 }
             }
             "late-retry" | "job-spool" => {
-                fs::write(state("job"), json!([id, value]).to_string())?;
+                fs::write(state("job.new"), json!([id, value]).to_string())?;
+                fs::rename(state("job.new"), state("job"))?;
                 if self.name == "job-spool" {
                     queue.acknowledge(message)?;
                     stall(id);
