@@ -35,9 +35,31 @@ fn jobs_from_public_questions_are_down_as_long_as_worked_out_by_hand() {
 fn random_faults_break_no_claim() {
     let mut scenario = load("tests/strategies/large/swarm.toml");
     scenario.seeds = 0..seeds(2);
-    let records = campaign(&scenario).records;
+    let outcome = campaign(&scenario);
+    let records = outcome.records;
     let broken = records.iter().filter(|record| record.status == Status::Broken);
     let broken: Vec<_> = broken.map(|record| (&record.replay, &record.reasons)).collect();
     assert_eq!(broken, []);
     assert!(2 * records.iter().filter(|it| it.status == Status::Held).count() > records.len());
+    for case in &outcome.cases {
+        let mut runs = records.iter().filter(|record| record.run.case_name() == case.name());
+        assert!(runs.any(|record| record.status == Status::Held), "{}", case.name());
+    }
+    records.iter().filter(|record| record.casts_doubt()).for_each(assert_backlog_is_to_blame);
+}
+
+/// A short checkpoint timeout can restart a job for ever, because each restart finds the same
+/// backlog. Such a run is undecided. With the same settings and faults, and a join that takes no
+/// time, it must hold.
+fn assert_backlog_is_to_blame(record: &Record) {
+    assert_eq!(record.run.case, "checkpoint timeout", "{}: {:?}", record.replay, record.reasons);
+    let (job, _) = include_str!("swarm.toml").split_once("[draw]").expect("it draws settings");
+    let replaced = ["strategies =", "faults.swarm =", "service ="];
+    let job = job.lines().filter(|line| !replaced.iter().any(|key| line.starts_with(key)));
+    let schedule = record.schedule.as_ref().expect("it is drawn").replace("[case.draw]\n", "");
+    let (job, strategy) = (Vec::from_iter(job).join("\n"), &record.run.strategy);
+    let mut fast = parse(&format!("strategies = ['{strategy}']\n{job}\n{schedule}"), "fast.toml");
+    fast.seeds = record.run.seed..record.run.seed + 1;
+    let again = campaign(&fast).records.remove(0);
+    assert_eq!(again.status, Status::Held, "{}: {:?}", record.replay, again.reasons);
 }
