@@ -9,9 +9,12 @@ use aftermath_record::record::{Disruption, Time};
 use aftermath_systems::protocol::Nanos;
 
 /// The outputs of a run, beside those of its reference run.
-pub struct Account {
-    /// By the time at which they are due.
-    pub owed: Vec<Owed>,
+pub struct Account<'a> {
+    /// The number of outputs that are owed.
+    pub count: usize,
+    /// The n-th of them, by the time at which they are due. A list of all would not fit into memory
+    /// beside the largest runs.
+    pub nth: Box<dyn Fn(usize) -> Owed + 'a>,
     /// The route and arrival of each output that the reference run does not have.
     pub others: Vec<(usize, Nanos)>,
     /// The numbers of the parts on each route.
@@ -35,12 +38,12 @@ struct Outage {
     is_open: bool,
 }
 
-impl Account {
+impl Account<'_> {
     /// The disruption by each fault. The faults are in the order of their starts.
     pub fn disruptions(&self, faults: &[FaultSpan]) -> Vec<Disruption> {
-        let last_input = self.owed.iter().map(|output| output.scheduled).max().unwrap_or(0);
+        let last_input = self.owed().map(|output| output.scheduled).max().unwrap_or(0);
         let timing = Timing { period: self.period, last_input, length: self.length };
-        let affected = affected(&self.owed, self.parts.len(), faults, timing);
+        let affected = affected(self.owed(), self.parts.len(), faults, timing);
         let outages = self.outages(&affected, timing);
         let of_fault = |fault: &FaultSpan| {
             let next = faults.iter().map(|next| next.from).find(|next| *next > fault.from);
@@ -49,20 +52,39 @@ impl Account {
         faults.iter().map(of_fault).collect()
     }
 
+    fn owed(&self) -> impl Iterator<Item = Owed> {
+        (0..self.count).map(&self.nth)
+    }
+
+    /// The number of outputs that are due before an instant.
+    fn due_before(&self, at: Nanos) -> u64 {
+        let (mut low, mut high) = (0, self.count);
+        while low < high {
+            let middle = low.midpoint(high);
+            (low, high) =
+                if (self.nth)(middle).due < at { (middle + 1, high) } else { (low, middle) };
+        }
+        low as u64
+    }
+
     fn outages(&self, affected: &[Affected], timing: Timing) -> Vec<Outage> {
         let count = self.parts.iter().flatten().max().map_or(0, |last| last + 1);
         let mut debts: Vec<Vec<&Affected>> = vec![Vec::new(); count];
         for output in affected {
             self.parts[output.route].iter().for_each(|part| debts[*part].push(output));
         }
-        let arrived = self.owed.iter().filter_map(|output| match output.fate {
+        let arrived = self.owed().filter_map(|output| match output.fate {
             Fate::Arrived(at) => Some((output.route, at)),
             Fate::Lost | Fate::Pending => None,
         });
         let mut arrivals: Vec<Vec<Nanos>> = vec![Vec::new(); count];
         for (route, at) in arrived.chain(self.others.iter().copied()) {
             let in_debt = self.parts[route].iter().filter(|part| !debts[**part].is_empty());
-            in_debt.for_each(|part| arrivals[*part].push(at));
+            for part in in_debt {
+                if arrivals[*part].last() != Some(&at) {
+                    arrivals[*part].push(at);
+                }
+            }
         }
         let mut outages = Vec::new();
         for (debts, mut arrivals) in debts.iter().zip(arrivals) {
@@ -92,13 +114,12 @@ impl Account {
         let is_unresolved = last > next || own().any(|output| output.is_unresolved);
         let outages = || outages.iter().filter(|outage| overlaps(outage.from, outage.until));
         let downtime = outages().map(|outage| self.length_of(outage, last - from)).max();
-        let due_before = |at: Nanos| self.owed.partition_point(|output| output.due < at) as u64;
         let count = own().count() as u64;
         Disruption {
             downtime: time(downtime.unwrap_or(0), outages().any(|outage| outage.is_open)),
             recovery_time: time(end - from, is_unresolved),
             affected: count,
-            due: due_before(end).saturating_sub(due_before(first.due)).max(count),
+            due: self.due_before(end).saturating_sub(self.due_before(first.due)).max(count),
         }
     }
 

@@ -90,7 +90,7 @@ struct Backlog {
 
 /// The late and missing outputs. Outputs and faults are in the order of time, as is the result.
 pub fn affected(
-    owed: &[Owed],
+    owed: impl Iterator<Item = Owed>,
     routes: usize,
     faults: &[FaultSpan],
     timing: Timing,
@@ -102,7 +102,7 @@ pub fn affected(
         let backlog = &mut backlogs[output.route];
         let due = output.due.max(first_fault);
         let until = match output.fate {
-            Fate::Arrived(at) if at > due && is_late(output, at, backlog, faults) => {
+            Fate::Arrived(at) if at > due && is_late(&output, at, backlog, faults) => {
                 backlog.cleared = backlog.cleared.max(Some(at));
                 at
             }

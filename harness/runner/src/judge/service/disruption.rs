@@ -31,7 +31,7 @@ pub fn account(
     outputs: &ServiceOutputs,
     ledger: &Ledger,
     usual: &Usual,
-) -> Account {
+) -> Account<'static> {
     let inputs = &judged.plan.inputs;
     let mut keys: BTreeMap<&str, usize> = BTreeMap::new();
     let mut key_of = Vec::with_capacity(inputs.len());
@@ -84,7 +84,8 @@ pub fn account(
     let other =
         |output: &&Delivery| Some((*key_of.get(output.semantic.index as usize)?, output.at));
     Account {
-        owed,
+        count: owed.len(),
+        nth: Box::new(move |nth| owed[nth]),
         others: ledger.unexpected().iter().filter_map(other).collect(),
         parts: (0..keys.len()).map(|key| vec![key, keys.len()]).collect(),
         period: judged.case.config.pace.spacing().unwrap_or(0),

@@ -38,6 +38,7 @@ pub fn disruptions(
         *routes.entry(output.route).or_insert(next)
     };
     let mut fates: Vec<_> = ledger.fates_by_arrival().collect();
+    fates.shrink_to_fit();
     fates.sort_by_key(|(expected, ..)| (expected.at, expected.scheduled, expected.semantic));
     // With another phase of the commits, an output would have been the first of its transaction.
     let longest_lag = |output: &Delivery| {
@@ -51,33 +52,41 @@ pub fn disruptions(
     let samples: Vec<_> = fates.iter().map(|(expected, ..)| *expected).map(sample).collect();
     let others = ledger.unexpected().iter().map(|output| (number(output), output.at)).collect();
     let likes = lags_of_likes(&samples, routes.len(), interval);
+    let route_of: Vec<u32> = samples.iter().map(|sample| sample.route as u32).collect();
+    drop(samples);
     let committed = fates.iter().filter(|(expected, ..)| expected.transaction_age_ms > 0);
     let slowest_commit = committed.map(|(expected, ..)| longest_lag(expected)).max();
     let commit_margin = slowest_commit.map_or(0, |_| interval / COMMIT_TOLERANCE + plan.tick_ns);
     let margin = LAG_MARGIN + plan.longest_jitter_ns() + commit_margin;
     let is_repeatable = is_repeatable(&plan.systems);
     let buffers = longest_buffer_ns(plan) * plan.systems.operators.len() as Nanos;
-    let mut owed = Vec::with_capacity(fates.len());
-    for (((expected, first, fate), sample), likes) in fates.into_iter().zip(samples).zip(likes) {
+    let owed = |index: usize| {
+        let ((expected, first, fate), likes) = (fates[index], likes[index]);
         // Where the clock decides what an output contains, its id may stand for other inputs.
         let scheduled = first.filter(|_| !is_repeatable).unwrap_or(expected).scheduled;
         let slowest = likes.max(slowest_commit.unwrap_or(0)) + margin;
-        let own = if slowest_commit.is_some() { likes } else { likes.min(sample.lag + buffers) };
-        owed.push(Owed {
-            route: sample.route,
+        let own = if slowest_commit.is_some() {
+            likes
+        } else {
+            likes.min(longest_lag(expected) + buffers)
+        };
+        Owed {
+            route: route_of[index] as usize,
             scheduled,
             due: scheduled + lag(expected),
             own: scheduled + own + margin,
             usual: scheduled + likes + margin,
             latest: scheduled + slowest.max(normal.at(scheduled)),
             fate,
-        });
-    }
+        }
+    };
+    let mut order = Vec::from_iter(0..fates.len());
     if !is_repeatable {
-        owed.sort_by_key(|output| output.due);
+        order.sort_by_key(|index| owed(*index).due);
     }
     let account = Account {
-        owed,
+        count: order.len(),
+        nth: Box::new(|nth| owed(order[nth])),
         others,
         parts: instances_on(&plan.systems, &routes),
         period: period(plan),
