@@ -53,6 +53,11 @@ loss() {
     printf '%s\n' '[[fault]]' "machine-loss = { node = \"$1\" }" "at = \"$2\""
 }
 
+# slow_link FROM TO: makes all later outputs late.
+slow_link() {
+    printf '%s\n' '[[fault]]' "slow-link = { from = \"$1\", to = \"$2\", by = \"5ms\" }" 'at = "1s"'
+}
+
 COUNT='pipeline = { name = "keyed-count", protect = ["count"] }'
 ONCE="exactly once"
 
@@ -79,6 +84,8 @@ part_outputs() {
     }
     one_key 7200
     expect "a join with 13 million outputs" 0 "$ONCE"
+    slow_link format sink >>s.toml
+    expect "nearly all of them late" 0 "$ONCE"
     one_key 7400
     expect "13.7 million" 3 "results need more than 1024 MB, mostly for outputs"
     one_key 1000000
@@ -195,6 +202,8 @@ part_rows() {
     expect "one more" 2 "must be from 1 to 5000000"
     scenario checkpoint-rollback 'pipeline = { name = "diamond" }' "$(generated 5000000 1000 10000)"
     expect "5 million tuples with two outputs each" 0 "1 run"
+    slow_link format sink >>s.toml
+    expect "nearly all of them late" 0 "1 run"
     scenario active-standby 'pipeline = { name = "nexmark-q1", protect = ["convert"] }' \
         'input = { nexmark = { events = 5000000 }, rate_per_s = 10000 }' "$(loss convert 100s)"
     expect "5 million NEXMark events" 0 "$ONCE"

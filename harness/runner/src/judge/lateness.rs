@@ -47,10 +47,11 @@ pub struct FaultSpan {
     pub replaced: Option<Nanos>,
 }
 
-/// An output that was late or is missing.
+/// An output that was late or is missing, or a burst of them with the same route and times.
 #[derive(Clone, Copy, Debug)]
 pub struct Affected {
     pub route: usize,
+    pub count: u32,
     /// From when on it was owed, ns.
     pub due: Nanos,
     /// Until when it was owed, ns.
@@ -97,7 +98,7 @@ pub fn affected(
 ) -> Vec<Affected> {
     let Some(first_fault) = faults.first().map(|fault| fault.from) else { return Vec::new() };
     let mut backlogs = vec![Backlog::default(); routes];
-    let mut list = Vec::new();
+    let mut list: Vec<Affected> = Vec::new();
     for output in owed {
         let backlog = &mut backlogs[output.route];
         let due = output.due.max(first_fault);
@@ -117,10 +118,17 @@ pub fn affected(
             }
             Fate::Pending => due.max(timing.length),
         };
-        backlog.streak = Some((backlog.streak.map_or(due, |(since, _)| since), list.len()));
         let (route, fate) = (output.route, output.fate);
-        list.push(Affected { route, due, until, fate, is_unresolved: fate == Fate::Pending });
+        let last = backlog.streak.map(|(_, last)| &mut list[last]);
+        if let Some(burst) = last.filter(|it| (it.due, it.until, it.fate) == (due, until, fate)) {
+            burst.count += 1;
+            continue;
+        }
+        backlog.streak = Some((backlog.streak.map_or(due, |(since, _)| since), list.len()));
+        let is_unresolved = fate == Fate::Pending;
+        list.push(Affected { route, count: 1, due, until, fate, is_unresolved });
     }
+    list.shrink_to_fit();
     for (since, last) in backlogs.iter().filter_map(|backlog| backlog.streak) {
         let last = &mut list[last];
         last.is_unresolved |= timing.reaches_the_end(since, last.until);
