@@ -45,18 +45,23 @@ fn random_faults_break_no_claim() {
         let mut runs = records.iter().filter(|record| record.run.case_name() == case.name());
         assert!(runs.any(|record| record.status == Status::Held), "{}", case.name());
     }
-    records.iter().filter(|record| record.casts_doubt()).for_each(assert_backlog_is_to_blame);
+    let undecided = Vec::from_iter(records.iter().filter(|record| record.casts_doubt()));
+    let replays = Vec::from_iter(undecided.iter().map(|record| &record.replay));
+    assert!(undecided.len() as u64 <= scenario.seeds.end / 100 + 1, "{replays:#?}");
+    undecided.into_iter().for_each(assert_backlog_is_to_blame);
 }
 
 /// A short checkpoint timeout can restart a job for ever, because each restart finds the same
 /// backlog. Such a run is undecided. With the same settings and faults, and a join that takes no
 /// time, it must hold.
 fn assert_backlog_is_to_blame(record: &Record) {
-    assert_eq!(record.run.case, "checkpoint timeout", "{}: {:?}", record.replay, record.reasons);
+    let schedule = record.schedule.as_ref().expect("it is drawn").replace("[case.draw]\n", "");
+    let is_short = schedule.contains(r#""strategy.checkpoint_timeout" = ["15ms"]"#);
+    let has_timed_out = record.reasons.iter().any(|it| it.starts_with("checkpoints timed out"));
+    assert!(is_short && has_timed_out, "{}: {:?}", record.replay, record.reasons);
     let (job, _) = include_str!("swarm.toml").split_once("[draw]").expect("it draws settings");
     let replaced = ["strategies =", "faults.swarm =", "service ="];
     let job = job.lines().filter(|line| !replaced.iter().any(|key| line.starts_with(key)));
-    let schedule = record.schedule.as_ref().expect("it is drawn").replace("[case.draw]\n", "");
     let (job, strategy) = (Vec::from_iter(job).join("\n"), &record.run.strategy);
     let mut fast = parse(&format!("strategies = ['{strategy}']\n{job}\n{schedule}"), "fast.toml");
     fast.seeds = record.run.seed..record.run.seed + 1;
