@@ -314,6 +314,15 @@ fn a_baseline_behind_a_link_is_written_where_the_link_leads() {
     silent(check(&path, &baseline, &[]));
 }
 
+/// Whether Linux says that a process ignores SIGINT, as one does that a script has started in the
+/// background.
+#[cfg(unix)]
+fn ignores_ctrl_c(process: u32) -> bool {
+    let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    mask.is_some_and(|mask| u64::from_str_radix(mask.trim(), 16).expect("a mask") & 0b10 != 0)
+}
+
 #[cfg(unix)]
 #[test]
 fn ctrl_c_writes_nothing() {
@@ -324,7 +333,11 @@ fn ctrl_c_writes_nothing() {
     let interrupted = |after: Duration| {
         let mut command = command(PROGRAM);
         command.args(["check", &path, "--baseline", &baseline, "--bless", "--seeds", "0..20000"]);
-        let child = command.spawn().expect("the program can be started");
+        let mut child = command.spawn().expect("the program can be started");
+        while ignores_ctrl_c(child.id()) {
+            assert_eq!(child.try_wait().expect("it is a child"), None, "it never handled signals");
+            std::thread::sleep(Duration::from_millis(10));
+        }
         let mut shell = support::command("sh");
         shell.arg("-c").arg(format!("sleep {}; kill -INT {}", after.as_secs_f64(), child.id()));
         finish(shell).exits(0);
