@@ -336,7 +336,7 @@ fn ctrl_c_writes_nothing() {
         let mut child = command.spawn().expect("the program can be started");
         while ignores_ctrl_c(child.id()) {
             assert_eq!(child.try_wait().expect("it is a child"), None, "it never handled signals");
-            std::thread::sleep(Duration::from_millis(10));
+            std::thread::yield_now();
         }
         let mut shell = support::command("sh");
         shell.arg("-c").arg(format!("sleep {}; kill -INT {}", after.as_secs_f64(), child.id()));
