@@ -168,7 +168,7 @@ fn repaired(
     let instance = systems.node(node).instance;
     let Some(region) = systems.region_of(node) else {
         // A hello that has waited for the new leader is answered in the instant of its take-over.
-        let marks = run.nodes[node.index()].log.marks.iter().filter(|mark| mark.at == at);
+        let marks = run.nodes[node.index()].log.marks_within(at, at).iter();
         let mut since = marks.map(|mark| mark.name).skip_while(|name| *name != "took-over");
         let at_once = since.any(|name| name == "pair-complete");
         return if at_once { at } else { complete.first_after(instance, at) };
@@ -197,9 +197,8 @@ fn coordinated<'a>(
     at: Nanos,
 ) -> impl Iterator<Item = &'a Mark> {
     let coordinators = &run.plan.systems.instance(region.coordinator).replicas;
-    let marks = coordinators.iter().flat_map(|node| &run.nodes[node.index()].log.marks);
     let since = before.map_or(0, |(at, _)| at);
-    marks.filter(move |mark| (since..=at).contains(&mark.at))
+    coordinators.iter().flat_map(move |node| run.nodes[node.index()].log.marks_within(since, at))
 }
 
 /// Whether a coordinator of the node's region marked one of these points between two take-overs.

@@ -226,16 +226,17 @@ impl RunLog {
         let systems = &self.plan.systems;
         let replicas = systems.instance(instance).replicas.iter();
         let nodes = replicas.chain(systems.coordinators(instance));
-        let marks = nodes.flat_map(|node| &self.nodes[node.index()].log.marks);
-        marks.filter(|mark| mark.name == name && mark.at >= from).map(|mark| mark.at).min()
+        let later = nodes.map(|node| self.nodes[node.index()].log.marks_within(from, Nanos::MAX));
+        let first = later.filter_map(|marks| marks.iter().find(|mark| mark.name == name));
+        first.map(|mark| mark.at).min()
     }
 
     /// The first time after a fault at `hit` that a replica of `instance` was activated or
     /// restarted.
     pub fn first_activation(&self, instance: InstanceId, hit: Nanos) -> Option<Nanos> {
         let replicas = &self.plan.systems.instance(instance).replicas;
-        let all = replicas.iter().flat_map(|node| &self.nodes[node.index()].log.activations);
-        all.copied().filter(|at| *at > hit).min()
+        let logs = replicas.iter().map(|node| &self.nodes[node.index()].log);
+        logs.filter_map(|log| log.activations_after(hit).first()).copied().min()
     }
 
     /// The limit at which the run was ended, if it was.

@@ -91,9 +91,10 @@ fn point(run: &RunLog, instance: InstanceId) -> &'static str {
 /// fault came before the fault.
 pub(super) fn leader(run: &RunLog, instance: InstanceId, at: Nanos) -> NodeId {
     let replicas = &run.plan.systems.instance(instance).replicas;
+    let point = point(run, instance);
     let took_over = |node: &NodeId| {
-        let mut marks = run.nodes[node.index()].log.marks.iter();
-        let last = marks.rfind(|mark| mark.name == point(run, instance) && mark.at <= at)?;
+        let mut marks = run.nodes[node.index()].log.marks_within(0, at).iter();
+        let last = marks.rfind(|mark| mark.name == point)?;
         Some((last.at, *node))
     };
     replicas.iter().filter_map(took_over).max().map_or(replicas[0], |(_, node)| node)

@@ -79,11 +79,11 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
 fn old_commands_ns(run: &RunLog, failover: &Failover, back: Nanos) -> Nanos {
     let systems = &run.plan.systems;
     let log = |node: &NodeId| &run.nodes[node.index()].log;
-    let marks = systems.coordinators(failover.instance).iter().flat_map(|node| &log(node).marks);
-    let commands = marks
-        .filter(|mark| mark.at <= failover.at && ["suspected", "restart"].contains(&mark.name));
+    let coordinators = systems.coordinators(failover.instance).iter();
+    let marks = coordinators.flat_map(|node| log(node).marks_within(0, failover.at));
+    let commands = marks.filter(|mark| ["suspected", "restart"].contains(&mark.name));
     let replicas = systems.instance(failover.instance).replicas.iter();
     let replaced = replicas.filter(|node| !failover.killed && **node != failover.node);
-    let starts = replaced.flat_map(|node| &log(node).activations).filter(|at| **at > back);
-    starts.count().min(commands.count()) as Nanos * systems.settings.redirect
+    let starts: usize = replaced.map(|node| log(node).activations_after(back).len()).sum();
+    commands.take(starts).count() as Nanos * systems.settings.redirect
 }

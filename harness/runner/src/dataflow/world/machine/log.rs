@@ -15,8 +15,9 @@ use std::collections::BTreeMap;
 pub struct MachineLog {
     /// Outputs in the order of arrival; sinks only.
     pub deliveries: Vec<Delivery>,
+    /// In the order of time.
     pub marks: Vec<Mark>,
-    /// The instants at which an activation or a restart was complete, ns.
+    /// The instants at which an activation or a restart was complete, in order, ns.
     pub activations: Vec<Nanos>,
     pub traffic: Counters,
     /// The part of the traffic on hops into protected operators.
@@ -323,6 +324,16 @@ impl MachineLog {
         let deliveries = Vec::with_capacity(outputs.min(OUTPUTS_MAX));
         let (trace, trace_from) = (traced.map(|_| Vec::new()), traced.unwrap_or(0));
         MachineLog { deliveries, trace, trace_from, ..MachineLog::default() }
+    }
+
+    /// The marks from one instant to another, both included.
+    pub fn marks_within(&self, from: Nanos, until: Nanos) -> &[Mark] {
+        let later = &self.marks[self.marks.partition_point(|mark| mark.at < from)..];
+        &later[..later.partition_point(|mark| mark.at <= until)]
+    }
+
+    pub fn activations_after(&self, instant: Nanos) -> &[Nanos] {
+        &self.activations[self.activations.partition_point(|at| *at <= instant)..]
     }
 
     /// The memory of all entries but outputs and samples.
