@@ -277,6 +277,19 @@ impl Workload {
             && self.partitions.get(number).is_none_or(|index| *index == instance.index)
     }
 
+    /// The first number from `number` on that an instance of a source emits.
+    pub(crate) fn next_emitted_at(&self, mut number: usize, instance: &InstancePlan) -> usize {
+        loop {
+            // With many partitions, most inputs are passed here.
+            let later = self.partitions.get(number..).unwrap_or_default().iter();
+            number += later.take_while(|index| **index != instance.index).count();
+            if self.is_emitted_by(number, instance.operator) {
+                return number;
+            }
+            number += 1;
+        }
+    }
+
     /// Whether `source` emits the input with this number. Every source emits the end marker.
     pub fn is_emitted_by(&self, number: usize, source: OperatorId) -> bool {
         self.sources.get(number).is_none_or(|owner| *owner == source)

@@ -80,9 +80,7 @@ impl Source {
 
     /// Moves past the inputs of other sources and partitions.
     fn skip_others(&mut self, cx: &Cx) {
-        while !Source::emits(cx, self.next) {
-            self.next += 1;
-        }
+        self.next = cx.plan.workload.next_emitted_at(self.next, cx.plan.instance(cx.instance()));
     }
 
     /// The tuple with this number; after the last one the end of the stream.
