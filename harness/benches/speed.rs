@@ -215,8 +215,9 @@ fn minute(golden: &Scenario) -> bool {
 fn nodes(golden: &Scenario) -> bool {
     println!("event: chains of 6 nodes side by side");
     let plans = [1, 17, 167].map(|chains: u16| {
-        let tuples = 200_000 / u64::from(chains);
-        let mut config = chain(golden, tuples, 1_000);
+        // The sources share the inputs. Each chain has the same rate, and each plan as many events.
+        let mut config = chain(golden, 200_000, 1_000);
+        config.pace = Pace::per_s(1_000 * u64::from(chains));
         config.faults.clear();
         config.cluster.timing.phases.heartbeat = None;
         for operator in ["source", "map", "format", "sink"] {
@@ -244,19 +245,34 @@ fn nodes(golden: &Scenario) -> bool {
     fine
 }
 
-/// Replicas that hear no heartbeats depose each other until the stream ends.
 fn take_overs() -> bool {
     println!("the judge, by the number of take-overs");
-    let scenarios = [20, 160].map(|tuples: u64| {
+    let fine = [
+        take_overs_of("passive-standby", "count", [20, 160], false),
+        // After a fault that ends, the judge also checks that each pair is complete again.
+        take_overs_of("passive-standby", "count", [10, 80], true),
+        take_overs_of("active-standby", "count", [10, 80], true),
+        take_overs_of("upstream-backup", "count", [10, 80], true),
+        take_overs_of("checkpoint-rollback", "coordinator", [10, 80], true),
+    ];
+    fine.iter().all(|fine| *fine)
+}
+
+/// Replicas are deposed again and again, because `monitor` hears none of their heartbeats. That
+/// lasts as long as the stream, or `ends` a second before it.
+fn take_overs_of(strategy: &str, monitor: &str, tuples: [u64; 2], ends: bool) -> bool {
+    let scenarios = tuples.map(|tuples| {
+        let length = if ends { format!("for = \"{}s\"", tuples / 2 - 2) } else { String::new() };
         let text = format!(
             r#"
-            strategies = ["passive-standby"]
+            strategies = ["{strategy}"]
             pipeline = {{ name = "keyed-count", protect = ["count"] }}
             input = {{ generated = {{ tuples = {tuples}, keys = 5 }}, rate_per_s = 2 }}
             timing = {{ heartbeat = "1ms", misses = 2, redirect = "1ms", interval = "100ms" }}
             [[fault]]
-            heartbeat-loss = {{ between = ["count", "count"] }}
+            heartbeat-loss = {{ between = ["count", "{monitor}"] }}
             at = "1s"
+            {length}
             "#
         );
         scenario::parse(&text, "take-overs.toml", Path::new("."), &Registry::built_in())
@@ -278,7 +294,8 @@ fn take_overs() -> bool {
     let took = compare(&[Box::new(|| judge(0)), Box::new(|| judge(1))]);
     let growth = took[1] / counts[1] / (took[0] / counts[0]);
     println!(
-        "  {} take-overs: {:.2} ms, {}: {:.2} ms; each {growth:.2} times, at most {GROWTH_MAX}: {}",
+        "  {strategy:<20} {} take-overs: {:.2} ms, {}: {:.2} ms; each {growth:.2} times, at most \
+         {GROWTH_MAX}: {}",
         counts[0],
         took[0] * 1e3,
         counts[1],
