@@ -277,13 +277,21 @@ impl Workload {
             && self.partitions.get(number).is_none_or(|index| *index == instance.index)
     }
 
-    /// The first number from `number` on that an instance of a source emits.
-    pub(crate) fn next_emitted_at(&self, mut number: usize, instance: &InstancePlan) -> usize {
+    /// The first number from `number` on that the instance `index` of `source` emits.
+    pub(crate) fn next_emitted_at(
+        &self,
+        mut number: usize,
+        source: OperatorId,
+        index: u16,
+    ) -> usize {
+        let from = |number| self.partitions.get(number..).unwrap_or_default();
+        // Without a branch, so that vector instructions pass the inputs of many partitions.
+        let is_foreign =
+            |block: &&[u16; 16]| block.iter().fold(true, |all, it| all & (*it != index));
         loop {
-            // With many partitions, most inputs are passed here.
-            let later = self.partitions.get(number..).unwrap_or_default().iter();
-            number += later.take_while(|index| **index != instance.index).count();
-            if self.is_emitted_by(number, instance.operator) {
+            number += 16 * from(number).as_chunks().0.iter().take_while(is_foreign).count();
+            number += from(number).iter().take_while(|it| **it != index).count();
+            if self.is_emitted_by(number, source) {
                 return number;
             }
             number += 1;
@@ -445,5 +453,31 @@ impl Plan {
         let streams = if has_others { later_streams } else { streams };
         let found = streams.binary_search_by_key(&stream, |(input, _)| *input);
         streams[found.expect("a tuple arrives on a stream of its channel")].1
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::operator::mix;
+
+    #[test]
+    fn a_source_passes_the_inputs_of_other_sources_and_partitions() {
+        let drawn = |salt, kinds| (0..300).map(move |nth| ((mix(salt, nth) >> 32) % kinds) as u16);
+        for (sources, partitions) in [(1, 1), (2, 1), (1, 3), (1, 40), (3, 40)] {
+            let workload = Workload {
+                sources: drawn(1, sources).filter(|_| sources > 1).map(OperatorId).collect(),
+                partitions: drawn(2, partitions).filter(|_| partitions > 1).collect(),
+                ..Workload::default()
+            };
+            let is_own = |number: &usize| {
+                workload.is_emitted_by(*number, OperatorId(0))
+                    && workload.partitions.get(*number).is_none_or(|index| *index == 0)
+            };
+            for number in 0..=301 {
+                let next = workload.next_emitted_at(number, OperatorId(0), 0);
+                assert_eq!(Some(next), (number..).find(is_own), "{sources}, {partitions}");
+            }
+        }
     }
 }

@@ -4,8 +4,7 @@ use super::log::Log;
 use crate::context::Cx;
 use crate::plan::Feed;
 use crate::protocol::{
-    Cause, ChannelId, Effects, InstanceId, Item, NodeId, Positions, RequestId, SenderStamp, Term,
-    Tuple,
+    Cause, ChannelId, Effects, InstanceId, NodeId, Positions, RequestId, SenderStamp, Term, Tuple,
 };
 use std::collections::VecDeque;
 
@@ -87,8 +86,7 @@ impl Downstream {
         let stamp = SenderStamp { term, answered: self.answered };
         for replica in &cx.plan.instance(self.instance).replicas {
             if *replica != self.primary {
-                let item = Item::Tuple(tuple.clone());
-                fx.emit(*replica, self.channel, stamp, item, Cause::Copy);
+                fx.emit_copy(*replica, self.channel, stamp, tuple, Cause::Copy);
             }
         }
     }
@@ -96,14 +94,13 @@ impl Downstream {
     #[inline]
     pub fn send(&self, cx: &Cx, term: Term, tuple: &Tuple, cause: Cause, fx: &mut Effects) {
         let mark = |cause| if tuple.is_marker() { Cause::Marker } else { cause };
-        let item = || Item::Tuple(tuple.clone());
         let stamp = SenderStamp { term, answered: self.answered };
         match self.feed {
-            Feed::Primary => fx.emit(self.primary, self.channel, stamp, item(), mark(cause)),
+            Feed::Primary => fx.emit_copy(self.primary, self.channel, stamp, tuple, mark(cause)),
             Feed::AllReplicas => {
                 for replica in &cx.plan.instance(self.instance).replicas {
                     let cause = if *replica == self.primary { cause } else { Cause::Copy };
-                    fx.emit(*replica, self.channel, stamp, item(), mark(cause));
+                    fx.emit_copy(*replica, self.channel, stamp, tuple, mark(cause));
                 }
             }
         }

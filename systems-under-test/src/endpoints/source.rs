@@ -80,7 +80,8 @@ impl Source {
 
     /// Moves past the inputs of other sources and partitions.
     fn skip_others(&mut self, cx: &Cx) {
-        self.next = cx.plan.workload.next_emitted_at(self.next, cx.plan.instance(cx.instance()));
+        let instance = cx.plan.instance(cx.instance());
+        self.next = cx.plan.workload.next_emitted_at(self.next, instance.operator, instance.index);
     }
 
     /// The tuple with this number; after the last one the end of the stream.

@@ -201,6 +201,20 @@ impl Effects {
         self.list.push(Effect::Emit { to, channel, stamp, item, cause });
     }
 
+    /// Sends a copy of `tuple`. It is built in its place in the list, which is faster than `push`.
+    #[inline]
+    pub(crate) fn emit_copy(
+        &mut self,
+        to: NodeId,
+        channel: ChannelId,
+        stamp: SenderStamp,
+        tuple: &Tuple,
+        cause: Cause,
+    ) {
+        let emit = || Effect::Emit { to, channel, stamp, item: Item::Tuple(tuple.clone()), cause };
+        self.list.extend(std::iter::once_with(emit));
+    }
+
     /// Send a link message.
     pub fn link(&mut self, to: NodeId, link: Link) {
         self.list.push(Effect::Link { to, link });

@@ -29,11 +29,11 @@ impl Due {
     /// The next work of a machine is at `due`.
     #[inline]
     pub fn set(&mut self, machine: usize, due: Option<Nanos>) {
-        let mut place = self.width + machine;
-        self.least[place] = due.unwrap_or(Nanos::MAX);
+        let (mut place, mut least) = (self.width + machine, due.unwrap_or(Nanos::MAX));
+        self.least[place] = least;
         while place > 1 {
+            least = least.min(self.least[place ^ 1]);
             place /= 2;
-            let least = self.least[2 * place].min(self.least[2 * place + 1]);
             if self.least[place] == least {
                 break;
             }

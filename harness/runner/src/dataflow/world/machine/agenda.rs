@@ -196,7 +196,7 @@ impl Default for Agenda {
 }
 
 impl Agenda {
-    #[inline]
+    #[inline(always)]
     pub fn insert(&mut self, scheduled: ScheduledWork) {
         let key = scheduled.key;
         self.next = self.next.earlier(key);
@@ -248,7 +248,7 @@ impl Agenda {
     }
 
     /// Takes the next piece of work if it is a frame that came in order.
-    #[inline]
+    #[inline(always)]
     pub fn pop_frame(&mut self) -> Option<BoxedFrame> {
         self.frames.front().filter(|(key, _)| *key == self.next)?;
         let (_, frame) = self.frames.pop_front()?;
@@ -257,7 +257,7 @@ impl Agenda {
     }
 
     /// Takes the next piece of work that is due at `until` or before.
-    #[inline]
+    #[inline(always)]
     pub fn pop(&mut self, until: Nanos) -> Option<ScheduledWork> {
         let key = self.next_until(until)?;
         if let Some(frame) = self.pop_frame() {

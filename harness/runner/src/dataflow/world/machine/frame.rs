@@ -75,12 +75,18 @@ impl Frame {
     #[inline]
     pub fn unbox(mut frame: BoxedFrame) -> Body {
         let body = std::mem::replace(&mut frame.body, Body::ConnectionLost);
+        Frame::keep(frame);
+        body
+    }
+
+    /// Keeps a box whose content has been taken.
+    #[inline(always)]
+    pub fn keep(frame: BoxedFrame) {
         EMPTY.with_borrow_mut(|empty| {
             if empty.len() < EMPTY_MAX {
                 empty.push(frame);
             }
         });
-        body
     }
 
     #[cold]

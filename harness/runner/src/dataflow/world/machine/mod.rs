@@ -182,7 +182,7 @@ impl Machine {
     }
 
     /// Schedules work for the process that runs now. The work is void once that process has ended.
-    #[inline]
+    #[inline(always)]
     fn schedule(&mut self, at: Nanos, class: WorkClass, work: Work) {
         self.schedule_for(self.process.incarnation, at, class, work);
     }
@@ -192,7 +192,8 @@ impl Machine {
         self.schedule_for(ANY_INCARNATION, at, class, work);
     }
 
-    #[inline]
+    // Here and in `perform`, inlining keeps the work in registers.
+    #[inline(always)]
     fn schedule_for(&mut self, incarnation: u32, at: Nanos, class: WorkClass, work: Work) {
         self.count += 1;
         let key = WorkKey::new(at, class, self.id, self.count);
@@ -240,6 +241,7 @@ impl Machine {
     }
 
     /// Does one piece of work, or parks it while the process cannot take it.
+    #[inline(always)]
     fn perform(&mut self, scheduled: ScheduledWork) {
         let ScheduledWork { key, incarnation, work } = &scheduled;
         if *incarnation != ANY_INCARNATION && *incarnation != self.process.incarnation {

@@ -210,7 +210,7 @@ impl Machine {
         }
     }
 
-    fn handle_item(&mut self, now: Nanos, frame: BoxedFrame) {
+    fn handle_item(&mut self, now: Nanos, mut frame: BoxedFrame) {
         self.note_passage(now, &frame, false);
         if let (Some(sunk), Body::Data { item: Item::Tuple(tuple), .. }) =
             (&mut self.sunk, &frame.body)
@@ -221,13 +221,16 @@ impl Machine {
         }
         let (from, origin) = (frame.from, frame.origin);
         let lane = if self.plan.credits > 0 { frame.lane() } else { None };
-        let event = match Frame::unbox(frame) {
+        // Straight from the box: moving the whole body first costs two more copies.
+        let event = match &mut frame.body {
             Body::Data { channel, stamp, item } => {
-                Event::Data { from, term: stamp.term, channel, item }
+                let item = std::mem::replace(item, Item::Barrier(0));
+                Event::Data { from, term: stamp.term, channel: *channel, item }
             }
-            Body::Message(bytes) => Event::Message { from, bytes },
+            Body::Message(bytes) => Event::Message { from, bytes: std::mem::take(bytes) },
             _ => unreachable!("only items and messages are queued"),
         };
+        Frame::keep(frame);
         self.handle(now, event, origin);
         if let Some(lane) = lane {
             self.free_or_withhold(now, lane);
