@@ -11,6 +11,8 @@ use std::time::{Duration, Instant};
 
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+/// The last round of reads is made up to so often, until none of them fails.
+const LAST_ROUNDS: usize = 3;
 
 /// `first` is the client that has read, and `others` are the rest.
 pub fn compare(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Result<(), String> {
@@ -164,6 +166,10 @@ impl Readers<'_> {
         self.lacks().into_iter().filter(|(_, lacks)| *lacks > 0).map(|(client, _)| client).collect()
     }
 
+    fn has_failed(&self, clients: &[usize]) -> bool {
+        clients.iter().any(|client| self.failed.contains_key(client))
+    }
+
     /// The clients that share no value with this one.
     fn disjoint_from(&self, first: usize) -> Vec<usize> {
         let own = BTreeSet::from_iter(values(&self.served[&first]));
@@ -217,15 +223,18 @@ fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Res
     readers.record();
     // The checker judges by the last reads of the history, so those must be the incomplete ones. A
     // write of unknown outcome is lost only if a read has seen it before they began.
-    if let behind @ [_, ..] = &readers.behind()[..] {
+    for _ in 0..LAST_ROUNDS {
+        let behind @ [_, ..] = &readers.behind()[..] else { break };
         std::thread::sleep(FIRST_PAUSE);
         readers.read(behind)?;
         readers.record();
+        if !readers.has_failed(behind) {
+            break;
+        }
     }
     if let behind @ [_, ..] = &readers.behind()[..] {
-        let is_unsettled = has_pending
-            || readers.changed.elapsed() < drain / 6
-            || behind.iter().any(|client| readers.failed.contains_key(client));
+        let is_unsettled =
+            has_pending || readers.changed.elapsed() < drain / 6 || readers.has_failed(behind);
         let (lacks, mut recorded) = (readers.lacks(), run.recorded.lock());
         recorded.replicas = lacks.into_iter().collect();
         if is_unsettled {

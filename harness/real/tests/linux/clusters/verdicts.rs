@@ -39,6 +39,7 @@ pub fn no_run_holds_without_evidence_from_every_node() {
                 1,
                 &["11, 12, 21, 22, 23", "n2 (read by c2) lacks 2 and n3 (read by c3) lacks 3"],
             ),
+            ("replicas-differ-flaky", 1, &["11, 12, 21, 22, 23"]),
             ("unknown-writes-differ", 1, &["writes were read and then lost: 11, 21"]),
             ("discards-later", 1, &["acknowledged writes lost"]),
             ("data-elsewhere", 3, &["n1 writes to $HERE/elsewhere.log, which no fault"]),

@@ -7,6 +7,7 @@ import sys
 
 env = os.environ.get
 consumed = []
+final_reads = 0
 print('{"protocol":1}', flush=True)
 for line in sys.stdin:
     request = json.loads(line)
@@ -19,6 +20,10 @@ for line in sys.stdin:
             value = consumed = consumed + value
         if str(request.get("value")) in env("UNANSWERED", "").split():
             raise TimeoutError("the answer is lost")
+        if request["f"] == "final" and node == env("FLAKY_READS"):
+            final_reads += 1
+            if final_reads % 2 == 0:
+                raise TimeoutError("every second read fails")
         response = {"type": "ok", "value": value and value[: int(env("PAGE", 99999))]}
     except (OSError, ValueError) as error:
         response = {"type": env("ON_ERROR", "unknown"), "error": str(error)}
