@@ -1,7 +1,8 @@
 //! Which process a signal reaches. A number alone does not tell: the system uses it again. So a
 //! process is known by its number and its start time, and gets a signal only if both are right.
 
-use rustix::process::{Pid, Signal, kill_process};
+use super::orphans::Adoption;
+use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -62,8 +63,11 @@ impl Identity {
     pub fn signal(self, signal: Signal) -> bool {
         // 0 is a whole group of processes, and 1 the first process of the system.
         let is_right = self.number >= 2 && Identity::of(self.number) == Some(self);
-        let number = i32::try_from(self.number).ok().and_then(Pid::from_raw);
-        is_right && number.is_some_and(|number| kill_process(number, signal).is_ok())
+        is_right && self.pid().is_some_and(|pid| kill_process(pid, signal).is_ok())
+    }
+
+    fn pid(self) -> Option<Pid> {
+        i32::try_from(self.number).ok().and_then(Pid::from_raw)
     }
 
     /// This process, all that descend from it, and all in the session that it leads.
@@ -124,8 +128,21 @@ impl Identity {
         family.into_iter().for_each(Identity::kill_family);
     }
 
-    /// Kills the family, and waits until it is gone.
+    /// Kills the family, and waits until it has ended.
     pub fn kill_family(self) {
+        self.kill_until(|member, _| !member.is_alive());
+    }
+
+    /// The same, and reaps all members but this process, which must be a child of ours.
+    pub fn kill_and_reap_family(self) {
+        let _adoption = Adoption::begin();
+        let is_gone = |member: Identity, family: &[Identity]| {
+            if member == self { !self.is_alive() } else { member.reap(family) }
+        };
+        self.kill_until(is_gone);
+    }
+
+    fn kill_until(self, is_gone: impl Fn(Identity, &[Identity]) -> bool) {
         // They stand still first, so that none starts another one meanwhile.
         let mut family = Vec::new();
         loop {
@@ -143,10 +160,23 @@ impl Identity {
             member.signal(Signal::KILL);
         }
         let mut waited = Duration::ZERO;
-        while waited < GONE_WITHIN && family.iter().any(|member| member.is_alive()) {
+        while waited < GONE_WITHIN && !family.iter().all(|member| is_gone(*member, &family)) {
             sleep(Duration::from_millis(1));
             waited += Duration::from_millis(1);
         }
+    }
+
+    /// Reaps a killed member of a family if we have adopted it. Returns whether it is gone, or has
+    /// ended and is another process's to reap.
+    fn reap(self, family: &[Identity]) -> bool {
+        let Some(entry) = Entry::of(self.number).filter(|entry| entry.identity == self) else {
+            return true;
+        };
+        if entry.parent == std::process::id() {
+            let wait = |pid| waitpid(Some(pid), WaitOptions::NOHANG);
+            return !matches!(self.pid().map(wait), Some(Ok(None)));
+        }
+        entry.has_ended && !family.iter().any(|member| member.number == entry.parent)
     }
 }
 
@@ -205,8 +235,10 @@ mod tests {
             sleep(Duration::from_millis(1));
         }
         let family = own.family();
-        own.kill_family();
+        own.kill_and_reap_family();
         assert!(family.iter().all(|member| !member.is_alive()), "{family:?}");
+        // Not even as zombies, which a server takes for a running predecessor.
+        assert!(family[1..].iter().all(|member| Identity::of(member.number) != Some(*member)));
         shell.wait().expect("it is a child");
     }
 }

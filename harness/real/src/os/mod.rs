@@ -3,7 +3,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `spawn.rs` | starts this program as a subprocess |
-//! | `process.rs`, `identity.rs`, `guard.rs` | cleanup of the run's own processes |
+//! | `process.rs`, `identity.rs`, `orphans.rs`, `guard.rs` | cleanup of the run's own processes |
 //! | `text.rs` | splits the output of other programs into lines, and quotes it |
 //! | `installed.rs` | finds installed programs |
 //! | `delays.rs` | measures how busy the machine is |
@@ -12,6 +12,7 @@ pub mod delays;
 pub mod guard;
 pub mod identity;
 pub mod installed;
+mod orphans;
 pub mod process;
 pub mod spawn;
 pub mod text;

@@ -53,7 +53,7 @@ impl Process {
 
     /// Kills it and all that it has started: `kill -9`.
     pub fn kill(&mut self) {
-        self.identity.kill_family();
+        self.identity.kill_and_reap_family();
         let _ = self.child.wait();
     }
 
