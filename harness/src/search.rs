@@ -8,6 +8,7 @@ use aftermath_record::quantity::Number;
 use aftermath_record::reading::Reading;
 use aftermath_record::record::Record;
 use aftermath_record::summary::Spread;
+use aftermath_record::words::plural;
 use aftermath_runner::explore::campaign::{Campaign, Disagreement, KEPT_MAX};
 use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::judge::judgement::Expected;
@@ -150,6 +151,10 @@ pub struct Seen {
     pub doubtful: u64,
     /// The number that it is about, over the runs that have it.
     pub number: Spread,
+    /// Broken runs of a deterministic cluster that were the same when they were made again.
+    pub repeated: u64,
+    /// Those that were not.
+    pub unrepeated: u64,
 }
 
 impl Seen {
@@ -170,6 +175,23 @@ pub struct Curve {
     pub border: Option<(u64, u64)>,
     /// How often it changes along the grid.
     pub crossings: usize,
+}
+
+impl Curve {
+    /// Says whether the broken runs repeated, if any were made again.
+    pub fn repetition(&self) -> Option<String> {
+        let repeated: u64 = self.seen.values().map(|seen| seen.repeated).sum();
+        let unrepeated: u64 = self.seen.values().map(|seen| seen.unrepeated).sum();
+        let broken = plural(repeated + unrepeated, "broken run");
+        match (repeated, unrepeated) {
+            (0, 0) => None,
+            (_, 0) => Some(format!("{broken} repeated from the same seed")),
+            _ => Some(format!(
+                "{unrepeated} of {broken} did not repeat from the same seed, so another search \
+                 may find another threshold"
+            )),
+        }
+    }
 }
 
 /// The result of a search.
@@ -298,6 +320,9 @@ impl Search<'_> {
                 seen.found += u64::from(found);
                 let is_open = record.casts_doubt() || record.was_stopped();
                 seen.doubtful += u64::from(!found && (is_open || self.until.is_undecided(record)));
+                let repeated = record.history.as_ref().and_then(|history| history.repeated);
+                seen.repeated += u64::from(repeated == Some(true));
+                seen.unrepeated += u64::from(repeated == Some(false));
                 if let Some(quantity) = self.until.quantity() {
                     let reading = Reading::of(quantity, record);
                     seen.number.add_reading(reading.number().map_or(reading, Reading::Measured));

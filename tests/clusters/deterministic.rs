@@ -1,8 +1,9 @@
 //! Clusters in virtual time, on the backend of `scenarios`, which starts no process.
 
-use super::scenarios::{SCENARIO, calls, in_modes, load, run};
+use super::scenarios::{SCENARIO, calls, in_modes, load, run, text_in_modes};
 use crate::support::{SMALL, Scratch, aftermath};
 use aftermath_harness::records::CampaignPlan;
+use aftermath_harness::search::{Search, Until};
 use aftermath_harness::shrink::{Limits, ShrinkError, Shrunk, shrink};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{DETERMINISTIC, REAL, Record, Status};
@@ -11,6 +12,7 @@ use aftermath_record::systems::Systems;
 use aftermath_runner::explore::campaign::Campaign;
 use aftermath_runner::judge::record::RunId;
 use aftermath_scenario::config::Scenario;
+use aftermath_scenario::parameter::Amount;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::{fs, slice};
@@ -111,6 +113,33 @@ fn a_campaign_without_a_folder_makes_broken_runs_again_too() {
     let scenario = [flagged(in_modes(&scratch, &["safe", "loses", "drifts"]))];
     let records = Campaign::of(&scenario).run(&|_| ()).records;
     assert_eq!([0, 3, 6].map(|nth| repeated(&records[nth])), [None, Some(true), Some(false)]);
+}
+
+#[test]
+fn a_search_says_whether_its_broken_runs_repeated() {
+    let scratch = Scratch::new("virtual-search");
+    let registry = load(&scratch, SCENARIO).registry;
+    let file = scratch.write("pair.toml", text_in_modes(&["safe", "loses", "drifts"]));
+    let search = Search {
+        registry: &registry,
+        path: Path::new(&file),
+        parameter: "nodes.0.count".into(),
+        from: Amount::Number(2),
+        to: Amount::Number(3),
+        parts: 1,
+        until: Until::Broken,
+        seeds: None,
+        strategies: Vec::new(),
+        case: None,
+        jobs: 1,
+        worlds: None,
+        deterministic: true,
+    };
+    let curves = search.run(&AtomicBool::new(false)).expect("it can be searched").curves;
+    let [safe, loses, drifts] = [0, 1, 2].map(|nth| curves[nth].repetition());
+    assert_eq!(safe, None);
+    assert_eq!(loses.unwrap(), "6 broken runs repeated from the same seed");
+    assert!(drifts.unwrap().starts_with("6 of 6 broken runs did not repeat"));
 }
 
 #[test]

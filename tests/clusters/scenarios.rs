@@ -128,8 +128,12 @@ pub fn load(scratch: &Scratch, text: &str) -> Scenario {
 
 /// The scenario with one case for each mode, named after it.
 pub fn in_modes(scratch: &Scratch, modes: &[&str]) -> Scenario {
+    load(scratch, &text_in_modes(modes))
+}
+
+pub fn text_in_modes(modes: &[&str]) -> String {
     let case = |mode| format!("[[case]]\nname = '{mode}'\nset = {{ 'vars.MODE' = '{mode}' }}\n");
-    load(scratch, &(SCENARIO.to_string() + &modes.iter().map(case).collect::<String>()))
+    SCENARIO.to_string() + &modes.iter().map(case).collect::<String>()
 }
 
 /// Runs a scenario into the scratch folder. Returns the outcome and the errors.

@@ -71,6 +71,11 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         Format::Human => output.print(&table(&searched, screen())),
         Format::Json => output.print_verbatim(&jsonl(&searched)),
     }
+    for curve in &curves {
+        if let Some(repetition) = curve.repetition() {
+            complain(&format!("{} / {}: {repetition}\n", curve.name.0, curve.name.1));
+        }
+    }
     write_search(&args.out, &searched).map_err(wrong)?;
     if args.format == Format::Human {
         output.print(&format!("\ncurves: {}\n", args.out.join("search.svg").display()));
