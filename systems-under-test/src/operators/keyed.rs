@@ -2,13 +2,15 @@
 
 use crate::operator::{Extent, StatePart, StateReader, StateWriter, mix};
 use crate::protocol::{Field, Payload};
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize, Serializer, de::DeserializeOwned};
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry as Slot;
 use std::ops::RangeInclusive;
 
 /// Neither a key nor 0, so that no entry hashes to 0.
 const SEED: u64 = u64::MAX;
+
+/// A table remembers at most so many places.
+const RECENT_MAX: usize = 1 << 16;
 
 /// A key of a table.
 pub(super) trait Key: Copy + Ord + Serialize + DeserializeOwned {
@@ -84,22 +86,25 @@ impl Value for CountAndSum {
     }
 }
 
-/// A value, and whether it is new or another since the last cut. It is encoded as the value alone.
-#[derive(Clone, Copy, Debug, Serialize)]
-#[serde(transparent)]
-pub(super) struct KeyedEntry<V> {
+/// A value, and whether it is new or another since the last cut.
+#[derive(Clone, Copy, Debug)]
+struct Entry<K, V> {
+    key: K,
     value: V,
-    #[serde(skip)]
     dirty: bool,
 }
 
 /// A table of keyed values.
 #[derive(Clone, Debug)]
 pub(super) struct Keyed<V, K = u32> {
-    entries: BTreeMap<K, KeyedEntry<V>>,
-    /// The keys of the entries that are dirty, in any order: a flag beside the value costs an
-    /// update less than a search in a set of keys.
-    dirty: Vec<K>,
+    /// In the order of insertion. None is removed alone, so each keeps its place.
+    entries: Vec<Entry<K, V>>,
+    places: BTreeMap<K, u32>,
+    /// By the low bits of a key, the place that was last found for them. Most updates need no
+    /// search in `places`. The length is 0 or a power of two.
+    recent: Vec<u32>,
+    /// The places of the entries that are dirty, in any order.
+    dirty: Vec<u32>,
     emptied: bool,
     /// The sum of the entries' hashes: an update costs one subtraction and one addition, and the
     /// order of updates leaves no trace.
@@ -109,7 +114,8 @@ pub(super) struct Keyed<V, K = u32> {
 // By hand: a derived one would ask for a default value.
 impl<V, K> Default for Keyed<V, K> {
     fn default() -> Self {
-        Keyed { entries: BTreeMap::new(), dirty: Vec::new(), emptied: false, digest: 0 }
+        let (entries, places) = (Vec::new(), BTreeMap::new());
+        Keyed { entries, places, recent: Vec::new(), dirty: Vec::new(), emptied: false, digest: 0 }
     }
 }
 
@@ -120,38 +126,28 @@ impl<V: Value, K: Key> Keyed<V, K> {
 
     /// Replaces the value of `key`, computed from the old one if there is one; returns the new one.
     pub(super) fn update(&mut self, key: K, change: impl FnOnce(Option<V>) -> V) -> V {
-        let Some(entry) = self.entries.get_mut(&key) else {
-            let value = change(None);
-            self.dirty.push(key);
-            self.digest = self.digest.wrapping_add(hash(key, value));
-            self.entries.insert(key, KeyedEntry { value, dirty: true });
-            return value;
-        };
-        if !std::mem::replace(&mut entry.dirty, true) {
-            self.dirty.push(key);
+        let (place, value) = self.set(key, change);
+        if !std::mem::replace(&mut self.entries[place as usize].dirty, true) {
+            self.dirty.push(place);
         }
-        let value = change(Some(entry.value));
-        let old = std::mem::replace(&mut entry.value, value);
-        self.digest = self.digest.wrapping_sub(hash(key, old)).wrapping_add(hash(key, value));
         value
     }
 
     /// The value of `key`.
     pub(super) fn get(&self, key: K) -> Option<V> {
-        self.entries.get(&key).map(|entry| entry.value)
+        self.places.get(&key).map(|place| self.entries[*place as usize].value)
     }
 
     /// The keys in `range` that have a value, ascending.
     pub(super) fn keys_in(&self, range: RangeInclusive<K>) -> impl Iterator<Item = K> {
-        self.entries.range(range).map(|(key, _)| *key)
+        self.places.range(range).map(|(key, _)| *key)
     }
 
     /// Takes everything out, in the order of keys.
     pub(super) fn drain(&mut self) -> impl Iterator<Item = (K, V)> + use<V, K> {
-        self.dirty.clear();
+        let Keyed { entries, places, .. } = std::mem::take(self);
         self.emptied = true;
-        self.digest = 0;
-        std::mem::take(&mut self.entries).into_iter().map(|(key, entry)| (key, entry.value))
+        places.into_iter().map(move |(key, place)| (key, entries[place as usize].value))
     }
 
     /// Equal for equal entries, independent of the order of updates.
@@ -159,39 +155,67 @@ impl<V: Value, K: Key> Keyed<V, K> {
         self.digest
     }
 
-    fn put(&mut self, key: K, value: V) {
-        match self.entries.entry(key) {
-            Slot::Vacant(slot) => {
-                slot.insert(KeyedEntry { value, dirty: false });
-            }
-            Slot::Occupied(mut slot) => {
-                let old = std::mem::replace(&mut slot.get_mut().value, value);
-                self.digest = self.digest.wrapping_sub(hash(key, old));
-            }
+    /// As [`Keyed::update`], but the entry does not become dirty. Also returns its place.
+    fn set(&mut self, key: K, change: impl FnOnce(Option<V>) -> V) -> (u32, V) {
+        let Some(place) = self.find(key) else {
+            let value = change(None);
+            return (self.insert(key, value), value);
+        };
+        let entry = &mut self.entries[place as usize];
+        let value = change(Some(entry.value));
+        let old = std::mem::replace(&mut entry.value, value);
+        self.digest = self.digest.wrapping_sub(hash(key, old)).wrapping_add(hash(key, value));
+        (place, value)
+    }
+
+    fn find(&mut self, key: K) -> Option<u32> {
+        let low_bits = key.distributed_by() as usize & self.recent.len().checked_sub(1)?;
+        let recent = &mut self.recent[low_bits];
+        if self.entries[*recent as usize].key != key {
+            *recent = *self.places.get(&key)?;
         }
+        Some(*recent)
+    }
+
+    fn insert(&mut self, key: K, value: V) -> u32 {
+        let place = u32::try_from(self.entries.len()).expect("the limits of a run allow fewer");
+        self.entries.push(Entry { key, value, dirty: false });
+        self.places.insert(key, place);
+        self.recent.resize(self.entries.len().next_power_of_two().min(RECENT_MAX), place);
         self.digest = self.digest.wrapping_add(hash(key, value));
+        place
+    }
+}
+
+/// A table is encoded as the list of its keys and values, in the order of keys.
+impl<V: Value, K: Key> Serialize for Keyed<V, K> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let places = self.places.iter();
+        serializer
+            .collect_seq(places.map(|(key, place)| (key, self.entries[*place as usize].value)))
     }
 }
 
 impl<V: Value, K: Key> StatePart for Keyed<V, K> {
     fn write(&mut self, extent: Extent, to: &mut StateWriter) {
-        self.dirty.sort_unstable();
-        let clean = |key| {
-            let entry = self.entries.get_mut(&key).expect("a dirty key has an entry");
+        let clean = |place: u32| {
+            let entry = &mut self.entries[place as usize];
             entry.dirty = false;
-            (key, entry.value)
+            (entry.key, entry.value)
         };
-        let updated: Vec<(K, V)> = self.dirty.drain(..).map(clean).collect();
+        let mut updated: Vec<(K, V)> = self.dirty.drain(..).map(clean).collect();
         let emptied = std::mem::take(&mut self.emptied);
         match extent {
-            Extent::Whole => to.write(&self.entries, self.entries.len()),
-            Extent::Changes => to.write(&(emptied, &updated), updated.len()),
+            Extent::Whole => to.write(self, self.len()),
+            Extent::Changes => {
+                updated.sort_unstable_by_key(|(key, _)| *key);
+                to.write(&(emptied, &updated), updated.len());
+            }
         }
     }
 
     fn read(&mut self, extent: Extent, from: &mut StateReader) {
         let (emptied, updated): (bool, Vec<(K, V)>) = match extent {
-            // A map is encoded as the list of its entries.
             Extent::Whole => (true, from.read()),
             Extent::Changes => from.read(),
         };
@@ -199,14 +223,14 @@ impl<V: Value, K: Key> StatePart for Keyed<V, K> {
             *self = Keyed::default();
         }
         for (key, value) in updated {
-            self.put(key, value);
+            self.set(key, |_| value);
         }
     }
 
     fn read_keys(&mut self, keep: &dyn Fn(u32) -> bool, from: &mut StateReader) {
         let all: Vec<(K, V)> = from.read();
         for (key, value) in all.into_iter().filter(|(key, _)| keep(key.distributed_by())) {
-            self.put(key, value);
+            self.set(key, |_| value);
         }
     }
 }
@@ -214,4 +238,27 @@ impl<V: Value, K: Key> StatePart for Keyed<V, K> {
 /// The part of one entry in the digest.
 fn hash(key: impl Key, value: impl Value) -> u64 {
     value.mix_into(key.mix_into(SEED))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn it_holds_what_a_map_holds_whichever_keys_share_their_low_bits() {
+        for stride in [1, 7, 1 << 16] {
+            let (mut table, mut map) = (Keyed::<i64>::default(), BTreeMap::new());
+            for step in 0..3_000 {
+                let key = (mix(3, step) >> 32) as u32 % 100 * stride;
+                let count = map.entry(key).or_insert(0);
+                *count += 1;
+                assert_eq!(table.update(key, |old| old.unwrap_or(0) + 1), *count);
+                assert_eq!((table.get(key), table.len()), (map.get(&key).copied(), map.len()));
+                if step % 700 == 0 {
+                    assert_eq!(postcard::to_allocvec(&table), postcard::to_allocvec(&map));
+                    assert!(table.drain().eq(std::mem::take(&mut map)));
+                }
+            }
+        }
+    }
 }
