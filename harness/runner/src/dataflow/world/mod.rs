@@ -12,6 +12,7 @@
 //! over ([`Machines::cross`]); no machine reaches into another.
 
 pub mod agreement;
+mod allocator;
 mod census;
 mod due;
 mod ending;
@@ -81,6 +82,7 @@ pub struct Machines {
 
 impl Machines {
     pub fn new(plan: &Rc<RunPlan>, traced: bool) -> Machines {
+        allocator::keep_freed_memory();
         let nodes = (0..plan.systems.nodes.len()).map(|index| NodeId(index as u16));
         let mut machines = Machines {
             plan: Rc::clone(plan),
