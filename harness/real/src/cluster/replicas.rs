@@ -226,7 +226,7 @@ fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Res
     for _ in 0..LAST_ROUNDS {
         let behind @ [_, ..] = &readers.behind()[..] else { break };
         std::thread::sleep(FIRST_PAUSE);
-        readers.read(behind)?;
+        has_pending |= readers.read(behind)?;
         readers.record();
         if !readers.has_failed(behind) {
             break;

@@ -61,6 +61,7 @@ pub fn no_correct_store_is_accused_and_notes_say_what_is_unclear() {
         &[],
         &[
             ("slow-restart", 3, &["n2 did not get ready", "writes still pending"]),
+            ("replica-pending", 3, &["3 writes still pending"]),
             ("temporary-folder", 0, &["no acknowledged write lost"]),
             ("first-page", 1, &["`final` may be partial or stale"]),
             ("consuming", 0, &["`final` consumes what it reads"]),

@@ -4,10 +4,12 @@ import json
 import os
 import socket
 import sys
+import time
 
 env = os.environ.get
 consumed = []
 final_reads = 0
+last_read = 0.0
 print('{"protocol":1}', flush=True)
 for line in sys.stdin:
     request = json.loads(line)
@@ -25,6 +27,12 @@ for line in sys.stdin:
             if final_reads % 2 == 0:
                 raise TimeoutError("every second read fails")
         response = {"type": "ok", "value": value and value[: int(env("PAGE", 99999))]}
+        if request["f"] == "final" and node == env("CATCHES_UP") and value:
+            response["pending"] = 3
+            final_reads += 1
+            before, last_read = last_read, time.monotonic()
+            if final_reads > 1 and last_read - before > 0.5:
+                raise TimeoutError("only a read soon after another is answered")
     except (OSError, ValueError) as error:
         response = {"type": env("ON_ERROR", "unknown"), "error": str(error)}
     print(json.dumps(response), flush=True)
