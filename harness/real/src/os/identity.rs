@@ -125,7 +125,11 @@ impl Identity {
                 }
             }
         }
-        family.into_iter().for_each(Identity::kill_family);
+        family.iter().copied().for_each(Identity::kill_family);
+        // A kill in a parallel run may have made us adopt them.
+        for member in family.iter().filter(|member| **member != self) {
+            member.reap(&family);
+        }
     }
 
     /// Kills the family, and waits until it has ended.
