@@ -78,6 +78,9 @@ pub struct Point {
     /// Whether no run has it, but some failed or lack evidence.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_undecided: bool,
+    /// Broken runs that differed when they were made again, if any were made again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unrepeated: Option<u64>,
     /// Runs that have the quantity, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub measured: Option<u64>,
@@ -132,11 +135,15 @@ pub fn csv(search: &Search) -> String {
         let names = [&curve.case, &curve.strategy].map(|name| files::csv_text(name));
         curve.points.iter().map(move |point| {
             let mean = point.mean.map(|mean| unit.shown(mean).to_string());
-            (names.clone(), &point.value, point.runs, point.found, point.measured, mean)
+            let Point { value, runs, found, measured, is_undecided, .. } = point;
+            (names.clone(), value, runs, found, measured, mean, is_undecided)
         })
     });
     let setting = search.parameter.as_str();
-    files::csv(["case", "strategy", setting, "runs", "found", "measured", &mean], points)
+    files::csv(
+        ["case", "strategy", setting, "runs", "found", "measured", &mean, "is_undecided"],
+        points,
+    )
 }
 
 /// For a terminal: up to which value the answer holds, and from which on another. A note says where
@@ -203,6 +210,7 @@ pub(crate) mod tests {
             runs: 4,
             found: if *at >= from { 3 } else { 0 },
             is_undecided: false,
+            unrepeated: None,
             measured: Some(2),
             mean: Some(1_500_000.0),
         };
@@ -234,10 +242,10 @@ pub(crate) mod tests {
     fn means_are_in_the_unit_that_their_column_names() {
         let csv = csv(&sample());
         let mut lines = csv.lines();
-        let head = "case,strategy,fault.0.for,runs,found,measured,mean_recovery.r2_ms";
+        let head = "case,strategy,fault.0.for,runs,found,measured,mean_recovery.r2_ms,is_undecided";
         assert_eq!(lines.next(), Some(head));
         assert!(
-            lines.next().is_some_and(|line| line.ends_with(",amnesia,10ms,4,0,2,1.5")),
+            lines.next().is_some_and(|line| line.ends_with(",amnesia,10ms,4,0,2,1.5,false")),
             "{csv}"
         );
         assert_eq!(lines.count(), 9);

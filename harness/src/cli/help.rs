@@ -177,7 +177,8 @@ Examples:
       --until 'recovery > 900ms' --strategy passive-standby
 
 Exit codes: 0 a threshold was found, or the range has none; 2 wrong usage, scenario or parameter;
-4 nothing ran; 101 a bug in aftermath; 130 interrupted (finished runs are written).";
+3 a value is inconclusive; 4 nothing ran; 101 a bug in aftermath; 130 interrupted (finished runs
+are written).";
 
 /// Below `aftermath pick --help`.
 pub const PICK: &str = "\

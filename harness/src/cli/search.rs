@@ -95,8 +95,10 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         if let Some((units, _)) = values.find(|(_, seen)| seen.doubtful > 0 && !seen.any()) {
             let ((case, strategy), value) = (&curve.name, args.from.with(*units));
             complain(&format!(
-                "inconclusive: runs of {case} / {strategy} at {value} failed or lack evidence, so \
-                 the threshold may be elsewhere; `run` with that value prints the reason\n"
+                "inconclusive: runs of {case} / {strategy} with {} = {value} failed or lack \
+                 evidence, so the threshold may be elsewhere; `run` with that value prints the \
+                 reason\n",
+                args.parameter
             ));
             return Ok(output.exit(Exit::Inconclusive));
         }
@@ -113,6 +115,7 @@ fn searched(args: &SearchArgs, until: &Until, curves: &[Curve]) -> reported::Sea
         runs: seen.runs,
         found: seen.found,
         is_undecided: seen.doubtful > 0 && !seen.any(),
+        unrepeated: (seen.repeated + seen.unrepeated > 0).then_some(seen.unrepeated),
         measured: quantity.map(|_| seen.number.n + seen.number.beyond),
         mean: seen.number.mean().filter(|_| !seen.number.is_incomplete()),
     };
