@@ -2,8 +2,8 @@
 
 use super::scenarios::{SCENARIO, calls, in_modes, load, run, text_in_modes};
 use crate::support::{SMALL, Scratch, aftermath};
-use aftermath_harness::records::CampaignPlan;
-use aftermath_harness::search::{Search, Until};
+use aftermath_harness::records::{CampaignFolder, CampaignPlan, Shard, named_programs};
+use aftermath_harness::search::{Curve, Search, Until};
 use aftermath_harness::shrink::{Limits, ShrinkError, Shrunk, shrink};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{DETERMINISTIC, REAL, Record, Status};
@@ -115,11 +115,9 @@ fn a_campaign_without_a_folder_makes_broken_runs_again_too() {
     assert_eq!([0, 3, 6].map(|nth| repeated(&records[nth])), [None, Some(true), Some(false)]);
 }
 
-#[test]
-fn a_search_says_whether_its_broken_runs_repeated() {
-    let scratch = Scratch::new("virtual-search");
-    let registry = load(&scratch, SCENARIO).registry;
-    let file = scratch.write("pair.toml", text_in_modes(&["safe", "loses", "drifts"]));
+/// The curves of a search for broken runs, with two and three nodes.
+fn searched(scratch: &Scratch, text: &str) -> Vec<Curve> {
+    let (registry, file) = (load(scratch, SCENARIO).registry, scratch.write("pair.toml", text));
     let search = Search {
         registry: &registry,
         path: Path::new(&file),
@@ -135,11 +133,51 @@ fn a_search_says_whether_its_broken_runs_repeated() {
         worlds: None,
         deterministic: true,
     };
-    let curves = search.run(&AtomicBool::new(false)).expect("it can be searched").curves;
+    search.run(&AtomicBool::new(false)).expect("it can be searched").curves
+}
+
+#[test]
+fn a_search_says_whether_its_broken_runs_repeated() {
+    let scratch = Scratch::new("virtual-search");
+    let curves = searched(&scratch, &text_in_modes(&["safe", "loses", "drifts"]));
     let [safe, loses, drifts] = [0, 1, 2].map(|nth| curves[nth].repetition());
     assert_eq!(safe, None);
     assert_eq!(loses.unwrap(), "6 broken runs repeated from the same seed");
     assert!(drifts.unwrap().starts_with("6 of 6 broken runs did not repeat"));
+}
+
+#[test]
+fn a_search_finds_the_broken_runs_also_of_a_case_that_expects_them() {
+    let scratch = Scratch::new("virtual-search-expected");
+    for expect in [
+        "{}",
+        "{ status = 'broken' }",
+        "{ status = 'broken', lost.min = 1 }",
+        "{ broken_runs.min = 1 }",
+    ] {
+        let text = format!("expect = {expect}{}", text_in_modes(&["safe", "loses"]));
+        let found = |curve: &Curve| Vec::from_iter(curve.seen.values().map(|seen| seen.found));
+        assert_eq!(Vec::from_iter(searched(&scratch, &text).iter().map(found)), [[0, 0], [3, 3]]);
+    }
+}
+
+#[test]
+fn a_campaign_is_not_resumed_after_a_program_of_its_cluster_has_changed() {
+    let scratch = Scratch::new("virtual-resume");
+    let text = SCENARIO.replace("\"serve\"", "'python3 \"$HERE/server.py\" >$HERE/server.log'");
+    let (file, out) = (scratch.write("pair.toml", &text), scratch.path().join("out"));
+    let registry = load(&scratch, &text).registry;
+    let scenario = [aftermath_scenario::load_file(Path::new(&file), &registry).expect("it loads")];
+    let plan = CampaignPlan::of(&Campaign::of(&scenario).blocks());
+    let open = |server: &str, log: &str| {
+        scratch.write("server.py", server);
+        scratch.write("server.log", log);
+        CampaignFolder::open(&out, &plan, Shard::WHOLE, named_programs(&scenario), |_| ())
+    };
+    open("correct", "").expect("it begins");
+    open("correct", "started").expect("it resumes");
+    let error = open("buggy", "started").expect_err("its runs are of another program").to_string();
+    assert!(error.contains("server.py: changed since the stored runs"), "{error}");
 }
 
 #[test]

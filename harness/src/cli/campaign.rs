@@ -9,7 +9,8 @@ use super::run::verdict;
 use super::selection::{describe, keep_cases, known, load, require, set_mode};
 use super::{engines, interrupt};
 use crate::records::{
-    CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Shard, pictured_runs,
+    CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Shard, named_programs,
+    pictured_runs,
 };
 use aftermath_core::Registry;
 use aftermath_core::hosts::Feature;
@@ -59,15 +60,16 @@ pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageE
     // Ctrl-C must find a handler once the folder exists.
     let stop = interrupt::listen();
     let plan = CampaignPlan::of(&blocks);
-    let worked = CampaignFolder::open(&args.out, &plan, shard, |folder| {
-        let mut output = Output::default();
-        for scenario in &scenarios {
-            output.print(&describe(scenario, &campaign));
-        }
-        let real = RealRuns::in_folder(&args.out);
-        let session = Session { args, blocks: &blocks, plan: &plan, shard, folder, real, stop };
-        session.work(campaign.jobs, &mut output)
-    });
+    let worked =
+        CampaignFolder::open(&args.out, &plan, shard, named_programs(&scenarios), |folder| {
+            let mut output = Output::default();
+            for scenario in &scenarios {
+                output.print(&describe(scenario, &campaign));
+            }
+            let real = RealRuns::in_folder(&args.out);
+            let session = Session { args, blocks: &blocks, plan: &plan, shard, folder, real, stop };
+            session.work(campaign.jobs, &mut output)
+        });
     worked.map_err(wrong)?
 }
 
@@ -200,6 +202,12 @@ impl Session<'_> {
         };
         let done = planned - to_do;
         output.print(&format!("  {}{part}, {done} of them done before\n", plural(planned, "run")));
+        if done > 0 && self.blocks.iter().any(|block| !block.case.capabilities().is_simulated()) {
+            output.print(
+                "  of the tested programs, only the files that the scenario names are compared; \
+                 after any other change, use a new folder\n",
+            );
+        }
         let expected: Vec<&Expected> = self.plan.cases().map(|(_, case)| &case.expected).collect();
         let progress = Progress::new(to_do);
         let disagreement: Mutex<Option<Disagreement>> = Mutex::new(None);

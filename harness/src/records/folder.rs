@@ -4,7 +4,7 @@
 
 use super::RecordsError;
 use super::plan::{CampaignPlan, RunNumbers};
-use aftermath_core::hash::TraceHash;
+use super::programs::{Programs, hash_of};
 use aftermath_record::files::{records_jsonl, torn_of, versioned_jsonl, write_whole};
 use aftermath_record::load;
 use aftermath_reports::write::{RECORDS, is_file_of_report};
@@ -14,7 +14,6 @@ use fd_lock::RwLock;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::fs::{self, File, OpenOptions};
-use std::hash::Hasher;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -44,7 +43,7 @@ impl fmt::Display for Shard {
     }
 }
 
-/// The file that the process at work keeps locked. Its text names the shard and the program.
+/// The file that the process at work keeps locked. Its text names the shard and the programs.
 const LOCK: &str = "campaign.lock";
 
 #[derive(Serialize, Deserialize)]
@@ -52,6 +51,8 @@ struct Writer {
     shard: Shard,
     /// A hash of the program, if it can be read: strategies of another build may differ.
     build: Option<String>,
+    #[serde(default, skip_serializing_if = "Programs::is_empty")]
+    programs: Programs,
 }
 
 /// Whether a folder is that of a campaign: nothing else may replace its records.
@@ -104,6 +105,7 @@ impl CampaignFolder {
         dir: &Path,
         plan: &CampaignPlan,
         shard: Shard,
+        programs: Programs,
         work: impl FnOnce(&CampaignFolder) -> T,
     ) -> Result<T, RecordsError> {
         let records = dir.join(RECORDS);
@@ -120,7 +122,7 @@ impl CampaignFolder {
         let there = plan_of(&records)?;
         let mut differences: Vec<String> =
             there.iter().flat_map(|there| there.differences(plan)).collect();
-        differences.extend(differences_of_writer(dir, &mut file, shard)?);
+        differences.extend(differences_of_writer(dir, &mut file, shard, programs)?);
         if !differences.is_empty() {
             return Err(RecordsError::OtherCampaign { folder, differences });
         }
@@ -183,9 +185,10 @@ fn differences_of_writer(
     dir: &Path,
     lock: &mut File,
     shard: Shard,
+    programs: Programs,
 ) -> Result<Vec<String>, RecordsError> {
     let failed = RecordsError::write(dir);
-    let now = Writer { shard, build: build() };
+    let now = Writer { shard, build: build(), programs };
     let mut text = Vec::new();
     lock.read_to_end(&mut text).map_err(&failed)?;
     if text.is_empty() {
@@ -199,6 +202,10 @@ fn differences_of_writer(
         let text = "the program: another build made the stored runs; its strategies may differ";
         differences.push(text.to_string());
     }
+    // A file that did not exist at first may be one that the runs write.
+    let changed =
+        there.programs.iter().filter(|(file, hash)| now.programs.get(*file) != Some(hash));
+    differences.extend(changed.map(|(file, _)| format!("{file}: changed since the stored runs")));
     if there.shard != shard {
         differences.push(format!("shard: {} stored, {shard} now", there.shard));
     }
@@ -207,10 +214,7 @@ fn differences_of_writer(
 
 /// A hash of the program that is running.
 fn build() -> Option<String> {
-    let program = fs::read(std::env::current_exe().ok()?).ok()?;
-    let mut hash = TraceHash::default();
-    hash.write(&program);
-    Some(format!("{:016x}", hash.finish()))
+    hash_of(&std::env::current_exe().ok()?)
 }
 
 /// The plan in a file of records, if it has one.

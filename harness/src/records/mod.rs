@@ -10,6 +10,7 @@ mod judged;
 mod merge;
 mod pictured;
 mod plan;
+mod programs;
 mod run_folders;
 
 pub use failures::{FailureGroup, FailureKind, SHOWN_MAX};
@@ -17,6 +18,7 @@ pub use folder::{CampaignFolder, Shard, is_of_campaign, without_campaign};
 pub use merge::{MergedRecords, MergedSummary};
 pub use pictured::pictured_runs;
 pub use plan::CampaignPlan;
+pub use programs::{Programs, named_programs};
 pub use run_folders::{copy_run_folder, record_files};
 
 use aftermath_record::load::LoadError;

@@ -1,0 +1,69 @@
+//! The user's programs that the runs of a campaign start. Runs of another version must not count.
+
+use aftermath_core::hash::TraceHash;
+use aftermath_scenario::config::{Scenario, ServiceConfig};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::hash::Hasher;
+use std::path::Path;
+
+/// A hash of each file that a command names, by its path.
+pub type Programs = BTreeMap<String, String>;
+
+/// The files that the scripts and variables of clusters name, and the commands of consumers.
+pub fn named_programs(scenarios: &[Scenario]) -> Programs {
+    let mut files = BTreeSet::new();
+    for scenario in scenarios {
+        let folder = Path::new(&scenario.path).parent().unwrap_or(Path::new(""));
+        let commands = scenario.services.iter().flat_map(|case| commands(&case.config));
+        files.extend(commands.flat_map(|command| words(command)).map(|word| folder.join(word)));
+    }
+    files.iter().filter_map(|file| Some((file.display().to_string(), hash_of(file)?))).collect()
+}
+
+/// A hash of the content of a regular file.
+pub(super) fn hash_of(file: &Path) -> Option<String> {
+    fs::metadata(file).ok().filter(fs::Metadata::is_file)?;
+    let mut hash = TraceHash::default();
+    hash.write(&fs::read(file).ok()?);
+    Some(format!("{:016x}", hash.finish()))
+}
+
+fn commands(config: &ServiceConfig) -> Vec<&String> {
+    let consumer = config.engine.iter().flat_map(|engine| &engine.consumer);
+    let mut all: Vec<&String> = consumer.flatten().collect();
+    if let Some(cluster) = &config.cluster {
+        all.extend(cluster.vars.values().chain([&cluster.client.run]));
+        for role in &cluster.roles {
+            let optional = [&role.prepare, &role.setup, &role.ready, &role.leads];
+            all.extend(optional.into_iter().flatten().chain([&role.start]));
+        }
+    }
+    all
+}
+
+/// The words of a script that may be files which it reads, without `$HERE/`.
+fn words(script: &str) -> Vec<String> {
+    let plain = script.replace(['"', '\'', '{', '}'], "").replace('>', " > ");
+    let is_separator = |c: char| c.is_whitespace() || "=:,;()<|&`".contains(c);
+    let words: Vec<&str> = plain.split(is_separator).filter(|word| !word.is_empty()).collect();
+    let read = (0..words.len()).filter(|nth| *nth == 0 || words[nth - 1] != ">");
+    let read = read.map(|nth| words[nth].strip_prefix("$HERE/").unwrap_or(words[nth]));
+    read.filter(|word| !DATA.iter().any(|folder| word.starts_with(folder)))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Folders whose files change by themselves, or are others inside a node.
+const DATA: [&str; 6] = ["/dev/", "/etc/", "/proc/", "/run/", "/sys/", "/var/"];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_script_names_the_files_that_it_reads() {
+        let script = "python3 \"${HERE}/a.py\" --conf=$HERE/b >>$HERE/log </etc/hosts; /opt/c&";
+        assert_eq!(words(script), ["python3", "a.py", "--conf", "b", ">", "/opt/c"]);
+    }
+}
