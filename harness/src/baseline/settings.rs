@@ -82,6 +82,10 @@ pub fn changed(before: &Rows, now: &Rows) -> Option<Section> {
     let lines: Vec<String> = cases_of.into_iter().map(line).collect();
     let title = match lines.len() {
         0 if both.iter().any(|(_, old, _)| old.settings.is_empty()) => return None,
+        0 if both.iter().any(|(_, old, _)| old.settings.contains_key("nodes.count")) => {
+            "no setting changed since the baseline; a cluster's scripts are not compared"
+                .to_string()
+        }
         0 => "no setting changed since the baseline".to_string(),
         count => format!("{} changed since the baseline", plural(count as u64, "setting")),
     };

@@ -125,7 +125,7 @@ fn shrunk(
             );
             Ok((told, shrunk.is_done(budget)))
         }
-        Err(error) => Ok((format!("smallest: none: {error}"), true)),
+        Err(error) => Ok((format!("no smallest scenario: {error}"), true)),
     }
 }
 

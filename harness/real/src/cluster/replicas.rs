@@ -55,9 +55,14 @@ fn report_failure(run: &Run, read: &Operation) {
     if is_turned_away(run, read.client as usize) {
         run.note(format!("{client}, made no final read: {error}"));
     } else {
+        // For a node that served this read before the load, the hint would hide its failure.
+        let hint = match run.first_reads.lock().get(&(read.client as usize)) {
+            Some(true) => "",
+            _ => "; if only one node serves that read, write `final = \"one\"` in [client]",
+        };
         run.doubt(format!(
             "{client}, could not make the final read, so a write that this node lacks could not \
-             show: {error}; if only one node serves that read, write `final = \"one\"` in [client]"
+             show: {error}{hint}"
         ));
     }
 }
