@@ -6,15 +6,16 @@ use aftermath_core::Registry;
 use aftermath_record::measure::Measure;
 use aftermath_record::quantity::Number;
 use aftermath_record::reading::Reading;
-use aftermath_record::record::{Record, Status};
+use aftermath_record::record::Record;
 use aftermath_record::summary::Spread;
 use aftermath_record::words::plural;
 use aftermath_runner::explore::campaign::{Campaign, Disagreement, KEPT_MAX};
 use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_runner::judge::expect::without_failure;
 use aftermath_runner::judge::judgement::Expected;
 use aftermath_runner::judge::limit::{Limit, LimitError};
 use aftermath_scenario as scenario;
-use aftermath_scenario::config::{AnyCase, Expect, Quantity, Scenario, Worlds};
+use aftermath_scenario::config::{AnyCase, Quantity, Scenario, Worlds};
 use aftermath_scenario::parameter::{Amount, Setting};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -28,7 +29,7 @@ const PARTS: u64 = 4096;
 /// The property of a run that a search looks for.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Until {
-    /// The run is broken, also if its case expects that, or is otherwise not as expected.
+    /// The run is broken or misses a bound, whatever failure its case expects.
     Broken,
     /// A number of the run is within a limit; the text is as people wrote it.
     Number { quantity: Quantity, limit: Limit, text: String },
@@ -380,9 +381,12 @@ impl Search<'_> {
         scenario.cases.retain(|case| is_wanted(case.into()));
         scenario.services.retain(|case| is_wanted(case.into()));
         if self.until == Until::Broken {
-            let of_services = scenario.services.iter_mut().map(|case| &mut case.expect);
-            let of_strategies = scenario.cases.iter_mut().map(|case| &mut case.expect);
-            of_strategies.chain(of_services).for_each(expect_no_break);
+            for case in &mut scenario.cases {
+                case.expect = without_failure((&*case).into());
+            }
+            for case in &mut scenario.services {
+                case.expect = without_failure((&*case).into());
+            }
         }
         Ok(scenario)
     }
@@ -410,13 +414,4 @@ impl Search<'_> {
             )
         })
     }
-}
-
-/// Removes the expectation of a break, under which a safe run would be the one that fails.
-fn expect_no_break(expect: &mut Expect) {
-    if expect.status == Some(Status::Broken) {
-        // Its bounds describe the break.
-        *expect = Expect::default();
-    }
-    expect.broken_runs = None;
 }

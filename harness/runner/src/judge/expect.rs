@@ -50,6 +50,18 @@ pub fn describes_a_break(case: AnyCase) -> bool {
         && *expect != Expect { status: expect.status, ..Expect::default() }
 }
 
+/// The expectations of a case, less those that describe a failure which it expects. Under those, a
+/// safe run would be the one that fails. Upper limits stay.
+pub fn without_failure(case: AnyCase) -> Expect {
+    let expect = case.expect();
+    if expect.status.is_none_or(|status| status == Status::Held) && expect.broken_runs.is_none() {
+        return expect.clone();
+    }
+    let mut run = expect.run.clone();
+    run.retain(|(quantity, bound)| resolve(case, *quantity, bound).1.admits(0.0));
+    Expect { run, ..Expect::default() }
+}
+
 fn check_observed(case: AnyCase, record: &Record) -> Option<Check> {
     if case.expect().observed != Some(Observed::Exactly) {
         return None;
