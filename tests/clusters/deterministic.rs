@@ -154,11 +154,15 @@ fn a_search_finds_the_broken_runs_also_of_a_case_that_expects_them() {
         "{ status = 'broken' }",
         "{ status = 'broken', lost.min = 1 }",
         "{ broken_runs.min = 1 }",
+        "{ broken_runs.min = 1, lost.min = 1 }",
+        "{ status = 'inconclusive' }",
     ] {
         let text = format!("expect = {expect}{}", text_in_modes(&["safe", "loses"]));
         let found = |curve: &Curve| Vec::from_iter(curve.seen.values().map(|seen| seen.found));
         assert_eq!(Vec::from_iter(searched(&scratch, &text).iter().map(found)), [[0, 0], [3, 3]]);
     }
+    let limited = format!("expect = {{ status = 'broken', downtime.max = '1ms' }}{SCENARIO}");
+    assert!(searched(&scratch, &limited)[0].seen.values().all(|seen| seen.found == 3));
 }
 
 #[test]
@@ -172,7 +176,7 @@ fn a_campaign_is_not_resumed_after_a_program_of_its_cluster_has_changed() {
     let open = |server: &str, log: &str| {
         scratch.write("server.py", server);
         scratch.write("server.log", log);
-        CampaignFolder::open(&out, &plan, Shard::WHOLE, named_programs(&scenario), |_| ())
+        CampaignFolder::open(&out, &plan, Shard::WHOLE, &named_programs(&scenario), |_| ())
     };
     open("correct", "").expect("it begins");
     open("correct", "started").expect("it resumes");

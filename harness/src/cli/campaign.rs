@@ -9,14 +9,14 @@ use super::run::verdict;
 use super::selection::{describe, keep_cases, known, load, require, set_mode};
 use super::{engines, interrupt};
 use crate::records::{
-    CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Shard, named_programs,
+    CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Programs, Shard, named_programs,
     pictured_runs,
 };
 use aftermath_core::Registry;
 use aftermath_core::hosts::Feature;
 use aftermath_record::table;
 use aftermath_record::timeline::TracedRun;
-use aftermath_record::words::plural;
+use aftermath_record::words::{list, plural};
 use aftermath_reports::write;
 use aftermath_runner::explore::campaign::{
     Block, Disagreement, Unit, run_units_with, threads, units_by_seed,
@@ -59,17 +59,16 @@ pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageE
     }
     // Ctrl-C must find a handler once the folder exists.
     let stop = interrupt::listen();
-    let plan = CampaignPlan::of(&blocks);
-    let worked =
-        CampaignFolder::open(&args.out, &plan, shard, named_programs(&scenarios), |folder| {
-            let mut output = Output::default();
-            for scenario in &scenarios {
-                output.print(&describe(scenario, &campaign));
-            }
-            let real = RealRuns::in_folder(&args.out);
-            let session = Session { args, blocks: &blocks, plan: &plan, shard, folder, real, stop };
-            session.work(campaign.jobs, &mut output)
-        });
+    let (plan, programs) = (&CampaignPlan::of(&blocks), &named_programs(&scenarios));
+    let worked = CampaignFolder::open(&args.out, plan, shard, programs, |folder| {
+        let mut output = Output::default();
+        for scenario in &scenarios {
+            output.print(&describe(scenario, &campaign));
+        }
+        let real = RealRuns::in_folder(&args.out);
+        let session = Session { args, blocks: &blocks, plan, programs, shard, folder, real, stop };
+        session.work(campaign.jobs, &mut output)
+    });
     worked.map_err(wrong)?
 }
 
@@ -78,6 +77,7 @@ struct Session<'a> {
     args: &'a CampaignArgs,
     blocks: &'a [Block<'a>],
     plan: &'a CampaignPlan,
+    programs: &'a Programs,
     shard: Shard,
     folder: &'a CampaignFolder,
     real: RealRuns,
@@ -203,10 +203,14 @@ impl Session<'_> {
         let done = planned - to_do;
         output.print(&format!("  {}{part}, {done} of them done before\n", plural(planned, "run")));
         if done > 0 && self.blocks.iter().any(|block| !block.case.capabilities().is_simulated()) {
-            output.print(
-                "  of the tested programs, only the files that the scenario names are compared; \
-                 after any other change, use a new folder\n",
-            );
+            let compared = match Vec::from_iter(self.programs.keys().cloned()) {
+                files if files.is_empty() => "no file".to_string(),
+                files => format!("only {}", list(files)),
+            };
+            output.print(&format!(
+                "  of the tested programs, {compared} could be checked for changes; after any \
+                 change, use a new folder\n"
+            ));
         }
         let expected: Vec<&Expected> = self.plan.cases().map(|(_, case)| &case.expected).collect();
         let progress = Progress::new(to_do);

@@ -135,13 +135,13 @@ unusable baseline or write error; 3 a case is inconclusive, with --guarantee,
 pub const CAMPAIGN: &str = "\
 Finished runs are written to disk at once and are not kept in memory. After a kill, a time limit
 or Ctrl-C, the same command resumes in the same folder; simulations then produce the same bytes. A
-folder is rejected if it belongs to another campaign or another build, or if another process is
-using it.
+folder is rejected if it belongs to another campaign or another build, if a program that the
+scenario names has changed, or if another process is using it.
 
 Files in the folder:
   records.jsonl    the plan, and one line per finished run; next to it, everything that `run`
                    writes: cases.jsonl, report.html, summary.csv, junit.xml and so on
-  campaign.lock    locked by the running process; names the shard and the build
+  campaign.lock    locked by the running process; names the shard, the build and the programs
   failures/        the first three runs of each kind of failure with their traces, and a shrunk
                    scenario for each of the first five kinds; clusters have no traces, and runs in
                    real time are not shrunk

@@ -105,7 +105,7 @@ impl CampaignFolder {
         dir: &Path,
         plan: &CampaignPlan,
         shard: Shard,
-        programs: Programs,
+        programs: &Programs,
         work: impl FnOnce(&CampaignFolder) -> T,
     ) -> Result<T, RecordsError> {
         let records = dir.join(RECORDS);
@@ -185,10 +185,10 @@ fn differences_of_writer(
     dir: &Path,
     lock: &mut File,
     shard: Shard,
-    programs: Programs,
+    programs: &Programs,
 ) -> Result<Vec<String>, RecordsError> {
     let failed = RecordsError::write(dir);
-    let now = Writer { shard, build: build(), programs };
+    let now = Writer { shard, build: build(), programs: programs.clone() };
     let mut text = Vec::new();
     lock.read_to_end(&mut text).map_err(&failed)?;
     if text.is_empty() {
@@ -205,7 +205,9 @@ fn differences_of_writer(
     // A file that did not exist at first may be one that the runs write.
     let changed =
         there.programs.iter().filter(|(file, hash)| now.programs.get(*file) != Some(hash));
-    differences.extend(changed.map(|(file, _)| format!("{file}: changed since the stored runs")));
+    differences.extend(changed.map(|(file, _)| {
+        format!("{file}: changed since the stored runs; if they write it, remove it from {LOCK}")
+    }));
     if there.shard != shard {
         differences.push(format!("shard: {} stored, {shard} now", there.shard));
     }

@@ -42,28 +42,38 @@ fn commands(config: &ServiceConfig) -> Vec<&String> {
     all
 }
 
-/// The words of a script that may be files which it reads, without `$HERE/`.
+/// The parts of a script or an argument that may be files which it reads, without `$HERE/`.
 fn words(script: &str) -> Vec<String> {
-    let plain = script.replace(['"', '\'', '{', '}'], "").replace('>', " > ");
+    let script = script.replace("${HERE}", "$HERE");
+    let plain = script.replace(['"', '\''], "").replace('>', " > ");
     let is_separator = |c: char| c.is_whitespace() || "=:,;()<|&`".contains(c);
     let words: Vec<&str> = plain.split(is_separator).filter(|word| !word.is_empty()).collect();
     let read = (0..words.len()).filter(|nth| *nth == 0 || words[nth - 1] != ">");
-    let read = read.map(|nth| words[nth].strip_prefix("$HERE/").unwrap_or(words[nth]));
-    read.filter(|word| !DATA.iter().any(|folder| word.starts_with(folder)))
-        .map(str::to_owned)
-        .collect()
+    let with_spaces = script.split(['"', '\'']).map(str::trim).filter(|part| part.contains(' '));
+    let all = read.map(|nth| words[nth]).chain(with_spaces);
+    let is_data = |word: &str| {
+        DATA_FOLDERS.iter().any(|folder| word.starts_with(folder))
+            || DATA_ENDINGS.iter().any(|ending| word.ends_with(ending))
+    };
+    let paths = all.map(|word| word.strip_prefix("$HERE/").unwrap_or(word));
+    paths.filter(|path| !is_data(path)).map(str::to_owned).collect()
 }
 
 /// Folders whose files change by themselves, or are others inside a node.
-const DATA: [&str; 6] = ["/dev/", "/etc/", "/proc/", "/run/", "/sys/", "/var/"];
+const DATA_FOLDERS: [&str; 6] = ["/dev/", "/etc/", "/proc/", "/run/", "/sys/", "/var/"];
+/// Files that programs write.
+const DATA_ENDINGS: [&str; 7] = [".db", ".err", ".lock", ".log", ".out", ".pid", ".sqlite"];
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_script_names_the_files_that_it_reads() {
-        let script = "python3 \"${HERE}/a.py\" --conf=$HERE/b >>$HERE/log </etc/hosts; /opt/c&";
-        assert_eq!(words(script), ["python3", "a.py", "--conf", "b", ">", "/opt/c"]);
+    fn a_script_names_the_files_that_it_reads_and_not_those_that_it_writes() {
+        let script = r#"py "${HERE}/a b.py" --conf=$HERE/c --log d.log >>$HERE/e </etc/f; /opt/g&"#;
+        let named = |script, file: &&str| words(script).iter().any(|word| word == file);
+        assert!(["a b.py", "c", "/opt/g"].iter().all(|file| named(script, file)));
+        assert!(!["d.log", "e", "/etc/f"].iter().any(|file| named(script, file)));
+        assert!(named("my consumer.py", &"my consumer.py"));
     }
 }
