@@ -231,6 +231,17 @@ fn the_scenario_in_the_folder_of_a_run_has_the_same_hash() {
 }
 
 #[test]
+fn lost_writes_are_not_shrunk_away_because_a_node_failed_too() {
+    let scratch = Scratch::new("virtual-dies");
+    let fault = |at| format!("{{ process-crash.node = 'n1', at = '{at}ms', for = '100ms' }}");
+    let faults = format!("fault = [{}]", [300, 800, 1300].map(fault).join(", "));
+    let scenario = with_faults(&scratch, "dies", &faults);
+    let record =
+        shrunk(&scenario, 0, &scratch.path().join("small.toml")).expect("it shrinks").record;
+    assert_eq!((record.faults.len(), record.counts.lost), (2, 1));
+}
+
+#[test]
 fn a_swarm_finds_the_power_loss_of_all_nodes_and_it_shrinks_in_few_runs() {
     let scratch = Scratch::new("virtual-swarm");
     let swarm = |all_at_once: bool| {

@@ -7,7 +7,8 @@ use aftermath_core::check::{Call, Operation, Outcome, Tenure, Value};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hash::TraceHash;
 use aftermath_core::hosts::{
-    Capabilities, HostAt, HostFault, Hosts, InjectedFault, Request, Response, RunError,
+    Capabilities, Exit, HostAt, HostEnd, HostFault, Hosts, InjectedFault, Request, Response,
+    RunError,
 };
 use aftermath_core::workload::{Client, Recorded};
 use aftermath_harness::shrink::{Limits, shrink};
@@ -87,6 +88,7 @@ impl Hosts for Mock {
         let loses = match mode {
             "loses" | "repeats" | "drifts" | "still starting" => !plan.faults.is_empty(),
             "loses once" => calls == 1,
+            "dies" => plan.faults.len() > 1,
             "no fsync" => outages().any(|a| outages().any(|b| a.at == b.at && a.place != b.place)),
             _ => false,
         };
@@ -103,7 +105,10 @@ impl Hosts for Mock {
         format!("{plan:?} {roles:?} {client:?} {vars:?} {needs_leaders} {here:?}").hash(&mut hash);
         (mode == "drifts").then_some(calls).hash(&mut hash);
         let leader = Tenure { node: "n1".into(), from_ns: 0, until_ns: 2_200 * MS };
+        let (at, host, why) = (2_050 * MS, "n1".to_string(), "exited".to_string());
+        let dies = mode == "dies" && !plan.faults.is_empty();
         Ok(Response::Workload(Recorded {
+            ended: Vec::from_iter(dies.then_some(HostEnd { at, host, exit: Exit::Error, why })),
             nodes: self.0.nodes().map(|(name, _)| name).collect(),
             clients: vec![Client { name: "c1".into(), node: None, is_affected: false }],
             history,

@@ -38,6 +38,9 @@ pub struct Trials<'a> {
     pub expect: Expect,
     /// The violation that a smaller scenario must show.
     pub wanted: Signature,
+    /// An anomaly that it must show too. A failed node leads a signature, and without this the
+    /// writes that were lost beside it could be shrunk away.
+    anomaly: Option<String>,
     /// If set, a smaller scenario must pass this control run.
     pub control: Option<Control>,
     /// If set, no scenario may be larger than this in any respect. It follows the smallest one.
@@ -70,6 +73,7 @@ impl<'a> Trials<'a> {
             id: RunId { seed: found.run.seed, stratum: None },
             expect: expect(case.expect(), &wanted),
             wanted,
+            anomaly: anomalies(found).next().filter(|_| found.is_unproven()).map(str::to_owned),
             control: None,
             size_max: None,
             best,
@@ -154,7 +158,9 @@ impl<'a> Trials<'a> {
 
     /// The signature of a run, if it shows the wanted violation.
     pub fn violation(&self, record: &Record) -> Option<Signature> {
-        Signature::of(record).filter(|shown| self.wanted.is_shown_by(shown))
+        let shows = |wanted: &str| anomalies(record).any(|kind| kind == wanted);
+        let has_anomaly = self.anomaly.as_deref().is_none_or(shows);
+        Signature::of(record).filter(|shown| has_anomaly && self.wanted.is_shown_by(shown))
     }
 
     /// Whether the budget is used up, or the search is stopped.
@@ -201,6 +207,11 @@ impl Size {
             && self.machines <= other.machines
             && self.length_ns <= other.length_ns + other.length_ns / 16
     }
+}
+
+/// The kinds of anomaly by which the history of a run is broken.
+fn anomalies(record: &Record) -> impl Iterator<Item = &str> {
+    record.history.iter().flat_map(|history| history.violations()).map(|anomaly| &*anomaly.kind)
 }
 
 /// The expectations of a run that the violation is about.
