@@ -182,6 +182,11 @@ fn a_campaign_is_not_resumed_after_a_program_of_its_cluster_has_changed() {
     open("correct", "started").expect("it resumes");
     let error = open("buggy", "started").expect_err("its runs are of another program").to_string();
     assert!(error.contains("server.py: changed since the stored runs"), "{error}");
+
+    fs::create_dir(scratch.at("copy")).expect("it can be created");
+    let copy = scratch.write("copy/pair.toml", format!("here = '..'{text}"));
+    let copy = [aftermath_scenario::load_file(Path::new(&copy), &registry).expect("it loads")];
+    assert!(named_programs(&copy).values().eq(named_programs(&scenario).values()));
 }
 
 #[test]

@@ -14,9 +14,13 @@ pub type Programs = BTreeMap<String, String>;
 pub fn named_programs(scenarios: &[Scenario]) -> Programs {
     let mut files = BTreeSet::new();
     for scenario in scenarios {
-        let folder = Path::new(&scenario.path).parent().unwrap_or(Path::new(""));
-        let commands = scenario.services.iter().flat_map(|case| commands(&case.config));
-        files.extend(commands.flat_map(|command| words(command)).map(|word| folder.join(word)));
+        let own = Path::new(&scenario.path).parent().unwrap_or(Path::new(""));
+        for config in scenario.services.iter().map(|case| &case.config) {
+            // The key `here` can move `$HERE`.
+            let folder = config.cluster.as_ref().map_or(own, |cluster| &cluster.folder);
+            let words = commands(config).into_iter().flat_map(|command| words(command));
+            files.extend(words.map(|word| folder.join(word)));
+        }
     }
     files.iter().filter_map(|file| Some((file.display().to_string(), hash_of(file)?))).collect()
 }
