@@ -100,7 +100,8 @@ fn main() -> ExitCode {
         if let [now, before] = &all[..] {
             let other = same_as.as_ref().map(|program| job.measure(program));
             let is_equal = now.results == other.as_ref().unwrap_or(before).results;
-            let (share, most) = (now.seconds / before.seconds, job.share_max);
+            let share = now.seconds / before.seconds;
+            let most = job.share_max;
             println!("  {share:.2} of the time, at most {most}; equal results: {is_equal}");
             is_fine &= share <= most && is_equal;
         }

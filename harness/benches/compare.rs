@@ -42,7 +42,8 @@ impl Kind {
     }
 
     fn generate(&self, rows: u64) -> String {
-        let (Kind { id, order, .. }, [expected, observed]) = (self, self.files());
+        let Kind { id, order, .. } = self;
+        let [expected, observed] = self.files();
         let time = "strftime(make_timestamp(1767225600000000 + i * 1000), '%Y-%m-%dT%H:%M:%S.%gZ')";
         let time = if self.has_times { format!(", {time} as time") } else { String::new() };
         format!(

@@ -127,7 +127,9 @@ struct Message {
 /// as in the run. Returns how many hops that were.
 fn bare(tuples: u64, spacing: Nanos) -> u64 {
     let mut heap = BinaryHeap::new();
-    let (mut sent, mut count, mut hops) = (0, 0, 0);
+    let mut sent = 0;
+    let mut count = 0;
+    let mut hops = 0;
     let mut send = |heap: &mut BinaryHeap<_>, due| {
         if sent < tuples {
             sent += 1;
@@ -145,7 +147,8 @@ fn bare(tuples: u64, spacing: Nanos) -> u64 {
         message.hop += 1;
         if message.hop < 3 {
             count += 1;
-            (message.due, message.count) = (message.due + MILLISECOND, count);
+            message.due += MILLISECOND;
+            message.count = count;
             heap.push(Reverse(message));
         }
     }
@@ -173,8 +176,10 @@ fn beside_bare(configs: &[RunConfig]) -> bool {
     let mut all = true;
     for ((config, (plan, _)), took) in configs.iter().zip(&runs).zip(took.chunks(2)) {
         let log = run(plan, false);
-        let (hops, tuples) = (hops_of(&log), tuples_of(plan));
-        let (of_world, of_heap) = (took[0] / hops as f64, took[1] / (3 * tuples) as f64);
+        let hops = hops_of(&log);
+        let tuples = tuples_of(plan);
+        let of_world = took[0] / hops as f64;
+        let of_heap = took[1] / (3 * tuples) as f64;
         let ratio = of_world / of_heap;
         let fine = ratio <= RATIO_MAX;
         all &= fine;
@@ -287,7 +292,8 @@ fn take_overs_of(strategy: &str, monitor: &str, tuples: [u64; 2], ends: bool) ->
         marks.filter(|mark| mark.name == "took-over").count() as f64
     });
     let judge = |nth: usize| {
-        let (scenario, (log, reference)) = (&scenarios[nth], &logs[nth]);
+        let scenario = &scenarios[nth];
+        let (log, reference) = &logs[nth];
         let context = Context { scenario, case: &scenario.cases[0], worlds: scenario.worlds };
         drop(black_box(record(&context, RunId { seed: 0, stratum: None }, log, reference)));
     };
@@ -345,7 +351,8 @@ fn parts(golden: &Scenario) {
     println!("a campaign's run, ms: plan, world, ledger, record");
     for name in CASES {
         let case = case(golden, name);
-        let (plan, reference) = (plan(&case.config), reference(&case.config));
+        let plan = plan(&case.config);
+        let reference = reference(&case.config);
         let log = run(&plan, false);
         let context = Context { scenario: golden, case, worlds: golden.worlds };
         let id = RunId { seed: 0, stratum: Some(0) };

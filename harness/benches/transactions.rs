@@ -135,8 +135,10 @@ impl Kind {
     fn write(&self, path: &Path, count: u64) -> std::io::Result<()> {
         let mut file = BufWriter::new(File::create(path)?);
         let mut generator = Generator::new(Model::ListAppend, 1, false, KEYS);
-        let (mut draw, mut database) = (Seed(1).stream("clients"), Database::default());
-        let (mut phases, mut invoked) = ([const { Phase::Idle }; CLIENTS], 0);
+        let mut draw = Seed(1).stream("clients");
+        let mut database = Database::default();
+        let mut phases = [const { Phase::Idle }; CLIENTS];
+        let mut invoked = 0;
         while invoked < count || phases.iter().any(|phase| !matches!(phase, Phase::Idle)) {
             let client = draw.below(CLIENTS as u64) as usize;
             phases[client] = match std::mem::replace(&mut phases[client], Phase::Idle) {
@@ -179,7 +181,8 @@ fn main() -> ExitCode {
                 [output.stdout, output.stderr].map(|it| String::from_utf8(it).expect("text"));
             let numbers = Vec::from_iter(measured.split_whitespace().flat_map(str::parse::<f64>));
             let [user, system, memory_kb] = numbers[..] else { panic!("{measured}") };
-            let (cpu_s, memory_mb) = (user + system, memory_kb * 1.024 / 1_000.0);
+            let cpu_s = user + system;
+            let memory_mb = memory_kb * 1.024 / 1_000.0;
             let verdict = printed.lines().next().unwrap_or_default();
             println!("  {count:>9}  {cpu_s:5.2} CPU s  {memory_mb:5.0} MB  {verdict}");
             let most_s = before.map_or(CPU_MAX_S, |(size, cpu_s)| {

@@ -140,9 +140,11 @@ fn bare(schedule: &Rc<Schedule>, tick_ns: u64) {
         (0..hosts).map(|host| sim.lookup(format!("host-{host}"))).collect();
     let addresses = Rc::new(addresses);
     for host in 0..hosts {
-        let (schedule, addresses) = (Rc::clone(schedule), Rc::clone(&addresses));
+        let schedule = Rc::clone(schedule);
+        let addresses = Rc::clone(&addresses);
         sim.host(addresses[host], move || {
-            let (schedule, addresses) = (Rc::clone(&schedule), Rc::clone(&addresses));
+            let schedule = Rc::clone(&schedule);
+            let addresses = Rc::clone(&addresses);
             async move {
                 let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, PORT)).await?;
                 let mut wake = tokio::time::Instant::now();

@@ -220,7 +220,8 @@ impl Search<'_> {
     }
 
     fn search(&self, stop: &AtomicBool) -> Result<Found, String> {
-        let (mut curves, mut interrupted) = (Vec::<Curve>::new(), false);
+        let mut curves = Vec::<Curve>::new();
+        let mut interrupted = false;
         let mut disagreements = Vec::new();
         // Before hours of work, not after.
         for units in self.grid() {
@@ -271,7 +272,9 @@ impl Search<'_> {
 
     /// The values that are tried first: whole multiples of the grain, the ends among them.
     fn grid(&self) -> Vec<u64> {
-        let (from, to, grain) = (self.from.units(), self.to.units(), self.grain());
+        let from = self.from.units();
+        let to = self.to.units();
+        let grain = self.grain();
         let steps = (to - from) / grain;
         let parts = self.parts.clamp(1, steps.max(1));
         let at = |nth: u64| {
@@ -306,12 +309,14 @@ impl Search<'_> {
             return Ok(None);
         }
         if let Some(error) = real.errors().first() {
-            let (parameter, value) = (&self.parameter, self.from.with(units));
+            let parameter = &self.parameter;
+            let value = self.from.with(units);
             return Err(format!("with {parameter} = {value}: {error}"));
         }
         let mut list = Vec::new();
         for case in scenario.every_case() {
-            let (name, label) = (case.name().to_string(), case.label().to_string());
+            let name = case.name().to_string();
+            let label = case.label().to_string();
             let expected = Expected::of(case);
             let mut seen = Seen::default();
             let own = |record: &&Record| record.run.case == name && record.run.strategy == label;
@@ -393,7 +398,8 @@ impl Search<'_> {
 
     /// The scenario with the parameter at one value.
     fn whole(&self, units: u64) -> Result<Scenario, String> {
-        let (path, case) = (self.parameter.clone(), self.case.clone());
+        let path = self.parameter.clone();
+        let case = self.case.clone();
         let amount = self.from.with(units);
         let setting = Setting { path, value: amount.value(), case };
         let path = self.path;

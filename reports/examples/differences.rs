@@ -17,7 +17,8 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
     let [before, after] = files.as_slice() else {
         return Err("usage: differences BEFORE.jsonl AFTER.jsonl".into());
     };
-    let (before, after) = (records(before)?, records(after)?);
+    let before = records(before)?;
+    let after = records(after)?;
     let names: BTreeSet<&String> = before.keys().chain(after.keys()).collect();
     let mut differences = Differences::new();
     for name in &names {

@@ -57,7 +57,8 @@ fn more(record: &Record, duplicated: u64) -> Vec<String> {
 fn tell(record: &Record, duplicated: u64) -> Told {
     let counts = &record.counts;
     let outcome = Outcome { wrong: counts.wrong > 0, ..Outcome::of(record) };
-    let (mut said, mut badges) = (verb(outcome), outcome.badges());
+    let mut said = verb(outcome);
+    let mut badges = outcome.badges();
     if counts.unexpected > 0 {
         let outputs = plural(counts.unexpected, "unexpected output");
         said += &format!(", and added {outputs}");

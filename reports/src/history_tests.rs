@@ -148,7 +148,9 @@ fn runs_that_held_are_no_pass_if_their_case_is_not() {
 #[test]
 fn an_unmet_expectation_is_the_reason_and_not_the_expected_anomaly() {
     let (records, mut cases) = sample::clusters();
-    let (what, expected, measured) = ("mean stale".into(), "at most 5".into(), "29".into());
+    let what = "mean stale".into();
+    let expected = "at most 5".into();
+    let measured = "29".into();
     cases[1].checks.push(Check { what, expected, measured, held: false });
     cases[1].status = Status::Broken;
     let report = Report::of(&records, &cases);
@@ -195,14 +197,17 @@ fn names_and_values_stay_text() {
     const NAME: &str = "=<img src=x>\"&|```\n\u{1b}\u{ffff}#FFFFFF";
     let run = |seed| -> Record {
         let mut record = sample::lost_writes(NAME, NAME, seed);
-        (record.reasons, record.replay) = (vec![NAME.into()], NAME.into());
+        record.reasons = vec![NAME.into()];
+        record.replay = NAME.into();
         record.faults[0].node = NAME.into();
         let history = record.history.as_mut().unwrap();
-        (history.nodes[0], history.checked[0]) = (NAME.into(), NAME.into());
+        history.nodes[0] = NAME.into();
+        history.checked[0] = NAME.into();
         history.events.push(Event { at_ns: 0, node: NAME.into(), what: NAME.into() });
         history.anomalies.iter_mut().for_each(|anomaly| anomaly.text = NAME.into());
         let step = &mut history.anomalies[0].witness[0];
-        (step.client, step.text) = (NAME.into(), NAME.into());
+        step.client = NAME.into();
+        step.text = NAME.into();
         record
     };
     let report = Report::of(&[run(0), run(1)], &[]);

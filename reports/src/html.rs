@@ -39,7 +39,8 @@ const PHONE_WIDTH: i32 = 358;
 ///
 /// When the template or a plot cannot be made; the text says why.
 pub fn render(report: &Report) -> Result<String, RenderError> {
-    let (rows, cases) = (&report.rows, &report.cases);
+    let rows = &report.rows;
+    let cases = &report.cases;
     let sections = sections(rows);
     let scenarios = sections.iter().map(|rows| {
         let scenario = if has_histories(rows) { history::scenario } else { scenario };
@@ -107,7 +108,8 @@ pub(crate) fn fill(template: &str, values: Value) -> Result<String, RenderError>
 fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     let name = &rows[0].scenario;
     let overview = Overview::of(rows, LINES_MAX);
-    let (causes, columns) = (causes(rows), cells::columns(rows));
+    let causes = causes(rows);
+    let columns = cells::columns(rows);
     let one_case = one_case(rows, &report.cases);
     let told: Vec<Value> = report
         .broken_runs(name)
@@ -269,14 +271,16 @@ fn picture(run: &RunIdentity, timeline: &Timeline) -> Result<Option<Value>, Rend
         .into_iter()
         .map(|step| context! { when => step.when, what => words::capital(&step.what) })
         .collect();
-    let (name, about) = (words::run_name(run), timeline.strategy.clone());
+    let name = words::run_name(run);
+    let about = timeline.strategy.clone();
     let strategy = run.strategy.clone();
     Ok(Some(context! { name, strategy, about, svg => svg(&figure.scene)?, steps }))
 }
 
 /// The name of the scenario's case, if it has only one and tables need not name it.
 fn one_case(rows: &[Row], cases: &[CaseResult]) -> Option<String> {
-    let (scenario, case) = (&rows[0].scenario, &rows[0].case);
+    let scenario = &rows[0].scenario;
+    let case = &rows[0].case;
     let own = cases.iter().filter(|c| c.scenario == *scenario).map(|c| &c.case);
     rows.iter().map(|r| &r.case).chain(own).all(|c| c == case).then(|| case.clone())
 }
@@ -349,7 +353,8 @@ mod tests {
     #[test]
     fn a_broken_run_of_a_sweep_is_titled_with_its_crash_point() {
         let mut record = sample::record("s", "c", "a", 1);
-        (record.status, record.run.stratum) = (Status::Broken, Some(41));
+        record.status = Status::Broken;
+        record.run.stratum = Some(41);
         record.faults.push(sample::crash(300, Some(400)));
         record.faults[0].point = Some("3rd send of b".to_owned());
         let page =

@@ -267,7 +267,8 @@ mod tests {
 
     #[test]
     fn a_suite_is_a_scenario_and_a_test_a_case_under_a_strategy() {
-        let (records, cases) = (sample::three_strategies(), sample::three_strategies_cases());
+        let records = sample::three_strategies();
+        let cases = sample::three_strategies_cases();
         let xml = render(&Report::of(&records, &cases)).unwrap();
         println!("{xml}");
         assert_eq!(

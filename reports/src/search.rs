@@ -170,8 +170,8 @@ pub fn table(search: &Search, screen: Screen) -> String {
 
 /// "in no run up to 51ms, in some runs from 52ms on".
 pub(crate) fn answer(curve: &Curve) -> String {
-    let (open, all) =
-        (curve.points.iter().filter(|it| it.is_undecided).count(), curve.points.len());
+    let open = curve.points.iter().filter(|it| it.is_undecided).count();
+    let all = curve.points.len();
     match open {
         0 => decided(curve),
         _ if open == all => "inconclusive at every value tried".to_owned(),

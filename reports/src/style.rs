@@ -245,11 +245,13 @@ pub(crate) fn legend(
     (left, top): (i32, i32),
     entries: &[LegendEntry<'_>],
 ) -> i32 {
-    let (mut x, mut y) = (left, top);
+    let mut x = left;
+    let mut y = top;
     for (draw, words) in entries {
         let width = 30 + font::width(words, SMALL);
         if x > left && x + width > scene.width - 20 {
-            (x, y) = (left, y + 20);
+            x = left;
+            y += 20;
         }
         draw(scene, Rect(x, y - 10, x + 24, y + 2));
         scene.text((x + 30, y), words, SMALL, SOFT, Anchor::Start);

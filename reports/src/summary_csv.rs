@@ -109,7 +109,8 @@ fn system(row: &Row) -> [(String, String); 2] {
 
 /// The columns of one quantity.
 fn numbers(put: &mut impl FnMut(&str, String), quantity: Quantity, s: &Spread) {
-    let (unit, known) = (quantity.unit(), |value: u64| (s.n > 0).then_some(value as f64));
+    let unit = quantity.unit();
+    let known = |value: u64| (s.n > 0).then_some(value as f64);
     let shown = |value: Option<f64>| number(value.map(|value| unit.shown(value)));
     let suffix = unit.suffix();
     match quantity.columns() {

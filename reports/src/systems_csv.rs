@@ -29,7 +29,8 @@ fn fields(group: &Group<'_>, line: &Line<'_>) -> Vec<(String, String)> {
     ];
     let mut fields = Vec::from(words.map(|(name, value)| (name.to_owned(), value)));
     for metric in Metric::ALL {
-        let (name, unit) = (metric.title().replace(' ', "_"), metric.unit());
+        let name = metric.title().replace(' ', "_");
+        let unit = metric.unit();
         let spread = &line.runs[metric];
         fields.push((format!("{name}_runs"), spread.n.to_string()));
         if metric == Metric::Downtime {

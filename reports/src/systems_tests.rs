@@ -18,7 +18,8 @@ use std::collections::BTreeMap;
 const MS: u64 = 1_000_000;
 
 fn named(mut record: Record, name: &str, model: bool) -> Record {
-    let (version, timeouts) = (Some("1.0".to_owned()), Some("election 1 s".to_owned()));
+    let version = Some("1.0".to_owned());
+    let timeouts = Some("election 1 s".to_owned());
     record.system = Some(Box::new(System { name: name.to_owned(), version, model, timeouts }));
     record
 }
@@ -27,7 +28,8 @@ fn named(mut record: Record, name: &str, model: bool) -> Record {
 fn model(case: &str) -> Record {
     let mut record = sample::record("relay", case, "relay-model", 0);
     record.run.world = SERVICE.to_owned();
-    (record.inputs, record.refused) = (Some(100), Some(0));
+    record.inputs = Some(100);
+    record.refused = Some(0);
     record.faults.push(sample::crash(300, Some(400)));
     sample::pay(&mut record, BETWEEN_HOSTS, 10, 5_000);
     named(record, "Relay", true)
@@ -70,7 +72,9 @@ fn report() -> Report {
 /// The verdict on the case of a run that ended as its scenario expects.
 fn held(record: &Record) -> CaseResult {
     let CaseName { scenario, case, strategy } = record.run.case_name();
-    let (format_version, runs, checks) = (record.format_version, BTreeMap::new(), Vec::new());
+    let format_version = record.format_version;
+    let runs = BTreeMap::new();
+    let checks = Vec::new();
     CaseResult { format_version, scenario, case, strategy, status: Status::Held, runs, checks }
 }
 
@@ -82,7 +86,8 @@ fn a_history_without_evidence_has_no_zeros() {
     assert!(cells(&[real("c", 0), unborn]).ends_with("bytes per write measured in 1 of 2 runs"));
     let ping = changed(real("c", 0), |run| {
         let history = run.history.as_mut().unwrap();
-        (history.counted, history.downtime) = (Vec::new(), Time::MoreThanNs(8_000 * MS));
+        history.counted = Vec::new();
+        history.downtime = Time::MoreThanNs(8_000 * MS);
     });
     assert_eq!(cells(&[ping]), "- | - | 0 | > 8 s | 1,500");
 }
@@ -123,7 +128,8 @@ fn the_downtime_of_a_stream_is_its_longest_and_includes_rejected_inputs() {
 fn a_partial_outage_is_named_beside_its_short_downtime() {
     let partial = changed(real("c", 0), |run| {
         let history = run.history.as_mut().unwrap();
-        (history.downtime, history.throughput_drop_ppm) = (Time::Ns(200 * MS), Some(330_000));
+        history.downtime = Time::Ns(200 * MS);
+        history.throughput_drop_ppm = Some(330_000);
     });
     assert!(
         cells(&[partial])
@@ -248,7 +254,8 @@ fn the_text_of_users_stays_text() {
     let nasty = "=<script>|*\u{1b}[2J";
     let mut record = named(sample::cluster("s", nasty, 0), nasty, true);
     let system = record.system.as_mut().unwrap();
-    (system.version, system.timeouts) = (Some(nasty.to_owned()), Some(nasty.to_owned()));
+    system.version = Some(nasty.to_owned());
+    system.timeouts = Some(nasty.to_owned());
     let report = Report::of(&[record, real("c", 0)], &[]);
     assert!(!html::render(&report).unwrap().contains("<script>"));
     assert!(!figures::figures(&report)[0].svg().unwrap().contains("<script>"));
@@ -264,7 +271,8 @@ fn the_text_of_users_stays_text() {
 fn the_figure_has_the_findings_of_many_systems_without_overlap() {
     let mut records = Vec::new();
     for (system, case) in (0..11).flat_map(|system| (0..6).map(move |case| (system, case))) {
-        let (scenario, name) = (format!("s{system}"), format!("c{case}"));
+        let scenario = format!("s{system}");
+        let name = format!("c{case}");
         let run = if case == 1 { sample::lost_writes } else { sample::cluster };
         let mut record = named(run(&scenario, &name, 0), &format!("System {system}"), system > 6);
         let history = record.history.as_mut().unwrap();

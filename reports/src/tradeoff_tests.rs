@@ -23,7 +23,8 @@ fn the_figure_leads_a_page_with_a_matrix_and_has_the_command_of_the_worst_run() 
 #[test]
 fn the_details_of_a_point_have_its_harm() {
     let mut records = [run("m, k=1", "lossy", 400, 0), run("m, k=2", "sound", 900, 50)];
-    (records[0].counts.lost, records[0].counts.wrong) = (5, 7);
+    records[0].counts.lost = 5;
+    records[0].counts.wrong = 7;
     records[0].observed.value = ValueClass::Diverges;
     let page = html::render(&Report::of(&records, &[])).unwrap();
     assert!(

@@ -215,7 +215,8 @@ mod tests {
     fn the_same_records_give_the_same_bytes() {
         let records = sample::three_strategies();
         let cases = sample::three_strategies_cases();
-        let (a, b) = (folder("bytes-a"), folder("bytes-b").join("deeper"));
+        let a = folder("bytes-a");
+        let b = folder("bytes-b").join("deeper");
         write_all(&a, &records, &cases).unwrap();
         write_all(&b, &records, &cases).unwrap();
         write_all(&b, &records, &cases).unwrap();
@@ -282,7 +283,8 @@ mod tests {
         assert!(mine.iter().all(|name| dir.join(name).is_file()), "not a figure's name");
         assert!(old.iter().all(|name| !dir.join(name).exists()));
         assert!(dir.join("recovery-9.svg").is_dir());
-        let (records, cases) = (sample::three_strategies(), sample::three_strategies_cases());
+        let records = sample::three_strategies();
+        let cases = sample::three_strategies_cases();
         write_all(&dir, &records, &cases).unwrap();
         assert!(dir.join("tradeoff.svg").is_file() && dir.join("tradeoff.png").is_file());
         for Figure { name, .. } in figures::figures(&Report::of(&records, &cases)) {

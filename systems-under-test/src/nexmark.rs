@@ -131,7 +131,9 @@ mod tests {
 
     #[test]
     fn what_is_written_is_read_and_has_its_person_in_one_column() {
-        let (name, city, state) = (Symbol(8), Symbol(7), Symbol(3));
+        let name = Symbol(8);
+        let city = Symbol(7);
+        let state = Symbol(3);
         let price = Price { units: 1_234, decimals: 2 };
         for event in [
             Event::Person { id: 1_007, name, city, state },

@@ -277,7 +277,8 @@ pub fn format_duration(ns: Nanos) -> String {
     {
         // In the smaller unit, a long span would have too many digits before the point.
         if ns >= scale && (ns.is_multiple_of(scale / 1_000) || ns >= 100 * scale) {
-            let (whole, rest) = (ns / scale, ns % scale);
+            let whole = ns / scale;
+            let rest = ns % scale;
             let text = format!("{whole}.{rest:0digits$}");
             return text.trim_end_matches('0').trim_end_matches('.').to_string() + unit;
         }

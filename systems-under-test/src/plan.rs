@@ -413,7 +413,8 @@ impl Plan {
     }
     /// Whether a node sends tuples to another one, and not only messages.
     pub fn sends_items(&self, from: NodeId, to: NodeId) -> bool {
-        let (from, to) = (self.node(from).instance, self.node(to).instance);
+        let from = self.node(from).instance;
+        let to = self.node(to).instance;
         self.channels.iter().any(|channel| (channel.from, channel.to) == (from, to))
     }
     /// Whether both ends of a channel belong to one region: barriers pass it, and it is rolled back

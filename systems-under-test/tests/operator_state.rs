@@ -125,7 +125,8 @@ fn a_skipped_delta_shows_in_the_digest() {
     for sample in samples().iter().filter(|sample| has_state(sample.operator.as_ref())) {
         let inputs = inputs_of(sample);
         let Sample { name, operator: empty, .. } = sample;
-        let (mut primary, mut standby) = (empty.fork(), empty.fork());
+        let mut primary = empty.fork();
+        let mut standby = empty.fork();
         standby.restore(&primary.snapshot());
         let mut differs = 0;
         for (number, batch) in inputs.chunks(10).enumerate() {
@@ -201,7 +202,8 @@ fn convergent_operators_have_the_same_digest_again_after_a_gap() {
     for sample in samples().iter().filter(|sample| heals(sample.operator.class())) {
         let inputs = inputs_of(sample);
         let Sample { name, operator: empty, .. } = sample;
-        let (mut whole, mut gap) = (empty.fork(), empty.fork());
+        let mut whole = empty.fork();
+        let mut gap = empty.fork();
         feed(whole.as_mut(), &inputs);
         feed(gap.as_mut(), &inputs[..40]);
         feed(gap.as_mut(), &inputs[60..]);
@@ -235,7 +237,8 @@ fn the_order_in_which_keys_arrived_leaves_no_trace() {
     let mut by_key = forth.clone();
     by_key.sort_by_key(pair_key);
     for kind in [RunningKind::Count, RunningKind::Sum] {
-        let (mut one, mut other) = (Running::new(kind), Running::new(kind));
+        let mut one = Running::new(kind);
+        let mut other = Running::new(kind);
         feed(&mut one, &forth);
         feed(&mut other, &by_key);
         assert_eq!(content(&one), content(&other));
@@ -247,7 +250,8 @@ fn a_window_is_its_content_whatever_it_held_before() {
     let inputs = inputs();
     let last = inputs.iter().rfind(|input| pair_key(input).is_some()).expect("there are pairs");
     let recent = inputs.partition_point(|input| input.scheduled + SECOND <= last.scheduled);
-    let (mut long, mut short) = (SlidingWindow::new(SECOND), SlidingWindow::new(SECOND));
+    let mut long = SlidingWindow::new(SECOND);
+    let mut short = SlidingWindow::new(SECOND);
     feed(&mut long, &inputs);
     feed(&mut short, &inputs[recent..]);
     assert_eq!(content(&long), content(&short));

@@ -19,7 +19,8 @@ fn every_pipeline_runs_from_one_source_to_one_sink() {
         );
         let position = |vertex| order.iter().position(|name| *name == vertex);
         for edge in &topology.connections {
-            let (from, to) = (position(edge.from), position(edge.to));
+            let from = position(edge.from);
+            let to = position(edge.to);
             assert!(from.is_some() && from < to, "{name}: {} -> {}", edge.from, edge.to);
         }
         for vertex in &topology.vertices {

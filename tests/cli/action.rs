@@ -34,7 +34,8 @@ impl Repository {
     /// Runs the step with these variables changed, and asserts its exit code and its output.
     #[track_caller]
     fn step(&self, changed: &[(&str, &str)], code: i32) -> Step {
-        let (summary, output) = (self.0.write("job summary", ""), self.0.write("job output", ""));
+        let summary = self.0.write("job summary", "");
+        let output = self.0.write("job output", "");
         let mut bash = command("bash");
         bash.arg(root().join(ACTION).join("check.sh")).current_dir(self.0.path());
         bash.env("GITHUB_STEP_SUMMARY", &summary).env("GITHUB_OUTPUT", &output);

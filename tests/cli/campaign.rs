@@ -43,7 +43,8 @@ fn scenario(scratch: &Scratch) -> String {
 /// A scratch folder, the scenario in it, and its undisturbed campaign, on one thread.
 static WHOLE: LazyLock<(Scratch, String, String)> = LazyLock::new(|| {
     let scratch = Scratch::new("campaign-whole");
-    let (path, out) = (scenario(&scratch), scratch.at("whole"));
+    let path = scenario(&scratch);
+    let out = scratch.at("whole");
     campaign(&path, &out, &["--jobs", "1"]).exits(1);
     (scratch, path, out)
 });
@@ -67,7 +68,8 @@ fn same(folder: &str, other: &str, but: &[&str]) {
         files.retain(|(name, _)| !but.iter().any(|begin| name.starts_with(begin)));
         files
     };
-    let (files, others) = (files(folder), files(other));
+    let others = files(other);
+    let files = files(folder);
     let names = |files: &[(String, Vec<u8>)]| files.iter().map(|f| f.0.clone()).collect::<Vec<_>>();
     assert_eq!(names(&files), names(&others));
     for ((name, bytes), (_, same)) in files.iter().zip(&others) {
@@ -102,7 +104,8 @@ const OF_CAMPAIGNS: &[&str] = &["campaign.lock", "failures/"];
 #[ignore = "gate"]
 fn the_number_of_threads_changes_nothing() {
     let scratch = Scratch::new("campaign-jobs");
-    let ((path, one), four) = (whole(), scratch.at("four"));
+    let (path, one) = whole();
+    let four = scratch.at("four");
     let ran = campaign(path, &four, &["--jobs", "4"]).exits(1);
     assert!(ran.stdout.contains("mean recovery.r2"), "{}", ran.stdout);
     same(one, &four, &[]);
@@ -190,7 +193,8 @@ fn joined_shards_show_the_same_typical_and_broken_runs_of_many_seeds() {
 #[test]
 fn two_results_of_one_run_are_refused() {
     let scratch = Scratch::new("campaign-two-results");
-    let ((_, whole), out) = (whole(), scratch.at("out"));
+    let (_, whole) = whole();
+    let out = scratch.at("out");
     let text = std::fs::read_to_string(format!("{whole}/records.jsonl")).expect("records");
     let line = text.lines().nth(3).expect("the file has enough lines");
     let other = line.replace("\"handlers\":", "\"handlers\":1");
@@ -251,7 +255,8 @@ fn killed(path: &str, out: &str, bytes: u64) -> bool {
 #[ignore = "gate"]
 fn a_killed_campaign_continues_and_ends_with_the_same_bytes() {
     let scratch = Scratch::new("campaign-killed");
-    let ((path, whole), out) = (whole(), scratch.at("out"));
+    let (path, whole) = whole();
+    let out = scratch.at("out");
     let length = std::fs::metadata(format!("{whole}/records.jsonl")).expect("records").len();
     let kills = (0..6).filter(|nth| killed(path, &out, length * nth / 6)).count();
     assert!(kills > 0, "the campaign ended before the first kill");
@@ -263,7 +268,8 @@ fn a_killed_campaign_continues_and_ends_with_the_same_bytes() {
 #[test]
 fn a_torn_last_line_is_removed_and_its_run_repeated() {
     let scratch = Scratch::new("campaign-torn");
-    let ((path, whole), out) = (whole(), scratch.at("out"));
+    let (path, whole) = whole();
+    let out = scratch.at("out");
     let text = std::fs::read_to_string(format!("{whole}/records.jsonl")).expect("records");
     let lines: Vec<&str> = text.lines().collect();
     // Threads finish runs in any order.
@@ -290,7 +296,8 @@ fn a_torn_last_line_is_removed_and_its_run_repeated() {
 #[ignore = "gate"]
 fn a_folder_of_another_campaign_is_refused_with_the_difference() {
     let scratch = Scratch::new("campaign-refused");
-    let (path, out) = (scenario(&scratch), scratch.at("out"));
+    let path = scenario(&scratch);
+    let out = scratch.at("out");
     campaign(&path, &out, &[]).exits(1);
     let before = files_of_all(&out);
     let seeds = aftermath(&["campaign", &path, "--seeds", "0..7", "--out", &out]).exits(2);
@@ -331,7 +338,8 @@ fn a_folder_of_another_campaign_is_refused_with_the_difference() {
 #[ignore = "gate"]
 fn records_without_their_first_line_are_still_judged() {
     let scratch = Scratch::new("campaign-headless");
-    let ((path, whole), out) = (whole(), scratch.at("out"));
+    let (path, whole) = whole();
+    let out = scratch.at("out");
     let ran = campaign(path, &out, &["--time-limit", "0s"]).exits(4);
     ran.complains("run the same command to resume");
     std::fs::write(format!("{out}/records.jsonl"), "").expect("the file can be written");
@@ -352,7 +360,8 @@ fn records_without_their_first_line_are_still_judged() {
 #[test]
 fn records_of_an_impossible_campaign_or_of_two_are_refused() {
     let scratch = Scratch::new("campaign-heads");
-    let ((_, whole), out) = (whole(), scratch.at("out"));
+    let (_, whole) = whole();
+    let out = scratch.at("out");
     let records = format!("{whole}/records.jsonl");
     let text = std::fs::read_to_string(&records).expect("records");
     let head = text.lines().next().expect("a head");
@@ -376,7 +385,8 @@ fn records_of_an_impossible_campaign_or_of_two_are_refused() {
 #[test]
 fn a_folder_has_one_process_at_a_time() {
     let scratch = Scratch::new("campaign-lock");
-    let (path, out) = (scenario(&scratch), scratch.at("out"));
+    let path = scenario(&scratch);
+    let out = scratch.at("out");
     let mut command = command(PROGRAM);
     command.args(["campaign", &path, "--seeds", "0..100000", "--jobs", "1", "--out", &out]);
     let mut child = command.spawn().expect("the program can be started");
@@ -396,7 +406,8 @@ fn a_folder_has_one_process_at_a_time() {
 #[test]
 fn after_a_time_limit_the_same_command_continues_the_campaign() {
     let scratch = Scratch::new("campaign-limit");
-    let ((path, whole), out) = (whole(), scratch.at("out"));
+    let (path, whole) = whole();
+    let out = scratch.at("out");
     let ran = campaign(path, &out, &["--time-limit", "0s"]).exits(4);
     ran.complains(&format!("time limit reached: 0 of {RUNS} runs are done"));
     // Enough time for one or two runs.
@@ -418,7 +429,8 @@ fn fail_fast_stops_at_the_first_broken_run_and_writes_its_trace() {
         let args = ["campaign", planted, "--seeds", "0..20", "--jobs", "1", "--out", out];
         aftermath(&[&args, more].concat())
     };
-    let (fast, all) = (scratch.at("fast"), scratch.at("all"));
+    let fast = scratch.at("fast");
+    let all = scratch.at("all");
     let ran = run(&fast, &["--fail-fast"]).exits(1);
     ran.complains("stopped at a broken run").complains("run the same command to resume");
     assert!(ran.stdout.contains("1 failing run, 1 signature"), "{}", ran.stdout);
@@ -446,7 +458,8 @@ fn fail_fast_stops_at_the_first_broken_run_and_writes_its_trace() {
 #[test]
 fn an_empty_shard_writes_no_folder() {
     let scratch = Scratch::new("campaign-empty");
-    let (path, out) = (scenario(&scratch), scratch.at("out"));
+    let path = scenario(&scratch);
+    let out = scratch.at("out");
     campaign(&path, &out, &["--shard", "19/19"]).exits(4).complains("nothing ran");
     assert!(!Path::new(&out).exists(), "no folder was created");
     for wrong in ["0/4", "5/4", "1", "a/b"] {
@@ -458,7 +471,8 @@ fn an_empty_shard_writes_no_folder() {
 #[test]
 fn ctrl_c_writes_the_finished_runs_and_says_how_to_continue() {
     let scratch = Scratch::new("campaign-interrupted");
-    let (path, out) = (scenario(&scratch), scratch.at("out"));
+    let path = scenario(&scratch);
+    let out = scratch.at("out");
     let mut command = command(PROGRAM);
     command.args(["campaign", &path, "--seeds", "0..20000", "--jobs", "1", "--out", &out]);
     let child = command.spawn().expect("the program can be started");
@@ -483,7 +497,8 @@ fn ctrl_c_writes_the_finished_runs_and_says_how_to_continue() {
 #[test]
 fn a_folder_that_is_removed_ends_the_campaign() {
     let scratch = Scratch::new("campaign-removed");
-    let (path, out) = (scenario(&scratch), scratch.at("out"));
+    let path = scenario(&scratch);
+    let out = scratch.at("out");
     let mut command = command(PROGRAM);
     command.args(["campaign", &path, "--seeds", "0..20000", "--jobs", "1", "--out", &out]);
     let child = command.spawn().expect("the program can be started");

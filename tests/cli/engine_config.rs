@@ -6,7 +6,8 @@ use crate::support::{Ran, Scratch, aftermath, aftermath_at, assert_fits, records
 /// What `init` printed, and the scenario that it wrote.
 fn init(engine: &str, file: &str, text: &str) -> (Ran, String) {
     let scratch = Scratch::new("engine-config");
-    let (from, out) = (scratch.write(file, text), scratch.at("out"));
+    let from = scratch.write(file, text);
+    let out = scratch.at("out");
     let ran = aftermath(&["init", engine, "--from", &from, "--out", &out]);
     (ran, std::fs::read_to_string(format!("{out}/{engine}.toml")).unwrap_or_default())
 }
@@ -161,7 +162,8 @@ fn a_bad_file_is_named_with_its_line_and_nothing_is_written() {
 fn the_scenarios_of_the_defaults_run() {
     for (engine, duplicating) in [("flink", "at least once, killed"), ("kafka-streams", "killed")] {
         let scratch = Scratch::new("engine-defaults");
-        let (folder, out) = (scratch.at("new"), scratch.at("out"));
+        let folder = scratch.at("new");
+        let out = scratch.at("out");
         let ran = aftermath_at(80, &["init", engine, "--out", &folder]).exits(0);
         assert_fits(&ran, 80);
         let file = format!("{folder}/{engine}.toml");

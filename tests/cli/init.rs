@@ -195,7 +195,8 @@ fn the_service_depends_on_this_checkout_or_on_the_given_source() {
         fs::create_dir_all(scratch.at(&format!("{odd}/harness/{package}"))).unwrap();
         scratch.write(&format!("{odd}/harness/{package}/Cargo.toml"), "");
     }
-    let (ours, theirs) = (crate::support::root().to_path_buf(), scratch.path().join(odd));
+    let ours = crate::support::root().to_path_buf();
+    let theirs = scratch.path().join(odd);
     for (folder, more, checkout) in [("a", &[][..], ours), ("b", &["--source", odd], theirs)] {
         let manifest = manifest(scratch.path(), folder, more);
         let harness = checkout.canonicalize().unwrap().join("harness");

@@ -5,7 +5,8 @@ use serde_json::Value;
 
 fn pick(text: &str, limit: &str, code: i32) -> Value {
     let scratch = Scratch::new("late-fault");
-    let (path, out) = (scratch.write("job.toml", text), scratch.at("out"));
+    let path = scratch.write("job.toml", text);
+    let out = scratch.at("out");
     let ran = aftermath(&["pick", &path, "--require", limit, "--format", "json", "--out", &out]);
     serde_json::from_str(&ran.exits(code).stdout).expect("one JSON object")
 }

@@ -36,7 +36,8 @@ fn lines(ran: &Ran) -> Vec<Value> {
 #[test]
 fn a_pause_is_suspected_if_it_outlasts_the_heartbeat_that_would_be_in_time() {
     let scratch = Scratch::new("search-pause");
-    let (path, out) = (pinned(&scratch, PAUSE), scratch.at("out"));
+    let path = pinned(&scratch, PAUSE);
+    let out = scratch.at("out");
     let range = "--parameter|fault.0.for|--from|5ms|--to|85ms|--until|recovery.detect > 0ms";
     let ran = search(&path, &out, range).exits(0);
     // The last heartbeat is sent at 120 ms. That of 150 ms comes just in time: 125 + 25 = 150.
@@ -83,7 +84,8 @@ fn losses_without_protection_grow_with_each_millisecond_of_the_outage() {
             let text = value.as_str().unwrap_or_else(|| panic!("{line}"));
             text.trim_end_matches("ms").parse::<u64>().unwrap_or_else(|e| panic!("{e}: {line}"))
         };
-        let (before, after) = (ms(&line["last_before"]), ms(&line["first_after"]));
+        let before = ms(&line["last_before"]);
+        let after = ms(&line["first_after"]);
         assert_eq!(after, before + 1);
         after
     };
@@ -95,7 +97,8 @@ fn losses_without_protection_grow_with_each_millisecond_of_the_outage() {
 #[test]
 fn a_result_that_changes_several_times_is_reported_as_such() {
     let scratch = Scratch::new("search-waves");
-    let (path, out) = (pinned(&scratch, PAUSE), scratch.at("out"));
+    let path = pinned(&scratch, PAUSE);
+    let out = scratch.at("out");
     // A pause of 26 ms is suspected if it begins 5 ms or more after a heartbeat, and there is one
     // every 10 ms.
     let range = "--parameter|fault.0.at|--from|121ms|--to|149ms|--steps|28";
@@ -114,7 +117,8 @@ fn an_incomplete_recovery_is_below_no_limit() {
     let scratch = Scratch::new("search-open");
     // The stream ends at 300 ms, so the recovery from a late crash is not complete by then.
     let fault = "[[fault]]\nmachine-loss = { node = \"count\" }\nat = \"100ms\"\n";
-    let (path, out) = (pinned(&scratch, fault), scratch.at("out"));
+    let path = pinned(&scratch, fault);
+    let out = scratch.at("out");
     let range = "--parameter|fault.0.at|--from|100ms|--to|250ms|--strategy|upstream-backup";
     let ran = search(&path, &out, &format!("{range}|--until|recovery.r3 < 10s")).exits(0);
     let line = &lines(&ran)[0];
@@ -128,7 +132,8 @@ fn an_incomplete_recovery_is_below_no_limit() {
 #[test]
 fn no_border_inside_is_an_answer() {
     let scratch = Scratch::new("search-none");
-    let (path, out) = (pinned(&scratch, PAUSE), scratch.at("out"));
+    let path = pinned(&scratch, PAUSE);
+    let out = scratch.at("out");
     let args = ["search", &path, "--parameter", "timing.misses", "--from", "2", "--to", "5"];
     let ran = aftermath(&[&args[..], &["--seeds", "0..2", "--out", &out]].concat()).exits(0);
     assert!(ran.stdout.contains("in no run at any value tried"), "{}", ran.stdout);
@@ -138,7 +143,8 @@ fn no_border_inside_is_an_answer() {
 #[test]
 fn a_setting_that_cannot_be_searched_is_refused_with_those_that_can() {
     let scratch = Scratch::new("search-wrong");
-    let (path, out) = (pinned(&scratch, PAUSE), scratch.at("out"));
+    let path = pinned(&scratch, PAUSE);
+    let out = scratch.at("out");
     let wrong = |more: &str| search(&path, &out, more).exits(2);
     let ran = wrong("--parameter|fault.0.fro|--from|5ms|--to|85ms");
     ran.complains("did you mean `fault.0.for`?").complains("timing.interval, timing.misses");
@@ -170,7 +176,8 @@ fn a_setting_that_only_one_case_has_is_searched_in_that_one() {
         "[[case]]\nname = \"pause\"\nmatrix = {{ \"timing.redirect\" = [\"5ms\", \"6ms\"] }}\n{fault}\
          [[case]]\nname = \"swarm\"\nfaults = {{ swarm = {{ most = 2 }} }}\n"
     );
-    let (path, out) = (pinned(&scratch, &cases), scratch.at("out"));
+    let path = pinned(&scratch, &cases);
+    let out = scratch.at("out");
     let range = "--parameter|fault.0.for|--from|5ms|--to|85ms|--until|recovery.detect";
     let ran = search(&path, &out, range).exits(2);
     ran.complains("fault.0.for").complains("in case \"swarm\"").complains("faults.swarm.most");
@@ -185,7 +192,8 @@ fn a_setting_that_only_one_case_has_is_searched_in_that_one() {
 #[test]
 fn an_interrupted_search_writes_its_finished_runs() {
     let scratch = Scratch::new("search-ended");
-    let (path, out) = (pinned(&scratch, PAUSE), scratch.at("out"));
+    let path = pinned(&scratch, PAUSE);
+    let out = scratch.at("out");
     let ended = |after_ms: u64| {
         let mut command = command(PROGRAM);
         command.args(["search", &path, "--out", &out, "--seeds", "0..300", "--steps", "40"]);

@@ -30,7 +30,8 @@ fn a_mixture_with_a_selected_strategy_is_replayed_by_its_label() {
     let both = SMALL.replace("protect = [\"count\"]\n", "");
     let path =
         file(&scratch, "mixed", &format!("{both}[mixture]\nformat = 'active-standby'\n{LOSS}"));
-    let (out, json) = (scratch.at("out"), ["--format", "json"]);
+    let out = scratch.at("out");
+    let json = ["--format", "json"];
     let run = [&["run", &path, "--strategy", "uncoordinated", "--out", &out], &json[..]].concat();
     let first = records(aftermath(&run)).remove(0);
     assert_eq!(first.run.strategy, "uncoordinated + active-standby");

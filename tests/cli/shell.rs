@@ -29,7 +29,9 @@ fn with(variables: &[(&str, &str)], args: &[&str]) -> Ran {
 fn a_second_run_and_a_report_from_records_give_the_same_bytes() {
     let scratch = Scratch::new("same-bytes");
     let path = small(&scratch);
-    let (first, second, again) = (scratch.at("1"), scratch.at("2"), scratch.at("3"));
+    let first = scratch.at("1");
+    let second = scratch.at("2");
+    let again = scratch.at("3");
     let ran = aftermath(&["run", &path, "--seeds", "0..2", "--out", &first]).exits(0);
     aftermath(&["run", &path, "--seeds", "0..2", "--out", &second, "--jobs", "1"]).exits(0);
     let records = Path::new(&first).join("records.jsonl");
@@ -102,7 +104,8 @@ fn interrupted(path: &str, out: &str, after: Duration) -> Ran {
 #[test]
 fn ctrl_c_writes_the_finished_runs_in_the_usual_order() {
     let scratch = Scratch::new("interrupted");
-    let (path, out) = (small(&scratch), scratch.at("out"));
+    let path = small(&scratch);
+    let out = scratch.at("out");
     // The duration of the first run is unknown: longer and longer times are tried until one run is
     // complete.
     let pauses = (0..8).map(|doubled| Duration::from_millis(100 << doubled));
@@ -126,7 +129,8 @@ fn ctrl_c_writes_the_finished_runs_in_the_usual_order() {
 #[test]
 fn nothing_is_left_half_written() {
     let scratch = Scratch::new("kept");
-    let (path, out) = (small(&scratch), scratch.at("out"));
+    let path = small(&scratch);
+    let out = scratch.at("out");
     aftermath(&["run", &path, "--out", &out]).exits(0);
     let before = files_of(&out);
     // A folder in place of a file that cannot be replaced: the records of the first run must stay.
@@ -148,7 +152,8 @@ fn nothing_is_left_half_written() {
 #[cfg(target_os = "linux")]
 fn a_full_disk_is_reported_and_fails() {
     let scratch = Scratch::new("full");
-    let (path, out) = (small(&scratch), scratch.at("out"));
+    let path = small(&scratch);
+    let out = scratch.at("out");
     for args in [
         &["list"][..],
         &["--help"],
@@ -179,7 +184,8 @@ fn a_full_disk_is_reported_and_fails() {
 #[test]
 fn colours_follow_the_environment() {
     let scratch = Scratch::new("colours");
-    let (path, out) = (small(&scratch), scratch.at("out"));
+    let path = small(&scratch);
+    let out = scratch.at("out");
     for args in [&["run", &*path, "--out", &*out][..], &["run", "--help"]] {
         let coloured =
             |variables: &[(&str, &str)]| with(variables, args).exits(0).stdout.contains('\u{1b}');
@@ -285,7 +291,8 @@ fn records_cannot_be_read_from_a_pipe() {
 #[test]
 fn a_run_does_not_replace_the_records_of_a_campaign() {
     let scratch = Scratch::new("campaign-in-the-way");
-    let (path, out) = (small(&scratch), scratch.at("out"));
+    let path = small(&scratch);
+    let out = scratch.at("out");
     let whole = ["campaign", &path, "--strategy", "amnesia", "--seeds", "0..2", "--out", &out];
     aftermath(&whole).exits(0);
     let before = files_of(&out);
@@ -297,7 +304,8 @@ fn a_run_does_not_replace_the_records_of_a_campaign() {
 #[test]
 fn a_folder_that_cannot_be_written_is_reported_before_the_first_run() {
     let scratch = Scratch::new("in-the-way");
-    let (path, out) = (small(&scratch), scratch.write("out", "a file"));
+    let path = small(&scratch);
+    let out = scratch.write("out", "a file");
     let range = ["--parameter", "timing.misses", "--from", "1", "--to", "2"];
     for args in [
         &["run", &path, "--out", &out][..],
@@ -337,7 +345,8 @@ fn a_report_does_not_replace_the_records_of_one_of_several_files() {
 #[test]
 fn impossible_numbers_are_refused_with_a_reason() {
     let scratch = Scratch::new("numbers");
-    let (path, out) = (small(&scratch), scratch.at("out"));
+    let path = small(&scratch);
+    let out = scratch.at("out");
     for (command, flags, told) in [
         ("sweep", &["--limit", "0"][..], "`0` is not a positive integer"),
         ("sweep", &["--limit", "3", "--first-for", "1s"], "cannot be used with"),

@@ -8,7 +8,8 @@ use crate::support::{Ran, SMALL, Scratch, aftermath, text_of};
 fn shards(scratch: &Scratch, text: &str) -> [String; 2] {
     let path = scratch.write("small.toml", text);
     [1, 2].map(|shard| {
-        let (out, shard) = (scratch.at(&format!("part-{shard}")), format!("{shard}/2"));
+        let out = scratch.at(&format!("part-{shard}"));
+        let shard = format!("{shard}/2");
         let options = ["--seeds", "0..2", "--shrink", "0", "--shard", &shard, "--out", &out];
         aftermath(&[&["campaign", &path][..], &options].concat());
         out
@@ -65,7 +66,8 @@ fn a_broken_run_exits_with_1_unless_it_is_expected() {
 fn records_of_run_are_complete_only_if_their_verdicts_say_so() {
     let scratch = Scratch::new("strict-run");
     let text = format!("strategies = ['amnesia', 'active-standby']\n{SMALL}{LOSS}");
-    let (path, out) = (scratch.write("small.toml", text), scratch.at("out"));
+    let path = scratch.write("small.toml", text);
+    let out = scratch.at("out");
     aftermath(&["run", &path, "--seeds", "0..2", "--out", &out]).exits(0);
     strict(&scratch, &[&out]).exits(0);
     let records = text_of(&format!("{out}/records.jsonl"));

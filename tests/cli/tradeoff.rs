@@ -117,7 +117,8 @@ fn one_doubtful_run_rules_a_candidate_out() {
             assert_eq!(pick(&exactly_once, change), "passive-standby", "{limit}, change {nth}");
         }
     }
-    let (lose, duplicate) = (changes[4], changes[5]);
+    let lose = changes[4];
+    let duplicate = changes[5];
     let [at_least, at_most] =
         [Claims::AtLeastOnce, Claims::AtMostOnce].map(|claims| requirements(claims, &[]));
     assert_eq!(pick(&at_least, duplicate), "upstream-backup");
@@ -136,7 +137,8 @@ fn a_confirmation_with_missing_runs_confirms_nothing() {
 }
 
 fn pick(scratch: &Scratch, text: &str, args: &[&str]) -> Ran {
-    let (path, out) = (scratch.write("small.toml", text), scratch.at("out"));
+    let path = scratch.write("small.toml", text);
+    let out = scratch.at("out");
     aftermath(&[&["pick", &path, "--out", &out], args].concat())
 }
 
@@ -151,7 +153,8 @@ fn pick_confirms_on_fresh_seeds_and_report_redraws_with_other_axes() {
     let read = |name: &str| std::fs::read_to_string(scratch.at(name)).expect("it was written");
     let seed = |line| serde_json::from_str::<Record>(line).expect("a record").run.seed;
     assert_eq!(read("out/confirmation.jsonl").lines().map(seed).collect::<Vec<_>>(), [2, 3, 4]);
-    let (records, again) = (scratch.at("out/records.jsonl"), scratch.at("again"));
+    let records = scratch.at("out/records.jsonl");
+    let again = scratch.at("again");
     aftermath(&["report", &records, "--x", "memory", "--out", &again]).exits(0);
     assert_eq!(read("again/tradeoff.svg"), read("out/tradeoff.svg"));
     assert!(read("again/report.html").contains("network overhead against peak tuples retained"));
@@ -218,7 +221,8 @@ fn the_scenario_has_the_shapes_of_the_theory_and_the_results_of_the_readme() {
         let own = rows.iter().filter(|row| row.strategy == strategy);
         own.map(|row| quantity.unit().shown(row[quantity].mean().expect("measured"))).collect()
     };
-    let (time, percent) = (Quantity::NormalAgain, Quantity::BytesPerHopPpm);
+    let time = Quantity::NormalAgain;
+    let percent = Quantity::BytesPerHopPpm;
     for strategy in ["passive-standby", "upstream-backup", "checkpoint-rollback"] {
         assert!(curve(strategy, time).is_sorted_by(|a, b| a < b), "{strategy}");
         assert!(curve(strategy, percent).is_sorted_by(|a, b| a > b), "{strategy}");

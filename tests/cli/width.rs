@@ -39,7 +39,8 @@ fn help_lists_and_errors_fit() {
 #[test]
 fn results_fit() {
     let scratch = Scratch::new("width");
-    let (job, out) = (job(&scratch), scratch.at("out"));
+    let job = job(&scratch);
+    let out = scratch.at("out");
     let limits = ["--require", "recovery < 1s", "--require", "downtime < 1s"];
     let pick = [&["pick", &job, "--out", &out, "--guarantee", "at-least-once"][..], &limits];
     let ran = aftermath_at(80, &pick.concat()).exits(0);

@@ -52,7 +52,8 @@ fn a_sample_cross_checks_every_twentieth_seed_and_says_so() {
     assert!(sampled.iter().map(anywhere).eq(all.iter().map(anywhere)));
 
     let scratch = Scratch::new("sample-said");
-    let (path, out) = (scratch.write("small.toml", text), scratch.at("out"));
+    let path = scratch.write("small.toml", text);
+    let out = scratch.at("out");
     for (seeds, line) in [("19..22", "1 run cross-checked"), ("1..3", "0 runs cross-checked")] {
         let ran = aftermath(&["run", &path, "--seeds", seeds, "--out", &out]).exits(0);
         assert!(ran.stdout.contains(line), "{}", ran.stdout);

@@ -71,7 +71,8 @@ fn the_key_sets_the_mode_of_each_case_and_the_flag_that_of_all() {
 #[test]
 fn the_mode_is_rejected_outside_clusters() {
     let scratch = Scratch::new("virtual-misplaced");
-    let (file, out) = (scratch.write("s.toml", SMALL), scratch.at("out"));
+    let file = scratch.write("s.toml", SMALL);
+    let out = scratch.at("out");
     let search = ["search", "--parameter", "timing.misses", "--from", "2", "--to", "4"];
     let check = ["check", "--baseline", &out];
     for command in
@@ -117,7 +118,8 @@ fn a_campaign_without_a_folder_makes_broken_runs_again_too() {
 
 /// The curves of a search for broken runs, with two and three nodes.
 fn searched(scratch: &Scratch, text: &str) -> Vec<Curve> {
-    let (registry, file) = (load(scratch, SCENARIO).registry, scratch.write("pair.toml", text));
+    let registry = load(scratch, SCENARIO).registry;
+    let file = scratch.write("pair.toml", text);
     let search = Search {
         registry: &registry,
         path: Path::new(&file),
@@ -169,7 +171,8 @@ fn a_search_finds_the_broken_runs_also_of_a_case_that_expects_them() {
 fn a_campaign_is_not_resumed_after_a_program_of_its_cluster_has_changed() {
     let scratch = Scratch::new("virtual-resume");
     let text = SCENARIO.replace("\"serve\"", "'python3 \"$HERE/server.py\" >$HERE/server.log'");
-    let (file, out) = (scratch.write("pair.toml", &text), scratch.path().join("out"));
+    let file = scratch.write("pair.toml", &text);
+    let out = scratch.path().join("out");
     let registry = load(&scratch, &text).registry;
     let scenario = [aftermath_scenario::load_file(Path::new(&file), &registry).expect("it loads")];
     let plan = CampaignPlan::of(&Campaign::of(&scenario).blocks());
@@ -264,7 +267,8 @@ fn a_swarm_finds_the_power_loss_of_all_nodes_and_it_shrinks_in_few_runs() {
     let scenario = swarm(true);
     let seed = largest_failure(&scenario).expect("a run is broken");
     fs::create_dir_all(scratch.at("far/away")).unwrap();
-    let (path, before) = (scratch.path().join("far/away/small.toml"), calls(&scratch));
+    let path = scratch.path().join("far/away/small.toml");
+    let before = calls(&scratch);
     let small = shrunk(&scenario, seed, &path).expect("it is broken");
     assert_eq!((small.before.faults, small.after.faults), (3, 1), "{}", small.text);
     assert!(small.is_smallest && small.evaluations <= 7, "{}", small.evaluations);
@@ -285,7 +289,8 @@ fn shrinking_says_if_a_run_does_not_repeat() {
 
 #[test]
 fn a_report_rejects_a_case_in_both_real_and_virtual_time() {
-    let (real, other) = (Scratch::new("virtual-mixed-real"), Scratch::new("virtual-mixed"));
+    let real = Scratch::new("virtual-mixed-real");
+    let other = Scratch::new("virtual-mixed");
     run(&real, &load(&real, SCENARIO));
     run(&other, &Scenario { seeds: 3..6, ..flagged(load(&other, SCENARIO)) });
     let ran = aftermath(&["report", &real.at(""), &other.at(""), "--out", &real.at("out")]);

@@ -221,7 +221,8 @@ fn a_plan_expands_roles_and_leaves_the_ends_of_links_to_the_backend() {
            at = { between = [\"2s\", \"3s\"] }\n\
            [[fault]]\ncommand = { node = \"n2\", run = \"promote\" }\nat = { after = \"1s\" }\n";
     let faults = plan(&text, 0).faults;
-    let (from, to) = (vec!["n1".into(), "worker".into()], vec!["others".into()]);
+    let from = vec!["n1".into(), "worker".into()];
+    let to = vec!["others".into()];
     let expected = [
         HostPlace::Host("worker1".into()),
         HostPlace::Host("worker2".into()),
@@ -277,7 +278,8 @@ fn a_written_case_is_read_back_unchanged() {
         "run = \"client\"\ntimeout = \"1s\"\n[needs]\n\"a.b\" = \"c\"",
     );
     for text in [service + "claims = \"at-most-once\"\nordered = false", cluster] {
-        let (expect, directory) = (&Default::default(), Path::new("here"));
+        let expect = &Default::default();
+        let directory = Path::new("here");
         let heading = Heading { about: "", seeds: 0..1, expect, directory };
         let written = write_service(&heading, &config(&text));
         assert_eq!(plan(&written, 3), plan(&text, 3), "{written}");

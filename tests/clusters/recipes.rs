@@ -78,7 +78,8 @@ fn the_installer_knows_every_recipe_and_checks_names_before_it_installs() {
 #[ignore = "gate"]
 fn the_pair_loses_acknowledged_writes_only_if_it_is_asynchronous() {
     let scratch = Scratch::new("clusters-pair");
-    let (recipe, out) = (format!("{FOLDER}/embedded.toml"), scratch.at("out"));
+    let recipe = format!("{FOLDER}/embedded.toml");
+    let out = scratch.at("out");
     let ran = aftermath(&["run", &recipe, "--seeds", "0..1", "--jobs", "4", "--out", &out]);
     if !is_permitted(&ran) {
         return;
@@ -87,7 +88,8 @@ fn the_pair_loses_acknowledged_writes_only_if_it_is_asynchronous() {
     let records = records_in(&out);
     assert_eq!(records.len(), 4);
     for record in records {
-        let (case, history) = (record.run.case.as_str(), record.history.as_ref().unwrap());
+        let case = record.run.case.as_str();
+        let history = record.history.as_ref().unwrap();
         let is_unsafe = case == "asynchronous";
         let status = if is_unsafe { Status::Broken } else { Status::Held };
         assert_eq!((record.status, record.counts.lost > 0), (status, is_unsafe), "{case}");

@@ -54,7 +54,8 @@ impl Hosts for Mock {
         }
         let is_simulated = ["claims to repeat", "repeats"].contains(&self.mode());
         let mut capabilities = Capabilities::CLUSTERS;
-        (capabilities.deterministic, capabilities.supervises) = (is_simulated, !is_simulated);
+        capabilities.deterministic = is_simulated;
+        capabilities.supervises = !is_simulated;
         capabilities
     }
 
@@ -100,12 +101,14 @@ impl Hosts for Mock {
             InjectedFault { at: Some(at), until: at + 500 * MS, place: "n1".into(), effects }
         };
         let mut hash = TraceHash::default();
-        let (ClusterSpec { roles, client, vars, needs_leaders, .. }, here) =
-            (&self.0, self.0.folder.canonicalize().expect("$HERE exists"));
+        let ClusterSpec { roles, client, vars, needs_leaders, .. } = &self.0;
+        let here = self.0.folder.canonicalize().expect("$HERE exists");
         format!("{plan:?} {roles:?} {client:?} {vars:?} {needs_leaders} {here:?}").hash(&mut hash);
         (mode == "drifts").then_some(calls).hash(&mut hash);
         let leader = Tenure { node: "n1".into(), from_ns: 0, until_ns: 2_200 * MS };
-        let (at, host, why) = (2_050 * MS, "n1".to_string(), "exited".to_string());
+        let at = 2_050 * MS;
+        let host = "n1".to_string();
+        let why = "exited".to_string();
         let dies = mode == "dies" && !plan.faults.is_empty();
         Ok(Response::Workload(Recorded {
             ended: Vec::from_iter(dies.then_some(HostEnd { at, host, exit: Exit::Error, why })),
@@ -192,7 +195,8 @@ fn each_run_is_made_once_judged_and_written_to_its_folder() {
 
 #[test]
 fn a_report_in_another_folder_links_only_to_its_own_copies_of_the_runs() {
-    let (scratch, other) = (Scratch::new("cluster-killed"), Scratch::new("cluster-rebuilt"));
+    let scratch = Scratch::new("cluster-killed");
+    let other = Scratch::new("cluster-rebuilt");
     let report = |from: &str, to: &str| aftermath(&["report", from, "--out", &other.at(to)]);
     let text = |file: &str| fs::read_to_string(other.at(file)).expect("it is there");
     let is_linked = |out: &str, seed: u64| {
@@ -294,7 +298,8 @@ fn a_simulated_workload_is_traced_and_shrunk_and_gets_no_folder() {
     let text = SCENARIO.replace("safe", "repeats").replace("for = \"500ms\" }", second);
     let scenario = load(&scratch, &text);
     let campaign = Campaign::of(slice::from_ref(&scenario));
-    let (real, stop) = (RealRuns::in_folder(scratch.path()), &AtomicBool::new(false));
+    let real = RealRuns::in_folder(scratch.path());
+    let stop = &AtomicBool::new(false);
     let records = campaign.run_with(Some(&real), &|_| (), stop).records;
     assert!(!scratch.path().join("runs").exists());
     let id = RunId { seed: 0, stratum: None };

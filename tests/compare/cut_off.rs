@@ -33,8 +33,8 @@ fn a_backslash_may_escape_quotes() {
     let standard = "id,value\n1,\"24\"\"\"\n2,plain\n3,\"a \"\"b\"\", c\"\n";
     let spark = "id,value\n1,\"24\\\"\"\n3,\"a \\\"b\\\", c\"\n";
     assert_eq!(counts(standard, spark, &[]), ONE_LOST);
-    let (folder, escaped) =
-        ("id,value\n1,\"C:\\t \"\"q\"\"\"\n", "id,value\n1,\"C:\\t \\\"q\\\"\"\n");
+    let folder = "id,value\n1,\"C:\\t \"\"q\"\"\"\n";
+    let escaped = "id,value\n1,\"C:\\t \\\"q\\\"\"\n";
     assert_eq!(counts(folder, escaped, &[]), [0; 5]);
     let path = "id,value\n1,\"C:\\\"\n2,\"x\"\n";
     assert_eq!(counts(path, "id,value\n1,C:\\\n", &[]), ONE_LOST);
@@ -70,7 +70,8 @@ fn half_a_last_line_is_left_out_of_the_observed_file_only() {
     warns("id,value\n1,10\n2,20\n3,\"x, y", "Left out line 4 of observed");
     let scratch = Scratch::new("compare-half-a-character");
     let observed = scratch.write("observed", [json.as_bytes(), b"\xc3"].concat());
-    let (expected, out) = (scratch.write("expected", EXPECTED), scratch.at("out"));
+    let expected = scratch.write("expected", EXPECTED);
+    let out = scratch.at("out");
     aftermath(&["compare", &expected, &observed, "--claims=at-most-once", "--out", &out]).exits(0);
     assert_eq!(counts(EXPECTED, "{\"id\":1,\"va", &[])[0], 3);
     compare(json, EXPECTED, &[]).exits(2).complains("expected:3").complains("cut off");

@@ -19,7 +19,8 @@ fn gzip(text: &str) -> Vec<u8> {
 
 /// Compares a file or folder of the scratch folder with [`EXPECTED`], and claims exactly once.
 fn against_expected(scratch: &Scratch, observed: &str) -> Ran {
-    let (expected, out) = (scratch.write("expected.csv", EXPECTED), scratch.at("out"));
+    let expected = scratch.write("expected.csv", EXPECTED);
+    let out = scratch.at("out");
     aftermath(&["compare", &expected, observed, "--claims", "exactly-once", "--out", &out])
 }
 
@@ -105,7 +106,8 @@ fn an_id_in_another_notation_and_a_total_are_pointed_out() {
 
 #[test]
 fn no_character_joins_two_columns() {
-    let (expected, observed) = ("id,a,b\n1,x\u{1f}y,z\n", "id,a,b\n1,x,y\u{1f}z\n");
+    let expected = "id,a,b\n1,x\u{1f}y,z\n";
+    let observed = "id,a,b\n1,x,y\u{1f}z\n";
     assert_eq!(counts(expected, observed, &["--value=a,b"]), [0, 0, 1, 0, 0]);
 }
 
@@ -271,7 +273,8 @@ fn numbers_that_only_python_writes_are_read_as_their_words() {
 
 #[test]
 fn nested_ids_are_spelled_alike() {
-    let (tight, loose) = (r#"{"id":{"a":"x","b":1}}"#, r#"{"id": {"b": 1, "a": "x"}}"#);
+    let tight = r#"{"id":{"a":"x","b":1}}"#;
+    let loose = r#"{"id": {"b": 1, "a": "x"}}"#;
     assert_eq!(counts(tight, loose, &[]), [0; 5]);
 }
 
@@ -287,7 +290,8 @@ fn a_json_key_need_be_in_one_part_only() {
     std::fs::create_dir(scratch.path().join("parts")).unwrap();
     scratch.write("parts/0", r#"{"id":1,"after":{"v":5}}"#);
     scratch.write("parts/1", r#"{"id":2,"after":null}"#);
-    let (parts, out) = (scratch.at("parts"), scratch.at("out"));
+    let parts = scratch.at("parts");
+    let out = scratch.at("out");
     aftermath(&[
         "compare",
         &parts,
@@ -304,7 +308,8 @@ fn a_json_key_need_be_in_one_part_only() {
 fn the_parts_of_a_folder_may_be_empty_but_not_add_values() {
     let scratch = Scratch::new("compare-parts");
     std::fs::create_dir(scratch.path().join("parts")).unwrap();
-    let (parts, out) = (scratch.at("parts"), scratch.at("out"));
+    let parts = scratch.at("parts");
+    let out = scratch.at("out");
     let run = |first: &str, second: &str, id: &str| {
         scratch.write("parts/0", first);
         scratch.write("parts/1", second);
@@ -323,7 +328,8 @@ fn the_names_of_partitions_are_columns() {
         scratch.write(&format!("parts/state={state}/0"), format!("id\n{id}\n"));
     }
     let expected = scratch.write("expected", "id,state\n1,New York\n2,CA\n3,\n");
-    let (parts, out) = (scratch.at("parts"), scratch.at("out"));
+    let parts = scratch.at("parts");
+    let out = scratch.at("out");
     let run = |more| {
         aftermath(&["compare", &expected, &parts, "--claims=exactly-once", "--out", &out, more])
     };

@@ -120,13 +120,15 @@ fn decimal_commas_are_read_where_semicolons_separate_the_columns() {
 
 #[test]
 fn ids_of_several_columns_do_not_run_together() {
-    let (expected, observed) = ("a,b\n\"x, y\",z\n", "a,b\nx,\"y, z\"\n");
+    let expected = "a,b\n\"x, y\",z\n";
+    let observed = "a,b\nx,\"y, z\"\n";
     assert_eq!(counts(expected, observed, &["--id", "a,b"]), [1, 0, 0, 1, 0]);
 }
 
 #[test]
 fn a_column_may_have_another_name_in_each_file() {
-    let (expected, observed) = ("order_id,sum\n1,2\n", "orderId,total\n1,2\n");
+    let expected = "order_id,sum\n1,2\n";
+    let observed = "orderId,total\n1,2\n";
     let told = compare(expected, observed, &["--id", "order_id"]).exits(2).stderr;
     assert!(told.contains("--id order_id=orderId"), "{told}");
     let names = ["--id", "order_id=orderId", "--value", "sum=total"];

@@ -239,7 +239,8 @@ fn fault_table() -> String {
         let cluster = ON_CLUSTERS.iter().find(|(name, _)| *name == fault.name);
         let is_of_clusters = Capabilities::CLUSTERS.injects(fault);
         assert_eq!(cluster.is_some(), is_of_clusters, "{} on clusters", fault.name);
-        let (real, cluster) = (effects.real.unwrap_or(NO), cluster.map_or(NO, |(_, text)| text));
+        let real = effects.real.unwrap_or(NO);
+        let cluster = cluster.map_or(NO, |(_, text)| text);
         let texts = [effects.strategies, effects.services, "as services", real, cluster];
         let cells = Capabilities::BUILT_IN.iter().zip(texts);
         let cells = cells.map(|(backend, text)| if backend.injects(fault) { text } else { NO });
@@ -275,7 +276,8 @@ fn the_tables_of_the_page_follow_from_the_declarations() {
     let committed = text_of(PAGE);
     let mut page = committed.clone();
     for (name, table) in [("faults", fault_table()), ("commands", command_table())] {
-        let (begin, end) = (format!("<!-- {name} -->\n"), format!("<!-- end of {name} -->"));
+        let begin = format!("<!-- {name} -->\n");
+        let end = format!("<!-- end of {name} -->");
         let (before, rest) = page.split_once(&begin).expect("the table is marked");
         let (_, after) = rest.split_once(&end).expect("its end is marked");
         page = format!("{before}{begin}{table}{end}{after}");

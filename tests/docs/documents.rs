@@ -162,7 +162,8 @@ fn with_current_examples(document: &str) -> String {
 fn rust_in_documents_is_a_compiled_file() {
     let mut examples = 0;
     for document in &documents() {
-        let (text, current) = (text_of(document), with_current_examples(document));
+        let text = text_of(document);
+        let current = with_current_examples(document);
         examples += blocks(&current).iter().filter(|block| block.language == "rust").count();
         if !text.lines().eq(current.lines()) {
             assert!(
@@ -358,7 +359,8 @@ fn the_commands_of_the_tutorial_print_the_shown_output() {
     let empty = support::Scratch::new("tutorial");
     let blocks = blocks(&text_of(TUTORIAL));
     let program = tutorial_program();
-    let (mut compared, mut different) = (0, String::new());
+    let mut compared = 0;
+    let mut different = String::new();
     for (index, block) in blocks.iter().enumerate().filter(|(_, b)| b.language == "sh") {
         let mut shell = shell(&empty, &format!("cargo install --path .\n{}", block.text));
         shell.env("RESEND_ALL", &program);

@@ -44,7 +44,8 @@ fn users_text_is_escaped_in_the_terminal_and_in_every_report() {
         fault = [{ machine-loss = { node = "count" }, at = "100ms" }]
         case = [{ name = "case \uffff<b>&]]>", expect = { lost = 0 } }]
     "#;
-    let (file, out) = (scratch.write(&format!("{HOSTILE}.toml"), scenario), scratch.at(HOSTILE));
+    let file = scratch.write(&format!("{HOSTILE}.toml"), scenario);
+    let out = scratch.at(HOSTILE);
     let ran = aftermath(&["run", &file, "--out", &out]).exits(1);
     let is_raw =
         |text: &str| text.contains(|c: char| c == '\u{ffff}' || c.is_control() && c != '\n');
@@ -86,7 +87,8 @@ fn contrast(a: [f64; 3], b: [f64; 3]) -> f64 {
         });
         0.2126 * linear[0] + 0.7152 * linear[1] + 0.0722 * linear[2] + 0.05
     };
-    let (a, b) = (light(a), light(b));
+    let a = light(a);
+    let b = light(b);
     a.max(b) / a.min(b)
 }
 

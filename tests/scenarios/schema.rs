@@ -48,7 +48,8 @@ fn every_reference_in_the_schema_leads_to_a_schema() {
 
 /// The text between two comments, to be replaced.
 fn between<'t>(text: &'t str, name: &str) -> (&'t str, &'t str, &'t str) {
-    let (begin, end) = (format!("<!-- {name} -->\n"), format!("<!-- end of {name} -->"));
+    let begin = format!("<!-- {name} -->\n");
+    let end = format!("<!-- end of {name} -->");
     let (before, rest) = text.split_once(&begin).expect("the table is marked");
     let (table, _) = rest.split_once(&end).expect("its end is marked");
     (&text[..before.len() + begin.len()], table, &rest[table.len()..])

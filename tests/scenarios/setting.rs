@@ -57,7 +57,8 @@ fn what_a_record_says_was_run_is_what_was_run() {
             let text = put_together(&case.config, folder);
             let again = parse(&text, &path);
             let [read] = &again.cases[..] else { panic!("{path}: one case is expected:\n{text}") };
-            let (read, config) = (said(&read.config), said(&case.config));
+            let read = said(&read.config);
+            let config = said(&case.config);
             let other = read.lines().zip(config.lines()).find(|(a, b)| a != b);
             assert!(read == config, "{path}, case {}: {other:?}\n{text}", case.name);
             cases += 1;

@@ -117,7 +117,8 @@ fn recorded_input_in_a_nested_case() {
 
 #[test]
 fn every_fault_has_a_constructor() {
-    let (link, t) = (|| Link::one_way("a", "b"), Duration::from_millis(7));
+    let link = || Link::one_way("a", "b");
+    let t = Duration::from_millis(7);
     let all = [
         (Fault::process_crash("a"), "process-crash", ""),
         (Fault::machine_loss("a").losing_packets(), "machine-loss", "wire = 'die'"),

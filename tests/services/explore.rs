@@ -33,7 +33,8 @@ where
 {
     let listener = TcpListener::bind("0.0.0.0:7000").await?;
     loop {
-        let ((mut peer, _), handle) = (listener.accept().await?, handle.clone());
+        let (mut peer, _) = listener.accept().await?;
+        let handle = handle.clone();
         spawn_local(async move { handle(peer.read_u64().await?, peer).await });
     }
 }
@@ -95,9 +96,11 @@ fn panic_of<T>(action: impl FnOnce() -> T) -> String {
 
 #[test]
 fn a_failure_comes_shrunk_with_its_diagram_and_its_reproduction() {
-    let (buggy, entry) = (scenario("answers-first"), relays());
+    let buggy = scenario("answers-first");
+    let entry = relays();
     let explored = buggy.explore(Exploration::runs(1000));
-    let (found, message) = (&explored.cases()[0], panic_of(|| explored.assert_held()));
+    let found = &explored.cases()[0];
+    let message = panic_of(|| explored.assert_held());
     assert_eq!((found.example().inputs, found.example().counts.lost), (Some(1), 1), "{message}");
     for part in ["1 output is missing", "client   relay    printer", "|------->|", "X"] {
         assert!(message.contains(part), "{part}:\n{message}");
@@ -153,7 +156,8 @@ fn an_exploration_whose_faults_have_no_effect_does_not_pass() {
 
 #[test]
 fn bad_budgets_and_fault_models_are_rejected() {
-    let (scenario, runs) = (scenario("answers-last"), || Exploration::runs(5));
+    let scenario = scenario("answers-last");
+    let runs = || Exploration::runs(5);
     let written = scenario.clone().fault("pause", "relay", "1s", "1s");
     for (message, expected) in [
         (panic_of(|| Exploration::runs(0)), "from 1 to 1000000 runs, not 0"),
@@ -173,7 +177,8 @@ fn bad_budgets_and_fault_models_are_rejected() {
 /// A set on one host, which survives a crash and is lost with the machine.
 fn store() -> ServiceEntry {
     async fn perform(call: Call) -> Result<Value, ClientError> {
-        let (mut store, mut all) = (TcpStream::connect("store:7000").await?, String::new());
+        let mut store = TcpStream::connect("store:7000").await?;
+        let mut all = String::new();
         store.write_i64(call.value.as_int().unwrap_or(-1)).await?;
         store.read_to_string(&mut all).await?;
         let all = all.strip_suffix('.').ok_or(io::Error::other("no response"))?;
@@ -237,7 +242,8 @@ fn read(text: &str, entry: &ServiceEntry) -> Result<config::Scenario, String> {
 
 #[test]
 fn a_swarm_and_drawn_settings_can_be_pasted_and_shrunk() {
-    let (entry, scratch) = (relays(), Scratch::new("service-swarm"));
+    let entry = relays();
+    let scratch = Scratch::new("service-swarm");
     let run =
         |text: &str| Scenario::load(scratch.write("s.toml", text)).with_service(entry.clone());
     let text = format!(
@@ -259,7 +265,8 @@ fn a_swarm_and_drawn_settings_can_be_pasted_and_shrunk() {
     // Exactly once is claimed, and a pause makes the client retry.
     let broken =
         results.records().iter().find(|run| run.status == Status::Broken).expect("a retry");
-    let (scenario, path) = (read(&text, &entry).unwrap(), scratch.path().join("small.toml"));
+    let scenario = read(&text, &entry).unwrap();
+    let path = scratch.path().join("small.toml");
     let limits =
         Limits { budget: 30, path: &path, stop: &AtomicBool::new(false), progress: &|_| () };
     let id = RunId { seed: broken.run.seed, stratum: None };
@@ -269,7 +276,8 @@ fn a_swarm_and_drawn_settings_can_be_pasted_and_shrunk() {
 
 #[test]
 fn a_swarm_without_a_target_is_inconclusive() {
-    let (entry, scratch) = (relays(), Scratch::new("idle-swarm"));
+    let entry = relays();
+    let scratch = Scratch::new("idle-swarm");
     let file = scratch.write("s.toml", format!("{RELAY}[faults.swarm]\nkinds = ['storage-slow']"));
     let results = Scenario::load(file).with_service(entry).seeds(0..1).run();
     assert_eq!(results.records()[0].status, Status::Inconclusive);
@@ -305,7 +313,8 @@ fn keys_of_swarms_and_draws_that_do_not_apply_are_rejected() {
 #[test]
 fn a_bound_is_not_held_against_the_run_without_faults() {
     use aftermath::builder::{Expect, Quantity};
-    let (scenario, runs) = (scenario("answers-last"), || Exploration::runs(2));
+    let scenario = scenario("answers-last");
+    let runs = || Exploration::runs(2);
     let stopped =
         scenario.clone().expect(Expect::default().each(Quantity::Stopped, ms(0)..=ms(1_000)));
     let message = panic_of(|| stopped.explore(runs()));

@@ -33,7 +33,8 @@ fn a_relay_that_answers_before_it_has_passed_a_number_on_loses_some() {
     let of = |variant: &str| {
         results.records().iter().filter(move |r| r.run.strategy == variant).collect::<Vec<_>>()
     };
-    let (first, last) = (of("answers-first"), of("answers-last"));
+    let first = of("answers-first");
+    let last = of("answers-last");
     assert_eq!((first.len(), last.len()), (6, 6));
     let told: Vec<_> = last.iter().map(|r| (r.status, &r.reasons)).collect();
     assert!(last.iter().all(|r| r.status == Status::Held), "{told:?}");

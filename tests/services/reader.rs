@@ -24,7 +24,8 @@ impl Hosts for Nothing {
 }
 
 fn read(text: &str) -> Result<Scenario, String> {
-    let (variants, hosts) = (&["safe", "fast"][..], Arc::new(Nothing(Capabilities::SERVICES)));
+    let variants = &["safe", "fast"][..];
+    let hosts = Arc::new(Nothing(Capabilities::SERVICES));
     let queue = ServiceEntry { name: "queue", summary: "a queue", variants, hosts };
     let broker = EngineEntry {
         name: "broker",

@@ -30,9 +30,11 @@ fn records(text: &str) -> Vec<Record> {
 #[test]
 fn the_table_reaches_the_record_and_changes_nothing_else() {
     for subject in [DATAFLOW, ENGINE] {
-        let (plain, mut named) = (records(subject), records(&format!("{subject}{SYSTEM}")));
+        let plain = records(subject);
+        let mut named = records(&format!("{subject}{SYSTEM}"));
         assert!(!serde_json::to_string(&plain).unwrap().contains("\"system\""));
-        let (version, timeouts) = (Some("2".to_string()), Some("1 s".to_string()));
+        let version = Some("2".to_string());
+        let timeouts = Some("1 s".to_string());
         let system = System { name: "Relay".to_string(), version, model: true, timeouts };
         assert_eq!(named[0].system.take().as_deref(), Some(&system));
         assert_eq!(named, plain);

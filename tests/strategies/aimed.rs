@@ -28,7 +28,8 @@ fn records(text: &str) -> Vec<Record> {
 fn a_schedule_pasted_in_place_of_the_swarm_gives_the_identical_run() {
     for strategy in Registry::built_in().iter().map(|entry| entry.name) {
         for drawn in records(&text(strategy, "0..6", AIMED)) {
-            let (seed, schedule) = (drawn.run.seed, drawn.schedule.expect("it is drawn"));
+            let seed = drawn.run.seed;
+            let schedule = drawn.schedule.expect("it is drawn");
             let seeds = format!("{seed}..{}", seed + 1);
             let pasted = records(&text(strategy, &seeds, &schedule)).remove(0);
             assert_eq!(pasted.trace_hash, drawn.trace_hash, "{strategy}, seed {seed}:\n{schedule}");
@@ -143,7 +144,8 @@ fn a_broken_run_is_replayed_and_shrunk() {
     let said = drawn_verdicts(&Report::of(&records, &[]).rows).expect("the faults are drawn");
     assert!(said.contains(" broken") && !said.contains("none broke"), "{said}");
     let scratch = Scratch::new("aimed-shrink");
-    let (path, seed) = (scratch.write("planted.toml", planted), broken.run.seed.to_string());
+    let path = scratch.write("planted.toml", planted);
+    let seed = broken.run.seed.to_string();
     let replayed = aftermath(&["replay", &path, "--seed", &seed, "--world", "both"]).exits(1);
     let first = broken.schedule.as_deref().and_then(|text| text.lines().nth(1)).expect("a fault");
     assert!(replayed.stdout.contains(first), "{}", replayed.stdout);

@@ -34,7 +34,8 @@ fn credits_that_never_run_out_change_no_event() {
     let fault = "[[fault]]\nmachine-loss = { node = \"count\" }\nat = \"100ms\"\nfor = \"80ms\"";
     let [unbounded, ample] = [0, 1_000].map(|credits| scenario(&small("", credits, fault)));
     for (without, with) in unbounded.cases.iter().zip(&ample.cases) {
-        let (without, with) = (judge(&unbounded, without, 1), judge(&ample, with, 1));
+        let without = judge(&unbounded, without, 1);
+        let with = judge(&ample, with, 1);
         assert_eq!(without.back_pressure, None);
         assert_eq!(with.back_pressure.map(|it| (it.blocked_ns, it.source_lag_ns)), Some((0, 0)));
         assert_eq!((with.trace_hash, with.overhead), (without.trace_hash, without.overhead));
@@ -189,7 +190,8 @@ fn a_source_that_catches_up_at_one_instant_is_in_no_livelock() {
 fn no_drawn_schedule_breaks_or_deadlocks_a_strategy_in_either_world() {
     let draw = "\n[draw]\n\"network.credits\" = [2, 4, 8, 30]\n";
     let mut swarm = scenario(&text_of("scenarios/swarm.toml").replace("\n[draw]\n", draw));
-    (swarm.seeds, swarm.worlds) = (0..seeds(2), Worlds::Both);
+    swarm.seeds = 0..seeds(2);
+    swarm.worlds = Worlds::Both;
     let records = campaign(&swarm).records;
     for record in &records {
         let run = format!("{} / {} / {}", record.run.case, record.run.strategy, record.run.seed);
@@ -206,7 +208,8 @@ fn forks_of_a_sweep_keep_their_credits() {
     let scenario = scenario(&small("", 6, ""));
     for case in &scenario.cases {
         let lengths = Lengths { first_ns: 40 * MS, last_ns: 40 * MS };
-        let (audit_millionths, limit) = (1_000_000, Some(12));
+        let audit_millionths = 1_000_000;
+        let limit = Some(12);
         let sweep = Sweep { case, seed: 1, lengths, audit_millionths, limit, pairs: None, jobs: 1 };
         let swept = sweep.run(&AtomicBool::new(false), &|| {});
         assert!(swept.found.iter().any(|found| found.verdict.is_some()));

@@ -41,8 +41,8 @@ struct Real {
 }
 
 fn real_runs(recipe: &str, case: &str) -> Vec<Real> {
-    let (rows, start) =
-        (text_of("scenarios/data/calibration.csv"), format!("{recipe},\"{case}\","));
+    let rows = text_of("scenarios/data/calibration.csv");
+    let start = format!("{recipe},\"{case}\",");
     let run = |cells: &str| {
         let numbers = Vec::from_iter(cells.split(',').map(|cell| cell.parse::<f64>().unwrap()));
         let [_, inputs_per_s, fault_ms, downtime_ms, lost, duplicates, wrong] = numbers[..] else {
@@ -55,7 +55,8 @@ fn real_runs(recipe: &str, case: &str) -> Vec<Real> {
 
 fn generated(engine: &str, file: &str) -> Table {
     let scratch = Scratch::new("calibration");
-    let (from, out) = (format!("scenarios/clusters/kafka/settings/{file}"), scratch.at("out"));
+    let from = format!("scenarios/clusters/kafka/settings/{file}");
+    let out = scratch.at("out");
     aftermath(&["init", engine, "--from", &from, "--out", &out]).exits(0);
     text_of(&format!("{out}/{engine}.toml")).parse().unwrap()
 }
@@ -63,7 +64,8 @@ fn generated(engine: &str, file: &str) -> Table {
 /// Duplicates depend on the rate, and on the fault's place in an interval. Both are inputs of a real
 /// run, whose load starts with a commit.
 fn with_load_of(real: &Real, mut scenario: Table) -> Table {
-    let (input, rate) = (&mut scenario["input"], real.inputs_per_s as i64);
+    let input = &mut scenario["input"];
+    let rate = real.inputs_per_s as i64;
     let tuples = input["generated"]["tuples"].as_integer().unwrap();
     input["generated"]["tuples"] =
         (tuples * rate / input["rate_per_s"].as_integer().unwrap()).into();
@@ -78,7 +80,8 @@ fn with_load_of(real: &Real, mut scenario: Table) -> Table {
 
 fn simulated(engine: &str, case: &str, file: &str, real: &[Real]) -> Vec<Measures> {
     let words = Vec::from_iter(case.split(", "));
-    let (guarantee, fault) = (words[0], words[words.len() - 1]);
+    let guarantee = words[0];
+    let fault = words[words.len() - 1];
     let name = if engine == "flink" { format!("{guarantee}, {fault}") } else { fault.to_string() };
     let table = generated(engine, file);
     let run = |seed: u64| {
@@ -138,7 +141,8 @@ fn the_simulator_predicts_the_settings_that_it_was_not_fitted_to() {
         let fitted = if is_fitted { "yes" } else { "no" };
         table += &format!("| {title}: {case} | {fitted} | {} |", runs.len());
         for (figure, (nth, digits)) in figures.iter_mut().zip([(0, 1), (2, 0)]) {
-            let ((mean, half), (predicted, _)) = (estimate(&real, nth), estimate(&predicted, nth));
+            let (mean, half) = estimate(&real, nth);
+            let (predicted, _) = estimate(&predicted, nth);
             if mean == 0.0 {
                 table += " 0 | 0 |";
                 continue;

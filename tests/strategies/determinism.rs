@@ -81,7 +81,8 @@ static HASHES: LazyLock<Vec<u64>> = LazyLock::new(|| {
 
 #[test]
 fn the_same_seed_gives_the_same_hash_twice_in_one_process() {
-    let (scenarios, forwards) = (scenarios(), &*HASHES);
+    let scenarios = scenarios();
+    let forwards = &*HASHES;
     // In another order, so that nothing left behind by one run may reach the next.
     let backwards: Vec<_> = RUNS.iter().rev().map(|run| hash(&scenarios, run)).collect();
     for ((run, first), second) in RUNS.iter().zip(forwards).zip(backwards.iter().rev()) {
@@ -193,7 +194,8 @@ fn shows<'t>(text: &'t str, (node, event): &(String, TraceEvent)) -> &'t str {
 /// The first difference is where the two lists of events part, and both sides are shown.
 #[track_caller]
 fn assert_parts_there(a: &RunLog, b: &RunLog) {
-    let (left, right) = (events(a), events(b));
+    let left = events(a);
+    let right = events(b);
     let same = left.iter().zip(&right).take_while(|(a, b)| a == b).count();
     let difference = trace::first_difference(a, b).expect("the runs differ");
     let rest = shows(&difference, &left[same]);
@@ -220,10 +222,12 @@ fn the_first_event_that_a_longer_latency_delays_is_named() {
     config.cluster.network.edges.insert("source -> count".to_string(), longer.clone());
     let mut slower = config.clone();
     slower.cluster.network.edges.insert("count -> format".to_string(), longer);
-    let (a, b) = (run_one(&config, 5, true), run_one(&slower, 5, true));
+    let a = run_one(&config, 5, true);
+    let b = run_one(&slower, 5, true);
     assert_parts_there(&a, &b);
     // Nothing can differ before the first frame on the slow edge has been under way.
-    let (left, right) = (events(&a), events(&b));
+    let left = events(&a);
+    let right = events(&b);
     let same = left.iter().zip(&right).take_while(|(a, b)| a == b).count();
     let (node, _) = &left[same];
     assert_eq!(node, "format", "it is the end of that edge that differs first");
@@ -252,7 +256,8 @@ fn a_single_event_that_differs_is_found_among_thousands() {
 fn a_run_that_ends_early_differs_where_it_ends() {
     let honest = load(HONEST);
     let config = &case(&honest, "keyed count", "amnesia").config;
-    let (a, mut b) = (run_one(config, 0, true), run_one(config, 0, true));
+    let a = run_one(config, 0, true);
+    let mut b = run_one(config, 0, true);
     let all = events(&a);
     let cut = &all[all.len() / 2];
     let order = |event: &TraceEvent| (event.at, event.handler.node, event.handler.number);

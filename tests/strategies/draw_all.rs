@@ -95,7 +95,8 @@ fn every_pipeline_and_kind_of_operator_is_drawn_with_its_options() {
 
 /// The scenario that gives this configuration and nothing else.
 fn written(config: &RunConfig) -> String {
-    let (expect, directory) = (&Expect::default(), &root().join("scenarios"));
+    let expect = &Expect::default();
+    let directory = &root().join("scenarios");
     let heading = Heading { about: "", seeds: 0..1, expect, directory };
     scenario::write(&heading, &RunConfig { swarm: None, ..config.clone() })
 }
@@ -142,7 +143,8 @@ fn every_key_about_the_dataflow_and_its_machines_is_drawn() {
 fn delays_are_drawn_below_and_beyond_the_interval_and_the_timeout() {
     let mut found = BTreeSet::new();
     for config in DRAWN.iter() {
-        let (cluster, timing) = (&config.cluster, &config.cluster.timing);
+        let cluster = &config.cluster;
+        let timing = &config.cluster.timing;
         let skews = cluster.network.latencies().into_values().map(|ns| ("skew", ns));
         let services = config.service_ns.values().map(|ns| ("service", *ns));
         for (delay, ns) in skews.chain(services).chain([("save", cluster.storage.latency.ns())]) {
@@ -260,7 +262,8 @@ fn a_bug_behind_an_option_is_found_replayed_and_shrunk() {
     };
     let seed = (0..200).find(is_broken).expect("a seed finds the bug").to_string();
     let scratch = Scratch::new("draw-all");
-    let (path, small) = (scratch.write("drawn.toml", text), scratch.at("small.toml"));
+    let path = scratch.write("drawn.toml", text);
+    let small = scratch.at("small.toml");
     let replayed = aftermath(&["replay", &path, "--seed", &seed]).exits(1).stdout;
     assert!(replayed.contains("\"sink.kind\" = [\"transactional\"]"), "{replayed}");
     aftermath(&["shrink", &path, "--seed", &seed, "--budget", "40", "--out", &small]).exits(0);

@@ -24,7 +24,8 @@ struct Ran {
 fn run(text: &str) -> Ran {
     let scenario = parse(text, "scenarios/faults.toml");
     let case: &Case = &scenario.cases[0];
-    let (run, reference) = (run_one(&case.config, 0, false), reference_of(&case.config, 0, false));
+    let run = run_one(&case.config, 0, false);
+    let reference = reference_of(&case.config, 0, false);
     let record = judge_logs(&scenario, case, 0, &run, &reference);
     Ran { run, reference, record }
 }

@@ -47,7 +47,8 @@ fn only_amnesia_loses_outputs_and_only_upstream_backup_needs_growing_memory() {
     }
 
     for record in of(&records, "amnesia") {
-        let (seen, counts) = (record.observed, record.counts);
+        let seen = record.observed;
+        let counts = record.counts;
         assert!(seen.gap && counts.lost > 100, "{counts:?}");
         assert!(!seen.duplicates && counts.duplicates == 0, "{counts:?}");
         assert_eq!(seen.value, ValueClass::Diverges);
@@ -57,7 +58,8 @@ fn only_amnesia_loses_outputs_and_only_upstream_backup_needs_growing_memory() {
     for entry in Registry::built_in().iter().filter(|entry| entry.name != "amnesia") {
         let strategy = entry.name;
         for record in of(&records, strategy) {
-            let (seen, counts) = (record.observed, record.counts);
+            let seen = record.observed;
+            let counts = record.counts;
             let trouble = [counts.lost, counts.duplicates, counts.wrong];
             assert_eq!(trouble, [0, 0, 0], "{strategy}");
             assert!(!seen.gap && !seen.duplicates && seen.state_same && seen.settles);
@@ -86,9 +88,11 @@ fn rows(text: &str) -> Vec<Row> {
     let row = |line: &str| {
         let fields: Vec<&str> = line.split(',').collect();
         let number = |text: &str| text.parse::<i64>().expect("a number");
-        let (month, day) = (number(&fields[0][5..7]), number(&fields[0][8..10]));
+        let month = number(&fields[0][5..7]);
+        let day = number(&fields[0][8..10]);
         assert!(fields.len() == 5 && fields[0].starts_with("2001-"), "{line}");
-        let (distance, delay) = (number(fields[3]), number(fields[4]));
+        let distance = number(fields[3]);
+        let delay = number(fields[4]);
         Row {
             // There are 11,323 days from 1970 to 2001, eight of them leap days.
             day: 31 * 365 + 8 + before[month as usize - 1] + day - 1,
@@ -109,7 +113,9 @@ fn windows(rows: &[Row]) -> BTreeMap<(i64, String), (i64, i64, i64)> {
         let week = open.unwrap_or(row.day / 7);
         let (count, sum, max) =
             windows.entry((week, row.origin.clone())).or_insert((0, 0, row.delay));
-        (*count, *sum, *max) = (*count + 1, *sum + row.delay, row.delay.max(*max));
+        *count += 1;
+        *sum += row.delay;
+        *max = row.delay.max(*max);
         open = Some(week.max(row.day / 7));
     }
     windows

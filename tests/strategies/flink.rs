@@ -90,7 +90,8 @@ fn table(outcome: &Outcome) -> String {
             outputs += ", wrong values";
         }
         let traffic = mean(Quantity::BytesPerHopPpm) / 1e4;
-        let (latency, stopped) = (ms(Quantity::LagMean), ms(Quantity::Stopped));
+        let latency = ms(Quantity::LagMean);
+        let stopped = ms(Quantity::Stopped);
         lines.push(format!(
             "| {mode} | {sink} | {state} | {outputs} | {latency} | {traffic:.1} % | {stopped} |"
         ));
@@ -165,7 +166,8 @@ fn killed_once(row: &str) -> Option<(f64, f64)> {
 fn line(points: &[(f64, f64)]) -> (f64, f64) {
     let count = points.len() as f64;
     let mean = |of: fn(&(f64, f64)) -> f64| points.iter().map(of).sum::<f64>() / count;
-    let (x, y) = (mean(|point| point.0), mean(|point| point.1));
+    let x = mean(|point| point.0);
+    let y = mean(|point| point.1);
     let both: f64 = points.iter().map(|(a, b)| (a - x) * (b - y)).sum();
     let slope = both / points.iter().map(|(a, _)| (a - x).powi(2)).sum::<f64>();
     (slope, y - slope * x)

@@ -29,7 +29,8 @@ fn arrivals(config: &RunConfig, seed: u64) -> usize {
 
 #[test]
 fn nothing_is_sent_twice_and_nothing_is_missing() {
-    let (asking, dropping) = (scenario("handshake"), scenario("receiver"));
+    let asking = scenario("handshake");
+    let dropping = scenario("receiver");
     let mut spared = 0;
     for (with, without) in asking.cases.iter().zip(&dropping.cases) {
         let strategy = with.config.strategy.name;

@@ -40,7 +40,8 @@ fn every_strategy_is_clean_and_a_second_failure_ends_as_the_first() {
         assert!(ran.contains(entry.name), "{} does not take part", entry.name);
     }
     for result in &both.cases {
-        let (case, strategy) = (&result.case, &result.strategy);
+        let case = &result.case;
+        let strategy = &result.strategy;
         let conclusive = |status: &str| result.runs.get(status).copied().unwrap_or(0);
         assert!(conclusive("held") > 0, "{case} is inconclusive for {strategy}: {:?}", result.runs);
         assert!(!result.runs.contains_key("inconclusive"), "{case}, {strategy}: {:?}", result.runs);

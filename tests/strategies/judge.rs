@@ -29,7 +29,8 @@ fn an_output_that_another_of_its_key_overtook_is_reordered() {
         let key = run.deliveries[0].payload.key(0);
         let next = run.deliveries.iter().skip(1).position(|it| it.payload.key(0) == key);
         let next = next.expect("a key comes twice") + 1;
-        let (first, second) = (run.deliveries[0].semantic, run.deliveries[next].semantic);
+        let first = run.deliveries[0].semantic;
+        let second = run.deliveries[next].semantic;
         assert!(first.index < second.index);
         run.deliveries.swap(0, next);
     });

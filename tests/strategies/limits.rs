@@ -131,8 +131,10 @@ fn a_violation_before_the_limit_stands() {
     let case = &scenario.cases[0];
     let mut plan = plan(&case.config, 0, 0);
     let limits = &mut Rc::get_mut(&mut plan).expect("no run has it").limits;
-    (limits.memory_bytes, limits.results_bytes) = (1 << 20, 120_000);
-    let (mut log, reference) = (run(&plan, false), reference_of(&case.config, 0, false));
+    limits.memory_bytes = 1 << 20;
+    limits.results_bytes = 120_000;
+    let mut log = run(&plan, false);
+    let reference = reference_of(&case.config, 0, false);
     assert_eq!(judge_logs(&scenario, case, 0, &log, &reference).status, Status::Inconclusive);
     log.deliveries.insert(1, log.deliveries[0].clone());
     assert_eq!(judge_logs(&scenario, case, 0, &log, &reference).status, Status::Broken);
@@ -172,11 +174,12 @@ fn a_correct_strategy_is_inconclusive_wherever_its_run_is_ended() {
     let mut ended = 0;
     for (case, seed) in scenario.cases.iter().flat_map(|c| (0..seeds).map(move |seed| (c, seed))) {
         let case = &*drawn_case(case, seed);
-        let (mut plan, reference) =
-            (plan(&case.config, seed, 0), reference_of(&case.config, seed, false));
+        let mut plan = plan(&case.config, seed, 0);
+        let reference = reference_of(&case.config, seed, false);
         for bytes in (30_000..200_000).step_by(15_000) {
             let limits = &mut Rc::get_mut(&mut plan).expect("no run has it").limits;
-            (limits.memory_bytes, limits.results_bytes) = (1 << 20, bytes);
+            limits.memory_bytes = 1 << 20;
+            limits.results_bytes = bytes;
             let log = run(&plan, false);
             if log.exceeded().is_none() {
                 break;

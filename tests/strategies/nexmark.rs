@@ -63,8 +63,8 @@ fn records() -> Vec<Record> {
 fn only_amnesia_loses_answers_of_queries_without_a_clock() {
     let mut lost: BTreeMap<String, u64> = BTreeMap::new();
     for record in records().iter().filter(|record| record.run.case != Q12) {
-        let (label, counts) =
-            (format!("{}, {}", record.run.case, record.run.strategy), record.counts);
+        let label = format!("{}, {}", record.run.case, record.run.strategy);
+        let counts = record.counts;
         assert_eq!(record.status, Status::Held, "{label}: {:?}", record.reasons);
         assert_eq!((counts.duplicates, counts.wrong, counts.unexpected), (0, 0, 0), "{label}");
         if record.run.strategy == "amnesia" {

@@ -143,7 +143,8 @@ fn a_slow_or_refusing_disk_costs_nothing() {
 #[test]
 fn a_disk_that_lies_is_not_covered_and_who_claims_to_survive_it_is_broken() {
     let lies = device("storage-lose", "", "200ms");
-    let (honest, trusting) = (run(HONEST, &lies), run(TRUSTING, &lies));
+    let honest = run(HONEST, &lies);
+    let trusting = run(TRUSTING, &lies);
     assert_eq!(count(&honest, Status::NotCovered), 20, "{:?}", honest.cases);
     assert_eq!(count(&trusting, Status::Broken), 20, "{:?}", trusting.cases);
     assert!(trusting.records.iter().all(|record| record.counts.wrong > 0));
@@ -153,8 +154,10 @@ fn a_disk_that_lies_is_not_covered_and_who_claims_to_survive_it_is_broken() {
 #[test]
 fn a_torn_write_leaves_nothing_to_come_back_from() {
     let tears = device("storage-tear", "", "200ms");
-    let (honest, trusting) = (run(HONEST, &tears), run(TRUSTING, &tears));
-    let (held, not_covered) = (count(&honest, Status::Held), count(&honest, Status::NotCovered));
+    let honest = run(HONEST, &tears);
+    let trusting = run(TRUSTING, &tears);
+    let held = count(&honest, Status::Held);
+    let not_covered = count(&honest, Status::NotCovered);
     assert_eq!(held + not_covered, 20, "{:?}", honest.cases);
     assert!((10..20).contains(&not_covered), "{not_covered} torn");
     assert_eq!(count(&trusting, Status::Broken), not_covered, "{:?}", trusting.cases);

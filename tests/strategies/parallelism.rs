@@ -153,7 +153,8 @@ fn the_other_instance_sees_and_does_exactly_what_its_reference_does() {
             // and hashes must be equal.
             let until = run.length_ns.min(reference.length_ns);
             assert!(until >= run.plan.systems.workload.end_at);
-            let (here, there) = (seen(&run, 1 - HIT, until), seen(&reference, 1 - HIT, until));
+            let here = seen(&run, 1 - HIT, until);
+            let there = seen(&reference, 1 - HIT, until);
             assert!(here.len() > 150, "{} events", here.len());
             for (here, there) in here.iter().zip(&there) {
                 assert_eq!(here, there, "{strategy}, seed {seed}");

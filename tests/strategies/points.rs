@@ -171,7 +171,8 @@ fn a_crash_before_an_effect_leaves_exactly_those_before_it_done() {
     let reference = run("passive-standby", "");
     let wanted = |event: &&TraceEvent| event.effects.len() >= 3;
     let event = trace(&reference, "count/0/0").iter().filter(wanted).nth(3).expect("4 events");
-    let (number, count) = (event.handler.number, event.effects.len());
+    let number = event.handler.number;
+    let count = event.effects.len();
     let mut sent = BTreeSet::new();
     for effect in 0..=count + 1 {
         let at = format!(
@@ -266,8 +267,10 @@ fn points_are_counted_on_each_machine() {
     let faults =
         format!("{}{}", DISTURBED[0], fault("slow-node = { node = \"count\" }", at, "9ms"));
     let log = run("passive-standby", &faults);
-    let (old, new) = ("count/0/0", "count/0/1");
-    let (before, after) = (marks(&log, old, "checkpoint-cut"), marks(&log, new, "checkpoint-cut"));
+    let old = "count/0/0";
+    let new = "count/0/1";
+    let before = marks(&log, old, "checkpoint-cut");
+    let after = marks(&log, new, "checkpoint-cut");
     assert!(!before.is_empty() && before.len() < 3 && after.len() >= 3, "{before:?} {after:?}");
     assert_eq!(struck(&log).1.at, after[2]);
     // Points are counted over all incarnations of a machine.
@@ -362,8 +365,8 @@ fn a_fault_at_an_unreached_point_changes_nothing() {
         let text = text("passive-standby", &fault(line, at, "40ms"));
         let scenario = parse(&text, "scenarios/points.toml");
         let case = &scenario.cases[0];
-        let (run, reference) =
-            (run_one(&case.config, 0, false), reference_of(&case.config, 0, false));
+        let run = run_one(&case.config, 0, false);
+        let reference = reference_of(&case.config, 0, false);
         assert_eq!((run.hash, run.length_ns), (reference.hash, reference.length_ns));
         let record = judge_logs(&scenario, case, 0, &run, &reference);
         assert_eq!((record.status, record.faults.len()), (Status::Inconclusive, 0));

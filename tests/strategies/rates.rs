@@ -14,7 +14,8 @@ struct Ran {
 fn run(text: &str) -> Ran {
     let scenario = parse(text, "scenarios/rates.toml");
     let case: &Case = &scenario.cases[0];
-    let (run, reference) = (run_one(&case.config, 0, false), reference_of(&case.config, 0, false));
+    let run = run_one(&case.config, 0, false);
+    let reference = reference_of(&case.config, 0, false);
     let record = judge_logs(&scenario, case, 0, &run, &reference);
     Ran { run, record }
 }
@@ -67,8 +68,8 @@ fn heartbeats_until(log: &RunLog, to: u64) -> u64 {
 fn heartbeats_are_lost_with_the_given_probability() {
     for percent in [10, 50, 90] {
         let log = run_one(&heartbeats_lost(percent, 100).config, 0, false);
-        let (lost, sent) =
-            (log.hits()[0].1.touched.heartbeats, heartbeats_until(&log, 19_990_999_999));
+        let lost = log.hits()[0].1.touched.heartbeats;
+        let sent = heartbeats_until(&log, 19_990_999_999);
         let errors = standard_errors(lost, sent, f64::from(percent) / 100.0);
         println!("{percent} %: {lost} of {sent} lost, {errors:.2} standard errors");
         assert!(errors < 3.0, "{percent} %: {lost} of {sent}: {errors}");
@@ -90,7 +91,8 @@ fn detectors_err_as_often_as_theory_predicts() {
         // A heartbeat takes 1 ms. The detector errs when the third missing one is due.
         waits.push(heartbeats_until(&log, suspected - 1_000_000) as f64);
     }
-    let (q, k): (f64, i32) = (0.3, 3);
+    let q: f64 = 0.3;
+    let k: i32 = 3;
     let expected = (1.0 - q.powi(k)) / ((1.0 - q) * q.powi(k));
     let n = waits.len() as f64;
     let mean = waits.iter().sum::<f64>() / n;

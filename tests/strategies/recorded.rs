@@ -19,7 +19,8 @@ fn in_the_example_only_amnesia_loses_orders_and_the_rush_is_there() {
     let mut scenario = load("scenarios/recorded.toml");
     scenario.seeds = 0..3;
     for record in campaign(&scenario).records {
-        let (strategy, counts) = (&record.run.strategy, record.counts);
+        let strategy = &record.run.strategy;
+        let counts = record.counts;
         assert_eq!(record.status, Status::Held, "{strategy}: {:?}", record.reasons);
         assert_eq!(counts.expected, 1_264, "{strategy}: each order has an output");
         assert_eq!(counts.lost > 0, strategy == "amnesia", "{strategy}: {counts:?}");

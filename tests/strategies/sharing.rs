@@ -20,7 +20,8 @@ use std::rc::Rc;
 
 /// The record of a run for which both runs are made from their start.
 fn unshared(scenario: &Scenario, case: &Case, id: RunId) -> Record {
-    let (config, seed) = (&case.config, Seed(id.seed));
+    let config = &case.config;
+    let seed = Seed(id.seed);
     let reference = run(&Rc::new(RunPlan::reference(config, seed)), false);
     let log = run(&Rc::new(RunPlan::build(config, seed, id.stratum.unwrap_or(0))), false);
     record(&Context { scenario, case, worlds: Worlds::Events }, id, &log, &reference)
@@ -36,7 +37,8 @@ fn random_jobs_have_the_same_records_with_and_without_sharing() {
         case.config.swarm.as_mut().expect("it draws faults").aimed = false;
         let own = case.config.cluster.sink.reads;
         let other = if own == Reads::EveryWrite { Reads::Idempotent } else { Reads::EveryWrite };
-        let (shared, id) = (SharedReference::default(), RunId { seed, stratum: None });
+        let shared = SharedReference::default();
+        let id = RunId { seed, stratum: None };
         for reads in [own, other] {
             case.config.cluster.sink.reads = reads;
             let subject = StrategySubject::sharing(&scenario, &case, Worlds::Events, &shared);
@@ -74,9 +76,11 @@ fn scenario() -> Scenario {
 #[test]
 fn a_campaign_has_the_records_of_its_single_runs() {
     let scenarios = [scenario()];
-    let (seeds, worlds) = (Some(0..3), Some(Worlds::Events));
+    let seeds = Some(0..3);
+    let worlds = Some(Worlds::Events);
     let campaign = Campaign { seeds, worlds, jobs: 1, ..Campaign::of(&scenarios) };
-    let (records, [scenario]) = (campaign.run(&|_| ()).records, &scenarios);
+    let records = campaign.run(&|_| ()).records;
+    let [scenario] = &scenarios;
     let runs = scenario.cases.iter().flat_map(|case| (0..3).map(move |seed| (case, seed)));
     let single = runs.map(|(case, seed)| unshared(scenario, case, RunId { seed, stratum: None }));
     assert_eq!(records, Vec::from_iter(single));
@@ -90,8 +94,8 @@ fn only_the_reader_and_the_faults_are_left_out_of_the_key() {
         cases.find(|case| case.name.ends_with(name)).expect(name).config.clone()
     };
     let key = |config| key(&config, Worlds::Events);
-    let (plain, idempotent) =
-        (of("every-write, timing.interval=20ms"), of("idempotent, timing.interval=20ms"));
+    let plain = of("every-write, timing.interval=20ms");
+    let idempotent = of("idempotent, timing.interval=20ms");
     assert_eq!(key(plain.clone()), key(RunConfig { faults: Vec::new(), ..idempotent.clone() }));
     assert_ne!(key(plain.clone()), key(of("every-write, timing.interval=30ms")));
     // A user's strategy may act on the reader.

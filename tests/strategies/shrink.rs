@@ -183,11 +183,13 @@ fn a_property_test_draws_the_same_schedules_and_shrinks_them() {
     let case = &scenario.cases[0];
     let broken = |faults: &[FaultConfig]| {
         let mut case = case.clone();
-        (case.config.faults, case.config.swarm) = (faults.to_vec(), None);
+        case.config.faults = faults.to_vec();
+        case.config.swarm = None;
         let (record, _) = judge(&scenario, &case, id(3));
         record.status == Status::Broken
     };
-    let (first, tried) = (Cell::new(0), Cell::new(0));
+    let first = Cell::new(0);
+    let tried = Cell::new(0);
     let config = Config { cases: 50, max_shrink_iters: 1_000, ..Config::default() };
     let config = Config { failure_persistence: None, ..config };
     let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
@@ -284,7 +286,8 @@ fn the_expectations_of_a_case_stay_in_its_regression() {
     // One instance is the default, so it is not written.
     assert!(!small.text.contains("parallelism"), "{}", small.text);
     // The suggested expectation can replace the existing one.
-    let (said, mended) = ("\nexpect = { lost = 0 }\n", "\n# expect = { status = \"held\", ");
+    let said = "\nexpect = { lost = 0 }\n";
+    let mended = "\n# expect = { status = \"held\", ";
     assert!(small.text.contains(said) && small.text.contains(mended), "{}", small.text);
     let regression = small.text.replace(said, "\n").replace("\n# expect", "\nexpect");
     let scenario = parse(&regression, "scenarios/regression.toml");
@@ -388,7 +391,8 @@ fn the_remaining_tuples_keep_their_times_keys_and_values() {
         let mut some = config.clone();
         some.kept = Kept::numbers(&[0, 3, 4, 17, 99]);
         let some = plan(&some, 4, 0);
-        let (all, kept) = (&whole.systems.workload, &some.systems.workload);
+        let all = &whole.systems.workload;
+        let kept = &some.systems.workload;
         let expected: Vec<_> = [0, 3, 4, 17, 99].map(|number| all.inputs[number].clone()).into();
         assert_eq!(kept.inputs, expected, "{path}");
         assert_eq!(kept.end_at, all.end_at, "{path}");

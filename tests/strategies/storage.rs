@@ -49,8 +49,8 @@ struct Ran {
 fn ran(text: &str, seed: u64) -> Ran {
     let scenario = parse(text, "scenarios/storage.toml");
     let case: &Case = &scenario.cases[0];
-    let (run, reference) =
-        (run_one(&case.config, seed, false), reference_of(&case.config, seed, false));
+    let run = run_one(&case.config, seed, false);
+    let reference = reference_of(&case.config, seed, false);
     let record = judge_logs(&scenario, case, seed, &run, &reference);
     Ran { run, reference, record }
 }
@@ -126,7 +126,8 @@ fn slow_storage_delays_confirmations_and_no_outputs() {
             all.sort_unstable();
             all
         };
-        let (slow, usual) = (durable(&ran.run), durable(&ran.reference));
+        let slow = durable(&ran.run);
+        let usual = durable(&ran.reference);
         let late = slow.iter().zip(&usual).filter(|(slow, usual)| *slow - *usual == 40_000_000);
         assert!(late.count() >= 2, "{strategy}: {slow:?} {usual:?}");
     }

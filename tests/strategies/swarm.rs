@@ -85,7 +85,9 @@ fn a_schedule_pasted_in_place_of_the_swarm_gives_the_identical_trace() {
 #[test]
 fn every_kind_is_drawn_by_some_seed_and_most_seeds_lack_some() {
     let mut drawn: BTreeMap<&str, u32> = BTreeMap::new();
-    let (mut several, mut until_healed, mut schedules) = (0, 0, 0);
+    let mut several = 0;
+    let mut until_healed = 0;
+    let mut schedules = 0;
     for flow in 0..FLOWS.len() {
         for case in &parse(&text(flow, "[faults.swarm]"), PATH).cases {
             for seed in 0..300 {
@@ -130,7 +132,8 @@ fn a_small_swarm_breaks_nothing_and_is_covered() {
         let records: Vec<&Record> = outcome.records.iter().filter(of_kind).collect();
         let runs = records.len();
         let count = |status| records.iter().filter(|record| record.status == status).count();
-        let (held, uncovered) = (count(Status::Held), count(Status::NotCovered));
+        let held = count(Status::Held);
+        let uncovered = count(Status::NotCovered);
         println!("of {runs} runs {held} held and {uncovered} not covered");
         assert!(100 * uncovered <= uncovered_percent * runs, "{uncovered} of {runs} uncovered");
         assert!(100 * held >= held_percent * runs, "only {held} of {runs} held");

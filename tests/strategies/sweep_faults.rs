@@ -45,7 +45,8 @@ fn broken(swept: &Swept) -> Vec<&SweptRun> {
 fn honest_strategies_pass_and_early_ends_agree_with_whole_runs() {
     let faults = Faults::new(&FAULTS, &FAULTS, true).expect("a sweep has these kinds");
     let scenario = load(SCENARIO);
-    let (mut held_early, mut strategies) = (BTreeSet::new(), BTreeSet::new());
+    let mut held_early = BTreeSet::new();
+    let mut strategies = BTreeSet::new();
     for case in &scenario.cases {
         let single = Sweep { limit: Some(3), ..sweep_of(case, 40) };
         for sweep in [single, Sweep { pairs: Some(10), ..sweep_of(case, 40) }] {
@@ -111,7 +112,8 @@ fn a_failing_source_finds_skipped_inputs() {
 
 #[test]
 fn a_pause_finds_an_outlived_lease() {
-    let (case, strategy) = ("two coordinators", "checkpoint-rollback");
+    let case = "two coordinators";
+    let strategy = "checkpoint-rollback";
     let planted = Planted::new("lease-outlived", case, strategy, faults(&[], Pause));
     Planted { length_ms: 85, limit: Some(150), ..planted }.is_found();
 }
@@ -126,7 +128,8 @@ fn a_redelivery_during_a_recovery_finds_an_obeyed_old_command() {
 #[test]
 fn a_kill_after_a_redelivery_finds_an_applied_old_checkpoint() {
     let faults = faults(&[Redelivery], MachineLoss);
-    let (case, strategy) = ("two operators", "passive-standby");
+    let case = "two operators";
+    let strategy = "passive-standby";
     let planted = Planted::new("old-checkpoint-applied", case, strategy, faults);
     Planted { limit: None, pairs: Some(100), ..planted }.is_found();
 }
@@ -150,7 +153,8 @@ fn a_failure_without_effect_is_not_counted() {
 #[test]
 fn the_files_name_both_failures_and_a_scenario_repeats_the_run() {
     let scratch = Scratch::new("redelivered");
-    let (path, out) = (scratch.at("planted.toml"), scratch.at("out"));
+    let path = scratch.at("planted.toml");
+    let out = scratch.at("out");
     let text = format!("plant = \"old-command-obeyed\"\n{}", text_of(SCENARIO));
     std::fs::write(&path, text).expect("the file can be written");
     let mut args = vec!["sweep", &path, "--out", &out, "--second", "--pairs", "40"];

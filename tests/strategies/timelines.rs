@@ -24,7 +24,8 @@ fault = [{ machine-loss = { node = "count" }, at = "1500ms" }]
 fn run(name: &str, strategy: &str, text: &str) -> (Record, Timeline, String) {
     let scratch = Scratch::new(&format!("timeline-{name}-{strategy}"));
     let text = format!("seeds = '0..1'\nstrategies = ['{strategy}']\n{text}");
-    let (file, out) = (scratch.write("job.toml", text), scratch.at("out"));
+    let file = scratch.write("job.toml", text);
+    let out = scratch.at("out");
     aftermath(&["run", &file, "--out", &out]).exits(0);
     let mut runs: Vec<TracedRun> = json_lines(&text_of(&format!("{out}/stories.jsonl")));
     let printed = aftermath(&["replay", &file, "--seed", "0"]).exits(0).stdout;

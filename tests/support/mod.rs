@@ -333,6 +333,7 @@ pub fn files_of(directory: &str) -> Vec<(String, Vec<u8>)> {
 
 /// The distance of `found / of` from a probability, in standard errors.
 pub fn standard_errors(found: u64, of: u64, probability: f64) -> f64 {
-    let (found, of) = (found as f64, of as f64);
+    let found = found as f64;
+    let of = of as f64;
     (found / of - probability).abs() / (probability * (1.0 - probability) / of).sqrt()
 }

@@ -114,7 +114,8 @@ pub fn judge_patched(scenario: &Scenario, seed: u64, operator: &str, patch: &Pat
     let plans =
         [RunPlan::build(&case.config, Seed(seed), 0), RunPlan::reference(&case.config, Seed(seed))];
     let [faulty, reference] = plans.map(|mut plan| {
-        let (patch, operator) = (Rc::clone(patch), operator.to_string());
+        let patch = Rc::clone(patch);
+        let operator = operator.to_string();
         plan.wrap_node = Some(Box::new(move |cx, node| {
             let is_target = cx.plan.operator_of(cx.me).name == operator;
             if is_target { Process::wrap(node, Rc::clone(&patch)) } else { node }

@@ -101,7 +101,8 @@ name = "embedded"
 promises = ["at-least-once"]
 consumer = ["python3", "consumer.py", "the upload ended with exit status: 0"]
 "#;
-    let (file, out) = (scratch.write("consumer.toml", scenario), scratch.at("out"));
+    let file = scratch.write("consumer.toml", scenario);
+    let out = scratch.at("out");
     let ran = crate::support::aftermath(&["run", &file, "--format=json", "--out", &out]).exits(1);
     let record = aftermath_record::load::record(ran.stdout.trim()).expect("one record");
     assert_eq!((record.status, record.counts.unique), (Status::Broken, 1));

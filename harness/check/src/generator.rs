@@ -114,8 +114,8 @@ impl Generator {
             }
             Model::Bank if percent < 50 => Call::new("read", ()),
             Model::Bank => {
-                let (from, amount) =
-                    (self.draw(client, self.keys.len()), self.draw(client, AMOUNT_MAX));
+                let from = self.draw(client, self.keys.len());
+                let amount = self.draw(client, AMOUNT_MAX);
                 self.transfer(client, from, 1 + amount)
             }
             _ => self.next_write(client),

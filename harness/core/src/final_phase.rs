@@ -137,7 +137,8 @@ impl FinalPhase {
             results.push(value);
             self.pending = pending;
         } else {
-            (self.stage, self.pause_ns) = (Stage::BeforeRound, FIRST_PAUSE_NS);
+            self.stage = Stage::BeforeRound;
+            self.pause_ns = FIRST_PAUSE_NS;
         }
     }
 
@@ -174,7 +175,8 @@ impl FinalPhase {
             // This remains only if no later round succeeds.
             Some("the final read lacked values, and failed when it was repeated")
         };
-        (self.previous, self.stage) = (Some(results), Stage::BeforeRound);
+        self.previous = Some(results);
+        self.stage = Stage::BeforeRound;
         let is_stable = self.stable_after_ns.is_some_and(|after| unchanged_ns >= after);
         if self.pending > 0 || !(is_complete || is_stable) {
             self.retry(now_ns);
@@ -251,7 +253,9 @@ mod tests {
         read: impl Fn(Nanos, &[Value]) -> (Vec<Value>, u64),
     ) -> Vec<Operation> {
         let mut generator = Generator::new(Model::Set, 0, false, 1);
-        let (mut now, mut history, mut added) = (0, Vec::new(), Vec::new());
+        let mut now = 0;
+        let mut history = Vec::new();
+        let mut added = Vec::new();
         loop {
             let call = match phase.next(now, 0, &mut generator, &history) {
                 Step::Done => return history,

@@ -89,11 +89,13 @@ pub fn encode(address: &Address) -> Vec<u8> {
             [&family(libc::AF_UNIX), &name[..], end].concat()
         }
         Address::Ip(SocketAddr::V4(address)) => {
-            let (port, ip) = (address.port().to_be_bytes(), address.ip().octets());
+            let port = address.port().to_be_bytes();
+            let ip = address.ip().octets();
             [&family(libc::AF_INET)[..], &port, &ip, &[0; 8]].concat()
         }
         Address::Ip(SocketAddr::V6(address)) => {
-            let (port, ip) = (address.port().to_be_bytes(), address.ip().octets());
+            let port = address.port().to_be_bytes();
+            let ip = address.ip().octets();
             [&family(libc::AF_INET6)[..], &port, &[0; 4], &ip, &[0; 4]].concat()
         }
     }

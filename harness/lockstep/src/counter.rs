@@ -24,13 +24,17 @@ impl World {
         let registers = &mut self.thread(id).registers;
         match call.bytes(registers.rip, 3).as_deref() {
             Ok([0x0f, 0x31, _]) => registers.rip += 2,
-            Ok([0x0f, 0x01, 0xf9]) => (registers.rip, registers.rcx) = (registers.rip + 3, 0),
+            Ok([0x0f, 0x01, 0xf9]) => {
+                registers.rip += 3;
+                registers.rcx = 0;
+            }
             _ if is_lost => {
                 return refuse("a SIGSEGV handler right after `rdtsc` with that signal blocked");
             }
             _ => return Ok(false),
         }
-        (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
+        registers.rax = ticks & 0xffff_ffff;
+        registers.rdx = ticks >> 32;
         if let Some(handler) = &mut self.process(call.process).fault_handler
             && !is_lost
             && !catches_faults(id)
@@ -64,7 +68,8 @@ impl World {
         *handler = Some(FaultHandler { action, is_lost: false });
         self.perform_with(&call.other(SYS_rt_sigaction, &[SIGSEGV as u64, 0, 0, 8]), 1, &action)?;
         let registers = &mut self.thread(id).registers;
-        (registers.rip, registers.rax) = (registers.rip - SYSCALL_BYTES, registers.orig_rax);
+        registers.rip -= SYSCALL_BYTES;
+        registers.rax = registers.orig_rax;
         id.set_registers(registers)?;
         Ok(true)
     }

@@ -25,7 +25,8 @@ impl World {
     }
 
     pub fn adopt_child(&mut self, id: Tracee) -> Result<()> {
-        let (call, child) = (self.call_of(id), id.child()?);
+        let call = self.call_of(id);
+        let child = id.child()?;
         let flags = match call.number {
             SYS_clone => call.int(0),
             SYS_clone3 => call.read_int(call.args[0])?,
@@ -39,7 +40,8 @@ impl World {
         if !is_thread {
             let Process { host, ref files, has_signalfd, fault_handler, .. } =
                 self.processes[&call.process];
-            let (files, parent) = (files.clone(), Some(call.process));
+            let files = files.clone();
+            let parent = Some(call.process);
             let process =
                 Process { host, files, parent, has_signalfd, fault_handler, ..Process::default() };
             self.processes.insert(child, process);

@@ -120,7 +120,8 @@ fn mount((line, nth): (&str, u32)) -> String {
     let plain = |field: &str| Vec::from_iter(field.split(',').filter(is_kept)).join(",");
     let mut fields = Vec::from_iter(line.split(' ').map(plain));
     if let [id, parent, device, root, _, _, _, ..] = &mut fields[..] {
-        (*id, *parent) = (nth.to_string(), "1".into());
+        *id = nth.to_string();
+        *parent = "1".into();
         if device.starts_with("0:") {
             *device = format!("0:{nth}");
         }

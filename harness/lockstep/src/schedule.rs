@@ -29,7 +29,8 @@ const EXITS_WITHIN: i64 = SECOND;
 
 impl World {
     pub fn run(mut self) -> io::Result<Ending> {
-        let (mut last, mut end) = (self.first, i64::MAX);
+        let mut last = self.first;
+        let mut end = i64::MAX;
         while self.status.is_none() && self.time.now < end {
             self.deliver_due()?;
             let Some(id) = self.pick(last) else {
@@ -126,7 +127,8 @@ impl World {
         if let Outcome::Blocked(on_signal) = outcome {
             let Some(result) = self.interrupt(&call, on_signal)? else {
                 let thread = self.thread(id);
-                (thread.is_blocked, thread.idle_calls) = (true, 0);
+                thread.is_blocked = true;
+                thread.idle_calls = 0;
                 // Or a thread that keeps being woken in vain would stop the clock.
                 self.time.now += CALL_NS / 2;
                 return Ok(outcome);
@@ -138,7 +140,8 @@ impl World {
         }
         self.set_alarm(id, None);
         let thread = self.thread(id);
-        (thread.is_blocked, thread.wait) = (false, Wait::default());
+        thread.is_blocked = false;
+        thread.wait = Wait::default();
         if let Outcome::Free(result) | Outcome::Done(result) = outcome {
             thread.registers.rax = result as u64;
             if thread.is_at_entry {

@@ -34,7 +34,8 @@ impl World {
     pub fn call_of(&self, id: Tracee) -> Call {
         let thread = &self.threads[&id];
         let Registers { orig_rax, rdi, rsi, rdx, r10, r8, r9, .. } = thread.registers;
-        let (process, args) = (thread.process, [rdi, rsi, rdx, r10, r8, r9]);
+        let process = thread.process;
+        let args = [rdi, rsi, rdx, r10, r8, r9];
         Call {
             thread: id,
             process,
@@ -64,11 +65,13 @@ impl World {
             if stop == Stop::Loaded {
                 return self.replace_program(id).map(|()| false);
             }
-            let (registers, thread) = (id.registers()?, self.thread(id));
+            let registers = id.registers()?;
+            let thread = self.thread(id);
             let Some(read) = step::lent_time(&thread.registers, &registers) else {
                 return refuse("the GS register");
             };
-            (thread.registers, thread.is_at_entry) = (registers, stop == Stop::Entered);
+            thread.registers = registers;
+            thread.is_at_entry = stop == Stop::Entered;
             self.time.now = self.time.now.max(read);
             match stop {
                 // Only `syscall` leaves its return address there.
@@ -82,7 +85,8 @@ impl World {
                 Stop::Signal(SIGSEGV) if self.read_counter(id)? => return Ok(false),
                 Stop::Signal(taken) => {
                     self.take_signal(id, taken)?;
-                    (signal, may_end_others) = (taken, true);
+                    signal = taken;
+                    may_end_others = true;
                 }
                 _ => return refuse("a 32-bit system call"),
             }
@@ -127,7 +131,8 @@ impl World {
             self.expect(call, Stop::Entered)?;
             id.block_signals(blocked)?;
         }
-        let ([rdi, rsi, rdx, r10, r8, r9], orig_rax) = (call.args, call.number as u64);
+        let [rdi, rsi, rdx, r10, r8, r9] = call.args;
+        let orig_rax = call.number as u64;
         id.set_registers(&Registers { orig_rax, rdi, rsi, rdx, r10, r8, r9, ..entry })?;
         id.finish_call()?;
         self.expect(call, Stop::Returned)?;

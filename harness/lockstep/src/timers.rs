@@ -55,7 +55,8 @@ impl World {
         let [_, b, c, d, ..] = call.args;
         match call.number {
             SYS_timerfd_create => {
-                let (is_wall, level) = (is_wall_clock(call.int(0))?, Arc::default());
+                let is_wall = is_wall_clock(call.int(0))?;
+                let level = Arc::default();
                 let timer = self.add_timer(call, is_wall, Expiry::Counts(Arc::downgrade(&level)));
                 return self.open(call, Kind::Timer(timer, level), call.int(1));
             }
@@ -109,7 +110,8 @@ impl World {
     }
 
     fn create_timer(&mut self, call: &Call) -> Result<()> {
-        let (is_wall, process) = (is_wall_clock(call.int(0))?, &self.processes[&call.process]);
+        let is_wall = is_wall_clock(call.int(0))?;
+        let process = &self.processes[&call.process];
         let id = process.timers.last_key_value().map_or(0, |(id, _)| id + 1);
         let [value, how, target] = match call.args[1] {
             0 => [id.into(), SIGALRM.into(), 0],
@@ -137,7 +139,8 @@ impl World {
     }
 
     fn timer_of(&mut self, call: &Call) -> Result<u64> {
-        let (process, own) = (call.process, &self.processes[&call.process].timers);
+        let process = call.process;
+        let own = &self.processes[&call.process].timers;
         match call.number {
             SYS_timerfd_settime | SYS_timerfd_gettime => match self.subject(call)?.kind {
                 Kind::Timer(number, _) => Ok(number),
@@ -180,7 +183,8 @@ impl World {
         } else {
             self.time.after(timer.host, ns)
         };
-        (timer.next, timer.interval) = ((ns > 0).then_some(next), interval);
+        timer.next = (ns > 0).then_some(next);
+        timer.interval = interval;
         if let Expiry::Counts(level) = &timer.expiry {
             level.upgrade().inspect(|level| level.set(0));
         }

@@ -43,7 +43,8 @@ impl Watchdog {
     /// Starts a turn. Returns the core on which it should run.
     pub fn watch(&self, running: Option<(Tracee, Tracee)>) -> Option<usize> {
         let state = &mut *lock(&self.0);
-        (state.turns, state.running) = (state.turns + 1, running);
+        state.turns += 1;
+        state.running = running;
         state.core
     }
 
@@ -53,7 +54,9 @@ impl Watchdog {
     }
 
     fn patrol(&self, mut cores: Cores) -> ! {
-        let (mut turn, mut ticks_before, mut sleeps) = (0, 0, 0);
+        let mut turn = 0;
+        let mut ticks_before = 0;
+        let mut sleeps = 0;
         loop {
             std::thread::sleep(PERIOD);
             cores.reconsider();
@@ -64,7 +67,9 @@ impl Watchdog {
             let Some((_, fields)) = stat.rsplit_once(") ") else { continue };
             let ticks: u64 = fields.split(' ').skip(11).take(2).flat_map(str::parse::<u64>).sum();
             if turn != state.turns {
-                (turn, ticks_before, sleeps) = (state.turns, ticks, 0);
+                turn = state.turns;
+                ticks_before = ticks;
+                sleeps = 0;
             }
             sleeps = if fields.starts_with(['S', 'Z']) { sleeps + 1 } else { 0 };
             assert!(sleeps < 20 * SLEEPS_MAX, "a traced process was killed from outside the run");

@@ -65,7 +65,8 @@ impl World {
         seed: u64,
         supervisor: Box<dyn Supervisor>,
     ) -> io::Result<World> {
-        let (seed, addresses) = (Seed(seed), Vec::from_iter(hosts.iter().map(|it| it.address)));
+        let seed = Seed(seed);
+        let addresses = Vec::from_iter(hosts.iter().map(|it| it.address));
         let mut world = World {
             time: Time { now: START_NS, clocks: vec![Clock::default(); hosts.len()] },
             hosts,

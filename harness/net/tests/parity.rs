@@ -20,7 +20,8 @@ macro_rules! exercise {
             let mut seen = Vec::new();
             let mut entries: fs::ReadDir = fs::read_dir(&folder).await?;
             while let Some(entry) = entries.next_entry().await? {
-                let (name, length) = (entry.file_name(), entry.metadata().await?.len());
+                let name = entry.file_name();
+                let length = entry.metadata().await?.len();
                 let text = fs::read_to_string(entry.path()).await?;
                 seen.push(format!("{} {length} {text}", name.display()));
             }

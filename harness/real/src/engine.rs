@@ -159,7 +159,8 @@ pub trait Client: Sized {
     /// The id of each message that is not acknowledged. The run is over and its consumers are
     /// dead, so this may consume the messages.
     async fn unacknowledged(&mut self) -> io::Result<Vec<u64>> {
-        let (mut ids, mut last_batch) = (Vec::new(), Instant::now());
+        let mut ids = Vec::new();
+        let mut last_batch = Instant::now();
         loop {
             let leases_have_expired = last_batch.elapsed() > 2 * LEASE;
             let batch = slowly(self.take(256)).await?;

@@ -61,7 +61,8 @@ pub struct Proxy {
 impl Proxy {
     /// One that refuses connections until it is opened.
     pub fn new(to: u16) -> io::Result<Proxy> {
-        let (state, counts) = (watch::Sender::default(), Arc::default());
+        let state = watch::Sender::default();
+        let counts = Arc::default();
         Ok(Proxy { port: Port::draw()?, to, state, counts, listener: None })
     }
 
@@ -76,7 +77,8 @@ impl Proxy {
         if is_open && self.listener.is_none() {
             let listener = bind(self.port.number)?.listen(64)?;
             let to = SocketAddr::from((Ipv4Addr::LOCALHOST, self.to));
-            let (state, counts) = (self.state.clone(), Arc::clone(&self.counts));
+            let state = self.state.clone();
+            let counts = Arc::clone(&self.counts);
             self.listener = Some(tokio::spawn(async move {
                 while let Ok((client, _)) = listener.accept().await {
                     counts.connections.fetch_add(1, Ordering::Relaxed);
@@ -125,8 +127,10 @@ async fn connect(
     let _ = client.set_nodelay(true).and(engine.set_nodelay(true));
     let resets = state.borrow().resets;
     let is_reset = {
-        let ((from_client, to_client), (from_engine, to_engine)) = (client.split(), engine.split());
-        let (requests, answers) = (state.clone(), state.clone());
+        let (from_client, to_client) = client.split();
+        let (from_engine, to_engine) = engine.split();
+        let requests = state.clone();
+        let answers = state.clone();
         tokio::select! {
             // If bytes are let go on at the same instant, they must not get through.
             biased;

@@ -57,7 +57,9 @@ impl Sink {
         let mut select =
             self.0.prepare("select n, id, value from outputs where n > ? order by n")?;
         let row = |row: &rusqlite::Row| {
-            let (number, id, value) = (row.get(0)?, text(row.get_ref(1)?), text(row.get_ref(2)?));
+            let number = row.get(0)?;
+            let id = text(row.get_ref(1)?);
+            let value = text(row.get_ref(2)?);
             Ok(match id.parse() {
                 Ok(id @ 0..) => Row { number, id, value },
                 _ => Row { number, id: -1, value: format!("{value} (with the invalid id `{id}`)") },

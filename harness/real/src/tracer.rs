@@ -110,7 +110,8 @@ pub fn main(mut arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
     if first == TRY_SYNCS || first == TRY_CLOCKS {
         return trial(first == TRY_CLOCKS);
     }
-    let (data, store) = (PathBuf::from(first), PathBuf::from(arguments.next().unwrap_or_default()));
+    let data = PathBuf::from(first);
+    let store = PathBuf::from(arguments.next().unwrap_or_default());
     let mut command = Command::new(arguments.next().unwrap_or_default());
     let status = run_engine(command.args(arguments), data, &store);
     let status =

@@ -53,7 +53,8 @@ fn timestamp(text: &str, column: &mut Clock) {
 
 fn decimal(text: &str) {
     if let Some(decimal) = Decimal::parse(text, 9) {
-        let (ours, float) = (decimal.with(9) as f64 / 1e9, text.parse::<f64>());
+        let ours = decimal.with(9) as f64 / 1e9;
+        let float = text.parse::<f64>();
         let float = float.unwrap_or_else(|_| panic!("{text:?} is no number"));
         assert!((ours - float).abs() <= 1.001e-9 + float.abs() * 1e-12, "{text:?} is {ours}");
     } else {

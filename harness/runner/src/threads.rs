@@ -26,7 +26,8 @@ pub fn in_order<T: Send>(
     compute: impl Fn(usize) -> T + Sync,
     is_last: impl Fn(&T) -> bool + Sync,
 ) -> Vec<T> {
-    let (next, end) = (AtomicUsize::new(0), AtomicUsize::new(count));
+    let next = AtomicUsize::new(0);
+    let end = AtomicUsize::new(count);
     let results = Mutex::new(BTreeMap::new());
     at_once(jobs, &|| {
         loop {

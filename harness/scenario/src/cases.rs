@@ -62,7 +62,8 @@ pub fn read(reader: &Reader, document: &Document, selected: Selected) -> Content
     let Value::Object(table) = &document.value else { return Contents::default() };
     let is_service = ["service", "engine", "nodes"].iter().any(|key| table.contains_key(*key));
     let of_file = reader.schema.header_keys();
-    let (mut header, mut run) = (Map::new(), Map::new());
+    let mut header = Map::new();
+    let mut run = Map::new();
     for (key, value) in table {
         let part = if of_file.contains(&key.as_str()) { &mut header } else { &mut run };
         part.insert(key.clone(), value.clone());
@@ -104,7 +105,8 @@ pub fn read(reader: &Reader, document: &Document, selected: Selected) -> Content
     }
     let all = Multiplier { reader, document, draw, run: Value::Object(run) };
     let points = all.points(&drafts, selected);
-    let (mut cases, mut services) = (Vec::new(), Vec::new());
+    let mut cases = Vec::new();
+    let mut services = Vec::new();
     for Point { draft, name, layers } in &points {
         if is_service {
             services.extend(all.of_service(draft, name, layers))
@@ -180,7 +182,8 @@ struct Multiplier<'a> {
 impl<'a> Multiplier<'a> {
     /// Every selected point of every matrix.
     fn points<'d>(&self, drafts: &'d [Draft], selected: Selected) -> Vec<Point<'d>> {
-        let (reader, document) = (self.reader, self.document);
+        let reader = self.reader;
+        let document = self.document;
         let mut names = BTreeSet::new();
         let mut all = Vec::new();
         let mut total = 0usize;

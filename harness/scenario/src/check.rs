@@ -111,7 +111,8 @@ impl<'a> Checker<'a> {
         is_required: bool,
     ) -> Option<Problem> {
         let limit = |key: &str| schema[key].as_u64().and_then(|n| usize::try_from(n).ok());
-        let (least, most) = (limit("minItems"), limit("maxItems"));
+        let least = limit("minItems");
+        let most = limit("maxItems");
         let length = values.len();
         if least.is_some() && least == most && least != Some(length) {
             let number = least.unwrap_or_default();

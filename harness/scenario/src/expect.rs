@@ -79,7 +79,8 @@ impl Expect {
             all.memory = own.memory.or(all.memory);
             all.observed = own.observed.or(all.observed);
             if own.status.is_some() || own.broken_runs.is_some() {
-                (all.status, all.broken_runs) = (own.status, own.broken_runs);
+                all.status = own.status;
+                all.broken_runs = own.broken_runs;
             }
         }
         all

@@ -370,7 +370,8 @@ impl TryFrom<FaultKeys> for FaultConfig {
 
     fn try_from(keys: FaultKeys) -> Result<FaultConfig, serde_json::Error> {
         let place = keys.what.values().next().cloned().unwrap_or_default();
-        let (place, settings) = (serde_json::from_value(place)?, Value::Object(keys.what));
+        let place = serde_json::from_value(place)?;
+        let settings = Value::Object(keys.what);
         let settings: FaultSettings = serde_json::from_value(settings)?;
         let at = settings.effect().starts_with_run().then_some(FaultAt::Instant(Time(0)));
         let at = at.or(keys.at).ok_or_else(|| serde::de::Error::missing_field("at"))?;

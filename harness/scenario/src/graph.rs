@@ -73,7 +73,8 @@ fn operator(
         }
     }
     settings.check(schema, &schema::operator_table(schema, kind.as_ref()), &path);
-    let (kind, table) = (kind?, settings.get(&path)?.as_object()?);
+    let kind = kind?;
+    let table = settings.get(&path)?.as_object()?;
     let given = table.iter().map(|(key, value)| (key.clone(), plain(value)));
     let options = Options::resolve(kind.options, &given.collect());
     if kind.name == "filter" && settings.get(&format!("{path}.below")).is_some() {
@@ -136,8 +137,10 @@ fn inputs(
     spec: &OperatorSpec,
     names: &[String],
 ) -> Option<Vec<(&'static str, Partitioning)>> {
-    let (from_path, partition_path) = (format!("{path}.from"), format!("{path}.partition"));
-    let (from, words) = (strings(settings, &from_path)?, strings(settings, &partition_path)?);
+    let from_path = format!("{path}.from");
+    let partition_path = format!("{path}.partition");
+    let from = strings(settings, &from_path)?;
+    let words = strings(settings, &partition_path)?;
     if let Some(wrong) = wrong_arity(spec, from.len()) {
         settings.key_error(&from_path, wrong);
         return None;
@@ -180,7 +183,8 @@ fn wrong_arity(spec: &OperatorSpec, inputs: usize) -> Option<Problem> {
         _ if inputs > INPUTS_MAX => (format!("at most {INPUTS_MAX} inputs"), combine),
         _ => return None,
     };
-    let (name, kind) = (spec.name, spec.kind.name);
+    let name = spec.name;
+    let kind = spec.kind.name;
     let message = format!("the kind `{kind}` takes {takes}, but `{name}` has {inputs}");
     Some(Problem::new(message).help(help))
 }
@@ -234,7 +238,8 @@ fn is_connected(settings: &Settings, graph: &Graph) -> bool {
         errors.push((PATH.to_string(), "the dataflow has no operators".to_string(), help.into()));
     }
     for OperatorSpec { name, kind, inputs, .. } in &graph.operators {
-        let (path, is_sink) = (format!("{PATH}.{name}"), matches!(kind.role, Role::Sink));
+        let path = format!("{PATH}.{name}");
+        let is_sink = matches!(kind.role, Role::Sink);
         if !is_sink && !graph.is_read(name) {
             let help =
                 format!("add a sink, such as out = {{ kind = \"sink\", from = \"{name}\" }}");

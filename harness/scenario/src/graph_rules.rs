@@ -109,9 +109,11 @@ fn follow(
     has_watermarks: bool,
 ) -> Result<(), Error> {
     let mut known: BTreeMap<&str, Facts> = BTreeMap::new();
-    let (mut all_instances, mut sink_streams) = (0, 0);
+    let mut all_instances = 0;
+    let mut sink_streams = 0;
     for spec in &graph.operators {
-        let (name, instances) = (spec.name, usize::from(instances(spec.name)));
+        let name = spec.name;
+        let instances = usize::from(instances(spec.name));
         let edges = spec.inputs.iter().map(|&(from, partitioning)| {
             let sender = known[from];
             let is_pairwise = partitioning == Partitioning::Forward && instances > 1;
@@ -304,8 +306,8 @@ fn check_parallelism(
     instances: usize,
 ) -> Result<(), Error> {
     let name = spec.name;
-    let (parallelism, partition) =
-        (format!("pipeline.parallelism.{name}"), format!("{PATH}.{name}.partition"));
+    let parallelism = format!("pipeline.parallelism.{name}");
+    let partition = format!("{PATH}.{name}.partition");
     let has_state = operator.span() != Span::Stateless;
     let is_shuffled =
         edges.iter().any(|edge| matches!(edge.partitioning, Partitioning::Keyed { .. }));

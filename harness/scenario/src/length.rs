@@ -58,7 +58,8 @@ fn days(ns: Nanos) -> String {
 
 /// The waits of a run in which nothing moves, ns. `plan::schedule::still_bound` adds up the same.
 fn waits(config: &RunConfig) -> Vec<(String, Nanos)> {
-    let (network, timing) = (&config.cluster.network, &config.cluster.timing);
+    let network = &config.cluster.network;
+    let timing = &config.cluster.timing;
     let four_times = |all: Nanos, edges: &mut dyn Iterator<Item = Nanos>| {
         edges.fold(all, Nanos::max).saturating_mul(4)
     };

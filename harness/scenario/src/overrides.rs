@@ -54,7 +54,8 @@ pub fn overrides(header: &Settings, source: &str, path: &str, list: &mut Vec<Ove
     let document = header.document;
     for (key, value) in at(&document.value, source).and_then(Value::as_object).into_iter().flatten()
     {
-        let (source, path) = (join(source, key), join(path, key));
+        let source = join(source, key);
+        let path = join(path, key);
         if list.len() >= SETTINGS_MAX {
             let wrong = Problem::new(format!("more than {SETTINGS_MAX} settings"));
             return header.key_error(&source, wrong);

@@ -266,7 +266,8 @@ fn state_behind<'a>(flow: &'a Dataflow, operator: &str) -> Option<&'a str> {
 fn check_parallelism(settings: &Settings, flow: &Dataflow) -> bool {
     let mut is_valid = true;
     for connection in &flow.topology.connections {
-        let (from, to) = (flow.instances(connection.from), flow.instances(connection.to));
+        let from = flow.instances(connection.from);
+        let to = flow.instances(connection.to);
         if !matches!(connection.partitioning, Partitioning::Forward) || to == 1 || from == to {
             continue;
         }

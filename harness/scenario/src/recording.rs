@@ -43,8 +43,11 @@ pub fn read(path: &Path, columns: &[Column], take: Option<u64>) -> Result<Record
         let wrong = whole(&path.display().to_string(), format!("the recorded stream {message}"));
         Err(ReadError::Data(vec![Diagnostic { help, ..wrong }]))
     };
-    let (mut rows, mut symbols, mut problems) = (Vec::new(), Symbols::default(), Vec::new());
-    let (mut left, mut is_empty) = (take.unwrap_or(TUPLES_MAX + 1), true);
+    let mut rows = Vec::new();
+    let mut symbols = Symbols::default();
+    let mut problems = Vec::new();
+    let mut left = take.unwrap_or(TUPLES_MAX + 1);
+    let mut is_empty = true;
     for table in aftermath_tables::tables(path, Layout::new(names[0], &[]))? {
         let table = table?;
         is_empty = false;

@@ -13,7 +13,8 @@ pub fn regions(topology: &Topology, coordinated: &[bool]) -> Vec<Vec<usize>> {
             let (Some(a), Some(b)) = (find(connection.from), find(connection.to)) else { continue };
             if coordinated[a] && coordinated[b] {
                 let merged = region[a].min(region[b]);
-                (region[a], region[b]) = (merged, merged);
+                region[a] = merged;
+                region[b] = merged;
             }
         }
     }

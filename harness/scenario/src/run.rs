@@ -75,7 +75,8 @@ impl Reader<'_> {
             };
             faults::read(settings, &context.with(own, &mixture))
         });
-        let (flow, entry) = (flow?, entry?);
+        let flow = flow?;
+        let entry = entry?;
         let spares = cluster.protection.spares;
         check_spares(settings, flow, spares, &mixture, (entry, &strategy_options));
         let config = RunConfig {

@@ -77,7 +77,8 @@ fn resized(
     cost: impl Fn(u64) -> u64,
 ) -> RunConfig {
     if let InputConfig::Generated { tuples, keys, .. } = &mut config.input {
-        (*tuples, *keys) = (count(*tuples), count(u64::from(*keys)) as u32);
+        *tuples = count(*tuples);
+        *keys = count(u64::from(*keys)) as u32;
     }
     if let Pace::Even { in_ns, .. } = &mut config.pace {
         *in_ns = cost(*in_ns);
@@ -106,7 +107,8 @@ fn distortion(whole: &RunConfig) -> Option<Problem> {
         return Some(Problem::new(message).help("below [source], write watermark_every = \"1s\""));
     }
     let instances = operators.iter().map(|spec| whole.instances(spec.name)).max().unwrap_or(1);
-    let (needed, credits) = (KEYS_MIN * u64::from(instances), whole.cluster.network.credits);
+    let needed = KEYS_MIN * u64::from(instances);
+    let credits = whole.cluster.network.credits;
     let counts = [
         ("keys", keys.into(), needed),
         ("tuples", tuples, needed),

@@ -547,7 +547,9 @@ impl Network {
     /// The same with all edges in one spelling.
     #[must_use]
     pub fn spelt_out(&self) -> Network {
-        let (latencies, jitters, buffers) = (self.latencies(), self.jitters(), self.buffers());
+        let latencies = self.latencies();
+        let jitters = self.jitters();
+        let buffers = self.buffers();
         let edge = |ends: &(String, String)| {
             let latency = latencies.get(ends).copied().map(Time);
             let jitter = jitters.get(ends).copied().map(Time);

@@ -76,8 +76,8 @@ impl<'d> Settings<'d> {
     pub fn place(&self, path: &str) -> Place {
         match self.override_of(path) {
             Some(own) if own.path == path => {
-                let (key, value) =
-                    (self.document.place(&own.key), self.document.place(&own.source));
+                let key = self.document.place(&own.key);
+                let value = self.document.place(&own.source);
                 return Place { key: key.key, value: value.value };
             }
             Some(own) => {

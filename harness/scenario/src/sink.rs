@@ -93,10 +93,12 @@ fn needs_no_timeout(config: &RunConfig, writer: &str) -> Option<Problem> {
 /// A transaction lasts for an interval, until the next barrier. Its commit then takes a save of the
 /// sink and one of the coordinator.
 fn too_short(config: &RunConfig) -> Option<Problem> {
-    let (cluster, network) = (&config.cluster, &config.cluster.network);
+    let cluster = &config.cluster;
+    let network = &config.cluster.network;
     let timeout = cluster.sink.transaction_timeout.ns();
     let hop = network.latencies().into_values().fold(network.latency.ns(), u64::min);
-    let (interval, save) = (cluster.timing.interval.ns(), cluster.storage.latency.ns());
+    let interval = cluster.timing.interval.ns();
+    let save = cluster.storage.latency.ns();
     let needed = interval.saturating_add(save.saturating_mul(2)).saturating_add(HOPS * hop);
     let message = format!(
         "every transaction would time out: a commit takes up to {}, for `timing.interval` ({}), \

@@ -18,8 +18,8 @@ pub fn options(
     strategy: &StrategyEntry,
 ) -> (Options, BTreeMap<String, String>) {
     let value = |option: &str| {
-        let (shared, own) =
-            (format!("strategy.{option}"), format!("strategy.{}.{option}", strategy.name));
+        let shared = format!("strategy.{option}");
+        let own = format!("strategy.{}.{option}", strategy.name);
         // A case is stronger than the file, and options of one strategy are stronger than shared
         // ones.
         let is_stronger = settings.is_set(&shared) && !settings.is_set(&own);

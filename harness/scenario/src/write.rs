@@ -337,7 +337,10 @@ fn input(input: &InputConfig, kept: &Kept, pace: Pace, named: impl Fn(&Path) -> 
             let Columns { key, value, time, malformed, all } = events.columns.clone();
             said.columns = Some(all).filter(|all| !all.is_empty());
             said.recorded = Some(named(&events.file).to_string_lossy().into_owned());
-            (said.key, said.value, said.time, said.malformed) = (Some(key), value, time, malformed);
+            said.key = Some(key);
+            said.value = value;
+            said.time = time;
+            said.malformed = malformed;
             said.take = Some(events.list.len() as u64);
         }
     }
@@ -443,7 +446,8 @@ mod tests {
     #[test]
     fn a_stream_is_named_from_where_a_link_leads() {
         let top = std::env::temp_dir().join(format!("aftermath-{}-links", std::process::id()));
-        let (deep, data) = (top.join("real/deep"), top.join("data"));
+        let deep = top.join("real/deep");
+        let data = top.join("data");
         std::fs::create_dir_all(&deep).unwrap();
         std::fs::create_dir_all(&data).unwrap();
         std::fs::write(data.join("x.csv"), "rows").unwrap();

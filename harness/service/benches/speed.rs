@@ -171,7 +171,8 @@ fn main() {
         }
         plain += measure(on_turmoil);
     }
-    let (plain, mut too_slow) = (report("turmoil::Sim", plain), Vec::new());
+    let plain = report("turmoil::Sim", plain);
+    let mut too_slow = Vec::new();
     if let [_, _, (.., shared), (.., fresh)] = &worlds[..] {
         let cost = fresh.div_duration_f64(*shared);
         println!("fresh globals: {cost:.2} times the processor time, of at most {FRESH_COST_MAX}");

@@ -38,6 +38,8 @@ fn told(seen: &RunResult, packet: Option<&Packet>) -> String {
     let end = |(host, port): &(u16, u16)| {
         format!("{}:{port}", seen.hosts.get(usize::from(*host)).map_or("?", |host| host))
     };
-    let (from, to, ms) = (end(from), end(to), at / 1_000_000);
+    let from = end(from);
+    let to = end(to);
+    let ms = at / 1_000_000;
     format!("at {ms} ms, {from} -> {to}, {bytes} bytes, content {:08x}", *hash as u32)
 }

@@ -28,11 +28,13 @@ pub(crate) fn note_excused(hosts: &[&str]) {
 
 /// Splits the output of a run into the service's own, and the hosts that were excused last.
 pub(crate) fn split(mut stdout: &[u8]) -> (String, String) {
-    let (mut printed, mut hosts) = (Vec::new(), &[][..]);
+    let mut printed = Vec::new();
+    let mut hosts = &[][..];
     while let Some(at) = stdout.windows(EXCUSED.len()).position(|bytes| bytes == EXCUSED) {
         printed.extend_from_slice(&stdout[..at]);
         let mut parts = stdout[at + EXCUSED.len()..].splitn(2, |byte| *byte == b'\n');
-        (hosts, stdout) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+        hosts = parts.next().unwrap_or_default();
+        stdout = parts.next().unwrap_or_default();
     }
     printed.extend_from_slice(stdout);
     (String::from_utf8_lossy(&printed).into_owned(), String::from_utf8_lossy(hosts).into_owned())

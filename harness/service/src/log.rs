@@ -244,7 +244,8 @@ impl Sink {
         }
         let mut log = self.0.lock();
         let at = log.now;
-        let (what, value) = (what.to_string(), value.to_string());
+        let what = what.to_string();
+        let value = value.to_string();
         log.outputs.push(Output { at, input, what, value });
         log.cpu_ns = log.spent_ns;
     }

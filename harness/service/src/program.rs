@@ -37,7 +37,8 @@ pub(crate) fn multi_thread(main: impl FnOnce() -> Task + 'static) -> Task {
     blocking(|| {
         let runtime = Builder::new_multi_thread().worker_threads(WORKERS).enable_all().build();
         runtime.expect("a runtime needs nothing from the real system").block_on(async {
-            let (mut local, mut main) = (LocalSet::new(), main());
+            let mut local = LocalSet::new();
+            let mut main = main();
             // Within `run_until`, tokio would forbid `block_in_place`.
             let _within = local.enter();
             poll_fn(|cx| {

@@ -174,7 +174,8 @@ fn run_here<T: Transferable>(
             return T::impossible(format!("cannot spawn the thread of a run: {error}"));
         }
     };
-    let (mut turns, mut checks) = (0, 0);
+    let mut turns = 0;
+    let mut checks = 0;
     loop {
         match told.recv_timeout(Duration::from_millis(1000 / CHECKS_PER_S)) {
             Ok(seen) => return seen,

@@ -168,7 +168,8 @@ impl Way {
             self.shares_globals.fetch_or(shares_globals, Relaxed);
             return answer;
         }
-        let (status, last) = (output.status, last_lines(&text));
+        let status = output.status;
+        let last = last_lines(&text);
         match exit::undecided(status, &excused) {
             Some(why) => T::impossible(format!("{why}. Its last output:\n{last}")),
             None => Err(RunError::from(format!(

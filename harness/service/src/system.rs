@@ -153,7 +153,9 @@ impl System {
             while let Some(input) = inputs.next().await {
                 // A call that has ended keeps its memory until it is joined.
                 while calls.try_join_next().is_some() {}
-                let (send, answers, id) = (Rc::clone(&send), inputs.answers.clone(), input.id);
+                let send = Rc::clone(&send);
+                let answers = inputs.answers.clone();
+                let id = input.id;
                 calls.spawn_local(async move {
                     match timeout(answers.patience(), send(input)).await {
                         Ok(Ok(_)) => answers.accepted(id),

@@ -88,10 +88,12 @@ impl ExploredCase {
     /// The builder calls that repeat the [example](Self::example), in place of `explore`.
     pub fn reproduction(&self) -> String {
         let Example { case, record, .. } = &self.0.example;
-        let (config, seed) = (&case.config, record.run.seed);
+        let config = &case.config;
+        let seed = record.run.seed;
         let variant = config.variant.map(|variant| format!(".variants(&[{variant:?}])"));
         let faults: String = config.faults.iter().map(fault_call).collect();
-        let (variant, inputs) = (variant.unwrap_or_default(), only_call(&config.kept));
+        let variant = variant.unwrap_or_default();
+        let inputs = only_call(&config.kept);
         format!("{variant}.seeds({seed}..{}){inputs}{faults}.run()", seed + 1)
     }
 
@@ -151,7 +153,8 @@ impl fmt::Display for Explored {
 impl fmt::Display for ExploredCase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Findings { verdict, coverage, example } = &self.0;
-        let (name, status) = (verdict.name(), words::status(verdict.status));
+        let name = verdict.name();
+        let status = words::status(verdict.status);
         write!(f, "{}: case {} under {}: {status}", name.scenario, name.case, name.strategy)?;
         match (coverage.runs, example.record.status) {
             (0, _) => writeln!(f, " without any fault")?,
@@ -169,7 +172,8 @@ impl fmt::Display for ExploredCase {
         f.write_str(&indented(&lines.join("\n")))?;
         if let Some(Shrinking { faults_before, runs, is_smallest }) = example.shrinking {
             let config = &example.case.config;
-            let (all, kept) = (config.input.tuples(), example.record.inputs);
+            let all = config.input.tuples();
+            let kept = example.record.inputs;
             let inputs = kept.map(|kept| format!(" and {kept} of {}", plural(all, "input")));
             writeln!(
                 f,

@@ -125,7 +125,8 @@ impl Scenario {
     /// there is nothing to run.
     #[track_caller]
     pub fn run(&self) -> Results {
-        let (name, scenario) = (self.path.display(), self.read());
+        let name = self.path.display();
+        let scenario = self.read();
         assert!(
             cfg!(feature = "full") || scenario.cases.is_empty(),
             "{name} runs recovery strategies, and `aftermath-sim` runs services only; \

@@ -101,12 +101,14 @@ impl Budget {
     /// # Errors
     /// A text that is no budget for such runs.
     pub fn parse_for(pattern: &str, text: &str, has_history: bool) -> Result<Budget, BudgetError> {
-        let (pattern, text) = (pattern.to_string(), text.to_string());
+        let pattern = pattern.to_string();
+        let text = text.to_string();
         let wrong = |problem| BudgetError { pattern: pattern.clone(), text: text.clone(), problem };
         let Some(at) = text.find(['<', '>', '=']) else {
             return Err(wrong(Problem::Limit(LimitError::NoSign)));
         };
-        let (mut left, mut right) = (text[..at].trim().to_string(), text[at..].to_string());
+        let mut left = text[..at].trim().to_string();
+        let mut right = text[at..].to_string();
         // Of the two spellings of a name, the one with the unit takes plain numbers.
         let in_ms = left.strip_prefix("recovery_ms.").map(|rest| format!("recovery.{rest}"));
         if let Some(name) = &in_ms {
@@ -158,8 +160,8 @@ impl Budget {
     }
 
     fn violation(&self, row: &Row) -> Option<String> {
-        let (values, unmentioned) =
-            (row.values.get(&self.quantity), unmentioned(&self.quantity).number());
+        let values = row.values.get(&self.quantity);
+        let unmentioned = unmentioned(&self.quantity).number();
         let number = |nth: usize| {
             let value = values.and_then(|values| values.get(nth));
             value.and_then(Value::number).or(unmentioned)
@@ -196,7 +198,8 @@ impl Budget {
 
     /// A number that exceeds it. A time is rounded, unless it would then seem to keep the budget.
     fn shown(&self, number: Number) -> String {
-        let (name, value) = (&self.quantity, Value::Number(number));
+        let name = &self.quantity;
+        let value = Value::Number(number);
         match (unit(name), number) {
             (Unit::Nanoseconds, Number::Exactly(ns)) => {
                 // Rounding moves a time by less than 1 % and 5 µs.
@@ -306,7 +309,8 @@ mod tests {
     fn judged(budget: &str, quantity: &str, values: &[Value]) -> Result<(), String> {
         let values = BTreeMap::from([(quantity.to_string(), values.to_vec())]);
         let seeds = 0..values[quantity].len() as u64;
-        let (definitions, settings) = (Definitions::default(), Settings::new());
+        let definitions = Definitions::default();
+        let settings = Settings::new();
         let row = Row { seeds, strata: None, values, definitions, settings };
         let budget = Budget::parse("*", budget).expect("a budget");
         budget.exceeded(&name(), &row).map_or(Ok(()), Err)
@@ -361,7 +365,8 @@ mod tests {
 
     #[test]
     fn a_cause_of_which_nothing_was_sent_counts_as_zero() {
-        let (name, values) = ("overhead.messages.state", [Value::Nothing, exactly(2)]);
+        let name = "overhead.messages.state";
+        let values = [Value::Nothing, exactly(2)];
         for kept in ["overhead.messages.state.mean <= 1", "overhead.messages.state.min = 0"] {
             assert_eq!(judged(kept, name, &values), Ok(()), "{kept}");
         }

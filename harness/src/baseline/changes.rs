@@ -173,7 +173,8 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
         };
         let differ = both.iter().filter_map(|(run, old, new)| {
             let is_never = never_ends(quantity, before, *old) && never_ends(quantity, now, *new);
-            let (old, new) = (value(before, *old), value(now, *new));
+            let old = value(before, *old);
+            let new = value(now, *new);
             let effect = (old != new).then(|| Effect::of(quantity, &old, &new, tolerances))?;
             let effect = if is_never { effect.min(Effect::Derived) } else { effect };
             Some(Differ { run: *run, old, new, effect })
@@ -229,9 +230,11 @@ fn summarised(quantity: &str, differ: &[Differ], effect: Effect, of: usize) -> S
     };
     let larger = |a, b| if size(b) > size(a) { b } else { a };
     let most = alike.iter().copied().reduce(larger).expect("a run has the effect");
-    let (old_text, new_text) = (most.old.rounded(quantity), most.new.rounded(quantity));
+    let old_text = most.old.rounded(quantity);
+    let new_text = most.new.rounded(quantity);
     let by = numbers(most).filter(|(old, _)| *old > 0).map_or(String::new(), |(old, new)| {
-        let (sign, by) = (if new > old { '+' } else { '-' }, new.abs_diff(old) as f64);
+        let sign = if new > old { '+' } else { '-' };
+        let by = new.abs_diff(old) as f64;
         let by = match unit(quantity) {
             Unit::Millionths => format!("{} pp", amount(by / 1e4)),
             unit if old_text == new_text => in_unit(unit, by),
@@ -244,7 +247,9 @@ fn summarised(quantity: &str, differ: &[Differ], effect: Effect, of: usize) -> S
         count if count == of => format!(" in all {of} runs"),
         count => format!(" in {count} of {of} runs"),
     };
-    let (title, seed, words) = (title(quantity), seed_name(most.run), effect.words());
+    let title = title(quantity);
+    let seed = seed_name(most.run);
+    let words = effect.words();
     format!("{title} {old_text} → {new_text} ({by}{seed}): {words}{count}")
 }
 
@@ -253,7 +258,8 @@ fn told(quantity: &str, differ: &[Differ], of: usize) -> String {
     let first = &differ[0];
     let runs_of: Vec<Run> = differ.iter().map(|differ| differ.run).collect();
     if differ.iter().all(|other| (&other.old, &other.new) == (&first.old, &first.new)) {
-        let (old, new) = (first.old.shown(quantity), first.new.shown(quantity));
+        let old = first.old.shown(quantity);
+        let new = first.new.shown(quantity);
         return format!("{quantity} {old} → {new} ({})", runs(&runs_of, of));
     }
     let mut named: Vec<String> = differ
@@ -278,7 +284,8 @@ fn told(quantity: &str, differ: &[Differ], of: usize) -> String {
 /// "+1ms", if all runs have changed by as much.
 fn steady(quantity: &str, differ: &[Differ]) -> Option<String> {
     let by = |differ: &Differ| {
-        let (old, new) = (exact(&differ.old)?, exact(&differ.new)?);
+        let old = exact(&differ.old)?;
+        let new = exact(&differ.new)?;
         Some((new > old, new.abs_diff(old)))
     };
     let (more, first) = by(&differ[0])?;
@@ -326,7 +333,8 @@ mod tests {
         let values = list.iter().map(|(name, values)| {
             (name.to_string(), values.iter().map(|n| value(name, *n)).collect())
         });
-        let (seeds, definitions) = (0..list[0].1.len() as u64, Definitions::default());
+        let seeds = 0..list[0].1.len() as u64;
+        let definitions = Definitions::default();
         Row {
             seeds,
             strata: None,
@@ -341,8 +349,8 @@ mod tests {
     }
 
     fn changes(before: Row, now: Row) -> Vec<(String, bool)> {
-        let (before, now) =
-            (Rows::from([(name("base"), before)]), Rows::from([(name("base"), now)]));
+        let before = Rows::from([(name("base"), before)]);
+        let now = Rows::from([(name("base"), now)]);
         let compared = Compared { before: &before, now: &now, asked: &|_| true, tolerances: &[] };
         let told = |change: &Change| (text(change), change.effect == Effect::Note);
         compare(&compared).iter().map(told).collect()
@@ -410,7 +418,8 @@ mod tests {
 
     #[test]
     fn other_seeds_are_told_and_the_common_ones_compared() {
-        let (before, mut now) = (row(&[("lost", &[1, 2, 3])]), row(&[("lost", &[2, 5])]));
+        let before = row(&[("lost", &[1, 2, 3])]);
+        let mut now = row(&[("lost", &[2, 5])]);
         now.seeds = 1..3;
         let texts: Vec<String> = changes(before, now).into_iter().map(|(text, _)| text).collect();
         assert_eq!(

@@ -172,7 +172,8 @@ fn problem(text: &str, error: &toml::de::Error) -> String {
 /// Where the line begins above which people write.
 fn marker(text: &str) -> Option<usize> {
     let is_line = |at: &usize| {
-        let (before, after) = (&text[..*at], &text[at + MARKER.len()..]);
+        let before = &text[..*at];
+        let after = &text[at + MARKER.len()..];
         (before.is_empty() || before.ends_with('\n'))
             && (after.is_empty() || after.starts_with(['\n', '\r']))
     };
@@ -206,7 +207,8 @@ fn rows(value: &toml::Value) -> Result<Rows, String> {
     for (scenario, cases) in table(value, "measured")? {
         for (case, strategies) in table(cases, scenario)? {
             for (strategy, measured) in table(strategies, case)? {
-                let (scenario, case) = (scenario.clone(), case.clone());
+                let scenario = scenario.clone();
+                let case = case.clone();
                 let name = CaseName { scenario, case, strategy: strategy.clone() };
                 let row = row(table(measured, strategy)?).map_err(|e| format!("{name}: {e}"))?;
                 rows.insert(name, row);
@@ -288,7 +290,8 @@ pub const RUNS_MAX: usize = 100_000;
 
 fn range(text: &str) -> Option<Range<u64>> {
     let (from, to) = text.split_once("..")?;
-    let (from, to) = (from.parse().ok()?, to.parse().ok()?);
+    let from = from.parse().ok()?;
+    let to = to.parse().ok()?;
     (from <= to).then_some(from..to)
 }
 

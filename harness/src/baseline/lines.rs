@@ -33,7 +33,8 @@ fn about(name: &str, values: &[Value]) -> Option<String> {
     let numbers = values.iter().filter_map(Value::number);
     let mut sorted: Vec<u64> = numbers.map(Number::at_least).collect();
     sorted.sort_unstable();
-    let (first, last) = (*sorted.first()?, *sorted.last()?);
+    let first = *sorted.first()?;
+    let last = *sorted.last()?;
     let sum: u128 = sorted.iter().map(|value| u128::from(*value)).sum();
     let mean = (sum / sorted.len() as u128) as u64;
     let at = |percent| sorted[rank(sorted.len(), percent)];

@@ -59,7 +59,8 @@ pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageE
     }
     // Ctrl-C must find a handler once the folder exists.
     let stop = interrupt::listen();
-    let (plan, programs) = (&CampaignPlan::of(&blocks), &named_programs(&scenarios));
+    let plan = &CampaignPlan::of(&blocks);
+    let programs = &named_programs(&scenarios);
     let worked = CampaignFolder::open(&args.out, plan, shard, programs, |folder| {
         let mut output = Output::default();
         for scenario in &scenarios {
@@ -162,7 +163,8 @@ impl Session<'_> {
             let earlier = Disagreement { replay: replay.clone(), difference: String::new() };
             return disagree(&ended.disagreement.unwrap_or(earlier), summary.disagreements);
         }
-        let (done, planned) = (summary.report.runs, ended.planned);
+        let done = summary.report.runs;
+        let planned = ended.planned;
         if done < planned {
             complain(&format!(
                 "{}: {done} of {planned} runs are done and written to {}; run the same command \
@@ -195,7 +197,8 @@ impl Session<'_> {
         let count = |units: &mut dyn Iterator<Item = Unit>| -> u64 {
             units.map(|unit| unit.runs.end - unit.runs.start).sum()
         };
-        let (planned, to_do) = (count(&mut own()), count(&mut missing()));
+        let planned = count(&mut own());
+        let to_do = count(&mut missing());
         let part = match self.shard {
             Shard::WHOLE => String::new(),
             shard => format!(" in shard {shard}"),
@@ -216,7 +219,8 @@ impl Session<'_> {
         let progress = Progress::new(to_do);
         let disagreement: Mutex<Option<Disagreement>> = Mutex::new(None);
         let timelines = Mutex::new(Vec::new());
-        let (broken, unwritten) = (AtomicBool::new(false), AtomicBool::new(false));
+        let broken = AtomicBool::new(false);
+        let unwritten = AtomicBool::new(false);
         let late = || self.args.time_limit.is_some_and(|limit| progress.elapsed() >= limit);
         let finished = |unit: &Unit, runs: Vec<JudgedRun>| {
             let fails = |run: &&JudgedRun| expected[unit.block].fails(&run.record);

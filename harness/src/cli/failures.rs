@@ -221,7 +221,9 @@ mod tests {
         let here = Path::new(".");
         let scenarios =
             [scenario::parse(LOSES, "loses.toml", here, &registry).expect("it is valid")];
-        let (seeds, strategies, worlds) = (None, Vec::new(), None);
+        let seeds = None;
+        let strategies = Vec::new();
+        let worlds = None;
         let campaign = Campaign { scenarios: &scenarios, seeds, strategies, jobs: 1, worlds };
         let records = campaign.run(&|_| ()).records;
         let kind = FailureKind::of(&records[0]);

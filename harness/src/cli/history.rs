@@ -121,7 +121,8 @@ fn load(args: &HistoryArgs) -> Result<HistoryFile, Diagnostic> {
 /// ends with the process.
 fn check_in_time(args: &HistoryArgs, options: CheckOptions, file: &Arc<HistoryFile>) -> Explained {
     let budget = Budget { steps: args.steps, memory_bytes: args.memory.saturating_mul(1 << 20) };
-    let (model, shared) = (args.model, Arc::clone(file));
+    let model = args.model;
+    let shared = Arc::clone(file);
     let check = move || check_with(model, &options, budget, &shared.operations);
     let Some(timeout) = args.timeout else { return check() };
     let (sender, receiver) = mpsc::channel();
@@ -206,7 +207,8 @@ fn json_line(model: Model, level: Option<&str>, file: &HistoryFile, checked: &Ex
     let report = &checked.report;
     let anomalies = anomalies(report).map(|(anomaly, is_allowed)| {
         let witness = anomaly.witness.iter().map(|index| {
-            let (operation, (invoked, completed)) = (&file.operations[*index], file.lines[*index]);
+            let operation = &file.operations[*index];
+            let (invoked, completed) = file.lines[*index];
             json!({
                 "process": operation.client,
                 "text": operation.to_string(),

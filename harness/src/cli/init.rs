@@ -343,7 +343,8 @@ mod tests {
         }
 
         fn args(&self, source: Option<&str>) -> InitArgs {
-            let (out, source) = (Some(self.0.clone()), source.map(String::from));
+            let out = Some(self.0.clone());
+            let source = source.map(String::from);
             InitArgs { template: None, out, source, from: None }
         }
     }
@@ -389,7 +390,8 @@ mod tests {
     #[test]
     fn a_file_that_appears_after_the_check_is_kept_and_ours_are_removed() {
         let folder = Unused::new("race");
-        let (ours, theirs) = (folder.0.join("ours"), folder.0.join("theirs"));
+        let ours = folder.0.join("ours");
+        let theirs = folder.0.join("theirs");
         create_all(&[(theirs.clone(), "theirs".into())]).unwrap();
         let files = [(ours.clone(), "new".into()), (theirs.clone(), "new".into())];
         assert!(create_all(&files).unwrap_err().contains("theirs"));

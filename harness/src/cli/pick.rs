@@ -35,7 +35,8 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
     set_mode(&mut scenarios, args.selection.deterministic)?;
     keep_cases(&mut scenarios, &args.case)?;
     known(&args.selection.strategy, &scenarios, registry)?;
-    let (scenario, campaign) = (&scenarios[0], args.selection.campaign(&scenarios));
+    let scenario = &scenarios[0];
+    let campaign = args.selection.campaign(&scenarios);
     let blocks = campaign.blocks();
     let has_history = blocks.iter().any(|block| block.case.has_workload());
     let requirements = Requirements::new(args.guarantee, &args.require, args.least, has_history);

@@ -28,8 +28,11 @@ pub fn count() -> ProgressBar {
 
 /// Watches the reading of a file or folder. A read of less than a second shows nothing.
 pub fn reading(name: &str, size: Option<u64>) -> Box<dyn FnMut(u64)> {
-    let (clock, name) = (ProgressBar::hidden(), clean(name));
-    let (mut bar, mut read, mut due_s) = (None, 0, EVERY_S);
+    let clock = ProgressBar::hidden();
+    let name = clean(name);
+    let mut bar = None;
+    let mut read = 0;
+    let mut due_s = EVERY_S;
     let watched = std::io::stderr().is_terminal();
     Box::new(move |bytes| {
         read += bytes;
@@ -80,7 +83,8 @@ impl Progress {
         let style = "{wide_bar} {pos}/{len} runs, {per_sec}, {msg}, {eta} left";
         let bar = shown(ProgressBar::new(runs), style);
         bar.set_message("0 failures");
-        let (done, failures) = (AtomicU64::new(0), AtomicU64::new(0));
+        let done = AtomicU64::new(0);
+        let failures = AtomicU64::new(0);
         Progress { bar, watched, runs, done, failures, due_s: AtomicU64::new(EVERY_S) }
     }
 

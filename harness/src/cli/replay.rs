@@ -195,7 +195,8 @@ fn check_stretch(args: &ReplayArgs, record: &Record) -> Result<(), UsageError> {
     else {
         return Ok(());
     };
-    let (from, length) = (seconds(stretch.start), seconds(record.length_ns));
+    let from = seconds(stretch.start);
+    let length = seconds(record.length_ns);
     Err(wrong(format!("--stretch begins at {from}, but the run lasts only {length}")))
 }
 

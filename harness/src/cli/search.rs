@@ -93,7 +93,8 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
     for curve in &curves {
         let mut values = curve.seen.iter();
         if let Some((units, _)) = values.find(|(_, seen)| seen.doubtful > 0 && !seen.any()) {
-            let ((case, strategy), value) = (&curve.name, args.from.with(*units));
+            let (case, strategy) = &curve.name;
+            let value = args.from.with(*units);
             complain(&format!(
                 "inconclusive: runs of {case} / {strategy} with {} = {value} failed or lack \
                  evidence, so the threshold may be elsewhere; `run` with that value prints the \

@@ -192,7 +192,8 @@ pub fn describe(scenario: &Scenario, campaign: &Campaign) -> String {
         .map_or(String::new(), |most| format!(", {} of the fault", plural(most.into(), "instant")));
     let runs = plural(blocks.iter().map(Block::runs).sum(), "run");
     let notes = sample(&blocks) + &virtual_time(&blocks);
-    let (name, about) = (&scenario.name, &scenario.about);
+    let name = &scenario.name;
+    let about = &scenario.about;
     let colon = if about.is_empty() { "" } else { ": " };
     let left_out: String =
         left_out(scenario).into_iter().map(|line| format!("  {line}\n")).collect();

@@ -20,7 +20,8 @@ pub fn run(scenarios: &[Scenario]) -> Result<Exit, UsageError> {
             other.path
         )));
     }
-    let (mut output, mut exit) = (Output::default(), Exit::Held);
+    let mut output = Output::default();
+    let mut exit = Exit::Held;
     for scenario in scenarios {
         let mut tested: Vec<&ServiceCase> = Vec::new();
         for case in &scenario.services {

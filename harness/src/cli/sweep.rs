@@ -134,7 +134,8 @@ fn chosen<'a>(scenario: &'a Scenario, args: &SweepArgs) -> Result<Vec<&'a Case>,
         cases.retain(|case| case.name == name);
         if cases.is_empty() {
             let names = distinct(scenario.cases.iter().map(|case| case.name.clone()));
-            let (path, names) = (&scenario.path, names.join(", "));
+            let path = &scenario.path;
+            let names = names.join(", ");
             return Err(format!("{path} has no case `{name}`; there are: {names}"));
         }
     }
@@ -178,7 +179,8 @@ fn account(sweep: &Sweep, faults: &Faults, swept: &Swept) -> String {
         format!("{} ({:.1} %)", count(is), 100.0 * count(is) as f64 / runs.max(1) as f64)
     };
     let Lengths { first_ns, last_ns } = sweep.lengths;
-    let (first, last) = (format_duration(first_ns), format_duration(last_ns));
+    let first = format_duration(first_ns);
+    let last = format_duration(last_ns);
     let (unit, away) = match sweep.pairs {
         Some(_) if first_ns != last_ns => ("pairs of failures", format!("{first} and then {last}")),
         Some(_) => ("pairs of failures", last),
@@ -206,7 +208,8 @@ fn account(sweep: &Sweep, faults: &Faults, swept: &Swept) -> String {
     if let Some(limit) = sweep.limit {
         let [all, tested] = [None, Some(limit)].map(|it| faults.kinds_tested(&swept.points, it));
         if tested < all {
-            let (left_out, all) = (all - tested, plural(all as u64, "kind"));
+            let left_out = all - tested;
+            let all = plural(all as u64, "kind");
             let _ = writeln!(text, "  --limit {limit} left out {left_out} of {all} of points");
         }
     }
@@ -309,7 +312,8 @@ impl Total {
             return Ok(Exit::Bug);
         }
         if self.interrupted {
-            let (runs, out) = (self.runs, args.out.display());
+            let runs = self.runs;
+            let out = args.out.display();
             complain(&format!("interrupted: {} done and written to {out}\n", plural(runs, "run")));
             return Ok(Exit::Interrupted);
         }

@@ -41,21 +41,24 @@ pub fn sweep(args: &SweepArgs, scenario: &Scenario) -> Result<Exit, UsageError> 
         complain("nothing ran: the scenario has no case under these variants\n");
         return Ok(Exit::NothingRan);
     }
-    let (seed, crashes) =
-        (args.seed.unwrap_or(scenario.seeds.start), crashes(args).map_err(wrong)?);
+    let seed = args.seed.unwrap_or(scenario.seeds.start);
+    let crashes = crashes(args).map_err(wrong)?;
     let sweeps = cases.iter().map(|case| ServiceSweep::new(scenario, case, seed, &crashes));
     let sweeps = sweeps.collect::<Result<Vec<_>, _>>().map_err(wrong)?;
     let stop = interrupt::listen();
     let _folder = Folder::of_report(&args.out)?;
     let planned = sweeps.iter().map(|sweep| sweep.runs() as u64).sum();
-    let (bar, mut output) = (progress::bar(planned), Output::default());
-    let (mut records, mut verdicts) = (Vec::new(), Vec::new());
+    let bar = progress::bar(planned);
+    let mut output = Output::default();
+    let mut records = Vec::new();
+    let mut verdicts = Vec::new();
     for (number, sweep) in sweeps.iter().enumerate() {
         let mut swept = sweep.run(jobs(args.jobs), stop, &|| bar.inc(1));
         write_replays(args, scenario, (number, sweep), &mut swept)?;
         bar.suspend(|| output.print(&harmless(&sweep.table(&swept).render(rows_max(args.all)))));
         if swept.len() == sweep.runs() {
-            let (expected, mut verdict) = (Expected::default(), CaseVerdict::default());
+            let expected = Expected::default();
+            let mut verdict = CaseVerdict::default();
             swept.iter().for_each(|record| verdict.add(&expected, record));
             verdicts.push(verdict.result(&expected, swept[0].run.case_name()));
         }
@@ -77,7 +80,8 @@ pub fn sweep(args: &SweepArgs, scenario: &Scenario) -> Result<Exit, UsageError> 
     let page = write::write_report(&args.out, &report, lines).map_err(wrong)?;
     output.print(&format!("\nreport: {}\n", page.display()));
     if verdicts.len() < sweeps.len() {
-        let (done, out) = (records.len(), args.out.display());
+        let done = records.len();
+        let out = args.out.display();
         complain(&format!("interrupted: {done} of {planned} runs were written to {out}\n"));
         return Ok(Exit::Interrupted);
     }
@@ -107,7 +111,8 @@ fn chosen<'a>(args: &SweepArgs, scenario: &'a Scenario) -> Result<Vec<&'a Servic
         cases.retain(|case| case.name == name);
         if cases.is_empty() {
             let names = distinct(scenario.services.iter().map(|case| case.name.clone()));
-            let (path, names) = (&scenario.path, names.join(", "));
+            let path = &scenario.path;
+            let names = names.join(", ");
             return Err(format!("{path} has no case `{name}`; there are: {names}"));
         }
     }
@@ -146,7 +151,8 @@ fn write_replays(
     (number, sweep): (usize, &ServiceSweep),
     records: &mut [Record],
 ) -> Result<(), UsageError> {
-    let (program, directory) = (scenario.registry.program(), &args.out.join("points"));
+    let program = scenario.registry.program();
+    let directory = &args.out.join("points");
     let file = path_word(&scenario.path);
     let mut down =
         args.for_ns.map_or(String::new(), |ns| format!(" --for {}", format_duration(ns)));

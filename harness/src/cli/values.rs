@@ -19,7 +19,8 @@ pub fn seeds(text: &str) -> Result<Range<u64>, String> {
         return Ok(seed..seed.checked_add(1).ok_or_else(last)?);
     }
     let (from, to) = text.split_once("..").ok_or_else(wrong)?;
-    let (from, to) = (from.parse().map_err(|_| wrong())?, to.parse().map_err(|_| wrong())?);
+    let from = from.parse().map_err(|_| wrong())?;
+    let to = to.parse().map_err(|_| wrong())?;
     if from > to {
         return Err(format!("`{text}` ends before it starts"));
     }
@@ -50,7 +51,8 @@ pub fn instants(text: &str) -> Result<Range<Nanos>, String> {
         "" => Ok(open),
         _ => parse_duration(text),
     };
-    let (from, until) = (instant(from, 0)?, instant(until, Nanos::MAX)?);
+    let from = instant(from, 0)?;
+    let until = instant(until, Nanos::MAX)?;
     if from > until { Err(wrong("ends before it starts")) } else { Ok(from..until) }
 }
 

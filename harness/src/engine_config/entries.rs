@@ -22,9 +22,10 @@ pub struct Entry {
 /// An error that shows only the text of `span`, because the rest of its line may be a secret.
 pub fn error_at(source: Source, span: Range<usize>, message: &str, help: &str) -> Diagnostic {
     let shown = Source { text: source.text.get(span.clone()).unwrap_or_default(), ..source };
-    let (Place { line, column, .. }, excerpt) =
-        (source.place(span), shown.place(0..shown.text.len()));
-    let (place, help) = (Some(Place { line, column, ..excerpt }), Some(help.to_string()));
+    let Place { line, column, .. } = source.place(span);
+    let excerpt = shown.place(0..shown.text.len());
+    let place = Some(Place { line, column, ..excerpt });
+    let help = Some(help.to_string());
     Diagnostic { place, help, ..whole(source.file, message) }
 }
 
@@ -38,7 +39,8 @@ fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
 
 /// As `java.util.Properties` reads them. A later entry replaces an earlier one.
 pub fn properties(source: Source) -> Vec<Entry> {
-    let (mut lines, mut entries) = (lines(source.text), Vec::new());
+    let mut lines = lines(source.text);
+    let mut entries = Vec::new();
     let mut document = 0;
     while let Some((start, first)) = lines.next() {
         let mut line = first.trim_start().to_string();
@@ -55,7 +57,8 @@ pub fn properties(source: Source) -> Vec<Entry> {
         let value = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim();
         let at = start + first.rfind(value).unwrap_or(0);
         let span = at..start + first.trim_end().len();
-        let (key, value) = (line[..end].to_string(), value.to_string());
+        let key = line[..end].to_string();
+        let value = value.to_string();
         entries.push(Entry { key, value, span, document });
     }
     entries
@@ -109,12 +112,14 @@ fn standard_yaml(source: Source) -> Result<Vec<Entry>, Diagnostic> {
     let wrong = |span: Range<usize>, message: &str, help: &str| {
         error_at(source, span.start..span.start, message, help)
     };
-    let (mut open, mut entries) = (Vec::<Open>::new(), Vec::new());
-    let (mut anchors, mut document) = (BTreeMap::new(), 0);
+    let mut open = Vec::<Open>::new();
+    let mut entries = Vec::new();
+    let mut anchors = BTreeMap::new();
+    let mut document = 0;
     for event in Parser::new_from_str(source.text) {
         let (event, span) = event.map_err(|error| {
-            let (at, message) =
-                (byte(error.marker().index()), format!("not YAML: {}", error.info()));
+            let at = byte(error.marker().index());
+            let message = format!("not YAML: {}", error.info());
             wrong(at..at, &message, "write `key: value`, indent with spaces, and quote odd values")
         })?;
         let value = match &event {
@@ -155,7 +160,8 @@ fn standard_yaml(source: Source) -> Result<Vec<Entry>, Diagnostic> {
                 return Err(wrong(bytes(span), "its key is too long", "remove this entry"));
             }
             (Some(key), Some(value)) if !matches!(&*value, "" | "~" | "null") => {
-                let (value, span) = (value.trim().to_string(), bytes(span));
+                let value = value.trim().to_string();
+                let span = bytes(span);
                 entries.push(Entry { key, value, span, document });
             }
             (_, Some(_)) => {}

@@ -114,7 +114,8 @@ fn translate(settings: &mut Settings) -> Job {
         }
         let wait = wait_for_abort(timeout, session + REBALANCE);
         if wait > 0 {
-            (redirect, reason) = (redirect + wait, "a rebalance, and the open transaction's abort");
+            redirect += wait;
+            reason = "a rebalance, and the open transaction's abort";
             settings.assume("The brokers look for expired transactions every 10 s.");
         }
         let tables = "# The reader of the output is read_committed.\n[sink]\n\
@@ -181,7 +182,8 @@ fn group(settings: &mut Settings) -> (u64, u64) {
         let names = if settings.has(names) { names } else { &names[2..] };
         settings.duration(names, default, 1)
     };
-    let (heartbeat, session) = (read(HEARTBEAT, 3 * SECOND), read(SESSION, 45 * SECOND));
+    let heartbeat = read(HEARTBEAT, 3 * SECOND);
+    let session = read(SESSION, 45 * SECOND);
     if heartbeat >= session {
         let message = "Kafka needs a `session.timeout.ms` above `heartbeat.interval.ms`";
         settings.reject(&[SESSION, HEARTBEAT].concat(), message, "raise the timeout");

@@ -61,9 +61,13 @@ impl Job {
 
     pub fn write(&self, account: &str) -> String {
         let Job { about, strategy, instances, partition, settings, .. } = self;
-        let ((from, until), seconds, rate) = (self.fault(), self.seconds(), self.rate());
-        let (tuples, lasts) = (rate * seconds, time(self.outage + self.interval));
-        let (from, until) = (time(from), time(until));
+        let (from, until) = self.fault();
+        let seconds = self.seconds();
+        let rate = self.rate();
+        let tuples = rate * seconds;
+        let lasts = time(self.outage + self.interval);
+        let from = time(from);
+        let until = time(until);
         let comments = String::from_iter(account.lines().map(|line| format!("# {line}\n")));
         let cases = String::from_iter(self.cases.iter().map(|(name, set, fault)| {
             let set = if set.is_empty() { String::new() } else { format!("set = {{ {set} }}\n") };

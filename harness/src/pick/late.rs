@@ -55,7 +55,8 @@ pub fn delay_faults(scenario: &mut Scenario, row: &Row) -> Result<Nanos, &'stati
 
 /// The latest time at which a fault starts, or one with a length ends, ns. `None` if one has no time.
 fn last_end(faults: &[FaultConfig]) -> Option<Nanos> {
-    let (mut start, mut last): (Nanos, Nanos) = (0, 0);
+    let mut start: Nanos = 0;
+    let mut last: Nanos = 0;
     for fault in faults {
         start = match &fault.at {
             FaultAt::Instant(at) | FaultAt::Between { between: [_, at] } => at.ns(),

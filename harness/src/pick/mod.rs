@@ -154,7 +154,8 @@ impl Ranking {
             extent.map_or([f64::INFINITY; 2], |extent| [extent.worst, extent.mean])
         };
         candidates.sort_by(|a, b| {
-            let (a, b) = (cost(a), cost(b));
+            let a = cost(a);
+            let b = cost(b);
             a[0].total_cmp(&b[0]).then(a[1].total_cmp(&b[1]))
         });
         Ranking { candidates }
@@ -172,7 +173,8 @@ impl Ranking {
         for candidate in
             self.candidates.iter_mut().filter(|candidate| candidate.first.fit == Fit::Meets)
         {
-            let (row, seeds) = (&candidate.first.row, from..from.saturating_add(count));
+            let row = &candidate.first.row;
+            let seeds = from..from.saturating_add(count);
             from = seeds.end;
             if candidate.confirmation.is_none() {
                 let Some(outcome) = run(row, seeds.clone()) else { return };

@@ -104,7 +104,8 @@ impl Requirements {
                 blocks.iter().map(|block| why_unmeasurable(quantity, block.case)).collect();
             if let Some([why, ..]) = reasons.as_deref() {
                 let flag = if quantity == self.least { "--least" } else { "--require" };
-                let (path, name) = (&blocks[0].scenario.path, quantity.name());
+                let path = &blocks[0].scenario.path;
+                let name = quantity.name();
                 return Err(format!("{flag}: {path} cannot measure `{name}`: {why}"));
             }
         }

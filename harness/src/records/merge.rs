@@ -93,8 +93,11 @@ impl MergedRecords {
     /// When a file cannot be read, when two records of one run differ, and when scenarios of two
     /// campaigns have the same name.
     pub fn read(paths: &[PathBuf]) -> Result<MergedRecords, RecordsError> {
-        let (mut plans, mut cases, mut timelines) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut folders, mut told) = (BTreeMap::new(), BTreeSet::new());
+        let mut plans = Vec::new();
+        let mut cases = Vec::new();
+        let mut timelines = Vec::new();
+        let mut folders = BTreeMap::new();
+        let mut told = BTreeSet::new();
         let mut folder_of = Vec::new();
         for path in paths {
             if path.metadata().is_ok_and(|file| !file.is_file() && !file.is_dir()) {
@@ -118,12 +121,14 @@ impl MergedRecords {
                 timelines.extend(load::read_timelines(&own)?);
             }
         }
-        let (numbers, files) = (RunNumbers::of(&plans), paths.to_vec());
+        let numbers = RunNumbers::of(&plans);
+        let files = paths.to_vec();
         timelines.sort_by(|a, b| a.run.cmp(&b.run));
         timelines.dedup_by(|a, b| a.run == b.run);
         // Cases of campaigns are judged again.
         cases.retain(|case| !numbers.has(&case.name()));
-        let (mut starts, mut runs) = (Vec::new(), Vec::new());
+        let mut starts = Vec::new();
+        let mut runs = Vec::new();
         let mut start = 0;
         let mut clocks = BTreeMap::new();
         for (path, folder) in paths.iter().zip(&folder_of) {
@@ -168,7 +173,8 @@ impl MergedRecords {
         let mut lines = Lines::of(self);
         for &(number, at) in &self.runs {
             if let Some(last) = kept.last().filter(|(last, _)| *last == number) {
-                let (first, second) = (lines.record(last.1)?, lines.record(at)?);
+                let first = lines.record(last.1)?;
+                let second = lines.record(at)?;
                 if result_of(&first) == result_of(&second) {
                     continue;
                 }
@@ -213,7 +219,8 @@ impl MergedRecords {
         let mut summary = Summary::default();
         let mut candidates = Candidates::default();
         let mut failures = FailureGroups::default();
-        let (mut disagreements, mut first_disagreement) = (0, None);
+        let mut disagreements = 0;
+        let mut first_disagreement = None;
         let mut lines = Lines::of(self);
         for (_, at) in &self.runs {
             let mut record = lines.record(*at)?;
@@ -235,7 +242,8 @@ impl MergedRecords {
                 failures.add(record);
             }
         }
-        let (mut results, mut missing) = (Vec::new(), 0);
+        let mut results = Vec::new();
+        let mut missing = 0;
         let mut incomplete = self.incomplete.clone();
         let planned = RunNumbers::planned(&self.plans);
         for (((scenario, case), verdict), planned) in cases.iter().zip(&verdicts).zip(planned) {
@@ -257,7 +265,8 @@ impl MergedRecords {
         if missing == 0 {
             self.drop_unused_timelines(&mut report);
         }
-        let (failures, candidates) = (failures.groups, candidates.runs);
+        let failures = failures.groups;
+        let candidates = candidates.runs;
         let planned_cases = cases.iter().map(|(scenario, case)| scenario.name_of(case)).collect();
         Ok(MergedSummary {
             report,

@@ -45,7 +45,8 @@ pub struct PlannedCase {
 
 impl PlannedScenario {
     pub fn name_of(&self, case: &PlannedCase) -> CaseName {
-        let (scenario, strategy) = (self.name.clone(), case.strategy.clone());
+        let scenario = self.name.clone();
+        let strategy = case.strategy.clone();
         CaseName { scenario, case: case.name.clone(), strategy }
     }
 
@@ -140,7 +141,8 @@ impl CampaignPlan {
 
     /// How the campaign of a folder (`self`) differs from the one that is asked for now.
     pub fn differences(&self, now: &CampaignPlan) -> Vec<String> {
-        let (here, there) = (now.facts(), self.facts());
+        let here = now.facts();
+        let there = self.facts();
         let names: BTreeSet<&String> = there.keys().chain(here.keys()).collect();
         let difference = |name: &String| match (there.get(name), here.get(name)) {
             (Some(there), Some(here)) if there == here => None,
@@ -234,7 +236,8 @@ impl RunNumbers {
 
     /// The numbers of a run: one for each campaign that planned it.
     pub fn find(&self, record: &Record) -> impl Iterator<Item = RunNumber> {
-        let (seed, stratum) = (record.run.seed, u64::from(record.run.stratum.unwrap_or(0)));
+        let seed = record.run.seed;
+        let stratum = u64::from(record.run.stratum.unwrap_or(0));
         self.by_name.get(&record.run.case_name()).into_iter().flatten().filter_map(move |runs| {
             let planned = (runs.seeds.0..runs.seeds.1).contains(&seed);
             (planned && stratum < runs.runs_of_seed).then(|| {

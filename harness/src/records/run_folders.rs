@@ -26,7 +26,8 @@ pub fn record_files(path: &Path) -> Result<Vec<PathBuf>, RecordsError> {
     if path.join(RECORDS).exists() {
         return Ok(vec![path.join(RECORDS)]);
     }
-    let (mut files, runs) = (Vec::new(), path.join(RUNS));
+    let mut files = Vec::new();
+    let runs = path.join(RUNS);
     let error = |what: String| RecordsError::Conflict(format!("{}: {what}", path.display()));
     if is_real_folder(&runs) {
         find_records(&runs, &mut files).map_err(|why| error(format!("cannot be read: {why}")))?;

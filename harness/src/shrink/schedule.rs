@@ -94,7 +94,8 @@ impl Schedules {
         let heading = Heading { about: "", seeds: 0..1, expect: &expect, directory: folder };
         let mut tree = document(&aftermath_scenario::write(&heading, &config));
         tree.extend(faults.clone());
-        let (path, registry) = (&self.scenario.path, &self.scenario.registry);
+        let path = &self.scenario.path;
+        let registry = &self.scenario.registry;
         let read = aftermath_scenario::parse(&tree.to_string(), path, folder, registry).ok()?;
         Some(read.cases.into_iter().next()?.config.faults)
     }

@@ -94,7 +94,8 @@ impl<'a> ServiceSweep<'a> {
 
     /// A scenario that repeats the nth run, for a file in `directory`.
     pub fn to_toml(&self, nth: usize, directory: &Path) -> String {
-        let (seeds, expect) = (self.seed..self.seed.saturating_add(1), &Expect::default());
+        let seeds = self.seed..self.seed.saturating_add(1);
+        let expect = &Expect::default();
         let heading = Heading { about: "", seeds, expect, directory };
         self.with_subject(nth, |subject, _| subject.to_toml(&heading))
     }

@@ -101,7 +101,8 @@ fn date(text: &str, form: &str) -> Option<i128> {
 
 /// In ns. A year of two digits would be one of antiquity, and is rejected.
 fn since_1970(instant: DateTime<Utc>) -> Option<i128> {
-    let (seconds, ns) = (instant.timestamp(), instant.timestamp_subsec_nanos());
+    let seconds = instant.timestamp();
+    let ns = instant.timestamp_subsec_nanos();
     let is_plausible = (1000..10_000).contains(&instant.year());
     is_plausible.then(|| i128::from(seconds) * 1_000_000_000 + i128::from(ns))
 }
@@ -129,7 +130,8 @@ fn problem(text: &str) -> Problem {
 /// Whether a number is a date without signs between its parts: 20240305 or 20240305143000.
 pub fn is_date_in_digits(stamp: Stamp) -> bool {
     let Stamp::Number(billionths) = stamp else { return false };
-    let (number, rest) = (billionths / 1_000_000_000, billionths % 1_000_000_000);
+    let number = billionths / 1_000_000_000;
+    let rest = billionths % 1_000_000_000;
     let text = number.to_string();
     let is_date = |date: &str| {
         ("19000101".."21000101").contains(&date)

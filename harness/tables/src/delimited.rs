@@ -49,7 +49,10 @@ impl Rows<'_, '_, '_> {
     /// Without quotes, the fields are parts of the text, and splitting it is twice as fast as parsing.
     fn plain(&mut self, begin: usize, above: u64) -> Option<usize> {
         let text = self.blocks.text.as_str();
-        let (mut at, mut line, mut from, mut ends) = (begin, above + 1, begin, Vec::new());
+        let mut at = begin;
+        let mut line = above + 1;
+        let mut from = begin;
+        let mut ends = Vec::new();
         let found = memchr3_iter(self.separator, b'\n', b'\r', &text.as_bytes()[begin..]);
         for end in found.map(|end| begin + end).chain([text.len()]) {
             let byte = text.as_bytes().get(end).copied();
@@ -63,7 +66,8 @@ impl Rows<'_, '_, '_> {
                 return None;
             }
             ends.clear();
-            (at, line) = (from, line + u64::from(byte == Some(b'\n')));
+            at = from;
+            line += u64::from(byte == Some(b'\n'));
         }
         Some(text.len())
     }
@@ -71,14 +75,16 @@ impl Rows<'_, '_, '_> {
     fn quoted(&mut self, begin: usize, above: u64) -> Result<Option<usize>, Diagnostic> {
         let Rows { head, blocks, separator, .. } = *self;
         let text = blocks.text.as_str();
-        let (mut reader, mut row) =
-            (quotes::reader(&text[begin..], separator, head.quotes), StringRecord::new());
+        let mut reader = quotes::reader(&text[begin..], separator, head.quotes);
+        let mut row = StringRecord::new();
         loop {
             // The reader's position is before the blank lines that it skips.
-            let (mut at, mut line) = (reader.position().byte() as usize, reader.position().line());
+            let mut at = reader.position().byte() as usize;
+            let mut line = reader.position().line();
             at += begin;
             while let Some(end @ (b'\n' | b'\r')) = text.as_bytes().get(at) {
-                (at, line) = (at + 1, line + u64::from(*end == b'\n'));
+                at += 1;
+                line += u64::from(*end == b'\n');
             }
             let failed = |error| whole(&blocks.file, format!("not CSV: {error}"));
             if !reader.read_record(&mut row).map_err(failed)? {
@@ -121,7 +127,8 @@ impl Rows<'_, '_, '_> {
 
     /// Rejects a row whose quotes may mean something else than the standard says.
     fn doubt_quotes(&self, row: Range<usize>, is_unclosed: bool) -> Result<(), Diagnostic> {
-        let (text, columns) = (&self.blocks.text, self.head.names.len());
+        let text = &self.blocks.text;
+        let columns = self.head.names.len();
         if quotes::needs_backslash(&text[row.clone()], self.separator) {
             let wrong = Problem::new("a backslash seems to escape a quote in this row");
             let help = "pass `--quotes backslash`, or else `--quotes standard`";
@@ -180,7 +187,8 @@ impl Rows<'_, '_, '_> {
 /// Whether a row is no data: the header, which joined files repeat, or a line around a table.
 #[inline]
 fn is_decoration<'f>(head: &Head, found: usize, cell: impl Fn(usize) -> &'f str) -> bool {
-    let (first, cells) = (cell(0), || (0..found).map(&cell));
+    let first = cell(0);
+    let cells = || (0..found).map(&cell);
     let is_markdown = || head.separator == Some(b'|') && head.names[0].is_empty();
     // Spreadsheets write rows of separators below the last one.
     (first.is_empty() && !head.is_psql && cells().all(str::is_empty))

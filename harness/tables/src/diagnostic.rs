@@ -191,7 +191,8 @@ impl Source<'_> {
 
 /// A mistake about a file as a whole.
 pub fn whole(file: &str, message: impl Into<String>) -> Diagnostic {
-    let (file, message) = (file.to_string(), message.into());
+    let file = file.to_string();
+    let message = message.into();
     Diagnostic { file, place: None, message, notes: Vec::new(), help: None }
 }
 

@@ -102,7 +102,8 @@ impl Listing {
         let listed = BTreeSet::from_iter(parts.iter().map(|part| &part.path));
         all.parts.retain(|part| !listed.contains(&part.path));
         if let Some(first) = all.parts.first().and_then(|part| part.path.file_name()) {
-            let (files, first) = (plural(all.parts.len() as u64, "file"), first.display());
+            let files = plural(all.parts.len() as u64, "file");
+            let first = first.display();
             self.notes
                 .push(format!("Left out {files} that `{log}` does not list, such as {first}."));
         }

@@ -27,7 +27,8 @@ pub fn tables(data: &[u8]) {
     let names = ["id".to_string(), "value".to_string()];
     let columns = if data.len().is_multiple_of(5) { &names[..] } else { &[] };
     let quotes = [None, None, Some(Quotes::Standard), Some(Quotes::Backslash), Some(Quotes::None)];
-    let (quotes, may_be_torn) = (quotes[data.len() / 4 % 5], data.len() % 7 < 4);
+    let quotes = quotes[data.len() / 4 % 5];
+    let may_be_torn = data.len() % 7 < 4;
     let asked = (data.len() % 11 < 6).then_some(&names[..]);
     let layout = Layout { quotes, may_be_torn, asked, ..Layout::new("id", &[]) };
     if let Ok(chunks) = decode::chunks(Cursor::new(data.to_vec())) {

@@ -133,7 +133,8 @@ impl Head {
         let (above, text) = blocks.text.split_at(begin);
         self.is_psql = text.lines().nth(1).is_some_and(header::is_rule);
         let separator = if self.is_psql { b'|' } else { separator };
-        (self.begin, self.separator) = (begin, Some(separator));
+        self.begin = begin;
+        self.separator = Some(separator);
         self.titles = above.lines().filter(|line| header::has_content(line)).count();
         self.doubtful = doubtful.map(|at| blocks.above + lines(&blocks.text.as_bytes()[..at]) + 1);
         let mut rows = quotes::reader(text, separator, self.quotes).into_records();
@@ -230,7 +231,8 @@ pub(super) fn too_wide() -> Problem {
 
 /// The keys of the first lines, since a line may lack some.
 fn keys(blocks: &Blocks, start: usize, may_be_torn: bool) -> Result<Vec<String>, Diagnostic> {
-    let (mut keys, mut object) = (BTreeSet::new(), Object::default());
+    let mut keys = BTreeSet::new();
+    let mut object = Object::default();
     let lines = blocks.text[start..].lines().flat_map(json::objects);
     for (nth, (_, line)) in lines.take(HEAD_LINES).enumerate() {
         match object.parse(line) {

@@ -109,7 +109,8 @@ impl<'t> Object<'t> {
 /// Python writes `NaN` and `Infinity`, which JSON lacks. This puts numbers of their length there.
 fn with_finite_numbers(text: &str) -> Cow<'_, str> {
     let mut standard = Cow::Borrowed(text);
-    let (mut in_string, mut is_escaped) = (false, false);
+    let mut in_string = false;
+    let mut is_escaped = false;
     for (at, byte) in text.bytes().enumerate() {
         let number = match byte {
             b'N' if !in_string && text[at..].starts_with("NaN") => "0.0",
@@ -157,7 +158,8 @@ fn text(value: &str) -> Cow<'_, str> {
 /// The objects of a line with their offsets. Firehose writes no line breaks between them, and files
 /// are joined without one. What is no JSON comes last, as one text.
 pub fn objects(line: &str) -> impl Iterator<Item = (usize, &str)> {
-    let (mut next, standard) = (Some(0), with_finite_numbers(line));
+    let mut next = Some(0);
+    let standard = with_finite_numbers(line);
     std::iter::from_fn(move || {
         let at = next?;
         let mut values =

@@ -9,7 +9,9 @@ use serde_json::Value;
 
 /// Visits the rows. Returns where they end, unless the visitor stopped.
 pub fn rows(head: &Head, blocks: &Blocks, scan: &mut Scan, go_on: Visitor) -> Option<usize> {
-    let (mut object, mut end, columns) = (Object::default(), 0, scan.columns);
+    let mut object = Object::default();
+    let mut end = 0;
+    let columns = scan.columns;
     // A row may lack a key with a dot, which is then no path.
     let is_key = Vec::from_iter(
         columns.iter().map(|name| head.names.binary_search_by(|known| (**known).cmp(name)).is_ok()),

@@ -97,7 +97,8 @@ impl Table {
     /// The file cannot be read on, or has a quote that is not closed, so that nobody knows which
     /// lines behind it are rows.
     pub fn rows(mut self, columns: &[&str], go_on: Visitor) -> Result<Scanned, Diagnostic> {
-        let (mut scan, mut begin) = (Scan::new(columns, &self.head), self.head.begin);
+        let mut scan = Scan::new(columns, &self.head);
+        let mut begin = self.head.begin;
         while let Some(used) = self.block(begin, &mut scan, go_on)? {
             if self.blocks.is_last {
                 break;

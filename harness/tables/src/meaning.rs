@@ -29,7 +29,9 @@ pub fn value(text: &str) -> Result<Cow<'_, str>, Problem> {
 }
 
 fn is_too_deep(json: &str) -> bool {
-    let (mut depth, mut is_quoted, mut bytes) = (0, false, json.bytes());
+    let mut depth = 0;
+    let mut is_quoted = false;
+    let mut bytes = json.bytes();
     while let Some(byte) = bytes.next().filter(|_| depth <= DEPTH_MAX) {
         match byte {
             b'\\' => _ = bytes.next(),

@@ -44,7 +44,8 @@ pub fn with_point(text: &str) -> Option<String> {
     let may_be_number = |byte: &u8| byte.is_ascii_digit() || b"+-.".contains(byte);
     let comma = text.bytes().take_while(may_be_number).count();
     text[comma..].strip_prefix(',')?;
-    let (whole, fraction) = (&text[..comma], &text[comma + 1..]);
+    let whole = &text[..comma];
+    let fraction = &text[comma + 1..];
     if let Some((first, groups)) = whole.trim_start_matches(['+', '-']).split_once('.') {
         let is_first = (1..=3).contains(&first.len()) && !first.starts_with('0');
         (is_first && groups.split('.').all(|group| group.len() == 3)).then_some(())?;

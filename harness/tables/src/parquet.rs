@@ -44,7 +44,8 @@ pub fn chunks(
     let all = reader.metadata().file_metadata().num_rows().max(1) as u64;
     let mut rows = Rows { reader, schema, next_group: 0, group: None, int96: Vec::new() };
     Ok(Box::new(move |out| {
-        let (mut text, mut count) = (String::new(), 0);
+        let mut text = String::new();
+        let mut count = 0;
         guarded(|| {
             while text.len() < CHUNK && rows.next(&mut text)? {
                 count += 1;
@@ -78,7 +79,8 @@ fn readable(root: &Type, asked: Option<&[String]>) -> Result<SchemaDescPtr> {
 
 /// Rejects what JSON or the library cannot represent.
 fn check(field: &Type, group: &Type, is_repeated: bool) -> Result<()> {
-    let (name, about) = (field.name(), field.get_basic_info());
+    let name = field.name();
+    let about = field.get_basic_info();
     let is_repeated = is_repeated || about.repetition() == Repetition::REPEATED;
     if group.get_fields().iter().filter(|other| other.name() == name).count() > 1 {
         Err(unread(&format!("several columns are called `{name}`")))
@@ -131,7 +133,8 @@ impl Rows {
             }
             let group = self.reader.get_row_group(self.next_group)?;
             self.next_group += 1;
-            (self.group, self.int96) = (None, Vec::new());
+            self.group = None;
+            self.int96 = Vec::new();
             let bytes = group.metadata().total_byte_size().max(1);
             if bytes > GROUP_MAX {
                 return Err(unread("a row group has more than 2 GiB"));

@@ -30,16 +30,22 @@ pub fn fields(
     separator: u8,
     quotes: Quotes,
 ) -> impl Iterator<Item = Range<usize>> {
-    let (text, mut next) = (text.as_bytes(), Some(start));
+    let text = text.as_bytes();
+    let mut next = Some(start);
     std::iter::from_fn(move || {
         let from = next.take()?;
-        let (mut quoted, mut closed, mut is_escaped) = (false, None, false);
+        let mut quoted = false;
+        let mut closed = None;
+        let mut is_escaped = false;
         for (at, byte) in (from..).zip(&text[from..]) {
             match *byte {
                 _ if is_escaped => is_escaped = false,
                 b'\\' if quoted && quotes == Quotes::Backslash => is_escaped = true,
                 b'"' if quotes == Quotes::None => {}
-                b'"' if quoted => (quoted, closed) = (false, Some(at + 1)),
+                b'"' if quoted => {
+                    quoted = false;
+                    closed = Some(at + 1);
+                }
                 // A quote behind the closing one opens the field again: two stand for one. Any other
                 // quote within a field is a character like any other.
                 b'"' if at == from || closed == Some(at) => quoted = true,
@@ -85,7 +91,8 @@ fn inside(field: &str, quotes: Quotes) -> Option<String> {
 /// The text of a field with backslashes. Unlike the parser, it keeps one that escapes nothing.
 pub fn unescaped(field: &str) -> String {
     let Some(inner) = field.strip_prefix('"') else { return field.to_string() };
-    let (mut text, mut all) = (String::new(), inner.chars().peekable());
+    let mut text = String::new();
+    let mut all = inner.chars().peekable();
     while let Some(next) = all.next() {
         text.extend(match next {
             '\\' => all.next_if(|escaped| matches!(escaped, '"' | '\\')).or(Some('\\')),

@@ -75,7 +75,8 @@ pub fn draw(weight: Weight, text: &str, size: f32, mut ink: impl FnMut(i32, i32,
         let glyph = id.with_scale_and_position(font.scale(), point(x, 0.0));
         if let Some(outline) = font.outline_glyph(glyph) {
             let corner = outline.px_bounds().min;
-            let (left, top) = (corner.x as i32, corner.y as i32);
+            let left = corner.x as i32;
+            let top = corner.y as i32;
             outline.draw(|x, y, cover| ink(left + x as i32, top + y as i32, cover.min(1.0)));
         }
         x += font.h_advance(id);
@@ -84,7 +85,9 @@ pub fn draw(weight: Weight, text: &str, size: f32, mut ink: impl FnMut(i32, i32,
 
 /// Draws a box of one em with the hexadecimal code point of a character, in two lines.
 fn draw_code_point(c: char, size: f32, ink: &mut dyn FnMut(i32, i32, f32)) {
-    let (right, top, bottom) = (size as i32 - 2, (-0.8 * size) as i32, (0.15 * size) as i32);
+    let right = size as i32 - 2;
+    let top = (-0.8 * size) as i32;
+    let bottom = (0.15 * size) as i32;
     for x in 0..=right {
         ink(x, top, 1.0);
         ink(x, bottom, 1.0);
@@ -95,7 +98,8 @@ fn draw_code_point(c: char, size: f32, ink: &mut dyn FnMut(i32, i32, f32)) {
     }
     let digits = format!("{:04X}", u32::from(c));
     let (upper, lower) = digits.split_at(digits.len() / 2);
-    let (small, left) = (size / lower.len() as f32, (0.14 * size) as i32);
+    let small = size / lower.len() as f32;
+    let left = (0.14 * size) as i32;
     for (line, base) in [(upper, -0.38), (lower, 0.05)] {
         let base = (base * size) as i32;
         let mut shifted = |x: i32, y: i32, cover: f32| ink(left + x, base + y, cover);
@@ -150,7 +154,8 @@ pub fn shorten_in(weight: Weight, text: &str, size: u32, most: i32) -> String {
         format!("{head}…{tail}")
     };
     // Halved, not counted down: a name from a file of records may have a million characters.
-    let (mut fits, mut too_long) = (0, all.len());
+    let mut fits = 0;
+    let mut too_long = all.len();
     while too_long - fits > 1 {
         let middle = usize::midpoint(fits, too_long);
         if width(&short(middle), size) <= most {

@@ -55,7 +55,8 @@ pub fn png(scene: &Scene) -> Result<Vec<u8>, String> {
         }
         root.present().map_err(|e| e.to_string())?;
     }
-    let (width, height) = ((scene.width * DENSITY) as usize, (scene.height * DENSITY) as usize);
+    let width = (scene.width * DENSITY) as usize;
+    let height = (scene.height * DENSITY) as usize;
     let mut pixels = averaged(&pixels, width);
     for shape in &scene.shapes {
         write_text(&mut pixels, (width as i32, height as i32), shape);

@@ -99,7 +99,8 @@ impl Scene {
         let height = bottom - top;
         for start in (left - height..right).step_by(6).map(|x| x - (left - height) % 6) {
             // From (start, bottom) up to the right, cut to the rectangle.
-            let (from, to) = (start.max(left), (start + height).min(right));
+            let from = start.max(left);
+            let to = (start + height).min(right);
             if from < to {
                 let y = |x: i32| bottom - (x - start);
                 self.line(&[(from, y(from)), (to, y(to))], colour, 1);
@@ -118,12 +119,16 @@ impl Scene {
     }
 
     pub fn text(&mut self, at: (i32, i32), text: &str, size: u32, colour: Colour, anchor: Anchor) {
-        let (text, turned, weight) = (clean(text), false, Weight::Regular);
+        let text = clean(text);
+        let turned = false;
+        let weight = Weight::Regular;
         self.shapes.push(Shape::Text { at, text, size, colour, anchor, turned, weight });
     }
 
     pub fn bold(&mut self, at: (i32, i32), text: &str, size: u32, colour: Colour, anchor: Anchor) {
-        let (text, turned, weight) = (clean(text), false, Weight::Bold);
+        let text = clean(text);
+        let turned = false;
+        let weight = Weight::Bold;
         self.shapes.push(Shape::Text { at, text, size, colour, anchor, turned, weight });
     }
 
@@ -141,7 +146,9 @@ impl Scene {
     }
 
     pub fn turned(&mut self, at: (i32, i32), text: &str, size: u32, colour: Colour) {
-        let (text, anchor, turned) = (clean(text), Anchor::Middle, true);
+        let text = clean(text);
+        let anchor = Anchor::Middle;
+        let turned = true;
         let weight = Weight::Regular;
         self.shapes.push(Shape::Text { at, text, size, colour, anchor, turned, weight });
     }
@@ -156,7 +163,8 @@ impl Shape {
             Anchor::Middle => width / 2,
             Anchor::End => width,
         };
-        let (up, down) = (*size as i32 * 3 / 4, *size as i32 / 5);
+        let up = *size as i32 * 3 / 4;
+        let down = *size as i32 / 5;
         Some(if *turned {
             Rect(at.0 - up, at.1 + before - width, at.0 + down, at.1 + before)
         } else {
@@ -169,7 +177,8 @@ impl Scene {
     /// Each shape that is cut off, and each text that covers another.
     pub fn flaws(&self) -> Vec<String> {
         let inside = |(x, y): (i32, i32)| x >= 0 && y >= 0 && x <= self.width && y <= self.height;
-        let (mut texts, mut flaws): (Vec<(Rect, &str)>, _) = (Vec::new(), Vec::new());
+        let mut texts: Vec<(Rect, &str)> = Vec::new();
+        let mut flaws = Vec::new();
         for shape in &self.shapes {
             let points = match shape {
                 Shape::Line { points, .. } | Shape::Area { corners: points, .. } => points.clone(),

@@ -45,7 +45,8 @@ pub fn of_run(conditions: &Conditions) -> Vec<String> {
 pub fn of_rows(rows: &[Row]) -> Vec<String> {
     let shown: Vec<Conditions> = rows.iter().map(|row| not_evident(row, rows)).collect();
     let of_kind = |sentence: &Sentence| {
-        let (mut worst, mut about) = (Conditions::default(), Vec::new());
+        let mut worst = Conditions::default();
+        let mut about = Vec::new();
         for (row, conditions) in rows.iter().zip(&shown) {
             if sentence(conditions, false).is_some() {
                 worst.merge(conditions);
@@ -210,7 +211,8 @@ fn unlike_checkpoints(rows: &[Row]) -> Option<String> {
     let with = |kind: Checkpoints| -> Vec<&Row> {
         rows.iter().filter(|row| row.conditions.checkpoints.iter().eq([&kind])).collect()
     };
-    let (changes, whole) = (with(Checkpoints::Changes), with(Checkpoints::WholeState));
+    let changes = with(Checkpoints::Changes);
+    let whole = with(Checkpoints::WholeState);
     let has_other = |row: &&Row| whole.iter().any(|other| other.strategy != row.strategy);
     changes.iter().any(has_other).then(|| {
         format!(

@@ -118,7 +118,8 @@ pub fn cell(row: &Row, quantity: Quantity) -> String {
     {
         return number + &share;
     }
-    let (unit, bound) = (quantity.unit(), spread.beyond_bound as f64);
+    let unit = quantity.unit();
+    let bound = spread.beyond_bound as f64;
     match spread.mean() {
         Some(mean) if quantity == Quantity::Affected => share(mean),
         Some(mean) => {
@@ -164,8 +165,10 @@ pub fn claim(verdict: Status, row: &Row) -> String {
 }
 
 fn kept(verdict: Status, row: &Row) -> String {
-    let (broken, held) = (row.count(Status::Broken), row.count(Status::Held));
-    let (promised, runs) = (promised(row), plural(row.runs, "run"));
+    let broken = row.count(Status::Broken);
+    let held = row.count(Status::Held);
+    let promised = promised(row);
+    let runs = plural(row.runs, "run");
     if let Some((demanded, missed)) = &row.missed_demand {
         return format!("{} was demanded: missed in {missed} of {runs}", guarantee(demanded));
     }
@@ -227,7 +230,8 @@ pub fn missing(report: &Report) -> Option<String> {
 /// "10 of 200 runs were cross-checked on turmoil."; `None` if no run was.
 pub fn cross_checked(report: &Report) -> Option<String> {
     let checked: u64 = report.rows.iter().map(|row| row.cross_checked).sum();
-    let (runs, verb) = (plural(report.runs, "run"), if checked == 1 { "was" } else { "were" });
+    let runs = plural(report.runs, "run");
+    let verb = if checked == 1 { "was" } else { "were" };
     (checked > 0).then(|| format!("{checked} of {runs} {verb} cross-checked on turmoil."))
 }
 
@@ -356,7 +360,8 @@ mod tests {
     fn wrong_values_of_a_service_do_not_hide_its_recovery_time() {
         let mut record = sample::record("s", "c", "a", 1);
         record.faults.push(sample::crash(300, Some(400)));
-        (record.counts.wrong, record.observed.value) = (2, ValueClass::Diverges);
+        record.counts.wrong = 2;
+        record.observed.value = ValueClass::Diverges;
         let recovery = |record: &Record| {
             cell(&Report::of(std::slice::from_ref(record), &[]).rows[0], Quantity::NormalAgain)
         };

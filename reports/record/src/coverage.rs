@@ -25,7 +25,8 @@ pub fn add(all: &mut Vec<Coverage>, scenario: &str, run: &RunCoverage) {
     let known =
         all.iter().position(|known| known.scenario == scenario && known.strategy == *strategy);
     let at = known.unwrap_or_else(|| {
-        let (scenario, strategy) = (scenario.to_owned(), strategy.clone());
+        let scenario = scenario.to_owned();
+        let strategy = strategy.clone();
         all.push(Coverage { scenario, strategy, ..Coverage::default() });
         all.len() - 1
     });
@@ -81,7 +82,8 @@ impl Coverage {
         let (unreached, reached): (Vec<_>, Vec<_>) = points.partition(|it| self.reaching(it) == 0);
         let gap = |point: &str| {
             let unseen = self.unseen(point);
-            let (seen, count) = (self.kinds.iter().map(String::as_str), unseen.len());
+            let seen = self.kinds.iter().map(String::as_str);
+            let count = unseen.len();
             let seen = Vec::from_iter(seen.filter(|kind| !unseen.contains(kind)));
             match seen.len() {
                 _ if count == 0 => None,

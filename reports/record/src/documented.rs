@@ -21,10 +21,12 @@ fn full() -> Vec<Record> {
     record.faults.push(sample::crash(300, Some(400)));
     record.faults[0].rate = Some(Rate { configured_ppm: 1, of: 1, changed: 1, overtaken: 1 });
     record.faults[0].recovery.iter_mut().for_each(|recovery| {
-        (recovery.late, recovery.disruption) = (Some(true), Some(crate::record::Disruption::NONE));
+        recovery.late = Some(true);
+        recovery.disruption = Some(crate::record::Disruption::NONE);
     });
     record.rows_left_out = 1;
-    (record.overhead.saved_bytes, record.overhead.lag_p99_ns) = (Some(1), Some(1));
+    record.overhead.saved_bytes = Some(1);
+    record.overhead.lag_p99_ns = Some(1);
     record.warnings.push("a warning".into());
     record.excuses.push("failover".into());
     record.demanded = Some(Demanded { guarantee: record.observed, met: Some(true) });
@@ -68,7 +70,8 @@ fn full() -> Vec<Record> {
     let violations = vec![Violation { checker: Checker::Lost, property: Some(Property::Gap) }];
     record.grounds = Some(Grounds { violations, ..Grounds::default() });
     record.schedule = Some(text());
-    let (version, timeouts) = (Some(text()), Some(text()));
+    let version = Some(text());
+    let timeouts = Some(text());
     record.system = Some(Box::new(System { name: text(), version, model: true, timeouts }));
     record.coverage = Some(Box::new(RunCoverage {
         strategy: text(),
@@ -88,14 +91,17 @@ fn full() -> Vec<Record> {
     history.expected_status = Some(text());
     history.unchecked.push(text());
     history.events.push(crate::history::Event { at_ns: 1, node: text(), what: text() });
-    let (name, node, error) = (text(), text(), Some(text()));
+    let name = text();
+    let node = text();
+    let error = Some(text());
     history.clients.push(crate::history::ClientTally { name, node, ok: 1, errors: 1, error });
     history.exits.push(crate::history::NodeExits { node: text(), count: 1 });
     history.notes.push(text());
     history.anomalies[0].cycle.push(crate::history::Dependency { kind: text(), text: text() });
     history.intervals[0].lost = 1;
     history.repeated = Some(true);
-    (history.failover, history.lost_after_healing) = (Some(true), true);
+    history.failover = Some(true);
+    history.lost_after_healing = true;
     history.availability = Some(history.times().into_owned());
     record.history = Some(history);
     let not_covered = Record { claimed: Claimed::NotCovered(text()), ..record.clone() };

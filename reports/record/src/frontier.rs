@@ -202,7 +202,8 @@ impl Point<'_> {
 /// The points of the rows that have both quantities.
 pub fn points(rows: &[Row], [x, y]: [Quantity; 2]) -> Vec<Point<'_>> {
     let point = |(row, is_comparable)| {
-        let (x, y) = (Extent::of(row, x)?, Extent::of(row, y)?);
+        let x = Extent::of(row, x)?;
+        let y = Extent::of(row, y)?;
         Some(Point { row, x, y, observed: Observed::of(row), is_comparable })
     };
     rows.iter().zip(comparable(rows)).filter_map(point).collect()
@@ -225,7 +226,8 @@ pub fn frontiers(points: &[Point<'_>]) -> Vec<Frontier> {
         .collect();
     // Of equal points, the one with the stronger guarantee comes first.
     eligible.sort_by(|(a, of_a), (b, of_b)| {
-        let (a, b) = (&points[*a], &points[*b]);
+        let a = &points[*a];
+        let b = &points[*b];
         let by_x = a.x.cost().total_cmp(&b.x.cost());
         by_x.then(a.y.cost().total_cmp(&b.y.cost())).then(of_a.cmp(of_b))
     });
@@ -234,7 +236,9 @@ pub fn frontiers(points: &[Point<'_>]) -> Vec<Frontier> {
     guarantees.dedup();
     let mut frontiers = Vec::new();
     for guarantee in guarantees {
-        let (mut kept, mut least, mut gains) = (Vec::new(), f64::INFINITY, false);
+        let mut kept = Vec::new();
+        let mut least = f64::INFINITY;
+        let mut gains = false;
         for (at, observed) in eligible.iter().filter(|(_, observed)| observed.implies(guarantee)) {
             if points[*at].y.cost() < least {
                 least = points[*at].y.cost();

@@ -150,7 +150,8 @@ impl Grid {
     /// name is empty continues the one above.
     fn tells_rows_apart(&self, count: usize) -> bool {
         self.rows[1..].split(|row| self.is_heading(row)).all(|rows| {
-            let (mut seen, mut first) = (BTreeSet::new(), Vec::new());
+            let mut seen = BTreeSet::new();
+            let mut first = Vec::new();
             rows.iter().all(|row| {
                 if texts(&row[..1]).iter().any(|text| !text.is_empty()) {
                     first = texts(&row[..1]);

@@ -114,7 +114,8 @@ mod tests {
 
     /// The grounds of a record with those reasons, after writing and reading it.
     fn reloaded(mut record: crate::record::Record, grounds: Option<Grounds>) -> Grounds {
-        (record.reasons, record.grounds) = (OLD_REASONS.map(String::from).to_vec(), grounds);
+        record.reasons = OLD_REASONS.map(String::from).to_vec();
+        record.grounds = grounds;
         load::record(files::jsonl(&[record]).trim()).unwrap().grounds()
     }
 

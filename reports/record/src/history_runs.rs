@@ -120,7 +120,8 @@ impl HistoryRuns {
 
     fn add_findings(&mut self, record: &Record, history: &History) {
         for anomaly in &history.anomalies {
-            let (kind, allowed) = (anomaly.kind.clone(), anomaly.allowed);
+            let kind = anomaly.kind.clone();
+            let allowed = anomaly.allowed;
             let known = self
                 .anomalies
                 .iter()

@@ -122,7 +122,8 @@ pub fn is_broken_as_expected(row: &Row) -> bool {
 /// The verdict on a row: "5 of 5 broken, as expected", "0 of 5 runs broken (< 46 %)".
 pub fn verdict(row: &Row) -> String {
     let Some(runs) = &row.history else { return String::new() };
-    let (broken, held) = (row.count(Status::Broken), row.count(Status::Held));
+    let broken = row.count(Status::Broken);
+    let held = row.count(Status::Held);
     let inconclusive = row.count(Status::Inconclusive);
     let expected =
         runs.expected_status.as_deref().filter(|status| *status != words::status(Status::Held));
@@ -267,7 +268,8 @@ pub(crate) fn busy_note(rows: &[Row]) -> Option<String> {
 /// The note on a downtime that is not that of the whole service.
 fn partial_note(row: &Row) -> Option<String> {
     let runs = row.history.as_ref()?;
-    let (part, affected) = (runs.part.as_ref()?, words::share(runs.partial.mean()?));
+    let part = runs.part.as_ref()?;
+    let affected = words::share(runs.partial.mean()?);
     let example = if runs.partial.n > 1 { "for example " } else { "" };
     let of_runs = share(runs.partial.n, row);
     Some(format!("the downtime affected {affected} of the writes{of_runs} ({example}{part})"))
@@ -275,7 +277,8 @@ fn partial_note(row: &Row) -> Option<String> {
 
 /// The note on a client that was out for far longer than the downtime shows.
 fn client_note(row: &Row) -> Option<String> {
-    let (client, down) = (&row[Quantity::ClientDowntime], row[Quantity::Stopped].least_mean()?);
+    let client = &row[Quantity::ClientDowntime];
+    let down = row[Quantity::Stopped].least_mean()?;
     let is_hidden = client.least_mean()? > (HIDDEN_RATIO * down).max(HIDDEN_MIN_NS);
     let time = cell(row, Quantity::ClientDowntime);
     is_hidden
@@ -286,7 +289,8 @@ fn client_note(row: &Row) -> Option<String> {
 pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
     let Some(runs) = &row.history else { return Vec::new() };
     let mut notes = Vec::from_iter(partial_note(row).or_else(|| client_note(row)));
-    let (down, slow) = (&row[Quantity::Stopped], &row[Quantity::NormalAgain]);
+    let down = &row[Quantity::Stopped];
+    let slow = &row[Quantity::NormalAgain];
     let down_again = &row[Quantity::DowntimeAfterHealing];
     let hint = "to measure it, raise `workload.after` or heal the fault with `for`";
     if down.beyond + down_again.beyond > 0 {

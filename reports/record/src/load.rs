@@ -158,7 +158,8 @@ pub fn each_line(
     let error = |line, what| LoadError { file: path.to_owned(), line, what };
     let unreadable = |e: io::Error| error(None, format!("cannot be read: {e}"));
     let mut file = BufReader::new(fs::File::open(path).map_err(unreadable)?);
-    let (mut offset, mut number) = (0, 0);
+    let mut offset = 0;
+    let mut number = 0;
     let mut bytes = Vec::new();
     loop {
         bytes.clear();

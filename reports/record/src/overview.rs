@@ -86,7 +86,8 @@ fn side_by_side(cases: &[&[Row]]) -> bool {
 fn costs_alike(a: &Row, b: &Row) -> bool {
     let price = cost::of(std::slice::from_ref(a)).quantity;
     [Quantity::Stopped, Quantity::NormalAgain, price].into_iter().all(|cost| {
-        let (a, b) = (&a[cost], &b[cost]);
+        let a = &a[cost];
+        let b = &b[cost];
         let alike = match (a.mean(), b.mean()) {
             (Some(a), Some(b)) => (a - b).abs() <= ALIKE * a.max(b),
             (a, b) => a.is_none() && b.is_none(),
@@ -401,7 +402,8 @@ mod tests {
             [("own times", 0, 250), ("own times", 2, 250), ("steady", 30, 1), ("steady", 29, 1)];
         let runs = runs.into_iter().zip(0..).map(|((case, lost, wrong), seed)| {
             let mut record = sample::record("s", case, "amnesia", seed);
-            (record.counts.lost, record.counts.wrong) = (lost, wrong);
+            record.counts.lost = lost;
+            record.counts.wrong = wrong;
             record
         });
         let runs: Vec<Record> = runs.collect();

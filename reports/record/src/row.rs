@@ -241,7 +241,8 @@ impl Row {
     pub fn observed_words(&self) -> String {
         if let Some(runs) = &self.history {
             let kinds: Vec<&str> = runs.anomalies.iter().map(|total| &*total.kind).collect();
-            let (workload, checked) = (&runs.workload, &runs.checked);
+            let workload = &runs.workload;
+            let checked = &runs.checked;
             return words::history::observed_kinds(&kinds, self.is_unproven(), workload, checked);
         }
         if self.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&self.observed) }
@@ -409,7 +410,8 @@ impl Row {
         }
         if self.candidates.len() < CANDIDATES_MAX {
             let read = |quantity: Quantity| Some(quantity.read(r)?.exact()? as f64);
-            let (seed, stratum) = (r.run.seed, r.run.stratum);
+            let seed = r.run.seed;
+            let stratum = r.run.stratum;
             self.candidates.push(Candidate { seed, stratum, numbers: TYPICAL.map(read) });
         }
         for (cause, traffic) in &r.overhead.traffic {
@@ -485,7 +487,8 @@ mod tests {
         assert_eq!(words, "at most once");
         assert_eq!(harms, ["40 lost, in 3 of 20 runs"]);
         let (words, harms) = outcome(|record| {
-            (record.counts.duplicates, record.counts.lost) = (20, 20);
+            record.counts.duplicates = 20;
+            record.counts.lost = 20;
             record.counts.wrong = 200;
         });
         assert_eq!(words, "loss and duplicates, wrong values");

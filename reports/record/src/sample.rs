@@ -131,7 +131,8 @@ pub fn pay(record: &mut Record, cause: &str, messages: u64, bytes: u64) {
         let counts = |c: &str| c != "tuple" && (heartbeats || c != "heartbeat");
         record.overhead.traffic.iter().filter(|(c, _)| counts(c)).map(|(_, t)| t.bytes).sum()
     };
-    let (all, protocol) = (sum(true), sum(false));
+    let all = sum(true);
+    let protocol = sum(false);
     record.overhead.bytes_ppm = all * 1_000_000 / 240_000;
     record.overhead.bytes_per_hop_ppm = protocol * 1_000_000 / 80_000;
 }
@@ -477,7 +478,8 @@ fn violate(record: &mut Record, kind: &str, count: u64, text: &str, steps: &[(&s
         invoked_ns: at * MS,
         completed_ns: Some((at + 4) * MS),
     };
-    let (kind, text) = (kind.to_owned(), text.to_owned());
+    let kind = kind.to_owned();
+    let text = text.to_owned();
     let witness = steps.iter().map(operation).collect();
     record.status = Status::Broken;
     record.reasons.push(text.clone());
@@ -509,7 +511,8 @@ pub fn lost_writes(scenario: &str, case: &str, seed: u64) -> Record {
     let text = format!("{count} acknowledged writes were lost: 61, 64, 67, …");
     let steps = [("c1", "add(61) → ok", 2_050), ("c2", "final → [0, 1, 2, …]", 10_300)];
     violate(&mut record, kind::LOST, count, &text, &steps);
-    (record.counts.lost, record.observed.gap) = (count, true);
+    record.counts.lost = count;
+    record.observed.gap = true;
     let history = record.history.as_mut().expect("a run of a cluster");
     history.leaders.iter_mut().for_each(|tenures| tenures[0].until_ns = 8_100 * MS);
     history.split_brain_ns = Some(5_000 * MS);
@@ -521,7 +524,8 @@ pub fn lost_writes(scenario: &str, case: &str, seed: u64) -> Record {
         allowed: true,
         witness: Vec::new(),
     });
-    let (node, what) = ("n1".to_owned(), "was fenced".to_owned());
+    let node = "n1".to_owned();
+    let what = "was fenced".to_owned();
     history.events.push(history::Event { at_ns: 8_100 * MS, node, what });
     record
 }
@@ -553,7 +557,8 @@ pub fn clusters() -> (Vec<Record>, Vec<CaseResult>) {
         ("asynchronous", lost_writes, Status::Broken),
         ("wrong port", never_ready, Status::Inconclusive),
     ];
-    let (mut records, mut results) = (Vec::new(), Vec::new());
+    let mut records = Vec::new();
+    let mut results = Vec::new();
     for (case, make, status) in cases {
         let mut runs: Vec<Record> = (0..3).map(|seed| make("store", case, seed)).collect();
         if runs[0].status != status {

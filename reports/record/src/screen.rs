@@ -95,7 +95,9 @@ fn hanging_indent(line: &str, width: usize) -> usize {
 /// units, and code in backticks of at most `code_max` columns.
 fn parts(line: &str, code_max: usize) -> Vec<&str> {
     let mut parts = Vec::new();
-    let (mut start, mut code_end, mut is_code) = (0, 0, false);
+    let mut start = 0;
+    let mut code_end = 0;
+    let mut is_code = false;
     for (at, c) in line.char_indices() {
         let (before, rest) = line.split_at(at);
         if c != ' ' && before.ends_with(' ') && at > code_end {
@@ -120,7 +122,8 @@ fn parts(line: &str, code_max: usize) -> Vec<&str> {
 fn wrapped(line: &str, width: usize) -> String {
     let indent = hanging_indent(line, width);
     let room = width.saturating_sub(indent);
-    let (mut text, mut column) = (String::new(), 0);
+    let mut text = String::new();
+    let mut column = 0;
     for part in parts(line, room.saturating_sub(4)) {
         let needed = columns(part.trim_end());
         if column > indent && column + needed > width {

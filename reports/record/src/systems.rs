@@ -96,7 +96,9 @@ impl<'a> Systems<'a> {
                     unnamed += 1;
                     continue;
                 };
-                let (name, form, version) = (runs.name(), Form::of(row, runs), runs.version());
+                let name = runs.name();
+                let form = Form::of(row, runs);
+                let version = runs.version();
                 let known = groups.iter().position(|group| {
                     (&group.name, group.form, &group.version) == (&name, form, &version)
                 });
@@ -309,7 +311,8 @@ fn partial_outage(row: &Row) -> Option<String> {
     if let Some(affected) = row.history.as_ref()?.partial.mean() {
         return Some(format!("the downtime affected {} of the writes", share(affected)));
     }
-    let (recovery, drop) = (&row[Quantity::NormalAgain], row[Quantity::ThroughputDrop].mean()?);
+    let recovery = &row[Quantity::NormalAgain];
+    let drop = row[Quantity::ThroughputDrop].mean()?;
     let is_hidden = recovery.least_mean()? > HIDDEN_RATIO * row[Quantity::Stopped].least_mean()?;
     let time = recovery.mean_text(Unit::Nanoseconds)?;
     is_hidden.then(|| format!("throughput fell by {}, recovery time {time}", share(drop)))

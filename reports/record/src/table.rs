@@ -148,7 +148,8 @@ fn outcomes(overview: &Overview, rows: &[Row]) -> Table {
     // Otherwise the first line is taken for the best one.
     let is_sorted = overview.cheapest_first && overview.lines.len() > 1;
     let order = if is_sorted { "least overhead first" } else { "" };
-    let (mut table, mut case) = (Table::new(), None);
+    let mut table = Table::new();
+    let mut case = None;
     for line in &overview.lines {
         let indent = if line.case.is_some() { "\u{a0}\u{a0}" } else { "" };
         let mut fields = vec![Field::text(order, format!("{indent}{}", line.name))];
@@ -169,7 +170,8 @@ fn outcomes(overview: &Overview, rows: &[Row]) -> Table {
 
 /// The numbers that the cases of a line share. `rows` are those of its scenario.
 fn costs(line: &Line, rows: &[Row]) -> Vec<Field> {
-    let (first, cost) = (line.rows[0], cost::of(rows));
+    let first = line.rows[0];
+    let cost = cost::of(rows);
     let stopped = line.row_with(Quantity::Stopped).unwrap_or(first);
     let mut downtime = Field::number("downtime", cells::cell(stopped, Quantity::Stopped));
     // A second line keeps the table narrow. It is left out if nearly all outputs were affected.

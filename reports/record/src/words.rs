@@ -221,7 +221,8 @@ pub fn milliseconds(ns: u64) -> String {
     if ns < 1_000 {
         return format!("{ns} ns");
     }
-    let (whole, us) = (ns / 1_000_000, ns % 1_000_000 / 1_000);
+    let whole = ns / 1_000_000;
+    let us = ns % 1_000_000 / 1_000;
     if us == 0 { format!("{whole} ms") } else { format!("{whole}.{us:03} ms") }
 }
 

@@ -37,7 +37,8 @@ impl Scale {
                 _ => largest,
             }
         };
-        let (least, most) = (-extreme(-1), extreme(1));
+        let least = -extreme(-1);
+        let most = extreme(1);
         let room = ((most - least) / 12).max(1);
         Scale { from: -to / BEFORE, to, least: least - room, most: most + room }
     }
@@ -99,7 +100,8 @@ pub(crate) fn draw(scene: &mut Scene, area: Rect, timeline: &Timeline, scale: &S
         }
     }
     if let Some((first, last)) = timeline.wrong.filter(|(first, _)| *first < scale.to) {
-        let (from, to) = (scale.x(area, first.max(scale.from)), scale.x(area, last.min(scale.to)));
+        let from = scale.x(area, first.max(scale.from));
+        let to = scale.x(area, last.min(scale.to));
         scene.rect(Rect(from, area.3 - 3, to.max(from + 3), area.3), VIOLET);
     }
     if !timeline.lanes.is_empty() {

@@ -82,7 +82,8 @@ impl Placer {
             let x = at.0 + dx * gap + (dx - 1) * width / 2;
             let y = at.1 + dy * gap + (dy - 1) * height / 2;
             let x = x.min(self.inside.2 - width - 2).max(self.inside.0 + 2);
-            let (area, mut cost) = (Rect(x, y, x + width, y + height), i64::from(gap) * 6);
+            let area = Rect(x, y, x + width, y + height);
+            let mut cost = i64::from(gap) * 6;
             if !is_better(cost) || !self.is_free(area) {
                 continue;
             }
@@ -129,7 +130,8 @@ impl Placer {
 
     /// Keeps labels off a straight line where they can stand elsewhere.
     pub fn avoid_line(&mut self, (x, y): Pixel, to: Pixel) {
-        let (dx, dy) = (to.0 - x, to.1 - y);
+        let dx = to.0 - x;
+        let dy = to.1 - y;
         let steps = (dx.abs().max(dy.abs()) / 2).max(1);
         let along = (0..steps).map(|step| (x + dx * step / steps, y + dy * step / steps));
         self.lines.extend(along.map(|(x, y)| Rect(x - 3, y - 4, x + 3, y + 4)));

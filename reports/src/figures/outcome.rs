@@ -23,7 +23,8 @@ const EDGE: i32 = 20;
 const NAME_LINES: usize = 3;
 
 pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
-    let (scenario, overview) = (scenario_title(rows), Overview::of(rows, LINES_MAX));
+    let scenario = scenario_title(rows);
+    let overview = Overview::of(rows, LINES_MAX);
     let (said, worst) = headline(rows);
     let about = format!("{scenario}: {said}");
     let title = wrap(if has_model(rows) { &about } else { &said }, 96);
@@ -52,7 +53,8 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
         let name = font::shorten_in(Weight::Bold, name, 13, cell - 20);
         scene.bold((left(column), y), &name, 13, INK, Anchor::Start);
     }
-    let (stopped, price) = (left(columns), left(columns) + COST);
+    let stopped = left(columns);
+    let price = left(columns) + COST;
     let cost = cost::of(rows);
     scene.bold((stopped, y), "downtime", 13, INK, Anchor::Start);
     scene.bold((price, y), cost.title, 13, INK, Anchor::Start);
@@ -65,7 +67,8 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
     let scale = Scale::of(&all);
     let most =
         |quantity| overview.lines.iter().filter_map(|line| line.mean(quantity)).fold(0.0, f64::max);
-    let (longest, dearest) = (most(Quantity::Stopped), most(cost.quantity).max(cost.full));
+    let longest = most(Quantity::Stopped);
+    let dearest = most(cost.quantity).max(cost.full);
     for line in &overview.lines {
         let lines = line.rows.iter().map(|row| 1 + row.harms().len()).max().unwrap_or(1) as i32;
         let named = name(&mut scene, (EDGE, y + 28), line);

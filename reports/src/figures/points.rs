@@ -43,7 +43,8 @@ pub fn with_lines(
     let most = |of: fn(&(f64, f64)) -> f64| {
         series.iter().flat_map(|series| &series.points).map(of).fold(1.0, f64::max)
     };
-    let (widest, highest) = (most(|(x, _)| *x), most(|(_, y)| *y));
+    let widest = most(|(x, _)| *x);
+    let highest = most(|(_, y)| *y);
     let axis = |most: f64| Axis::over(-PAD * most, (1.0 + PAD) * most);
     let area = Rect(LEFT, top, WIDTH - 30, top + HEIGHT);
     let panel = Panel { area, x: axis(widest), y: axis(highest) };
@@ -52,7 +53,8 @@ pub fn with_lines(
     scene.text((LEFT, top - 10), axes.1, TEXT, INK, Anchor::Start);
     for (nth, slope) in slopes.iter().enumerate() {
         let x = widest.min(highest / slope);
-        let (from, to) = (panel.at(0.0, 0.0), panel.at(x, x * slope));
+        let from = panel.at(0.0, 0.0);
+        let to = panel.at(x, x * slope);
         if nth == 0 { scene.line(&[from, to], SOFT, 1) } else { scene.dashed(from, to, 5, SOFT) }
     }
     for (nth, series) in series.iter().enumerate() {

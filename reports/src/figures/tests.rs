@@ -71,7 +71,8 @@ fn bounds_are_shown_as_bounds() {
     let mut records = sample::three_strategies();
     let faults = records.iter_mut().flat_map(|record| &mut record.faults);
     for recovery in faults.filter_map(|fault| fault.recovery.as_mut()) {
-        (recovery.r3, recovery.catch_up) = (Time::MoreThanNs(7_000_000_000), Time::None);
+        recovery.r3 = Time::MoreThanNs(7_000_000_000);
+        recovery.catch_up = Time::None;
     }
     legible(&records);
 }
@@ -86,7 +87,8 @@ fn tradeoff_texts(records: &[Record], axes: Axes) -> Vec<String> {
 
 #[test]
 fn any_two_quantities_are_legible_axes() {
-    let (streams, histories) = (sample::three_strategies(), sample::clusters().0);
+    let streams = sample::three_strategies();
+    let histories = sample::clusters().0;
     for name in Measure::names() {
         let measure = Measure::named(name);
         for axes in [Axes { x: measure, y: None }, Axes { x: None, y: measure }] {

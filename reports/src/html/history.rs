@@ -72,7 +72,8 @@ fn notes<'a>(named: impl Iterator<Item = (&'a Row, &'a String)>) -> Vec<Value> {
 
 /// Why the recovery time of a row is shorter than its downtime, if it is.
 fn quick_recovery(row: &Row) -> Option<String> {
-    let (down, recovery) = (&row[Quantity::Stopped], &row[Quantity::NormalAgain]);
+    let down = &row[Quantity::Stopped];
+    let recovery = &row[Quantity::NormalAgain];
     let are_exact = [down, recovery].iter().all(|time| time.n == row.runs);
     let history = row.history.as_ref()?.example()?.history.as_deref()?;
     let is_shown =

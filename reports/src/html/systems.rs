@@ -31,7 +31,8 @@ fn group(report: &Report, group: &Group<'_>, sections: &[Cow<'_, [Row]>]) -> Val
     let timeouts = group.other_timeouts();
     let lines = group.lines.iter().map(|line| {
         let section = sections.iter().position(|rows| {
-            let (first, own) = (&rows[0], line.row);
+            let first = &rows[0];
+            let own = line.row;
             first.scenario == own.scenario && first.history.is_some() == own.history.is_some()
         });
         context! {

@@ -39,7 +39,8 @@ pub(super) fn values(rows: &[Row], report: &Report) -> Result<Option<Value>, Ren
     let mut views = Vec::new();
     for (x, y) in xs.iter().flat_map(|x| ys.iter().map(move |y| (*x, *y))) {
         let svg = |layout| picture(&tradeoff::draw(rows, [x, y], layout), carded);
-        let (wide, narrow) = (svg(Layout::WIDE)?, svg(Layout::NARROW)?);
+        let wide = svg(Layout::WIDE)?;
+        let narrow = svg(Layout::NARROW)?;
         views.push(context! { x => x.name(), y => y.name(), wide, narrow });
     }
     let options = |quantities: &[Quantity]| -> Vec<Value> {
@@ -87,7 +88,8 @@ fn card(row: &Row, xs: &[Quantity], ys: &[Quantity]) -> Value {
         let text = |value: f64| {
             scale::with_unit(extent.quantity, value, rounded_up(extent.quantity, value))
         };
-        let (worst, best) = (scale::worst(extent), text(extent.best));
+        let worst = scale::worst(extent);
+        let best = text(extent.best);
         let spread = match extent.certainty {
             Certainty::Exact if best != worst => {
                 Some(format!("mean {}, best {best}", text(extent.mean)))

@@ -11,7 +11,8 @@ pub fn csv(cells: &[SweepCell]) -> String {
     let line = |cell: &SweepCell| {
         let SweepCell { scenario, case, strategy, fault, operator, role, event, place, .. } = cell;
         let names = [scenario, case, strategy, fault, operator, role, event, place];
-        let (runs, worst) = (cell.tally.runs(), cell.tally.worst().name());
+        let runs = cell.tally.runs();
+        let worst = cell.tally.worst().name();
         (names.map(|name| csv_text(name)), runs, worst, cell.tally, cell.replay.clone())
     };
     files::csv(HEADER.split(','), cells.iter().map(line))

@@ -21,7 +21,8 @@ const RETRY: Duration = Duration::from_millis(20);
 pub async fn produce(mut inputs: Inputs, claim: Claims) -> io::Result<()> {
     let mut queue = None;
     while let Some(first) = inputs.next().await {
-        let (mut batch, leaves) = (vec![first], Instant::now() + LINGER);
+        let mut batch = vec![first];
+        let leaves = Instant::now() + LINGER;
         while let Ok(Some(input)) = timeout_at(leaves, inputs.next()).await {
             batch.push(input);
         }

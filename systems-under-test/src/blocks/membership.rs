@@ -223,8 +223,10 @@ impl Membership {
                     Role::Primary => {
                         self.note_incarnation(from, *incarnation);
                         let yours = (self.term, cx.me);
-                        let (term, next) = (self.term, Positions::default());
-                        let (instance, answers) = (mine, *incarnation);
+                        let term = self.term;
+                        let next = Positions::default();
+                        let instance = mine;
+                        let answers = *incarnation;
                         let incarnation = self.incarnation;
                         let link =
                             Link::Welcome { instance, term, answers, incarnation, yours, next };
@@ -243,7 +245,8 @@ impl Membership {
                 }
                 self.role = Role::Standby;
                 self.primary = from;
-                (self.term, self.joined_in) = (*term, *term);
+                self.term = *term;
+                self.joined_in = *term;
                 // From now on this primary's older hellos are out of date.
                 self.note_incarnation(from, *incarnation);
                 self.watch(cx, fx);

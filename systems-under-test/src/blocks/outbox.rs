@@ -50,7 +50,8 @@ impl Outbox {
             }
             let EdgePlan { partitioning, to, has_watermarks, .. } = *cx.plan.edge(*edge);
             let rescale = cx.plan.rescale.filter(|rescale| rescale.operator == to);
-            let (channels, rescaled) = (indexes, false);
+            let channels = indexes;
+            let rescaled = false;
             outbox.edges.push(OutEdge {
                 partitioning,
                 rescale,

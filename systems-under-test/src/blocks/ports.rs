@@ -68,9 +68,11 @@ impl Ports {
                 }
             }
             Link::Hello { instance, incarnation } => {
-                let (sender, answers) = (*instance, *incarnation);
+                let sender = *instance;
+                let answers = *incarnation;
                 if let (Some(term), Some(yours)) = (leads, self.known(sender)) {
-                    let (instance, next) = (cx.instance(), self.outbox.next(sender));
+                    let instance = cx.instance();
+                    let next = self.outbox.next(sender);
                     let incarnation = 0;
                     fx.link(
                         from,
@@ -104,7 +106,8 @@ impl Ports {
     /// Sends again the items that a new primary downstream requests.
     fn answer(&mut self, cx: &Cx, mine: Term, to: NodeId, request: &Request, fx: &mut Effects) {
         let request = &self.outbox.without_trimmed(request);
-        let (channel, id) = (request.channel, request.id);
+        let channel = request.channel;
+        let id = request.id;
         if request.which != Resend::Nothing {
             let until = self.outbox.log_until(channel);
             fx.link(to, Link::Rewound { channel, request: id, until });
@@ -253,7 +256,8 @@ impl Ports {
 /// predecessor. `None`: no such input has been due, and the reader still wants only what comes
 /// next.
 fn after_skip(cx: &Cx, channel: ChannelId, at: Nanos) -> Option<Positions> {
-    let (workload, since) = (&cx.plan.workload, at + cx.plan.settings.join_after());
+    let workload = &cx.plan.workload;
+    let since = at + cx.plan.settings.join_after();
     let first = workload.inputs.partition_point(|input| input.scheduled < since);
     let streams = cx.plan.channel(channel).streams.iter();
     let from = streams.map(|stream| (*stream, Position::of(first as u64)));

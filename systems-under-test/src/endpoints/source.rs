@@ -45,7 +45,8 @@ impl Source {
     /// The source at `me`.
     pub fn new(cx: &Cx) -> Source {
         let (stream, _) = cx.plan.instance(cx.instance()).streams[0];
-        let (ports, silent) = (Ports::new(cx), BTreeSet::new());
+        let ports = Ports::new(cx);
+        let silent = BTreeSet::new();
         Source { ports, stream, term: 1, next: 0, done: false, paced: false, silent }
     }
 
@@ -169,7 +170,9 @@ impl Source {
 
     /// A welcome that answers no hello. It only tells the term.
     fn introduction(&self, cx: &Cx) -> Link {
-        let (instance, term, next) = (cx.instance(), self.term, Positions::default());
+        let instance = cx.instance();
+        let term = self.term;
+        let next = Positions::default();
         Link::Welcome { instance, term, answers: 0, incarnation: 0, yours: (0, cx.me), next }
     }
 
@@ -191,7 +194,8 @@ impl Source {
             }
             // It has restarted, and did not hear that the source has.
             Link::Hello { .. } if self.silent.iter().any(|(_, reader)| *reader == from) => {
-                let (instance, incarnation) = (cx.instance(), self.term);
+                let instance = cx.instance();
+                let incarnation = self.term;
                 fx.link(from, Link::Hello { instance, incarnation });
             }
             _ => {}

@@ -113,7 +113,8 @@ impl Transactional {
         let Some(writer) = self.writers.get_mut(&channel) else { return };
         match item {
             Item::Tuple(tuple) => {
-                let (stream, position) = (tuple.id.stream, tuple.id.position);
+                let stream = tuple.id.stream;
+                let position = tuple.id.position;
                 let contract = cx.plan.contract(channel);
                 let drops = contract.dedup != Dedup::Off || contract.commits_positions;
                 let is_known = drops && writer.wanted.covers(stream, position);
@@ -155,7 +156,8 @@ impl Transactional {
     }
 
     fn vote(&self, key: SaveKey, prepared: bool, fx: &mut Effects) {
-        let (channel, number) = (ChannelId(key.slot as u16), key.number);
+        let channel = ChannelId(key.slot as u16);
+        let number = key.number;
         if prepared {
             fx.mark("output-prepared");
         }
@@ -232,7 +234,8 @@ impl Node for Transactional {
             Event::SaveRefused(key) => self.vote(key, false, fx),
             Event::Link { from, link } => match link {
                 Link::Hello { instance: sender, incarnation: answers } => {
-                    let (instance, incarnation) = (cx.instance(), self.incarnation);
+                    let instance = cx.instance();
+                    let incarnation = self.incarnation;
                     let yours = self.elected(cx, sender).unwrap_or((TERM, from));
                     let next = Positions::default();
                     let welcome =

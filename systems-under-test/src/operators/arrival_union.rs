@@ -66,7 +66,8 @@ mod tests {
 
     #[test]
     fn a_pair_that_changes_places_changes_everything_after_it() {
-        let (left, right) = (pair(3, 0, 5, 2, 10), pair(7, 0, 5, 2, 10));
+        let left = pair(3, 0, 5, 2, 10);
+        let right = pair(7, 0, 5, 2, 10);
         let rest = [pair(3, 1, 6, 1, 30), pair(7, 1, 6, 1, 30)];
         let forth = numbers(&[&[left.clone(), right.clone()][..], &rest].concat());
         let back = numbers(&[&[right, left][..], &rest].concat());

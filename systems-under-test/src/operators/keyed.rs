@@ -114,7 +114,8 @@ pub(super) struct Keyed<V, K = u32> {
 // By hand: a derived one would ask for a default value.
 impl<V, K> Default for Keyed<V, K> {
     fn default() -> Self {
-        let (entries, places) = (Vec::new(), BTreeMap::new());
+        let entries = Vec::new();
+        let places = BTreeMap::new();
         Keyed { entries, places, recent: Vec::new(), dirty: Vec::new(), emptied: false, digest: 0 }
     }
 }
@@ -247,7 +248,8 @@ mod tests {
     #[test]
     fn it_holds_what_a_map_holds_whichever_keys_share_their_low_bits() {
         for stride in [1, 7, 1 << 16] {
-            let (mut table, mut map) = (Keyed::<i64>::default(), BTreeMap::new());
+            let mut table = Keyed::<i64>::default();
+            let mut map = BTreeMap::new();
             for step in 0..3_000 {
                 let key = (mix(3, step) >> 32) as u32 % 100 * stride;
                 let count = map.entry(key).or_insert(0);

@@ -46,7 +46,8 @@ impl KeyedQueue {
 
     /// The pairs with this key, from front to back.
     pub(super) fn with_key(&mut self, key: u32) -> impl Iterator<Item = &Tuple> {
-        let (queue, first) = (&self.queue, self.first);
+        let queue = &self.queue;
+        let first = self.first;
         let index = self.index.get_or_insert_with(|| {
             queue.iter().zip(first..).filter_map(|(tuple, number)| entry(tuple, number)).collect()
         });

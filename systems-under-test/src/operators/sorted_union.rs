@@ -66,7 +66,8 @@ mod tests {
         let describe = |output: crate::operator::Output| {
             let SemanticId { kind, index, .. } = output.semantic;
             let origin = output.origin.expect("a sorted union answers for the input");
-            let (id, scheduled) = (origin.id, origin.scheduled);
+            let id = origin.id;
+            let scheduled = origin.scheduled;
             assert_eq!(id.position, Position::of(id.position.sequence));
             ((kind, index), (id.stream.0, id.position.sequence, scheduled))
         };

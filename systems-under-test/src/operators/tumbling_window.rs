@@ -47,7 +47,8 @@ impl TumblingWindow {
 
     /// Takes the next input in event-time order, from the channel with this rank.
     fn take(&mut self, rank: usize, input: &Tuple, mut emit: impl FnMut(SemanticId, Payload)) {
-        let (index, is_watermark) = (input.scheduled / self.span, input.payload.is_watermark());
+        let index = input.scheduled / self.span;
+        let is_watermark = input.payload.is_watermark();
         let is_pair = matches!(input.payload, Payload::Pair { .. });
         if (is_pair || is_watermark) && self.window.index().is_some_and(|open| index > open) {
             self.close(&mut emit);

@@ -57,7 +57,8 @@ impl WindowedJoin {
 
     /// The indexes of the inputs that met: left and right.
     pub fn indexes(index: u64) -> (u64, u64) {
-        let (later, earlier) = (index >> 32, (index & u64::from(u32::MAX)) >> 1);
+        let later = index >> 32;
+        let earlier = (index & u64::from(u32::MAX)) >> 1;
         if index & 1 == 1 { (later, earlier) } else { (earlier, later) }
     }
 

@@ -57,7 +57,8 @@ fn date(day: i64) -> String {
     // Years that begin in March have their leap day at the end, and 400 of them 146,097 days.
     // From 0000-03-01 to 1970-01-01 there are 719,468 days.
     let day = day + 719_468;
-    let (era, day_of_era) = (day.div_euclid(146_097), day.rem_euclid(146_097));
+    let era = day.div_euclid(146_097);
+    let day_of_era = day.rem_euclid(146_097);
     let leap_days = day_of_era / 1_460 - day_of_era / 36_524 + day_of_era / 146_096;
     let year_of_era = (day_of_era - leap_days) / 365;
     let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);

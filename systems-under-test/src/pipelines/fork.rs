@@ -8,7 +8,8 @@ use crate::kinds::{MAP, SINK, SOURCE};
 /// first in the order of ranks, because streams are numbered in the order of vertices.
 pub(super) fn fork(left: Stage, right: Stage, meeting: Stage) -> Graph {
     let source = OperatorSpec::new("source", SOURCE);
-    let (left, right) = (left.reading(&[&source]), right.reading(&[&source]));
+    let left = left.reading(&[&source]);
+    let right = right.reading(&[&source]);
     let meeting = meeting.reading(&[&left, &right]);
     let format = Stage::forward("format", MAP).reading(&[&meeting]);
     let sink = Stage::forward("sink", SINK).reading(&[&format]);

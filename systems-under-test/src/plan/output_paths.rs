@@ -35,7 +35,8 @@ impl OutputPaths {
         let mut all = OutputPaths::default();
         let mut of_stream: BTreeMap<StreamId, Vec<Step>> = BTreeMap::new();
         for instance in &plan.instances {
-            let (id, operator) = (instance.operator, plan.operator(instance.operator));
+            let id = instance.operator;
+            let operator = plan.operator(instance.operator);
             let is_rescaled = plan.rescale.is_some_and(|rescale| rescale.operator == id);
             let index = (operator.instances.len() > 1 && !is_rescaled).then_some(instance.index);
             let names_outputs =

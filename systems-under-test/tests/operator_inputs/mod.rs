@@ -32,7 +32,8 @@ impl Lcg {
 /// implausible; auctions of people that registered earlier, that register now, and that will.
 pub fn stream(stream: StreamId, length: u64, seed: u64) -> Vec<Tuple> {
     let mut lcg = Lcg(seed);
-    let (mut scheduled, mut minute) = (0, 11_326 * 24 * 60);
+    let mut scheduled = 0;
+    let mut minute = 11_326 * 24 * 60;
     let mut site = AuctionSite::default();
     let mut tuple = |sequence| {
         scheduled += lcg.below(60) * MILLISECOND;
@@ -87,7 +88,8 @@ impl AuctionSite {
         match kind {
             0..7 => {
                 self.people += 1;
-                let (name, city) = (Symbol(20 + below(5)), Symbol(10 + below(5)));
+                let name = Symbol(20 + below(5));
+                let city = Symbol(10 + below(5));
                 // California, Idaho and Oregon, and Washington.
                 Event::Person { id: self.people - 1, name, city, state: Symbol(1 + below(4)) }
             }

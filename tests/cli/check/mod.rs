@@ -211,7 +211,8 @@ fn new_and_missing_cases_are_named_and_other_scenarios_stay_unchanged() {
 fn a_broken_run_fails_even_with_bless() {
     let scratch = Scratch::new("check-broken");
     let expects = format!("expect = {{ lost = 0 }}\n{}", text());
-    let (path, baseline) = (scratch.write("small.toml", expects), scratch.at("baseline.toml"));
+    let path = scratch.write("small.toml", expects);
+    let baseline = scratch.at("baseline.toml");
     for more in [&["--bless"][..], &[]] {
         let ran = check(&path, &baseline, more).exits(1);
         let broken = "small / base / amnesia: broken: lost is ";

@@ -15,7 +15,8 @@ fn scenario(scratch: &Scratch, redirect_ms: u32) -> String {
 
 /// The paths of such a scenario and of its baseline.
 fn blessed(scratch: &Scratch, redirect_ms: u32) -> (String, String) {
-    let (path, baseline) = (scenario(scratch, redirect_ms), scratch.at("baseline.toml"));
+    let path = scenario(scratch, redirect_ms);
+    let baseline = scratch.at("baseline.toml");
     bless(&path, &baseline).exits(0);
     (path, baseline)
 }
@@ -100,7 +101,8 @@ fn settings_explain_and_decide_nothing() {
 #[test]
 fn budgets_alone_need_no_measurements_and_at_least_one_budget() {
     let scratch = Scratch::new("check-budgets-alone");
-    let (path, baseline) = (scenario(&scratch, 5), scratch.at("baseline.toml"));
+    let path = scenario(&scratch, 5);
+    let baseline = scratch.at("baseline.toml");
     check(&path, &baseline, &BUDGET).exits(2).complains("no such file");
     scratch.write("baseline.toml", "");
     check(&path, &baseline, &BUDGET).exits(2).complains("no budget applies");
@@ -125,7 +127,8 @@ fn budgets_alone_need_no_measurements_and_at_least_one_budget() {
 #[test]
 fn budgets_alone_do_not_pass_what_was_not_tested() {
     let scratch = Scratch::new("check-budgets-untested");
-    let (path, baseline) = (scenario(&scratch, 5), scratch.at("baseline.toml"));
+    let path = scenario(&scratch, 5);
+    let baseline = scratch.at("baseline.toml");
     let text = read(&path);
     let budgets = "[budget]\n'* / passive-standby' = 'lost = 0'\n";
     scratch.write("baseline.toml", budgets);
@@ -149,7 +152,8 @@ fn long_names_are_wrapped_and_many_cases_are_counted() {
     let cases =
         (0..12).map(|nth| format!("[[case]]\nname = '{nth} {}'\n", " ééééééééé".repeat(9).trim()));
     let cases = String::from_iter(cases);
-    let (path, baseline) = (scratch.at("small.toml"), scratch.at("baseline.toml"));
+    let path = scratch.at("small.toml");
+    let baseline = scratch.at("baseline.toml");
     let write =
         |redirect_ms| scratch.write("small.toml", read(&scenario(&scratch, redirect_ms)) + &cases);
     write(5);

@@ -23,7 +23,8 @@ fn compare(files: &[Files], observed: &str, more: &[&str]) -> Ran {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, text).unwrap();
     }
-    let (expected, out) = (scratch.write("expected", EXPECTED), scratch.at("out"));
+    let expected = scratch.write("expected", EXPECTED);
+    let out = scratch.at("out");
     let observed = if files.is_empty() { observed.to_string() } else { scratch.at(observed) };
     aftermath(&[&["compare", &expected, &observed, "--format=json", "--out", &out], more].concat())
 }
@@ -112,7 +113,8 @@ fn the_schema_of_a_delta_table_gives_times_and_added_columns() {
     scratch.write("table/_delta_log/00000000000000000000.json", commit);
     scratch.write("table/a.json", PARTS[0].1);
     let expected = scratch.write("expected", "id,at,new\n1,2024-01-10 03:00:00,\n");
-    let (table, out) = (scratch.at("table"), scratch.at("out"));
+    let table = scratch.at("table");
+    let out = scratch.at("out");
     let arguments =
         ["compare", &expected, &table, "--value=at,new", "--format=json", "--out", &out];
     assert_eq!(found(aftermath(&arguments)).0, [0; 4]);

@@ -9,7 +9,8 @@ const ROWS: &str = r#"
 "#;
 
 fn compare(scratch: &Scratch, rows: &str, file: &str) -> Ran {
-    let (expected, out) = (scratch.write("expected", rows), scratch.at("out"));
+    let expected = scratch.write("expected", rows);
+    let out = scratch.at("out");
     let values = "--value=float,decimal,text,bytes,uuid,day,clock,at,after,after.list,map";
     aftermath(&["compare", &expected, file, values, "--claims=exactly-once", "--out", &out])
 }
@@ -34,7 +35,8 @@ fn a_file_that_is_cut_off_or_names_a_compared_column_twice_is_rejected() {
         std::fs::read(crate::support::root().join("tests/compare/parquet/zstd.parquet")).unwrap();
     let cut = scratch.write("cut", &whole[..whole.len() - 9]);
     compare(&scratch, ROWS, &cut).exits(2).complains("cannot read the Parquet file");
-    let (twice, out) = ("tests/compare/parquet/twice.parquet", scratch.at("out"));
+    let twice = "tests/compare/parquet/twice.parquet";
+    let out = scratch.at("out");
     aftermath(&["compare", twice, twice, "--value=a", "--out", &out])
         .exits(2)
         .complains("called `a`");

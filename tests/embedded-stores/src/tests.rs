@@ -37,7 +37,9 @@ fn assert_loses_writes(scenario: ServiceScenario) {
     let broken = results.records().iter().filter(|record| record.status == Status::Broken);
     let lossy =
         broken.clone().filter(|record| record.reasons.concat().contains("acknowledged write"));
-    let (runs, broken, lossy) = (results.records().len(), broken.count(), lossy.count());
+    let runs = results.records().len();
+    let broken = broken.count();
+    let lossy = lossy.count();
     println!("of {runs} runs, {broken} are broken, and {lossy} of those lost writes");
     assert!(lossy > runs / 4);
 }

@@ -71,9 +71,11 @@ fn race<M: porcupine_rs::Model>(
     let valid = || histories.iter().filter(|it| verdict(model, it) == Verdict::Valid).count();
     let linearizable = || converted.iter().filter(|it| it.is_linearizable()).count();
     // They alternate, so that a slow phase of the machine hits both.
-    let (mut ours, mut theirs) = (f64::INFINITY, f64::INFINITY);
+    let mut ours = f64::INFINITY;
+    let mut theirs = f64::INFINITY;
     for _ in 0..25 {
-        (ours, theirs) = (ours.min(time(1, valid)), theirs.min(time(1, linearizable)));
+        ours = ours.min(time(1, valid));
+        theirs = theirs.min(time(1, linearizable));
     }
     println!("{name:44}{ours:9.1} ms{theirs:11.1} ms{:8.1}", theirs / ours);
     ours <= theirs
@@ -84,7 +86,8 @@ fn growth(model: Model) -> bool {
         let history = correct(model, length);
         time(2, || assert_eq!(verdict(model, &history), Verdict::Valid))
     });
-    let (name, ratio) = (model.name(), large / small);
+    let name = model.name();
+    let ratio = large / small;
     println!(
         "{name}: {small:.0} ms for 100,000 operations, {large:.0} ms for 1,000,000: {ratio:.1}"
     );
@@ -97,7 +100,8 @@ fn correct(model: Model, length: u64) -> Vec<Operation> {
     let mut stored = VecDeque::new();
     let mut history = Vec::new();
     for number in 0..length {
-        let (client, is_last) = (number % 5, number == length - 1);
+        let client = number % 5;
+        let is_last = number == length - 1;
         let call = if is_last { Call::new("final", ()) } else { generator.next(client) };
         let result = match call.f.as_str() {
             "has" => Value::Bool(true),
@@ -109,7 +113,8 @@ fn correct(model: Model, length: u64) -> Vec<Operation> {
             }
         };
         let invoked_ns = 10 * number + 100 * u64::from(is_last);
-        let (completed_ns, outcome) = (invoked_ns + 45, Outcome::Ok(result));
+        let completed_ns = invoked_ns + 45;
+        let outcome = Outcome::Ok(result);
         let operation = Operation { client, call, invoked_ns, completed_ns, outcome };
         generator.observe(&operation);
         history.push(operation);

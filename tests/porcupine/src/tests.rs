@@ -26,7 +26,11 @@ fn with_reads_of(model: Model, witness: &[usize], history: &[Operation]) -> Vec<
 
 fn agree(model: Model) {
     let mut random = Random(1);
-    let (mut valid, mut invalid, mut with_unknown, mut witnesses, mut longest) = (0, 0, 0, 0, 0);
+    let mut valid = 0;
+    let mut invalid = 0;
+    let mut with_unknown = 0;
+    let mut witnesses = 0;
+    let mut longest = 0;
     for _ in 0..10_000 {
         let history = history(Shape::small(model, &mut random), &mut random);
         with_unknown += usize::from(history.iter().any(Operation::is_unknown));

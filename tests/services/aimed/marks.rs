@@ -51,7 +51,8 @@ fn written_faults_under_a_workload_must_reach_the_mark() {
 #[test]
 fn a_condition_must_be_true_in_some_run_with_inputs() {
     let system = |system: &mut System| {
-        let (sink, started) = (Rc::new(OnceCell::<Sink>::new()), OnceCell::new());
+        let sink = Rc::new(OnceCell::<Sink>::new());
+        let started = OnceCell::new();
         let outputs = Rc::clone(&sink);
         system.host("a", move |host| {
             let is_restart = started.set(()).is_err();

@@ -49,7 +49,8 @@ fn queue(system: &mut System, reverses: bool) {
 
 #[test]
 fn a_queue_that_reorders_after_a_crash_is_caught_unless_it_claims_no_order() {
-    let (scenario, workload) = (references(queue), short(Model::Queue).rate_per_s(50));
+    let scenario = references(queue);
+    let workload = short(Model::Queue).rate_per_s(50);
     assert_caught(&under_a_crash(scenario.clone(), workload.clone()), "reordered");
     under_a_crash(scenario, workload.unordered()).assert_held();
 }
@@ -176,7 +177,8 @@ async fn echo() -> io::Result<()> {
 fn a_client_keeps_its_connection_until_a_call_times_out() {
     let scenario = references(|system, _| {
         system.host("server", |_| echo()).clients("client", 2, |_| {
-            let (mut connection, mut sent) = (None, 0);
+            let mut connection = None;
+            let mut sent = 0;
             async move |_| {
                 let stream = match &mut connection {
                     Some(stream) => stream,

@@ -127,7 +127,8 @@ fn the_same_seed_gives_the_same_record_and_another_seed_does_not() {
         "500ms",
         "probability = '10%'",
     );
-    let (first, second) = (scenario.run(), scenario.run());
+    let first = scenario.run();
+    let second = scenario.run();
     assert_eq!(first.records(), second.records());
     assert_ne!(first.records()[0].history, first.records()[1].history);
 }

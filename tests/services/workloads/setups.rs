@@ -31,7 +31,8 @@ fn assert_fails(scenario: ServiceScenario, expected: &str) {
 
 #[test]
 fn clients_and_workloads_need_each_other() {
-    let (clients, streams) = (scenario(with_clients), scenario(with_source_and_sink));
+    let clients = scenario(with_clients);
+    let streams = scenario(with_source_and_sink);
     let both = scenario(|system| {
         with_clients(system);
         with_source_and_sink(system);

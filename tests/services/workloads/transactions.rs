@@ -43,7 +43,9 @@ async fn transact(
     validates_reads: bool,
 ) -> Result<Value, ClientError> {
     let mut log = request("server", "snapshot", &[]).await?;
-    let (length, mut keys, mut results) = (log.len(), Vec::new(), Vec::<Value>::new());
+    let length = log.len();
+    let mut keys = Vec::new();
+    let mut results = Vec::<Value>::new();
     for access in call.value.as_list().unwrap() {
         let [action, name, value] = access.as_list().unwrap() else { panic!("{access}") };
         let key = name.as_int().unwrap();
@@ -127,7 +129,8 @@ fn a_lock_that_is_granted_before_it_is_stored_has_two_holders() {
         system.host("server", move |host: Host| {
             let holders: Arc<Mutex<BTreeMap<i64, i64>>> = host.kept();
             serve(async move |function, arguments| {
-                let (key, client) = (arguments[0], arguments[1]);
+                let key = arguments[0];
+                let client = arguments[1];
                 let holder = holders.lock().unwrap().get(&key).copied();
                 let is_done = holder == (function == "release").then_some(client);
                 let holders = Arc::clone(&holders);

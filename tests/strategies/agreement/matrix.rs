@@ -255,7 +255,8 @@ fn the_worlds_agree_on_golden_cases_at_five_phases() {
             panic!("golden rows are generated");
         };
         *tuples = 3_000;
-        let (start, span) = (Time(1_000_000_000), Time(1_000_000_000));
+        let start = Time(1_000_000_000);
+        let span = Time(1_000_000_000);
         case.config.faults[0].at = FaultAt::Strata { strata: 5, start, span };
         assert_eq!(strata(&case.config.faults), Some(5));
         for stratum in 0..5 {

@@ -99,7 +99,8 @@ fn noticed(rule: Mutation, worlds: &[World], trials: &[Trial]) {
 fn noticed_so(how: Noticed, rule: Mutation, worlds: &[World], trials: &[Trial]) {
     let found: Vec<_> = trials.iter().map(|trial| trial.notices(rule, worlds)).collect();
     let of = |how| found.iter().filter(|noticed| **noticed == how).count();
-    let (differ, panic) = (of(Noticed::Differs), of(Noticed::Panics));
+    let differ = of(Noticed::Differs);
+    let panic = of(Noticed::Panics);
     let told = format!("{rule:?} in {worlds:?}: {differ} differ, {panic} panic of {}", found.len());
     println!("{told}");
     assert!(of(how) > 0, "{told}");

@@ -205,7 +205,9 @@ fn the_worlds_agree_on_random_plans(effort: Effort) {
     let config = Config { cases, failure_persistence: None, ..Config::default() };
     let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     let mut runner = TestRunner::new_with_rng(config, random);
-    let (runs, struck, lost) = (Cell::new(0), Cell::new(0), Cell::new(0));
+    let runs = Cell::new(0);
+    let struck = Cell::new(0);
+    let lost = Cell::new(0);
     let coordinators = Cell::new(0);
     let result = runner.run(&plans(), |random| {
         let text = text(&random);
@@ -223,7 +225,9 @@ fn the_worlds_agree_on_random_plans(effort: Effort) {
     if let Err(error) = result {
         panic!("{error}");
     }
-    let (runs, struck, lost) = (runs.get(), struck.get(), lost.get());
+    let runs = runs.get();
+    let struck = struck.get();
+    let lost = lost.get();
     let coordinators = coordinators.get();
     println!("{runs} plans agree; {struck} faults struck, {coordinators} at coordinators");
     println!("{lost} runs lost frames");

@@ -84,7 +84,9 @@ fn oversized_dataflows_are_rejected() {
 
 #[test]
 fn a_shuffle_that_is_written_or_needed_gets_the_hint_to_forward() {
-    let (sum, out, hint) = ("b sum in", "out sink a", ["would wait", "partition = \"forward\""]);
+    let sum = "b sum in";
+    let out = "out sink a";
+    let hint = ["would wait", "partition = \"forward\""];
     rejected("a = 2, b = 2", &[sum, "a tumbling-window b partition = 'key'", out], 2, hint);
     rejected("a = 2, b = 4", &[sum, "a tumbling-window b", out], 2, hint);
 }
@@ -106,7 +108,8 @@ fn a_window_behind_a_join_with_the_same_parallelism_forwards_by_default() {
         crate::support::assert_passed(&outcome.cases);
         outcome.records.remove(0)
     };
-    let (default, written) = (record(""), record(", partition = 'forward'"));
+    let default = record("");
+    let written = record(", partition = 'forward'");
     assert!(default.counts.expected > 50, "{:?}", default.counts);
     assert_eq!(default.trace_hash, written.trace_hash);
 }

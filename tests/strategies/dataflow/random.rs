@@ -88,7 +88,8 @@ fn pipeline(draw: &mut Draw) -> String {
 /// A valid scenario of a random dataflow under every strategy, in two cases: without and with
 /// back-pressure.
 fn random_scenario(seed: u64) -> String {
-    let (draw, registry) = (&mut Seed(seed).stream("dataflow"), Registry::built_in());
+    let draw = &mut Seed(seed).stream("dataflow");
+    let registry = Registry::built_in();
     let strategies: Vec<_> = registry.iter().map(|entry| entry.name).collect();
     let settings = format!(
         "strategies = {strategies:?}\nseeds = \"{seed}..{}\"\nnetwork.jitter = \"{}us\"\n\
@@ -121,7 +122,8 @@ fn random_scenario(seed: u64) -> String {
 fn no_strategy_is_broken_on_random_dataflows_and_the_worlds_agree() {
     let first = number("AFTERMATH_FIRST_SEED").unwrap_or(0);
     let mut statuses: BTreeMap<Status, u64> = BTreeMap::new();
-    let (mut failures, mut compared) = (String::new(), 0);
+    let mut failures = String::new();
+    let mut compared = 0;
     // These were false alarms: an index that changed the jitter of another branch, a union that
     // starts after the end, and a filter behind wrong values.
     for seed in (first..first + seeds(12)).chain([93, 237, 255, 377]) {
@@ -141,7 +143,9 @@ fn no_strategy_is_broken_on_random_dataflows_and_the_worlds_agree() {
                 || run.ended != Ended::Drained
                 || difference.is_some()
             {
-                let (name, strategy, ended) = (&case.name, &case.strategy, run.ended);
+                let name = &case.name;
+                let strategy = &case.strategy;
+                let ended = run.ended;
                 let reasons = record.reasons;
                 writeln!(found, "{name}, {strategy}: {ended:?} {reasons:?} {difference:?}")
                     .unwrap();

@@ -119,7 +119,8 @@ fn every_excuse_has_its_rule_and_a_scenario_with_both_cases() {
 fn honest_code_needs_every_excuse_and_the_record_names_it() {
     assert_for_every_excuse(|excuse| {
         let example = Example::of(excuse, "needed");
-        let (record, without) = (example.record(), example.status_without(excuse));
+        let record = example.record();
+        let without = example.status_without(excuse);
         let is_named = record.excuses.iter().any(|name| name == excuse.name());
         let is_needed = record.status != Status::Broken && without == Status::Broken;
         (!is_named || !is_needed).then(|| format!("{without:?} without it; {}", summary(&record)))
@@ -224,7 +225,8 @@ fn a_silent_timeout_is_excused_only_where_an_honest_sink_loses_as_much() {
     let buggy = parse(&format!("plant = \"expired-silently\"\n{}", text_of(path)), path);
     let mut outcomes = BTreeSet::new();
     for (honest_case, buggy_case) in honest.cases.iter().zip(&buggy.cases) {
-        let (honest, buggy) = (judge(&honest, honest_case, 0), judge(&buggy, buggy_case, 0));
+        let honest = judge(&honest, honest_case, 0);
+        let buggy = judge(&buggy, buggy_case, 0);
         let lost = (honest.counts.lost, buggy.counts.lost);
         assert_ne!(honest.status, Status::Broken, "{}: {}", honest.run.case, summary(&honest));
         assert_eq!(buggy.status == Status::Broken, lost.1 > lost.0, "{}: {lost:?}", buggy.run.case);

@@ -26,8 +26,10 @@ const BANDWIDTH: &str = "mean overhead.bytes_per_hop_ppm";
 #[test]
 #[ignore = "gate"]
 fn every_formula_predicts_the_measurement_and_the_results_equal_the_baseline() {
-    let (scenario, scratch) = (load(PATH), Scratch::new("golden"));
-    let (baseline, out) = ("scenarios/baselines/golden.toml", scratch.at("out"));
+    let scenario = load(PATH);
+    let scratch = Scratch::new("golden");
+    let baseline = "scenarios/baselines/golden.toml";
+    let out = scratch.at("out");
     aftermath(&["check", PATH, "--baseline", baseline, "--out", &out]).exits(0);
     let cases = json_lines(&text_of(&format!("{out}/cases.jsonl")));
     let outcome = Outcome { records: records_in(&out), cases, ..Outcome::default() };

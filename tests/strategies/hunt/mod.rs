@@ -139,8 +139,10 @@ fn hunt(bug: &str, runs_max: u64, alarms: &mut Vec<String>) -> Option<String> {
     let runs = (first_seed()..).flat_map(|seed| cases().map(move |case| (case, seed)));
     let mut probes = 0;
     for (nth, (case, seed)) in (1..=runs_max).zip(runs) {
-        let (case, worlds) = (&*drawn_case(case, seed), Worlds::Events);
-        let (id, config) = (RunId { seed, stratum: None }, &case.config);
+        let case = &*drawn_case(case, seed);
+        let worlds = Worlds::Events;
+        let id = RunId { seed, stratum: None };
+        let config = &case.config;
         let reference = &StrategySubject::new(scenario, case, worlds).reference(seed).log;
         let aimed = aim(config, config.aimed_swarm().expect("it is aimed"), Seed(seed), reference);
         probes += aimed.probes;
@@ -159,7 +161,8 @@ fn hunt(bug: &str, runs_max: u64, alarms: &mut Vec<String>) -> Option<String> {
             alarms.push(format!("without {bug}: {}: {:?}", honest.replay, honest.reasons));
             continue;
         }
-        let (strategy, reason) = (config.strategy.name, &found.reasons[0]);
+        let strategy = config.strategy.name;
+        let reason = &found.reasons[0];
         return Some(format!("{nth} runs, {probes} probes ({strategy}, seed {seed}): {reason}"));
     }
     None
@@ -168,7 +171,8 @@ fn hunt(bug: &str, runs_max: u64, alarms: &mut Vec<String>) -> Option<String> {
 /// All but `escapes_max` of these bugs must be found.
 fn assert_search_finds(bugs: &[&str], escapes_max: usize) {
     let runs_max = number("AFTERMATH_RUNS").unwrap_or(RUNS_MAX);
-    let (mut escaped, mut alarms) = (Vec::new(), Vec::new());
+    let mut escaped = Vec::new();
+    let mut alarms = Vec::new();
     for bug in bugs {
         match hunt(bug, runs_max, &mut alarms) {
             Some(found) => println!("{bug}: {found}"),

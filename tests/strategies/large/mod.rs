@@ -62,7 +62,8 @@ fn assert_backlog_is_to_blame(record: &Record) {
     let (job, _) = include_str!("swarm.toml").split_once("[draw]").expect("it draws settings");
     let replaced = ["strategies =", "faults.swarm =", "service ="];
     let job = job.lines().filter(|line| !replaced.iter().any(|key| line.starts_with(key)));
-    let (job, strategy) = (Vec::from_iter(job).join("\n"), &record.run.strategy);
+    let job = Vec::from_iter(job).join("\n");
+    let strategy = &record.run.strategy;
     let mut fast = parse(&format!("strategies = ['{strategy}']\n{job}\n{schedule}"), "fast.toml");
     fast.seeds = record.run.seed..record.run.seed + 1;
     let again = campaign(&fast).records.remove(0);

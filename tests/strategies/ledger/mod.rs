@@ -73,7 +73,8 @@ fn every_output_is_accounted_for() {
         prop_assert_eq!(counts.unique + counts.lost, counts.expected);
         prop_assert_eq!(counts.unique + counts.duplicates + counts.unexpected, counts.delivered);
         // The same numbers, counted independently of the judge.
-        let (run, reference) = (copies(&judged.run), copies(&judged.reference));
+        let run = copies(&judged.run);
+        let reference = copies(&judged.reference);
         prop_assert!(reference.values().all(|copies| *copies == 1), "the twin repeats outputs");
         prop_assert_eq!(counts.expected, reference.len() as u64);
         prop_assert_eq!(counts.delivered, judged.run.deliveries.len() as u64);

@@ -29,7 +29,8 @@ const fn ms(ms: u64) -> Duration {
 async fn serve(mut answer: impl AsyncFnMut(String) -> io::Result<String>) -> io::Result<()> {
     let listener = TcpListener::bind("0.0.0.0:7000").await?;
     loop {
-        let (mut peer, mut request) = (listener.accept().await?.0, String::new());
+        let mut peer = listener.accept().await?.0;
+        let mut request = String::new();
         // A peer that has lost power never closes its connection.
         if let Ok(Ok(1..)) = timeout(ms(200), peer.read_to_string(&mut request)).await
             && let Ok(response) = answer(request).await
@@ -42,7 +43,8 @@ async fn serve(mut answer: impl AsyncFnMut(String) -> io::Result<String>) -> io:
 /// One attempt, with a timeout of 200 ms.
 async fn call(host: &str, request: impl ToString) -> io::Result<String> {
     let attempt = async {
-        let (mut peer, mut response) = (TcpStream::connect((host, 7000)).await?, String::new());
+        let mut peer = TcpStream::connect((host, 7000)).await?;
+        let mut response = String::new();
         peer.write_all(request.to_string().as_bytes()).await?;
         peer.shutdown().await?;
         peer.read_to_string(&mut response).await?;

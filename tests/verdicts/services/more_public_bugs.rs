@@ -36,7 +36,8 @@ fn retrying_all_of_a_partly_sent_batch_duplicates_messages() {
             let mut sent = 0;
             while let Some(id) = batch.get(sent) {
                 if call(["b", "c"][sent % 2], format!("{id} {sequence}")).await.is_ok() {
-                    (sent, sequence) = (sent + 1, sequence + 1);
+                    sent += 1;
+                    sequence += 1;
                 } else {
                     sent = if buggy { 0 } else { sent };
                     sleep(ms(300)).await;
@@ -75,7 +76,8 @@ fn committing_the_last_offset_instead_of_the_next_duplicates_a_message() {
             polls.tick().await;
             for id in retry("a", format!("fetch {offset}")).await?.split_whitespace() {
                 retry("out", format!("{id} {transaction}")).await?;
-                (offset, transaction) = (offset + 1, transaction + 1);
+                offset += 1;
+                transaction += 1;
                 *committed.lock().unwrap() = (if buggy { offset - 1 } else { offset }, transaction);
             }
         }
@@ -147,7 +149,8 @@ fn retries_outlast_a_deduplication_window() {
     /// Each entry is an id and when it was first seen. The sink applies each entry once. A window
     /// that retries extend would still fail in a long partition, so the corrected one has no end.
     async fn stream(log: Arc<Mutex<Vec<(String, Instant)>>>, buggy: bool) -> io::Result<()> {
-        let (socket, mut buffer) = (UdpSocket::bind("0.0.0.0:7001").await?, [0; 20]);
+        let socket = UdpSocket::bind("0.0.0.0:7001").await?;
+        let mut buffer = [0; 20];
         loop {
             let (length, publisher) = socket.recv_from(&mut buffer).await?;
             let id = String::from_utf8_lossy(&buffer[..length]).into_owned();
@@ -185,7 +188,8 @@ fn a_cache_that_missed_an_invalidation_gives_stale_values() {
     }
     /// Responds with its incarnation, and the invalidations that this one has received.
     async fn bus(starts: Arc<AtomicU64>) -> io::Result<()> {
-        let (incarnation, mut count) = (starts.fetch_add(1, Relaxed), 0);
+        let incarnation = starts.fetch_add(1, Relaxed);
+        let mut count = 0;
         serve(async |request| {
             count += u64::from(request == "invalidate");
             Ok(format!("{incarnation} {count}"))
@@ -221,7 +225,8 @@ fn a_cache_that_missed_an_invalidation_gives_stale_values() {
         .await
     }
     async fn order(id: u64, published: Arc<tokio::sync::Mutex<Option<u64>>>) -> io::Result<String> {
-        let (mut published, price) = (published.lock().await, id / 16 * 16);
+        let mut published = published.lock().await;
+        let price = id / 16 * 16;
         if *published < Some(price) {
             retry("database", price).await?;
             retry("bus", "invalidate").await?;
@@ -321,7 +326,8 @@ fn a_resumed_worker_without_fencing_completes_tasks_twice() {
     }
     /// The queue holds tasks, "ID", and their completions, "ID TOKEN".
     async fn queue(host: Host, buggy: bool) -> io::Result<()> {
-        let ((queue, mut entries), leases) = (Queue::open(&host), host.kept::<Leases>());
+        let (queue, mut entries) = Queue::open(&host);
+        let leases = host.kept::<Leases>();
         spawn_local(async move {
             while let Some(entry) = entries.recv().await {
                 match entry.split_once(' ') {
@@ -353,7 +359,8 @@ fn a_resumed_worker_without_fencing_completes_tasks_twice() {
 #[test]
 fn retrying_with_a_consumed_body_gives_empty_values() {
     async fn forward(id: String, buggy: bool) -> io::Result<()> {
-        let (mut body, mut attempts) = (format!("body of {id}"), 0);
+        let mut body = format!("body of {id}");
+        let mut attempts = 0;
         while call("b", format!("{id} {body}")).await.is_err() {
             if buggy {
                 body.clear();

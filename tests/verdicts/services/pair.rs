@@ -121,7 +121,8 @@ fn explore_buggy(pair: &ServiceScenario, kinds: impl Fn(Exploration) -> Explorat
         let explored = pair.clone().variants(&["buggy"]).seeds(0..10).explore(exploration);
         let buggy = &explored.cases()[0];
         assert_eq!(buggy.status(), to, "{order}: {explored}");
-        let (thread, reason) = (std::thread::current(), &buggy.example().reasons[0]);
+        let thread = std::thread::current();
+        let reason = &buggy.example().reasons[0];
         let test = thread.name().unwrap_or_default();
         println!("{test}: {to:?} in {} runs of the {order} order: {reason}", buggy.runs());
     }

@@ -65,7 +65,8 @@ async fn next(peer: &mut TcpStream) -> io::Result<u64> {
 #[test]
 fn reconnecting_without_resubscribing_loses_messages() {
     async fn consume(buggy: bool) -> io::Result<()> {
-        let (mut offset, mut subscribed) = (0, false);
+        let mut offset = 0;
+        let mut subscribed = false;
         loop {
             let mut broker = connect("a").await;
             if !(buggy && subscribed) {
@@ -144,7 +145,8 @@ fn reusing_a_connection_after_a_cancelled_request_gives_wrong_values() {
         }
     }
     async fn consume(buggy: bool) -> io::Result<()> {
-        let (mut offset, mut cache) = (0, connect("cache").await);
+        let mut offset = 0;
+        let mut cache = connect("cache").await;
         loop {
             let mut broker = connect("a").await;
             broker.write_u64(offset).await?;

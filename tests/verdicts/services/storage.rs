@@ -119,7 +119,8 @@ pub(super) fn rewritten_file(system: &mut System, buggy: bool) {
 
 #[test]
 fn a_file_is_truncated_and_then_rewritten() {
-    let (stores, crash) = (stores(rewritten_file), Fault::process_crash("a").lasting(ms(300)));
+    let stores = stores(rewritten_file);
+    let crash = Fault::process_crash("a").lasting(ms(300));
     // Twenty operations are four saves of the corrected store and five of the buggy one, in which
     // only the truncation is followed by an empty file.
     let after = |nth| stores.clone().inject(crash.clone(), At::file_operation(nth)).run();
@@ -158,7 +159,8 @@ pub(super) fn large_records(system: &mut System, buggy: bool) {
 
 #[test]
 fn recovery_discards_the_log_because_of_a_torn_record() {
-    let (stores, outage) = (stores(large_records), Fault::power_loss("a").lasting(ms(300)));
+    let stores = stores(large_records);
+    let outage = Fault::power_loss("a").lasting(ms(300));
     // One of two consecutive operations is the write before an fsync.
     let after = |nth| stores.clone().seeds(0..6).inject(outage.clone(), At::file_operation(nth));
     assert!((20..=21).map(|nth| runs_with_losses(&after(nth).run())).sum::<usize>() > 0);

@@ -19,7 +19,8 @@ fn one_tampered_output_breaks_the_run() {
     let text = under(Fault::process_crash("a"), Scenario::of(entry.clone())).text();
     let registry = Registry::built_in().with_service(entry.clone());
     let scenario = &parse(&text, "relay", Path::new("."), &registry).expect("a scenario");
-    let (case, id) = (&scenario.services[0], RunId { seed: 0, stratum: None });
+    let case = &scenario.services[0];
+    let id = RunId { seed: 0, stratum: None };
     let subject = ServiceSubject { scenario, case, references: &ReferenceCache::default() };
     let reference = &subject.with_reference(id.seed, ReferenceRun::clone);
     let plan = &subject.plan(id, reference);
@@ -31,7 +32,8 @@ fn one_tampered_output_breaks_the_run() {
     let run = entry.hosts.run(plan).expect("a run");
     assert_eq!(status(run.clone()), Status::Held);
     for_any_tampering(256, run.outputs.len(), |tamper, at| {
-        let (mut run, output) = (run.clone(), run.outputs[at].clone());
+        let output = run.outputs[at].clone();
+        let mut run = run.clone();
         match tamper {
             Tamper::Drop => drop(run.outputs.remove(at)),
             Tamper::Repeat => run.outputs.insert(at, output),

@@ -37,7 +37,8 @@ pub(crate) fn balances(result: &Value) -> Option<Vec<Option<i64>>> {
 pub(super) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     // The reads of each total.
     let mut totals: BTreeMap<i128, Vec<usize>> = BTreeMap::new();
-    let (mut transfer, mut is_tested) = (None, false);
+    let mut transfer = None;
+    let mut is_tested = false;
     for (index, operation) in part.operations() {
         if part.model.is_acknowledged_write(operation) {
             part.keep_earliest(&mut transfer, index);

@@ -83,7 +83,8 @@ impl Read {
 }
 
 pub(super) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
-    let (order, initial) = (part.order, options.initial.as_int().map_or(0, i128::from));
+    let order = part.order;
+    let initial = options.initial.as_int().map_or(0, i128::from);
     let adds = part.operations().filter(|(_, it)| it.call.f == "add" && !it.is_fail());
     let adds: Vec<_> = adds.filter_map(|(at, it)| Some((at, it.call.value.as_int()?))).collect();
     let acknowledged = adds.iter().copied().filter(|(index, _)| part.history[*index].is_ok());
@@ -94,7 +95,8 @@ pub(super) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings
     let mut finals = part.last_of(finals.map(|(index, _)| index).collect());
     let sum = |index: &usize| part.history[*index].result()?.as_int();
     finals.truncate(if finals.last().and_then(sum).is_some() { finals.len() } else { 0 });
-    let (first, last) = (finals.first().copied(), finals.last().copied());
+    let first = finals.first().copied();
+    let last = finals.last().copied();
     let finals = BTreeSet::from_iter(finals);
     let mut reads = Vec::new();
     for (index, operation) in part.operations().filter(|(_, it)| it.call.f != "add" && it.is_ok()) {
@@ -159,7 +161,8 @@ fn raise_by_earlier_reads(part: &Part, reads: &mut [Read], finals: &BTreeSet<usi
     by_end.sort_by_key(|read| order.completed(read.index));
     let mut by_end = by_end.into_iter().peekable();
     let total = due.before(Moment::NEVER).positive;
-    let (mut floor, mut final_floor) = ((i128::MIN, None), (i128::MIN, None));
+    let mut floor = (i128::MIN, None);
+    let mut final_floor = (i128::MIN, None);
     for read in reads {
         while let Some(done) = by_end.next_if(|done| order.precedes(done.index, read.index)) {
             // A sum that is too high is reported by itself, and proves nothing about later ones.

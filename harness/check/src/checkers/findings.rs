@@ -60,7 +60,8 @@ impl Findings {
         explain: impl FnOnce() -> (Vec<usize>, Vec<Dependency>),
     ) {
         if let Some(cases) = self.cases.get_mut(&what) {
-            (cases.count, cases.has_more) = (cases.count + 1, true);
+            cases.count += 1;
+            cases.has_more = true;
             return;
         }
         let (witness, dependencies) = explain();
@@ -105,7 +106,8 @@ impl Findings {
         acknowledged_writes: u64,
         allows: impl Fn(AnomalyKind) -> bool,
     ) -> Explained {
-        let (mut forbidden, mut allowed) = (Vec::<Anomaly>::new(), Vec::new());
+        let mut forbidden = Vec::<Anomaly>::new();
+        let mut allowed = Vec::new();
         for (violation @ Violation { kind, one, many }, cases) in self.cases {
             let Cases { count, examples, has_more, witness } = cases;
             let words = if count == 1 { one } else { many };

@@ -16,7 +16,9 @@ struct Overlap<'a> {
 pub fn check_leaders(tenures: &[Tenure]) -> Option<Anomaly> {
     let overlaps = overlaps(tenures);
     let Overlap { from_ns, nodes, .. } = overlaps.first()?;
-    let (nodes, from, total) = (nodes.join(" and "), seconds(*from_ns), seconds(length(&overlaps)));
+    let nodes = nodes.join(" and ");
+    let from = seconds(*from_ns);
+    let total = seconds(length(&overlaps));
     let text = match overlaps.len() {
         1 => format!("{nodes} led at the same time for {total}, from {from} on"),
         count => format!(

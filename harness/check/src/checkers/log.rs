@@ -185,7 +185,8 @@ impl<'a> Log<'a, '_> {
     }
 
     fn take_read(&mut self, read: usize, records: Vec<Record<'a>>, findings: &mut Findings) {
-        let (mut copies, mut highest) = (BTreeMap::<Name, u64>::new(), BTreeMap::new());
+        let mut copies = BTreeMap::<Name, u64>::new();
+        let mut highest = BTreeMap::new();
         for record in &records {
             let copies = copies.entry(record.name()).or_default();
             *copies += 1;
@@ -258,7 +259,8 @@ impl<'a> Log<'a, '_> {
                 _ => (REUSED, Vec::from_iter(values.iter().take(2))),
             };
             two.sort_by_key(|(_, claim)| self.part.order.completed(claim.by));
-            let (first, second) = (two[0].0, two[1].0);
+            let first = two[0].0;
+            let second = two[1].0;
             let example = format!("{first} and {second} at {offset} of partition {partition}");
             findings.add(violation, 1, example, &[two[0].1.by, two[1].1.by]);
         }
@@ -292,11 +294,13 @@ impl<'a> Log<'a, '_> {
     /// Each read is judged by itself, since offsets may have been reused between two. The first copy
     /// of a record counts, and one whose send has an unknown outcome may come at any time.
     fn check_order(&self, finals: &[usize], findings: &mut Findings) {
-        let (order, mut reported) = (self.part.order, BTreeSet::new());
+        let order = self.part.order;
+        let mut reported = BTreeSet::new();
         for (read, records) in &self.reads {
             let mut records = records.clone();
             records.sort_by_key(|record| record.place());
-            let (mut seen, mut newest) = (BTreeSet::new(), BTreeMap::new());
+            let mut seen = BTreeSet::new();
+            let mut newest = BTreeMap::new();
             let is_whole = finals.contains(read);
             for record in records.into_iter().filter(|record| seen.insert(record.name())) {
                 let Entry { writes, offsets, .. } = &self.entries[&record.name()];

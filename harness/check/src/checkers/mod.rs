@@ -136,7 +136,8 @@ fn misfit(model: Model, operation: &Operation) -> Option<String> {
         return None;
     }
     if !model.functions().contains(&call.f.as_str()) {
-        let (name, functions) = (model.name(), model.functions().join(", "));
+        let name = model.name();
+        let functions = model.functions().join(", ");
         return Some(format!(
             "{call} is not a function of the model {name}, which has {functions}"
         ));
@@ -159,7 +160,8 @@ fn misfit(model: Model, operation: &Operation) -> Option<String> {
 }
 
 fn misfit_transaction(model: Model, operation: &Operation) -> Option<String> {
-    let (call, body) = (&operation.call, operation.body());
+    let call = &operation.call;
+    let body = operation.body();
     let (write, name) =
         if model == Model::ListAppend { (Action::Append, "append") } else { (Action::Write, "w") };
     let fits = |access: transaction::Access| access.is_read() || access.action == write;

@@ -77,7 +77,8 @@ impl<'a> Part<'a> {
 
     pub fn wrong_type(&self, index: usize, expected: &str, findings: &mut Findings) {
         let operation = &self.history[index];
-        let (call, result) = (&operation.call, operation.result().unwrap_or(&Value::Null));
+        let call = &operation.call;
+        let result = operation.result().unwrap_or(&Value::Null);
         findings.doubt(format!("{call} returned {result}, but must return {expected}"));
     }
 

@@ -59,7 +59,8 @@ pub(super) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings
         elements.entry(&operation.call.value).or_default();
     }
     let mut unwritten = Unwritten::default();
-    let (mut reads, mut is_last_usable) = (Vec::new(), false);
+    let mut reads = Vec::new();
+    let mut is_last_usable = false;
     for (index, operation) in part.operations() {
         let value = &operation.call.value;
         match (operation.call.f.as_str(), operation.result()) {

@@ -124,8 +124,8 @@ impl Event {
             Value::Text(text) => text,
             other => other.to_string(),
         };
-        let (key, is_final) =
-            (field("key").unwrap_or_default(), field("final?") == Some(true.into()));
+        let key = field("key").unwrap_or_default();
+        let is_final = field("final?") == Some(true.into());
         Ok(Some(Event { line, process, r#type, f, key, value, error, time, is_final }))
     }
 }

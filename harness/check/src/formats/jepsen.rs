@@ -33,7 +33,8 @@ pub(super) fn split_tuples(file: &mut HistoryFile) -> Result<(), ReadError> {
         if file.operations[proof].call.f == "cas" {
             return Ok(());
         }
-        let (operation, line) = (&file.operations[at], file.lines[proof].0);
+        let operation = &file.operations[at];
+        let line = file.lines[proof].0;
         let message = format!("{operation} has no key, but the operation of line {line} has one");
         return Err(ReadError::new(file.lines[at].0, message, "write every value as [key value]"));
     }
@@ -43,7 +44,8 @@ pub(super) fn split_tuples(file: &mut HistoryFile) -> Result<(), ReadError> {
         let Operation { call, outcome, .. } = operation;
         let has_key = !call.value.is_null();
         if let Some([key, value]) = items(&mut call.value) {
-            (call.key, call.value) = (take(key), take(value));
+            call.key = take(key);
+            call.value = take(value);
         }
         let Outcome::Ok(result) = outcome else { continue };
         // An update that was invoked without its value must tell it under its key.

@@ -24,7 +24,9 @@ pub(super) fn read_lines(text: &str, pairing: &mut Pairing) -> Result<(), ReadEr
 
 pub(super) fn read_array(text: &str, pairing: &mut Pairing) -> Result<(), ReadError> {
     let lines = |text: &str| text.bytes().filter(|byte| *byte == b'\n').count();
-    let (mut rest, mut line, mut expected) = (text, 1, '[');
+    let mut rest = text;
+    let mut line = 1;
+    let mut expected = '[';
     loop {
         let next = rest.trim_start();
         line += lines(&rest[..rest.len() - next.len()]);
@@ -46,7 +48,9 @@ pub(super) fn read_array(text: &str, pairing: &mut Pairing) -> Result<(), ReadEr
         }
         let (event, after) = item.split_at(values.byte_offset());
         read_event(line + lines(event) - lines(event.trim_start()), event, pairing)?;
-        (rest, line, expected) = (after, line + lines(event), ',');
+        rest = after;
+        line += lines(event);
+        expected = ',';
     }
 }
 

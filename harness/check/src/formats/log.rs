@@ -19,7 +19,8 @@ pub(super) fn read(text: &str, pairing: &mut Pairing) -> Result<(), ReadError> {
             continue;
         };
         let name = process.trim_start_matches(':').trim_matches('"');
-        let (number, f) = (process.parse().ok(), f.strip_prefix(':').unwrap_or(f));
+        let number = process.parse().ok();
+        let f = f.strip_prefix(':').unwrap_or(f);
         let is_name =
             name != "type" && name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));
         let is_placed = before.is_empty() || before.ends_with(['-', ':', ']']);
@@ -59,7 +60,9 @@ struct Words<'a> {
 }
 
 fn split(mut rest: &str) -> Option<Words<'_>> {
-    let (mut before, mut process, mut r#type) = ("", "", "");
+    let mut before = "";
+    let mut process = "";
+    let mut r#type = "";
     while !rest.is_empty() {
         let (word, after) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
         rest = after.trim_start();
@@ -67,7 +70,9 @@ fn split(mut rest: &str) -> Option<Words<'_>> {
             // Only the first type counts: the value of a nemesis may quote an operation.
             return Some(Words { before, process, r#type, f: word, rest });
         }
-        (before, process, r#type) = (process, r#type, word);
+        before = process;
+        process = r#type;
+        r#type = word;
     }
     None
 }

@@ -103,7 +103,8 @@ impl Pairing {
             self.faults += 1;
             return Ok(());
         };
-        let (line, time) = (event.line, event.time);
+        let line = event.line;
+        let time = event.time;
         self.finals
             .extend((event.is_final && event.r#type == Type::Invoke).then_some(self.found.len()));
         let kept_bytes = match event.r#type {
@@ -185,7 +186,8 @@ impl Pairing {
             bytes = bytes.saturating_sub(std::mem::take(&mut operation.call.value).memory_bytes());
         }
         operation.completed_ns = self.times.len() as u64;
-        (operation.outcome, *completion) = (outcome, Some(line));
+        operation.outcome = outcome;
+        *completion = Some(line);
         Ok(bytes)
     }
 

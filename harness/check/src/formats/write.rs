@@ -56,7 +56,8 @@ pub fn write_json_lines(history: &[Operation]) -> String {
             Outcome::Unknown(error) => ("unknown", &call.value, error.as_str()),
         };
         let time = if is_invocation { *invoked_ns } else { *completed_ns.max(invoked_ns) };
-        let (key, value) = (Json(&call.key), Json(value));
+        let key = Json(&call.key);
+        let value = Json(value);
         let line = Line { process: *client, r#type, f: &call.f, key, value, error, time };
         text += &serde_json::to_string(&line).expect("all keys are strings");
         text.push('\n');

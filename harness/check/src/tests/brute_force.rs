@@ -17,8 +17,11 @@ fn history(model: Model, seed: u64) -> Vec<Operation> {
         state = mix(state.wrapping_add(1));
         state % bound
     };
-    let (keys, write) = (2 + draw(2), if model == Model::ListAppend { "append" } else { "w" });
-    let (mut states, mut history, mut idle_ns) = (vec![State::new()], Vec::new(), [0; 4]);
+    let keys = 2 + draw(2);
+    let write = if model == Model::ListAppend { "append" } else { "w" };
+    let mut states = vec![State::new()];
+    let mut history = Vec::new();
+    let mut idle_ns = [0; 4];
     let has_snapshots = draw(2) == 0;
     for nth in 0..3 + draw(4) {
         let request = (0..1 + draw(3)).map(|step| match draw(2) {
@@ -85,7 +88,8 @@ impl Orders<'_> {
     }
 
     fn can_commit(&self, at: usize) -> bool {
-        let (operation, last) = (&self.history[at], self.states.len() - 1);
+        let operation = &self.history[at];
+        let last = self.states.len() - 1;
         let is_earlier = |other: &Operation| match self.level.keeps() {
             Kept::Nothing => false,
             Kept::Sessions if other.client != operation.client => false,
@@ -127,7 +131,8 @@ fn agree(seeds: std::ops::Range<u64>) {
             let mut counts = [0; 2];
             for seed in seeds.clone() {
                 let history = &history(model, seed);
-                let (states, committed) = (vec![State::new()], vec![None; history.len()]);
+                let states = vec![State::new()];
+                let committed = vec![None; history.len()];
                 let exists = Orders { history, level, states, committed }.exists();
                 let options = CheckOptions { isolation: level, ..CheckOptions::default() };
                 let report = crate::check_with(model, &options, Budget::default(), history).report;

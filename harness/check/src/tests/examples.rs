@@ -18,7 +18,8 @@ pub fn history(text: &str) -> Vec<Operation> {
                 "!" => Outcome::Fail(String::new()),
                 _ => Outcome::Ok(value(result)),
             };
-            let (call, invoked_ns) = (Call::new(f, value(argument)), 10 * turn);
+            let call = Call::new(f, value(argument));
+            let invoked_ns = 10 * turn;
             history.push(Operation {
                 client,
                 call,
@@ -261,7 +262,8 @@ fn a_hard_key_exhausts_the_budget_but_hides_no_violation_on_another() {
         assert!(summary(check(Model::Kv, Rules::default(), budget, &both)).ends_with(limit));
     }
     for mut operation in history("put \"a\"; get") {
-        (operation.client, operation.call.key) = (99, 1.into());
+        operation.client = 99;
+        operation.call.key = 1.into();
         both.push(operation);
     }
     let found = summary(check(Model::Kv, Rules::default(), few_steps, &both));

@@ -11,7 +11,8 @@ fn expect(rules: Rules, cases: &[(&str, &str)]) {
         let mut history = history(text);
         for send in history.iter_mut().filter(|it| it.call.f == "send") {
             let Value::List(pair) = send.call.value.clone() else { panic!("{text}") };
-            (send.call.key, send.call.value) = (pair[0].clone(), pair[1].clone());
+            send.call.key = pair[0].clone();
+            send.call.value = pair[1].clone();
         }
         let found = summary(check(Model::Log, rules, Budget::default(), &history));
         let is_cut = expected.starts_with("undecided") && found.starts_with(expected);

@@ -69,7 +69,8 @@ impl Store {
         let Some([from, to, Value::Int(amount)]) = transfer else {
             return [0, 1].map(|account| balance(&account.into())).to_vec().into();
         };
-        let (left, raised) = (balance(from) - amount, balance(to) + amount);
+        let left = balance(from) - amount;
+        let raised = balance(to) + amount;
         if left >= 0 {
             self.keys.extend([(from.clone(), left.into()), (to.clone(), raised.into())]);
         }
@@ -115,7 +116,8 @@ pub fn history(model: Model, seed: u64, length: usize, timeouts: u64) -> Vec<Ope
         match *slot {
             None if history.len() < length => {
                 *slot = Some((history.len(), false));
-                let (call, outcome) = (generator.next(client), Outcome::Fail("refused".into()));
+                let call = generator.next(client);
+                let outcome = Outcome::Fail("refused".into());
                 history.push(Operation { client, call, invoked_ns: now, completed_ns: 0, outcome });
             }
             None => {}

@@ -10,7 +10,9 @@ use crate::{check_with, is_complete};
 /// one a final read.
 fn history(text: &str) -> (Model, Vec<Operation>) {
     let access = |word: &str| {
-        let (action, key, value) = (&word[..1], &word[1..2], word[2..].trim_start_matches('='));
+        let action = &word[..1];
+        let key = &word[1..2];
+        let value = word[2..].trim_start_matches('=');
         let action = if action == "a" { "append" } else { action };
         format!(r#"["{action}","{key}",{}]"#, if value.is_empty() { "null" } else { value })
     };
@@ -79,7 +81,8 @@ fn each_anomaly_has_its_level() {
 
 #[test]
 fn a_session_is_the_order_of_one_client() {
-    let (own, other) = ("ax1; ax2; rx=[1]; rx=[1,2]", "ax1; ay1 & ax2; rx=[1]; rx=[1,2]");
+    let own = "ax1; ax2; rx=[1]; rx=[1,2]";
+    let other = "ax1; ay1 & ax2; rx=[1]; rx=[1,2]";
     for level in [StrongSessionSnapshotIsolation, StrongSessionSerializable] {
         assert_eq!(summary(check_at(level, own).report), "G-single 1 [1, 2]");
         assert_eq!(summary(check_at(level, other).report), "valid");

@@ -137,7 +137,8 @@ impl FaultSettings {
         match &mut self {
             FaultSettings::SlowLink(slow) => slow.by.0 = ns,
             FaultSettings::Redelivery(again) => {
-                (again.probability.0, again.within.0) = (CERTAIN, ns)
+                again.probability.0 = CERTAIN;
+                again.within.0 = ns;
             }
             _ => {}
         }
@@ -149,7 +150,8 @@ impl FaultSettings {
         match &mut self {
             FaultSettings::PowerLoss(loss) => loss.independent_size = true,
             FaultSettings::StorageRefuse(refuse) => {
-                (refuse.partial_writes, refuse.drops_pages) = (true, true)
+                refuse.partial_writes = true;
+                refuse.drops_pages = true;
             }
             _ => {}
         }

@@ -28,7 +28,9 @@ impl Mapping {
         is_shared: bool,
     ) -> Result<Self> {
         let flags = if is_shared { libc::MAP_SHARED } else { libc::MAP_PRIVATE };
-        let (anywhere, len, file) = (std::ptr::null_mut(), part.len(), file.as_raw_fd());
+        let anywhere = std::ptr::null_mut();
+        let len = part.len();
+        let file = file.as_raw_fd();
         // SAFETY: the kernel chooses free addresses.
         let start = unsafe { libc::mmap(anywhere, len, protection, flags, file, part.start as _) };
         Ok(Mapping { start: address(start)?, len })
@@ -71,7 +73,8 @@ impl Mapping {
     pub fn remap(&mut self, len: usize) -> Result<()> {
         // SAFETY: no reference to the mapping exists, so it may move.
         let start = unsafe { libc::mremap(self.start as _, self.len, len, MREMAP_MAYMOVE) };
-        (self.start, self.len) = (address(start)?, len);
+        self.start = address(start)?;
+        self.len = len;
         Ok(())
     }
 }

@@ -20,7 +20,8 @@ pub fn set_now(ns: u64) {
 
 /// Reads a clock of the current process. All clocks but the wall clock are the monotonic one.
 pub(super) fn now(id: clockid_t) -> Duration {
-    let (scheduler, outside) = (SCHEDULER.get(), Duration::from_nanos(NOW_NS.get()));
+    let scheduler = SCHEDULER.get();
+    let outside = Duration::from_nanos(NOW_NS.get());
     if matches!(id, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE) {
         scheduler.and_then(|scheduler| scheduler.wall()).unwrap_or(crate::date::start() + outside)
     } else {

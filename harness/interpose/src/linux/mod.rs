@@ -202,7 +202,8 @@ mod tests {
         assert_eq!(first, drawn(Some(1)));
         assert_eq!(first.1, Duration::from_millis(5));
         assert_ne!(first.0, drawn(Some(2)).0);
-        let (system, again) = (drawn(None), drawn(None));
+        let system = drawn(None);
+        let again = drawn(None);
         assert_ne!(system.0, again.0);
         assert_ne!(system.2, first.2);
     }
@@ -210,7 +211,8 @@ mod tests {
     #[test]
     fn gettimeofday_and_time_read_the_simulated_clock_only_in_a_run() {
         fn read() -> (i64, i64, i64) {
-            let (mut now, mut seconds) = (libc::timeval { tv_sec: 0, tv_usec: 0 }, 0);
+            let mut now = libc::timeval { tv_sec: 0, tv_usec: 0 };
+            let mut seconds = 0;
             // SAFETY: both calls get a place for their result.
             unsafe {
                 assert_eq!(libc::gettimeofday(&mut now, std::ptr::null_mut()), 0);
@@ -233,7 +235,8 @@ mod tests {
         let select = || {
             begin(1);
             assert!(trap::install() && filter::install());
-            let (none, mut time) = (std::ptr::null_mut(), libc::timeval { tv_sec: 0, tv_usec: 1 });
+            let none = std::ptr::null_mut();
+            let mut time = libc::timeval { tv_sec: 0, tv_usec: 1 };
             // SAFETY: the sets may be null, and the timeout outlives the call.
             assert_eq!(unsafe { libc::select(0, none, none, none, &mut time) }, -1);
             assert_eq!(refusal().map(|call| call.what), Some("select or pselect"));

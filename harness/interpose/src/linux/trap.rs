@@ -56,7 +56,8 @@ unsafe extern "C" fn handle(_: c_int, info: *mut siginfo_t, context: *mut c_void
 
 /// Unblocks SIGSYS in this thread, and returns the resulting mask.
 fn unblock_sigsys() -> u64 {
-    let (set, mut old) = (SIGSYS_BIT, 0_u64);
+    let set = SIGSYS_BIT;
+    let mut old = 0_u64;
     let args = [libc::SIG_UNBLOCK as usize, &raw const set as _, &raw mut old as _, 8, 0, 0];
     // SAFETY: both masks have the kernel's size of 8 bytes.
     unsafe { real(libc::SYS_rt_sigprocmask, args) };

@@ -64,11 +64,13 @@ fn mapped(tracee: Tracee, addresses: Range<u64>) -> io::Result<Vec<SyncCall>> {
         let text = String::from_utf8_lossy(line);
         let mut fields = text.split([' ', '-']).filter(|field| !field.is_empty());
         let mut number = || u64::from_str_radix(fields.next()?, 16).ok();
-        let (start, end) = (number()?, number()?);
+        let start = number()?;
+        let end = number()?;
         let mut fields = text.split(' ').skip(1);
         let is_shared = fields.next()?.ends_with('s');
         let offset = u64::from_str_radix(fields.next()?, 16).ok()?;
-        let (from, until) = (addresses.start.max(start), addresses.end.min(end));
+        let from = addresses.start.max(start);
+        let until = addresses.end.min(end);
         (is_shared && from < until).then(|| {
             let bytes = from - start + offset..until - start + offset;
             SyncCall::File(OsStr::from_bytes(path).into(), bytes)

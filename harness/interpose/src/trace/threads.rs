@@ -79,7 +79,8 @@ pub(super) struct Threads<O> {
 pub(super) fn wake() {
     // SAFETY: it writes eight bytes from a local to the eventfd, and keeps this thread's `errno`.
     unsafe {
-        let (one, errno) = (1u64, *__errno_location());
+        let one = 1u64;
+        let errno = *__errno_location();
         write(ALARM.load(Ordering::Relaxed), (&raw const one).cast(), 8);
         *__errno_location() = errno;
     }
@@ -170,7 +171,8 @@ impl<O: Observer> Threads<O> {
             self.all.remove(&tracee);
             return self.observer.exited(tracee.0 as u32, ExitStatus::from_raw(status));
         }
-        let (event, signal) = (status >> 16, WSTOPSIG(status));
+        let event = status >> 16;
+        let signal = WSTOPSIG(status);
         let before = self.all.remove(&tracee);
         let after = match (event, before) {
             (PTRACE_EVENT_EXEC, _) => self.give_clock(tracee, true),

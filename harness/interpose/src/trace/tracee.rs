@@ -51,7 +51,8 @@ impl Tracee {
     /// The call at whose start or end it has stopped.
     pub(super) fn call(self) -> io::Result<Call> {
         let mut call = Call::default();
-        let (id, size) = (self.0 as c_long, size_of::<Call>());
+        let id = self.0 as c_long;
+        let size = size_of::<Call>();
         // SAFETY: the kernel writes at most `size` bytes, and any bytes are a valid `Call`.
         let result = unsafe { syscall(SYS_ptrace, GET_SYSCALL_INFO, id, size, &raw mut call) };
         if result < 0 { Err(io::Error::last_os_error()) } else { Ok(call) }

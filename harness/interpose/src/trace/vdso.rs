@@ -135,7 +135,8 @@ impl Vdso {
 
     pub fn set_clock(&self, tracee: Tracee, clock: Clock) -> io::Result<()> {
         let (memory, base) = open(tracee)?;
-        let (data, slot) = (base + (self.image.len() - CODE_BYTES) as u64, SLOTS[self.slot]);
+        let data = base + (self.image.len() - CODE_BYTES) as u64;
+        let slot = SLOTS[self.slot];
         memory.write_all_at(clock.words().map(i64::to_ne_bytes).as_flattened(), data + slot)?;
         memory.write_all_at(&[slot as u8], data)
     }
@@ -167,10 +168,12 @@ fn rewrite(image: &mut [u8], code: &[u8; CODE_BYTES], hidden: &[&str]) -> Option
     const DYNAMIC_SYMBOLS: usize = 11;
     let elf = &image.to_vec();
     let table = |offset, size, count| {
-        let (start, size) = (number(elf, offset, 8)?, number(elf, size, 2)?);
+        let start = number(elf, offset, 8)?;
+        let size = number(elf, size, 2)?;
         Some(Vec::from_iter((0..number(elf, count, 2)?).map(|nth| start + nth * size)))
     };
-    let (segments, sections) = (table(32, 54, 56)?, table(40, 58, 60)?);
+    let segments = table(32, 54, 56)?;
+    let sections = table(40, 58, 60)?;
     let loaded = *segments.iter().find(|at| number(elf, **at, 4) == Some(LOAD))?;
     let code_at = elf.len().checked_sub(CODE_BYTES)?;
     if code_at < number(elf, loaded + 32, 8)? {

@@ -46,7 +46,8 @@ enum Timeout {
 
 /// The argument with the timeout of a call, and its form.
 fn timeout(call: &Call) -> Option<(usize, Timeout)> {
-    let (span, flags) = (Timeout::Span { unit: NANO }, call.args[1] as c_int);
+    let span = Timeout::Span { unit: NANO };
+    let flags = call.args[1] as c_int;
     let is_absolute = flags & TIMER_ABSTIME != 0;
     Some(match call.number as c_long {
         SYS_futex => match flags & FUTEX_COMMAND as c_int {
@@ -138,7 +139,8 @@ pub(super) fn leave(tracee: Tracee, call: &Call, result: i64, clock: Clock) -> i
     let rewrite = |from: u64, to: u64, unit, change: &dyn Fn(i64) -> i64| {
         if to == 0 { Ok(()) } else { tracee.write(to, &convert(tracee.read(from)?, unit, change)) }
     };
-    let (args, copy) = (call.args, call.stack - BELOW_STACK);
+    let args = call.args;
+    let copy = call.stack - BELOW_STACK;
     let left = &|ns| clock.shown_span(ns);
     match call.number as c_long {
         _ if result == RESTART_BLOCK && has_deadline(call) => tracee.set_result(RESTART_NO_HANDLER),

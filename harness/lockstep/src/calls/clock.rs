@@ -8,7 +8,8 @@ use libc::*;
 
 impl World {
     pub(super) fn read_clock(&mut self, call: &Call) -> Result {
-        let ([a, b, ..], date) = (call.args, self.time.shown(call.host, true));
+        let [a, b, ..] = call.args;
+        let date = self.time.shown(call.host, true);
         // Each reading of a wrong clock is a call, and of a right one only every 32nd.
         if self.time.clock(call.host) != Clock::default() && self.schedule.below(32) > 0 {
             self.thread(call.thread).idle_calls -= 1;

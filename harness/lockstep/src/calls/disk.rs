@@ -33,7 +33,8 @@ impl World {
             // What other threads write from now on is not covered.
             syncs.iter().try_for_each(|sync| self.make_durable(call, sync))?;
             let wait = self.wait(call);
-            (wait.has_synced, wait.deadline) = (true, None);
+            wait.has_synced = true;
+            wait.deadline = None;
         }
         let ns = SYNC_NS + self.schedule.below(2 * SYNC_NS as u64) as i64;
         let is_over = self.has_timed_out(call, Some(ns));

@@ -44,7 +44,8 @@ impl World {
             Some(Futex { is_woken: true, .. }) => return Ok(Outcome::Done(0)),
             Some(_) => {}
             None => {
-                let (address, value) = (call.args[0], call.int(2));
+                let address = call.args[0];
+                let value = call.int(2);
                 let is_wall = call.int(1) & FUTEX_CLOCK_REALTIME != 0;
                 self.wait(call).deadline = call.time(call.args[3], 1)?.map(|ns| {
                     if is_absolute {
@@ -72,7 +73,8 @@ impl World {
 
     /// Wakes some waiters, and moves some more to the second address of the call.
     fn wake_futex(&mut self, call: &Call, bits: i32, woken: i32, moved: i32) -> Outcome {
-        let (address, is_private) = (call.args[0], call.int(1) & FUTEX_PRIVATE_FLAG != 0);
+        let address = call.args[0];
+        let is_private = call.int(1) & FUTEX_PRIVATE_FLAG != 0;
         let shared = std::cell::LazyCell::new(|| backing(call.thread, address));
         let mut waiters = Vec::from_iter(self.threads.iter_mut().filter_map(|(id, thread)| {
             let futex =

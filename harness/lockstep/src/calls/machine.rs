@@ -12,8 +12,8 @@ const TICK_NS: i64 = 10 * MILLISECOND;
 impl World {
     pub(super) fn describe_machine(&mut self, call: &Call) -> Result {
         let [a, b, c, ..] = call.args;
-        let (cpu_ns, uptime) =
-            (self.process(call.process).cpu_ns, self.time.shown(call.host, false));
+        let cpu_ns = self.process(call.process).cpu_ns;
+        let uptime = self.time.shown(call.host, false);
         match call.number {
             SYS_getrandom => {
                 let bytes = self.random_bytes(b as usize);
@@ -25,7 +25,8 @@ impl World {
             SYS_sched_getaffinity if b < 8 => return fail(EINVAL),
             SYS_sched_getaffinity => return call.put(c, &[1]).map(|()| Outcome::Done(8)),
             SYS_sysinfo => {
-                let (total, free) = (MEMORY_BYTES, MEMORY_BYTES / 2);
+                let total = MEMORY_BYTES;
+                let free = MEMORY_BYTES / 2;
                 call.put(a, &[uptime / SECOND, 0, 0, 0, total, free, 0, 0, 0, 0, 1, 0, 0, 1])?;
             }
             SYS_getrusage => call.put(b, &[&split(cpu_ns, MICROSECOND)[..], &[0; 16]].concat())?,
@@ -53,7 +54,8 @@ impl World {
         if result == 0 && call.host.is_some() {
             let [kind, block, blocks, free] = call.thread.read(call.args[1])?;
             if blocks > 0 && (kind != TMPFS_MAGIC || free > blocks / 4) {
-                let (all, half) = (DISK_BYTES / block.max(1), DISK_BYTES / block.max(1) / 2);
+                let all = DISK_BYTES / block.max(1);
+                let half = DISK_BYTES / block.max(1) / 2;
                 call.put(call.args[1] + 16, &[all, half, half, all, half, 0])?;
             }
         }

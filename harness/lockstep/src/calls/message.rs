@@ -42,7 +42,8 @@ impl Message {
     pub fn at(call: &Call, header_at: u64, flags: c_int) -> Result<Message> {
         let [name_at, name_length, parts, count, control @ ..] =
             call.thread.read::<6>(header_at)?.map(|word| word as u64);
-        let (name_length, name_length_at) = (name_length as u32 as usize, header_at + 8);
+        let name_length = name_length as u32 as usize;
+        let name_length_at = header_at + 8;
         let parts = vectors(call, parts, count)?;
         Ok(Message { parts, flags, name_at, name_length, name_length_at, header_at, control })
     }
@@ -61,7 +62,8 @@ impl Message {
         self.parts.iter().filter_map(move |[at, length]| {
             let offset = skipped.min(*length as usize);
             let piece = done..done + (*length as usize - offset).min(count - done);
-            (skipped, done) = (skipped - offset, piece.end);
+            skipped -= offset;
+            done = piece.end;
             (!piece.is_empty()).then(|| (at + offset as u64, piece))
         })
     }
@@ -83,8 +85,10 @@ impl Message {
     }
 
     pub fn controls(&self, call: &Call) -> Result<Vec<Control>> {
-        let ([start, room], header) = (self.control, size_of::<cmsghdr>() as u64);
-        let (mut all, mut offset) = (Vec::new(), 0);
+        let [start, room] = self.control;
+        let header = size_of::<cmsghdr>() as u64;
+        let mut all = Vec::new();
+        let mut offset = 0;
         while start != 0 && offset + header <= room {
             let [length, kind] = call.thread.read(start + offset)?.map(|word| word as u64);
             let data = call.bytes(start + offset + header, length.wrapping_sub(header) as usize)?;

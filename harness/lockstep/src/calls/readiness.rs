@@ -31,11 +31,12 @@ impl World {
             millis(call.int(2))
         } else {
             let wait = self.wait(call);
-            (wait.mask_at, wait.left_at) = (mask_at, Some((time_at, 1)));
+            wait.mask_at = mask_at;
+            wait.left_at = Some((time_at, 1));
             call.time(time_at, 1)?
         };
-        let (mut entries, mut ready) =
-            (call.bytes(at, count as u32 as usize * size_of::<pollfd>())?, 0);
+        let mut entries = call.bytes(at, count as u32 as usize * size_of::<pollfd>())?;
+        let mut ready = 0;
         for entry in entries.as_chunks_mut().0 {
             let word = u64::from_ne_bytes(*entry);
             let events = match (word as c_int >= 0).then(|| self.events(call, word as c_int)) {
@@ -74,7 +75,8 @@ impl World {
         if call.number == SYS_pselect6 && mask_at != 0 {
             self.wait(call).mask_at = call.thread.read::<1>(mask_at)?[0] as u64;
         }
-        let (mut results, mut ready) = (Vec::new(), 0);
+        let mut results = Vec::new();
+        let mut ready = 0;
         for (at, wanted) in sets.into_iter().zip(SELECTED).filter(|(at, _)| *at != 0) {
             let asked = call.bytes(at, count.div_ceil(64) * 8)?;
             let mut found = vec![0; asked.len()];
@@ -99,7 +101,8 @@ impl World {
     }
 
     pub(super) fn control_epoll(&mut self, call: &Call) -> Result {
-        let (file, target) = (self.subject(call)?, self.file(call, call.int(2))?);
+        let file = self.subject(call)?;
+        let target = self.file(call, call.int(2))?;
         let Kind::Epoll(epoll, _) = &file.kind else { return fail(EINVAL) };
         if !target.can_block() {
             return fail(EPERM);

@@ -13,7 +13,8 @@ use rustix::pipe::{SpliceFlags, pipe, tee};
 
 impl World {
     pub(super) fn send_file(&mut self, call: &Call) -> Result {
-        let (file, [_, _, offset_at, length, ..]) = (self.subject(call)?, call.args);
+        let file = self.subject(call)?;
+        let [_, _, offset_at, length, ..] = call.args;
         if !matches!(self.file(call, call.int(1))?.kind, Kind::Disk(_)) {
             return fail(EINVAL);
         } else if !file.can_block() {
@@ -44,7 +45,8 @@ impl World {
     }
 
     pub(super) fn splice(&mut self, call: &Call) -> Result {
-        let (from, to) = (self.subject(call)?, self.file(call, call.int(2))?);
+        let from = self.subject(call)?;
+        let to = self.file(call, call.int(2))?;
         let flags = if call.args[5] as c_uint & SPLICE_F_NONBLOCK == 0 { 0 } else { MSG_DONTWAIT };
         let moved = match (&from.kind, &to.kind) {
             (Kind::Socket(_), Kind::Stream(_)) | (Kind::Stream(_), Kind::Socket(_)) => {

@@ -29,7 +29,8 @@ fn is_harmless(level: c_int, name: c_int) -> bool {
 impl World {
     pub(super) fn open_socket(&mut self, call: &Call) -> Result {
         let Some(host) = call.host else { return Ok(Outcome::Pass) };
-        let (domain, kind) = (call.int(0), call.int(1) & TYPE_MASK);
+        let domain = call.int(0);
+        let kind = call.int(1) & TYPE_MASK;
         match (domain, kind, call.int(2)) {
             (AF_INET | AF_INET6, SOCK_STREAM, 0 | IPPROTO_TCP)
             | (AF_INET | AF_INET6, SOCK_DGRAM, 0 | IPPROTO_UDP) => {
@@ -50,7 +51,8 @@ impl World {
     }
 
     pub(super) fn answer_socket(&mut self, call: &Call) -> Result {
-        let (file, [_, b, c, ..]) = (self.subject(call)?, call.args);
+        let file = self.subject(call)?;
+        let [_, b, c, ..] = call.args;
         let socket = match &file.kind {
             Kind::Socket(socket) => socket,
             Kind::Stream(stream) => return self.answer_local_socket(call, &file, stream),
@@ -128,7 +130,8 @@ impl World {
 
     /// The unused real socket has the defaults of the options that the model lacks.
     fn read_option(&mut self, call: &Call, socket: &Socket) -> Result {
-        let (option, [.., at, length_at, _]) = ((call.int(1), call.int(2)), call.args);
+        let option = (call.int(1), call.int(2));
+        let [.., at, length_at, _] = call.args;
         let room = call.read_int(length_at)? as usize;
         let value = if option == (SOL_SOCKET, SO_ERROR) && socket.take_refusal().is_err() {
             ECONNREFUSED.to_ne_bytes().into()

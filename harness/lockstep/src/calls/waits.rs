@@ -10,7 +10,8 @@ const RETRY_NS: i64 = MILLISECOND;
 impl World {
     pub(super) fn await_child(&mut self, call: &Call) -> Result {
         let index = if call.number == SYS_wait4 { 2 } else { 3 };
-        let (flags, usage_at) = (call.int(index), call.args[index + 1]);
+        let flags = call.int(index);
+        let usage_at = call.args[index + 1];
         let attempt = call.with(index, (flags | WNOHANG) as u64).with(index + 1, 0);
         let (result, has_found) = if call.number == SYS_wait4 {
             self.perform(&attempt).map(|result| (result, result > 0))?
@@ -49,7 +50,8 @@ impl World {
         let mut operations =
             call.bytes(call.args[1], call.int(2) as u16 as usize * size_of::<sembuf>())?;
         // It is in the last byte of an operation.
-        let (no_wait, mut waits) = ((IPC_NOWAIT >> 8) as u8, true);
+        let no_wait = (IPC_NOWAIT >> 8) as u8;
+        let mut waits = true;
         for [.., flags] in operations.as_chunks_mut::<{ size_of::<sembuf>() }>().0 {
             waits &= *flags & no_wait == 0;
             *flags |= no_wait;

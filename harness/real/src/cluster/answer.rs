@@ -120,7 +120,8 @@ mod tests {
     #[test]
     fn the_deepest_value_survives_the_handover() {
         let nested = |levels| {
-            let (open, close) = (r#"{"a":"#.repeat(levels), "}".repeat(levels));
+            let open = r#"{"a":"#.repeat(levels);
+            let close = "}".repeat(levels);
             parse(&format!(r#"{{"type":"ok","value":{open}1{close}}}"#))
         };
         let (outcome, _) = nested(LEVELS_MAX).unwrap();

@@ -78,8 +78,8 @@ fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Resu
     let run: &'static Run = Box::leak(Box::new(build(spec, plan)?));
     let listener = fence::listen()?;
     let delays = Arc::new(Delays::default());
-    let (runtime, timer) =
-        (tokio::runtime::Builder::new_current_thread().enable_time().build()?, Arc::clone(&delays));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
+    let timer = Arc::clone(&delays);
     let begun = Instant::now();
     thread::spawn(move || fence::serve(run, &listener));
     thread::spawn(|| supervisor::supervise(run));
@@ -124,7 +124,8 @@ fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     });
     let answers = Answers::default();
     let clients = in_parallel(topology.clients, |(host, node)| {
-        let (namespace, log) = (network.plug(host.number, host.address)?, host.log.clone());
+        let namespace = network.plug(host.number, host.address)?;
+        let log = host.log.clone();
         let client = Client::new(host, namespace, answers.clone());
         Ok(ClientSlot { handle: Arc::clone(&client.handle), client: Lock::new(client), node, log })
     });

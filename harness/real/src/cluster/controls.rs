@@ -115,7 +115,8 @@ fn keeps_writes(run: &Run) -> Result<Result<bool, String>, String> {
     }
     startup::await_nodes(run, &Vec::<&Node>::from_iter(&run.nodes))?;
     startup::wait_for_leader(run)?;
-    let (model, deadline) = (run.plan.workload.model, Instant::now() + run.ready_within());
+    let model = run.plan.workload.model;
+    let deadline = Instant::now() + run.ready_within();
     // A table or a topic may exist only after a write.
     let client = finish::choose_client(run, 0);
     let write = run.workload.lock().generator.recovery_write(client as u64);

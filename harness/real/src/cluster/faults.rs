@@ -100,9 +100,10 @@ pub fn start<'r>(run: &'r Run, numbers: &[usize]) -> Result<Vec<Active<'r>>, Str
 impl<'r> Active<'r> {
     fn aim(run: &'r Run, number: usize) -> Option<Active<'r>> {
         let fault = &run.plan.faults[number];
-        let (effect, describe) =
-            (fault.settings.effect(), |hosts: &Hosts| targets::describe(run, hosts));
-        let (mut rules, mut hosts) = (Vec::new(), Hosts::new());
+        let effect = fault.settings.effect();
+        let describe = |hosts: &Hosts| targets::describe(run, hosts);
+        let mut rules = Vec::new();
+        let mut hosts = Hosts::new();
         let affected = match (&fault.place, effect) {
             (HostPlace::Link { from, to, both_ways }, Effect::Link(effect)) => {
                 let ends = targets::resolve(run, number, [from, to])?;
@@ -134,7 +135,8 @@ impl<'r> Active<'r> {
         let clients = hosts.split_off(&run.nodes.len());
         let target =
             |node: usize| Target { node: &run.nodes[node], instance: None, syncs_before: 0 };
-        let (nodes, started) = (hosts.into_iter().map(target).collect(), Instant::now());
+        let nodes = hosts.into_iter().map(target).collect();
+        let started = Instant::now();
         Some(Active { run, number, fault, effect, rules, nodes, clients, place, affected, started })
     }
 
@@ -167,8 +169,11 @@ impl<'r> Active<'r> {
             let hosts = [slot.node, run.nodes.len() + nth];
             client.is_affected |= hosts.iter().any(|host| self.affected.contains(host));
         }
-        let (at, struck) = (run.ns(self.started), &mut recorded.faults[self.number]);
-        (struck.at, struck.until, struck.place) = (Some(at), at, self.place.clone());
+        let at = run.ns(self.started);
+        let struck = &mut recorded.faults[self.number];
+        struck.at = Some(at);
+        struck.until = at;
+        struck.place = self.place.clone();
     }
 
     fn hit(&self, Target { node, instance, .. }: &Target) -> io::Result<()> {
@@ -231,7 +236,8 @@ impl<'r> Active<'r> {
 
     /// Takes from the disk of a killed node what the crash does not leave.
     fn leave_disk(&self, node: &Node, leaves: Left) -> io::Result<()> {
-        let (tears, disk) = (node.tearing_faults(), node.disk.lock());
+        let tears = node.tearing_faults();
+        let disk = node.disk.lock();
         if leaves == Left::Nothing {
             disk.wipe()?.then(|| self.report(node, "lost its disk"));
         } else if leaves == Left::Synced || !tears.is_empty() {
@@ -307,7 +313,8 @@ impl<'r> Active<'r> {
             // The command may well have stopped the node.
             Exit::NodeDown => self.report(node, "went down while it ran the command"),
             exit => {
-                let (number, log) = (self.number + 1, node.host.settled_log_ending());
+                let number = self.number + 1;
+                let log = node.host.settled_log_ending();
                 return Err(format!(
                     "the command of fault {number} {exit} on {}; {log}",
                     node.name()

@@ -14,7 +14,8 @@ use std::time::Instant;
 const BACKOFF_MAX_NS: u64 = 120_000_000_000;
 
 pub fn finish(run: &Run) -> Result<(), String> {
-    let (start_ns, drain_ns) = (settled_ns(run), run.plan.drain_ns);
+    let start_ns = settled_ns(run);
+    let drain_ns = run.plan.drain_ns;
     sleep_until(run.instant(start_ns));
     let deadline = run.instant(start_ns + drain_ns);
     await_nodes(run, deadline);
@@ -66,7 +67,9 @@ fn await_nodes(run: &Run, deadline: Instant) {
 /// Returns the client that has made the last read, if one succeeded.
 fn write_and_read(run: &Run, start_ns: u64) -> Result<Option<usize>, String> {
     let mut phase = FinalPhase::new(&run.plan, start_ns);
-    let (mut client, mut errors, mut reader) = (choose_client(run, 0), 0, None);
+    let mut client = choose_client(run, 0);
+    let mut errors = 0;
+    let mut reader = None;
     loop {
         let step = {
             let workload = &mut *run.workload.lock();
@@ -92,7 +95,8 @@ fn write_and_read(run: &Run, start_ns: u64) -> Result<Option<usize>, String> {
 }
 
 fn wait_for_one_leader(run: &Run, deadline: Instant) {
-    let (begun, _interest) = (Instant::now(), run.watch_leaders());
+    let begun = Instant::now();
+    let _interest = run.watch_leaders();
     poll_until(deadline, || {
         let mut up = run.candidates().filter(|node| node.is_expected_up()).peekable();
         let is_over = up.peek().is_none()

@@ -142,7 +142,8 @@ impl Leaders {
     }
 
     fn record(&self, node: usize, instance: Arc<Instance>, started: Instant, result: ScriptResult) {
-        let (now, resumes) = (Instant::now(), instance.resumes());
+        let now = Instant::now();
+        let resumes = instance.resumes();
         let mut state = self.state.lock();
         let previous =
             state.latest.get(&node).filter(|last| Arc::ptr_eq(&last.instance, &instance));

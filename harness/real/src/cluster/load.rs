@@ -44,7 +44,8 @@ pub fn perform_aside(run: &Run, client: usize, call: Call) -> Result<(Operation,
     process.connect(run.ready_within())?;
     let timeout = Duration::from_nanos(run.plan.timeout_ns);
     let answer = process.call(&call, timeout)?;
-    let (invoked_ns, completed_ns) = (run.ns(answer.invoked), run.ns(answer.completed));
+    let invoked_ns = run.ns(answer.invoked);
+    let completed_ns = run.ns(answer.completed);
     let outcome = answer.outcome;
     Ok((
         Operation { client: client as u64, call, invoked_ns, completed_ns, outcome },

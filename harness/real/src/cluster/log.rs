@@ -52,8 +52,10 @@ impl Log {
 
     /// Each line with the time at which it was begun.
     fn timed_lines(&self) -> Vec<(Instant, Vec<u8>)> {
-        let (contents, text) = (self.contents(), self.0.lock());
-        let (mut at, tail_at) = (0, contents.len() - text.tail.len());
+        let contents = self.contents();
+        let text = self.0.lock();
+        let mut at = 0;
+        let tail_at = contents.len() - text.tail.len();
         let timed = contents.split_inclusive(|byte| *byte == b'\n').filter_map(|line| {
             let in_tail = KEPT_BYTES + text.omitted + usize::saturating_sub(at, tail_at);
             let offset = if at < KEPT_BYTES { at } else { in_tail };

@@ -149,7 +149,8 @@ impl Saved {
 }
 
 pub fn bind(source: impl AsRef<Path>, target: impl AsRef<Path>) -> io::Result<()> {
-    let (flags, target) = (MsFlags::MS_BIND | MsFlags::MS_REC, target.as_ref());
+    let flags = MsFlags::MS_BIND | MsFlags::MS_REC;
+    let target = target.as_ref();
     mount(Some(source.as_ref()), target, None::<&str>, flags, None::<&str>)
         .map_err(|error| failed("mount", target, error))
 }
@@ -161,7 +162,8 @@ pub fn mount_memory(folder: &str) -> io::Result<()> {
 
 /// Sets the size of such a folder: a number of bytes, or a share of the memory.
 pub fn resize_memory(folder: &str, size: &str) -> io::Result<()> {
-    let (flags, options) = (MsFlags::MS_REMOUNT | MsFlags::MS_NOSUID, format!("size={size}"));
+    let flags = MsFlags::MS_REMOUNT | MsFlags::MS_NOSUID;
+    let options = format!("size={size}");
     mount(None::<&str>, folder, None::<&str>, flags, Some(&*options))
         .map_err(|error| failed("resize", Path::new(folder), error))
 }

@@ -24,7 +24,8 @@ pub struct Peer<'a> {
 
 impl Netlink {
     pub fn open() -> io::Result<Netlink> {
-        let (family, protocol) = (AddressFamily::Netlink, SockProtocol::NetlinkRoute);
+        let family = AddressFamily::Netlink;
+        let protocol = SockProtocol::NetlinkRoute;
         Ok(Netlink(socket(family, SockType::Raw, SockFlag::SOCK_CLOEXEC, protocol)?))
     }
 

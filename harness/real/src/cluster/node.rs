@@ -139,8 +139,9 @@ impl Node {
         let instance = Instance::start(&self.host, &namespaces, state.trace)?;
         state.late_reason = None;
         state.lives.push(Arc::clone(&instance.life));
-        (state.instance, state.namespaces, state.restart_at) =
-            (Some(instance), Some(namespaces), None);
+        state.instance = Some(instance);
+        state.namespaces = Some(namespaces);
+        state.restart_at = None;
         Ok(())
     }
 
@@ -256,7 +257,8 @@ impl Node {
 /// The orders for a tracer while these faults are on.
 fn with_faults(trace: Trace, faults: impl Iterator<Item = Effect>) -> Trace {
     let mut trace = Trace { sync_delay_ns: 0, failing_ppm: 0, is_harsh: false, ..trace };
-    let (mut step_ns, mut ppm) = (0i64, 0);
+    let mut step_ns = 0i64;
+    let mut ppm = 0;
     for effect in faults {
         match effect {
             Effect::Clock(ClockEffect::Offset { by_ns } | ClockEffect::Jump { by_ns }) => {

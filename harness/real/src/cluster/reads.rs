@@ -129,7 +129,8 @@ pub fn shows_duplicates(run: &Run, client: usize) -> Result<Option<bool>, String
     else {
         return Ok(None);
     };
-    let (mut copies, mut rounds_after) = (0, 0);
+    let mut copies = 0;
+    let mut rounds_after = 0;
     repeat(run, (client, &final_call()), Instant::now() + shows_within(run), |read, pending| {
         let values = written(run, read);
         let found = values.iter().filter(|value| ***value == twice).count();

@@ -51,7 +51,8 @@ fn is_turned_away(run: &Run, client: usize) -> bool {
 }
 
 fn report_failure(run: &Run, read: &Operation) {
-    let (client, error) = (run.describe_client(read.client as usize), reads::error(read));
+    let client = run.describe_client(read.client as usize);
+    let error = reads::error(read);
     if is_turned_away(run, read.client as usize) {
         run.note(format!("{client}, made no final read: {error}"));
     } else {
@@ -240,7 +241,8 @@ fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Res
     if let behind @ [_, ..] = &readers.behind()[..] {
         let is_unsettled =
             has_pending || readers.changed.elapsed() < drain / 6 || readers.has_failed(behind);
-        let (lacks, mut recorded) = (readers.lacks(), run.recorded.lock());
+        let lacks = readers.lacks();
+        let mut recorded = run.recorded.lock();
         recorded.replicas = lacks.into_iter().collect();
         if is_unsettled {
             let client = run.describe_client(behind[0]);

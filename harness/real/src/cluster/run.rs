@@ -69,7 +69,8 @@ impl Run {
     /// Records something that has just happened to a node.
     pub fn report(&self, node: &Node, what: &str) {
         let mut recorded = self.recorded.lock();
-        let (node, what) = (node.name().to_string(), what.to_string());
+        let node = node.name().to_string();
+        let what = what.to_string();
         recorded.events.push(Event { at_ns: self.now_ns(), node, what });
     }
 

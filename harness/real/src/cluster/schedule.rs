@@ -12,7 +12,8 @@ use std::time::{Duration, Instant};
 
 /// Injects all faults, ends the load, and heals the faults that have no duration.
 pub fn inject_all(run: &Run) -> Result<(), String> {
-    let (faults, workload) = (&run.plan.faults, &run.plan.workload);
+    let faults = &run.plan.faults;
+    let workload = &run.plan.workload;
     let starts: Vec<OnceLock<Instant>> = faults.iter().map(|_| OnceLock::new()).collect();
     let numbers = Vec::from_iter(0..faults.len());
     let groups = numbers.chunk_by(|a, b| are_one_fault(&faults[*a], &faults[*b]));
@@ -46,7 +47,8 @@ fn inject<'r>(
     group: &[usize],
     starts: &[OnceLock<Instant>],
 ) -> Result<Vec<Active<'r>>, String> {
-    let (number, fault) = (group[0], &run.plan.faults[group[0]]);
+    let number = group[0];
+    let fault = &run.plan.faults[group[0]];
     let due = match fault.at {
         HostAt::Instant(ns) => {
             // Faults of one instant start in the order of the plan.

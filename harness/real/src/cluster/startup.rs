@@ -81,7 +81,8 @@ pub fn flush(node: &Node) -> Result<(), String> {
 /// # Errors
 /// Returns the result of the last probe, if there was one.
 pub fn wait_until_ready(node: &Node, deadline: Instant) -> Result<(), Option<ScriptResult>> {
-    let (begun, mut last) = (Instant::now(), None);
+    let begun = Instant::now();
+    let mut last = None;
     while node.is_expected_up() {
         let Err(probe) = node.check_ready() else { break };
         let is_missing = probe.as_ref().is_some_and(|probe| probe.exit.is_missing_program());
@@ -98,7 +99,9 @@ pub fn wait_until_ready(node: &Node, deadline: Instant) -> Result<(), Option<Scr
 }
 
 fn not_ready(node: &Node, probe: Option<ScriptResult>) -> String {
-    let (name, within, log) = (node.name(), node.ready_within(), node.host.log_ending());
+    let name = node.name();
+    let within = node.ready_within();
+    let log = node.host.log_ending();
     match probe {
         Some(ScriptResult { exit, errors }) if exit.is_missing_program() => {
             format!("`ready` of the node {name} {exit}{errors}")
@@ -134,7 +137,8 @@ fn run_once(node: &Node, key: &str, script: &str) -> Result<(), String> {
 pub fn version(node: &Node, script: &str) -> Result<String, String> {
     let file = format!("{}/.version", layout::SHARED);
     run_once(node, "system.version_from", &format!("exec >'{}'; {script}", layout::inside(&file)))?;
-    let (file, mut printed) = (layout::outside(&file), Vec::new());
+    let file = layout::outside(&file);
+    let mut printed = Vec::new();
     let _ = File::open(&file).and_then(|file| file.take(4096).read_to_end(&mut printed));
     let _ = fs::remove_file(file);
     let printed = String::from_utf8_lossy(&printed);
@@ -155,7 +159,8 @@ pub fn version(node: &Node, script: &str) -> Result<String, String> {
 /// Waits until exactly one node leads, if any has a leader probe.
 pub fn wait_for_leader(run: &Run) -> Result<(), String> {
     let Some(first) = run.candidates().next() else { return Ok(()) };
-    let (begun, _interest) = (Instant::now(), run.watch_leaders());
+    let begun = Instant::now();
+    let _interest = run.watch_leaders();
     let results = || {
         run.candidates().filter_map(|node| Some((node, run.leaders.last_result(node.host.number)?)))
     };

@@ -24,13 +24,15 @@ pub fn supervise(run: &Run) -> ! {
 fn report(run: &Run, node: &Node, end: &End, command: Option<usize>) {
     let name = node.name().to_string();
     node.host.log.note(&end.to_string());
-    let (has_load, restarts) = (run.load_start.get().is_some(), node.role.restart_ns.is_some());
+    let has_load = run.load_start.get().is_some();
+    let restarts = node.role.restart_ns.is_some();
     let is_bad_setup = match end {
         End::Start(exit) => exit.is_missing_program() || !(has_load || restarts),
         End::Prepare(_) | End::Broken(_) => true,
     };
     if has_load {
-        let (mut recorded, effect) = (run.recorded.lock(), format!("{name} {end}"));
+        let mut recorded = run.recorded.lock();
+        let effect = format!("{name} {end}");
         recorded.exits.push(name.clone());
         let effects = command.map(|fault| &mut recorded.faults[fault].effects);
         effects

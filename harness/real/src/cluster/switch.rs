@@ -139,7 +139,8 @@ impl Switch {
         // A host ignores lookups of other hosts, so dropping one is no effect of a fault.
         let is_ignored = frame::lookup_target(frame)
             .is_some_and(|target| target != self.addresses[to] && self.addresses.contains(&target));
-        let (mut delay_ns, mut is_dropped) = (0u64, false);
+        let mut delay_ns = 0u64;
+        let mut is_dropped = false;
         for (_, rule, frames) in &mut self.rules {
             // Without ARP, the other direction would fail too.
             let is_spared = !rule.both_ways && frame::lookup_target(frame).is_some();
@@ -197,7 +198,8 @@ mod tests {
     }
 
     fn rule(from: &[usize], to: &[usize], both_ways: bool, effect: LinkEffect) -> Rule {
-        let (from, to) = (from.iter().copied().collect(), to.iter().copied().collect());
+        let from = from.iter().copied().collect();
+        let to = to.iter().copied().collect();
         Rule { from, to, both_ways, effect }
     }
 
@@ -207,13 +209,17 @@ mod tests {
 
     fn arp(sender: u8, target: u8) -> Vec<u8> {
         let mut frame = vec![0xff; 42];
-        (frame[12], frame[13], frame[31], frame[41]) = (8, 6, sender, target);
+        frame[12] = 8;
+        frame[13] = 6;
+        frame[31] = sender;
+        frame[41] = target;
         frame
     }
 
     #[test]
     fn partitions_take_clients_along_and_heal_independently() {
-        let (mut switch, now) = (switch(), Instant::now());
+        let mut switch = switch();
+        let now = Instant::now();
         switch.add_rule(0, rule(&[0], &[1, 2], true, LinkEffect::Cut));
         switch.add_rule(1, rule(&[1], &[0], true, LinkEffect::Cut));
         assert_eq!(switch.accept(0, &BROADCAST, now), [3]);
@@ -224,7 +230,8 @@ mod tests {
 
     #[test]
     fn a_client_that_is_named_is_cut_off_without_its_node() {
-        let (mut switch, now) = (switch(), Instant::now());
+        let mut switch = switch();
+        let now = Instant::now();
         switch.add_rule(0, rule(&[3], &[0, 1, 2], true, LinkEffect::Cut));
         assert!(switch.accept(3, &BROADCAST, now).is_empty());
         assert_eq!(switch.accept(0, &BROADCAST, now), [1, 2, 4, 5]);
@@ -232,7 +239,8 @@ mod tests {
 
     #[test]
     fn a_one_way_partition_passes_replies_and_address_lookups() {
-        let (mut switch, now) = (switch(), Instant::now());
+        let mut switch = switch();
+        let now = Instant::now();
         switch.add_rule(0, rule(&[0], &[1], false, LinkEffect::Cut));
         assert!(switch.accept(0, &unicast(1, 0), now).is_empty());
         assert_eq!(switch.accept(1, &unicast(0, 0), now), [0]);
@@ -242,7 +250,8 @@ mod tests {
 
     #[test]
     fn delays_add_up_and_keep_the_order() {
-        let (mut switch, now) = (switch(), Instant::now());
+        let mut switch = switch();
+        let now = Instant::now();
         for fault in 0..2 {
             let slow = LinkEffect::Slow { by_ns: 1_000, jitter_ns: 500 };
             switch.add_rule(fault, rule(&[0], &[1], true, slow));
@@ -262,7 +271,8 @@ mod tests {
 
     #[test]
     fn loss_has_its_rate_and_only_traffic_between_nodes_is_counted() {
-        let (mut switch, now) = (switch(), Instant::now());
+        let mut switch = switch();
+        let now = Instant::now();
         switch.add_rule(0, rule(&[0], &[1], true, LinkEffect::Lose { millionths: 100_000 }));
         let passed: usize = (0..10_000).map(|_| switch.accept(1, &unicast(0, 0), now).len()).sum();
         assert!((8_850..9_150).contains(&passed), "{passed}");

@@ -67,7 +67,8 @@ fn resolve_now<const N: usize>(
     fault: usize,
     lists: [&[String]; N],
 ) -> Option<[Hosts; N]> {
-    let (nodes, members) = (run.nodes.len(), run.spec.members());
+    let nodes = run.nodes.len();
+    let members = run.spec.members();
     let mut free: Hosts = (0..nodes + run.clients.len()).collect();
     let mut names: Vec<(usize, &str)> =
         (0..N).flat_map(|end| lists[end].iter().map(move |name| (end, name.as_str()))).collect();

@@ -62,7 +62,8 @@ impl Topology {
             let node = client % spec.roles[0].count as usize;
             let (own, _) = &nodes[node];
             let mut config = Config { name: client_name(client), ..template.clone() };
-            let (i, node_ip) = ((client + 1).to_string(), own.address.to_string());
+            let i = (client + 1).to_string();
+            let node_ip = own.address.to_string();
             let variables =
                 [("ROLE", "client"), ("I", &i), ("NODE", own.name()), ("NODE_IP", &node_ip)];
             set(&mut config.variables, variables);
@@ -107,7 +108,8 @@ impl Topology {
 }
 
 fn host(number: usize, address: Ipv4Addr, mut config: Config) -> Host {
-    let (ip, folder) = (address.to_string(), layout::inside(&config.name));
+    let ip = address.to_string();
+    let folder = layout::inside(&config.name);
     set(&mut config.variables, [("NAME", &config.name), ("IP", &ip), ("DIR", &folder)]);
     Host { number, address, config, log: Log::default() }
 }

@@ -27,7 +27,8 @@ struct Watcher {
 impl Traced {
     pub fn start(config: &Config, trace: Trace) -> io::Result<Traced> {
         let syncs = Syncs::open(&config.name, folders(config)?, trace, layout::inside)?;
-        let (state, (exits, exited)) = (Arc::new(Lock::new(syncs)), channel());
+        let state = Arc::new(Lock::new(syncs));
+        let (exits, exited) = channel();
         let watcher = Watcher { state: Arc::clone(&state), exits };
         let tracer = Tracer::start(trace.watch, trace.clock, watcher)?;
         Ok(Traced { tracer, state, exits: Lock::new(exited) })

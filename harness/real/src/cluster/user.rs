@@ -8,7 +8,8 @@ use std::io;
 /// Enters a new user namespace, in which the current user and group have this id, and further new
 /// namespaces. The process must have one thread.
 pub fn enter_namespace(id: u32, others: CloneFlags) -> io::Result<()> {
-    let (uid, gid) = (geteuid(), getegid());
+    let uid = geteuid();
+    let gid = getegid();
     let entered = unshare(CloneFlags::CLONE_NEWUSER | others)
         .map_err(io::Error::from)
         .and_then(|()| write("/proc/self/setgroups", "deny"))

@@ -11,11 +11,13 @@ use std::path::{Path, PathBuf};
 /// to the folder.
 pub fn data_files(root: &Path, pattern: &str) -> io::Result<Vec<PathBuf>> {
     let pattern = format!("*/{}", pattern.trim_start_matches("./").trim_start_matches('/'));
-    let (mut found, mut folders) = (Vec::new(), vec![PathBuf::new()]);
+    let mut found = Vec::new();
+    let mut folders = vec![PathBuf::new()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(root.join(&folder))? {
             let entry = entry?;
-            let (kind, relative) = (entry.file_type()?, folder.join(entry.file_name()));
+            let kind = entry.file_type()?;
+            let relative = folder.join(entry.file_name());
             if kind.is_dir() {
                 folders.push(relative);
             } else if kind.is_file()

@@ -97,7 +97,8 @@ impl Lister {
 
     /// The folders at and below these. Other threads of the server may be changing them.
     pub fn tree(&mut self, roots: &[PathBuf]) -> io::Result<Tree> {
-        let (mut tree, mut open) = (Tree::default(), roots.to_vec());
+        let mut tree = Tree::default();
+        let mut open = roots.to_vec();
         while let Some(path) = open.pop() {
             let Some((id, folder)) = unless_gone(self.folder(&path))? else { continue };
             let folders = folder.iter().filter(|(_, entry)| entry.kind == Kind::Folder);
@@ -111,7 +112,8 @@ impl Lister {
 
     pub fn folder(&mut self, path: &Path) -> io::Result<(Id, Folder)> {
         let about = fs::metadata(path)?;
-        let (id, changed) = (Id::of(&about)?, (about.ctime(), about.ctime_nsec()));
+        let id = Id::of(&about)?;
+        let changed = (about.ctime(), about.ctime_nsec());
         if let Some((_, folder)) = self.known.get(&id).filter(|(known, _)| *known == changed) {
             return Ok((id, folder.clone()));
         }
@@ -136,7 +138,8 @@ impl Lister {
             kind if kind.is_symlink() => Kind::Link(fs::read_link(path)?.into()),
             _ => Kind::Other,
         };
-        let (mode, owner) = (about.mode(), (about.uid(), about.gid()));
+        let mode = about.mode();
+        let owner = (about.uid(), about.gid());
         Ok(Entry { id: self.identify(path, &about)?, kind, mode, owner })
     }
 }

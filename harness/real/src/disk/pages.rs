@@ -49,7 +49,8 @@ pub fn differences(
 ) -> io::Result<()> {
     // Pages that are read ahead would count as data the next time.
     files.into_iter().for_each(|file| _ = fadvise(file, 0, None, Advice::Random));
-    let (mut first, mut second) = (Vec::new(), Vec::new());
+    let mut first = Vec::new();
+    let mut second = Vec::new();
     for extent in extents(files, &within) {
         for start in extent.clone().step_by(CHUNK as usize) {
             for (file, buffer) in files.into_iter().zip([&mut first, &mut second]) {

@@ -28,7 +28,8 @@ pub fn lose_power(disk: &mut Durable, model: Model, draw: &mut Draw) -> io::Resu
     if gone.any(|id| disk.synchronous(id).exists()) {
         disk.commit()?;
     }
-    let (mut changed, keeps_some) = (BTreeSet::new(), draw.below(2) == 0);
+    let mut changed = BTreeSet::new();
+    let keeps_some = draw.below(2) == 0;
     for root in disk.roots.clone() {
         let tree = disk.lister.tree(std::slice::from_ref(&root))?;
         let aside = root.join(ASIDE);
@@ -85,7 +86,8 @@ impl Rebuild<'_> {
     fn folder(&mut self, id: Id, path: &Path) -> io::Result<()> {
         let entries = self.disk.names.as_ref().and_then(|names| names.get(&id));
         for (name, entry) in entries.into_iter().flatten() {
-            let (path, kept) = (path.join(name), self.aside.join(entry.id.to_string()));
+            let path = path.join(name);
+            let kept = self.aside.join(entry.id.to_string());
             let live = self.before.remove(&path).filter(|live| live.id == entry.id);
             let is_first = self.placed.insert(entry.id);
             let mut has_changed = live.is_none();
@@ -130,7 +132,8 @@ impl Rebuild<'_> {
     }
 
     fn revert(&mut self, file: &File, durable: &File) -> io::Result<bool> {
-        let (synced, newest) = (durable.metadata()?.len(), file.metadata()?.len());
+        let synced = durable.metadata()?.len();
+        let newest = file.metadata()?.len();
         let unit = if self.model == Model::Harsh { SECTOR } else { PAGE };
         // ext4 gives a file that was cut new blocks, so its old and new contents do not mix.
         let mut draw =

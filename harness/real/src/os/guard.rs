@@ -146,7 +146,8 @@ mod tests {
     #[test]
     fn removal_enters_read_only_folders_and_follows_no_links() {
         let top = new_folder().expect("there is a temporary folder");
-        let (removed, kept) = (top.join("removed"), top.join("kept"));
+        let removed = top.join("removed");
+        let kept = top.join("kept");
         for folder in [&removed, &kept] {
             std::fs::create_dir(folder).expect("it is new");
             std::fs::write(folder.join("file"), "").expect("it is writable");
@@ -161,9 +162,11 @@ mod tests {
     #[test]
     fn it_kills_the_processes_that_it_was_told_and_no_other() {
         let sleeper = || Command::new("sleep").arg("600").spawn().expect("there is `sleep`");
-        let (mut told, mut other) = (sleeper(), sleeper());
+        let mut told = sleeper();
+        let mut other = sleeper();
         let identity = |child: &Child| Identity::of(child.id()).expect("it runs");
-        let (own, foreign) = (identity(&told), identity(&other));
+        let own = identity(&told);
+        let foreign = identity(&other);
         // The number of the second belonged to an earlier process.
         let lines =
             format!("{} {}\n{} {}\n", own.number, own.started, foreign.number, foreign.started - 1);

@@ -89,7 +89,8 @@ impl Process {
 
     /// The last line of its log.
     pub fn last_line(&self) -> Option<String> {
-        let (mut file, mut log) = (File::open(&self.log).ok()?, Vec::new());
+        let mut file = File::open(&self.log).ok()?;
+        let mut log = Vec::new();
         let start = file.metadata().ok()?.len().saturating_sub(LOG_END_BYTES);
         file.seek(SeekFrom::Start(start)).ok()?;
         file.take(LOG_END_BYTES).read_to_end(&mut log).ok()?;

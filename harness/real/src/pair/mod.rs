@@ -46,7 +46,8 @@ fn exit_with(success: bool) -> ! {
 
 /// The node that an environment variable names, and the other one.
 fn pair_from(key: &str) -> io::Result<[String; 2]> {
-    let (own, nodes) = (variable(key)?, variable("NODES")?);
+    let own = variable(key)?;
+    let nodes = variable("NODES")?;
     match nodes.split(' ').collect::<Vec<_>>()[..] {
         [a, b] if a == own => Ok([own, b.into()]),
         [a, b] if b == own => Ok([own, a.into()]),

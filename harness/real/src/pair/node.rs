@@ -138,14 +138,16 @@ impl Node {
     /// Replicates to the peer or polls it, and fails over when it is silent. Returns when the peer
     /// is fenced. Misses are counted, not timed, so that a pause of this node is only one.
     fn watch(&self, peer: &str) -> io::Result<()> {
-        let (mut connection, mut misses) = (None, 0);
+        let mut connection = None;
+        let mut misses = 0;
         while !self.lock().is_peer_fenced {
             let started = Instant::now();
             let request = self.next_request();
             let open = connection.take().map_or_else(|| Connection::open(peer, PEER_TIMEOUT), Ok);
             match open.and_then(|mut open| Ok((open.ask_status(&request)?, open))) {
                 Ok((status, open)) => {
-                    (connection, misses) = (Some(open), 0);
+                    connection = Some(open);
+                    misses = 0;
                     self.on_status(&request, status)?;
                     drop(self.wait_while(HEARTBEAT, |state| !state.has_backlog()));
                 }

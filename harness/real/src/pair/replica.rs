@@ -94,7 +94,8 @@ impl Replica {
         let new = self.path.with_extension("new");
         fs::write(&new, format!("{epoch}\n{}", lines(&log)))?;
         fs::rename(new, &self.path)?;
-        (self.epoch, self.log) = (epoch, log);
+        self.epoch = epoch;
+        self.log = log;
         Ok(())
     }
 }

@@ -67,7 +67,8 @@ impl Drain {
 
     /// Records something that happens finitely often, such as the first output of an input.
     pub fn progress(&mut self, now: u64) {
-        (self.last_progress, self.last_activity) = (now, now);
+        self.last_progress = now;
+        self.last_activity = now;
     }
 
     /// Records something that may go on forever, such as a duplicate.
@@ -128,7 +129,8 @@ mod tests {
 
     #[test]
     fn endless_duplicates_end_a_run_and_slow_progress_does_not() {
-        let (mut repeating, mut slow) = (drain(Some(1)), drain(Some(1)));
+        let mut repeating = drain(Some(1));
+        let mut slow = drain(Some(1));
         repeating.activity(100 * SECOND);
         slow.progress(100 * SECOND);
         assert!(repeating.is_livelocked());

@@ -191,7 +191,8 @@ impl Fault {
     /// Begins; one without a length lasts until the last input is due.
     pub fn begin(&mut self, now: u64, last_due: u64) {
         let until = self.length.map_or(last_due.max(now), |length| now + length);
-        (self.state, self.struck.at) = (State::On(until), Some(now));
+        self.state = State::On(until);
+        self.struck.at = Some(now);
     }
 
     pub fn is_on(&self) -> bool {
@@ -212,16 +213,20 @@ mod tests {
 
     #[test]
     fn each_fault_has_an_action_or_is_rejected_with_the_reason() {
-        let (host, link) = (HostPlace::Host("engine".into()), |from: &str, to: &str, both_ways| {
-            HostPlace::Link { from: vec![from.into()], to: vec![to.into()], both_ways }
-        });
+        let host = HostPlace::Host("engine".into());
+        let link = |from: &str, to: &str, both_ways| HostPlace::Link {
+            from: vec![from.into()],
+            to: vec![to.into()],
+            both_ways,
+        };
         let mut refused = 0;
         for entry in ALL {
             let place = match entry.place {
                 faults::Place::Node => host.clone(),
                 faults::Place::Link => link("consumer", "engine", true),
             };
-            let (settings, at) = ((entry.default)(), HostAt::Instant(0));
+            let settings = (entry.default)();
+            let at = HostAt::Instant(0);
             let done = action(&HostFault { settings, place, at, for_ns: None });
             refused += usize::from(done.is_err());
             if let Err(why) = done {

@@ -25,7 +25,8 @@ impl<E: Engine> World<'_, E> {
                 self.processes.start_consumer()
             }
             State::Returning if self.processes.is_ready => {
-                (fault.state, fault.struck.until) = (State::Over, now);
+                fault.state = State::Over;
+                fault.struck.until = now;
                 Ok(())
             }
             _ => Ok(()),
@@ -43,12 +44,15 @@ impl<E: Engine> World<'_, E> {
             self.count().await;
         }
         let effects = self.under_way(action, source).await?;
-        let (now, last_due) = (self.now(), self.plan.inputs.last().map_or(0, |input| input.due));
+        let now = self.now();
+        let last_due = self.plan.inputs.last().map_or(0, |input| input.due);
         let hits = action.link().map_or(0, |link| self.processes.proxy(link).hits());
         let fault = &mut self.faults[number];
         fault.begin(now, last_due);
-        (fault.struck.effects, fault.process) = (effects, struck);
-        (fault.unconfirmed, fault.hits) = (source.failed(), hits);
+        fault.struck.effects = effects;
+        fault.process = struck;
+        fault.unconfirmed = source.failed();
+        fault.hits = hits;
         match action {
             Action::Kill(Part::Engine) => self.processes.kill_engine(),
             Action::CutPower => self.processes.cut_power()?,
@@ -72,7 +76,8 @@ impl<E: Engine> World<'_, E> {
         };
         let now = self.now();
         let fault = &mut self.faults[number];
-        (fault.state, fault.struck.until) = (State::Over, now);
+        fault.state = State::Over;
+        fault.struck.until = now;
         // Another kill may still be on. Then the process starts at its end.
         let is_down = self.faults.iter().any(|fault| {
             fault.is_on() && action.kills().is_some() && fault.action.kills() == action.kills()

@@ -92,7 +92,8 @@ pub fn run<E: Engine>(
             fault.action.part() == Some(Part::Engine) || fault.action.link() == Some(Link::Source)
         });
         let source = Source::new(plan, options, claim, is_exposed);
-        let (port, start) = (world.processes.proxy(Link::Source).port(), world.start);
+        let port = world.processes.proxy(Link::Source).port();
+        let start = world.start;
         let delays = Delays::default();
         tokio::select! {
             biased;
@@ -176,7 +177,8 @@ impl<E: Engine> World<'_, E> {
             }
             self.supervise().await?;
             self.connect().await?;
-            let (now, known) = (self.now(), self.outputs.len());
+            let now = self.now();
+            let known = self.outputs.len();
             let is_engine_due = now >= engine_due;
             if is_engine_due {
                 engine_due = now + ENGINE_ASKED;

@@ -103,7 +103,8 @@ impl<'p, E: Engine> Processes<'p, E> {
             }
             if started.elapsed() > Duration::from_nanos(timeout_ns) {
                 let part = if all.is_ready { Part::Consumer } else { Part::Engine };
-                let (party, why) = (all.party(part), all.not_ready(part, timeout_ns));
+                let party = all.party(part);
+                let why = all.not_ready(part, timeout_ns);
                 return Err(io::Error::other(format!("during set-up, {party} {why}")));
             }
             sleep(TICK).await;
@@ -191,7 +192,8 @@ impl<'p, E: Engine> Processes<'p, E> {
     }
 
     pub fn start_engine(&mut self) -> io::Result<()> {
-        let (data, port) = (&self.data(), self.port.number);
+        let data = &self.data();
+        let port = self.port.number;
         let more_ports = self.more_ports.each_ref().map(|port| port.number);
         let mut command = E::command(&Site { data, port, more_ports, options: self.options })?;
         if self.power.is_some() {
@@ -204,7 +206,8 @@ impl<'p, E: Engine> Processes<'p, E> {
     pub fn kill_engine(&mut self) {
         let engine = self.engine.take();
         self.kill(engine);
-        (self.control, self.is_ready) = (None, false);
+        self.control = None;
+        self.is_ready = false;
     }
 
     /// Kills the consumer that is at work.
@@ -250,7 +253,8 @@ impl<'p, E: Engine> Processes<'p, E> {
             }
             None => consumer::command(E::NAME, self.options),
         };
-        let (port, sink) = (self.proxy(Link::Consumer).port(), self.sink());
+        let port = self.proxy(Link::Consumer).port();
+        let sink = self.sink();
         Wiring { port, sink, claim: self.claim }.tell(&mut command);
         let process = self.process(&command, "consumer.log")?;
         let connections_before = self.proxy(Link::Consumer).connections();

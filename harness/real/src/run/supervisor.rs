@@ -54,12 +54,14 @@ impl<E: Engine> World<'_, E> {
         let mut active = self.faults.iter().filter(|fault| fault.is_on()).peekable();
         let is_healed = active.peek().is_none();
         let is_killed = active.any(|fault| fault.action.kills() == Some(Part::Consumer));
-        let (supervisor, processes) = (&mut self.supervisor, &mut self.processes);
+        let supervisor = &mut self.supervisor;
+        let processes = &mut self.processes;
         if !is_healed || processes.is_ready {
             supervisor.engine_since = now;
         }
         if !is_healed || !processes.is_ready {
-            (supervisor.consumer_since, supervisor.exits) = (now, 0);
+            supervisor.consumer_since = now;
+            supervisor.exits = 0;
         }
         if !processes.has_consumer() || processes.has_consumer_connected() {
             supervisor.consumer_since = now;
@@ -97,7 +99,8 @@ impl<E: Engine> World<'_, E> {
         }
         supervisor.restart_at = now + (RESTART_DELAY << supervisor.exits.min(4));
         supervisor.exits += 1;
-        let (exits, length) = (supervisor.exits, now - supervisor.first_exit);
+        let exits = supervisor.exits;
+        let length = now - supervisor.first_exit;
         if let Some(fault) = self.faults.iter_mut().max_by_key(|fault| fault.struck.at) {
             fault.consumer_exits += 1;
         }

@@ -183,7 +183,10 @@ impl Consumer {
     }
 
     fn handle(&mut self, message: &Message, queue: &mut Queue) -> io::Result<()> {
-        let (id, value, sink, buggy) = (message.id, &message.value, &self.sink, self.buggy);
+        let id = message.id;
+        let value = &message.value;
+        let sink = &self.sink;
+        let buggy = self.buggy;
         match self.name.as_str() {
             "auto-commit" | "exit-on-disconnect" | "bytes" | "pid-in-value" => {
                 if buggy {

@@ -133,7 +133,8 @@ fn each_promise_is_kept_when_processes_die() {
     for record in &records {
         assert_eq!(record["world"], "real");
         assert_ne!(record["status"], "broken", "{record}");
-        let (lost, duplicates) = (&record["counts"]["lost"], &record["counts"]["duplicates"]);
+        let lost = &record["counts"]["lost"];
+        let duplicates = &record["counts"]["duplicates"];
         match record["strategy"].as_str() {
             // The consumer has 16 messages at most, and each fault can take them once.
             Some("at-most-once") => {

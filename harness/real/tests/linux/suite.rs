@@ -67,7 +67,8 @@ impl Test {
 /// every test program, and libtest-mimic accepts only one.
 fn arguments() -> (Arguments, Vec<String>) {
     let mut given = std::env::args();
-    let (mut flags, mut filters) = (Vec::from_iter(given.next()), Vec::new());
+    let mut flags = Vec::from_iter(given.next());
+    let mut filters = Vec::new();
     while let Some(argument) = given.next() {
         if argument.starts_with('-') {
             let has_value = FLAGS_WITH_VALUE.contains(&argument.as_str());

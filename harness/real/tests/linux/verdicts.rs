@@ -46,7 +46,8 @@ fn case(consumer: &str, guarantee: &'static str, verdict: Verdict) -> Case {
 
 /// The buggy versions. A link names the public report on which a bug is modelled.
 fn bugs() -> Vec<Case> {
-    let (lost, repeated) = (Broken("lost"), Broken("duplicates"));
+    let lost = Broken("lost");
+    let repeated = Broken("duplicates");
     let settings = "drain_within = '5s'";
     vec![
         // https://github.com/RedHatInsights/yggdrasil/issues/96
@@ -107,7 +108,8 @@ impl Case {
 
 impl Verdict {
     fn matches(self, record: &Value) -> bool {
-        let (status, counts) = (&record["status"], &record["counts"]);
+        let status = &record["status"];
+        let counts = &record["counts"];
         let reasons = record["reasons"].to_string();
         match self {
             Held => status == "held" && counts["lost"] == 0,

@@ -59,9 +59,10 @@ pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, reference: &RunLog) ->
     };
     let facts = ReferenceFacts::of(reference);
     let mut aim = Aim::new(config, swarm, &reference.plan, seed);
-    let (mut faults, mut seen) =
-        (Vec::new(), Probe { marks: marks(reference), struck: Vec::new() });
-    let (mut kept, mut probes) = (Kept::Faults(Vec::new()), 0);
+    let mut faults = Vec::new();
+    let mut seen = Probe { marks: marks(reference), struck: Vec::new() };
+    let mut kept = Kept::Faults(Vec::new());
+    let mut probes = 0;
     let budget =
         |faults: usize| if faults == 0 { FIRST_PROBES } else { PROBES_PER_FAULT * swarm.most };
     while faults.len() < swarm.most as usize && probes < budget(faults.len()) {
@@ -73,7 +74,8 @@ pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, reference: &RunLog) ->
         match examine(&Comparison::new(&log, reference, &facts), &tried, swarm) {
             Finding::Failure => return Aimed { log, probes },
             Finding::Useful(struck) => {
-                (faults, seen) = (tried.clone(), Probe { marks: marks(&log), struck });
+                faults = tried.clone();
+                seen = Probe { marks: marks(&log), struck };
                 kept = Kept::of(log, tried);
             }
             // If no fault is ever useful, the record of the last one says why.
@@ -127,7 +129,8 @@ fn examine(case: &Comparison, faults: &[FaultConfig], swarm: &Swarm) -> Finding 
 
 /// How a fault happened, if the judge takes it into account.
 fn struck(case: &Comparison, fault: &FaultConfig) -> Option<AimedFault> {
-    let (run, plan) = (case.run, &case.run.plan);
+    let run = case.run;
+    let plan = &case.run.plan;
     let at = if let FaultAt::Instant(at) = fault.at { at.ns() } else { Nanos::MAX };
     let own: Vec<PlannedFault> = at_instant(&plan.systems, fault, at);
     let mut counted = case.faults.iter().filter(|facts| facts.counts() && !facts.hit.already_down);

@@ -56,14 +56,16 @@ fn backlog_outlasts_timeout(config: &RunConfig, seed: Seed) -> bool {
         return false;
     }
     if let Some(drawn) = &log.plan.drawn {
-        (config.swarm, config.faults) = (None, drawn.faults.clone());
+        config.swarm = None;
+        config.faults = drawn.faults.clone();
     }
     config.service_ns.clear();
     config.cluster.network.bandwidth_bytes_per_s = 0;
     config.cluster.storage.bandwidth_bytes_per_s = 0;
     config.cluster.storage.restore_bytes_per_s = 0;
     config.cluster.storage.serialize_bytes_per_s = 0;
-    let (log, reference) = (run_of(&config), reference_of(&config));
+    let log = run_of(&config);
+    let reference = reference_of(&config);
     let verdict = judge(&Comparison::new(&log, &reference, &ReferenceFacts::of(&reference)));
     // The timeouts may have hidden a bug that shows without them.
     verdict.findings.decide(None).status != Status::Broken

@@ -135,7 +135,8 @@ impl<'a> StrategySubject<'a> {
     /// Makes a run in the event world together with its reference run, unless that is known. Both
     /// begin as one run, which is then copied, and only our strategies are known to copy well.
     fn beside_reference(&self, id: RunId) -> Option<RunLog> {
-        let (config, seed) = (&self.case.config, Seed(id.seed));
+        let config = &self.case.config;
+        let seed = Seed(id.seed);
         let can_fork = config.aimed_swarm().is_none() && is_built_in(config);
         if !can_fork || self.known_reference(id.seed).is_some() {
             return None;
@@ -149,7 +150,8 @@ impl<'a> StrategySubject<'a> {
     }
 
     fn plan(&self, id: RunId, reference: &ReferenceRun) -> Rc<RunPlan> {
-        let (config, seed) = (&self.case.config, Seed(id.seed));
+        let config = &self.case.config;
+        let seed = Seed(id.seed);
         let build = || {
             let workload = reference.log.plan.systems.workload.clone();
             Rc::new(RunPlan::with_workload(config, seed, id.stratum.unwrap_or(0), None, workload))

@@ -111,7 +111,8 @@ impl<'a> Campaign<'a> {
 impl Campaign<'_> {
     /// All cases under all strategies, in the order in which reports show them.
     pub fn blocks(&self) -> Vec<Block<'_>> {
-        let (mut first_unit, mut first_run) = (0, 0);
+        let mut first_unit = 0;
+        let mut first_run = 0;
         let mut blocks = Vec::new();
         for scenario in self.scenarios {
             let seeds = self.seeds.clone().unwrap_or_else(|| scenario.seeds.clone());
@@ -125,7 +126,8 @@ impl Campaign<'_> {
                 let own = blocks.len();
                 let family =
                     family(case, worlds).map_or(own, |key| *families.entry(key).or_insert(own));
-                let (strata, seeds) = (strata(case.faults()), seeds.clone());
+                let strata = strata(case.faults());
+                let seeds = seeds.clone();
                 let block =
                     Block { scenario, case, seeds, strata, worlds, family, first_unit, first_run };
                 first_unit = first_unit.saturating_add(block.seeds.end - block.seeds.start);
@@ -251,7 +253,8 @@ impl Block<'_> {
         if self.case.has_workload() {
             return None;
         }
-        let (&Block { scenario, case, .. }, references) = (self, &ReferenceCache::default());
+        let &Block { scenario, case, .. } = self;
+        let references = &ReferenceCache::default();
         with_subject(scenario, case, id.seed, Worlds::Events, references, |subject| {
             subject.timeline(id, None)
         })
@@ -262,8 +265,8 @@ impl Block<'_> {
     /// # Errors
     /// Returns an error if the run has no result.
     pub fn trace(&self, id: RunId) -> Result<(String, String), RunError> {
-        let (&Block { scenario, case, worlds, .. }, references) =
-            (self, &ReferenceCache::default());
+        let &Block { scenario, case, worlds, .. } = self;
+        let references = &ReferenceCache::default();
         with_subject(scenario, case, id.seed, worlds, references, |subject| subject.trace(id))
     }
 
@@ -343,12 +346,14 @@ pub fn run_units_with<'a>(
     finished: &(dyn Fn(&Unit, Vec<JudgedRun>) + Sync),
     stopped: &(dyn Fn() -> bool + Sync),
 ) {
-    let (units, references) = (Mutex::new(units.peekable()), ReferenceCache::default());
+    let units = Mutex::new(units.peekable());
+    let references = ReferenceCache::default();
     // Units that share a reference run go to one thread, unless the others would then be idle.
     let next = || {
         let mut units = units.lock().expect("no run panicked");
         let first = units.next()?;
-        let (alike, seeds) = ((first.of.family, first.seed), &first.of.seeds);
+        let alike = (first.of.family, first.seed);
+        let seeds = &first.of.seeds;
         let more = ((seeds.end - seeds.start) / jobs.max(1) as u64).min(BATCH_MAX - 1);
         let others = (0..more).map_while(|_| units.next_if(|it| (it.of.family, it.seed) == alike));
         Some(Vec::from_iter(std::iter::once(first).chain(others)))
@@ -390,7 +395,8 @@ impl Unit<'_> {
     }
 
     fn ids(&self) -> impl Iterator<Item = RunId> {
-        let (seed, strata) = (self.seed, self.of.strata);
+        let seed = self.seed;
+        let strata = self.of.strata;
         (0..strata.unwrap_or(1)).map(move |nth| RunId { seed, stratum: strata.map(|_| nth) })
     }
 }

@@ -39,7 +39,9 @@ pub fn crash_points(activity: &Activity, kinds: &[&FaultEntry], down_ns: Nanos) 
         for (rank, index) in spread(points.len()).enumerate() {
             for settings in &crashes {
                 let (name, at) = points[index].clone();
-                let (settings, place, for_ns) = (settings.clone(), host(name), Some(down_ns));
+                let settings = settings.clone();
+                let place = host(name);
+                let for_ns = Some(down_ns);
                 let fault = FaultConfig { settings, place, at, for_ns, draws: None };
                 ranked.push((rank, CrashPoint { kind: kind.clone(), fault }));
             }
@@ -52,7 +54,8 @@ pub fn crash_points(activity: &Activity, kinds: &[&FaultEntry], down_ns: Nanos) 
 /// The points of the nodes while the run is active, each with the start of a fault right after it.
 pub(super) fn triggers(activity: &Activity) -> Vec<(&HostPoint, FaultAt)> {
     let mut marks: BTreeMap<(&str, &str), u64> = BTreeMap::new();
-    let (nodes, mut triggers) = (&activity.hosts[..activity.nodes], Vec::new());
+    let nodes = &activity.hosts[..activity.nodes];
+    let mut triggers = Vec::new();
     let active = activity.points.iter().filter(|point| point.at <= activity.active_until);
     for point in active.filter(|point| nodes.contains(&point.host)) {
         let at = match point.kind {
@@ -61,7 +64,8 @@ pub(super) fn triggers(activity: &Activity) -> Vec<(&HostPoint, FaultAt)> {
             PointKind::Mark => {
                 let nth = marks.entry((&point.host, &point.description)).or_default();
                 *nth += 1;
-                let (mark, node) = (point.description.clone(), PointNodes(vec![end(&point.host)]));
+                let mark = point.description.clone();
+                let node = PointNodes(vec![end(&point.host)]);
                 FaultAt::Mark { mark, node, nth: Some(*nth) }
             }
         };
@@ -72,7 +76,8 @@ pub(super) fn triggers(activity: &Activity) -> Vec<(&HostPoint, FaultAt)> {
 
 /// Replaces each number by `N`.
 fn without_numbers(text: &str) -> String {
-    let (mut plain, mut in_number) = (String::new(), false);
+    let mut plain = String::new();
+    let mut in_number = false;
     for c in text.chars() {
         if !c.is_ascii_digit() {
             plain.push(c);

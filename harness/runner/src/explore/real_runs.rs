@@ -91,7 +91,8 @@ impl RealRuns {
         let has_logs = run.result.as_ref().is_ok_and(|run| !run.logs.is_empty());
         let logs = folder.filter(|_| has_logs);
         let logs = logs.map_or(String::new(), |logs| format!("\nlogs: {}", logs.display()));
-        let (path, name) = (&subject.scenario.path, &subject.case.name);
+        let path = &subject.scenario.path;
+        let name = &subject.case.name;
         let never_started = run.result.as_ref().is_ok_and(|run| run.history.is_empty());
         state.failures.push(Failure {
             case,
@@ -166,7 +167,8 @@ fn write(folder: &Path, subject: &WorkloadSubject, run: &WorkloadRun) -> io::Res
 
 /// A scenario that has the faults of one run written out.
 fn scenario(directory: &Path, subject: &WorkloadSubject, record: &Record) -> String {
-    let (mut config, seed) = (subject.case.config.clone(), record.run.seed);
+    let mut config = subject.case.config.clone();
+    let seed = record.run.seed;
     config.faults = settled_service(&config, Seed(seed), record.run.stratum.unwrap_or(0));
     let about = record.reasons.first().map_or("", String::as_str);
     let seeds = seed..seed.saturating_add(1);
@@ -175,7 +177,8 @@ fn scenario(directory: &Path, subject: &WorkloadSubject, record: &Record) -> Str
 
 /// `runs/SCENARIO/CASE`.
 fn case_folder(subject: &WorkloadSubject) -> String {
-    let (scenario, case) = (file_name(&subject.scenario.name), file_name(&subject.case.name));
+    let scenario = file_name(&subject.scenario.name);
+    let case = file_name(&subject.case.name);
     match subject.case.config.variant {
         Some(variant) => format!("runs/{scenario}/{case}+{}", file_name(variant)),
         None => format!("runs/{scenario}/{case}"),

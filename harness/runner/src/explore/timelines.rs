@@ -26,7 +26,8 @@ pub fn add_recorded(report: &mut Report, recorded: &[TracedRun]) {
 /// Repeats those of the runs that belong to these blocks, and returns their timelines in order.
 /// Real runs would differ the second time, and workloads have no timelines, so both are left out.
 pub fn timelines(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<TracedRun> {
-    let (next, jobs) = (AtomicUsize::new(0), threads(blocks, jobs));
+    let next = AtomicUsize::new(0);
+    let jobs = threads(blocks, jobs);
     let told = Mutex::new(Vec::new());
     at_once(jobs, &|| {
         while let Some(run) = wanted.get(next.fetch_add(1, Ordering::Relaxed)) {

@@ -35,7 +35,8 @@ impl Demand {
     /// becomes inconclusive.
     pub fn apply(self, record: &mut Record) {
         let guarantee = self.guarantee;
-        let (observed, demanded) = (observed(record), words::guarantee(&guarantee));
+        let observed = observed(record);
+        let demanded = words::guarantee(&guarantee);
         let mut gaps = self.missing.iter().map(|(gap, _)| *gap);
         let doubt = gaps.find(|gap| gap.may_hide_a_violation());
         let is_whole = !self.is_unobserved && self.has_reference && !record.was_stopped();
@@ -56,9 +57,11 @@ impl Demand {
                 format!("{}; {demanded} was demanded", shortfall(*property, &record.counts))
             });
             record.reasons = reasons.chain(record.reasons.iter().cloned()).collect();
-            let (what, measured) = ("guarantee".to_string(), words::guarantee(&observed));
+            let what = "guarantee".to_string();
+            let measured = words::guarantee(&observed);
             record.checks.push(Check { what, expected: demanded, measured, held: false });
-            (record.status, record.unproven) = (Status::Broken, doubt);
+            record.status = Status::Broken;
+            record.unproven = doubt;
             record.grounds = Some(record.grounds());
         } else if met.is_none() && matches!(record.status, Status::Held | Status::NotCovered) {
             let first = self.missing.into_iter().find(|(gap, _)| doubt.is_none_or(|it| it == *gap));
@@ -68,7 +71,8 @@ impl Demand {
             });
             record.grounds = Some(record.grounds());
             record.reasons.insert(0, format!("{demanded} was demanded and not shown: {why}"));
-            (record.status, record.unproven) = (Status::Inconclusive, Some(gap));
+            record.status = Status::Inconclusive;
+            record.unproven = Some(gap);
         }
     }
 }

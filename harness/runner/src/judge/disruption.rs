@@ -91,7 +91,8 @@ impl Account<'_> {
 
     /// The number of outputs that are due before an instant.
     fn due_before(&self, at: Nanos) -> u64 {
-        let (mut low, mut high) = (0, self.count);
+        let mut low = 0;
+        let mut high = self.count;
         while low < high {
             let middle = low.midpoint(high);
             (low, high) =

@@ -118,7 +118,8 @@ pub fn affected(
             }
             Fate::Pending => due.max(timing.length),
         };
-        let (route, fate) = (output.route, output.fate);
+        let route = output.route;
+        let fate = output.fate;
         let last = backlog.streak.map(|(_, last)| &mut list[last]);
         if let Some(burst) = last.filter(|it| (it.due, it.until, it.fate) == (due, until, fate)) {
             burst.count += 1;
@@ -174,7 +175,8 @@ fn recent_peaks<'a>(
         let now = sample.scheduled / every.max(1);
         if now != *stretch {
             *previous = if now.abs_diff(*stretch) == 1 { *current } else { 0 };
-            (*stretch, *current) = (now, 0);
+            *stretch = now;
+            *current = 0;
         }
         *current = sample.lag.max(*current);
         Nanos::max(*current, *previous)

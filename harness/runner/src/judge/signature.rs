@@ -21,7 +21,8 @@ impl Signature {
         if record.status != Status::Broken {
             return None;
         }
-        let (grounds, mut kinds) = (record.grounds(), Vec::new());
+        let grounds = record.grounds();
+        let mut kinds = Vec::new();
         if grounds.worlds_differ {
             kinds.push("worlds".to_string());
         }

@@ -152,7 +152,8 @@ pub struct Decision {
 impl Decision {
     /// For a run of which no number can be checked.
     fn unjudged(unproven: Unproven, why: String, cut_short: bool) -> Decision {
-        let (reasons, unproven) = (vec![why], Some(unproven));
+        let reasons = vec![why];
+        let unproven = Some(unproven);
         let grounds = Some(Grounds { cut_short, ..Grounds::default() });
         Decision { status: Status::Inconclusive, reasons, grounds, unproven, checks: Vec::new() }
     }

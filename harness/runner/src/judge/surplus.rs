@@ -15,7 +15,8 @@ pub fn surplus(run: &[Delivery], reference: &[Delivery], zero: Nanos) -> Vec<(Mi
         instants.sort_unstable();
         instants
     });
-    let (mut ahead, mut behind) = (0, 0);
+    let mut ahead = 0;
+    let mut behind = 0;
     let mut all = vec![(0, 0)];
     while let Some(at) = received.get(ahead).into_iter().chain(expected.get(behind)).min() {
         ahead += received[ahead..].iter().take_while(|instant| *instant == at).count();

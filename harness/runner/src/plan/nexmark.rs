@@ -158,7 +158,10 @@ mod tests {
         // Without prices: their last digits depend on the platform.
         let but_prices = |mut event| {
             match &mut event {
-                Generated::Auction(auction) => (auction.initial_bid, auction.reserve) = (0, 0),
+                Generated::Auction(auction) => {
+                    auction.initial_bid = 0;
+                    auction.reserve = 0;
+                }
                 Generated::Bid(bid) => bid.price = 0,
                 Generated::Person(_) => {}
             }
@@ -207,7 +210,9 @@ mod tests {
     #[test]
     fn every_person_registers_once_and_every_auction_is_opened_once() {
         let (payloads, symbols) = events(Seed(5), 20_000);
-        let (mut people, mut auctions, mut bids) = (Vec::new(), Vec::new(), 0);
+        let mut people = Vec::new();
+        let mut auctions = Vec::new();
+        let mut bids = 0;
         for payload in &payloads {
             match Event::read(payload).expect("an event is an event") {
                 Event::Person { id, state, .. } => {

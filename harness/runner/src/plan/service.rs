@@ -107,7 +107,8 @@ fn faults(
             // Hosts of one fault are hit at the same instant, which a cluster always knows.
             let follows = nth > 0 && config.cluster.is_none();
             let at = if follows { HostAt::After(0) } else { at(&fault.at, instant) };
-            let (settings, for_ns) = (fault.settings.clone(), fault.for_ns);
+            let settings = fault.settings.clone();
+            let for_ns = fault.for_ns;
             faults.push(HostFault { settings, place, at, for_ns });
         }
     }

@@ -100,7 +100,9 @@ pub(crate) fn smallest(mut trials: Trials, found: &JudgedRun) -> Result<Shrunk, 
     let read = trials.read(&text).map_err(ShrinkError::Refused)?;
     let (run, description) = trials.reducer.describe(&read, trials.id);
     trials.violation(&run.record).ok_or(ShrinkError::Different(text))?;
-    let (before, after, evaluations) = (found.size, run.size, trials.used);
+    let before = found.size;
+    let after = run.size;
+    let evaluations = trials.used;
     let origin = explanation::Origin {
         expect: &trials.expect,
         record: &found.record,

@@ -45,7 +45,8 @@ pub fn shrink(
     limits: &Limits,
 ) -> Result<Shrunk, ShrinkError> {
     let at_most_down = case.config.swarm.as_ref().and_then(|swarm| swarm.at_most_down);
-    let (is_cluster, references) = (case.config.cluster.is_some(), ReferenceCache::default());
+    let is_cluster = case.config.cluster.is_some();
+    let references = ReferenceCache::default();
     let reducer = if is_cluster {
         // Removing a fault takes no further node down.
         ServiceReducer { step: fewer_faults, at_most_down: None, references }
@@ -99,9 +100,11 @@ impl Reducer for ServiceReducer {
     }
 
     fn describe(&self, scenario: &Scenario, id: RunId) -> (JudgedRun, Description) {
-        let (run, config) = (self.subject(scenario).run(id), &scenario.services[0].config);
+        let run = self.subject(scenario).run(id);
+        let config = &scenario.services[0].config;
         let Explanation { claimed, observed, faults, .. } = explain(&run.record);
-        let (service, label) = (config.service.name, config.label());
+        let service = config.service.name;
+        let label = config.label();
         let noun = if config.workload.is_some() { "operation" } else { "input" };
         let inputs = plural(run.size.tuples, noun);
         let setting = vec![

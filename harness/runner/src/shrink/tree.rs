@@ -140,7 +140,8 @@ impl TreeShrinker<'_> {
                 return Some(());
             }
         }
-        let (mut low, mut high) = (FEW, most);
+        let mut low = FEW;
+        let mut high = most;
         while low < high {
             let middle = low + (high - low) / 2;
             if shows(middle)? { high = middle } else { low = middle + 1 }
@@ -174,14 +175,16 @@ pub fn reduce_list<T: Clone>(
     mut list: Vec<T>,
     mut shows: impl FnMut(&[T]) -> Option<bool>,
 ) -> Option<()> {
-    let (mut piece, mut shorter) = (list.len(), false);
+    let mut piece = list.len();
+    let mut shorter = false;
     while piece > 0 {
         let mut next = 0;
         while next < list.len() {
             let end = (next + piece).min(list.len());
             let rest = [&list[..next], &list[end..]].concat();
             if shows(&rest)? {
-                (list, shorter) = (rest, true);
+                list = rest;
+                shorter = true;
             } else {
                 next = end;
             }

@@ -85,7 +85,8 @@ impl<'a> Trials<'a> {
     /// Tries rounds of candidates until one finds nothing new. Returns false if the budget or an
     /// interruption ended the search before, so that more may be left out.
     pub fn search(&mut self) -> bool {
-        let (reducer, mut reached) = (self.reducer, BTreeSet::new());
+        let reducer = self.reducer;
+        let mut reached = BTreeSet::new();
         while reached.insert(self.best_text("")) {
             if reducer.round(self).is_none() {
                 return false;

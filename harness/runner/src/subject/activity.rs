@@ -35,8 +35,8 @@ impl Activity {
         seed: u64,
         references: &ReferenceCache,
     ) -> Result<Activity, RunError> {
-        let (backend, request) =
-            (&case.config.service.hosts, request(scenario, case, seed, references));
+        let backend = &case.config.service.hosts;
+        let request = request(scenario, case, seed, references);
         let impossible = match &request {
             Request::Workload(plan) => backend.record(plan)?.impossible,
             Request::Inputs(plan) if plan.faults.is_empty() => {

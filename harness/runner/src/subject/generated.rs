@@ -30,7 +30,8 @@ pub fn of_seed<'a>(
     };
     let swarm = config.swarm.take();
     let mut own = ServiceCase { config, draws: None, ..case.clone() };
-    let (mut schedule, mut no_faults) = (settings, None);
+    let mut schedule = settings;
+    let mut no_faults = None;
     if let Some(swarm) = swarm {
         let draw = Seed(seed).stream("swarm");
         let (drawn, no_target) = match &own.config.cluster {

@@ -26,7 +26,8 @@ pub fn after_healing(
 ) -> AfterHealing {
     let injected = run.faults.iter().filter(|fault| fault.at.is_some());
     let Some(healed) = injected.map(|fault| fault.until).max() else { return AfterHealing::Served };
-    let (expected, delivered) = (reference.inputs_with_output(), run.inputs_with_output());
+    let expected = reference.inputs_with_output();
+    let delivered = run.inputs_with_output();
     // The last inputs that should have an output, the newest first.
     let tail = expected.range(..plan.inputs.len() as u64).rev().take(TAIL);
     let tail: Vec<u64> = tail.copied().collect();

@@ -15,6 +15,8 @@ pub fn require_faults(backend: Capabilities, faults: &[HostFault]) -> Result<(),
 
 /// Puts the file, the case and the seed before the reason of a failed check.
 pub fn located(scenario: &Scenario, case: &ServiceCase, seed: u64, why: &RunError) -> RunError {
-    let (path, name, label) = (&scenario.path, &case.name, case.config.label());
+    let path = &scenario.path;
+    let name = &case.name;
+    let label = case.config.label();
     format!("{path}: case {name} under {label}, seed {seed}: {why}").into()
 }

@@ -156,7 +156,8 @@ impl ServiceSubject<'_> {
         if !self.is_deterministic() {
             return Ok(self.make(plan));
         }
-        let (first, second) = (self.make(plan), self.make(plan));
+        let first = self.make(plan);
+        let second = self.make(plan);
         let difference = match (&first, &second) {
             (Ok(first), Ok(second)) => self.case.config.service.hosts.difference(first, second),
             // A run that told nothing is judged, and its record says why.

@@ -89,7 +89,8 @@ impl<'a> WorkloadSubject<'a> {
     /// The same, but a broken run of a deterministic cluster is made again, to record whether it
     /// repeated. The verdict stays, because the first history is evidence either way.
     pub(crate) fn run_and_confirm(&self, id: RunId, folder: Option<String>) -> WorkloadRun {
-        let (mut run, capabilities) = (self.run_with_history(id, folder), self.capabilities());
+        let mut run = self.run_with_history(id, folder);
+        let capabilities = self.capabilities();
         if capabilities.deterministic
             && !capabilities.is_simulated()
             && run.record.status == Status::Broken
@@ -119,7 +120,8 @@ impl<'a> WorkloadSubject<'a> {
 
     /// Checks that the backend supports the plan. A simulated backend also makes the run twice.
     fn try_plan(&self, plan: &WorkloadPlan) -> Result<(), RunError> {
-        let (hosts, capabilities) = (&self.case.config.service.hosts, self.capabilities());
+        let hosts = &self.case.config.service.hosts;
+        let capabilities = self.capabilities();
         require_faults(capabilities, &plan.faults)?;
         hosts.check(&Request::Workload(plan.clone()))?;
         if !capabilities.is_simulated() {
@@ -170,7 +172,8 @@ fn operation(run: &Recorded, operation: &Operation) -> String {
 fn difference(first: &Recorded, second: &Recorded) -> String {
     let mut pairs = first.history.iter().zip(&second.history);
     let detail = pairs.find(|(a, b)| a != b).map_or(String::new(), |(a, b)| {
-        let (one, other) = (operation(first, a), operation(second, b));
+        let one = operation(first, a);
+        let other = operation(second, b);
         format!(", first in `{one}` at {} ns and `{other}` at {} ns", a.invoked_ns, b.invoked_ns)
     });
     format!(

@@ -70,7 +70,8 @@ pub fn fill(
     if wish.rescale && !splittable.is_empty() {
         let at = time(gaps.ticks(dice.percent(stream.length_ns, &[10, 25, 40, 55])));
         let rescale = || {
-            let (to, groups) = (dice.pick(&[1, 2, 3, 4]), dice.pick(&[128, 128, 5]));
+            let to = dice.pick(&[1, 2, 3, 4]);
+            let groups = dice.pick(&[128, 128, 5]);
             json!({ "operator": dice.pick(&splittable), "to": to, "at": at, "groups": groups })
         };
         flow = first_valid(gaps, "pipeline.rescale", rescale).unwrap_or(flow);

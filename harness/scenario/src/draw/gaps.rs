@@ -39,7 +39,8 @@ impl Gaps<'_, '_> {
     pub fn fill(&mut self, path: &str, value: impl Into<Value>) {
         let value = value.into();
         if self.is_open(path) && !value.as_object().is_some_and(|table| table.is_empty()) {
-            let (key, source) = (self.key.to_string(), self.key.to_string());
+            let key = self.key.to_string();
+            let source = self.key.to_string();
             self.settings.replace(Override { path: path.to_string(), key, source }, value.clone());
             self.drawn.push((path.to_string(), value));
         }

@@ -19,7 +19,8 @@ pub fn draw(dice: &mut Dice, kinds: &[OperatorKind], scale_ns: Nanos) -> Value {
     let mut names: Vec<String> = (0..sources).map(|number| format!("s{number}")).collect();
     let mut table: Map<_, _> =
         names.iter().map(|name| (name.clone(), json!({ "kind": "source" }))).collect();
-    let (mut unread, mut tapped) = (names.clone(), Vec::new());
+    let mut unread = names.clone();
+    let mut tapped = Vec::new();
     for name in (0..dice.pick(&[1, 2, 2, 3, 3, 4, 5])).map(|number| format!("o{number}")) {
         let kind = dice.pick(&kinds);
         let inputs = match kind.inputs {
@@ -61,7 +62,8 @@ pub fn traffic(
     copies: impl Fn(&OperatorSpec) -> u64,
 ) -> BTreeMap<&'static str, u64> {
     let sources = graph.operators.iter().filter(|spec| spec.inputs.is_empty()).count().max(1);
-    let (mut read, mut emitted) = (BTreeMap::new(), BTreeMap::<&str, u64>::new());
+    let mut read = BTreeMap::new();
+    let mut emitted = BTreeMap::<&str, u64>::new();
     for spec in &graph.operators {
         let inputs = spec.inputs.iter().filter_map(|(from, _)| emitted.get(from).copied());
         let own = inputs.reduce(u64::saturating_add).unwrap_or(100 / sources as u64).max(1);

@@ -190,7 +190,8 @@ impl<Config: Drawable> DrawnSettings<Config> {
         if let Some(config) = known().get(&numbers) {
             return config.clone();
         }
-        let (config, mut known) = (self.read(values, None).0, known());
+        let config = self.read(values, None).0;
+        let mut known = known();
         if known.len() < KNOWN_MAX {
             known.insert(numbers, config.clone());
         }

@@ -80,7 +80,8 @@ fn load(
     let names = [Some(&columns.key), columns.value.as_ref(), columns.time.as_ref()];
     let named = || COLUMNS.into_iter().zip(names).filter_map(|(key, name)| Some((key, name?)));
     let layout = Layout::new(&columns.key, &columns.all);
-    let (mut drafts, mut first) = (Drafts::new(columns, take), None);
+    let mut drafts = Drafts::new(columns, take);
+    let mut first = None;
     for table in aftermath_tables::tables(path, layout).map_err(unread)? {
         let table = table.map_err(unread)?;
         let head = &table.head;

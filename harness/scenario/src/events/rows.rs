@@ -53,7 +53,8 @@ pub struct Drafts<'c> {
 
 /// A time as most of the first rows write it: one odd time must not refuse all others.
 fn usual_time(table: &Table, column: &str) -> Option<Stamp> {
-    let (mut clock, mut seen) = (Clock::default(), Vec::new());
+    let mut clock = Clock::default();
+    let mut seen = Vec::new();
     table.peek(&[column], &mut |row| {
         seen.extend(row.ok().and_then(|row| clock.read(row.cell(0)).ok()));
         seen.len() < TIMES_SEEN

@@ -76,7 +76,8 @@ fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<F
     });
     let at = when::read(settings, number, place.as_ref(), context);
     let said: FaultConfig = settings.read(&path)?;
-    let (backend, feature) = (Capabilities::STRATEGIES, Feature::fault(&said.settings));
+    let backend = Capabilities::STRATEGIES;
+    let feature = Feature::fault(&said.settings);
     if let Err(error) = backend.require(feature) {
         let mut offending = format!("{path}.{}", feature.name());
         if let Some(FaultLimit::Setting { key, .. }) = (backend.fault_limit)(said.settings.effect())

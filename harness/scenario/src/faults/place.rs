@@ -103,7 +103,8 @@ fn links(
     context: &FaultContext,
 ) -> bool {
     let (Some(from), Some(to)) = ends else { return false };
-    let (a, b) = (machines(&from, context), machines(&to, context));
+    let a = machines(&from, context);
+    let b = machines(&to, context);
     if a.len() == 1 && from.operator == to.operator && a == b {
         let message =
             format!("there is no link from `{from}` to `{to}`: they are the same machine");
@@ -159,7 +160,8 @@ fn no_machine(
     role: Option<&VertexRole>,
     (context, fails): (&FaultContext, bool),
 ) -> Option<Problem> {
-    let (flow, operator) = (context.flow, end.operator.as_str());
+    let flow = context.flow;
+    let operator = end.operator.as_str();
     match role {
         None => {
             let message = format!("pipeline `{}` has no operator `{operator}`", flow.pipeline.name);

@@ -115,8 +115,8 @@ fn read(
     if is_wrong("from") || is_wrong("until") {
         return None;
     }
-    let (from_ns, until_ns) =
-        (said.from.map_or(tick_ns, |from| from.ns()), said.until.map(|until| until.ns()).or(end)?);
+    let from_ns = said.from.map_or(tick_ns, |from| from.ns());
+    let until_ns = said.until.map(|until| until.ns()).or(end)?;
     if let Some(end) = end.filter(|end| until_ns > *end) {
         let message = format!(
             "`faults.swarm.until` is after the end of the stream ({})",

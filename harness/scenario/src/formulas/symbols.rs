@@ -176,7 +176,8 @@ impl Symbols {
 
     pub fn passive_age(&self) -> f64 {
         let stored = if self.stores_at_primary { self.storage } else { 0.0 };
-        let (lost_with_primary, all) = (stored + self.dying, self.storage + self.d);
+        let lost_with_primary = stored + self.dying;
+        let all = self.storage + self.d;
         self.m / 2.0 + lost_with_primary.max(all - self.r())
     }
 
@@ -247,7 +248,8 @@ impl Symbols {
     /// Mean size of a full checkpoint while keys are still being met.
     pub fn seen_bytes(&self) -> f64 {
         let checkpoints = (self.tuples / (self.lambda * self.m)).floor() as u64;
-        let (mut unseen, mut sum) = (1.0, 0.0);
+        let mut unseen = 1.0;
+        let mut sum = 0.0;
         for _ in 0..checkpoints {
             unseen *= self.untouched();
             sum += 1.0 - unseen;

@@ -272,7 +272,8 @@ fn cluster(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
     let workload = workload::read(settings, Claims::default(), clients);
     let faults = faults::read(settings, None, spec.as_ref(), None);
     let system = system::read(settings, true);
-    let (spec, (workload, claims)) = (spec?, workload?);
+    let spec = spec?;
+    let (workload, claims) = workload?;
     let client: Client = settings.read("client").unwrap_or_default();
     let swarm = cluster_swarm(settings, &spec, workload.length_ns);
     Some(ServiceConfig {

@@ -41,7 +41,8 @@ pub fn read(settings: &Settings, reader: &Reader) -> Option<ClusterSpec> {
             settings.key_error("nodes", error.help(format!("add [{table}] with {example}")));
         }
     }
-    let (vars, needs) = (vars(settings), needs(settings));
+    let vars = vars(settings);
+    let needs = needs(settings);
     let client: Client = settings.read("client").unwrap_or_default();
     check_script(settings, "client.run");
     check_script(settings, "system.version_from");

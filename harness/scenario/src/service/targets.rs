@@ -62,7 +62,8 @@ type Located = (String, Problem);
 
 /// Checks that a kind of fault can hit these nodes or clients.
 fn fits(spec: &ClusterSpec, kind: &FaultEntry, names: &[Name]) -> Result<(), Located> {
-    let (effect, fault) = ((kind.default)().effect(), kind.name);
+    let effect = (kind.default)().effect();
+    let fault = kind.name;
     for (path, name) in names {
         let (message, help) =
             if spec.is_client(name) && !["process-crash", "pause"].contains(&fault) {
@@ -159,7 +160,8 @@ fn nodes_of_role(spec: &ClusterSpec, name: &str) -> Option<String> {
 }
 
 fn link(spec: &ClusterSpec, table: &str, from: &[Name], to: &[Name]) -> Result<(), Located> {
-    let (senders, receivers) = (group(spec, from, true)?, group(spec, to, true)?);
+    let senders = group(spec, from, true)?;
+    let receivers = group(spec, to, true)?;
     let Some((path, _)) = to.first() else { return Ok(()) };
     // Delay and loss may affect all links within a role, but a partition has two sides.
     let needs_sides = table.ends_with(".partition") || senders.len().max(receivers.len()) == 1;

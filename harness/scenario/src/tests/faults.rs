@@ -182,7 +182,8 @@ fn every_fault_of_the_list_can_be_written() {
         let text = |options: &str| format!("{} = {{ {place}{options} }}", entry.name);
         let short = good(fault(&text(""), "at = \"1s\""));
         let long = good(fault(&text(&options), "at = \"1s\""));
-        let (short, long) = (&short.cases[0].config.faults, &long.cases[0].config.faults);
+        let short = &short.cases[0].config.faults;
+        let long = &long.cases[0].config.faults;
         assert_eq!(short, long);
         assert_eq!(short[0].kind(), entry.kind);
     }
@@ -206,7 +207,8 @@ fn ends_of_links_are_one_machine_or_several_and_a_case_may_turn_them() {
         let text = format!("partition = {{ {text} }}");
         good(fault(&text, "at = \"1s\"")).cases[0].config.faults[0].place.clone()
     };
-    let (source, count) = (end("source", None, None), end("count", None, None));
+    let source = end("source", None, None);
+    let count = end("count", None, None);
     assert_eq!(
         place("between = [\"source\", \"count\"]"),
         link(source.clone(), count.clone(), true)

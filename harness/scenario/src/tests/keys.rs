@@ -30,7 +30,8 @@ fn the_keys_in_the_schema_are_those_that_are_read() {
         ..Input::default()
     };
     let drawn = Drawn { swarm: Some(Default::default()) };
-    let (pipeline, faults) = (Some(Pipeline::default()), Some(drawn));
+    let pipeline = Some(Pipeline::default());
+    let faults = Some(drawn);
     let run = Run { pipeline, input: Some(input), faults, ..Run::default() };
     let mut run = serde_json::to_value(run).unwrap();
     // Their keys are those of the strategies and of the pipelines.
@@ -81,7 +82,8 @@ fn a_default_is_the_value_of_a_key_that_is_left_out() {
     let defaults: Vec<_> = defaults.collect();
     assert!(defaults.len() >= 15, "{defaults:?}");
     for (section, key, schema) in defaults {
-        let (table, line) = (format!("[{section}]\n"), format!("{key} = {}\n", schema["default"]));
+        let table = format!("[{section}]\n");
+        let line = format!("{key} = {}\n", schema["default"]);
         let text = if MINIMAL.contains(&table) {
             MINIMAL.replacen(&table, &format!("{table}{line}"), 1)
         } else {

@@ -15,7 +15,8 @@ fn end(operator: &str, instance: Option<u16>, replica: Option<u16>) -> LinkEnd {
 }
 
 fn point(name: &str, node: LinkEnd, nth: u64) -> FaultAt {
-    let (point, node) = (PointName(name.to_string()), PointNodes(vec![node]));
+    let point = PointName(name.to_string());
+    let node = PointNodes(vec![node]);
     FaultAt::Point { point, node, nth: Some(nth) }
 }
 

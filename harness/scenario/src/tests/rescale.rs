@@ -9,7 +9,8 @@ fn rescaled(strategy: &str, rescale: &str, more: &str) -> Result<Scenario, Strin
 
 #[test]
 fn an_operator_gets_more_instances_only_if_all_parts_of_the_run_can() {
-    let (strategy, to) = ("checkpoint-rollback", "to = 2");
+    let strategy = "checkpoint-rollback";
+    let to = "to = 2";
     let scenario = good(rescaled(strategy, to, ""));
     let rescale = scenario.cases[0].config.rescale.as_ref().expect("it is read");
     assert_eq!((rescale.operator.as_str(), rescale.to, rescale.at_ns), ("count", 2, 10_000_000));

@@ -103,7 +103,8 @@ impl Cache {
         self.changes.push_back((sequence, change));
         if self.weight > HISTORY + 2 * self.current.len() {
             // The oldest number, so that an fsync in flight still covers what it must.
-            let (oldest, merged) = (self.changes[0].0, Change::Replace(self.current.clone()));
+            let oldest = self.changes[0].0;
+            let merged = Change::Replace(self.current.clone());
             self.weight = merged.weight();
             self.changes = [(oldest, merged)].into();
         }
@@ -144,7 +145,8 @@ impl Cache {
     ///
     /// Linux marks such pages clean, and may evict them at any time. Here it does so at once.
     pub fn drop_writes(&mut self, after: u64) -> bool {
-        let (after, mut has_dropped) = (after.max(self.submitted), false);
+        let after = after.max(self.submitted);
+        let mut has_dropped = false;
         let mut content = self.durable.clone();
         self.changes.retain_mut(|(sequence, change)| {
             if let Change::Write { offset, bytes } = change

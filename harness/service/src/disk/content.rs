@@ -25,7 +25,8 @@ pub(super) fn pieces(
 ) -> impl Iterator<Item = (u64, Range<usize>)> {
     let mut done = 0;
     std::iter::from_fn(move || {
-        let (at, start) = (offset + done as u64, done);
+        let at = offset + done as u64;
+        let start = done;
         done = len.min(done + (unit - at % unit) as usize);
         (start < len).then_some((at, start..done))
     })

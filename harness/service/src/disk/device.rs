@@ -117,7 +117,8 @@ impl Device {
             return self.reject(fault);
         }
         let Some(refusal) = self.refusal() else { return Ok(range.end) };
-        let (first, last) = (range.start / block, (range.end - 1) / block);
+        let first = range.start / block;
+        let last = (range.end - 1) / block;
         if !refusal.partial_writes || first == last {
             return self.reject(refusal.fault);
         }
@@ -128,7 +129,8 @@ impl Device {
 
     /// Starts an fsync. Returns its extra delay, and whether the device only pretends to do it.
     pub fn sync(&mut self) -> (Duration, bool) {
-        let (mut delay, mut is_skipped) = (Duration::ZERO, false);
+        let mut delay = Duration::ZERO;
+        let mut is_skipped = false;
         for (fault, effect) in self.faults.clone() {
             match effect {
                 StorageEffect::Slow { by_ns } => {

@@ -98,7 +98,8 @@ impl Disk {
     }
 
     pub fn finish_sync(&self, fsync: Fsync) {
-        let (tree, Fsync { inode, through, range, .. }) = (&mut self.state().tree, fsync);
+        let tree = &mut self.state().tree;
+        let Fsync { inode, through, range, .. } = fsync;
         let mut has_entries = false;
         for (_, inode) in tree.inodes.range_mut(inode.map_or(0..=Ino::MAX, |one| one..=one)) {
             match &mut inode.body {
@@ -116,7 +117,8 @@ impl Disk {
     pub fn kill(&self) {
         self.close_all();
         let state = self.state();
-        let (tear, has_skipped) = (state.device.tear(), state.device.has_skipped);
+        let tear = state.device.tear();
+        let has_skipped = state.device.has_skipped;
         drop(state);
         if tear.is_some() || has_skipped {
             self.lose_power();

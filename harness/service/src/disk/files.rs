@@ -181,7 +181,8 @@ impl Disk {
     /// Truncates a file, or extends it with a hole.
     pub fn set_len(&self, handle: Handle, len: u64) -> Result<()> {
         let mut state = self.state();
-        let (len, inode) = (signed(len)?, state.opened(handle)?);
+        let len = signed(len)?;
+        let inode = state.opened(handle)?;
         if !state.file(handle)?.options.write {
             return fail(libc::EINVAL);
         }

@@ -45,7 +45,8 @@ impl Disk {
         let mut state = self.state();
         let ranges = &mut state.file_mut(handle)?.ranges;
         let remains = ranges.drain(..).flat_map(|(held, kind)| {
-            let (before, after) = (held.end.min(range.start), held.start.max(range.end));
+            let before = held.end.min(range.start);
+            let after = held.start.max(range.end);
             [(held.start..before, kind), (after..held.end, kind)]
         });
         *ranges = remains.filter(|(held, _)| !held.is_empty()).collect();

@@ -77,7 +77,8 @@ impl Disk {
             state.release_mirrors(space)?;
         }
         if !state.mirrors.contains_key(&inode) {
-            let (memory, handle) = (space.create()?, state.add_handle(inode, options, path));
+            let memory = space.create()?;
+            let handle = state.add_handle(inode, options, path);
             let mirror = Mirror { memory, handle, takes_stores: false };
             mirror.show(state.tree.cache(inode)?.content());
             state.mirrors.insert(inode, mirror);

@@ -54,7 +54,8 @@ impl Mirror {
         range: Range<u64>,
         mut each: impl FnMut(u64, &[u8], &[u8]),
     ) {
-        let (mut mapped, mut cached) = ([0; PAGE as usize], [0; PAGE as usize]);
+        let mut mapped = [0; PAGE as usize];
+        let mut cached = [0; PAGE as usize];
         let pages = range.start / PAGE..range.end.min(content.len()).div_ceil(PAGE);
         for page in self.without_holes(content, pages) {
             let len = content.read(page * PAGE, &mut cached);

@@ -96,9 +96,11 @@ impl Disk {
     /// An independent copy with the same handles and without faults. It shares the file contents
     /// until either side changes them.
     pub fn fork(&self) -> Disk {
-        let (state, fork) = (self.state(), Disk::new(0, "fork"));
+        let state = self.state();
+        let fork = Disk::new(0, "fork");
         let mut copy = fork.state();
-        (copy.tree, copy.open) = (state.tree.clone(), state.open.clone());
+        copy.tree = state.tree.clone();
+        copy.open = state.open.clone();
         copy.handles = state.handles;
         drop(copy);
         fork
@@ -192,7 +194,8 @@ impl State {
 
     fn add_handle(&mut self, inode: Ino, options: Open, path: PathBuf) -> Handle {
         self.handles += 1;
-        let (handle, ranges) = (Handle(self.handles), Vec::new());
+        let handle = Handle(self.handles);
+        let ranges = Vec::new();
         let file =
             OpenFile { inode, options, position: 0, lock: None, ranges, path, has_error: false };
         self.open.insert(handle, file);

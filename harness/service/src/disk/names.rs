@@ -111,12 +111,14 @@ impl Disk {
     /// Renames atomically. Without `replace`, an entry at `to` is an error (`RENAME_NOREPLACE`).
     pub fn rename(&self, from: At, to: At, replace: bool) -> Result<()> {
         let mut state = self.state();
-        let (from, to) = (state.slot(from)?, state.slot(to)?);
+        let from = state.slot(from)?;
+        let to = state.slot(to)?;
         if !from.is_entry() || (replace && !to.is_entry()) {
             return fail(libc::EBUSY);
         }
         let tree = &state.tree;
-        let (moved, replaced) = (from.existing(tree)?, to.get(tree)?);
+        let moved = from.existing(tree)?;
+        let replaced = to.get(tree)?;
         if replaced.is_some() && !replace {
             return fail(libc::EEXIST);
         }

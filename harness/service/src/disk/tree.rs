@@ -174,7 +174,8 @@ impl Tree {
     }
 
     fn touch(&mut self, inode: Ino) {
-        (self[inode].modified, self[inode].changed) = (self.now, self.now);
+        self[inode].modified = self.now;
+        self[inode].changed = self.now;
     }
 
     /// Changes directory entries in one transaction.

@@ -145,7 +145,8 @@ impl Flags {
     /// The flags of `open`. Rejects the combinations that the standard library rejects.
     fn checked(self) -> Result<Open> {
         let Flags { read, append, truncate, create_new: exclusive, .. } = self;
-        let (write, create) = (self.write || append, self.create || exclusive);
+        let write = self.write || append;
+        let create = self.create || exclusive;
         let is_valid =
             if write { !(append && truncate) || exclusive } else { read && !truncate && !create };
         if !is_valid {

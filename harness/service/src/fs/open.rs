@@ -107,7 +107,8 @@ impl OpenFile {
             return Ok(());
         }
         // In a task, because an fsync completes even if its caller is cancelled.
-        let (shared, wait) = (Arc::clone(&self.shared), sleep(fsync.takes));
+        let shared = Arc::clone(&self.shared);
+        let wait = sleep(fsync.takes);
         let task = tokio::spawn(async move {
             wait.await;
             shared.process.disk().finish_sync(fsync);
@@ -150,7 +151,8 @@ impl OpenFile {
         let mut in_flight = self.shared.in_flight();
         in_flight.bytes = bytes.to_vec();
         if !std::mem::replace(&mut in_flight.has_task, true) {
-            let (shared, tick) = (Arc::downgrade(&self.shared), sleep(TICK));
+            let shared = Arc::downgrade(&self.shared);
+            let tick = sleep(TICK);
             tokio::spawn(async move {
                 tick.await;
                 if let Some(shared) = shared.upgrade() {

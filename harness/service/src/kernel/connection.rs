@@ -115,7 +115,8 @@ impl Connection {
     }
 
     pub fn set_options(&mut self, options: TcpOptions) {
-        (self.options, self.keep_alive_at) = (options, None);
+        self.options = options;
+        self.keep_alive_at = None;
     }
 
     pub fn poll_peek(&mut self, cx: &Context, to: &mut ReadBuf) -> Poll<Result<usize>> {
@@ -234,13 +235,17 @@ impl Connection {
             // An old acknowledgement, or a segment behind one that its sender has given up.
             _ if header.sequence != self.incoming.received => return,
             (State::SynSent | State::SynReceived, _) => {
-                (self.state, self.orphan, self.owed) = (State::Established, false, None);
+                self.state = State::Established;
+                self.orphan = false;
+                self.owed = None;
                 self.outgoing.writers.wake();
             }
             (State::Established, _) if self.orphan && !payload.is_empty() => return self.abort(),
             (State::Established, _) => {}
         }
-        (self.probe_at, self.keep_alive_at, self.probes) = (None, None, 0);
+        self.probe_at = None;
+        self.keep_alive_at = None;
+        self.probes = 0;
         // A peer may keep its window closed for ever, unless there is a user timeout.
         let may_wait = self.options.user_timeout.is_none();
         if self.outgoing.acknowledge(&header) || may_wait && !self.outgoing.is_in_flight() {
@@ -360,8 +365,12 @@ impl Connection {
     }
 
     fn fail(&mut self, why: ErrorKind) {
-        (self.state, self.error) = (State::Broken, Some(why));
-        (self.owed, self.probe_at, self.keep_alive_at, self.waits_since) = (None, None, None, None);
+        self.state = State::Broken;
+        self.error = Some(why);
+        self.owed = None;
+        self.probe_at = None;
+        self.keep_alive_at = None;
+        self.waits_since = None;
         self.incoming.readers.wake();
         self.outgoing.writers.wake();
     }

@@ -48,7 +48,8 @@ impl Process {
     ///
     /// On the thread of the runtime, no packet arrives meanwhile, so that must not go on for ever.
     pub fn sleep_unless(&self, call: &str, time: Duration, ready: Condition) {
-        let (end, turn) = (self.after(time), Duration::from_millis(self.0.turn_ms.load(Relaxed)));
+        let end = self.after(time);
+        let turn = Duration::from_millis(self.0.turn_ms.load(Relaxed));
         let longest = if is_helper() {
             Duration::MAX
         } else if self.awaits_network() && !self.is_dead() {
@@ -222,7 +223,8 @@ impl Process {
     }
 
     fn error(&self, what: &str, hint: &str) -> String {
-        let (host, ms) = (self.name(), self.0.turn_ms.load(Relaxed));
+        let host = self.name();
+        let ms = self.0.turn_ms.load(Relaxed);
         let when = if self.is_dead() { ", after its crash" } else { "" };
         format!("host `{host}` {what} at {ms} ms of virtual time{when}. {hint}")
     }

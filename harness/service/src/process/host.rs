@@ -63,7 +63,8 @@ impl HostState {
     pub(super) fn pass(&self, kind: Point, ms: u64, describe: impl FnOnce() -> String) -> bool {
         let nth = self.points[kind as usize].fetch_add(1, Relaxed) + 1;
         if let Some(log) = &self.log {
-            let (host, description) = (self.name.to_string(), describe());
+            let host = self.name.to_string();
+            let description = describe();
             lock(log).push(HostPoint { at: ms * MILLISECOND, host, kind, nth, description });
         }
         nth >= self.crash_points[kind as usize].load(Relaxed)

@@ -262,7 +262,8 @@ impl Process {
     /// Fails the run because the process used `what`, which cannot be simulated.
     pub fn refuse(&self, what: &str, hint: &str) {
         if !self.is_dead() {
-            let (host, ms) = (self.name(), self.now().as_millis());
+            let host = self.name();
+            let ms = self.now().as_millis();
             REFUSAL.get_or_init(|| {
                 format!("host `{host}` used {what} at {ms} ms of virtual time. {hint}")
             });

@@ -97,7 +97,8 @@ impl Scheduler for Cooperative {
     }
 
     fn yield_now(&self) {
-        let (process, (length, last_end)) = (current(), YIELD.get());
+        let process = current();
+        let (length, last_end) = YIELD.get();
         // On the run's thread, a yield with nobody to yield to must not move the clock.
         if !is_helper() && !threads::any() {
             return;

@@ -127,7 +127,8 @@ pub(super) fn refuse_if_shared() {
 /// Adds a new thread to the current process.
 pub(super) fn add(thread: Thread, process: Process) {
     process.0.threads.fetch_add(1, Relaxed);
-    let (blocked, is_shared) = (Blocked::woken(), IS_SHARED.get());
+    let blocked = Blocked::woken();
+    let is_shared = IS_SHARED.get();
     let helper = Helper { thread, process, blocked, is_shared, is_adopted: false, is_new: true };
     table().helpers.push(helper);
 }
@@ -170,11 +171,13 @@ pub(super) fn block(blocked: Blocked, condition: Condition) -> Waited {
 pub(super) fn wake(key: usize, count: usize, is_release: bool) -> usize {
     // It is locked if the call comes from an allocator that the scheduler itself has called.
     let Ok(mut table) = TABLE.try_lock() else { return 0 };
-    let (mut woken, mut frees_lock) = (0, false);
+    let mut woken = 0;
+    let mut frees_lock = false;
     let mut wake = |blocked: &mut Blocked| {
         blocked.is_polled = false;
         if woken < count {
-            (blocked.is_woken, woken) = (true, woken + 1);
+            blocked.is_woken = true;
+            woken += 1;
             frees_lock |= is_release && blocked.is_lock();
         }
         blocked.is_woken
@@ -206,7 +209,9 @@ pub(super) fn wake(key: usize, count: usize, is_release: bool) -> usize {
             helper.process.0.threads.fetch_sub(1, Relaxed);
             employer.0.threads.fetch_add(1, Relaxed);
             helper.process = employer.clone();
-            (helper.is_shared, helper.is_adopted, helper.blocked.is_woken) = (true, true, true);
+            helper.is_shared = true;
+            helper.is_adopted = true;
+            helper.blocked.is_woken = true;
             woken += 1;
         }
     }
@@ -286,7 +291,9 @@ impl Process {
     /// Changes its host's clock, not before the time that the process has already seen. Its helpers
     /// keep waiting for the same reading of that clock.
     pub fn change_clock(&self, now: Duration, change: impl FnOnce(&Clock, Duration)) {
-        let (clock, now, mut table) = (&self.0.host.clock, now.max(self.now()), table());
+        let clock = &self.0.host.clock;
+        let now = now.max(self.now());
+        let mut table = table();
         let own = table.helpers.iter_mut().filter(|helper| self.owns(helper));
         let timed = own.filter_map(|Helper { blocked, .. }| match blocked.reason {
             Reason::Call | Reason::Spin => None,

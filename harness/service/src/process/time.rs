@@ -49,7 +49,8 @@ impl Process {
 
     /// The virtual time at which `time` has passed on the host's monotonic clock.
     pub fn after(&self, time: Duration) -> Duration {
-        let (clock, now) = (&self.0.host.clock, self.now());
+        let clock = &self.0.host.clock;
+        let now = self.now();
         clock.virtual_time(clock.monotonic(now).saturating_add(time.min(A_CENTURY))).max(now)
     }
 

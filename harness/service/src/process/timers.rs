@@ -6,7 +6,8 @@ use std::time::Duration;
 impl Process {
     /// Reads the wall clock or the monotonic clock of its host.
     pub fn read_clock(&self, is_wall: bool) -> Duration {
-        let (clock, now) = (&self.0.host.clock, self.now());
+        let clock = &self.0.host.clock;
+        let now = self.now();
         if is_wall { clock.wall(now) } else { clock.monotonic(now) }
     }
 
@@ -17,7 +18,8 @@ impl Process {
         what: &'static str,
         hint: &'static str,
     ) -> Option<tokio::task::AbortHandle> {
-        let (process, runtime) = (self.clone(), super::lock(&self.0.runtime).clone()?);
+        let process = self.clone();
+        let runtime = super::lock(&self.0.runtime).clone()?;
         let _within = runtime.handle.enter();
         let expiry = tokio::time::sleep(time);
         let task = tokio::spawn(async move {

@@ -75,7 +75,8 @@ impl Clients {
             let operation = &mut self.history[index];
             operation.completed_ns = now_ns;
             if let Ok(outcome) = client.outcomes.try_recv() {
-                (operation.outcome, client.in_flight) = (outcome, None);
+                operation.outcome = outcome;
+                client.in_flight = None;
                 each(operation);
             }
         }

@@ -30,8 +30,9 @@ impl World<'_> {
                 self.machines[host].state.expect_crash_at(at);
             }
             if self.starts_faults && fault.is_waiting_crash() {
-                let (machines, leaders, log) =
-                    (&self.machines, &self.leaders, &mut *self.log.lock());
+                let machines = &self.machines;
+                let leaders = &self.leaders;
+                let log = &mut *self.log.lock();
                 let targets = Targets { machines, marks: &log.marks, leaders };
                 log.mark_crashes.extend(fault.mark_crash(number, &targets));
                 let target = fault.host().or_else(|| {
@@ -75,7 +76,8 @@ impl World<'_> {
         for packet in self.machines[host].state.take_held() {
             self.transmit(host, packet);
         }
-        let (now, fault) = (self.time(), &mut self.faults[number]);
+        let now = self.time();
+        let fault = &mut self.faults[number];
         let (closes_connections, leaves, wire_dies) = match fault.effect {
             Effect::Crash { closes_connections, leaves, wire_dies } => {
                 (closes_connections, leaves, wire_dies)

@@ -123,19 +123,24 @@ impl World<'_> {
     }
 
     pub(super) fn is_over(&mut self) -> bool {
-        let (looks_ahead, is_recovering) = (self.looks_ahead(), self.is_recovering());
-        let (mut log, drain) = (self.log.lock(), &mut self.drain);
+        let looks_ahead = self.looks_ahead();
+        let is_recovering = self.is_recovering();
+        let mut log = self.log.lock();
+        let drain = &mut self.drain;
         let awaited = !log.all_answered() || is_recovering;
         for output in &log.outputs[drain.outputs..] {
             if let Some(has_output @ false) = drain.has_output.get_mut(output.input as usize) {
-                (*has_output, drain.progress_at) = (true, self.now);
+                *has_output = true;
+                drain.progress_at = self.now;
             }
         }
         if log.outputs.len() > drain.outputs || awaited {
-            (drain.outputs, drain.active_at) = (log.outputs.len(), self.now);
+            drain.outputs = log.outputs.len();
+            drain.active_at = self.now;
             drain.late.take_if(|_| !looks_ahead);
         }
-        let (silence, quiet) = (self.now - drain.active_at, ms(self.plan.quiet_ns));
+        let silence = self.now - drain.active_at;
+        let quiet = ms(self.plan.quiet_ns);
         if drain.late.is_none() && silence >= quiet {
             let mut inputs = log.sent.iter().zip(&drain.has_output);
             let is_missing =
@@ -170,7 +175,8 @@ impl World<'_> {
     /// steps that are left out would have changed nothing.
     fn skip_to_next_event(&mut self, limit: u64) {
         const MARGIN_MS: u64 = TIMER_SLACK_MS + 2;
-        let (now, drain) = (self.now, &self.drain);
+        let now = self.now;
+        let drain = &self.drain;
         if self.faults.iter().any(|fault| fault.is_on() || fault.started().is_none()) {
             return;
         }
@@ -214,9 +220,11 @@ impl World<'_> {
 fn timer_slack(packets: &[Packet], host: usize, quiet: &Range<u64>) -> u64 {
     let recent = &packets[packets.partition_point(|packet| ms(packet.at) < quiet.start)..];
     let own = recent.iter().filter(|packet| usize::from(packet.from.0) == host);
-    let (mut previous, mut longest) = (quiet.start, 0);
+    let mut previous = quiet.start;
+    let mut longest = 0;
     for at in own.map(|packet| ms(packet.at)).chain([quiet.end]) {
-        (previous, longest) = (at, longest.max(at - previous));
+        longest = longest.max(at - previous);
+        previous = at;
     }
     (longest / 4).min(TIMER_SLACK_MS)
 }

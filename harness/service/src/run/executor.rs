@@ -87,11 +87,15 @@ impl Executor {
     /// Starts `main` for the current process.
     pub fn start(process: Process, main: impl FnOnce() -> Task) -> Executor {
         let hooks = Arc::new(Hooks::default());
-        let (parked, started, stopped) = (hooks.clone(), hooks.clone(), hooks.clone());
-        let (mut builder, own) = (Builder::new_current_thread(), process.clone());
+        let parked = hooks.clone();
+        let started = hooks.clone();
+        let stopped = hooks.clone();
+        let mut builder = Builder::new_current_thread();
+        let own = process.clone();
         builder.enable_time().start_paused(true);
         builder.on_thread_park(move || parked.park(&own));
-        let (own, unparked) = (process.clone(), hooks.clone());
+        let own = process.clone();
+        let unparked = hooks.clone();
         builder.on_thread_unpark(move || {
             if unparked.probes.load(Relaxed) {
                 own.after_park();
@@ -146,7 +150,8 @@ impl Executor {
     /// Runs the process in this ms. Returns the result of its `main` if that has ended. A process
     /// that has packets is likely to stay busy, so it is not probed.
     pub fn turn(&mut self, ms: u64, has_packets: bool) -> Option<End> {
-        let (process, hooks) = (&self.process, &*self.hooks);
+        let process = &self.process;
+        let hooks = &*self.hooks;
         let from = process.ticks_at(ms);
         let length = Duration::from_millis(process.ticks_at(ms + 1) - from);
         let due = self.start.0 + Duration::from_millis(from.saturating_sub(self.start.1));
@@ -154,7 +159,8 @@ impl Executor {
         hooks.idle_parks.store(0, Relaxed);
         let probes = aftermath_interpose::REPLACES
             && !(has_packets || length.is_zero() || process.has_threads());
-        let (idle, local_waker) = (&mut self.idle, &self.local_waker);
+        let idle = &mut self.idle;
+        let local_waker = &self.local_waker;
         *idle = None;
         hooks.probes.store(probes, Relaxed);
         let turn = self.local.run_until(async {
@@ -183,7 +189,8 @@ impl Executor {
             .await;
         });
         self.runtime.block_on(async {
-            let (mut turn, waker) = (pin!(turn), Waker::from(Arc::clone(local_waker)));
+            let mut turn = pin!(turn);
+            let waker = Waker::from(Arc::clone(local_waker));
             // If a local task has died, the runtime must not go on to the spawned ones.
             poll_fn(|_| match turn.as_mut().poll(&mut Context::from_waker(&waker)) {
                 Poll::Pending if !process.is_dead() => Poll::Pending,

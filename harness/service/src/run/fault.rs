@@ -44,7 +44,8 @@ impl Fault {
     /// # Errors
     /// When a service cannot have this fault, or its place is not in the system.
     pub(super) fn new(fault: &HostFault, targets: &Targets) -> Result<Fault, String> {
-        let (effect, entry) = (fault.settings.effect(), fault.settings.entry());
+        let effect = fault.settings.effect();
+        let entry = fault.settings.entry();
         let name = entry.name;
         let feature = Feature::fault(&fault.settings);
         Capabilities::SERVICES.require(feature).map_err(|error| error.to_string())?;
@@ -107,7 +108,9 @@ impl Fault {
                 ));
             }
         }
-        let (written, state, effects) = (fault.clone(), State::Waiting, Vec::new());
+        let written = fault.clone();
+        let state = State::Waiting;
+        let effects = Vec::new();
         Ok(Fault { effect, announced: None, kill_at: None, written, place, state, effects })
     }
 
@@ -172,7 +175,8 @@ impl Fault {
             _ => Some(Arc::clone(&targets.machines[self.aim(targets)?].state)),
         };
         let left = nth.saturating_sub(count(targets.marks, name, host.as_deref()));
-        let (name, host) = (name.clone(), host.clone());
+        let name = name.clone();
+        let host = host.clone();
         (left > 0).then_some(MarkCrash { fault: number, name, host, left, target })
     }
 

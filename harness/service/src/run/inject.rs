@@ -87,8 +87,11 @@ impl World<'_> {
     /// Lets a disk fail from the fault's point on, if it has one. The fault also ends by the local
     /// time of the process, because the world stands still while its runtime retries a call.
     fn arm(&self, number: usize, host: usize, effect: StorageEffect) {
-        let (fault, machine) = (&self.faults[number], &self.machines[host]);
-        let (point, length, state) = (fault.point(), fault.length(), Arc::clone(&machine.state));
+        let fault = &self.faults[number];
+        let machine = &self.machines[host];
+        let point = fault.point();
+        let length = fault.length();
+        let state = Arc::clone(&machine.state);
         let mut first_call = None;
         let applies = move || {
             if point.is_some_and(|(kind, nth)| state.points(kind) < nth) {
@@ -116,7 +119,8 @@ impl World<'_> {
 
     /// Ends the faults that have no duration in the next step, and starts no more.
     pub(super) fn end_faults(&mut self) {
-        (self.load_until, self.starts_faults) = (self.now, false);
+        self.load_until = self.now;
+        self.starts_faults = false;
     }
 
     /// All faults as they were injected, with their effects.
@@ -130,7 +134,8 @@ impl World<'_> {
             self.machines[host].hit_by = Some(number);
         }
         self.note_excused();
-        let (now, fault) = (self.time(), &mut self.faults[number]);
+        let now = self.time();
+        let fault = &mut self.faults[number];
         match (fault.effect, fault.host()) {
             (Effect::Crash { .. }, Some(host)) => self.crash(number, host),
             (Effect::Terminate { grace_ns }, Some(host)) => {
@@ -187,7 +192,8 @@ impl World<'_> {
     /// Breaks the connections that a fault is about. `told`: both ends learn it.
     fn break_connections(&mut self, number: usize, told: bool) {
         let fault = &mut self.faults[number];
-        let (mut ends, mut resets) = (BTreeSet::new(), Vec::new());
+        let mut ends = BTreeSet::new();
+        let mut resets = Vec::new();
         for (host, machine) in self.machines.iter().enumerate() {
             for end in machine.kernel.stack().tcp.open_connections() {
                 let Some(peer) = self.addresses.host(*end.peer.ip()) else { continue };

@@ -47,7 +47,8 @@ impl Instance {
             let _here = self.process.enter(now);
             return Some(work(&mut self.executor.borrow_mut()));
         };
-        let (process, executor) = (self.process.clone(), Rc::clone(&self.executor));
+        let process = self.process.clone();
+        let executor = Rc::clone(&self.executor);
         thread.run(move || {
             let _here = process.enter(now);
             work(&mut executor.borrow_mut())

@@ -110,11 +110,14 @@ impl Machine {
     /// Starts its process.
     pub fn start(&mut self, log: &Log, now: Duration) {
         let process = Process::new(Arc::clone(&self.state), self.kernel.clone(), self.disk.clone());
-        let (state, kept) = (Arc::clone(&self.state), Arc::clone(&self.kept));
+        let state = Arc::clone(&self.state);
+        let kept = Arc::clone(&self.kept);
         (self.leads, self.sigterm) = Default::default();
-        let (leads, sigterm) = (Arc::clone(&self.leads), self.sigterm.clone());
+        let leads = Arc::clone(&self.leads);
+        let sigterm = self.sigterm.clone();
         let host = Host { state, kept, leads, sigterm, log: log.clone() };
-        (self.missed, self.silent) = (0, false);
+        self.missed = 0;
+        self.silent = false;
         let main = Rc::clone(&self.main);
         self.instance = Some(Instance::start(process, now, move || {
             if Needs::known().multi_thread.contains(host.name()) {
@@ -193,8 +196,10 @@ impl Machine {
 
     /// Its process runs for a millisecond. Returns the result of its `main` if that has ended.
     pub fn turn(&mut self, now: Duration) -> Option<End> {
-        let (instance, has_packets) = (self.instance.as_ref()?, self.has_packets);
-        (self.has_packets, self.missed) = (false, 0);
+        let instance = self.instance.as_ref()?;
+        let has_packets = self.has_packets;
+        self.has_packets = false;
+        self.missed = 0;
         self.state.clock.note_turn(now);
         if instance.idle_until(now.as_millis() as u64).is_some() {
             return None;

@@ -170,11 +170,13 @@ impl<'p> World<'p> {
             let kernel = Kernel::new(host, Arc::clone(&addresses));
             Machine::new(&name, role, kernel, main, plan.seed, points.cloned())
         });
-        let (machines, leaders): (Vec<_>, _) = (machines.collect(), Leaders::default());
+        let machines: Vec<_> = machines.collect();
+        let leaders = Leaders::default();
         let targets = Targets { machines: &machines, marks: &[], leaders: &leaders };
         let faults = plan.faults.iter().map(|fault| Fault::new(fault, &targets));
         let faults = faults.collect::<Result<Vec<_>, _>>()?;
-        let (seed, inputs) = (Seed(plan.seed), plan.inputs.len());
+        let seed = Seed(plan.seed);
+        let inputs = plan.inputs.len();
         let plan = Arc::new(plan);
         let mut world = World {
             progress,
@@ -245,7 +247,8 @@ impl<'p> World<'p> {
     }
 
     fn turn(&mut self, host: usize) -> Result<(), String> {
-        let (now, machine) = (self.time(), &mut self.machines[host]);
+        let now = self.time();
+        let machine = &mut self.machines[host];
         if !machine.runs() || machine.is_blocked(self.now) {
             return Ok(());
         }
@@ -300,7 +303,8 @@ impl<'p> World<'p> {
         {
             return Ok(());
         }
-        let (host, now) = (&self.names[host], self.now);
+        let host = &self.names[host];
+        let now = self.now;
         Err(format!(
             "host `{host}` used a socket of tokio at {now} ms of virtual time. In this build, hosts \
              reach each other only through `aftermath::net`. Use it instead of `tokio::net`; a \

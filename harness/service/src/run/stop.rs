@@ -22,7 +22,8 @@ pub(super) fn prepare(faults: &[Fault]) {
 impl World<'_> {
     pub(super) fn send_sigterm(&mut self, number: usize, host: usize, grace_ns: Nanos) {
         let now = self.time();
-        let (machine, fault) = (&mut self.machines[host], &mut self.faults[number]);
+        let machine = &mut self.machines[host];
+        let fault = &mut self.faults[number];
         match machine.terminate(now) {
             Some(Disposition::Handled) => {
                 fault.did("sent SIGTERM");

@@ -19,7 +19,8 @@ const DEPENDENT_RESTARTS: u32 = 9;
 impl World<'_> {
     /// `main` of a host has ended, and with it the process.
     pub(super) fn end_process(&mut self, host: usize, exit: Exit, why: String) {
-        let (now, role) = (self.time(), &self.machines[host].role);
+        let now = self.time();
+        let role = &self.machines[host].role;
         let last_fault = self.faults.iter().rposition(|fault| fault.started().is_some());
         let after_fault = last_fault.is_some();
         if self.faults.iter().any(|fault| fault.keeps_down(host)) {
@@ -34,10 +35,12 @@ impl World<'_> {
                 machine.restart_at = Some(self.now + RESTART_DELAY_MS);
             } else if is_dependent && exit.is_deliberate() && machine.exits < DEPENDENT_RESTARTS {
                 machine.restart_at = Some(self.now + (RESTART_DELAY_MS << machine.exits));
-                (machine.hit_by, machine.exits) = (last_fault, machine.exits + 1);
+                machine.hit_by = last_fault;
+                machine.exits += 1;
             }
             if machine.restart_at.is_some() {
-                let (at_ns, node) = (self.now * MILLISECOND, self.names[host].clone());
+                let at_ns = self.now * MILLISECOND;
+                let node = self.names[host].clone();
                 self.restarts.push(Event { at_ns, node, what: format!("{why} and was restarted") });
             }
             self.record_end(host, exit, why);
@@ -59,7 +62,8 @@ impl World<'_> {
 
     /// Records that a process or one of its tasks has ended.
     pub(super) fn record_end(&mut self, host: usize, exit: Exit, why: String) {
-        let (name, machine) = (&self.names[host], &self.machines[host]);
+        let name = &self.names[host];
+        let machine = &self.machines[host];
         if self.looks_ahead() {
             return;
         }

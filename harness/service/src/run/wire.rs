@@ -177,7 +177,9 @@ impl Wire {
     }
 
     fn fate(&mut self, now: u64, parcel: &Parcel, faults: &mut [impl LinkFault]) -> Fate {
-        let (tcp, mut late_by, mut copy_after) = (parcel.place.is_some(), 0, None);
+        let tcp = parcel.place.is_some();
+        let mut late_by = 0;
+        let mut copy_after = None;
         for (number, fault) in faults.iter_mut().enumerate() {
             let Some(effect) = fault.on_link(parcel.from, parcel.to) else { continue };
             if let LinkEffect::LoseHeartbeats { port: Some(port), .. } = effect

@@ -85,7 +85,8 @@ impl<'p> Run<'p> {
     ) -> Result<Run<'p>, String> {
         check_shape(&system)?;
         let mut hosts = nodes(system.hosts);
-        let (nodes, mut clients) = (hosts.len(), Clients::default());
+        let nodes = hosts.len();
+        let mut clients = Clients::default();
         for group in &system.clients {
             hosts.extend(clients.add(group, Duration::from_nanos(plan.timeout_ns)));
         }
@@ -177,7 +178,8 @@ impl<'p> Run<'p> {
         // Clients that keep to one node usually pick it by their number.
         let mut client = self.world.leaders.newest().unwrap_or(0) % self.clients.count();
         loop {
-            let (now_ns, history) = (self.now_ns(), &self.clients.history);
+            let now_ns = self.now_ns();
+            let history = &self.clients.history;
             match phase.next(now_ns, client as u64, &mut self.generator, history) {
                 Step::Call(call) => {
                     self.world.drain.be_exact();
@@ -212,7 +214,8 @@ impl<'p> Run<'p> {
 
     /// The error for a fault on a name that turned out to be neither a host nor a mark.
     fn unknown_target(&self) -> Option<String> {
-        let (world, log) = (&self.world, self.world.log.lock());
+        let world = &self.world;
+        let log = self.world.log.lock();
         let targets =
             Targets { machines: &world.machines, marks: &log.marks, leaders: &world.leaders };
         let mut names = world.plan.faults.iter().flat_map(|fault| match &fault.place {
@@ -233,7 +236,8 @@ impl<'p> Run<'p> {
         let total = |until: Nanos| {
             let sent = self.world.packets.iter().take_while(|packet| packet.at < until);
             let between_nodes = sent.filter(|packet| {
-                let (from, to) = (usize::from(packet.from.0), usize::from(packet.to.0));
+                let from = usize::from(packet.from.0);
+                let to = usize::from(packet.to.0);
                 from != to && from.max(to) < self.nodes
             });
             between_nodes.map(|packet| u64::from(packet.bytes)).sum()
@@ -242,7 +246,8 @@ impl<'p> Run<'p> {
     }
 
     fn finish(&mut self, impossible: Option<String>) -> Recorded {
-        let (peer_bytes, length_ns) = (self.peer_bytes(), self.now_ns());
+        let peer_bytes = self.peer_bytes();
+        let length_ns = self.now_ns();
         let world = &mut self.world;
         let faults = world.injected_faults();
         let hosts = world.machines.iter().enumerate();

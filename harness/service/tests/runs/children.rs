@@ -59,7 +59,8 @@ fn a_child_gets_its_arguments_environment_and_directory() {
 fn a_child_answers_over_pipes_until_it_is_killed() {
     on_both(|| {
         let mut cat = Command::new("cat").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
-        let (mut input, output) = (cat.stdin.take().unwrap(), cat.stdout.take().unwrap());
+        let mut input = cat.stdin.take().unwrap();
+        let output = cat.stdout.take().unwrap();
         let mut lines = BufReader::new(output).lines();
         for word in ["one", "two"] {
             writeln!(input, "{word}")?;
@@ -76,7 +77,8 @@ fn a_child_answers_over_pipes_until_it_is_killed() {
 #[test]
 fn children_form_a_pipeline() {
     on_both(|| {
-        let ((input, mut filled), (result, output)) = (std::io::pipe()?, std::io::pipe()?);
+        let (input, mut filled) = std::io::pipe()?;
+        let (result, output) = std::io::pipe()?;
         filled.write_all(b"b\na\n").map(|()| drop(filled))?;
         let mut sort = Command::new("sort").stdin(input).stdout(Stdio::piped()).spawn()?;
         let sorted = sort.stdout.take().unwrap();
@@ -94,7 +96,8 @@ fn children_form_a_pipeline() {
 fn a_thread_feeds_more_than_the_pipes_hold() {
     on_both(|| {
         let mut cat = Command::new("cat").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
-        let (mut input, bytes) = (cat.stdin.take().unwrap(), || b"0123456".repeat(100_000));
+        let mut input = cat.stdin.take().unwrap();
+        let bytes = || b"0123456".repeat(100_000);
         let feeds = std::thread::spawn(move || input.write_all(&bytes()));
         assert!(cat.wait_with_output()?.stdout == bytes());
         feeds.join().unwrap()

@@ -16,7 +16,8 @@ const FIRST_DAY: i64 = 1_767_225_600_000;
 /// Hosts `a` and `b`, which set a mark with the result of `read` every 100 ms of their timers.
 fn ticking(read: fn(Instant) -> i64) -> Service {
     let main = move |host: Host| async move {
-        let (start, mut ticks) = (Instant::now(), interval(Duration::from_millis(100)));
+        let start = Instant::now();
+        let mut ticks = interval(Duration::from_millis(100));
         for _ in 0..6 {
             ticks.tick().await;
             host.mark(&read(start).to_string());
@@ -56,7 +57,8 @@ const ON_TIME: [i64; 6] = [0, 100, 200, 300, 400, 500];
 
 #[test]
 fn a_jump_moves_only_the_wall_clock_of_its_host_until_it_heals() {
-    let (wall, monotonic) = (ticking(wall), ticking(monotonic));
+    let wall = ticking(wall);
+    let monotonic = ticking(monotonic);
     if !REPLACES {
         return;
     }

@@ -37,7 +37,8 @@ fn panics_are_told_also_those_of_tasks() {
         tokio::spawn(async { panic!("no follower") });
         std::future::pending().await
     });
-    let (main, task) = (ended(&main), ended(&task));
+    let main = ended(&main);
+    let task = ended(&task);
     assert!(main.starts_with("panicked at ") && main.ends_with(": no leader"), "{main}");
     assert!(task.starts_with("a task panicked at "), "{task}");
 }
@@ -87,7 +88,8 @@ fn calls_that_block_the_runtime_are_named() {
         // Nothing can notice these calls: they are real.
         return;
     }
-    let (accept, sleep) = (refused(&accept), refused(&sleep));
+    let accept = refused(&accept);
+    let sleep = refused(&sleep);
     assert!(accept.starts_with("host `a` used a blocking socket call"), "{accept}");
     assert!(sleep.starts_with("host `a` used std::thread::sleep on its runtime's"), "{sleep}");
 }

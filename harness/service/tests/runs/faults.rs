@@ -212,7 +212,8 @@ fn a_client_with_one_connection_sends_inputs_again() {
 #[test]
 fn one_way_is_cut_and_the_other_is_not() {
     let one_way = |from: &str, to: &str| {
-        let (from, to) = (vec![from.to_string()], vec![to.to_string()]);
+        let from = vec![from.to_string()];
+        let to = vec![to.to_string()];
         HostPlace::Link { from, to, both_ways: false }
     };
     let seen = run(vec![fault(r#"{"partition": {}}"#, one_way("relay", "client"), 300, 400)]);

@@ -160,7 +160,8 @@ fn nothing_changes_a_kept_value_after_a_crash() {
     }
     let service = fresh(|system| {
         hosts(system, &["a"], |host| async move {
-            let (kept, other) = (Flush(host.kept()), host.kept::<Arc<AtomicU64>>());
+            let kept = Flush(host.kept());
+            let other = host.kept::<Arc<AtomicU64>>();
             host.mark(&kept.0.load(Relaxed).to_string());
             spawn_local(async move { other.fetch_add(10, Relaxed) });
             std::fs::write("/file", "data").unwrap();

@@ -37,7 +37,8 @@ fn pair(waits: bool) -> Service {
 
 #[test]
 fn leadership_gained_after_a_blocking_call_starts_after_it() {
-    let (buggy, correct) = (pair(false), pair(true));
+    let buggy = pair(false);
+    let correct = pair(true);
     if !REPLACES {
         return;
     }

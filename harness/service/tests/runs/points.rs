@@ -106,7 +106,8 @@ fn outcome(seen: &RunResult) -> (bool, &str) {
 
 #[test]
 fn an_answer_leaves_although_its_fsync_never_happens() {
-    let (buggy, correct) = (stores(true), stores(false));
+    let buggy = stores(true);
+    let correct = stores(false);
     if !REPLACES {
         return;
     }
@@ -123,7 +124,8 @@ fn an_answer_leaves_although_its_fsync_never_happens() {
 
 #[test]
 fn a_slow_fsync_delays_only_the_answer_that_follows_it() {
-    let (early, late) = (stores(true), stores(false));
+    let early = stores(true);
+    let late = stores(false);
     if !REPLACES {
         return;
     }
@@ -138,7 +140,8 @@ fn a_slow_fsync_delays_only_the_answer_that_follows_it() {
 #[test]
 fn clocks_show_the_time_of_a_blocking_call() {
     let service = probe(&["a"], |host| async move {
-        let (file, start) = (File::create("file")?, Instant::now());
+        let file = File::create("file")?;
+        let start = Instant::now();
         (0..5).try_for_each(|_| file.sync_all())?;
         host.mark(&format!("{:?}", start.elapsed()));
         sleep(Duration::from_millis(10)).await;

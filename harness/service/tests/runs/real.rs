@@ -21,7 +21,8 @@ async fn tcp_goes_over_the_loopback() -> io::Result<()> {
 
 #[tokio::test]
 async fn udp_goes_over_the_loopback() -> io::Result<()> {
-    let (a, b) = (UdpSocket::bind("127.0.0.1:0").await?, UdpSocket::bind("127.0.0.1:0").await?);
+    let a = UdpSocket::bind("127.0.0.1:0").await?;
+    let b = UdpSocket::bind("127.0.0.1:0").await?;
     a.send_to(b"ping", b.local_addr()?).await?;
     let mut bytes = [0; 8];
     assert_eq!(b.recv_from(&mut bytes).await?, (4, a.local_addr()?));

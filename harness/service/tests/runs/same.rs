@@ -36,7 +36,8 @@ fn client(draw: fn() -> String) -> Service {
 
 /// The first difference between two runs.
 fn difference(service: &Service) -> Option<String> {
-    let (first, second) = (service.run(&plan(20)).unwrap(), service.run(&plan(20)).unwrap());
+    let first = service.run(&plan(20)).unwrap();
+    let second = service.run(&plan(20)).unwrap();
     assert_eq!(first.outputs.len(), 20);
     service.difference(&first, &second)
 }

@@ -80,7 +80,8 @@ fn the_seed_decides_the_order_and_the_random_numbers_of_threads() {
 
 /// Two threads add 1 to a counter, with a system call between reading and writing it.
 async fn count(host: aftermath_service::Host, locks: bool) -> std::io::Result<()> {
-    let (counter, lock) = (AtomicU64::new(0), Mutex::new(()));
+    let counter = AtomicU64::new(0);
+    let lock = Mutex::new(());
     let add = || {
         let _held = locks.then(|| lock.lock());
         let count = counter.load(Relaxed);
@@ -161,7 +162,8 @@ fn a_multi_thread_runtime_runs_on_a_thread_of_the_host() {
 fn a_wait_that_cannot_end_names_the_host() {
     let deadlock = probe(&["a"], |_| async {
         let lock = Arc::new(Mutex::new(()));
-        let (other, _held) = (Arc::clone(&lock), lock.lock());
+        let other = Arc::clone(&lock);
+        let _held = lock.lock();
         thread::spawn(move || drop(other.lock())).join().unwrap();
         Ok(())
     });
@@ -170,7 +172,8 @@ fn a_wait_that_cannot_end_names_the_host() {
         thread::spawn(move || listener.accept()?.0.read(&mut [0])).join().unwrap().map(drop)
     });
     if REPLACES {
-        let (deadlock, network) = (error(&deadlock, &with([])), error(&network, &with([])));
+        let deadlock = error(&deadlock, &with([]));
+        let network = error(&network, &with([]));
         assert!(deadlock.starts_with("host `a` deadlocked at 0 ms"), "{deadlock}");
         let start = "host `a` blocked its runtime on a thread that waits for the network";
         assert!(network.starts_with(start), "{network}");

@@ -217,7 +217,8 @@ impl Fault {
 
     /// The keys of its `[[fault]]` table.
     pub(super) fn text(&self, at: &At) -> String {
-        let (kind, start) = (self.kind, start_line(self.kind, &at.0));
+        let kind = self.kind;
+        let start = start_line(self.kind, &at.0);
         format!("{kind} = {}\n{start}{}", self.settings.inline(), self.timing.lines())
     }
 }

@@ -211,7 +211,8 @@ impl ServiceScenario {
     /// writes it: `.option("lease", "2s")`, `.option("replicas", 5)`.
     #[must_use]
     pub fn option(mut self, name: &str, value: impl ToString) -> ServiceScenario {
-        let (text, options) = (value.to_string(), self.service.hosts.options());
+        let text = value.to_string();
+        let options = self.service.hosts.options();
         let is_number = |option: &OptionDoc| {
             option.name == name && matches!(option.kind, OptionKind::Number(..))
         };

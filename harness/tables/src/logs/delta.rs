@@ -64,8 +64,10 @@ pub fn parts(folder: &Path) -> Result<Vec<Part>, Diagnostic> {
         refused(folder, &format!("this Delta table {what}, which is not read"), EXPORT)
     };
     // The files of the table by their paths, each with the number of its addition.
-    let (mut files, mut added) = (BTreeMap::new(), 0);
-    let (mut metadata, mut protocol) = (None, None);
+    let mut files = BTreeMap::new();
+    let mut added = 0;
+    let mut metadata = None;
+    let mut protocol = None;
     for name in newest_state(&log)? {
         let actions: Vec<Action> = entries(&log.join(name), 0)?;
         for removed in actions.iter().filter_map(|action| action.remove.as_ref()) {
@@ -75,7 +77,8 @@ pub fn parts(folder: &Path) -> Result<Vec<Part>, Diagnostic> {
             if action.sidecar.is_some() {
                 return Err(unread("has a checkpoint with sidecar files"));
             }
-            (metadata, protocol) = (action.meta_data.or(metadata), action.protocol.or(protocol));
+            metadata = action.meta_data.or(metadata);
+            protocol = action.protocol.or(protocol);
             files.extend(action.add.map(|file| (unescaped(&file.path), (added, file))));
             added += 1;
         }
@@ -118,8 +121,8 @@ fn columns(schema: &Value, mut values: BTreeMap<String, Option<String>>) -> Vec<
         let is_time = field["type"].as_str().is_some_and(|kind| kind.starts_with("timestamp"));
         if let Some(time) = value.as_mut().filter(|_| is_time) {
             let (whole, fraction) = time.split_once('.').unwrap_or((time, ""));
-            let (whole, fraction) =
-                (whole.trim_end_matches('Z'), fraction.trim_end_matches(['Z', '0']));
+            let whole = whole.trim_end_matches('Z');
+            let fraction = fraction.trim_end_matches(['Z', '0']);
             *time = format!("{}.{fraction}", whole.replace('T', " ")).trim_end_matches('.').into();
         }
     }
@@ -131,7 +134,8 @@ fn columns(schema: &Value, mut values: BTreeMap<String, Option<String>>) -> Vec<
 
 /// The files of the log that give the newest version: all commits, or a checkpoint and the later ones.
 fn newest_state(log: &Path) -> Result<Vec<String>, Diagnostic> {
-    let (mut commits, mut checkpoints) = (BTreeMap::new(), BTreeMap::<_, Vec<String>>::new());
+    let mut commits = BTreeMap::new();
+    let mut checkpoints = BTreeMap::<_, Vec<String>>::new();
     for name in names(log)? {
         let words = Vec::from_iter(name.split('.'));
         let Ok(version) = words[0].parse::<u64>() else { continue };

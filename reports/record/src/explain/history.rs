@@ -40,7 +40,8 @@ fn repeated(is_same: bool) -> &'static str {
 /// "partition of n1 <-> n2, n3 from 2.400 s to 7.400 s: dropped 80 frames; downtime 1.2 s".
 fn fault(fault: &Fault, downtime: Time) -> String {
     let downtime = duration(downtime).map_or_else(String::new, |time| format!("; downtime {time}"));
-    let (from, until) = (seconds(fault.at_ns), seconds(fault.healed_ns));
+    let from = seconds(fault.at_ns);
+    let until = seconds(fault.healed_ns);
     format!("{} of {} from {from} to {until}: {}{downtime}", fault.kind, fault.node, effects(fault))
 }
 
@@ -91,7 +92,9 @@ fn status(record: &Record, own: &History) -> String {
 fn measurements(own: &History) -> Vec<String> {
     let count = |number: u64| amount(number as f64);
     let operations = (own.ok + own.failed + own.unknown > 0).then(|| {
-        let (ok, failed, unknown) = (count(own.ok), count(own.failed), count(own.unknown));
+        let ok = count(own.ok);
+        let failed = count(own.failed);
+        let unknown = count(own.unknown);
         format!("operations: {ok} ok, {failed} failed, {unknown} unknown")
     });
     let measured = own.times();

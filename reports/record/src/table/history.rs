@@ -12,7 +12,8 @@ use std::path::Path;
 
 /// The table and the notes of one scenario. Each case is a row.
 pub(super) fn results(rows: &[Row], folder: &Path, screen: Screen) -> String {
-    let (mut text, colour) = (write(&table(rows), screen), screen.colour);
+    let mut text = write(&table(rows), screen);
+    let colour = screen.colour;
     for row in rows {
         for note in summary::notes_on_results(row) {
             text += &lines(&format!("* {}: {note}", summary::name(row, rows)), 2, DIM, colour);

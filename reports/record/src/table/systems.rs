@@ -12,7 +12,8 @@ const LINES_MAX: usize = 150;
 
 pub fn render(systems: &Systems<'_>, screen: Screen) -> String {
     let colour = screen.colour;
-    let (mut table, mut notes) = (Vec::new(), String::new());
+    let mut table = Vec::new();
+    let mut notes = String::new();
     let is_shown = |line: &&Line<'_>| line.number <= LINES_MAX;
     for group in systems.groups.iter().take_while(|group| is_shown(&&group.lines[0])) {
         table.push(subtitle(&fields(&group.lines[0]), 1, group.title()));

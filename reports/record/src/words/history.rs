@@ -168,7 +168,8 @@ pub(crate) fn notes(history: &History) -> Vec<String> {
             .to_owned()
     });
     let unserved = history.clients.iter().filter(|client| client.ok == 0).filter_map(|client| {
-        let (name, error) = (&client.name, client.error.as_ref()?);
+        let name = &client.name;
+        let error = client.error.as_ref()?;
         Some(format!("{name} never got an ok; its most frequent error: {error}"))
     });
     let no_failover = (history.failover == Some(false)).then(|| failover(false).to_owned());

@@ -63,8 +63,10 @@ pub(crate) fn dataflow(flow: &Dataflow, struck: &str) -> Scene {
     let mut scene = Scene::new(left - GAP + 16, bottom, &about);
     let middle = |rect: Rect| (rect.1 + rect.3) / 2;
     for (from, skipped, to) in paths {
-        let (from, to) = (places[from], places[to]);
-        let (start, end) = ((from.2, middle(from)), (to.0, middle(to)));
+        let from = places[from];
+        let to = places[to];
+        let start = (from.2, middle(from));
+        let end = (to.0, middle(to));
         let through = places[skipped]
             .iter()
             .flat_map(|place| [place.0, place.2].map(|x| (x, middle(*place))));
@@ -73,7 +75,8 @@ pub(crate) fn dataflow(flow: &Dataflow, struck: &str) -> Scene {
     }
     if let Some(at) = spare {
         let Rect(left, _, right, own) = places[at];
-        let (y, wide) = (own + 16, width_in(Weight::Regular, "spare", SIZE) + 26);
+        let y = own + 16;
+        let wide = width_in(Weight::Regular, "spare", SIZE) + 26;
         let left = (left + right - wide) / 2;
         let spare = Rect(left, y, left + wide, y + HEIGHT - 6);
         scene.dashed(((left + left + wide) / 2, own), ((left + left + wide) / 2, y), 3, SOFT);

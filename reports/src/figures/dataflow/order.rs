@@ -49,7 +49,8 @@ fn places(columns: &[Vec<usize>]) -> Vec<(usize, f64)> {
 fn crossings(columns: &[Vec<usize>], links: &[(usize, usize)]) -> usize {
     let places = places(columns);
     let cross = |a: &(usize, usize), b: &(usize, usize)| {
-        let (start, end) = (places[a.0].1 - places[b.0].1, places[a.1].1 - places[b.1].1);
+        let start = places[a.0].1 - places[b.0].1;
+        let end = places[a.1].1 - places[b.1].1;
         places[a.0].0 == places[b.0].0 && start < 0.0 && end > 0.0
     };
     links.iter().map(|a| links.iter().filter(|b| cross(a, b)).count()).sum()

@@ -71,7 +71,8 @@ impl Diagram<'_> {
     }
 
     fn grid(&mut self, bottom: i32) {
-        let (from, to) = (self.scale.from as f64 / 1e3, self.scale.to as f64 / 1e3);
+        let from = self.scale.from as f64 / 1e3;
+        let to = self.scale.to as f64 / 1e3;
         let (unit, per_unit) = if to.max(-from) >= 1e3 { ("s", 1e3) } else { ("ms", 1.0) };
         for tick in Axis::over(from, to).ticks {
             let x = self.x((tick * 1e3) as Micros);
@@ -102,7 +103,8 @@ impl Diagram<'_> {
 
     fn message(&mut self, messages: &Messages, sent: Micros, arrived: Micros) {
         let down = if messages.to > messages.from { 1 } else { -1 };
-        let (top, bottom) = (Self::y(messages.from) + 4 * down, Self::y(messages.to) - 5 * down);
+        let top = Self::y(messages.from) + 4 * down;
+        let bottom = Self::y(messages.to) - 5 * down;
         let end = (self.x(arrived), bottom);
         // A message that was sent before the picture begins comes in from its edge.
         let start = if sent < self.scale.from {
@@ -138,7 +140,8 @@ impl Diagram<'_> {
                 self.scene.rect(thick, INK);
             }
             for (from, to) in &lane.down {
-                let (from, to) = (self.x(*from), self.x(*to));
+                let from = self.x(*from);
+                let to = self.x(*to);
                 self.scene.rect(Rect(from, y - 3, to, y + 3), PAPER);
                 self.scene.dashed((from, y), (to, y), 2, SOFT);
             }
@@ -154,7 +157,8 @@ impl Diagram<'_> {
             self.labels.solid.push(Rect(LEFT, y - 4, RIGHT, y + 4));
         }
         if self.has(0) {
-            let (x, end) = (self.x(0), Self::y(self.timeline.lanes.len() - 1) + 30);
+            let x = self.x(0);
+            let end = Self::y(self.timeline.lanes.len() - 1) + 30;
             self.scene.line(&[(x, TOP - 26), (x, end)], RED, 1);
         }
     }
@@ -172,11 +176,13 @@ impl Diagram<'_> {
         }
         let mut free = [i32::MIN; 3];
         for (nth, phase) in self.timeline.phases.iter().enumerate() {
-            let (left, right) = (self.x(from), self.x(phase.until));
+            let left = self.x(from);
+            let right = self.x(phase.until);
             let colour = if nth % 2 == 0 { SOFT } else { NORMAL };
             self.scene.rect(Rect(left, 29, (right - 1).max(left + 1), 36), colour);
             let took = time((phase.until - from) as f64 * 1e3);
-            let (bold, words) = (width_in(Weight::Bold, &took, TEXT) + 5, &phase.name);
+            let bold = width_in(Weight::Bold, &took, TEXT) + 5;
+            let words = &phase.name;
             let width = bold + width_in(Weight::Regular, words, TEXT);
             // In the first of three lines that has room, and not beyond the edge.
             let left = left.min(WIDTH - width - 2);
@@ -212,7 +218,8 @@ impl Diagram<'_> {
                 self.scene.line(&ends, PAPER, 6);
                 self.scene.line(&ends, colour, 3);
             }
-            let (x, y) = (self.x(last.arrived), Self::y(last.to));
+            let x = self.x(last.arrived);
+            let y = Self::y(last.to);
             if last.lost {
                 self.scene.cross((x, y - 8), 5, RED, 3);
             } else {
@@ -254,8 +261,10 @@ impl Diagram<'_> {
             };
             let arrivals = || messages.drawn.iter().map(|(_, arrived)| *arrived);
             let (Some(first), Some(last)) = (arrivals().min(), arrivals().max()) else { continue };
-            let (first, last) = (self.x(first), self.x(last));
-            let (top, bottom) = (Self::y(messages.from), Self::y(messages.to));
+            let first = self.x(first);
+            let last = self.x(last);
+            let top = Self::y(messages.from);
+            let bottom = Self::y(messages.to);
             let near = if bottom > top { bottom - 18 } else { bottom + 26 };
             let middle = i32::midpoint(first, last);
             let places = [near, i32::midpoint(top, bottom), near - 34].into_iter().flat_map(|y| {

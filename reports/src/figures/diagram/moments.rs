@@ -37,7 +37,8 @@ impl Diagram<'_> {
     }
 
     fn sign(&mut self, moment: &Moment) {
-        let (x, y) = (self.x(moment.at), Self::y(moment.lane));
+        let x = self.x(moment.at);
+        let y = Self::y(moment.lane);
         match &moment.what {
             What::Fault(_) => {
                 fault_sign(&mut self.scene, (x, y), 11);
@@ -74,14 +75,16 @@ impl Diagram<'_> {
 
     fn arrow(&mut self, from: (i32, i32), to: (i32, i32), width: u32) {
         let down = if to.1 > from.1 { 1 } else { -1 };
-        let (start, end) = ((from.0, from.1 + 5 * down), (to.0, to.1 - 4 * down));
+        let start = (from.0, from.1 + 5 * down);
+        let end = (to.0, to.1 - 4 * down);
         self.scene.line(&[start, end], INK, width);
         let base = end.1 - 9 * down;
         self.scene.area(&[end, (end.0 - 5, base), (end.0 + 5, base)], INK);
     }
 
     fn name(&mut self, moment: &Moment) {
-        let (x, y) = (self.x(moment.at), Self::y(moment.lane));
+        let x = self.x(moment.at);
+        let y = Self::y(moment.lane);
         let (text, colour, weight) = match &moment.what {
             What::Fault(noun) => (noun.clone(), RED, Weight::Bold),
             What::TakesOver => ("takes over".to_owned(), INK, Weight::Bold),
@@ -100,7 +103,8 @@ impl Diagram<'_> {
                 ((x + 16, y + 22), Anchor::Start),
             ],
             (What::AsksAgain | What::LastState(_), Some((lane, at))) => {
-                let (x, y) = ((x + self.x(at)) / 2, i32::midpoint(y, Self::y(lane)));
+                let x = (x + self.x(at)) / 2;
+                let y = i32::midpoint(y, Self::y(lane));
                 vec![
                     ((x - 10, y), Anchor::End),
                     ((x + 10, y), Anchor::Start),

@@ -176,7 +176,8 @@ fn square(scene: &mut Scene, rect: Rect, tally: Option<&Tally>) {
 
 /// What a cell may say, longest first.
 fn wordings(tally: &Tally) -> Vec<String> {
-    let (worst, runs) = (tally.worst(), tally.runs());
+    let worst = tally.worst();
+    let runs = tally.runs();
     let (count, what) = match worst {
         _ if runs == 0 => return vec!["not tested".to_owned()],
         _ if tally.broken > 0 => (tally.broken, "broken"),

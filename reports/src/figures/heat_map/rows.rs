@@ -33,7 +33,9 @@ pub(super) fn machines(cells: &[SweepCell], columns: &[ColumnOf]) -> Vec<Machine
 /// run that showed anything.
 fn folded(kinds: Vec<Vec<&SweepCell>>, columns: &[ColumnOf]) -> Vec<Row> {
     let total = kinds.len();
-    let (mut found, mut held, mut untested) = (Vec::new(), Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut held = Vec::new();
+    let mut untested = Vec::new();
     for kind in kinds {
         let tally = Tally::sum(kind.iter().map(|cell| cell.tally));
         if tally.worst() != SweptOutcome::Nothing || tally.broken + tally.not_covered > 0 {

@@ -22,7 +22,8 @@ const TRANSACTIONS_MAX: usize = 10;
 
 pub(super) fn cycle(anomaly: &Anomaly, title: &str, text: &str) -> Scene {
     let (mut scene, y) = headed(title, text);
-    let (top, count) = (y + 18, anomaly.witness.len().min(anomaly.cycle.len()));
+    let top = y + 18;
+    let count = anomaly.witness.len().min(anomaly.cycle.len());
     let steps = (1..).zip(anomaly.witness.iter().zip(&anomaly.cycle)).take(TRANSACTIONS_MAX);
     let mut y = top;
     for (nth, (operation, dependency)) in steps {
@@ -33,7 +34,8 @@ pub(super) fn cycle(anomaly: &Anomaly, title: &str, text: &str) -> Scene {
             scene.line(&[(ARROW, bottom), (ARROW, y - 6)], colour, 2);
             scene.area(&[(ARROW - 5, y - 9), (ARROW + 5, y - 9), (ARROW, y)], colour);
         } else {
-            let (turn, first) = (y - 6, top + LINE);
+            let turn = y - 6;
+            let first = top + LINE;
             let way = [
                 (ARROW, bottom),
                 (ARROW, turn),

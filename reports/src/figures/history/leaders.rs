@@ -85,7 +85,8 @@ impl<'a> Lanes<'a> {
             for tenure in self.tenures().iter().filter(|tenure| tenure.node == *node) {
                 scene.rect(clock.span(tenure.from_ns, tenure.until_ns, y - 5, y + 5), LEADS);
                 for (from, until) in &self.overlaps {
-                    let (from, until) = (tenure.from_ns.max(*from), tenure.until_ns.min(*until));
+                    let from = tenure.from_ns.max(*from);
+                    let until = tenure.until_ns.min(*until);
                     if from < until {
                         scene.rect(clock.span(from, until, y - 5, y + 5), self.overlap_colour());
                     }

@@ -72,7 +72,8 @@ fn overlapping_leaders_are_split_brain_only_if_one_leader_is_claimed() {
     let claimed = &legible(&[record])[0];
     assert!(texts(claimed).contains(&"split brain for 5 s"));
     // The fault lasts from 2 s to 7 s, the overlap from 3.1 s to 8.1 s.
-    let (fault, overlaps) = (rects(claimed, FAULT)[0], rects(claimed, GONE));
+    let fault = rects(claimed, FAULT)[0];
+    let overlaps = rects(claimed, GONE);
     let shift = (fault.2 - fault.0) * 11 / 50;
     for lane in &overlaps[..2] {
         assert!((lane.0 - fault.0 - shift).abs() <= 1 && (lane.2 - fault.2 - shift).abs() <= 1);
@@ -83,7 +84,8 @@ fn overlapping_leaders_are_split_brain_only_if_one_leader_is_claimed() {
 #[test]
 fn short_operations_far_apart_are_wide_and_keep_their_order() {
     let witness = &legible(&[sample::lost_writes("s", "c", 0)])[1];
-    let (write, read) = (rects(witness, POSSIBLE)[0], rects(witness, IMPOSSIBLE)[0]);
+    let write = rects(witness, POSSIBLE)[0];
+    let read = rects(witness, IMPOSSIBLE)[0];
     assert!(write.2 - write.0 > 200 && read.2 - read.0 > 200 && write.2 < read.0);
     for text in ["add(61) → ok", "× final → [0, 1, 2, …]", "8.25 s later", "2.054", "10.300"]
     {
@@ -117,7 +119,9 @@ fn many_faults_nodes_and_events_with_long_names_are_legible() {
     let fault = record.faults[0].clone();
     record.faults = (0..40).map(|_| fault.clone()).collect();
     for (nth, fault) in (0..).zip(&mut record.faults) {
-        (fault.at_ns, fault.healed_ns, fault.node) = (nth * 260 * MS, u64::MAX, long.clone());
+        fault.at_ns = nth * 260 * MS;
+        fault.healed_ns = u64::MAX;
+        fault.node = long.clone();
     }
     let own = history(&mut record);
     own.anomalies[1].allowed = false;

@@ -57,7 +57,8 @@ pub(super) fn timeline(record: &Record, history: &History, title: &str, text: &s
     }
     for area in areas {
         for fault in &record.faults {
-            let (start, healed) = (clock.x(fault.at_ns), clock.x(fault.healed_ns));
+            let start = clock.x(fault.at_ns);
+            let healed = clock.x(fault.healed_ns);
             scene.line(&[(start, area.1), (start, area.3)], AGAIN, 1);
             scene.dashed((healed, area.1), (healed, area.3), 4, AGAIN);
         }

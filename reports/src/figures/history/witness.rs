@@ -77,13 +77,15 @@ impl Bar {
         } else {
             left - 8 - width
         };
-        let (text_right, is_open) = (text_left + width, operation.completed_ns.is_none());
+        let text_right = text_left + width;
+        let is_open = operation.completed_ns.is_none();
         Bar { left, right, text, text_left, text_right, is_open, is_impossible }
     }
 
     fn draw(&self, scene: &mut Scene, y: i32) {
         let (fill, edge) = if self.is_impossible { (IMPOSSIBLE, RED) } else { (POSSIBLE, TEAL) };
-        let (top, bottom) = (y - 11, y + 11);
+        let top = y - 11;
+        let bottom = y + 11;
         let rect = Rect(self.left, top, self.right, bottom);
         scene.rect(rect, fill);
         if self.is_open {
@@ -165,7 +167,8 @@ fn time_axis(scene: &mut Scene, scale: &Scale, operations: &[Operation], y: i32)
     let is_fine = scale.0.windows(2).any(|pair| pair[0].0 / 1_000_000 == pair[1].0 / 1_000_000);
     // Cut off, not rounded, so that the times equal those in the text of the witness.
     let seconds = |ns: u64| {
-        let (whole, micros) = (ns / 1_000_000_000, ns / 1_000 % 1_000_000);
+        let whole = ns / 1_000_000_000;
+        let micros = ns / 1_000 % 1_000_000;
         if is_fine {
             format!("{whole}.{micros:06}")
         } else {
@@ -183,7 +186,8 @@ fn time_axis(scene: &mut Scene, scale: &Scale, operations: &[Operation], y: i32)
         }
     }
     for pair in scale.0.windows(2) {
-        let ((from, left), (until, right)) = (pair[0], pair[1]);
+        let (from, left) = pair[0];
+        let (until, right) = pair[1];
         if is_busy(operations, from) {
             scene.line(&[(left, y), (right, y)], SOFT, 1);
             continue;

@@ -66,7 +66,8 @@ impl Scale {
 }
 
 pub(crate) fn search(search: &Search) -> Scene {
-    let (condition, setting) = (names::condition(search), names::setting(&search.parameter));
+    let condition = names::condition(search);
+    let setting = names::setting(&search.parameter);
     let title = format!("{}, by {setting}", capital(&condition));
     let mut text = format!("Values from {} to {} were tried.", search.from, search.to);
     if search.curves.iter().any(|curve| curve.border.is_some()) {
@@ -147,7 +148,8 @@ fn draw(scene: &mut Scene, panel: &Panel, curve: &Drawn, mean: bool) {
     let Rect(_, top, _, bottom) = panel.area;
     let colour = style::colour(curve.series);
     if let Some((from, to)) = curve.border {
-        let (from, to) = (panel.at(from, 0.0).0, panel.at(to, 0.0).0);
+        let from = panel.at(from, 0.0).0;
+        let to = panel.at(to, 0.0).0;
         scene.rect(Rect(from, top, to.max(from + 1), bottom), style::tint(colour, 0.35));
     }
     let value = |point: &DrawnPoint| if mean { point.mean } else { point.found };

@@ -61,7 +61,8 @@ pub(crate) fn losses(group: &Group<'_>) -> String {
 /// The cases of a system with other harm than losses, and those without a result, if there are any.
 pub(crate) fn other_harm(group: &Group<'_>) -> Option<String> {
     let count = |is: fn(&Line<'_>) -> bool| group.lines.iter().filter(|it| is(it)).count() as u64;
-    let (others, open) = (count(|it| it.has_other_anomalies()), count(|it| it.is_inconclusive()));
+    let others = count(|it| it.has_other_anomalies());
+    let open = count(|it| it.is_inconclusive());
     let others = (others > 0).then(|| format!("other anomalies in {}", plural(others, "case")));
     let open =
         (1..group.lines.len() as u64).contains(&open).then(|| format!("{open} inconclusive"));
@@ -73,7 +74,8 @@ pub(crate) fn range(group: &Group<'_>, metric: Metric) -> Option<String> {
     let means = group.lines.iter().filter_map(|line| Some((line.runs[metric].least_mean()?, line)));
     let mut means: Vec<_> = means.collect();
     means.sort_by(|a, b| a.0.total_cmp(&b.0));
-    let (least, mut most) = (means.first()?.1.mean(metric)?, means.last()?.1.mean(metric)?);
+    let least = means.first()?.1.mean(metric)?;
+    let mut most = means.last()?.1.mean(metric)?;
     // The true value behind a lower bound may be the greatest.
     let is_bound = |(_, line): &(f64, &Line<'_>)| line.runs[metric].beyond > 0;
     if means.iter().any(is_bound) && !means.last().is_some_and(is_bound) {

@@ -111,7 +111,8 @@ impl Strip {
         scene.text((after, top - 26), remark.trim(), SMALL, SOFT, Anchor::Start);
         let mut free = i32::MIN;
         for tick in &self.axis.ticks {
-            let (x, text) = (self.axis.pixel(*tick, self.left, self.right), self.written(*tick));
+            let x = self.axis.pixel(*tick, self.left, self.right);
+            let text = self.written(*tick);
             scene.line(&[(x, top), (x, bottom)], LINE, 1);
             let half = font::width(&text, SMALL) / 2;
             if x - half >= free && x + half < WIDTH {

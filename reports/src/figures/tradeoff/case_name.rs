@@ -10,7 +10,8 @@ pub(super) struct CaseName<'a> {
 impl CaseName<'_> {
     pub fn of(case: &str) -> CaseName<'_> {
         // A value may have commas too, but no `key=` follows them outside brackets.
-        let (mut depth, mut starts) = (0_usize, Vec::new());
+        let mut depth = 0_usize;
+        let mut starts = Vec::new();
         for (at, c) in case.char_indices() {
             match c {
                 '{' | '[' => depth += 1,

@@ -76,7 +76,8 @@ impl<'a> Chart<'a> {
         let panel = Panel { area: inner, x: x.axis.clone(), y: y.axis.clone() };
         frame(scene, &panel, area);
         let place = |(dot, remarks): &(&'a Dot<'a>, Vec<Remark>)| {
-            let (of_x, of_y) = (dot.point.x, dot.point.y);
+            let of_x = dot.point.x;
+            let of_y = dot.point.y;
             let at = panel.at(of_x.worst * x.factor, of_y.worst * y.factor);
             let at = (
                 if is_never(of_x) { area.2 - NEVER.0 / 2 + 4 } else { at.0 },
@@ -103,7 +104,8 @@ fn is_never(extent: Extent) -> bool {
 
 /// The grid and the axes. `area` includes the margins for "never".
 fn frame(scene: &mut Scene, panel: &Panel, area: Rect) {
-    let (Rect(left, top, right, bottom), inner) = (area, panel.area);
+    let Rect(left, top, right, bottom) = area;
+    let inner = panel.area;
     panel.draw(scene, true);
     scene.line(&[(left, top), (left, bottom), (right, bottom)], SOFT, 1);
     if inner.2 < right {
@@ -152,11 +154,14 @@ fn arrow(scene: &mut Scene, at: Pixel, (dx, dy): Pixel, series: usize) -> Rect {
 
 /// Names the points whose labels found no room, with their coordinates; returns the bottom.
 fn list(scene: &mut Scene, room: Rect, unlabelled: &[&Placed<'_>]) -> i32 {
-    let (left, mut y) = (room.0 + 22, room.1);
+    let left = room.0 + 22;
+    let mut y = room.1;
     let lines = |words: &str| text::lines(words, SMALL, Weight::Regular, SOFT, room.2 - left);
     for Placed { dot, remarks, .. } in unlabelled.iter().take(LISTED_MAX) {
         let value = dot.entry.value.as_ref().map_or(String::new(), |(text, _)| format!(", {text}"));
-        let (name, x, cost) = (&dot.entry.curve, worst(dot.point.x), worst(dot.point.y));
+        let name = &dot.entry.curve;
+        let x = worst(dot.point.x);
+        let cost = worst(dot.point.y);
         let mut words = format!("{name}{value}, at {x} and {cost}");
         words.extend(remarks.iter().map(|(remark, _)| format!("; {remark}")));
         dot.draw_marker(scene, (room.0 + MARKER + 1, y + 11));

@@ -40,12 +40,14 @@ pub(super) fn draw<'p, 'a>(
     let mut curves: Vec<Vec<Cluster<'p, 'a>>> = curves.iter().map(|own| clusters(own)).collect();
     curves.sort_by_key(|curve| !curve.iter().any(|cluster| has_pick(cluster)));
     let points: Vec<Pixel> = curves.iter().flatten().map(|cluster| cluster[0].at).collect();
-    let (markers, room) = (placer.solid.len(), WIDTH_MAX.min(width * 2 / 3));
+    let markers = placer.solid.len();
+    let room = WIDTH_MAX.min(width * 2 / 3);
     let find = |placer: &Placer, cluster: Cluster<'_, '_>, lines: &[Line]| {
         let size = (text::width(lines) + 2 * MARGIN, text::height(lines));
         placer.find(size, cluster[0].at, &points, markers)
     };
-    let (mut unlabelled, mut rest) = (Vec::new(), Vec::new());
+    let mut unlabelled = Vec::new();
+    let mut rest = Vec::new();
     for (nth, curve) in curves.iter().enumerate() {
         // Remarks about a whole curve stand once, below its name.
         let is_uniform = curve.iter().all(|cluster| cluster[0].remarks == curve[0][0].remarks);
@@ -82,7 +84,8 @@ pub(super) fn draw<'p, 'a>(
 }
 
 fn clusters<'p, 'a>(curve: &'p [Placed<'a>]) -> Vec<Cluster<'p, 'a>> {
-    let (mut clusters, mut rest) = (Vec::new(), curve);
+    let mut clusters = Vec::new();
+    let mut rest = curve;
     while let Some(first) = rest.first() {
         let is_with_first = |other: &&Placed<'_>| {
             let distance = (other.at.0 - first.at.0).abs().max((other.at.1 - first.at.1).abs());
@@ -104,7 +107,8 @@ fn named(cluster: Cluster<'_, '_>, remarks_first: bool, room: i32) -> Vec<Line> 
     let entry = cluster[0].dot.entry;
     let name =
         text::lines(&entry.curve, TEXT, Weight::Bold, style::text_colour(entry.series), room);
-    let (value, remarks) = (value(cluster, room), remarks(cluster, room));
+    let value = value(cluster, room);
+    let remarks = remarks(cluster, room);
     if remarks_first { [name, remarks, value] } else { [name, value, remarks] }.concat()
 }
 
@@ -134,8 +138,10 @@ fn write(
     place: Place,
     lines: &[Line],
 ) {
-    let (area, at) = (place.area, of[0].at);
-    let (middle, quarter) = ((area.0 + area.2) / 2, (area.2 - area.0) / 4);
+    let area = place.area;
+    let at = of[0].at;
+    let middle = (area.0 + area.2) / 2;
+    let quarter = (area.2 - area.0) / 4;
     let (x, anchor) = if at.0 < middle - quarter {
         (area.0 + MARGIN, Anchor::Start)
     } else if at.0 > middle + quarter {

@@ -93,7 +93,8 @@ pub(crate) fn draw(rows: &[Row], axes: [Quantity; 2], layout: Layout) -> Drawing
         sheet.paragraph(&why_empty(rows, axes), TEXT, Weight::Regular);
         return sheet.finish();
     }
-    let (names, frontiers) = (Names::of(rows), frontier::frontiers(&points));
+    let names = Names::of(rows);
+    let frontiers = frontier::frontiers(&points);
     let dots = dots(rows, &points, &names, &frontiers);
     let (xs, ys): (Vec<_>, Vec<_>) = points.iter().map(|point| (point.x, point.y)).unzip();
     let scales = [Scale::of(axes[0], &xs), Scale::of(axes[1], &ys)];
@@ -205,7 +206,8 @@ fn panels<'a>(dots: &'a [Dot<'a>], names: &Names) -> Vec<Vec<&'a Dot<'a>>> {
 
 fn hint(points: &[Point<'_>], axes: [Quantity; 2], names: &Names) -> String {
     let [x, y] = axes.map(Quantity::is_benefit);
-    let (side, height) = (if x { "right" } else { "left" }, if y { "Upper" } else { "Lower" });
+    let side = if x { "right" } else { "left" };
+    let height = if y { "Upper" } else { "Lower" };
     let mut hint = format!("{height} {side} is better.");
     let runs = points[0].row.runs;
     if points.iter().any(|point| point.row.runs != runs) {

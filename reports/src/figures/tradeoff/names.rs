@@ -48,7 +48,8 @@ impl Names {
     pub fn of(rows: &[Row]) -> Names {
         // A cluster has the kind of its workload in the place of a strategy.
         let is_cluster = rows.iter().all(|row| row.is_real() && row.history.is_some());
-        let (coordinates, strategies) = (coordinates(rows), strategies(rows));
+        let coordinates = coordinates(rows);
+        let strategies = strategies(rows);
         let mut groups: Vec<&Vec<String>> = Vec::new();
         let mut groups_of: BTreeMap<&str, BTreeSet<&Vec<String>>> = BTreeMap::new();
         for (place, strategy) in coordinates.iter().zip(&strategies) {
@@ -62,7 +63,8 @@ impl Names {
         let by_case = is_cluster || (groups_of.len() == 1 && repeats && !has_panels);
         let varied = coordinates.iter().filter_map(|place| Some(place.along?.0.to_owned()));
         let varied = distinct(varied);
-        let (mut entries, mut looks) = (Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut looks = Vec::new();
         for ((row, place), strategy) in rows.iter().zip(&coordinates).zip(&strategies) {
             let group = place.group.join(", ");
             let curve = if by_case && !group.is_empty() {

@@ -26,7 +26,8 @@ pub(super) fn table(
 ) -> i32 {
     let all: Vec<&Dot<'_>> = frontier.points.iter().map(|at| &dots[*at]).collect();
     let Some(first) = all.first() else { return top };
-    let (x, y) = (first.point.x.quantity, first.point.y.quantity);
+    let x = first.point.x.quantity;
+    let y = first.point.y.quantity;
     let picks = shown(&all);
     let (before, from) = if x.is_benefit() { ("above", "up to") } else { ("below", "from") };
     let is_wide = right - left >= BESIDE_MIN;
@@ -67,7 +68,8 @@ pub(super) fn table(
         row(scene, [limit, regular("none", SOFT, name_room), Vec::new()], "");
     }
     for dot in &picks {
-        let (entry, point) = (dot.entry, dot.point);
+        let entry = dot.entry;
+        let point = dot.point;
         let limit = regular(&format!("{from} {}", worst(point.x)), INK, limit_room);
         let colour = style::text_colour(entry.series);
         let name = text::lines(&entry.subject, TEXT, Weight::Bold, colour, name_room);

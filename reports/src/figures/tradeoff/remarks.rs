@@ -56,7 +56,8 @@ pub(super) fn of(point: &Point<'_>, usual: Option<&Observed>) -> Vec<Remark> {
     }
     let mut grows = false;
     for extent in [point.x, point.y] {
-        let (name, drift) = (title(extent.quantity), Drift::of(row, extent.quantity));
+        let name = title(extent.quantity);
+        let drift = Drift::of(row, extent.quantity);
         grows |= drift == Some(Drift::Grows);
         doubts.extend(drift.map(|drift| drift.words(extent.quantity)));
         match extent.certainty {

@@ -35,9 +35,11 @@ fn every_doubt_is_in_words_and_only_sound_points_are_picked() {
     let runs = (0..).zip(names).map(|(nth, name)| run(case, name, 400 + 100 * nth, 15 * nth));
     let mut records: Vec<Record> = runs.collect();
     records.push(run("interval, timing.interval=2s", "sound", 1200, 50));
-    (records[0].counts.lost, records[0].counts.wrong) = (5, 7);
+    records[0].counts.lost = 5;
+    records[0].counts.wrong = 7;
     records[0].observed.value = ValueClass::Diverges;
-    (records[1].status, records[2].status) = (Status::Broken, Status::Inconclusive);
+    records[1].status = Status::Broken;
+    records[2].status = Status::Inconclusive;
     records[3].conditions.unbounded_memory = true;
     records[4].faults[0].recovery.as_mut().unwrap().r3 = Time::MoreThanNs(800_000_000);
     let texts = texts(&records);

@@ -33,7 +33,8 @@ struct Active<'a> {
 
 /// Serves clients until the broker loses its lock, its store or a vote, or fails back.
 pub async fn serve(broker: &Broker, lock: Option<Lock>) -> io::Result<()> {
-    let (settings, replica_failed) = (broker.settings, &Notify::new());
+    let settings = broker.settings;
+    let replica_failed = &Notify::new();
     let (send_request, requests) = mpsc::unbounded_channel();
     let mut active =
         Active { broker, lock: lock.as_ref(), replica: None, replica_failed, mount: None };
@@ -112,7 +113,8 @@ impl Active<'_> {
         replicas: TcpListener,
         mut requests: mpsc::UnboundedReceiver<Request>,
     ) -> io::Result<()> {
-        let (broker, settings) = (self.broker, self.broker.settings);
+        let broker = self.broker;
+        let settings = self.broker.settings;
         loop {
             let syncing_until = self.replica.as_ref().and_then(|replica| replica.syncing_until);
             tokio::select! {

@@ -61,7 +61,8 @@ pub async fn run_server(host: Host, settings: Settings) -> io::Result<()> {
     let stored: Arc<Mutex<Stored>> = host.kept();
     let renewed = Rc::new(Cell::new(Instant::now()));
     listen(PORT, |mut stream| {
-        let (stored, renewed) = (Arc::clone(&stored), Rc::clone(&renewed));
+        let stored = Arc::clone(&stored);
+        let renewed = Rc::clone(&renewed);
         async move {
             loop {
                 let request = wire::receive(&mut stream).await?;
@@ -84,7 +85,8 @@ impl Stored {
         match request {
             Request::Acquire(sequences) if is_free && sequences.contains(&self.sequence) => {
                 renewed.set(Instant::now());
-                (self.session, self.is_locked) = (self.session + 1, true);
+                self.session += 1;
+                self.is_locked = true;
                 Response::Acquired { session: self.session, sequence: self.sequence }
             }
             Request::InSession(session, action) if self.is_locked && session == self.session => {
@@ -114,7 +116,8 @@ pub struct Lock {
 impl Lock {
     /// Returns `None` if the lock is taken or out of reach, or the broker's journal is stale.
     pub async fn acquire(broker: &Broker) -> Option<Lock> {
-        let (settings, asked) = (broker.settings, Instant::now());
+        let settings = broker.settings;
+        let asked = Instant::now();
         let request = {
             let disk = broker.disk();
             Request::Acquire([disk.sequence, disk.claimed])
@@ -127,7 +130,8 @@ impl Lock {
 
     /// Renews the lease, and returns as soon as another broker could have the lock.
     pub async fn hold(&self) {
-        let (lease, mut confirmed) = (self.settings.lease, self.asked);
+        let lease = self.settings.lease;
+        let mut confirmed = self.asked;
         loop {
             let renewal = async {
                 sleep_until(confirmed + lease / 3).await;
@@ -167,7 +171,8 @@ impl Lock {
     }
 
     async fn act(&self, kept: &mut Option<TcpStream>, action: Action) -> io::Result<Vec<i64>> {
-        let (address, lease) = ((server(self.settings), PORT), self.settings.lease);
+        let address = (server(self.settings), PORT);
+        let lease = self.settings.lease;
         let stream = match kept {
             Some(stream) => stream,
             none => none.insert(timeout(lease, TcpStream::connect(address)).await??),

@@ -34,7 +34,8 @@ pub async fn run_voter(settings: Settings) -> io::Result<()> {
     let mut connections = 0;
     listen(PORT, |mut stream| {
         connections += 1;
-        let (topology, connection) = (Rc::clone(&topology), connections);
+        let topology = Rc::clone(&topology);
+        let connection = connections;
         async move {
             let ttl = settings.connection_ttl;
             while let Ok(Ok(request)) = timeout(ttl, wire::receive(&mut stream)).await {

@@ -72,7 +72,8 @@ impl Client {
     /// Keeps a session on this server, whether it is active or the backup.
     async fn stay_connected(&self, server: usize) -> Result<()> {
         let mut session = Session::new(self.config);
-        let (address, mut mode) = (address(SERVERS[server]).await?, self.modes[server].subscribe());
+        let address = address(SERVERS[server]).await?;
+        let mut mode = self.modes[server].subscribe();
         loop {
             let retry_at = Instant::now() + self.config.reconnect_interval;
             let initial_mode = *mode.borrow();
@@ -88,7 +89,8 @@ impl Client {
     /// Fails over if the active server has failed and the backup has not.
     fn set_failed(&self, server: usize, has_failed: bool) {
         self.has_failed[server].set(has_failed);
-        let (active, backup) = (self.active.get(), 1 - self.active.get());
+        let active = self.active.get();
+        let backup = 1 - self.active.get();
         if self.has_failed[active].get() && !self.has_failed[backup].get() {
             self.active.set(backup);
             self.modes[backup].send_replace(Reporting);

@@ -50,7 +50,8 @@ struct Server {
 
 pub async fn run(host: Host, config: Config, peer: &str) -> Result<()> {
     let listener = TcpListener::bind(("0.0.0.0", PORT)).await?;
-    let (socket, peer) = (UdpSocket::bind(("0.0.0.0", PORT)).await?, address(peer).await?);
+    let socket = UdpSocket::bind(("0.0.0.0", PORT)).await?;
+    let peer = address(peer).await?;
     let mut server =
         Server { host, config, socket, peer, current: None, session: None, channel: None };
     let mut buffer = vec![0; 1 << 16];
@@ -62,7 +63,9 @@ pub async fn run(host: Host, config: Config, peer: &str) -> Result<()> {
                 Datagram::Mirror { session, channel, sent } => server.adopt(session, channel, sent),
             },
             accepted = listener.accept() => {
-                let (stream, is_activated, has_publish_request) = (accepted?.0, false, false);
+                let stream = accepted?.0;
+                let is_activated = false;
+                let has_publish_request = false;
                 server.channel = Some(SecureChannel { stream, is_activated, has_publish_request });
             }
             () = server.request_arrives() => server.receive().await?,
@@ -142,7 +145,8 @@ impl Server {
             }
             Request::ActivateSession { session: id, channel } => match &mut self.session {
                 Some(session) if session.id == id && session.channel <= channel => {
-                    (session.channel, own.is_activated) = (channel, true);
+                    session.channel = channel;
+                    own.is_activated = true;
                 }
                 _ => return Some(Response::BadSessionIdInvalid),
             },
@@ -185,7 +189,9 @@ impl Server {
             && own.is_activated
             && let Some(Session { id, channel, subscription: Some(subscription) }) = &self.session
         {
-            let (session, channel, sent) = (*id, *channel, subscription.sent.clone());
+            let session = *id;
+            let channel = *channel;
+            let sent = subscription.sent.clone();
             let copy = wire::encode(&Datagram::Mirror { session, channel, sent });
             self.socket.send_to(&copy, self.peer).await?;
         }

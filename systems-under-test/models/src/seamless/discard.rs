@@ -72,7 +72,8 @@ impl Bitmap {
 
 impl Discard for Bitmap {
     fn passes(&mut self, sequence: u16, now: Instant) -> bool {
-        let (index, bit) = (sequence / BLOCK_SIZE, 1 << (sequence % BLOCK_SIZE));
+        let index = sequence / BLOCK_SIZE;
+        let bit = 1 << (sequence % BLOCK_SIZE);
         self.blocks.retain(|block| now - block.created <= self.entry_forget_time);
         if let Some(block) = self.blocks.iter_mut().find(|block| block.index == index) {
             let is_new = block.seen & bit == 0;
@@ -129,7 +130,8 @@ impl Discard for Vector {
             return false;
         }
         if delta > 0 {
-            (window.newest, window.history) = (sequence, window.history << steps | 1);
+            window.newest = sequence;
+            window.history = window.history << steps | 1;
         } else if window.history & 1 << steps == 0 {
             window.history |= 1 << steps;
         } else {

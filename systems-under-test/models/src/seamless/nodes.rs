@@ -51,7 +51,8 @@ pub async fn client(input: Input) -> Result<()> {
 /// Numbers each frame and sends it on every LAN. The counter does not survive a reboot.
 pub async fn sender(lans: &[&str], reboot_interval: Duration) -> Result<()> {
     sleep(reboot_interval).await;
-    let (socket, mut sequence) = (listen().await?, FIRST_SEQUENCE);
+    let socket = listen().await?;
+    let mut sequence = FIRST_SEQUENCE;
     loop {
         let (frame, client) = receive(&socket).await?;
         let frame = Frame { sequence, ..frame };

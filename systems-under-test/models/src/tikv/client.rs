@@ -63,7 +63,8 @@ impl Client {
 
     /// Tries the cached leader, and then the other peers in turn.
     async fn ask_leader(&mut self, request: Request) -> Result<Vec<i64>> {
-        let (region, peers) = (request.region as usize, self.config.peers(request.region));
+        let region = request.region as usize;
+        let peers = self.config.peers(request.region);
         let mut backoff = BACKOFF[0];
         loop {
             for _ in peers {

@@ -79,7 +79,8 @@ impl Peer {
 
     /// Hands over to the next peer, unless that one seems to be down.
     fn transfer_leader(&mut self) {
-        let (raft, peers) = (&self.node.raft, self.config.peers(self.region));
+        let raft = &self.node.raft;
+        let peers = self.config.peers(self.region);
         let next = peers[(peers.iter().take_while(|id| **id != raft.id).count() + 1) % REPLICAS];
         if raft.prs().get(next).is_some_and(|progress| progress.recent_active) {
             self.led_for = Duration::ZERO;

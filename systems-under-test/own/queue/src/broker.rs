@@ -42,7 +42,8 @@ struct Broker {
 pub async fn serve(peer: &str, first: bool, settings: Settings) -> io::Result<()> {
     let broker = Arc::new(Broker { settings, state: watch::Sender::default() });
     let listener = TcpListener::bind(("0.0.0.0", PORT)).await?;
-    let (this, peer) = (Arc::clone(&broker), peer.to_string());
+    let this = Arc::clone(&broker);
+    let peer = peer.to_string();
     tokio::spawn(async move { this.follow_or_lead(&peer, first).await });
     loop {
         let (stream, _) = listener.accept().await?;
@@ -170,7 +171,8 @@ impl Broker {
         pause: Duration,
         until: impl Fn(&State) -> usize,
     ) -> io::Result<()> {
-        let (mut from, mut changes) = (from.parse().unwrap_or(0), self.state.subscribe());
+        let mut from = from.parse().unwrap_or(0);
+        let mut changes = self.state.subscribe();
         loop {
             let text: String = {
                 let state = changes.borrow_and_update();

@@ -89,7 +89,8 @@ fn same_seed_gives_the_same_run_in_another_process() {
         let scenario = partition(crash(scenario(&service)))
             .fault("message-loss", "client <-> gateway", "600ms", "500ms")
             .seeds(0..seeds);
-        let (first, second) = (scenario.run(), scenario.run());
+        let first = scenario.run();
+        let second = scenario.run();
         assert_eq!(first.records().len() as u64, seeds);
         for (first, second) in first.records().iter().zip(second.records()) {
             let hashes = [first, second].map(|record| (&record.trace_hash, &record.twin_hash));

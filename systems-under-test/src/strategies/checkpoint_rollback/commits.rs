@@ -42,7 +42,8 @@ impl Commits {
     /// The task continues from the checkpoint that it has restored. Outputs after that checkpoint
     /// will come again.
     pub(super) fn resume(&self, replica: &mut Replica) {
-        let (term, number) = (replica.term(), self.restored);
+        let term = replica.term();
+        let number = self.restored;
         for channel in channels(replica.cx) {
             let instance = replica.cx.plan.channel(channel).to;
             let answers = self.incarnation(instance);

@@ -21,7 +21,8 @@ impl Coordinator {
         if let Some(timeout) = self.patience.timeout {
             region.fx.timer(TIMEOUT, region.cx.now + timeout);
         }
-        let (term, number) = (self.term, self.triggered);
+        let term = self.term;
+        let number = self.triggered;
         let is_due = region.rescale().is_some_and(|rescale| rescale.at <= region.cx.now);
         let trigger = if is_due && self.savepoint.is_none() {
             self.stopping = Some(number);

@@ -90,7 +90,8 @@ impl LeasedCoordinator {
     /// The pointer is saved under the number of this term: no older one can become the newest.
     fn lead(&mut self, cx: &Cx, fx: &mut Effects) {
         let State::TakesOver { stored, term: Some(incarnation) } = &self.state else { return };
-        let (stored, incarnation) = (stored.clone(), *incarnation);
+        let stored = stored.clone();
+        let incarnation = *incarnation;
         let from = RestartFrom::Shared { slot: cx.instance().slot(), number: None, attempt: 0 };
         self.state = State::Leads;
         fx.mark("elected");

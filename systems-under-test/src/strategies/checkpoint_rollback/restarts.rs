@@ -56,7 +56,8 @@ pub(super) enum Policy {
 impl Policy {
     pub(super) fn new(options: &Options) -> Policy {
         let time = |name| options.duration(name).unwrap_or_default();
-        let (delay, attempts) = (time("restart_delay"), options.number("restart_attempts"));
+        let delay = time("restart_delay");
+        let attempts = options.number("restart_attempts");
         match options.choice("restart") {
             "fixed-delay" => Policy::FixedDelay { attempts, delay },
             "exponential-delay" => {

@@ -356,7 +356,8 @@ impl RegionTask {
         self.term = term;
         self.newest = self.commits.restored;
         self.early.clear();
-        (self.triggered, self.go) = (None, None);
+        self.triggered = None;
+        self.go = None;
         replica.mark("restored");
         replica.send_to_coordinators(&RegionMessage::Restored { term });
     }

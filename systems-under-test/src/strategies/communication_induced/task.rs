@@ -41,7 +41,8 @@ impl ReplicaProtocol for IndexedTask {
     fn on_input(&mut self, replica: &mut Replica, input: &Received) {
         match input.item {
             Item::Barrier(index) if index > self.index && replica.is_primary() => {
-                (self.index, self.was_forced) = (index, true);
+                self.index = index;
+                self.was_forced = true;
                 replica.mark("checkpoint-forced");
                 self.task.cut(replica, index);
             }

@@ -19,7 +19,8 @@ impl ShippedLog {
     ) -> (Kept, Vec<(ChannelId, Tuple)>) {
         let previous = std::mem::take(&mut self.0);
         self.append(log);
-        let (mut kept, mut new) = (Kept::new(), Vec::new());
+        let mut kept = Kept::new();
+        let mut new = Vec::new();
         for (channel, log) in &self.0 {
             let old = previous.get(channel).map_or(&[][..], Vec::as_slice);
             let trimmed = (0..old.len()).find(|trimmed| log.starts_with(&old[*trimmed..]));

@@ -180,7 +180,8 @@ impl ReplicaProtocol for CheckpointedPair {
         self.pairing = true;
         // The checkpoint under way was for its former life and will not be confirmed.
         self.storing.clear();
-        (self.unprepared, self.unconfirmed) = (None, None);
+        self.unprepared = None;
+        self.unconfirmed = None;
     }
 
     fn on_restart(&mut self, _replica: &mut Replica, _stored: &Stored, _from: RestartFrom) {

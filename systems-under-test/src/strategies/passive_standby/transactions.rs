@@ -23,7 +23,8 @@ pub(super) fn first_number(term: Term) -> u64 {
 
 /// Tells the sinks that this replica continues from checkpoint `number`.
 pub(super) fn resume(replica: &mut Replica, number: u64) {
-    let (plan, term) = (replica.cx.plan, replica.term());
+    let plan = replica.cx.plan;
+    let term = replica.term();
     for channel in channels(replica.cx) {
         let sink = plan.instance(plan.channel(channel).to).replicas[0];
         // The sink never restarts.

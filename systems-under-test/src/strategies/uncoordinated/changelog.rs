@@ -34,7 +34,8 @@ impl ReplicaProtocol for ChangelogTask {
     }
 
     fn on_checkpoint_due(&mut self, replica: &mut Replica) {
-        (self.committed, self.has_commit) = (replica.snapshot().inputs, true);
+        self.committed = replica.snapshot().inputs;
+        self.has_commit = true;
         replica.mark("checkpoint-cut");
         self.save(replica);
     }
@@ -60,7 +61,8 @@ impl ReplicaProtocol for ChangelogTask {
 
     fn on_restart(&mut self, replica: &mut Replica, stored: &Stored, _from: RestartFrom) {
         if let Some((number, snapshot)) = replica.saved::<Snapshot>(Scope::Shared, stored) {
-            (self.number, self.committed) = (number, snapshot.inputs.clone());
+            self.number = number;
+            self.committed = snapshot.inputs.clone();
             replica.restore(snapshot);
         }
     }
@@ -79,7 +81,8 @@ impl ChangelogTask {
             return;
         }
         self.number = self.number.max(u64::from(replica.term()) << TERM_SHIFT) + 1;
-        let (inputs, outputs) = (self.committed.clone(), replica.withheld_outputs());
+        let inputs = self.committed.clone();
+        let outputs = replica.withheld_outputs();
         let snapshot = Snapshot { inputs, outputs, ..replica.snapshot() };
         let entry_bytes = replica.cx.plan.settings.entry_bytes;
         let blob = Blob {

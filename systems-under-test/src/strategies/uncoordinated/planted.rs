@@ -20,7 +20,8 @@ pub(super) const VARIANTS: &[WrongVariant<ReplicaNode<LoggingTask>>] = &[
         honest.on(cx, event, fx);
         let Some(Effect::Send { to, bytes, .. }) = fx.list.last() else { return };
         if let SpareMessage::Stored(durable) = decode(bytes) {
-            let (from, bytes) = (*to, Bytes::encode(&SpareMessage::Confirmed(durable)));
+            let from = *to;
+            let bytes = Bytes::encode(&SpareMessage::Confirmed(durable));
             fx.list.pop();
             honest.on(cx, Event::Message { from, bytes }, fx);
         }

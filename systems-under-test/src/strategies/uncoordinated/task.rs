@@ -90,7 +90,8 @@ impl ReplicaProtocol for LoggingTask {
     /// A waiting checkpoint continues the log of the refused one, and is dropped with it.
     fn on_save_refused(&mut self, replica: &mut Replica, _number: u64) {
         replica.mark("checkpoint-refused");
-        (self.saving, self.waiting) = (None, None);
+        self.saving = None;
+        self.waiting = None;
         self.unwritten_bytes = u64::MAX;
     }
 

@@ -60,7 +60,8 @@ impl<const RECYCLES: bool> Store for Okaywal<RECYCLES> {
 /// okaywal cannot open a log with such a segment, which would hide every later failure.
 fn remove_segments_without_header(directory: &Path) -> io::Result<()> {
     for file in fs::read_dir(directory)? {
-        let (path, mut header) = (file?.path(), [0; 3]);
+        let path = file?.path();
+        let mut header = [0; 3];
         if path.is_file() && File::open(&path)?.read(&mut header).map(|_| &header != b"okw")? {
             fs::remove_file(path)?;
         }

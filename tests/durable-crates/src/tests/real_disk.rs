@@ -80,14 +80,16 @@ impl LogManager for SlowCheckpoint {
 /// checkpoint, as `strace` of this test shows. Until then, a power loss may restore the old name.
 #[test]
 fn okaywal_ignores_commits_in_a_recycled_segment_that_has_its_old_name() -> Result<()> {
-    let (directory, gate) = (tempdir()?, Arc::new(Mutex::new(())));
+    let directory = tempdir()?;
+    let gate = Arc::new(Mutex::new(()));
     let open = || WriteAheadLog::recover(directory.path(), SlowCheckpoint(gate.clone()));
     let log = open()?;
     commit(&log, 1)?;
     log.checkpoint_active()?;
     log.shutdown()?;
 
-    let (log, _closed) = (open()?, gate.lock());
+    let log = open()?;
+    let _closed = gate.lock();
     commit(&log, 2)?;
     log.checkpoint_active()?;
     commit(&log, 3)?;
@@ -150,8 +152,10 @@ fn jammdb_cannot_read_earlier_commits_if_only_the_meta_page_survives() -> Result
 /// this test shows. A power loss may keep the journal without the growth of the file.
 #[test]
 fn persy_does_not_open_if_its_journal_survives_and_the_record_does_not() -> Result<()> {
-    let (directory, image) = (tempdir()?, tempdir()?);
-    let (file, copy) = (directory.path().join("persy"), image.path().join("persy"));
+    let directory = tempdir()?;
+    let image = tempdir()?;
+    let file = directory.path().join("persy");
+    let copy = image.path().join("persy");
     Persy::open(directory.path())?.add(1, true)?;
     let store = persy::Persy::open(&file, persy::Config::new())?;
     let durable_size = fs::read(&file)?.len();

@@ -64,7 +64,8 @@ async fn print(key: u64, value: u64) -> Result<()> {
 async fn printer(sink: Sink) -> Result<()> {
     let listener = TcpListener::bind("0.0.0.0:7000").await?;
     loop {
-        let (mut peer, sink) = (listener.accept().await?.0, sink.clone());
+        let mut peer = listener.accept().await?.0;
+        let sink = sink.clone();
         spawn_local(async move {
             sink.output(peer.read_u64().await?, peer.read_u64().await?.to_string());
             Result::Ok(())

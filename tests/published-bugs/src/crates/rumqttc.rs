@@ -30,7 +30,8 @@ async fn broker(sink: Sink) -> Result<()> {
 
 async fn answer(mut peer: TcpStream, sink: Sink, has_session: Rc<Cell<bool>>) -> Result<()> {
     loop {
-        let (kind, length) = (peer.read_u8().await? >> 4, peer.read_u8().await?);
+        let kind = peer.read_u8().await? >> 4;
+        let length = peer.read_u8().await?;
         let mut body = vec![0; length.into()];
         peer.read_exact(&mut body).await?;
         match kind {

@@ -40,7 +40,8 @@ impl Store for Surrealkv {
 
     fn numbers(&self) -> Result<Vec<i64>> {
         let transaction = self.0.begin()?;
-        let (mut cursor, mut numbers) = (transaction.range(b"\x00", b"\xff")?, Vec::new());
+        let mut cursor = transaction.range(b"\x00", b"\xff")?;
+        let mut numbers = Vec::new();
         cursor.seek_first()?;
         while cursor.valid() {
             numbers.push(decode(&cursor.value()?)?);
@@ -63,7 +64,9 @@ fn benchmark() {
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the flush runs in real time")]
 fn loses_the_commit_that_overflows_a_memtable_on_the_real_disk() -> Result<()> {
-    let (runtime, directory, image) = (Runtime::new()?, tempdir()?, tempdir()?);
+    let runtime = Runtime::new()?;
+    let directory = tempdir()?;
+    let image = tempdir()?;
     let _context = runtime.enter();
     let mut store = Surrealkv::open(directory.path())?;
     (1..=6).try_for_each(|number| store.add(number, true))?;

@@ -19,7 +19,8 @@ fn smol_server() {
         let mut log = Log::open(!buggy)?;
         let listener = smol::Async::<std::net::TcpListener>::bind(([0, 0, 0, 0], 7000))?;
         loop {
-            let (mut peer, mut request) = (listener.accept().await?.0, [0; 8]);
+            let mut peer = listener.accept().await?.0;
+            let mut request = [0; 8];
             let read = async { AsyncReadExt::read_exact(&mut peer, &mut request).await.is_ok() };
             let timeout = async {
                 smol::Timer::after(ms(200)).await;

@@ -83,7 +83,8 @@ fn sqlite_waits_for_a_lock() {
         Ok(db)
     }
     fn main(buggy: bool) -> R {
-        let (db, other) = (open(buggy)?, open(buggy)?);
+        let db = open(buggy)?;
+        let other = open(buggy)?;
         std::thread::spawn(move || {
             for _ in 0..50 {
                 std::thread::sleep(ms(10));

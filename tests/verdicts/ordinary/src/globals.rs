@@ -90,7 +90,8 @@ fn static_lock_of_parking_lot() {
     static LOCK: parking_lot::Mutex<()> = parking_lot::Mutex::new(());
     fn main(buggy: bool) -> R {
         let hold = || (0..40).for_each(|_| drop((LOCK.lock(), std::thread::sleep(ms(5)))));
-        let (_threads, mut log) = ([hold; 2].map(std::thread::spawn), Log::open(!buggy)?);
+        let _threads = [hold; 2].map(std::thread::spawn);
+        let mut log = Log::open(!buggy)?;
         serve_blocking(|request| {
             let _guard = LOCK.lock();
             log.answer(request)

@@ -37,7 +37,8 @@ pub async fn serve(mut answer: impl AsyncFnMut(i64) -> R<Vec<i64>>) -> R {
 pub fn serve_blocking(mut answer: impl FnMut(i64) -> R<Vec<i64>>) -> R {
     let listener = std::net::TcpListener::bind("0.0.0.0:7000")?;
     loop {
-        let (mut peer, mut request) = (listener.accept()?.0, [0; 8]);
+        let mut peer = listener.accept()?.0;
+        let mut request = [0; 8];
         peer.set_read_timeout(Some(ms(200)))?;
         if peer.read_exact(&mut request).is_ok() {
             let _ = peer.write_all(&response(answer(i64::from_be_bytes(request))?));

@@ -95,7 +95,8 @@ impl<'a> Machine<'a> {
         // Written values get their states below, when all observations are known.
         let mut written = Vec::with_capacity(length);
         for (index, operation) in part.operations().filter(|(_, it)| !it.is_fail()) {
-            let (argument, result) = (&operation.call.value, operation.result());
+            let argument = &operation.call.value;
+            let result = operation.result();
             let (action, value) = match (operation.call.f.as_str(), argument.as_list(), result) {
                 ("write" | "put", ..) => (Action::Write(UNOBSERVED), argument),
                 ("append", ..) => (Action::Append(argument.as_text().unwrap_or("")), argument),

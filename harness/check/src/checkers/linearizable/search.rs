@@ -56,13 +56,15 @@ impl Ring {
     }
 
     fn remove(&mut self, number: usize) {
-        let (previous, next) = (self.previous[number], self.next[number]);
+        let previous = self.previous[number];
+        let next = self.next[number];
         self.next[previous] = next;
         self.previous[next] = previous;
     }
 
     fn restore(&mut self, number: usize) {
-        let (previous, next) = (self.previous[number], self.next[number]);
+        let previous = self.previous[number];
+        let next = self.next[number];
         self.next[previous] = number;
         self.previous[next] = number;
     }

@@ -68,7 +68,8 @@ pub(super) struct Visited {
 
 impl Visited {
     pub fn new(limit_bytes: u64) -> Visited {
-        let (entries, words) = (Vec::with_capacity(24), Vec::with_capacity(120));
+        let entries = Vec::with_capacity(24);
+        let words = Vec::with_capacity(120);
         let heads = vec![NONE; 32];
         let mut visited = Visited { heads, entries, words, limit_bytes, is_full: false };
         visited.is_full = visited.bytes_with(0, 0) > limit_bytes;
@@ -83,7 +84,8 @@ impl Visited {
     /// The size of the table after it has grown for more entries and words.
     fn bytes_with(&self, entries: usize, words: usize) -> u64 {
         fn capacity<T>(vector: &Vec<T>, more: usize) -> usize {
-            let (needed, capacity) = (vector.len() + more, vector.capacity());
+            let needed = vector.len() + more;
+            let capacity = vector.capacity();
             if needed > capacity { needed.max(2 * capacity) } else { capacity }
         }
         let is_crowded = self.entries.len() + entries > self.heads.len();
@@ -102,7 +104,8 @@ impl Visited {
         optional: &Bits,
         steps: &mut u64,
     ) -> bool {
-        let (head, window) = ([state, required.full as u64], required.window());
+        let head = [state, required.full as u64];
+        let window = required.window();
         let hash = head.iter().chain(window).fold(1, |hash, word| mix(hash ^ word));
         let bucket = hash as usize & (self.heads.len() - 1);
         let cost = 1 + (window.len() + optional.window().len()) as u64 / 8;

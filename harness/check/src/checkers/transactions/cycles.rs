@@ -101,7 +101,8 @@ struct Search<'g> {
 
 impl Search<'_> {
     fn best(&mut self, members: &[u32]) -> Option<Cycle> {
-        let (graph, class) = (self.graph, self.view.class);
+        let graph = self.graph;
+        let class = self.view.class;
         let rank = |cycle: &Cycle| (cycle.class() != class, cycle.kind(), cycle.0.len());
         let mut best: Option<Cycle> = None;
         self.steps = 0;
@@ -143,7 +144,9 @@ impl Search<'_> {
     }
 
     fn cycle_to(&self, start: u32) -> Cycle {
-        let (mut links, mut vertex, mut about) = (Vec::new(), start, NONE);
+        let mut links = Vec::new();
+        let mut vertex = start;
+        let mut about = NONE;
         loop {
             let (_, _, before, edge) = self.reached[vertex as usize];
             if let Some(&Edge { from, kind, about: own, .. }) = edge {

@@ -15,7 +15,8 @@ pub fn dependencies(versions: &Versions, cycle: &Cycle) -> Vec<Dependency> {
 fn sentence(versions: &Versions, link: &Link, [first, second]: [String; 2]) -> String {
     let wrote = if versions.are_lists { "appended" } else { "wrote" };
     let write = |version: u32| {
-        let (value, key) = (versions.get(version).value, versions.key_of(version).name);
+        let value = versions.get(version).value;
+        let key = versions.key_of(version).name;
         format!("{wrote} {value} to key {key}")
     };
     match link.kind {
@@ -26,7 +27,8 @@ fn sentence(versions: &Versions, link: &Link, [first, second]: [String; 2]) -> S
         }
         kind => {
             let Succession { before, after, is_chosen } = versions.successions[link.about as usize];
-            let (key, old) = (versions.key_of(before).name, versions.get(before));
+            let key = versions.key_of(before).name;
+            let old = versions.get(before);
             let start = match (kind, versions.are_lists) {
                 (DependencyKind::WriteWrite, _) => write(before),
                 (_, true) if old.writer == NONE => format!("read key {key} as empty"),

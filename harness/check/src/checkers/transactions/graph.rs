@@ -151,10 +151,12 @@ impl Graph {
 
     /// Lets each of `invoked` follow the transactions that completed before it.
     fn add_real_time(&mut self, versions: &Versions, invoked: Vec<u32>) {
-        let (mut done, order) = (by_invocation(versions), versions.order);
+        let mut done = by_invocation(versions);
+        let order = versions.order;
         done.retain(|at| versions.history[*at as usize].is_ok());
         done.sort_by_key(|at| order.completed(*at as usize));
-        let (mut done, mut now) = (done.into_iter().peekable(), NONE);
+        let mut done = done.into_iter().peekable();
+        let mut now = NONE;
         for at in invoked {
             let is_before = |earlier: &u32| order.precedes(*earlier as usize, at as usize);
             if done.peek().is_some_and(is_before) {
@@ -213,8 +215,11 @@ impl Graph {
     pub fn components(&self, view: View) -> Vec<u32> {
         let count = self.vertices() as usize;
         // 0: not visited; `NONE`: its component is complete.
-        let (mut low, mut components) = (vec![0; count], vec![NONE; count]);
-        let (mut open, mut path, mut visits) = (Vec::new(), Vec::new(), 0);
+        let mut low = vec![0; count];
+        let mut components = vec![NONE; count];
+        let mut open = Vec::new();
+        let mut path = Vec::new();
+        let mut visits = 0;
         for root in self.all(view) {
             let mut entered = (low[root as usize] == 0).then_some(root);
             loop {
@@ -225,7 +230,9 @@ impl Graph {
                     open.push(vertex);
                 }
                 let Some((vertex, number, below, next)) = path.last_mut() else { break };
-                let (vertex, number, below) = (*vertex as usize, *number, *below);
+                let vertex = *vertex as usize;
+                let number = *number;
+                let below = *below;
                 match next.next() {
                     Some((to, _)) if low[to as usize] == 0 => entered = Some(to),
                     Some((to, _)) => low[vertex] = low[vertex].min(low[to as usize]),
@@ -234,7 +241,8 @@ impl Graph {
                         if low[vertex] == number {
                             let name = if open.len() > below + 1 { vertex as u32 } else { NONE };
                             for member in open.drain(below..) {
-                                (low[member as usize], components[member as usize]) = (NONE, name);
+                                low[member as usize] = NONE;
+                                components[member as usize] = name;
                             }
                         } else if let Some((parent, ..)) = path.last() {
                             low[*parent as usize] = low[*parent as usize].min(low[vertex]);

@@ -30,7 +30,8 @@ pub struct Locks<'v, 'a> {
 
 impl<'v, 'a> Locks<'v, 'a> {
     pub fn new(versions: &'v Versions<'a>, graph: &'v Graph, view: View) -> Locks<'v, 'a> {
-        let (history, order) = (versions.history, versions.order);
+        let history = versions.history;
+        let order = versions.order;
         let time =
             |at: usize| if history[at].is_ok() { order.completed(at) } else { Moment::NEVER };
         let mut times = Vec::from_iter((0..history.len()).map(time));
@@ -74,8 +75,8 @@ impl<'v, 'a> Locks<'v, 'a> {
 
     /// Whether a vertex starts a transaction, and whether it commits it.
     fn phases(&self, vertex: u32) -> (bool, bool) {
-        let (is_transaction, is_start) =
-            (self.graph.is_transaction(vertex), vertex.is_multiple_of(2));
+        let is_transaction = self.graph.is_transaction(vertex);
+        let is_start = vertex.is_multiple_of(2);
         (is_transaction && is_start, is_transaction && !(is_start && self.view.is_split()))
     }
 
@@ -150,7 +151,8 @@ impl<'v, 'a> Locks<'v, 'a> {
     pub fn run(&mut self, vertex: u32, mut enable: impl FnMut(Entry)) {
         for read in self.reads(vertex) {
             let [reads, updates] = &mut self.unread[read.version as usize];
-            (*reads, *updates) = (*reads - 1, *updates - u32::from(read.is_update));
+            *reads -= 1;
+            *updates -= u32::from(read.is_update);
         }
         let (_, commits) = self.phases(vertex);
         for (key, version) in self.writes(vertex) {
@@ -170,7 +172,8 @@ impl<'v, 'a> Locks<'v, 'a> {
     pub fn undo(&mut self, vertex: u32, mut disable: impl FnMut(Entry)) {
         for read in self.reads(vertex) {
             let [reads, updates] = &mut self.unread[read.version as usize];
-            (*reads, *updates) = (*reads + 1, *updates + u32::from(read.is_update));
+            *reads += 1;
+            *updates += u32::from(read.is_update);
         }
         let kept = self.trail.len() - self.writes(vertex).count();
         self.trail.drain(kept..).for_each(|(key, old)| self.keys[key] = old);

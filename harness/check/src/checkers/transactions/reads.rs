@@ -88,8 +88,11 @@ struct Follower<'v, 'a> {
 }
 
 pub fn follow(versions: &mut Versions, findings: &mut Findings) {
-    let (history, seen_by) = (versions.history, vec![0; versions.all.len()]);
-    let (longest, list, finals) = (Vec::new(), Vec::new(), BTreeMap::new());
+    let history = versions.history;
+    let seen_by = vec![0; versions.all.len()];
+    let longest = Vec::new();
+    let list = Vec::new();
+    let finals = BTreeMap::new();
     let mut follower = Follower { versions, findings, longest, list, seen_by, count: 0, finals };
     for (reader, _) in (0..).zip(history).filter(|(_, operation)| operation.is_ok()) {
         follower.transaction(reader);
@@ -148,7 +151,8 @@ impl<'a> Follower<'_, 'a> {
 
     fn report(&mut self, violation: Violation, read: Access, witness: &[u32]) {
         let witness = Vec::from_iter(witness.iter().map(|at| *at as usize));
-        let (value, key) = (Tail(read.value), read.key);
+        let value = Tail(read.value);
+        let key = read.key;
         self.findings.add(violation, 1, format_args!("{value} at key {key}"), &witness);
     }
 
@@ -242,9 +246,11 @@ impl<'a> Follower<'_, 'a> {
             return None;
         }
         // The list ends with all own appends so far, and has no later one.
-        let (mut others, mut next) = (&self.list[..], own.unwrap_or(NONE));
+        let mut others = &self.list[..];
+        let mut next = own.unwrap_or(NONE);
         while let Some((_, rest)) = others.split_last().filter(|(last, _)| **last == next) {
-            (others, next) = (rest, self.versions.get(next).previous);
+            others = rest;
+            next = self.versions.get(next).previous;
         }
         if next != NONE || others.iter().any(|other| self.versions.get(*other).writer == reader) {
             self.report(INTERNAL, read, &[reader]);
@@ -283,7 +289,8 @@ impl<'a> Follower<'_, 'a> {
             let mut before = key.initial;
             for &after in longest.versions.iter().filter(|_| !longest.is_forked) {
                 versions.successions.push(Succession { before, after, is_chosen: false });
-                (before, is_listed[after as usize]) = (after, true);
+                before = after;
+                is_listed[after as usize] = true;
             }
         }
         versions.listed = versions.successions.len();
@@ -397,7 +404,8 @@ impl<'a> Follower<'_, 'a> {
         if versions.reads.iter().any(|read| writer(read) != NONE) {
             return;
         }
-        let (mut is_tested, mut is_forgotten) = (false, false);
+        let mut is_tested = false;
+        let mut is_forgotten = false;
         let mut acknowledged = vec![Moment::NEVER; versions.keys.len()];
         for &version in &versions.written {
             let Version { writer, key, .. } = *versions.get(version);

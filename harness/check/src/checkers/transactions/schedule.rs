@@ -21,13 +21,17 @@ pub fn finds_order(
     steps: &mut u64,
 ) -> Option<bool> {
     let mut locks = Locks::new(versions, graph, view);
-    let (mut ready, count) = (BTreeSet::from_iter(locks.sources()), graph.all(view).count());
+    let mut ready = BTreeSet::from_iter(locks.sources());
+    let count = graph.all(view).count();
     // The vertices that have run, each with whether it was a choice.
     let mut path: Vec<(u32, bool)> = Vec::new();
     // What can follow depends only on the set of those. A wrong match could only hide an order.
-    let (mut dead_ends, mut hash, mut tried) = (BTreeSet::new(), 0, None);
+    let mut dead_ends = BTreeSet::new();
+    let mut hash = 0;
+    let mut tried = None;
     while path.len() < count {
-        let (mut safe, mut choice) = (None, None);
+        let mut safe = None;
+        let mut choice = None;
         for entry in ready.range((tried.map_or(Unbounded, Excluded), Unbounded)) {
             *steps = steps.checked_sub(1)?;
             if locks.obstacle(entry.1).is_some() {
@@ -45,7 +49,8 @@ pub fn finds_order(
             ready.remove(&entry);
             locks.run(entry.1, |enabled| _ = ready.insert(enabled));
             path.push((entry.1, safe.is_none()));
-            (hash, tried) = (hash ^ mix(u64::from(entry.1) + 1), None);
+            hash ^= mix(u64::from(entry.1) + 1);
+            tried = None;
             if !dead_ends.contains(&hash) {
                 continue;
             }
@@ -69,7 +74,8 @@ pub fn finds_order(
 /// the locks. `None` if the graph has a cycle, or the steps are spent.
 pub fn ranks(versions: &Versions, graph: &Graph, view: View, steps: &mut u64) -> Option<Vec<u32>> {
     let mut locks = Locks::new(versions, graph, view);
-    let (mut ready, mut blocked) = (BTreeSet::from_iter(locks.sources()), BTreeSet::<Entry>::new());
+    let mut ready = BTreeSet::from_iter(locks.sources());
+    let mut blocked = BTreeSet::<Entry>::new();
     // For each key, the vertices that wait for it to change.
     let mut waiting = vec![Vec::new(); versions.keys.len()];
     let mut ranks = vec![NONE; graph.vertices() as usize];

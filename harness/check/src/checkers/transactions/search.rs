@@ -45,7 +45,8 @@ pub fn search(versions: &mut Versions, steps: u64) -> Answer {
     if befores.all(|before| !std::mem::replace(&mut has_successor[before], true)) {
         return Answer::Ordered;
     }
-    let (mut share, known) = (steps / 2, versions.successions.len());
+    let mut share = steps / 2;
+    let known = versions.successions.len();
     if (versions.are_lists || order_by_common_readers(versions, &mut share).is_some())
         && schedule::finds_order(versions, &Graph::new(versions, true), view, &mut share)
             == Some(true)
@@ -124,7 +125,8 @@ impl Search<'_, '_> {
 
     /// The cycles under one guess, or those without any; `None` if the steps are spent.
     fn round(&mut self) -> Option<Vec<Found>> {
-        let (graph, known) = (self.graph()?, self.versions.successions.len());
+        let graph = self.graph()?;
+        let known = self.versions.successions.len();
         let ranks = schedule::ranks(self.versions, &graph, self.view, &mut self.steps);
         let cyclic = if let Some(ranks) = &ranks {
             self.guess(ranks);
@@ -163,7 +165,8 @@ impl Search<'_, '_> {
             (versions.get(*it).key, ranks[2 * versions.get(*it).writer as usize])
         });
         for pair in all.windows(2) {
-            let (before, after) = (pair[0], pair[1]);
+            let before = pair[0];
+            let after = pair[1];
             let is_new = self.follows[after as usize] != before;
             if is_new && versions.get(before).key == versions.get(after).key {
                 versions.successions.push(Succession { before, after, is_chosen: true });
@@ -183,7 +186,8 @@ impl Search<'_, '_> {
         ];
         searches.into_iter().any(|(start, targets)| {
             let last = targets.iter().map(|target| ranks[*target as usize]).max();
-            let (mut open, mut seen) = (vec![start], BTreeSet::new());
+            let mut open = vec![start];
+            let mut seen = BTreeSet::new();
             while let Some(vertex) = open.pop() {
                 for (to, _) in graph.next(self.view, vertex) {
                     self.steps = self.steps.saturating_sub(1);

@@ -147,7 +147,8 @@ impl<'a> Versions<'a> {
         let new = self.keys.len() as u32;
         let key = *self.numbers.entry(name).or_insert(new);
         if key == new {
-            let (initial, value) = (self.all.len() as u32, self.initial);
+            let initial = self.all.len() as u32;
+            let value = self.initial;
             self.all.push(Version { key, value, writer: NONE, previous: NONE, is_last: true });
             self.keys.push(Key { name, initial, versions: BTreeMap::new(), is_ambiguous: false });
         }

@@ -25,15 +25,18 @@ struct Rights {
 
 /// Makes `sendmsg` or `recvmsg` with one byte. Returns the descriptors if they were transferred.
 fn transfer(number: c_long, socket: c_int, fds: [c_int; 4], flags: c_int) -> Option<[c_int; 4]> {
-    let (cmsg_len, mut byte) = (size_of::<Rights>(), 0_u8);
+    let cmsg_len = size_of::<Rights>();
+    let mut byte = 0_u8;
     let header = cmsghdr { cmsg_len, cmsg_level: SOL_SOCKET, cmsg_type: SCM_RIGHTS };
     let mut rights = Rights { header, fds };
     let mut part = iovec { iov_base: (&raw mut byte).cast(), iov_len: 1 };
     // SAFETY: zeros are an empty message, and its buffers outlive the call.
     unsafe {
         let mut message: msghdr = std::mem::zeroed();
-        (message.msg_iov, message.msg_iovlen) = (&raw mut part, 1);
-        (message.msg_control, message.msg_controllen) = ((&raw mut rights).cast(), cmsg_len);
+        message.msg_iov = &raw mut part;
+        message.msg_iovlen = 1;
+        message.msg_control = (&raw mut rights).cast();
+        message.msg_controllen = cmsg_len;
         let args = [socket as usize, &raw mut message as usize, flags as usize, 0, 0, 0];
         let count =
             std::iter::repeat_with(|| real(number, args)).find(|count| *count != -EINTR as isize);
@@ -75,7 +78,8 @@ pub(super) fn describe(
 }
 
 fn read_command(mut link: &UnixStream) -> Result<Command> {
-    let (count, mut bytes) = (read_number(link)? as usize, vec![0; read_number(link)? as usize]);
+    let count = read_number(link)? as usize;
+    let mut bytes = vec![0; read_number(link)? as usize];
     link.read_exact(&mut bytes)?;
     let texts: Vec<_> = bytes.split(|byte| *byte == 0).map(OsStr::from_bytes).collect();
     let Some(([path, dir, name, arguments @ ..], environment)) = texts.split_at_checked(2 + count)

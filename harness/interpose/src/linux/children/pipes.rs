@@ -50,7 +50,8 @@ pub(super) fn make_real() -> Result<()> {
             continue;
         }
         let mut ends: [c_int; 2] = [-1; 2];
-        let (place, kind) = (&raw mut ends as usize, (SOCK_SEQPACKET | SOCK_CLOEXEC) as usize);
+        let place = &raw mut ends as usize;
+        let kind = (SOCK_SEQPACKET | SOCK_CLOEXEC) as usize;
         // SAFETY: there is a place for two descriptors, and the bytes outlive the write.
         unsafe {
             if let Some(bytes) = &pair.piped {
@@ -84,7 +85,8 @@ pub unsafe fn syscall(
     if !HAS_FORKED.load(Relaxed) {
         return None;
     }
-    let ([_, b, c, d, e, f], fd) = (args, args[0] as Fd);
+    let [_, b, c, d, e, f] = args;
+    let fd = args[0] as Fd;
     // SAFETY: the caller's promise.
     unsafe {
         match number {

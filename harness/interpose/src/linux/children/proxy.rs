@@ -33,7 +33,8 @@ fn user() -> [u32; 2] {
 /// Call it before a fork.
 pub(super) fn prepare() -> Result<()> {
     if FINDINGS.get().is_none() {
-        let (access, flags) = (PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS);
+        let access = PROT_READ | PROT_WRITE;
+        let flags = MAP_SHARED | MAP_ANONYMOUS;
         let args = [0, size_of::<Findings>(), access as usize, flags as usize, usize::MAX, 0];
         // SAFETY: the new memory is never unmapped, and its zeros are valid atomics.
         let findings = unsafe { &*(pipes::checked(real(SYS_mmap, args))? as *const Findings) };
@@ -71,7 +72,8 @@ fn unsupported() -> isize {
 /// # Safety
 /// The arguments must be valid for this system call.
 pub unsafe fn syscall(number: c_long, mut args: [usize; 6]) -> Option<isize> {
-    let (fd, &(test, first_user)) = (args[0] as c_int, ORIGIN.get()?);
+    let fd = args[0] as c_int;
+    let &(test, first_user) = ORIGIN.get()?;
     // SAFETY: the caller's promise.
     unsafe {
         match number {

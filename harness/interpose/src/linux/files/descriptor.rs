@@ -12,7 +12,8 @@ use std::io::{self, SeekFrom};
 /// The arguments must be valid for this system call.
 pub(super) unsafe fn syscall(files: &dyn Files, number: c_long, args: [usize; 6]) -> Option<isize> {
     let [file, b, c, d, _, _] = args;
-    let (file, done) = (file as Descriptor, |()| 0);
+    let file = file as Descriptor;
+    let done = |()| 0;
     // SAFETY: the caller's promise: each buffer has the type and length that its call prescribes.
     let result = unsafe {
         match number {
@@ -62,7 +63,8 @@ pub(super) fn offset(raw: usize) -> io::Result<u64> {
 /// The arguments must be valid for this system call.
 unsafe fn vectored(files: &dyn Files, number: c_long, args: [usize; 6]) -> io::Result<usize> {
     let [file, parts, count, at, _, flags] = args;
-    let (file, has_flags) = (file as Descriptor, matches!(number, SYS_preadv2 | SYS_pwritev2));
+    let file = file as Descriptor;
+    let has_flags = matches!(number, SYS_preadv2 | SYS_pwritev2);
     let flags = if has_flags { flags as c_int } else { 0 };
     if flags & !(RWF_SYNC | RWF_DSYNC | RWF_HIPRI) != 0 {
         return error(EOPNOTSUPP);
@@ -166,7 +168,8 @@ unsafe fn control(
 
 /// `getdents64`.
 fn list(files: &dyn Files, dir: Descriptor, into: &mut [u8]) -> io::Result<usize> {
-    let (mut used, mut is_full) = (0, false);
+    let mut used = 0;
+    let mut is_full = false;
     files.list(dir, &mut |entry, next| {
         let record = layout::dirent(entry, next);
         match into.get_mut(used..used + record.len()) {

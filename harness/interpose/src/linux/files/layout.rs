@@ -78,10 +78,14 @@ fn split(time: Duration) -> (i64, i64) {
 pub(super) unsafe fn write_stat(file: &Stat, to: usize) -> usize {
     // SAFETY: all zeros is a valid `stat`.
     let mut out: stat = unsafe { std::mem::zeroed() };
-    (out.st_dev, out.st_ino, out.st_mode) = (makedev(0, DEVICE), file.inode, mode(file));
+    out.st_dev = makedev(0, DEVICE);
+    out.st_ino = file.inode;
+    out.st_mode = mode(file);
     (out.st_uid, out.st_gid) = owner();
-    (out.st_nlink, out.st_size) = (file.links as _, file.len as _);
-    (out.st_blksize, out.st_blocks) = (BLOCK as _, sectors(file) as _);
+    out.st_nlink = file.links as _;
+    out.st_size = file.len as _;
+    out.st_blksize = BLOCK as _;
+    out.st_blocks = sectors(file) as _;
     (out.st_atime, out.st_atime_nsec) = split(file.accessed);
     (out.st_mtime, out.st_mtime_nsec) = split(file.modified);
     (out.st_ctime, out.st_ctime_nsec) = split(file.changed);
@@ -96,17 +100,22 @@ pub(super) unsafe fn write_statx(file: &Stat, to: usize) -> usize {
     // SAFETY: all zeros is a valid `statx`.
     let mut out: statx = unsafe { std::mem::zeroed() };
     out.stx_mask = STATX_BASIC_STATS | STATX_BTIME;
-    (out.stx_dev_minor, out.stx_ino, out.stx_mode) = (DEVICE, file.inode, mode(file) as u16);
+    out.stx_dev_minor = DEVICE;
+    out.stx_ino = file.inode;
+    out.stx_mode = mode(file) as u16;
     (out.stx_uid, out.stx_gid) = owner();
-    (out.stx_nlink, out.stx_size) = (file.links as u32, file.len);
-    (out.stx_blksize, out.stx_blocks) = (BLOCK as u32, sectors(file));
+    out.stx_nlink = file.links as u32;
+    out.stx_size = file.len;
+    out.stx_blksize = BLOCK as u32;
+    out.stx_blocks = sectors(file);
     for (field, time) in [
         (&mut out.stx_atime, file.accessed),
         (&mut out.stx_mtime, file.modified),
         (&mut out.stx_ctime, file.changed),
         (&mut out.stx_btime, file.created),
     ] {
-        (field.tv_sec, field.tv_nsec) = (time.as_secs() as i64, time.subsec_nanos());
+        field.tv_sec = time.as_secs() as i64;
+        field.tv_nsec = time.subsec_nanos();
     }
     // SAFETY: the caller's promise.
     unsafe { (to as *mut statx).write_unaligned(out) };
@@ -120,10 +129,16 @@ pub(super) unsafe fn write_statfs(to: usize) -> usize {
     const ST_VALID: c_long = 0x20;
     // SAFETY: all zeros is a valid `statfs64`.
     let mut out: statfs64 = unsafe { std::mem::zeroed() };
-    (out.f_type, out.f_namelen, out.f_flags) = (EXT4_SUPER_MAGIC, 255, ST_VALID);
-    (out.f_bsize, out.f_frsize) = (BLOCK as _, BLOCK as _);
-    (out.f_blocks, out.f_bfree, out.f_bavail) = (BLOCKS, BLOCKS, BLOCKS);
-    (out.f_files, out.f_ffree) = (BLOCKS, BLOCKS);
+    out.f_type = EXT4_SUPER_MAGIC;
+    out.f_namelen = 255;
+    out.f_flags = ST_VALID;
+    out.f_bsize = BLOCK as _;
+    out.f_frsize = BLOCK as _;
+    out.f_blocks = BLOCKS;
+    out.f_bfree = BLOCKS;
+    out.f_bavail = BLOCKS;
+    out.f_files = BLOCKS;
+    out.f_ffree = BLOCKS;
     // SAFETY: the caller's promise; both types are the same on 64 bits.
     unsafe { (to as *mut statfs64).write_unaligned(out) };
     0
@@ -139,7 +154,8 @@ pub(super) fn dirent(entry: &Entry, next: u64) -> Vec<u8> {
         Kind::Symlink => DT_LNK,
         Kind::Socket => DT_SOCK,
     };
-    let (inode, next) = (entry.inode.to_ne_bytes(), next.to_ne_bytes());
+    let inode = entry.inode.to_ne_bytes();
+    let next = next.to_ne_bytes();
     let mut record = [&inode[..], &next, &(length as u16).to_ne_bytes(), &[kind], name].concat();
     record.resize(length, 0);
     record

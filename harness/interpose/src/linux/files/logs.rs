@@ -138,8 +138,10 @@ pub unsafe extern "C" fn read(fd: usize, into: usize, length: usize) -> isize {
 /// The arguments must be valid for this system call.
 pub unsafe fn syscall(caller: Option<Caller>, number: c_long, args: [usize; 6]) -> Option<isize> {
     LOGS.get()?;
-    let ([_, b, c, d, e, _], fd) = (args, args[0] as c_int);
-    let (is_node, is_outside) = (caller == Some(Caller::Node), caller.is_none());
+    let [_, b, c, d, e, _] = args;
+    let fd = args[0] as c_int;
+    let is_node = caller == Some(Caller::Node);
+    let is_outside = caller.is_none();
     // SAFETY: the caller's promise.
     unsafe {
         match number {

@@ -20,7 +20,8 @@ pub(super) fn modernise(number: c_long, args: [usize; 6]) -> (c_long, [usize; 6]
     let [a, b, c, d, ..] = args;
     #[cfg(target_arch = "x86_64")]
     {
-        let (link, create) = (AT_SYMLINK_NOFOLLOW as usize, O_CREAT | O_WRONLY | O_TRUNC);
+        let link = AT_SYMLINK_NOFOLLOW as usize;
+        let create = O_CREAT | O_WRONLY | O_TRUNC;
         match number {
             SYS_open => return (SYS_openat, [CWD, a, b, c, 0, 0]),
             SYS_creat => return (SYS_openat, [CWD, a, create as usize, b, 0, 0]),

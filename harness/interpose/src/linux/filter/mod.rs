@@ -145,7 +145,8 @@ fn load_program(rules: &[Vec<sock_filter>], flags: c_ulong) -> bool {
     let mut program = [&start[..], &rules.concat(), &[allow]].concat();
     let program = sock_fprog { len: program.len() as u16, filter: program.as_mut_ptr() };
     // Without the flag, some kernels slow the thread down with a speculation mitigation.
-    let (mode, flags) = (SECCOMP_SET_MODE_FILTER, flags | SECCOMP_FILTER_FLAG_SPEC_ALLOW);
+    let mode = SECCOMP_SET_MODE_FILTER;
+    let flags = flags | SECCOMP_FILTER_FLAG_SPEC_ALLOW;
     // SAFETY: the program outlives the call, in which the kernel copies it.
     unsafe {
         real(SYS_prctl, [PR_SET_NO_NEW_PRIVS as usize, 1, 0, 0, 0, 0]) == 0

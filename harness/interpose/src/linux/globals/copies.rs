@@ -51,18 +51,21 @@ impl Copies {
         while self.saved.len() <= from.max(to) {
             self.saved.push(self.initial.clone());
         }
-        let (outgoing, incoming) =
-            (self.saved[from].as_mut_ptr() as usize, self.saved[to].as_ptr());
-        let (mut rest, mut offset) = (&self.ranges[..], 0);
+        let outgoing = self.saved[from].as_mut_ptr() as usize;
+        let incoming = self.saved[to].as_ptr();
+        let mut rest = &self.ranges[..];
+        let mut offset = 0;
         // This runs at each turn, mostly unoptimised, so it calls nothing generic.
         while let [Range { start, end }, others @ ..] = rest {
-            let (place, size) = (*start as *mut libc::c_void, *end - *start);
+            let place = *start as *mut libc::c_void;
+            let size = *end - *start;
             // SAFETY: each copy is as long as all ranges, and no other thread of the run executes.
             unsafe {
                 libc::memcpy((outgoing + offset) as _, place, size);
                 libc::memcpy(place, (incoming as usize + offset) as _, size);
             }
-            (rest, offset) = (others, offset + size);
+            rest = others;
+            offset += size;
         }
     }
 }

@@ -58,7 +58,8 @@ impl Elf {
         unsimulated(|| {
             let path = if image.path.is_empty() { "/proc/self/exe" } else { &image.path };
             let file = File::open(path).ok()?;
-            let (size, fd) = (file.metadata().ok()?.len() as usize, file.as_raw_fd());
+            let size = file.metadata().ok()?.len() as usize;
+            let fd = file.as_raw_fd();
             // SAFETY: the mapping is new, has this size, and is never removed.
             let bytes = unsafe {
                 let start = libc::mmap(0 as _, size, libc::PROT_READ, libc::MAP_PRIVATE, fd, 0);
@@ -106,14 +107,19 @@ impl Elf {
         let (strings, _) = sections.get(table.sh_link as usize)?;
         let count = table.sh_size as usize / size_of::<Elf64_Sym>();
         let mut rest: &[Elf64_Sym] = self.table(table.sh_offset, count)?;
-        let (mut variables, mut parkers, mut anchor) = (Vec::new(), Vec::new(), None);
+        let mut variables = Vec::new();
+        let mut parkers = Vec::new();
+        let mut anchor = None;
         // An unoptimised iterator would take milliseconds over 100,000 symbols.
         while let [entry, others @ ..] = rest {
             rest = others;
-            let (kind, index) = (entry.st_info & 0xf, entry.st_shndx as usize);
-            let (value, size) = (entry.st_value, entry.st_size);
+            let kind = entry.st_info & 0xf;
+            let index = entry.st_shndx as usize;
+            let value = entry.st_value;
+            let size = entry.st_size;
             if kind == STT_OBJECT && size > 0 && index < sections.len() && sections[index].1 {
-                let (symbol, section) = (self.name(strings, entry.st_name)?, sections[index].0);
+                let symbol = self.name(strings, entry.st_name)?;
+                let section = sections[index].0;
                 let stored = match section.sh_type {
                     SHT_NOBITS => None,
                     _ => self.table(section.sh_offset + value - section.sh_addr, size as usize),

@@ -125,7 +125,8 @@ pub fn switch_to(owner: Owner) {
     for (_, copies) in groups {
         copies.switch(previous.index(), owner.index());
     }
-    let (from, to) = (previous.index_of_all(), owner.index_of_all());
+    let from = previous.index_of_all();
+    let to = owner.index_of_all();
     if let Some((copies, environments, generators)) = all
         && from != to
     {

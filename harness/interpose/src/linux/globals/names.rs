@@ -27,7 +27,9 @@ impl<'a> Iterator for Segments<'a> {
     type Item = &'a str;
 
     fn next(&mut self) -> Option<&'a str> {
-        let (bytes, mut at, mut length) = (self.rest.as_bytes(), 0, 0_usize);
+        let bytes = self.rest.as_bytes();
+        let mut at = 0;
+        let mut length = 0_usize;
         // In v0: namespaces, disambiguators, back references, and closures, which have no name.
         while !matches!(bytes.get(at)?, b'1'..=b'9') {
             at += match bytes[at] {
@@ -38,7 +40,8 @@ impl<'a> Iterator for Segments<'a> {
             };
         }
         while let digit @ b'0'..=b'9' = *bytes.get(at)? {
-            (length, at) = (length.checked_mul(10)? + usize::from(digit - b'0'), at + 1);
+            length = length.checked_mul(10)? + usize::from(digit - b'0');
+            at += 1;
         }
         at += usize::from(!self.is_legacy && bytes[at] == b'_');
         let segment;

@@ -59,7 +59,8 @@ pub(super) fn find(
     check_names(&program.variables, sharing)?;
     let heap = Heap::outside(images);
     let is_shared = |path: &str| sharing.names.iter().any(|name| is_named(path, name));
-    let (mut private, mut in_use) = (Vec::new(), Vec::new());
+    let mut private = Vec::new();
+    let mut in_use = Vec::new();
     let mut take = |name: &str, memory: Range<usize>| {
         // A process with its own table of `parking_lot` starts without one.
         if is_below(name, "parking_lot_core") || !heap.is_used_by(&memory) {
@@ -69,9 +70,11 @@ pub(super) fn find(
         }
     };
     for section in &program.data {
-        let (mut at, mut follows_private) = (section.start, false);
+        let mut at = section.start;
+        let mut follows_private = false;
         for variable in program.variables.iter().filter(|it| section.contains(&it.memory.start)) {
-            let (name, memory) = (name_of(variable), &variable.memory);
+            let name = name_of(variable);
+            let memory = &variable.memory;
             let is_private = !(belongs_to_simulation(name)
                 || is_shared(name)
                 || sharing.parking_lot && is_below(name, "parking_lot_core")
@@ -86,7 +89,8 @@ pub(super) fn find(
             if is_private {
                 take(name, memory.clone());
             }
-            (at, follows_private) = (at.max(memory.end), is_private);
+            at = at.max(memory.end);
+            follows_private = is_private;
         }
         if at < section.end && !is_shared(C) {
             take(C, at..section.end);

@@ -109,7 +109,8 @@ unsafe extern "C" fn sigaction(
     if is_fixed || !(1..=libc::SIGRTMAX()).contains(&signal) {
         return to_libc(fail(libc::EINVAL)) as c_int;
     }
-    let (mut actions, key) = (actions(), (globals::current().process, signal));
+    let mut actions = actions();
+    let key = (globals::current().process, signal);
     // SAFETY: each pointer is null or valid, and an action of zeros is the default one.
     unsafe {
         let previous = actions.get(&key).copied().unwrap_or(zeroed());
@@ -126,8 +127,10 @@ unsafe extern "C" fn sigaction(
 unsafe extern "C" fn signal(signal: c_int, handler: sighandler_t) -> sighandler_t {
     // SAFETY: zeros are a valid action, and the caller vouches for the handler.
     unsafe {
-        let (mut new, mut old): (libc::sigaction, libc::sigaction) = (zeroed(), zeroed());
-        (new.sa_sigaction, new.sa_flags) = (handler, libc::SA_RESTART);
+        let mut new: libc::sigaction = zeroed();
+        let mut old: libc::sigaction = zeroed();
+        new.sa_sigaction = handler;
+        new.sa_flags = libc::SA_RESTART;
         if sigaction(signal, &new, &mut old) == 0 { old.sa_sigaction } else { libc::SIG_ERR }
     }
 }
@@ -156,7 +159,8 @@ pub fn terminate() -> Disposition {
                 transmute::<sighandler_t, extern "C" fn(c_int)>(handler)(libc::SIGTERM);
             } else {
                 type Handler = extern "C" fn(c_int, *mut siginfo_t, *mut libc::ucontext_t);
-                let (mut info, mut context): (siginfo_t, _) = (zeroed(), zeroed());
+                let mut info: siginfo_t = zeroed();
+                let mut context = zeroed();
                 info.si_signo = libc::SIGTERM;
                 transmute::<sighandler_t, Handler>(handler)(libc::SIGTERM, &mut info, &mut context);
             }

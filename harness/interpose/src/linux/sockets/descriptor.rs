@@ -30,7 +30,8 @@ pub(super) unsafe fn call(
             libc::SYS_statx => sockets.status(fd).map(|status| {
                 let to = e as *mut libc::statx;
                 to.write_bytes(0, 1);
-                ((*to).stx_mask, (*to).stx_mode) = (libc::STATX_BASIC_STATS, status.mode as u16);
+                (*to).stx_mask = libc::STATX_BASIC_STATS;
+                (*to).stx_mode = status.mode as u16;
                 0
             }),
             libc::SYS_lseek | libc::SYS_pread64 | libc::SYS_pwrite64 => error(libc::ESPIPE),

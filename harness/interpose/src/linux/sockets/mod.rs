@@ -150,7 +150,9 @@ unsafe fn socket_call(
     args: [usize; 6],
 ) -> Option<Result<usize>> {
     let [fd, b, c, d, e, _] = args;
-    let (fd, level, name) = (fd as Fd, b as c_int, c as c_int);
+    let fd = fd as Fd;
+    let level = b as c_int;
+    let name = c as c_int;
     // SAFETY: each pointer has the type and length that its system call prescribes.
     let done = unsafe {
         match number {

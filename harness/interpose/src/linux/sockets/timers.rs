@@ -70,7 +70,8 @@ pub(super) unsafe fn alarm(
     number: c_long,
     args: [usize; 6],
 ) -> Option<Result<usize>> {
-    let ([_, b, c, d, ..], id) = (args, args[0] as c_int);
+    let [_, b, c, d, ..] = args;
+    let id = args[0] as c_int;
     // SAFETY: each pointer has the type that its system call prescribes.
     let set = |alarm, new, old, unit| unsafe {
         let value = sockets.set_alarm(alarm, read(new, unit)?.value)?;

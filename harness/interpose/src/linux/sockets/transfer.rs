@@ -15,7 +15,9 @@ pub(super) unsafe fn call(
     args: [usize; 6],
 ) -> Option<Result<usize>> {
     let [fd, b, c, d, e, f] = args;
-    let (fd, count, flags) = (fd as Fd, c as u32 as usize, d as c_int);
+    let fd = fd as Fd;
+    let count = c as u32 as usize;
+    let flags = d as c_int;
     let receive = |parts: &mut [IoSliceMut], flags| sockets.receive(fd, parts, flags);
     // SAFETY: each pointer has the type and length that its system call prescribes.
     Some(unsafe {
@@ -130,7 +132,8 @@ unsafe fn receive_message(
         let received = receive(&mut parts, flags)?;
         message.msg_flags = if received.truncated > 0 { libc::MSG_TRUNC } else { 0 };
         message.msg_controllen = 0;
-        let (sender, length) = (message.msg_name as usize, &raw mut message.msg_namelen as usize);
+        let sender = message.msg_name as usize;
+        let length = &raw mut message.msg_namelen as usize;
         Ok(report(&received, flags, sender, length))
     }
 }
@@ -176,7 +179,8 @@ mod tests {
 
     /// Gives `recvmmsg` four buffers of two bytes, and describes the messages that it returns.
     fn batch(recvmmsg: impl FnOnce(&mut [mmsghdr]) -> usize) -> Vec<String> {
-        let (mut buffers, mut senders) = ([[0_u8; 2]; 4], [[0_u8; 32]; 4]);
+        let mut buffers = [[0_u8; 2]; 4];
+        let mut senders = [[0_u8; 32]; 4];
         let mut parts = buffers
             .each_mut()
             .map(|buffer| iovec { iov_base: buffer.as_mut_ptr().cast(), iov_len: 2 });
@@ -184,8 +188,10 @@ mod tests {
         let mut messages: [mmsghdr; 4] = unsafe { std::mem::zeroed() };
         for ((message, part), sender) in messages.iter_mut().zip(&mut parts).zip(&mut senders) {
             let header = &mut message.msg_hdr;
-            (header.msg_iov, header.msg_iovlen) = (part, 1);
-            (header.msg_name, header.msg_namelen) = (sender.as_mut_ptr().cast(), 32);
+            header.msg_iov = part;
+            header.msg_iovlen = 1;
+            header.msg_name = sender.as_mut_ptr().cast();
+            header.msg_namelen = 32;
         }
         let describe = (0..recvmmsg(&mut messages)).map(|nth| {
             let mmsghdr { msg_hdr: header, msg_len } = messages[nth];
@@ -203,14 +209,16 @@ mod tests {
             socket.send_to(datagram, address).unwrap();
         }
         let linux = batch(|messages| {
-            let (fd, at) = (socket.as_raw_fd(), messages.as_mut_ptr());
+            let fd = socket.as_raw_fd();
+            let at = messages.as_mut_ptr();
             // SAFETY: `batch` passes four valid messages.
             unsafe {
                 libc::recvmmsg(fd, at, 4, libc::MSG_WAITFORONE, std::ptr::null_mut()) as usize
             }
         });
 
-        let (mut queue, mut waits) = (DATAGRAMS.into_iter(), Vec::new());
+        let mut queue = DATAGRAMS.into_iter();
+        let mut waits = Vec::new();
         let mut receive = |parts: &mut [IoSliceMut], flags| {
             waits.push(flags & libc::MSG_DONTWAIT == 0);
             let mut datagram = queue.next().map_or_else(|| error(libc::EAGAIN), Ok)?;

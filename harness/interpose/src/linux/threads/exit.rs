@@ -36,7 +36,8 @@ unsafe extern "C" fn at_exit(handler: Handler, argument: usize, library: usize) 
 /// Runs the `atexit` handlers of the current process, the newest first.
 pub fn run_exit_handlers() {
     let next = || {
-        let (process, mut all) = (scheduler().map(|_| globals::current().process)?, handlers());
+        let process = scheduler().map(|_| globals::current().process)?;
+        let mut all = handlers();
         let newest = all.iter().rposition(|(owner, ..)| *owner == process)?;
         Some(all.remove(newest))
     };

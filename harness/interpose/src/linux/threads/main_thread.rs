@@ -47,7 +47,8 @@ pub fn spawn_local(work: impl FnOnce() + 'static) {
 impl MainThread {
     /// Starts a thread that waits for jobs.
     pub fn start() -> MainThread {
-        let (shared, seed): (&Shared, _) = (Box::leak(Box::default()), random::draw());
+        let shared: &Shared = Box::leak(Box::default());
+        let seed = random::draw();
         let serve = move || {
             // SAFETY: the baton is never freed.
             unsafe { shared.baton.begin() };

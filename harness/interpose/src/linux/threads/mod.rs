@@ -117,7 +117,8 @@ fn sleep_for(time: Option<Duration>) -> Option<isize> {
 /// The arguments must be valid for `futex`.
 unsafe fn futex(args: [usize; 6]) -> Option<isize> {
     let [key, operation, value, timeout, ..] = args;
-    let (operation, value) = (operation as c_int, value as u32);
+    let operation = operation as c_int;
+    let value = value as u32;
     let command = operation & !(libc::FUTEX_PRIVATE_FLAG | libc::FUTEX_CLOCK_REALTIME);
     match command {
         libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET => {

@@ -95,7 +95,8 @@ unsafe extern "C" fn create(
         let Some(scheduler) = scheduler() else {
             return (LIBC.create)(id, attributes, start, argument);
         };
-        let (thread, seed) = (Thread::new(), random::draw());
+        let thread = Thread::new();
+        let seed = random::draw();
         let launch = Launch { thread: thread.clone(), seed, enter: None, start, argument };
         let launch = Box::into_raw(Box::new(launch));
         let error = (LIBC.create)(id, attributes, helper, launch.cast());

@@ -28,7 +28,8 @@ impl Tracee {
 
     /// The same as a list, each with the id of its timer if it has one.
     pub fn queued_signals(self, of_process: bool) -> io::Result<Vec<(c_int, Option<c_int>)>> {
-        let (mut queued, mut info): (_, Info) = (Vec::new(), [0; 32]);
+        let mut queued = Vec::new();
+        let mut info: Info = [0; 32];
         for offset in 0u64.. {
             // A `ptrace_peeksiginfo_args` for one entry.
             let wanted = [offset, u64::from(of_process) | 1 << 32];
@@ -56,7 +57,8 @@ impl Tracee {
         signal: c_int,
         (timer, value): (c_int, i64),
     ) -> io::Result<()> {
-        let (mut info, [low, high]): (Info, _) = ([0; 32], [value, value >> 32].map(|it| it as _));
+        let mut info: Info = [0; 32];
+        let [low, high] = [value, value >> 32].map(|it| it as _);
         info[..8].copy_from_slice(&[signal, 0, SI_TIMER, 0, timer, 0, low, high]);
         // SAFETY: the kernel only reads `info`.
         let sent = unsafe {

@@ -26,7 +26,8 @@ pub fn main(mut arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
     let broker = Arc::new(Broker { queue: Mutex::new(queue), filled: Condvar::new() });
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
     for (client, stream) in (0..).zip(listener.incoming()) {
-        let (broker, stream) = (Arc::clone(&broker), stream?);
+        let broker = Arc::clone(&broker);
+        let stream = stream?;
         thread::spawn(move || {
             let served = broker.serve(client, &stream);
             broker.queue().leave(client);

@@ -106,7 +106,8 @@ impl Queue {
     }
 
     pub fn count(&self) -> Count {
-        let (waiting, taken) = (self.waiting.len() as u64, self.taken.len() as u64);
+        let waiting = self.waiting.len() as u64;
+        let taken = self.taken.len() as u64;
         Count { waiting, taken, acknowledged: self.last - waiting - taken }
     }
 }

@@ -48,7 +48,8 @@ impl Engine for Mosquitto {
     }
 
     fn command(site: &Site) -> io::Result<Command> {
-        let (port, data) = (site.port, site.data.display());
+        let port = site.port;
+        let data = site.data.display();
         let saves = site.options.choice("autosave_interval");
         let settings = format!(
             "listener {port} 127.0.0.1\nallow_anonymous true\npersistence true\n\

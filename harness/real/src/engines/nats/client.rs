@@ -70,7 +70,8 @@ impl Client for Connection {
     /// the message meanwhile, so only the first one to get it can be sure.
     async fn acknowledge(&mut self, messages: &[Delivery]) -> io::Result<Vec<bool>> {
         let nats = self.context.client();
-        let confirmed = messages.iter().map(|message| nats.request(message.handle.clone(), "+ACK".into()));
+        let confirmed =
+            messages.iter().map(|message| nats.request(message.handle.clone(), "+ACK".into()));
         try_join_all(confirmed).await.map_err(io::Error::other)?;
         Ok(messages.iter().map(|message| !self.again.contains(&message.handle)).collect())
     }
@@ -84,7 +85,8 @@ impl Client for Connection {
 
     async fn count(&mut self) -> io::Result<Count> {
         let info = self.consumer.get_info().await.map_err(io::Error::other)?;
-        let (waiting, taken) = (info.num_pending, info.num_ack_pending as u64);
+        let waiting = info.num_pending;
+        let taken = info.num_ack_pending as u64;
         // Numbers of the stream begin with 1, and nothing is removed from it.
         let delivered = info.delivered.stream_sequence;
         Ok(Count { waiting, taken, acknowledged: delivered.saturating_sub(taken) })

@@ -50,7 +50,8 @@ impl Engine for Nats {
             "2m" => String::new(),
             sync => format!("sync_interval: \"{sync}\""),
         };
-        let (port, data) = (site.port, site.data.display());
+        let port = site.port;
+        let data = site.data.display();
         let file = site.data.join("nats.conf");
         let text = format!(
             "listen: \"127.0.0.1:{port}\"\njetstream {{\nstore_dir: \"{data}\"\n{sync}\n}}\n"

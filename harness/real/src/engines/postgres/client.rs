@@ -102,7 +102,8 @@ impl Client for Connection {
             sleep(LOOKS_AGAIN).await;
         }
         let delivery = |row: &tokio_postgres::Row| {
-            let (place, id): (i64, i64) = (row.get(0), row.get(1));
+            let place: i64 = row.get(0);
+            let id: i64 = row.get(1);
             let message = Message { id: id as u64, key: row.get(2), value: row.get(3) };
             Delivery { message, handle: place.to_string() }
         };
@@ -120,7 +121,9 @@ impl Client for Connection {
     async fn count(&mut self) -> io::Result<Count> {
         let row = self.client.query_one(COUNT, &[]).await.map_err(io::Error::other)?;
         let number = |column: usize| row.get::<_, i64>(column) as u64;
-        let (open, acknowledged, taken) = (number(0), number(1), number(2));
+        let open = number(0);
+        let acknowledged = number(1);
+        let taken = number(2);
         Ok(Count { waiting: open - taken, taken, acknowledged })
     }
 

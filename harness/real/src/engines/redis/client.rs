@@ -116,7 +116,8 @@ impl Client for Connection {
     }
 
     async fn take(&mut self, most: usize) -> io::Result<Vec<Delivery>> {
-        let (most, patience) = (most.to_string(), PATIENCE.as_millis().to_string());
+        let most = most.to_string();
+        let patience = PATIENCE.as_millis().to_string();
         loop {
             let after = if self.may_have_old { "0" } else { ">" };
             let group = ["XREADGROUP", "GROUP", GROUP, CONSUMER, "COUNT", &most];

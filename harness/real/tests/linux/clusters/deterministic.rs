@@ -140,7 +140,8 @@ pub fn clocks_jump_and_drift_by_the_given_amounts() {
     ];
     for (host, from, to, passed, advanced) in expected {
         let readings = printed(&log, host, "clock");
-        let (before, after) = (readings[from], readings[to]);
+        let before = readings[from];
+        let after = readings[to];
         for error in [after.0 - before.0 - passed, after.1 - before.1 - advanced] {
             assert!(error.abs() < SCRIPT_WITHIN, "{host}, {from} to {to}: {readings:?}");
         }

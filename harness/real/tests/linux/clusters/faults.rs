@@ -47,7 +47,8 @@ pub fn a_partition_isolates_the_leader_with_its_client_and_heals() {
     assert_eq!(recorded.faults[0].place, "n1 <-> n2, n3");
     assert!(recorded.faults[0].effects[0].starts_with("packets dropped: "));
     assert_eq!(affected(&recorded), [true, false, false]);
-    let (c1, c2) = (log(&recorded, "c1"), log(&recorded, "c2"));
+    let c1 = log(&recorded, "c1");
+    let c2 = log(&recorded, "c2");
     assert!(c1.contains("during n1") && !c1.contains("during n2"), "{c1}");
     assert!(c2.contains("during n2") && !c2.contains("during n1"), "{c2}");
     assert!(recorded.history.last().is_some_and(|last| last.is_ok()), "c1 reaches n2 again");
@@ -102,7 +103,8 @@ pub fn a_crash_resets_and_a_lost_machine_is_silent_and_empty() {
     assert_eq!(recorded.faults[0].effects, ["n2 was killed"]);
     assert_eq!(recorded.faults[1].effects, ["n3 was powered off", "n3 lost its disk"]);
     assert!(recorded.faults[2].effects.is_empty(), "n2 was down already");
-    let (n2, n3) = (log(&recorded, "n2"), log(&recorded, "n3"));
+    let n2 = log(&recorded, "n2");
+    let n3 = log(&recorded, "n3");
     assert!(n2.ends_with("restarted\nstarts: 2 2 2\n"), "{n2}");
     assert!(n3.ends_with("restarted\nstarts: 1 1 1\n"), "{n3}");
     assert!(recorded.ended.is_empty() && recorded.not_ready.is_empty());
@@ -183,8 +185,11 @@ pub fn exits_are_reported_and_only_a_supervisor_restarts() {
         "echo >> starts; until rm quit 2> /dev/null; do sleep 0.02; done; exit 3".into();
     fixture.role().ready = None;
     let mut worker = fixture.role().clone();
-    (worker.name, worker.count, worker.restart_ns) = ("worker".into(), 1, Some(200 * MS));
-    (worker.leads, worker.setup) = (None, None);
+    worker.name = "worker".into();
+    worker.count = 1;
+    worker.restart_ns = Some(200 * MS);
+    worker.leads = None;
+    worker.setup = None;
     fixture.spec.roles.push(worker);
     fixture.script(
         "n1",
@@ -201,7 +206,8 @@ pub fn exits_are_reported_and_only_a_supervisor_restarts() {
 pub fn an_exit_is_the_effect_of_a_command_only_until_a_second_after_it() {
     let mut fixture = Fixture::new();
     fixture.role().start = "until [ -e quit ]; do sleep 0.02; done; exit 3".into();
-    (fixture.role().ready, fixture.role().count) = (None, 4);
+    fixture.role().ready = None;
+    fixture.role().count = 4;
     fixture.script("n2", "sleep 1.5; touch quit; sleep 600");
     fixture.script("n3", "(sleep 0.1; touch quit) &");
     fixture.script("n4", "(sleep 3; touch quit) &");

@@ -84,7 +84,8 @@ pub fn a_client_that_breaks_the_protocol_is_reported() {
     fixture.fails_with(&[r#"printed `hello` instead of {"protocol":1}"#]);
 
     let mut fixture = impatient();
-    (fixture.role().ready, fixture.role().leads) = (None, None);
+    fixture.role().ready = None;
+    fixture.role().leads = None;
     fixture.on_request(r#"echo '{"type":"fail","error":"read-only"}'; continue"#);
     fixture.fails_with(&["no write was acknowledged within 2s", "`add` failed: read-only"]);
     fixture.spec.client.run = "sleep 600".into();
@@ -93,7 +94,8 @@ pub fn a_client_that_breaks_the_protocol_is_reported() {
 
 pub fn a_client_that_never_answers_is_reported_after_three_timeouts() {
     let mut fixture = Fixture::new();
-    (fixture.plan.timeout_ns, fixture.spec.client.count) = (1000 * MS, 1);
+    fixture.plan.timeout_ns = 1000 * MS;
+    fixture.spec.client.count = 1;
     let count = r#"echo >> "$RUN/tries"; n=$(wc -l < "$RUN/tries"); echo "try $n" >&2"#;
     // An answer starts the count again.
     let fail = r#"[ "$n" != 3 ] || { echo '{"type":"fail"}'; continue; }"#;

@@ -64,7 +64,9 @@ fn is_sink(operator: &OperatorPlan) -> bool {
 
 /// An idempotent sink leaves no trace of what it drops, so the claims of the strategies decide.
 fn deduplicating_reader(case: &Comparison) -> Option<Reader> {
-    let (run, plan, systems) = (case.run, &case.run.plan, &case.run.plan.systems);
+    let run = case.run;
+    let plan = &case.run.plan;
+    let systems = &case.run.plan.systems;
     let repeats_to_sink = |id: OperatorId| {
         let operator = systems.operator(id);
         let edges = operator.outputs.iter().map(|edge| systems.edge(*edge));
@@ -110,7 +112,8 @@ fn restarts(reference: &RunLog) -> Option<Restarts> {
 
 /// A growing lag is not enough: windows and idle branches cause it too. Something must be full.
 fn overload(case: &Comparison) -> Option<Overload> {
-    let (reference, systems) = (case.reference, &case.reference.plan.systems);
+    let reference = case.reference;
+    let systems = &case.reference.plan.systems;
     let (node, cpu_ns) = busiest(reference).filter(|_| case.reference_facts.overloaded)?;
     let is_too_busy = cpu_ns > systems.workload.end_at;
     let waited = longest_wait(reference).max(source_lag(reference));
@@ -151,7 +154,8 @@ fn longest_wait(run: &RunLog) -> Nanos {
 /// The outputs that arrive after the last input, and later than windows, commits and links explain,
 /// by an eighth of the stream.
 fn held_back(reference: &RunLog) -> Option<HeldBack> {
-    let (plan, systems) = (&reference.plan, &reference.plan.systems);
+    let plan = &reference.plan;
+    let systems = &reference.plan.systems;
     let merges = systems.instances.iter().any(|instance| {
         instance.inputs.len() > 1 && systems.operator(instance.operator).operator().is_some()
     });
@@ -201,7 +205,8 @@ fn free_restore(run: &RunLog) -> BTreeSet<String> {
 }
 
 fn claims_unbounded(reference: &RunLog) -> bool {
-    let (plan, systems) = (&reference.plan, &reference.plan.systems);
+    let plan = &reference.plan;
+    let systems = &reference.plan.systems;
     tasks(systems).any(|id| {
         let inputs = &systems.operator(id).inputs;
         let answer = plan.claim(id, &undisturbed(systems, id));
@@ -212,7 +217,8 @@ fn claims_unbounded(reference: &RunLog) -> bool {
 
 /// What the checkpoints of operators with state contain, if any were sent.
 fn checkpoints(reference: &RunLog) -> BTreeSet<Checkpoints> {
-    let (plan, systems) = (&reference.plan, &reference.plan.systems);
+    let plan = &reference.plan;
+    let systems = &reference.plan.systems;
     let is_sent = reference.nodes.iter().any(|node| node.log.traffic.bytes(Cause::State) > 0);
     let has_state = |id: &OperatorId| {
         systems.operator(*id).state_bytes > 0 || undisturbed(systems, *id).span != Span::Stateless

@@ -15,7 +15,8 @@ use std::collections::BTreeSet;
 /// `None` unless the faults are those of an aimed swarm.
 pub fn coverage(config: &RunConfig, case: &Comparison) -> Option<RunCoverage> {
     let Pairs { points, kinds } = Pairs::of(config, config.aimed_swarm()?);
-    let (run, plan) = (case.run, &case.run.plan);
+    let run = case.run;
+    let plan = &case.run.plan;
     let is_own = |node: &NodeId| MachinePoints::of(config, plan, *node).is_own;
     let own = (0..).map(NodeId).zip(&run.nodes).filter(|(node, _)| is_own(node));
     let marks = own.flat_map(|(_, node)| &node.log.marks);

@@ -76,7 +76,8 @@ impl Reached {
 pub fn failovers(run: &RunLog, faults: &[FaultFacts]) -> Vec<Failover> {
     let complete = Reached::of(run, "pair-complete");
     let kills = faults.iter().filter(|fault| fault.kind.kills()).map(|fault| {
-        let (node, hit) = (fault.node, fault.hit);
+        let node = fault.node;
+        let hit = fault.hit;
         let instance = run.plan.systems.node(node).instance;
         Failover {
             fault: hit.fault,

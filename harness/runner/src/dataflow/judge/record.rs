@@ -34,7 +34,8 @@ pub fn record_with(
     run: &RunLog,
     (reference, reference_facts): (&RunLog, &ReferenceFacts),
 ) -> Record {
-    let (scenario, case) = (context.scenario, context.case);
+    let scenario = context.scenario;
+    let case = context.case;
     let comparison = Comparison::new(run, reference, reference_facts);
     let verdict = checkers::judge(&comparison);
     let config = &case.config;

@@ -16,7 +16,8 @@ pub fn reason(run: &RunLog, reference: &RunLog) -> Option<String> {
 
 /// The same of one run, which the sentence calls `name`.
 pub fn of(name: &str, run: &RunLog) -> Option<String> {
-    let (systems, limits) = (&run.plan.systems, &run.plan.limits);
+    let systems = &run.plan.systems;
+    let limits = &run.plan.limits;
     let stopped = format!("{name} was stopped at {}", seconds(run.length_ns));
     let (cause, hint) = match run.exceeded()? {
         Exceeded::Memory(part) => {
@@ -49,11 +50,13 @@ pub fn of(name: &str, run: &RunLog) -> Option<String> {
             (cause, "give the faults a shorter `for`, or use fewer tuples")
         }
         Exceeded::TuplesOfEdge(operator) => {
-            let (name, limit) = (&systems.operator(operator).name, limits.tuples_of_edge);
+            let name = &systems.operator(operator).name;
+            let limit = limits.tuples_of_edge;
             (format!("`{name}` sent more than {limit} tuples down one edge"), FEWER_OUTPUTS)
         }
         Exceeded::Outputs(node, TooManyOutputs::AtOnce) => {
-            let (name, limit) = (&systems.operator_of(node).name, limits.outputs_at_once);
+            let name = &systems.operator_of(node).name;
+            let limit = limits.outputs_at_once;
             let cause = format!("`{name}` has more than {limit} outputs at once");
             (cause, "use fewer tuples or a shorter window")
         }

@@ -13,7 +13,8 @@ use std::collections::BTreeSet;
 /// two checkpoints through. Where bandwidth is limited, also to move the largest state of the run
 /// twice, behind everything that waited.
 pub fn pair_timeout(run: &RunLog) -> Nanos {
-    let (plan, settings) = (&run.plan, &run.plan.systems.settings);
+    let plan = &run.plan;
+    let settings = &run.plan.systems.settings;
     let cycle =
         settings.join_after() + settings.interval + plan.longest_save_ns() + plan.restart_delay_ns;
     let largest = run.nodes.iter().map(|node| node.log.largest_bytes).max().unwrap_or(0);
@@ -66,7 +67,8 @@ pub fn is_out_of_time(run: &RunLog) -> bool {
     if run.ended != Ended::Stuck {
         return false;
     }
-    let (plan, limit) = (&run.plan, run.plan.drain_within_ns);
+    let plan = &run.plan;
+    let limit = run.plan.drain_within_ns;
     let mut seen = BTreeSet::new();
     let new = run.deliveries.iter().filter(|output| seen.insert(output.semantic));
     let emitted = run.nodes.iter().map(|node| node.log.flow.emitted_at).filter(|at| *at > 0);

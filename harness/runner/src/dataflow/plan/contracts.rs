@@ -23,7 +23,8 @@ pub(super) fn agree(
     assigned: &Assignment,
     seed: Seed,
 ) -> EdgeContract {
-    let (sender, receiver) = (plan.operator(from), plan.operator(to));
+    let sender = plan.operator(from);
+    let receiver = plan.operator(to);
     let region = |operator: &OperatorPlan| plan.instance(operator.instances[0]).region;
     let internal = region(sender).is_some() && region(sender) == region(receiver);
     let is_task = |operator: &OperatorPlan| matches!(operator.role, OperatorRole::Task(_));

@@ -76,7 +76,9 @@ impl LinkFault {
             return None;
         };
         let draws = planned.draws.unwrap_or(number as u64);
-        let (from, to, pairs) = (lasts.start, lasts.end, pairs.clone());
+        let from = lasts.start;
+        let to = lasts.end;
+        let pairs = pairs.clone();
         Some(LinkFault { fault: number, draws, from, to, pairs, effect })
     }
 

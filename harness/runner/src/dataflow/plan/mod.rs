@@ -280,8 +280,8 @@ impl RunPlan {
     /// What the strategy of an operator claims in a situation.
     pub fn claim(&self, operator: OperatorId, situation: &Situation) -> Answer {
         let strategy = self.strategy(operator);
-        let (planned, spec) =
-            (self.systems.operator(operator), &self.systems.graph.operators[operator.index()]);
+        let planned = self.systems.operator(operator);
+        let spec = &self.systems.graph.operators[operator.index()];
         let is_window = spec.kind.reads_watermarks && spec.kind.emits_records;
         match planned.operator() {
             _ if is_window && self.systems.instance(planned.instances[0]).inputs.len() > 1 => {

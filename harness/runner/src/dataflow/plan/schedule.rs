@@ -128,7 +128,9 @@ fn trigger(plan: &Plan, at: &FaultAt) -> Option<Trigger> {
             (nodes, Awaited::Point { name: name.clone(), nth }, text)
         }
         FaultAt::Address { node, incarnation, handler, effect } => {
-            let (incarnation, handler, effect) = (*incarnation, *handler, *effect);
+            let incarnation = *incarnation;
+            let handler = *handler;
+            let effect = *effect;
             // The address as traces write it.
             let text = format!("{node} #{incarnation}.{handler}, before effect {effect}");
             (nodes(plan, node), Awaited::Address { incarnation, handler, effect }, text)
@@ -170,7 +172,8 @@ fn places(plan: &Plan, place: &FaultPlace) -> Vec<PlannedPlace> {
         }
     };
     let name = format!("{from} {} {to}", if both { "<->" } else { "->" });
-    let (from, to) = (nodes(plan, from), nodes(plan, to));
+    let from = nodes(plan, from);
+    let to = nodes(plan, to);
     let pairs = from.iter().flat_map(|from| to.iter().map(|to| (*from, *to)));
     let mut pairs: Vec<_> = pairs.filter(|(from, to)| from != to).collect();
     if both {

@@ -238,7 +238,8 @@ fn add_edges(
             let found = plan.operators.iter().position(|operator| operator.name == name);
             OperatorId(found.expect("connections name vertices") as u16)
         };
-        let (from, to) = (find(connection.from), find(connection.to));
+        let from = find(connection.from);
+        let to = find(connection.to);
         let edge = EdgeId(plan.edges.len() as u16);
         let contract = contracts::agree(plan, from, to, config, assigned, seed);
         plan.edges.push(EdgePlan {
@@ -261,7 +262,8 @@ fn add_edges(
                     continue;
                 }
                 let channel = ChannelId(plan.channels.len() as u16);
-                let (from, to) = (*sender, *receiver);
+                let from = *sender;
+                let to = *receiver;
                 plan.channels.push(ChannelPlan { edge, from, to, streams: Vec::new() });
                 plan.instances[sender.index()].outputs.push(channel);
                 plan.instances[receiver.index()].inputs.push(channel);

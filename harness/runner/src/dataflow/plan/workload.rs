@@ -33,7 +33,8 @@ pub fn build(config: &RunConfig, seed: Seed) -> Workload {
     let replayable = config.cluster.source.replayable;
     let inputs = Vec::with_capacity(payloads.len());
     let mut workload = Workload { inputs, symbols, end_at, replayable, ..Workload::default() };
-    let (mut sources, mut watermarks) = (Sources::new(config), Watermarks::new(config));
+    let mut sources = Sources::new(config);
+    let mut watermarks = Watermarks::new(config);
     let has_sources = sources.0.len() > 1;
     let has_partitions = sources.0.iter().any(|source| source.partitions > 1);
     let mut add = |scheduled, payload, (source, partition): Partition| {
@@ -110,8 +111,10 @@ enum Activity {
 
 impl Watermarks {
     fn new(config: &RunConfig) -> Watermarks {
-        let (source, graph) = (&config.cluster.source, &config.graph);
-        let (every, idle_timeout) = (source.watermark_every.ns(), source.idle_timeout.ns());
+        let source = &config.cluster.source;
+        let graph = &config.graph;
+        let every = source.watermark_every.ns();
+        let idle_timeout = source.idle_timeout.ns();
         let operators = (0..).map(OperatorId).zip(&graph.operators);
         let sources = operators.filter(|(_, spec)| spec.inputs.is_empty());
         let sources = sources.zip(partition_periods(config));

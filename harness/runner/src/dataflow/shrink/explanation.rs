@@ -23,7 +23,8 @@ pub fn describe(case: &Case, record: &Record, log: &RunLog) -> Description {
 
 /// The pipeline, its input and the claim.
 fn setting(case: &Case, log: &RunLog, record: &Record) -> Vec<String> {
-    let (config, systems) = (&case.config, &log.plan.systems);
+    let config = &case.config;
+    let systems = &log.plan.systems;
     let name = |operator: usize| systems.operators[operator].name.as_str();
     let edges = systems.edges.iter().map(|edge| (edge.from.index(), edge.to.index()));
     let edges: Vec<(usize, usize)> = edges.collect();

@@ -54,7 +54,8 @@ fn settings(trials: &mut Trials) -> Option<()> {
 }
 
 fn smaller_pipelines(trials: &mut Trials) -> Option<()> {
-    let (config, mut tree) = (best(trials).clone(), best_tree(trials));
+    let config = best(trials).clone();
+    let mut tree = best_tree(trials);
     for pipeline in pipelines::ALL {
         if let Some(candidate) = moved(&tree, &config, pipeline)
             && shows(trials, &candidate)?

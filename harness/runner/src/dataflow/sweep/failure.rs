@@ -79,7 +79,8 @@ pub fn as_faults(
     let node = systems.node(address.node);
     let instance = systems.instance(node.instance);
     let operator = systems.operator(instance.operator).name.clone();
-    let (index, replica) = (instance.index, node.replica);
+    let index = instance.index;
+    let replica = node.replica;
     let target = Target { operator: operator.clone(), instance: index, replica: Some(replica) };
     let machine = LinkEnd { operator, instance: Some(index), replica: Some(replica) };
     let fault = FaultConfig {

@@ -70,7 +70,8 @@ impl SweepContext {
         let reference = ReferenceRun::run(&Rc::new(RunPlan::reference(config, Seed(seed))));
         let systems = &reference.log.plan.systems;
         let victims = faults.victims(systems);
-        let (mut extra, mut planned) = (Vec::new(), BTreeMap::new());
+        let mut extra = Vec::new();
+        let mut planned = BTreeMap::new();
         for (kinds, first_of_two) in [(&faults.first, true), (&faults.last, false)] {
             for template in templates(&victims, kinds) {
                 let start = extra.len();

@@ -55,7 +55,8 @@ impl Faults {
             _ => (0..FAULTS.len()).filter(|kind| kinds.contains(&FAULTS[*kind])).collect(),
         };
         let default = Faults::default();
-        let (first, last) = (numbers(first, default.first), numbers(last, default.last));
+        let first = numbers(first, default.first);
+        let last = numbers(last, default.last);
         Ok(Faults { first, last, sources })
     }
 

@@ -93,7 +93,8 @@ impl Sweep<'_> {
     /// # Errors
     /// The limit that the case exceeds, and what to do.
     pub fn check_size(&self) -> Result<(), String> {
-        let (config, seed) = (&self.case.config, Seed(self.seed));
+        let config = &self.case.config;
+        let seed = Seed(self.seed);
         for (name, has_faults) in [("the reference run", false), ("the run", true)] {
             let plan = if has_faults {
                 RunPlan::build(config, seed, 0)
@@ -101,7 +102,8 @@ impl Sweep<'_> {
                 RunPlan::reference(config, seed)
             };
             let log = run(&Rc::new(plan), false);
-            let (events, limit) = (log.handlers(), log.plan.limits.swept_events);
+            let events = log.handlers();
+            let limit = log.plan.limits.swept_events;
             let too_long = (events > limit).then(|| {
                 format!(
                     "{name} has {events} events, but a sweep supports at most {limit}; use fewer \
@@ -148,10 +150,12 @@ impl Sweep<'_> {
                 shares.lock().expect("no fork panicked").insert(part, share);
             }
         });
-        let (mut points, mut drain_within_ns) = (Points::default(), None);
+        let mut points = Points::default();
+        let mut drain_within_ns = None;
         let mut found = Vec::new();
         for (drain, all, of_part) in shares.into_inner().expect("no fork panicked").into_values() {
-            (points, drain_within_ns) = (all, drain);
+            points = all;
+            drain_within_ns = drain;
             found.extend(of_part);
         }
         // Stable: one share finds all pairs with the same first failure, in order.

@@ -50,7 +50,8 @@ pub fn seconds(
         let later = step.handler.number > first.address.handler;
         step.at >= begin && step.at <= forked.until && (later || !own(step.handler.node))
     });
-    let (found, faults) = (&points(&context.plan, after), &context.faults);
+    let found = &points(&context.plan, after);
+    let faults = &context.faults;
     let kinds = |point: Point| faults.last.iter().map(move |kind| (point, *kind));
     let all = found.list.iter().copied().flat_map(kinds);
     all.filter(|(point, kind)| faults.strikes(*kind, found, point)).collect()

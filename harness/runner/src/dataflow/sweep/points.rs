@@ -138,7 +138,8 @@ impl Points {
 /// a fixed step could meet every checkpoint cycle in the same phases.
 fn spread(all: usize, count: usize) -> impl Iterator<Item = usize> {
     (0..count).map(move |nth| {
-        let (start, end) = (nth * all / count, (nth + 1) * all / count);
+        let start = nth * all / count;
+        let end = (nth + 1) * all / count;
         start + (end - start) * (nth * 618_034 % 1_000_000) / 1_000_000
     })
 }

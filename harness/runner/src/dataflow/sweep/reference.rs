@@ -88,7 +88,8 @@ impl ReferenceRun {
         node: usize,
         mut next: usize,
     ) -> impl FnMut(&SemanticId) -> Option<usize> {
-        let (own, is_unique) = (&self.outputs[node], self.is_unique);
+        let own = &self.outputs[node];
+        let is_unique = self.is_unique;
         move |output| {
             if !is_unique || own.get(next).is_none_or(|expected| expected.semantic != *output) {
                 next = self.find(output).filter(|(at, _)| *at == node)?.1;

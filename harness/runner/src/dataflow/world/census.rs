@@ -19,7 +19,8 @@ const OVERDRAFT_FRACTION: i64 = 16;
 impl Machines {
     /// Adds up the run, and divides the memory that is left. Returns the limit that is exceeded.
     pub(super) fn census(&mut self, now: Nanos) -> Option<Exceeded> {
-        let (systems, limits) = (&self.plan.systems, &self.plan.limits);
+        let systems = &self.plan.systems;
+        let limits = &self.plan.limits;
         let inputs = &systems.workload.inputs;
         let own: Vec<Footprint> = self.list.iter().map(|machine| machine.footprint(now)).collect();
         let mut all = Footprint::default();
@@ -32,7 +33,8 @@ impl Machines {
         // A run shares these with its reference run.
         let records = inputs.last().map_or(0, |input| inputs.len() * record_bytes(&input.payload));
         all.add(Part::Inputs, records as i64);
-        let (used, limit) = (all.sum(&Part::ALL), limits.memory_bytes as i64);
+        let used = all.sum(&Part::ALL);
+        let limit = limits.memory_bytes as i64;
         if used > limit {
             return Some(Exceeded::Memory(all.largest(&Part::ALL)));
         }
@@ -47,7 +49,8 @@ impl Machines {
     }
 
     pub(super) fn too_much_traffic(&self) -> Option<Exceeded> {
-        let (systems, limits) = (&self.plan.systems, &self.plan.limits);
+        let systems = &self.plan.systems;
+        let limits = &self.plan.limits;
         let resent = self.list.iter().map(|machine| machine.log.traffic.messages(Cause::Resend));
         if resent.sum::<u64>() > limits.resent {
             return Some(Exceeded::Resent);

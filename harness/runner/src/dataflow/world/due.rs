@@ -29,7 +29,8 @@ impl Due {
     /// The next work of a machine is at `due`.
     #[inline]
     pub fn set(&mut self, machine: usize, due: Option<Nanos>) {
-        let (mut place, mut least) = (self.width + machine, due.unwrap_or(Nanos::MAX));
+        let mut place = self.width + machine;
+        let mut least = due.unwrap_or(Nanos::MAX);
         self.least[place] = least;
         while place > 1 {
             least = least.min(self.least[place ^ 1]);
@@ -89,10 +90,12 @@ mod tests {
     #[test]
     fn it_finds_the_same_machine_as_a_search_through_all() {
         for machines in [1, 2, 5, 6, 8, 13] {
-            let (mut due, mut at) = (Due::new(machines), vec![None; machines]);
+            let mut due = Due::new(machines);
+            let mut at = vec![None; machines];
             for step in 0..2_000 {
                 let word = mix(machines as u64, step);
-                let (machine, instant) = (word as usize % machines, (word >> 32) % 50);
+                let machine = word as usize % machines;
+                let instant = (word >> 32) % 50;
                 if word >> 60 < 4 {
                     due.add(machine, instant);
                     at[machine] = Some(at[machine].map_or(instant, |old: Nanos| old.min(instant)));

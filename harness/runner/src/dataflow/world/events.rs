@@ -49,7 +49,9 @@ impl EventWorld {
 
     fn run_tick(&mut self, tick_end: Nanos) -> Option<Ended> {
         self.now = tick_end;
-        let (mut from, mut circling, mut has_requests) = (0, None, false);
+        let mut from = 0;
+        let mut circling = None;
+        let mut has_requests = false;
         while let Some(index) = self.due.next(from, self.now) {
             from = index + 1;
             let machine = &mut self.machines.list[index];
@@ -147,7 +149,8 @@ impl EventWorld {
     /// The end of the next tick that cannot be skipped, ns.
     #[inline]
     fn next_work_tick_end(&self) -> Nanos {
-        let (due, following) = (self.due.first(), self.now + self.machines.plan.tick_ns);
+        let due = self.due.first();
+        let following = self.now + self.machines.plan.tick_ns;
         match due {
             // Mostly no tick is skipped, and no division is needed.
             Some(due) if self.now < due && due <= following => following,

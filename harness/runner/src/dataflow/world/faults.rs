@@ -46,7 +46,8 @@ impl Machines {
             let number = self.faults.next;
             let fault = &self.plan.faults[number];
             if let PlannedPlace::Node { instance, replica } = fault.place {
-                let (at, node) = (fault.at, self.target(instance, replica));
+                let at = fault.at;
+                let node = self.target(instance, replica);
                 self.list[node.index()].schedule_fault(at, number);
             }
             self.faults.next += 1;

@@ -115,8 +115,11 @@ impl Machines {
     pub fn cross(&mut self, tick_end: Nanos) {
         self.has_new_work = true;
         let tick = if self.plan.breaks(Mutation::ActsAtOnce) { 0 } else { self.plan.tick_ns };
-        let (mut deleted, mut reached, mut leases) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut has_grown, mut is_observed) = (false, false);
+        let mut deleted = Vec::new();
+        let mut reached = Vec::new();
+        let mut leases = Vec::new();
+        let mut has_grown = false;
+        let mut is_observed = false;
         for index in 0..self.list.len() {
             for request in std::mem::take(&mut self.list[index].requests) {
                 match request {

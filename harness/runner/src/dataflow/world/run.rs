@@ -150,7 +150,8 @@ impl RunLog {
         let Observed { outputs, rewrites, outdated_ns } =
             reader::read(plan.reads, deliveries, length_ns);
         let samples = nodes.iter().map(|node| node.log.retained.len()).min().unwrap_or(0);
-        let (mut retained, mut waiting) = (vec![0; samples], vec![0; samples]);
+        let mut retained = vec![0; samples];
+        let mut waiting = vec![0; samples];
         for NodeLog { log, .. } in &nodes {
             retained.iter_mut().zip(&log.retained).for_each(|(total, sample)| *total += sample);
             waiting

@@ -91,7 +91,8 @@ impl SharedStore {
             }
             RestartFrom::Nothing | RestartFrom::Local => (0..0, None),
         };
-        let (mut stored, mut lost_by) = (Vec::new(), None);
+        let mut stored = Vec::new();
+        let mut lost_by = None;
         for slot in slots {
             let newest = |lost: bool| {
                 let versions = self.versions.get(&slot).into_iter().flatten();

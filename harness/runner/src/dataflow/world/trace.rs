@@ -28,7 +28,8 @@ pub fn differing_events(a: &RunLog, b: &RunLog) -> Option<(String, String)> {
     if a.hash == b.hash {
         return None;
     }
-    let (left, right) = (events(a), events(b));
+    let left = events(a);
+    let right = events(b);
     let same = left.iter().zip(&right).take_while(|(a, b)| a == b).count();
     let show = |run: &RunLog, event: Option<&&TraceEvent>| match event {
         Some(event) => one(run, event),

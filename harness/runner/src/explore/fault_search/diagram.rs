@@ -53,7 +53,8 @@ pub fn draw(activity: &Activity, faults: &[Fault]) -> String {
         lanes.iter_mut().step_by(width).for_each(|lane| *lane = '|');
         match &event.shape {
             Shape::Message(from, to) => {
-                let (from, to) = (column(*from), column(*to));
+                let from = column(*from);
+                let to = column(*to);
                 lanes[from.min(to) + 1..from.max(to)].fill('-');
                 let (tip, arrow) = if from < to { (to - 1, '>') } else { (to + 1, '<') };
                 lanes[tip] = arrow;
@@ -61,7 +62,8 @@ pub fn draw(activity: &Activity, faults: &[Fault]) -> String {
             Shape::Local(host) => lanes[column(*host)] = '*',
             Shape::Fault(sign, hosts) => hosts.iter().for_each(|host| lanes[column(*host)] = *sign),
         }
-        let (ms, lanes) = (event.at / MILLISECOND, String::from_iter(lanes));
+        let ms = event.at / MILLISECOND;
+        let lanes = String::from_iter(lanes);
         text += &format!("{ms:>7} ms  {lanes}  {}\n", clean(&event.text));
     }
     text
@@ -76,7 +78,8 @@ fn events(activity: &Activity, faults: &[Fault]) -> Vec<Event> {
         Event { at, shape: Shape::Fault(sign, hosts), text }
     };
     // Within a millisecond, faults start and end before the hosts run, but for those at a point.
-    let (mut events, mut at_points) = (Vec::new(), Vec::new());
+    let mut events = Vec::new();
+    let mut at_points = Vec::new();
     for fault in faults {
         match &fault.point {
             Some(point) => {
@@ -96,7 +99,8 @@ fn events(activity: &Activity, faults: &[Fault]) -> Vec<Event> {
         events.extend(index(&point.host).map(|host| Event { at, shape: Shape::Local(host), text }));
     }
     for packet in activity.packets.iter().filter(|packet| !packet.kind.is_control()) {
-        let (from, to) = (usize::from(packet.from.0), usize::from(packet.to.0));
+        let from = usize::from(packet.from.0);
+        let to = usize::from(packet.to.0);
         let text = match packet.kind {
             PacketKind::Reset => "RST".to_string(),
             PacketKind::Datagram => format!("UDP, {} bytes", packet.bytes),

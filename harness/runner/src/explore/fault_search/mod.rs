@@ -82,8 +82,10 @@ pub struct Shrinking {
 impl Example {
     /// A scenario file that repeats the run.
     pub fn file(&self) -> String {
-        let (seed, expect) = (self.record.run.seed, &self.case.expect);
-        let (seeds, directory) = (seed..seed + 1, Path::new("."));
+        let seed = self.record.run.seed;
+        let expect = &self.case.expect;
+        let seeds = seed..seed + 1;
+        let directory = Path::new(".");
         write_service(&Heading { about: "", seeds, expect, directory }, &self.case.config)
     }
 }
@@ -101,7 +103,8 @@ pub fn explore(
     if case.expect.status.is_some() {
         return Err("an exploration cannot expect a status for all of its runs; remove it".into());
     }
-    let (references, seed) = (ReferenceCache::default(), budget.seeds.start);
+    let references = ReferenceCache::default();
+    let seed = budget.seeds.start;
     let fault_free = with_faults(scenario, case, Vec::new());
     let id = RunId { seed, stratum: None };
     of_service(scenario, &fault_free, &references).preflight(id)?;
@@ -112,14 +115,16 @@ pub fn explore(
     // The expectations are about runs with faults.
     let plain = ServiceCase { expect: Expect::default(), ..fault_free.clone() };
     let record = search.judge(&plain, seed);
-    let (reference, mut expected) = (Run { faults: Vec::new(), record }, Expected::default());
+    let reference = Run { faults: Vec::new(), record };
+    let mut expected = Expected::default();
     let mut coverage = Coverage::default();
     // No fault can add anything if the run without faults does not hold.
     let runs = if reference.record.status == Status::Held {
         check_bounds(&case.expect, &reference.record)?;
         expected = Expected::of(case);
         let activity = Activity::of(scenario, &fault_free, seed, &search.references)?;
-        let (kinds, topology) = (swarm.kinds(), activity.topology().within(swarm)?);
+        let kinds = swarm.kinds();
+        let topology = activity.topology().within(swarm)?;
         if !kinds.iter().any(|kind| topology.has_target(kind)) {
             return Err(NO_TARGET.into());
         }
@@ -248,13 +253,17 @@ impl Search<'_> {
     fn example(&self, run: &Run, shrink_runs: u32) -> Example {
         let (pruned, spent) =
             if run.is_broken() { aimed::prune(self, run, shrink_runs) } else { (None, 0) };
-        let (faults_before, run) = (run.faults.len(), pruned.as_ref().unwrap_or(run));
-        let (scenario, mut record) = (self.scenario, run.record.clone());
+        let faults_before = run.faults.len();
+        let run = pruned.as_ref().unwrap_or(run);
+        let scenario = self.scenario;
+        let mut record = run.record.clone();
         let mut case = with_faults(scenario, self.fault_free, run.faults.clone());
         case.generated = None;
-        let (seed, mut shrinking) = (record.run.seed, None);
+        let seed = record.run.seed;
+        let mut shrinking = None;
         if record.status == Status::Broken {
-            let (path, stop) = (Path::new(&scenario.path), &AtomicBool::new(false));
+            let path = Path::new(&scenario.path);
+            let stop = &AtomicBool::new(false);
             let limits = Limits { budget: shrink_runs - spent, path, stop, progress: &|_| () };
             let limit = self.swarm.at_most_down;
             let (config, runs, is_smallest) =
@@ -263,7 +272,8 @@ impl Search<'_> {
             let small = ServiceCase { config, ..case.clone() };
             let again = self.judge(&small, seed);
             if again.status == Status::Broken {
-                (case, record) = (small, again);
+                case = small;
+                record = again;
             } else {
                 let why = "the failure did not repeat, so the service is not deterministic";
                 record.reasons.push(why.to_string());

@@ -35,7 +35,8 @@ pub struct Checked {
 
 impl Checked {
     pub fn new(load: &Load, custom: Option<&Checker>) -> Checked {
-        let (workload, recorded) = (&load.plan.workload, load.recorded);
+        let workload = &load.plan.workload;
+        let recorded = load.recorded;
         let mut kinds = if custom.is_some() { vec![kind::CUSTOM] } else { detectable(workload) };
         kinds.retain(|name| {
             *name != kind::DUPLICATED || !(recorded.hides_duplicates || workload.idempotent)
@@ -51,8 +52,10 @@ impl Checked {
     }
 
     fn check_operations(&mut self, load: &Load, custom: Option<&Checker>, mut kinds: Vec<&str>) {
-        let (workload, recorded) = (&load.plan.workload, load.recorded);
-        let (model, history) = (workload.model, &recorded.history[..]);
+        let workload = &load.plan.workload;
+        let recorded = load.recorded;
+        let model = workload.model;
+        let history = &recorded.history[..];
         let (verdict, allowed, mut cycles) = match custom {
             Some(checker) => (run_custom(checker, history), Vec::new(), Default::default()),
             None => {
@@ -117,7 +120,8 @@ impl Checked {
     fn check_leaders(&mut self, workload: &Workload, recorded: &Recorded) {
         match recorded.leaders.as_deref() {
             Some(tenures @ [_, ..]) => {
-                let (blind, both_ns) = (blind_spot(recorded, tenures), split_brain_ns(tenures));
+                let blind = blind_spot(recorded, tenures);
+                let both_ns = split_brain_ns(tenures);
                 if blind.is_none() || both_ns > 0 {
                     self.split_brain_ns = Some(both_ns);
                     self.counted.push(kind::SPLIT_BRAIN.to_string());
@@ -181,14 +185,16 @@ fn divergence(recorded: &Recorded) -> Option<String> {
 /// The kinds of anomaly that the checker of a workload looks for.
 fn detectable(workload: &Workload) -> Vec<&'static str> {
     let stale = workload.reads.then_some(kind::STALE);
-    let (lost, unexpected) = (Some(kind::LOST), Some(kind::UNEXPECTED));
+    let lost = Some(kind::LOST);
+    let unexpected = Some(kind::UNEXPECTED);
     let duplicated = Some(kind::DUPLICATED);
     let kinds = match workload.model {
         Model::Set => vec![lost, stale, duplicated, unexpected],
         Model::Counter => vec![lost, stale, duplicated],
         Model::Queue => vec![lost, duplicated, Some(kind::REORDERED), unexpected],
         Model::Log => {
-            let (reordered, conflict) = (Some(kind::REORDERED), Some(kind::OFFSET_CONFLICT));
+            let reordered = Some(kind::REORDERED);
+            let conflict = Some(kind::OFFSET_CONFLICT);
             vec![lost, stale, duplicated, reordered, conflict, unexpected]
         }
         Model::UniqueIds => vec![duplicated],

@@ -70,7 +70,8 @@ fn downtime<'a>(
     let (start, whole) = gaps.longest_during(from, until);
     let mut worst = Downtime { from: start, length: whole, part: None };
     let Some(whole_ns) = whole.at_least_ns() else { return worst };
-    let (mut most_ns, mut is_open) = (whole_ns + normal_ns, whole.ns().is_none());
+    let mut most_ns = whole_ns + normal_ns;
+    let mut is_open = whole.ns().is_none();
     for outage in outages.iter().filter(|outage| outage.until > from && outage.from <= until) {
         let from = outage.from.max(from);
         is_open |= outage.is_open;

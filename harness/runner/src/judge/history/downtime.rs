@@ -25,7 +25,8 @@ pub struct Gaps {
 
 impl Gaps {
     pub fn new(load: &Load) -> Gaps {
-        let (clients, model) = (&load.recorded.clients, load.plan.workload.model);
+        let clients = &load.recorded.clients;
+        let model = load.plan.workload.model;
         let are_all_affected = clients.iter().all(|client| client.is_affected);
         let counts = |client: u64| {
             are_all_affected || clients.get(client as usize).is_none_or(|state| !state.is_affected)
@@ -58,7 +59,8 @@ impl Gaps {
             return (from, Time::None);
         }
         // The length of a gap, and its start.
-        let (mut start, mut longest) = (from, (0, from));
+        let mut start = from;
+        let mut longest = (0, from);
         for at in self.acknowledged.iter().filter(|at| **at > from) {
             longest = longest.max((at - start, start));
             start = *at;

@@ -60,7 +60,8 @@ fn ended(recorded: &Recorded, end: &HostEnd) -> String {
 /// Whether the system served at the end. An earlier write after healing is not enough, because
 /// healing itself can bring a system down.
 fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
-    let (recorded, plan) = (load.recorded, load.plan);
+    let recorded = load.recorded;
+    let plan = load.plan;
     let healed = load.healed_ns.unwrap_or(0);
     let is_late = |write: &&Operation| {
         write.invoked_ns >= healed && write.completed_ns >= recorded.load_end_ns

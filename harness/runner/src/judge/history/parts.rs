@@ -123,7 +123,8 @@ impl<'a> Parts<'a> {
     /// The share of the clients' writing time between `from` and `until` that went to writes which
     /// failed or waited, ppm. A client that waits starts no writes, so a count would be too low.
     pub fn affected_ppm(&self, from: Nanos, until: Nanos) -> Option<u64> {
-        let (mut affected, mut all) = (0, 0);
+        let mut affected = 0;
+        let mut all = 0;
         for write in &self.writes {
             let end = write.completed.max(write.invoked + self.load.period_ns());
             let time = u128::from(end.min(until).saturating_sub(write.invoked.max(from)));
@@ -204,7 +205,8 @@ impl<'a> Parts<'a> {
         let acknowledged = writes.iter().filter(|write| write.is_acknowledged).count();
         let mut outages = Vec::new();
         for stretch in stretches(&onsets) {
-            let (first, last) = (&stretch[0], &stretch[stretch.len() - 1]);
+            let first = &stretch[0];
+            let last = &stretch[stretch.len() - 1];
             let served = last.served_before - first.served_before;
             let is_usual =
                 stretch.len() * usual_writes < 3 * usual_onsets * (served + stretch.len());
@@ -262,7 +264,8 @@ fn outages_of_keys(writes: &[Write], by_key: &BTreeMap<i64, Vec<Write>>) -> Vec<
             if failed < REPEATS_MIN {
                 continue;
             }
-            let (first, last) = (attempts[0], attempts[failed - 1]);
+            let first = attempts[0];
+            let last = attempts[failed - 1];
             let start = writes.partition_point(|write| write.invoked < first.invoked);
             let end = writes.partition_point(|write| write.invoked <= last.invoked);
             let others = end - start - failed;
@@ -304,7 +307,9 @@ struct Onset {
 }
 
 fn onsets(writes: &[Write]) -> Vec<Onset> {
-    let (mut onsets, mut failing, mut served_before) = (Vec::new(), BTreeSet::new(), 0);
+    let mut onsets = Vec::new();
+    let mut failing = BTreeSet::new();
+    let mut served_before = 0;
     for write in writes {
         if write.is_acknowledged {
             failing.remove(&write.client);
@@ -334,7 +339,8 @@ fn stretches(onsets: &[Onset]) -> impl Iterator<Item = &[Onset]> {
         for onset in *group {
             *repeats.entry(onset.write.client).or_default() += 1;
         }
-        let (count, served) = (gaps(group).count(), gaps(group).sum::<usize>());
+        let count = gaps(group).count();
+        let served = gaps(group).sum::<usize>();
         // The fewer the failures are, the closer together they must be.
         let is_dense = served <= count * MEAN_GAP_MAX.min(2 * count);
         count >= GAPS_MIN && is_dense && repeats.values().any(|repeats| *repeats >= REPEATS_MIN)

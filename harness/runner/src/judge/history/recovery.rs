@@ -24,7 +24,8 @@ pub fn throughput_recovery(load: &Load, is_exact: bool) -> Time {
     let Some(from) = load.recorded.faults.iter().filter_map(|fault| fault.at).max() else {
         return Time::None;
     };
-    let (workload, end) = (&load.plan.workload, load.recorded.load_end_ns);
+    let workload = &load.plan.workload;
+    let end = load.recorded.load_end_ns;
     // Throughput must be seen to stay up for this long.
     let confirm_ns = SETTLED.min(workload.after_ns / 2).max(2 * load.period_ns());
     if !load.has_level() || end < from.saturating_add(confirm_ns) {
@@ -57,7 +58,8 @@ pub fn longest_recovery(load: &Load, is_exact: bool) -> Time {
         return later;
     }
     let served = served(load);
-    let (target, mut times) = (Target::new(load, &served, is_exact), vec![later]);
+    let target = Target::new(load, &served, is_exact);
+    let mut times = vec![later];
     let before = |time: Nanos| served.partition_point(|at| *at < time);
     for (&next, &from) in starts.iter().rev().zip(starts.iter().rev().skip(1)) {
         let dip_end = target.end_of_last_dip(&served[before(from)..before(next)], from, next);
@@ -75,7 +77,8 @@ pub fn longest_recovery(load: &Load, is_exact: bool) -> Time {
 /// When the system served an operation of the load, in ascending order. A `cas` fails at random, on
 /// a mismatch, so its failure counts as served if the client's last other operation succeeded.
 fn served(load: &Load) -> Vec<Nanos> {
-    let (mut served, mut connected) = (Vec::new(), BTreeSet::new());
+    let mut served = Vec::new();
+    let mut connected = BTreeSet::new();
     for operation in load.operations() {
         if operation.is_ok() {
             connected.insert(operation.client);
@@ -114,14 +117,18 @@ impl Target {
     }
 
     fn end_of_last_dip(&self, served: &[Nanos], from: Nanos, end: Nanos) -> Option<Nanos> {
-        let (mut deficit, mut peak) = (0.0, 0.0);
-        let (mut started_ns, mut peak_ns, mut previous_ns) = (from, from, from);
+        let mut deficit = 0.0;
+        let mut peak = 0.0;
+        let mut started_ns = from;
+        let mut peak_ns = from;
+        let mut previous_ns = from;
         let mut dip_end = None;
         for at in served.iter().copied().chain([end]) {
             deficit += self.per_ns * (at - previous_ns) as f64;
             previous_ns = at;
             if deficit > peak {
-                (peak, peak_ns) = (deficit, at);
+                peak = deficit;
+                peak_ns = at;
                 let stall_ns = if started_ns - from < SETTLED { 0 } else { self.stall_ns };
                 if peak > self.tolerance.max(self.per_ns * stall_ns as f64) {
                     dip_end = Some(at);
@@ -129,7 +136,9 @@ impl Target {
             }
             deficit -= 1.0;
             if deficit <= 0.0 || at - peak_ns >= SETTLED {
-                (deficit, peak, started_ns) = (0.0, 0.0, at);
+                deficit = 0.0;
+                peak = 0.0;
+                started_ns = at;
             }
         }
         dip_end

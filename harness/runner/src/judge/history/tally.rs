@@ -13,7 +13,8 @@ const AT_ONCE_NS: u64 = 100_000_000;
 
 /// The acknowledged writes that the end of the history lacks. Counters and registers name none.
 pub fn lost_writes<'a>(load: &Load<'a>) -> Vec<&'a Operation> {
-    let (model, history) = (load.plan.workload.model, &load.recorded.history);
+    let model = load.plan.workload.model;
+    let history = &load.recorded.history;
     let reads = history.iter().filter(|op| ["final", "dequeue"].contains(&&*op.call.f));
     let mut results = reads.filter_map(Operation::result);
     let results: Vec<&Value> = match model {
@@ -65,7 +66,8 @@ pub fn follow_healing(load: &Load, lost: &[&Operation]) -> bool {
 /// The operations of the load, for each client that belongs to a node.
 pub fn clients(load: &Load) -> Vec<ClientTally> {
     let tally = |(client, number): (&aftermath_core::workload::Client, u64)| {
-        let (mut ok, mut errors) = (0, BTreeMap::<&str, u64>::new());
+        let mut ok = 0;
+        let mut errors = BTreeMap::<&str, u64>::new();
         for operation in load.operations().filter(|operation| operation.client == number) {
             match &operation.outcome {
                 Outcome::Ok(_) => ok += 1,

@@ -161,7 +161,8 @@ impl Columns {
 
 impl Column {
     pub fn missing(&self, head: &Head) -> Diagnostic {
-        let (name, all) = (&self.name, self.header_option);
+        let name = &self.name;
+        let all = self.header_option;
         let message = format!("there is no column `{name}`");
         if head.lacks_header() {
             let help = format!(

@@ -42,7 +42,8 @@ pub struct Differences {
 
 impl Differences {
     pub fn new(expected: Listing, observed: Listing, pairs: Pairs) -> Differences {
-        let (ranks, first) = (expected.ranks(), vec![NONE; expected.len()]);
+        let ranks = expected.ranks();
+        let first = vec![NONE; expected.len()];
         let mut all =
             Differences { expected, observed, pairs, unique: 0, ranks, first, further: Vec::new() };
         for copy in all.observed.arrivals() {
@@ -97,7 +98,8 @@ impl Differences {
     ) -> Result<(), E> {
         let mut has_wrong = vec![false; if self.pairs.has_strays() { self.first.len() } else { 0 }];
         self.wrong().for_each(|(row, _)| has_wrong[row as usize] = true);
-        let (mut further, mut copies) = (self.further.iter().peekable(), Vec::new());
+        let mut further = self.further.iter().peekable();
+        let mut copies = Vec::new();
         for (rank, row) in (0..).zip(self.expected.arrivals()) {
             let first = self.first[row as usize];
             if first == NONE {
@@ -119,7 +121,8 @@ impl Differences {
             }
         }
         self.unexpected().try_for_each(|copy| visit(Found::Unexpected(copy)))?;
-        let (mut late, mut batch) = (self.reordered(), Vec::new());
+        let mut late = self.reordered();
+        let mut batch = Vec::new();
         loop {
             batch.extend(late.by_ref().take(BATCH));
             if batch.is_empty() {
@@ -136,7 +139,8 @@ impl Differences {
 
     /// The row, the first copy and a later row that arrived before it.
     fn reordered(&self) -> impl Iterator<Item = (u32, u32, u32)> {
-        let (mut is_further, mut newest) = (vec![false; self.observed.len()], (0, 0));
+        let mut is_further = vec![false; self.observed.len()];
+        let mut newest = (0, 0);
         self.further.iter().for_each(|(_, copy)| is_further[*copy as usize] = true);
         self.observed.arrivals().filter_map(move |copy| {
             let row = self.pairs.row_of(copy).filter(|_| !is_further[copy as usize])?;

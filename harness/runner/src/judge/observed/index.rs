@@ -63,7 +63,8 @@ impl Index {
         key: impl Fn(u32) -> K,
         mut repeat: impl FnMut(u32, u32),
     ) -> Index {
-        let (mut index, mut hashes) = (Index::new(rows), Vec::new());
+        let mut index = Index::new(rows);
+        let mut hashes = Vec::new();
         for start in (0..rows as u32).step_by(BATCH) {
             hashes.clear();
             hashes.extend((start..rows as u32).take(BATCH).map(|row| hash(key(row).as_ref())));

@@ -37,7 +37,8 @@ impl Listing {
     /// Adds a row of the present file. Returns the bytes that its place takes.
     #[inline]
     pub fn add(&mut self, line: u64, time: Option<i128>) -> usize {
-        let (row, part) = (self.rows, self.parts.len() as u32 - 1);
+        let row = self.rows;
+        let part = self.parts.len() as u32 - 1;
         self.rows += 1;
         if time.is_some() || !self.times.is_empty() {
             self.times.resize(row as usize, 0);

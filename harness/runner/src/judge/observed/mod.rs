@@ -75,7 +75,8 @@ pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison
     let first = observed.as_ref().and_then(|side| side.first.as_ref());
     let [due, mut came] = request.columns(expected.first.as_ref(), first)?;
     let mut budget = Budget::new(request.memory_mib);
-    let (mut texts, mut others) = (Texts::default(), Others::new(&due.others, &budget));
+    let mut texts = Texts::default();
+    let mut others = Others::new(&due.others, &budget);
     let expected = expected.read(&due, &mut budget, &mut |batch| {
         texts.extend(&batch.texts);
         budget::EXPECTED_ROW * batch.texts.len() + batch.texts.bytes() + others.keep(&batch.others)
@@ -141,7 +142,8 @@ struct Summary {
 
 impl Summary {
     fn of(all: &Differences) -> Summary {
-        let (mut kinds, mut duplicates) = ([0_u64; 5], 0);
+        let mut kinds = [0_u64; 5];
+        let mut duplicates = 0;
         let mut witnesses: [Vec<Witness>; 5] = Default::default();
         all.for_each(|found| {
             let kind = match found {

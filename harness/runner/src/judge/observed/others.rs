@@ -71,7 +71,8 @@ impl Others {
 
     /// `classes` has for each expected row the first one with its id, or is empty.
     pub fn index(&mut self, classes: &[u32]) {
-        let (width, rows) = (self.names.len(), self.rows());
+        let width = self.names.len();
+        let rows = self.rows();
         if classes.is_empty() || width == 0 {
             return;
         }
@@ -99,7 +100,8 @@ impl Others {
     /// Notes the columns in which an observed row differs from all expected ones with its id. `rows`
     /// has the first of those for each.
     pub fn compare(&mut self, cells: &[u32], rows: impl Iterator<Item = Option<u32>>) {
-        let (width, kept) = (self.names.len(), self.rows());
+        let width = self.names.len();
+        let kept = self.rows();
         for (cells, row) in cells.chunks(width.max(1)).zip(rows) {
             let Some(row) = row.filter(|row| (*row as usize) < kept) else { continue };
             let id = self.ids.get(row as usize).copied().unwrap_or(Id::Unique);

@@ -33,14 +33,17 @@ pub struct Pairs {
 
 impl Pairing {
     pub fn new(expected: Texts) -> Pairing {
-        let (mut classes, key) = (Vec::new(), |row| expected.row(row));
+        let mut classes = Vec::new();
+        let key = |row| expected.row(row);
         let index = Index::of(expected.len(), key, |row, first| {
             if classes.is_empty() {
                 classes = (0..expected.len() as u32).collect();
             }
             classes[row as usize] = first;
         });
-        let (strays, came, instead_of) = (Texts::default(), Vec::new(), Vec::new());
+        let strays = Texts::default();
+        let came = Vec::new();
+        let instead_of = Vec::new();
         Pairing {
             classes,
             index,
@@ -64,10 +67,12 @@ impl Pairing {
                 self.next += 1;
                 self.classes.get(next as usize).map_or(next, |class| *class)
             } else if let Some(class) = self.index.find(text, |row| expected.row(row)) {
-                (self.next, jumps) = (class + 1, jumps + 1);
+                self.next = class + 1;
+                jumps += 1;
                 class
             } else {
-                (bytes, jumps) = (bytes + STRAY_ROW + text.len(), jumps + 1);
+                bytes = bytes + STRAY_ROW + text.len();
+                jumps += 1;
                 strays.push(text);
                 STRAY | (strays.len() as u32 - 1)
             };
@@ -147,7 +152,8 @@ impl Pairs {
             .iter()
             .filter(|row| *row & STRAY == 0)
             .for_each(|row| has_come[*row as usize] = true);
-        let (mut missing, mut last) = (Queues::new(count, expected.len()), vec![NONE; count]);
+        let mut missing = Queues::new(count, expected.len());
+        let mut last = vec![NONE; count];
         for row in expected.arrivals().rev() {
             let Some(group) = index.find(id(self.expected.row(row)), key) else { continue };
             if last[group as usize] == NONE {

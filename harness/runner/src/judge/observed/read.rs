@@ -187,7 +187,8 @@ impl Reader<'_, '_> {
         if has_time && !self.ignores_times {
             match self.clock.read(row.cell(others)).and_then(|at| at.like(self.last_time)) {
                 Ok(stamp @ (Stamp::Date(at) | Stamp::Number(at))) => {
-                    (self.last_time, time) = (Some(stamp), Some(at));
+                    self.last_time = Some(stamp);
+                    time = Some(at);
                 }
                 Err(wrong) if self.columns.time.is_asked => return Err(row.wrong(others, wrong)),
                 Err(wrong) => {

@@ -16,7 +16,8 @@ const LOOKED_AT: usize = 100;
 const LOST_MAX: usize = 100_000;
 
 pub fn warnings(all: &Differences, counts: &Counts) -> Vec<String> {
-    let (due, came) = (|row| all.pairs.expected.row(row), |copy| all.pairs.observed(copy));
+    let due = |row| all.pairs.expected.row(row);
+    let came = |copy| all.pairs.observed(copy);
     let mut found = Vec::new();
     if counts.wrong > 0 {
         let mut wrong = all.wrong().take(LOOKED_AT);

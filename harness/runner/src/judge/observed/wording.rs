@@ -15,7 +15,8 @@ pub fn describe(all: &Differences, found: Found, out: &mut Difference) {
     for text in [&mut *name, &mut *expected, &mut *observed, &mut *file, &mut *line] {
         text.clear();
     }
-    let (due, came) = (|row| all.pairs.expected.row(row), |copy| all.pairs.observed(copy));
+    let due = |row| all.pairs.expected.row(row);
+    let came = |copy| all.pairs.observed(copy);
     let (text, listing, rows) = match &found {
         Found::Lost(row) => {
             *what = Checker::Lost.name();
@@ -58,7 +59,8 @@ fn times(copies: &[u32]) -> String {
 
 /// A reordered output is no evidence.
 pub fn witness(all: &Differences, found: Found) -> Option<Witness> {
-    let (due, came) = (|row| all.pairs.expected.row(row), |copy| all.pairs.observed(copy));
+    let due = |row| all.pairs.expected.row(row);
+    let came = |copy| all.pairs.observed(copy);
     // An empty value is worth a mention only beside another value.
     let shown = |text: &[u8], if_empty: &str| match value(text) {
         [] => if_empty.to_string(),

@@ -17,7 +17,8 @@ pub fn overhead(reference: &RunResult, outputs: &[Delivery]) -> Overhead {
         messages: packets.len() as u64,
         bytes: packets.iter().map(|packet| u64::from(packet.bytes)).sum(),
     };
-    let (inner, outer) = (sum(&inner), sum(&outer));
+    let inner = sum(&inner);
+    let outer = sum(&outer);
     let share = (u128::from(inner.bytes) * 1_000_000).checked_div(u128::from(outer.bytes));
     let share = share.unwrap_or(0) as u64;
     let lags: u128 = outputs.iter().map(|output| u128::from(lag(output))).sum();

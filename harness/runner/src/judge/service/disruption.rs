@@ -58,7 +58,8 @@ pub fn account(
             fate,
         }
     };
-    let (mut owed, mut known) = (Vec::new(), BTreeSet::new());
+    let mut owed = Vec::new();
+    let mut known = BTreeSet::new();
     for (Delivery { semantic, .. }, _, fate) in ledger.fates() {
         known.insert(*semantic);
         owed.push(owe(semantic.index, Some(*semantic), fate));

@@ -38,7 +38,8 @@ pub fn idle(plan: &HostsPlan, run: &RunResult, faults: &[Fault]) -> Vec<String> 
     let struck = plan.faults.iter().zip(&run.faults);
     let mut late = struck.filter_map(|(fault, hit)| Some((fault, hit.at?)));
     let late = late.find(|(_, at)| *at > run.over_at()).map(|(fault, at)| {
-        let (over, name) = (seconds(run.over_at()), fault.settings.entry().name);
+        let over = seconds(run.over_at());
+        let name = fault.settings.entry().name;
         format!(": the stream ended at {over}, and {name} was injected at {}", seconds(at))
     });
     let reason = format!("no fault had an effect{}", late.unwrap_or_default());

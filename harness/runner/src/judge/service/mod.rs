@@ -63,7 +63,8 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     let (run, reference) = judged.observed().unwrap_or((&nothing, &nothing));
     let outputs = ServiceOutputs::new(judged, run, reference);
     let ledger = Ledger::new(Outputs { list: &outputs.came, names: &outputs }, &outputs.expected);
-    let (counts, pending) = (ledger.counts(), outputs.pending);
+    let counts = ledger.counts();
+    let pending = outputs.pending;
     let counts = Counts { pending, expected: counts.expected + pending, ..counts };
     // Real processes lag differently in each run, so their normal lag is that before the fault.
     let first = run.faults.iter().filter_map(|fault| fault.at).min().unwrap_or(Nanos::MAX);
@@ -88,7 +89,8 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     evidence.extend((!observed.settles).then(|| stuck(run)));
     let mut checked = claim;
     if evidence::aggregates_differ(judged, &counts) {
-        (checked.gap, checked.value) = (true, ValueClass::Diverges);
+        checked.gap = true;
+        checked.value = ValueClass::Diverges;
     }
     let (broken_claims, mut witnesses) = broken_properties(&checked, &observed, &counts, evidence);
     witnesses.truncate(10);

@@ -104,7 +104,8 @@ impl ServiceOutputs {
         for (input, planned) in (0..).zip(&judged.plan.inputs) {
             let has_output = in_run.contains(&input) || in_reference.contains(&input);
             if !may_drop && !has_output && run.accepted(input) && !reference.accepted(input) {
-                let (what, value) = (String::new(), String::new());
+                let what = String::new();
+                let value = String::new();
                 let any = Output { at: planned.due, input, what, value };
                 expected.push(texts.delivery(judged, &any));
             }

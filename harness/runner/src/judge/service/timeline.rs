@@ -141,8 +141,10 @@ fn messages(
         let drawn = drawn.step_by(each as usize);
         let times = |packet: &&Packet| (micros(packet.at), micros(packet.at + latency_ns));
         let drawn: Vec<_> = drawn.map(times).collect();
-        let (from, to) = (lane(run, usize::from(*from)), lane(run, usize::from(*to)));
-        let (fate, count) = (Fate::Normal, packets.len() as u64);
+        let from = lane(run, usize::from(*from));
+        let to = lane(run, usize::from(*to));
+        let fate = Fate::Normal;
+        let count = packets.len() as u64;
         (!drawn.is_empty()).then_some(Messages {
             from,
             to,

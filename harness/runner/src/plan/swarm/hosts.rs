@@ -234,14 +234,16 @@ impl FaultSpace for Service<'_> {
     /// Times are whole milliseconds, and every fault ends at a time that is known in advance.
     fn adjust(&self, fault: &mut FaultConfig) {
         if fault.settings.effect().starts_with_run() {
-            (fault.at, fault.for_ns) = (FaultAt::Instant(Time(0)), None);
+            fault.at = FaultAt::Instant(Time(0));
+            fault.for_ns = None;
             return;
         }
         let span = self.swarm.span();
         let drifts = matches!(fault.settings.effect(), Effect::Clock(ClockEffect::Drift { .. }));
         // A short drift amounts to little, and an oscillator is usually wrong all the time.
         if drifts && fault.for_ns.is_some_and(|length| length < SECOND) {
-            (fault.at, fault.for_ns) = (FaultAt::Instant(Time(span.start)), None);
+            fault.at = FaultAt::Instant(Time(span.start));
+            fault.for_ns = None;
         }
         let at = (instant(fault) / MILLISECOND * MILLISECOND).max(span.start);
         let length = match fault.for_ns {

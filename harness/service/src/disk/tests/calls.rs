@@ -14,7 +14,8 @@ fn errno<T>(result: Result<T>) -> Option<i32> {
 #[test]
 fn range_locks_split_merge_and_conflict_only_where_they_overlap() {
     let disk = Disk::new(0, "host");
-    let (first, second) = (create(&disk, "f"), create(&disk, "f"));
+    let first = create(&disk, "f");
+    let second = create(&disk, "f");
     let conflict = |range, lock| disk.conflicting_lock(second, range, lock).unwrap();
     disk.lock_range(first, 10..20, Some(Lock::Exclusive)).unwrap();
     disk.lock_range(first, 20..30, Some(Lock::Exclusive)).unwrap();
@@ -38,7 +39,8 @@ fn range_locks_split_merge_and_conflict_only_where_they_overlap() {
 #[test]
 fn a_lock_belongs_to_its_handle_and_ends_with_it() {
     let disk = Disk::new(0, "a");
-    let (first, second) = (create(&disk, "f"), create(&disk, "f"));
+    let first = create(&disk, "f");
+    let second = create(&disk, "f");
     disk.lock(first, Some(Lock::Shared)).unwrap();
     disk.lock(second, Some(Lock::Shared)).unwrap();
     assert_eq!(errno(disk.lock(second, Some(Lock::Exclusive))), Some(libc::EWOULDBLOCK));
@@ -53,7 +55,8 @@ fn a_lock_belongs_to_its_handle_and_ends_with_it() {
 
 #[test]
 fn a_write_sets_the_modification_time() {
-    let (disk, seconds) = (Disk::new(0, "a"), Duration::from_secs);
+    let disk = Disk::new(0, "a");
+    let seconds = Duration::from_secs;
     disk.set_now(seconds(1));
     let file = create(&disk, "f");
     disk.set_now(seconds(2));

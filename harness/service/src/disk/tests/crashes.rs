@@ -143,7 +143,8 @@ fn sector(bytes: &[u8], index: usize, len: usize) -> Vec<u8> {
 #[test]
 fn each_sector_survives_in_a_version_since_the_last_fsync() {
     for (seed, independent_size) in seeds(1000).flat_map(|seed| [(seed, false), (seed, true)]) {
-        let (disk, mut draw) = (Disk::new(seed, "a"), Seed(seed).stream("test"));
+        let disk = Disk::new(seed, "a");
+        let mut draw = Seed(seed).stream("test");
         let file = save(&disk, "f", b"");
         let mut versions = vec![Vec::new()];
         for step in 1..=draw.below(12) as u8 {
@@ -212,11 +213,14 @@ fn place(disk: &Disk, draw: &mut Draw) -> (String, String) {
 #[test]
 fn no_order_of_directory_changes_loses_a_file_that_was_durable_and_never_removed() {
     for seed in seeds(500) {
-        let (disk, mut draw) = (Disk::new(seed, "a"), Seed(seed).stream("test"));
+        let disk = Disk::new(seed, "a");
+        let mut draw = Seed(seed).stream("test");
         let mut durable = BTreeSet::new();
         for _ in 0..draw.below(50) {
-            let ((from, dir), (to, _)) = (place(&disk, &mut draw), place(&disk, &mut draw));
-            let (at, to) = ((&from).into(), (&to).into());
+            let (from, dir) = place(&disk, &mut draw);
+            let (to, _) = place(&disk, &mut draw);
+            let at = (&from).into();
+            let to = (&to).into();
             // Many of these calls fail, which changes nothing.
             let _ = match draw.below(12) {
                 0 | 1 => disk.create_dir(at, 0o777),

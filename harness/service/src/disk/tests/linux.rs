@@ -98,16 +98,17 @@ fn call(draw: &mut Draw, open_files: usize) -> Call {
 }
 
 fn file_call(draw: &mut Draw) -> FileCall {
-    let (size, offset) = (size(draw), (draw.below(3) == 0).then(|| size(draw)));
-    let by = size as i64 * pick(draw, &[1, -1]);
+    let length = size(draw);
+    let offset = (draw.below(3) == 0).then(|| size(draw));
+    let by = length as i64 * pick(draw, &[1, -1]);
     match draw.below(30) {
-        0..7 => FileCall::Read(size as usize, offset),
-        7..18 => FileCall::Write(draw.below(256) as u8, size as usize, offset),
+        0..7 => FileCall::Read(length as usize, offset),
+        7..18 => FileCall::Write(draw.below(256) as u8, length as usize, offset),
         18..22 => FileCall::Seek(pick(
             draw,
-            &[SeekFrom::Start(size), SeekFrom::Current(by), SeekFrom::End(by)],
+            &[SeekFrom::Start(length), SeekFrom::Current(by), SeekFrom::End(by)],
         )),
-        22..26 => FileCall::SetLen(size),
+        22..26 => FileCall::SetLen(length),
         26 => FileCall::SetMode(0o700 | draw.below(0o100) as u32),
         27 | 28 => FileCall::Stat,
         _ => FileCall::Sync,
@@ -340,11 +341,12 @@ impl Pair {
 fn random_calls_behave_as_on_linux() {
     let temporary = std::env::temp_dir().canonicalize().unwrap();
     let root = temporary.join(format!("aftermath-disk-{}", std::process::id()));
-    let (mut errors, mut succeeded) = (BTreeSet::new(), 0);
+    let mut errors = BTreeSet::new();
+    let mut succeeded = 0;
     for seed in seeds(500) {
         fs::create_dir(&root).unwrap();
-        let (simulated, real) =
-            (Simulated(Disk::new(seed, "a"), vec![]), Real(root.clone(), vec![]));
+        let simulated = Simulated(Disk::new(seed, "a"), vec![]);
+        let real = Real(root.clone(), vec![]);
         let mut pair = Pair { seed, simulated, real, calls: Vec::new() };
         let mut draw = Seed(seed).stream("calls");
         for _ in 0..CALLS {

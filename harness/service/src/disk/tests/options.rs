@@ -75,7 +75,8 @@ fn a_retried_fsync_succeeds_without_the_dropped_pages() {
 #[test]
 fn every_open_handle_learns_of_dropped_pages_once() {
     let disk = Disk::new(0, "a");
-    let (writer, unrelated) = (create(&disk, "f"), create(&disk, "g"));
+    let writer = create(&disk, "f");
+    let unrelated = create(&disk, "g");
     disk.write(writer, b"x").unwrap();
     fail_fsync(&disk, create(&disk, "f"));
     let handles = [create(&disk, "f"), unrelated, writer, writer];

@@ -136,13 +136,15 @@ impl Files for NodeFiles {
 
     fn open(&self, at: At, open: Open) -> Result<Descriptor> {
         let process = here()?;
-        let (disk, target) = (process.disk(), Target::Path(at));
+        let disk = process.disk();
+        let target = Target::Path(at);
         if open.changes() || self.real_path(target).is_some() {
             imported(disk, at)?;
         }
         let creates = open.create && disk.stat(resolve(target)?).is_err();
         let handle = disk.open(place(at)?, open)?;
-        let (syncs, listing) = (open.sync, Default::default());
+        let syncs = open.sync;
+        let listing = Default::default();
         let file = OpenFile { process: process.clone(), handle, syncs, listing };
         let descriptor = table::add(Arc::new(file));
         if creates {
@@ -266,7 +268,8 @@ impl Files for NodeFiles {
         waits: bool,
     ) -> Result<()> {
         let file = table::get(file)?;
-        let (process, handle) = (file.process.clone(), file.handle);
+        let process = file.process.clone();
+        let handle = file.handle;
         let attempt = move || match &range {
             Some(range) => process.disk().lock_range(handle, range.clone(), lock),
             None => process.disk().lock(handle, lock),
@@ -340,7 +343,8 @@ impl Files for NodeFiles {
 
     fn rename(&self, from: At, to: At, replaces: bool) -> Result<()> {
         let rename = |disk: &Disk| {
-            let (source, destination) = (imported(disk, from)?, imported(disk, to)?);
+            let source = imported(disk, from)?;
+            let destination = imported(disk, to)?;
             if has_real_entries(disk, source)? || has_real_entries(disk, destination)? {
                 here()?.refuse(
                     &format!("rename on a directory of the real machine ({})", from.path.display()),

@@ -19,7 +19,8 @@ pub fn create(path: &Path) -> Result<u64> {
 
 /// The inode of the socket at this path; `None` if it is a socket of the real machine.
 pub fn find(path: &Path) -> Result<Option<u64>> {
-    let (process, target) = (here()?, Target::Path(path.into()));
+    let process = here()?;
+    let target = Target::Path(path.into());
     if let Some(real) = overlay::real_path(process.disk(), target) {
         let is_socket = unsimulated(|| real.metadata())?.file_type().is_socket();
         return if is_socket { Ok(None) } else { fail(libc::ECONNREFUSED) };

@@ -14,7 +14,8 @@ static ARMED: Mutex<BTreeMap<(u64, Alarm), (Duration, AbortHandle)>> = Mutex::ne
 
 /// Arms a timer, or disarms it with zero. Returns the time that it had left.
 pub(super) fn set(process: &Process, alarm: Alarm, time: Duration) -> Duration {
-    let (key, now) = ((process.id(), alarm), process.read_clock(false));
+    let key = (process.id(), alarm);
+    let now = process.read_clock(false);
     let old = lock(&ARMED).remove(&key);
     let what = match alarm {
         Alarm::Interval(_) => "`alarm` or `setitimer`, which expired",

@@ -107,7 +107,8 @@ impl Epoll {
             lock(&self.timers).insert(fd, Arc::downgrade(&target));
         }
         self.woken.timed_by.get().map_or(Ok(()), |owner| check_owner(owner, REACTOR))?;
-        let (mut registrations, target) = (lock(&self.registrations), Arc::downgrade(&target));
+        let mut registrations = lock(&self.registrations);
+        let target = Arc::downgrade(&target);
         // A descriptor that was closed without being deleted leaves an entry for another target.
         let known = registrations.get(&fd).filter(|known| known.target.ptr_eq(&target));
         match (operation, known) {
@@ -123,7 +124,9 @@ impl Epoll {
             registrations.remove(&fd);
             return Ok(());
         }
-        let (queue, is_queued, is_armed) = (Arc::downgrade(&self.woken), false.into(), true.into());
+        let queue = Arc::downgrade(&self.woken);
+        let is_queued = false.into();
+        let is_armed = true.into();
         let new = Arc::new(Registration { target, interest, queue, is_queued, is_armed });
         registrations.insert(fd, Arc::clone(&new));
         new.wake();
@@ -143,7 +146,8 @@ impl Epoll {
     /// Reports up to `most` events, and returns their number.
     pub fn take_events(&self, most: usize, report: &mut dyn FnMut(Event)) -> usize {
         // A level-triggered registration joins the queue again, for the next call.
-        let (waiting, mut count) = (self.woken.length.load(Relaxed), 0);
+        let waiting = self.woken.length.load(Relaxed);
+        let mut count = 0;
         for _ in 0..waiting {
             let next = (count < most).then(|| self.woken.change(VecDeque::pop_front));
             let Some(registration) = next.flatten() else { break };

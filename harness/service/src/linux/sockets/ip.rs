@@ -133,10 +133,12 @@ impl IpSocket {
             return error(libc::EINVAL);
         };
         let id = stack.tcp.listeners.socket(bound).take().ok_or(ErrorKind::WouldBlock)?;
-        let (connection, options) = (stack.tcp.connection(id), lock(&self.options).clone());
+        let connection = stack.tcp.connection(id);
+        let options = lock(&self.options).clone();
         connection.set_options(options.for_connection());
         let accepted = IpSocket::new(self.owner.clone(), self.domain, self.kind);
-        (*lock(&accepted.options), lock(&accepted.state).connection) = (options, Some(id));
+        *lock(&accepted.options) = options;
+        lock(&accepted.state).connection = Some(id);
         Ok((accepted, self.reported(connection.peer)))
     }
 

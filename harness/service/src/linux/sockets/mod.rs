@@ -255,7 +255,8 @@ impl Sockets for Simulated {
         flags: i32,
     ) -> Result<usize> {
         check_flags(flags)?;
-        let (open, mut total) = (table::get(fd)?, 0);
+        let open = table::get(fd)?;
+        let mut total = 0;
         loop {
             match retry(&open, WRITABLE, flags, || open.send(parts, to.as_ref())) {
                 Ok(count) => {
@@ -274,7 +275,8 @@ impl Sockets for Simulated {
 
     fn receive(&self, fd: Fd, mut parts: &mut [IoSliceMut], flags: i32) -> Result<Received> {
         check_flags(flags)?;
-        let (open, peek) = (table::get(fd)?, flags & libc::MSG_PEEK != 0);
+        let open = table::get(fd)?;
+        let peek = flags & libc::MSG_PEEK != 0;
         let mut received = retry(&open, READABLE, flags, || open.receive(parts, flags))?;
         let fills = flags & libc::MSG_WAITALL != 0 && !peek && received.from.is_none();
         let mut count = received.count;
@@ -291,7 +293,8 @@ impl Sockets for Simulated {
     }
 
     fn epoll_control(&self, epoll: Fd, operation: i32, fd: Fd, event: Event) -> Result<()> {
-        let (epoll, target) = (table::get(epoll)?, watched(fd)?);
+        let epoll = table::get(epoll)?;
+        let target = watched(fd)?;
         epoll.epoll()?.control(operation, fd, target, event)
     }
 
@@ -372,7 +375,9 @@ fn idle(
     timeout: Option<Duration>,
     left: Option<Duration>,
 ) -> Idle {
-    let (process, open, known) = (process.clone(), Arc::clone(open), timer::expiry(process, left));
+    let known = timer::expiry(process, left);
+    let process = process.clone();
+    let open = Arc::clone(open);
     let has_changed = move |epoll: &Epoll| {
         timer::expiry(&process, epoll.time_left()) != known || epoll.may_have_events()
     };

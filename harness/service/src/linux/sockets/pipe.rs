@@ -43,7 +43,8 @@ impl End {
     }
 
     pub fn socket_pair() -> [End; 2] {
-        let (there, back) = (Shared::default(), Shared::default());
+        let there = Shared::default();
+        let back = Shared::default();
         [End::new(Some(&back), Some(&there)), End::new(Some(&there), Some(&back))]
     }
 
@@ -81,7 +82,8 @@ impl End {
         let Some(mut channel) = self.outgoing.as_deref().map(lock) else {
             return error(libc::EBADF);
         };
-        let (room, mut count) = (self.room(&channel), 0);
+        let room = self.room(&channel);
+        let mut count = 0;
         if channel.is_closed || room == 0 {
             return error(if channel.is_closed { libc::EPIPE } else { libc::EAGAIN });
         }
@@ -132,11 +134,14 @@ impl End {
     }
 
     pub fn events(&self, waker: Option<&Waker>) -> u32 {
-        let (mut events, mut read_closed, mut write_closed) = (0, false, false);
+        let mut events = 0;
+        let mut read_closed = false;
+        let mut write_closed = false;
         if let Some(mut channel) = self.incoming.as_deref().map(lock) {
             channel.is_watched = true;
             waker.inspect(|waker| channel.reader.add(waker));
-            (events, read_closed) = (when(!channel.bytes.is_empty(), READABLE), channel.is_closed);
+            events = when(!channel.bytes.is_empty(), READABLE);
+            read_closed = channel.is_closed;
             events |= when(channel.is_reset, FAILED);
         }
         if let Some(mut channel) = self.outgoing.as_deref().map(lock) {

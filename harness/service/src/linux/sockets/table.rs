@@ -60,7 +60,8 @@ fn caller() -> Option<u64> {
 
 /// The blocking pipes and `SOCK_SEQPACKET` pairs of the calling process that nobody has waited for.
 pub(super) fn inheritable() -> Vec<Inheritable> {
-    let (mut pairs, mut nonblocking) = (BTreeMap::<usize, Inheritable>::new(), Vec::new());
+    let mut pairs = BTreeMap::<usize, Inheritable>::new();
+    let mut nonblocking = Vec::new();
     for (open, fd) in lock(&TABLE).entries.iter().zip(DESCRIPTORS) {
         let Some(open) = open.as_ref().filter(|open| open.opener == caller()) else { continue };
         let (id, is_second, piped) = match &open.object {

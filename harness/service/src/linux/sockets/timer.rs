@@ -92,7 +92,9 @@ impl Timer {
         let old = self.get();
         let mut state = lock(&self.state);
         state.next = (!setting.value.is_zero()).then(|| origin + ns(setting.value));
-        (state.interval, state.is_wall, state.has_fired) = (setting.interval, is_wall, false);
+        state.interval = setting.interval;
+        state.is_wall = is_wall;
+        state.has_fired = false;
         Ok(old)
     }
 

@@ -67,7 +67,8 @@ fn losses(synced: bool, faults: &[HostFault]) -> BTreeSet<usize> {
 fn count(service: &Service, seed: u64, faults: Vec<HostFault>) -> (usize, usize) {
     let mut plan = plan(200);
     plan.quiet_ns = 3_000 * MS;
-    (plan.seed, plan.faults) = (seed, faults);
+    plan.seed = seed;
+    plan.faults = faults;
     let seen = service.run(&plan).unwrap();
     let is_kept = |id: &u64| seen.outputs.iter().any(|output| output.input == *id);
     let (kept, lost): (Vec<_>, Vec<_>) = accepted(&seen).into_iter().partition(is_kept);

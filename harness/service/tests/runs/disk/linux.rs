@@ -126,7 +126,8 @@ cases! {
     }
     an_open_file_outlives_its_name(at) == "1" {
         save(&at.a, "1").await?;
-        let (mut file, mut text) = (File::open(&at.a).await?, String::new());
+        let mut file = File::open(&at.a).await?;
+        let mut text = String::new();
         fs::remove_file(&at.a).await?;
         at.sync().await?;
         return file.read_to_string(&mut text).await.map(|_| text);

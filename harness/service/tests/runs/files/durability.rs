@@ -79,7 +79,8 @@ fn syncfs_makes_a_write_durable() {
 #[test]
 fn a_crash_releases_the_lock_of_a_leaked_file() {
     let service = alone(|| async {
-        let (is_restarted, lock) = (fs::exists("lock")?, File::create("lock")?);
+        let is_restarted = fs::exists("lock")?;
+        let lock = File::create("lock")?;
         rustix::fs::flock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive)?;
         std::mem::forget(lock);
         if is_restarted { Ok(()) } else { std::future::pending().await }

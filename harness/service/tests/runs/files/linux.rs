@@ -62,7 +62,8 @@ fn relative_path(draw: &mut Draw) -> PathBuf {
 }
 
 fn path_call(draw: &mut Draw, dir: &Path, open: &mut Vec<File>) -> String {
-    let (path, other) = (dir.join(relative_path(draw)), dir.join(relative_path(draw)));
+    let path = dir.join(relative_path(draw));
+    let other = dir.join(relative_path(draw));
     let number = draw.below(17);
     let outcome = match number {
         0..4 => {
@@ -94,7 +95,8 @@ fn path_call(draw: &mut Draw, dir: &Path, open: &mut Vec<File>) -> String {
 
 fn file_call(draw: &mut Draw, open: &mut Vec<File>) -> String {
     let index = draw.below(open.len() as u64) as usize;
-    let (mut file, at) = (&open[index], draw.below(20));
+    let mut file = &open[index];
+    let at = draw.below(20);
     let mut bytes = vec![draw.below(256) as u8; 1 + draw.below(9) as usize];
     let number = draw.below(14);
     let outcome = match number {
@@ -126,7 +128,8 @@ fn random_calls_through_std_fs() {
     compare("random-calls", |top| async move {
         let mut lines = Vec::new();
         for seed in 0..60 {
-            let (dir, mut open) = (top.join(seed.to_string()), Vec::new());
+            let dir = top.join(seed.to_string());
+            let mut open = Vec::new();
             let draw = &mut Seed(seed).stream("calls");
             fs::create_dir(&dir)?;
             for step in 0..60 {
@@ -146,7 +149,8 @@ fn random_calls_through_std_fs() {
 fn a_program_on_tokio_fs() {
     compare("tokio-fs", |dir| async move {
         use tokio::fs;
-        let (log, moved) = (dir.join("data/log"), dir.join("data/moved"));
+        let log = dir.join("data/log");
+        let moved = dir.join("data/moved");
         fs::create_dir_all(dir.join("data")).await?;
         let mut file = fs::File::options().read(true).append(true).create(true).open(&log).await?;
         file.write_all(b"one ").await?;

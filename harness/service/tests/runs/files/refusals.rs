@@ -135,7 +135,8 @@ fn an_unknown_call_on_a_file() {
 fn a_unix_socket_of_the_real_machine() {
     let path = real_dir("real-socket");
     // The process of the run finds the test's socket there.
-    let (_listener, to) = (UnixListener::bind(&path), path.clone());
+    let _listener = UnixListener::bind(&path);
+    let to = path.clone();
     let what = format!("the Unix socket `{}` of the real machine", path.display());
     assert_refused(&what, move || UnixStream::connect(&to).map(drop));
     fs::remove_file(path).unwrap();
@@ -157,7 +158,8 @@ fn a_send_on_a_socket_that_was_opened_before_the_run() {
 #[test]
 fn a_raw_sendmsg_on_a_socket_that_was_opened_before_the_run() {
     assert_refused_on_real_socket(|socket| {
-        let (bytes, flags) = ([std::io::IoSlice::new(b"x")], rustix::net::SendFlags::empty());
+        let bytes = [std::io::IoSlice::new(b"x")];
+        let flags = rustix::net::SendFlags::empty();
         Ok(rustix::net::sendmsg(socket, &bytes, &mut Default::default(), flags).map(drop)?)
     });
 }

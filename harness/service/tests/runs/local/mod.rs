@@ -42,7 +42,8 @@ fn hosts<F: Future<Output = Result<()>> + 'static>(
 /// The marks of host `a`, and their virtual times in ms.
 fn marks(service: &Service, faults: &[HostFault]) -> (Vec<String>, Vec<u64>) {
     let mut plan = plan(1);
-    (plan.faults, plan.quiet_ns) = (faults.to_vec(), 1_000 * MS);
+    plan.faults = faults.to_vec();
+    plan.quiet_ns = 1_000 * MS;
     let seen = service.run(&plan).unwrap();
     assert_eq!(seen.ended, []);
     let marks = seen.marks.into_iter().filter(|mark| mark.host == "a");

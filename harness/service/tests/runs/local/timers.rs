@@ -63,7 +63,8 @@ fn another_thread_can_arm_a_timer_that_is_awaited() {
         for first in [ms(0), ms(60_000)] {
             let timer = timerfd_create(Monotonic, TimerfdFlags::empty())?;
             set(&timer, RELATIVE, [first, ms(0)])?;
-            let (watcher, copy) = (watcher(&timer)?, timer.try_clone()?);
+            let watcher = watcher(&timer)?;
+            let copy = timer.try_clone()?;
             let waits = thread::spawn(move || wait(&watcher, ms(9_000)));
             thread::sleep(ms(5));
             set(&timer, RELATIVE, [ms(5), ms(0)])?;
@@ -152,7 +153,8 @@ fn a_jump_does_not_move_a_relative_timer() {
 #[test]
 fn a_blocking_read_on_the_runtime_and_a_raw_sleep_take_time() {
     on_both(|_| async {
-        let (timer, start) = (timerfd_create(Monotonic, TimerfdFlags::empty())?, Instant::now());
+        let timer = timerfd_create(Monotonic, TimerfdFlags::empty())?;
+        let start = Instant::now();
         set(&timer, RELATIVE, [ms(20), ms(0)])?;
         assert!(read(&timer)? == 1 && start.elapsed() >= ms(20));
         let sleep = || _ = rustix::thread::nanosleep(&ms(30).try_into().unwrap());

@@ -23,7 +23,8 @@ fn tokio_streams_carry_more_than_a_buffer_and_know_their_peers() {
         assert_eq!(server.local_addr()?.as_pathname(), Some(&*path));
         assert_eq!(server.peer_cred()?.pid(), Some(std::process::id() as i32));
         assert_eq!(client.peer_cred()?.uid(), rustix::process::geteuid().as_raw());
-        let (sent, mut got) = (b"0123456".repeat(100_000), Vec::new());
+        let sent = b"0123456".repeat(100_000);
+        let mut got = Vec::new();
         let send = async { client.write_all(&sent).await.and(client.shutdown().await) };
         tokio::try_join!(send, server.read_to_end(&mut got))?;
         assert!(got == sent);
@@ -127,7 +128,8 @@ fn a_full_backlog_blocks_and_a_shutdown_ends_accept() {
 fn datagrams_keep_their_bounds_and_senders() {
     blocking_on_both(|dir| {
         let [to, from] = ["to", "from"].map(|name| dir.join(name));
-        let (server, named) = (UnixDatagram::bind(&to)?, UnixDatagram::bind(&from)?);
+        let server = UnixDatagram::bind(&to)?;
+        let named = UnixDatagram::bind(&from)?;
         let unnamed = UnixDatagram::unbound()?;
         assert_fails(named.send(b"x"), Errno::NOTCONN);
         named.connect(&to)?;

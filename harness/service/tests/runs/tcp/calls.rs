@@ -30,7 +30,8 @@ fn a_port_refuses_connections_until_its_socket_listens() {
 fn a_socket_that_was_refused_can_connect_again() {
     fn call() -> io::Result<String> {
         let [server, client] = [(); 2].map(|()| Socket::new(Domain::IPV4, Type::STREAM, None));
-        let (server, client) = (server?, client?);
+        let server = server?;
+        let client = client?;
         server.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into())?;
         let address = server.local_addr()?;
         let early = [(); 2].map(|()| kind(client.connect(&address))).join(" ");
@@ -46,7 +47,8 @@ fn a_socket_that_was_refused_can_connect_again() {
 #[test]
 fn a_bound_client_keeps_its_address() {
     let client = |_| async {
-        let (listener, socket) = (TcpListener::bind("0.0.0.0:0").await?, TcpSocket::new_v4()?);
+        let listener = TcpListener::bind("0.0.0.0:0").await?;
+        let socket = TcpSocket::new_v4()?;
         socket.bind(([127, 0, 0, 1], 0).into())?;
         let own = socket.local_addr()?;
         let _stream =
@@ -61,7 +63,8 @@ fn a_full_accept_queue_ignores_new_clients() {
     let client = |_| async {
         let socket = TcpSocket::new_v4()?;
         socket.bind(([127, 0, 0, 1], 0).into())?;
-        let (listener, mut streams) = (socket.listen(3)?, Vec::new());
+        let listener = socket.listen(3)?;
+        let mut streams = Vec::new();
         while let Ok(stream) = timeout(ms(300), TcpStream::connect(listener.local_addr()?)).await {
             streams.push(stream?);
         }
@@ -79,7 +82,8 @@ fn a_duplicate_keeps_a_connection_open_and_vectors_are_transferred_whole() {
         second.writable().await?;
         let sent = second.try_write_vectored(&[b"ab", &b""[..], b"cde"].map(IoSlice::new))?;
         second.readable().await?;
-        let (mut head, mut tail) = ([0; 3], [0; 4]);
+        let mut head = [0; 3];
+        let mut tail = [0; 4];
         let got = second.try_read_vectored(&mut [&mut head[..], &mut tail].map(IoSliceMut::new))?;
         Ok(format!("{sent} {got} {}", String::from_utf8_lossy(&[&head, &tail[..2]].concat())))
     };
@@ -89,14 +93,17 @@ fn a_duplicate_keeps_a_connection_open_and_vectors_are_transferred_whole() {
 #[test]
 fn a_datagram_can_be_peeked_and_is_cut_to_the_buffer() {
     let client = |_| async {
-        let (a, b) = (UdpSocket::bind("0.0.0.0:0").await?, UdpSocket::bind("127.0.0.1:0").await?);
-        let (unconnected, large) = (kind(a.send(b"x").await), vec![0; 70_000]);
+        let a = UdpSocket::bind("0.0.0.0:0").await?;
+        let b = UdpSocket::bind("127.0.0.1:0").await?;
+        let unconnected = kind(a.send(b"x").await);
+        let large = vec![0; 70_000];
         a.connect(b.local_addr()?).await?;
         assert_eq!(a.send(&large).await.unwrap_err().raw_os_error(), Some(libc::EMSGSIZE));
         a.send(b"abcd").await?;
         a.send(b"").await?;
         let (peeked, from) = b.peek_from(&mut [0; 8]).await?;
-        let (cut, empty) = (b.recv(&mut [0; 2]).await?, b.recv(&mut [0; 2]).await?);
+        let cut = b.recv(&mut [0; 2]).await?;
+        let empty = b.recv(&mut [0; 2]).await?;
         Ok(format!("{} {peeked} {cut} {empty} {}", unconnected != "ok", from == a.local_addr()?))
     };
     assert_on_both(echo, client, "true 4 2 0 true");
@@ -105,7 +112,8 @@ fn a_datagram_can_be_peeked_and_is_cut_to_the_buffer() {
 #[test]
 fn pipes_and_socket_pairs_have_back_pressure_and_an_end() {
     let client = |_| async {
-        let ((mut a, mut b), (mut into, mut out)) = (UnixStream::pair()?, pipe::pipe()?);
+        let (mut a, mut b) = UnixStream::pair()?;
+        let (mut into, mut out) = pipe::pipe()?;
         tokio::spawn(async move { a.write_all(&vec![7; 1 << 20]).await });
         tokio::spawn(async move { tokio::io::copy(&mut b, &mut into).await });
         let count = out.read_to_end(&mut Vec::new()).await?;
@@ -175,7 +183,8 @@ fn the_ipv6_wildcard_is_dual_stack_unless_that_is_turned_off() {
             let _stream = TcpStream::connect(address).await?;
             peers.push(both.accept().await?.1.ip());
         }
-        let (only, _ipv4) = (TcpSocket::new_v6()?, TcpListener::bind("0.0.0.0:2").await?);
+        let only = TcpSocket::new_v6()?;
+        let _ipv4 = TcpListener::bind("0.0.0.0:2").await?;
         let refused = kind(TcpStream::connect("[::1]:2").await);
         SockRef::from(&only).set_only_v6(true)?;
         let beside = kind(only.bind(([0; 16], 2).into()));

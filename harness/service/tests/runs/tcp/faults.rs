@@ -241,7 +241,8 @@ fn a_run_waits_for_late_packets_and_for_the_first_probe_after_a_fault() {
     let slow = fault(r#"{"slow-link": {"by": "4s"}}"#, between("client", "server"), 0, 20);
     for fault in [slow, fault(r#"{"machine-loss": {}}"#, on("server"), 0, 20)] {
         let mut plan = plan(1);
-        (plan.faults, plan.quiet_ns) = (vec![fault], 100 * MS);
+        plan.faults = vec![fault];
+        plan.quiet_ns = 100 * MS;
         assert_result(&IS_SIMULATED.then(|| service.run(&plan).unwrap()), "hello");
     }
 }

@@ -33,7 +33,8 @@ fn an_answer_that_came_before_a_reset_can_be_read() {
 #[test]
 fn a_port_with_open_connections_takes_a_new_listener() {
     let server = |listener: TcpListener| async move {
-        let ((mut first, _), address) = (listener.accept().await?, listener.local_addr()?);
+        let (mut first, _) = listener.accept().await?;
+        let address = listener.local_addr()?;
         drop(listener);
         let listener = TcpListener::bind(address).await?;
         first.write_u8(1).await?;
@@ -54,7 +55,8 @@ fn a_receiver_that_does_not_read_stops_its_sender() {
         pending().await
     };
     let client = |address| async {
-        let (mut server, block) = (TcpStream::connect(address).await?, vec![0; 1 << 20]);
+        let mut server = TcpStream::connect(address).await?;
+        let block = vec![0; 1 << 20];
         for _ in 0..100 {
             let Ok(written) = timeout(ms(200), server.write_all(&block)).await else {
                 return Ok("stopped".into());

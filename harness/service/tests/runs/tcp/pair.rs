@@ -49,7 +49,9 @@ where
 /// `None` in a build that does not simulate these sockets.
 pub(super) fn run(service: &Service, faults: &[HostFault]) -> Option<RunResult> {
     let mut plan = plan(1);
-    (plan.faults, plan.quiet_ns, plan.longest_ns) = (faults.to_vec(), 3_000 * MS, 130_000 * MS);
+    plan.faults = faults.to_vec();
+    plan.quiet_ns = 3_000 * MS;
+    plan.longest_ns = 130_000 * MS;
     IS_SIMULATED.then(|| service.run(&plan).unwrap())
 }
 

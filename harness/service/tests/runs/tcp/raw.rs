@@ -15,8 +15,8 @@ fn epoll_reports_levels_edges_and_single_shots() {
     let client = |_| async {
         let mut reports = Vec::new();
         for mode in [EventFlags::empty(), EventFlags::ET, EventFlags::ONESHOT] {
-            let (watcher, counter) =
-                (epoll::create(CreateFlags::CLOEXEC)?, eventfd(0, EventfdFlags::NONBLOCK)?);
+            let watcher = epoll::create(CreateFlags::CLOEXEC)?;
+            let counter = eventfd(0, EventfdFlags::NONBLOCK)?;
             epoll::add(&watcher, &counter, EventData::new_u64(1), EventFlags::IN | mode)?;
             let mut counts = String::new();
             for step in ["idle", "write", "idle", "write", "read"] {
@@ -42,7 +42,8 @@ fn a_message_reports_its_sender_and_that_it_was_cut() {
         let socket = UdpSocket::bind("127.0.0.1:0").await?;
         socket.send_to(b"abcd", socket.local_addr()?).await?;
         socket.readable().await?;
-        let (mut bytes, mut control) = ([0; 3], RecvAncillaryBuffer::default());
+        let mut bytes = [0; 3];
+        let mut control = RecvAncillaryBuffer::default();
         let got =
             recvmsg(&socket, &mut [IoSliceMut::new(&mut bytes)], &mut control, RecvFlags::TRUNC)?;
         let is_own = got.address == Some(socket.local_addr()?.into());
@@ -54,7 +55,8 @@ fn a_message_reports_its_sender_and_that_it_was_cut() {
 #[test]
 fn sendmmsg_sends_datagrams_until_one_fails() {
     let client = |_| async {
-        let (socket, large) = (UdpSocket::bind("127.0.0.1:0").await?, vec![0; 70_000]);
+        let socket = UdpSocket::bind("127.0.0.1:0").await?;
+        let large = vec![0; 70_000];
         socket.connect(socket.local_addr()?).await?;
         let parts = [&b"ab"[..], b"c", &large, b"d"].map(|bytes| [IoSlice::new(bytes)]);
         let mut controls: [SendAncillaryBuffer; 4] = Default::default();

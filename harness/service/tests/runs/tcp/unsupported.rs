@@ -32,7 +32,8 @@ fn passing_a_descriptor() {
     use rustix::net::{SendAncillaryBuffer, SendAncillaryMessage, SendFlags, sendmsg};
     let send = || {
         let (socket, peer) = UnixStream::pair()?;
-        let (mut space, fds) = ([std::mem::MaybeUninit::uninit(); 64], [peer.as_fd()]);
+        let mut space = [std::mem::MaybeUninit::uninit(); 64];
+        let fds = [peer.as_fd()];
         let mut control = SendAncillaryBuffer::new(&mut space);
         control.push(SendAncillaryMessage::ScmRights(&fds));
         Ok(sendmsg(socket, &[], &mut control, SendFlags::empty()).map(drop)?)

@@ -70,7 +70,9 @@ fn a_case_that_holds_although_it_should_break_says_so() {
 #[test]
 fn a_case_that_breaks_in_another_way_than_expected_shows_that_run() {
     let mut other = sample::stale_reads("store", "serializable reads", 0);
-    let (what, expected, measured) = ("lost".to_owned(), "0".to_owned(), "3".to_owned());
+    let what = "lost".to_owned();
+    let expected = "0".to_owned();
+    let measured = "3".to_owned();
     other.checks.push(Check { what, expected, measured, held: false });
     let records = vec![other, sample::stale_reads("store", "serializable reads", 1)];
     let text = serializable(records, Status::Broken);
@@ -104,7 +106,8 @@ fn one_run_is_explained_with_its_timeline_and_witness() {
 
 #[test]
 fn a_quantity_that_a_run_lacks_is_not_zero() {
-    let (stream, failed) = (sample::record("s", "c", "a", 0), sample::never_ready("s", "c", 0));
+    let stream = sample::record("s", "c", "a", 0);
+    let failed = sample::never_ready("s", "c", 0);
     let held = sample::cluster("s", "c", 0);
     for quantity in Quantity::ALL {
         if quantity.is_history_only() {

@@ -17,11 +17,13 @@ fn the_same_seed_gives_the_same_run_in_another_process() {
             // The wait for late outputs does not affect any hash, and would take most of the time.
             .drain_within(std::time::Duration::from_secs(1))
             .seeds(0..seeds);
-        let (first, second) = (scenario.run(), scenario.run());
+        let first = scenario.run();
+        let second = scenario.run();
         assert_eq!(first.records().len() as u64, seeds);
         for (first, second) in first.records().iter().zip(second.records()) {
             let hashes = [first, second].map(|record| (&record.trace_hash, &record.twin_hash));
-            let (name, seed) = (example.service.name, first.run.seed);
+            let name = example.service.name;
+            let seed = first.run.seed;
             assert_eq!(hashes[0], hashes[1], "{name}, seed {seed}: with and without faults");
         }
     }

@@ -19,7 +19,8 @@ pub(super) struct Memfd {
 impl Memfd {
     pub fn new() -> Result<Memfd> {
         raise_descriptor_limit();
-        let (name, flags) = (NAME.as_ptr(), libc::MFD_CLOEXEC);
+        let name = NAME.as_ptr();
+        let flags = libc::MFD_CLOEXEC;
         // SAFETY: the name is a C string, and nobody else owns the new descriptor.
         let file = unsafe {
             match libc::syscall(libc::SYS_memfd_create, name, flags) {

@@ -63,8 +63,10 @@ fn on_machine<T>(calls: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
 /// The arguments must be valid for `mmap`.
 unsafe fn map(files: &dyn Files, args: [usize; 6]) -> Option<isize> {
     let [address, length, protection, flags, file, offset] = args;
-    let (flags, file) = (flags as c_int, file as Descriptor);
-    let (is_shared, writes) = (flags & MAP_SHARED != 0, protection as c_int & PROT_WRITE != 0);
+    let flags = flags as c_int;
+    let file = file as Descriptor;
+    let is_shared = flags & MAP_SHARED != 0;
+    let writes = protection as c_int & PROT_WRITE != 0;
     if flags & MAP_ANONYMOUS != 0 {
         return None;
     }

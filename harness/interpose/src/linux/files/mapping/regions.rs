@@ -30,7 +30,8 @@ impl Region {
     fn parse(line: &str) -> Option<Region> {
         let hex = |digits| usize::from_str_radix(digits, 16).ok();
         let mut fields = line.split(' ');
-        let ((start, end), access) = (fields.next()?.split_once('-')?, fields.next()?);
+        let (start, end) = fields.next()?.split_once('-')?;
+        let access = fields.next()?;
         let bit = |letter, bit| if access.contains(letter) { bit } else { 0 };
         Some(Region {
             addresses: hex(start)?..hex(end)?,

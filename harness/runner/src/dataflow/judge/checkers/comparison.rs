@@ -44,7 +44,8 @@ impl<'a> Comparison<'a> {
         let mut ledger = Ledger::new(Outputs { list: &[], names: run }, &[]);
         if reference.exceeded().is_none() {
             // A run that was ended early, and a fork of a sweep, expect a part of the outputs.
-            let (expected, order) = (expected(run, reference), &reference_facts.order);
+            let expected = expected(run, reference);
+            let order = &reference_facts.order;
             ledger = if order.fits(expected) {
                 Ledger::in_order(run.into(), expected, order)
             } else {

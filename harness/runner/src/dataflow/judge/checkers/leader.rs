@@ -24,7 +24,8 @@ use std::collections::BTreeSet;
 
 /// The instances without a leader although a replica could lead.
 pub fn check(case: &Comparison) -> Vec<Witness> {
-    let (run, faults) = (case.run, &case.faults[..]);
+    let run = case.run;
+    let faults = &case.faults[..];
     let systems = &run.plan.systems;
     if case.reference_facts.overloaded {
         return Vec::new();
@@ -64,7 +65,8 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
 
 /// Whether a replica was killed as it took over from a living leader, which never heard of it.
 fn left_its_predecessor_leading(case: &Comparison, fault: &FaultFacts) -> bool {
-    let (run, at) = (case.run, fault.hit.at);
+    let run = case.run;
+    let at = fault.hit.at;
     let instance = run.plan.systems.node(fault.node).instance;
     let predecessor = leader(run, instance, at.saturating_sub(1));
     let marks = |node: NodeId| run.nodes[node.index()].log.marks.iter();

@@ -193,7 +193,8 @@ pub fn stretch(run: &RunLog, reference: &RunLog, from: Nanos, to: Nanos) -> Opti
     if run.plan.is_uneven {
         let cycle = run.plan.systems.settings.interval + span_ns(&run.plan.systems);
         let burst = |nth: u64| {
-            let (from, to) = (from + nth * quarter, from + (nth + 1) * quarter);
+            let to = from + (nth + 1) * quarter;
+            let from = from + nth * quarter;
             let inside = before(from) as usize..before(to) as usize;
             let last = |first: usize| before(inputs[first].scheduled.saturating_add(cycle));
             inside.map(|first| last(first) - first as u64).max().unwrap_or(0)
@@ -220,7 +221,8 @@ pub fn stretch(run: &RunLog, reference: &RunLog, from: Nanos, to: Nanos) -> Opti
             cycle_ns: run.plan.systems.settings.interval + 4 * (waiting + copying),
         }
     };
-    let (second, last) = (of(from + quarter, from + 2 * quarter), of(to - quarter, to));
+    let second = of(from + quarter, from + 2 * quarter);
+    let last = of(to - quarter, to);
     if !last.exceeds(&second) {
         return Some([second, last]);
     }

@@ -69,7 +69,8 @@ pub struct ReferenceFacts {
 
 impl ReferenceFacts {
     pub fn of(reference: &RunLog) -> ReferenceFacts {
-        let (lag, silent_sink) = (worst_lag(&reference.deliveries), idle::silent_sink(reference));
+        let lag = worst_lag(&reference.deliveries);
+        let silent_sink = idle::silent_sink(reference);
         let out_of_time = is_out_of_time(reference);
         // The answer to the whole input may be far larger than a run that was ended early.
         let is_whole =

@@ -85,7 +85,8 @@ fn led_on(case: &Comparison, recovered: Nanos) -> Nanos {
 /// When the last region went on that its coordinator set back after a restart of its own, ns; 0 if
 /// none was.
 fn set_back_until(case: &Comparison) -> Nanos {
-    let (run, systems) = (case.run, &case.run.plan.systems);
+    let run = case.run;
+    let systems = &case.run.plan.systems;
     let killed = case.failovers.iter().filter(|failover| failover.killed);
     let went_on = killed.filter_map(|failover| {
         let mut regions = systems.regions.iter();

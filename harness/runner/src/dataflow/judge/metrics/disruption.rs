@@ -61,7 +61,8 @@ pub fn disruptions(
     let is_repeatable = is_repeatable(&plan.systems);
     let buffers = longest_buffer_ns(plan) * plan.systems.operators.len() as Nanos;
     let owed = |index: usize| {
-        let ((expected, first, fate), likes) = (fates[index], likes[index]);
+        let (expected, first, fate) = fates[index];
+        let likes = likes[index];
         // Where the clock decides what an output contains, its id may stand for other inputs.
         let scheduled = first.filter(|_| !is_repeatable).unwrap_or(expected).scheduled;
         let slowest = likes.max(slowest_commit.unwrap_or(0)) + margin;

@@ -11,7 +11,8 @@ const MILLION: u128 = 1_000_000;
 
 /// Adds up the reference run's traffic.
 pub fn overhead(reference: &RunLog) -> Overhead {
-    let (mut all, mut hop) = (Counters::default(), Counters::default());
+    let mut all = Counters::default();
+    let mut hop = Counters::default();
     for node in &reference.nodes {
         all.merge(&node.log.traffic);
         hop.merge(&node.log.hop_traffic);
@@ -29,7 +30,8 @@ pub fn overhead(reference: &RunLog) -> Overhead {
     let traffic: BTreeMap<String, Traffic> = Cause::ALL
         .iter()
         .map(|cause| {
-            let (messages, bytes) = (all.messages(*cause), all.bytes(*cause));
+            let messages = all.messages(*cause);
+            let bytes = all.bytes(*cause);
             (cause.name().to_string(), Traffic { messages, bytes })
         })
         .filter(|(_, traffic)| *traffic != Traffic::default())

@@ -10,7 +10,8 @@ pub fn rescaling(run: &RunLog) -> Option<Rescaling> {
     run.plan.systems.rescale?;
     let marks = || run.nodes.iter().flat_map(|node| &node.log.marks);
     let first = |name: &str| marks().filter(|mark| mark.name == name).map(|mark| mark.at).min();
-    let (stopped, rescaled) = (first("savepoint")?, first("rescaled")?);
+    let stopped = first("savepoint")?;
+    let rescaled = first("rescaled")?;
     let outputs = &run.deliveries;
     let before = outputs.partition_point(|output| output.at < rescaled);
     let last = outputs[..before].last().map_or(stopped, |output| output.at);

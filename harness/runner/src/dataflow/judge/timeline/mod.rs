@@ -197,7 +197,8 @@ pub fn dataflow(systems: &Plan, faults: &[FaultFacts]) -> Dataflow {
 /// What came of the key whose value was wrong first, beside what was due: a few outputs before the
 /// wrong one, and some from it on.
 fn around_first_wrong(scene: &Scene) -> Option<Values> {
-    let (run, ledger) = (scene.run(), &scene.case.ledger);
+    let run = scene.run();
+    let ledger = &scene.case.ledger;
     let first = ledger.wrong().min_by_key(|output| output.at)?;
     let symbols = &run.plan.systems.workload.symbols;
     let key = |output: &Delivery| output.payload.key(0).unwrap_or(output.semantic.key);

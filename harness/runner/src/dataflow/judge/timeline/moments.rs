@@ -18,7 +18,8 @@ pub fn moments(scene: &Scene, lanes: &[NodeId]) -> Vec<Moment> {
         let what = What::Fault(noun.strip_prefix("a ").unwrap_or(noun).to_string());
         list.extend(moment(scene, lanes, fault.hit.at, fault.node, what));
     }
-    let (struck, systems) = (scene.fault, &scene.run().plan.systems);
+    let struck = scene.fault;
+    let systems = &scene.run().plan.systems;
     for node in lanes {
         let log = &scene.run().nodes[node.index()].log;
         let in_recovery = |at: &Nanos| *at > struck.hit.at && scene.has(*at);

@@ -24,7 +24,8 @@ use promised::Promised;
 /// When the swarm is aimed.
 pub fn draw(swarm: &Swarm, plan: &RunPlan, seed: Seed) -> Drawn {
     assert!(!swarm.aimed, "an aimed schedule needs runs: plan it with `dataflow::aim::plan`");
-    let (places, promised) = (Places::new(plan, swarm.sources), Promised::new(plan, swarm.overlap));
+    let places = Places::new(plan, swarm.sources);
+    let promised = Promised::new(plan, swarm.overlap);
     let mut space = Dataflow { swarm, plan, places, promised };
     let mut faults = schedule(&mut seed.stream("swarm"), swarm, &swarm.kinds(), &mut space);
     FaultConfig::number(&mut faults);

@@ -169,7 +169,8 @@ impl<'p> Places<'p> {
             let instance = (!whole && self.machines_of(&operator) > 1).then_some(instance);
             LinkEnd { operator, instance, replica: instance.and(replica) }
         };
-        let (from, to) = (end(from), end(to));
+        let from = end(from);
+        let to = end(to);
         Some(if both {
             FaultPlace::BothWays { between: [from, to] }
         } else {

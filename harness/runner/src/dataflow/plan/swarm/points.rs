@@ -87,7 +87,8 @@ impl Pairs {
         for place in 0..=nth {
             order.swap(place, place + draw.below((count - place) as u64) as usize);
         }
-        let (point, kind) = (order[nth] / self.kinds.len(), order[nth] % self.kinds.len());
+        let point = order[nth] / self.kinds.len();
+        let kind = order[nth] % self.kinds.len();
         Some(Pair { point: self.points[point], kind: self.kinds[kind] })
     }
 }

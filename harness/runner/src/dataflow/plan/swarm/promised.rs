@@ -55,7 +55,8 @@ struct Trouble {
 
 impl Trouble {
     fn join(self, other: Trouble) -> Trouble {
-        let (a, b) = (self.under_repair, other.under_repair);
+        let a = self.under_repair;
+        let b = other.under_repair;
         Trouble {
             under_repair: UnderRepair {
                 own_pair: a.own_pair || b.own_pair,

@@ -190,7 +190,8 @@ pub struct Agenda {
 
 impl Default for Agenda {
     fn default() -> Self {
-        let (frames, heap) = (VecDeque::new(), BinaryHeap::new());
+        let frames = VecDeque::new();
+        let heap = BinaryHeap::new();
         Agenda { next: WorkKey::NEVER, frames, service: None, heap }
     }
 }
@@ -314,7 +315,8 @@ mod tests {
     #[test]
     fn work_comes_out_in_order_whatever_order_it_went_in() {
         let mut agenda = Agenda::default();
-        let (mut inserted, mut popped) = (Vec::new(), Vec::new());
+        let mut inserted = Vec::new();
+        let mut popped = Vec::new();
         for count in 0..2_000 {
             let word = mix(7, count);
             let work = if word >> 62 == 0 { Work::Boot } else { Work::Receive(Frame::blank()) };

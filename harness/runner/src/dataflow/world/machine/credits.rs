@@ -267,7 +267,8 @@ impl Machine {
         }
         credits.windows.values_mut().for_each(|window| window.returned = window.sent);
         credits.receivers.clear();
-        (credits.blocked, credits.timer) = (false, None);
+        credits.blocked = false;
+        credits.timer = None;
         self.log.flow.end_wait(now);
     }
 }

@@ -19,8 +19,8 @@ impl Machine {
         match effect {
             Effect::Emit { to, channel, stamp, item, cause } => {
                 let edge = systems.edge(systems.channel(channel).edge);
-                let (piggyback, protects) =
-                    (edge.contract.piggyback_bytes, self.plan.into_protected(channel));
+                let piggyback = edge.contract.piggyback_bytes;
+                let protects = self.plan.into_protected(channel);
                 let (messages, mut bytes, is_output) = match &item {
                     Item::Tuple(tuple) if !tuple.is_marker() => (1, edge.tuple_bytes, true),
                     // The piggybacked value changes. It is part of the tuples that follow.
@@ -121,7 +121,8 @@ impl Machine {
             }
             Effect::Heartbeats { to, term } => self.register_heartbeats(now, to, term),
             Effect::Lease { slot, for_ns } => {
-                let (node, incarnation) = (self.id, self.process.incarnation);
+                let node = self.id;
+                let incarnation = self.process.incarnation;
                 let request = LeaseRequest { at: now, node, incarnation, slot, for_ns };
                 self.requests.push(WorldRequest::Lease(request));
             }

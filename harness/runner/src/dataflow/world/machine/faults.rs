@@ -173,7 +173,9 @@ impl Machine {
     /// The machine is about to carry out this effect of a handler. After the last effect, `effect`
     /// is their number.
     pub(super) fn reach_effect(&mut self, now: Nanos, by: HandlerId, effect: usize) {
-        let (incarnation, handler, effect) = (by.incarnation, by.number, effect as u64);
+        let incarnation = by.incarnation;
+        let handler = by.number;
+        let effect = effect as u64;
         let place = Awaited::Address { incarnation, handler, effect };
         self.begin_waiting(now, |waiting| waiting.awaited == place);
     }

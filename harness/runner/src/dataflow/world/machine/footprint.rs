@@ -116,7 +116,8 @@ impl Gauge {
 
 impl Machine {
     pub fn footprint(&self, now: Nanos) -> Footprint {
-        let (log, node) = (&self.log, self.process.node.as_ref());
+        let log = &self.log;
+        let node = self.process.node.as_ref();
         let record = log.deliveries.last().map_or(0, |output| record_bytes(&output.payload));
         let outputs = (log.deliveries.len() + log.outputs_stripped) * (OUTPUT_BYTES + record);
         let samples = now / self.plan.sample_every_ns * SAMPLE_BYTES;
@@ -137,7 +138,8 @@ impl Machine {
 
     /// A census has found this footprint, and lets it grow by `allowance` bytes.
     pub fn allow(&mut self, footprint: Footprint, allowance: i64) {
-        (self.gauge.at_census, self.gauge.allowance) = (footprint, allowance);
+        self.gauge.at_census = footprint;
+        self.gauge.allowance = allowance;
     }
 
     /// Measures the machine before it carries out so many effects. Returns false if they do not

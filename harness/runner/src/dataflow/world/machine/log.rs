@@ -322,7 +322,8 @@ impl MachineLog {
     /// `traced`: the instant from which events are kept in full, ns.
     pub fn new(outputs: usize, traced: Option<Nanos>) -> MachineLog {
         let deliveries = Vec::with_capacity(outputs.min(OUTPUTS_MAX));
-        let (trace, trace_from) = (traced.map(|_| Vec::new()), traced.unwrap_or(0));
+        let trace = traced.map(|_| Vec::new());
+        let trace_from = traced.unwrap_or(0);
         MachineLog { deliveries, trace, trace_from, ..MachineLog::default() }
     }
 
@@ -351,7 +352,8 @@ impl MachineLog {
 
     /// Lets a long list of outputs grow by a fifth, and not double.
     pub(super) fn reserve_outputs(&mut self) {
-        let (outputs, room) = (self.deliveries.len(), self.deliveries.capacity());
+        let outputs = self.deliveries.len();
+        let room = self.deliveries.capacity();
         if outputs > OUTPUTS_MAX && room - outputs < outputs / 32 {
             self.deliveries.reserve_exact(outputs / 5);
         }

@@ -290,7 +290,8 @@ impl Machine {
         let Some(node) = &mut self.process.node else { return };
         narrate!(TRACE, now, "{}: {event:?}", self.plan.systems.node(self.id).name);
         self.handlers += 1;
-        let (incarnation, number) = (self.process.incarnation, self.handlers);
+        let incarnation = self.process.incarnation;
+        let number = self.handlers;
         let handler = HandlerId { node: self.id.0, incarnation, number };
         if !self.log.skips_hash {
             (now, &event).hash(&mut self.hash);
@@ -315,7 +316,8 @@ impl Machine {
             self.log.record(description, handled, &effects.list, self.plan.limits.trace_lines);
         }
         let origin = Origin { handler, lineage: origin.lineage.max(self.process.lineage) };
-        let (wanted, mut done) = (effects.list.len(), 0);
+        let wanted = effects.list.len();
+        let mut done = 0;
         let faults_wait = self.faults.wait();
         // Taken from the end, which is faster than `drain`.
         effects.list.reverse();

@@ -71,7 +71,9 @@ impl Machine {
         }
         let led = self.is_primary();
         if let Some(passages) = &mut self.log.passages {
-            let (from, sent, content) = (frame.from, frame.sent, Content::of(&frame.body));
+            let from = frame.from;
+            let sent = frame.sent;
+            let content = Content::of(&frame.body);
             passages.arrived.push(Passage { from, sent, at: now, lost, led, content });
         }
     }

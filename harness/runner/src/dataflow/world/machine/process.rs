@@ -52,7 +52,8 @@ pub(super) struct Process {
 
 impl Default for Process {
     fn default() -> Self {
-        let (phase, parked) = (Phase::Loading, Vec::new());
+        let phase = Phase::Loading;
+        let parked = Vec::new();
         Process {
             node: None,
             phase,
@@ -193,7 +194,8 @@ impl Machine {
             RestartFrom::Nothing => Stored::default(),
             RestartFrom::Local => self.read_disk(now),
             RestartFrom::Shared { .. } | RestartFrom::SharedSlots { .. } => {
-                let (node, incarnation) = (self.id, self.process.incarnation);
+                let node = self.id;
+                let incarnation = self.process.incarnation;
                 let read = SharedRead { node, incarnation, at: now, from };
                 return self.requests.push(WorldRequest::ReadSave(read));
             }

@@ -36,10 +36,12 @@ impl Machine {
     #[inline]
     pub fn deliver(&mut self, frame: BoxedFrame) {
         assert!(frame.due >= self.clock, "a frame due at {} arrived at {}", frame.due, self.clock);
-        let (mut sender, mut count) = (frame.from, frame.count);
+        let mut sender = frame.from;
+        let mut count = frame.count;
         if self.plan.breaks(Mutation::ArrivalOrder) {
             self.count += 1;
-            (sender, count) = (self.id, self.count);
+            sender = self.id;
+            count = self.count;
         }
         let key = WorkKey::new(frame.due, WorkClass::Receive, sender, count);
         self.agenda.insert_frame(key, frame);
@@ -113,7 +115,8 @@ impl Machine {
             number: frame.count,
             heartbeat: false,
         };
-        let (log, begun_faults) = (&mut self.log, &self.connections.begun_faults);
+        let log = &mut self.log;
+        let begun_faults = &self.connections.begun_faults;
         let note = |fault, impact| log.note(fault, impact, &frame.body);
         for at in self.plan.redeliveries(arrived, begun_faults, note) {
             self.relevant_sent += 1;
@@ -149,7 +152,8 @@ impl Machine {
         {
             self.note_queued(now, instance);
         }
-        let (from, origin) = (frame.from, frame.origin);
+        let from = frame.from;
+        let origin = frame.origin;
         let redirects = self.plan.credits > 0 && may_redirect(&frame.body);
         let event = match Frame::unbox(frame) {
             Body::Data { .. } => unreachable!("items are queued"),

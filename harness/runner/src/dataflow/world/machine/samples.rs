@@ -23,7 +23,8 @@ impl Machine {
         if self.next_sample > until || self.livelocked() {
             return;
         }
-        let (retained, free_at) = (self.retained(), self.free_at());
+        let retained = self.retained();
+        let free_at = self.free_at();
         while self.next_sample <= until {
             self.log.retained.push(retained);
             self.log.waiting.push(free_at.saturating_sub(self.next_sample));

@@ -198,8 +198,10 @@ impl Machine {
     #[inline]
     pub(super) fn send(&mut self, now: Nanos, to: NodeId, body: Body, bytes: u64, origin: Origin) {
         self.count += 1;
-        let (from, incarnation) = (self.id, self.process.incarnation);
-        let (plan, log) = (&*self.plan, &mut self.log);
+        let from = self.id;
+        let incarnation = self.process.incarnation;
+        let plan = &*self.plan;
+        let log = &mut self.log;
         let Connections { sessions, begun_faults } = &mut self.connections;
         let session = sessions.with(to);
         let takes = transfer(bytes, plan.bandwidth_bytes_per_s);
@@ -227,10 +229,16 @@ impl Machine {
         }
         // Field by field in the box: a whole frame would be copied twice on its way there.
         let mut frame = Frame::blank();
-        (frame.from, frame.to) = (from, to);
-        (frame.sent, frame.left, frame.due) = (now, left, due);
-        (frame.count, frame.session, frame.origin) = (self.count, session.sent, origin);
-        (frame.is_copy, frame.body) = (false, body);
+        frame.from = from;
+        frame.to = to;
+        frame.sent = now;
+        frame.left = left;
+        frame.due = due;
+        frame.count = self.count;
+        frame.session = session.sent;
+        frame.origin = origin;
+        frame.is_copy = false;
+        frame.body = body;
         self.relevant_sent += u64::from(frame.may_cause_output());
         let copy = copy_due.map(|due| Box::new(Frame { due, is_copy: true, ..(*frame).clone() }));
         log.frames_sent += 1 + u64::from(copy.is_some());

@@ -115,7 +115,9 @@ impl Machine {
         } else if let Body::Data { channel, stamp, item: Item::Barrier(number) } = &frame.body
             && self.process.node.as_ref().is_some_and(|node| node.lets_barriers_pass())
         {
-            let (term, channel, number) = (stamp.term, *channel, *number);
+            let term = stamp.term;
+            let channel = *channel;
+            let number = *number;
             let passed = self.service.tuples_of(channel, term);
             self.note_passage(now, &frame, false);
             let origin = frame.origin;
@@ -215,11 +217,13 @@ impl Machine {
         if let (Some(sunk), Body::Data { item: Item::Tuple(tuple), .. }) =
             (&mut self.sunk, &frame.body)
         {
-            let (stream, position) = (tuple.id.stream, tuple.id.position);
+            let stream = tuple.id.stream;
+            let position = tuple.id.position;
             self.log.sink_got_an_id_twice |= !tuple.is_end() && sunk.covers(stream, position);
             sunk.advance(stream, position.next());
         }
-        let (from, origin) = (frame.from, frame.origin);
+        let from = frame.from;
+        let origin = frame.origin;
         let lane = if self.plan.credits > 0 { frame.lane() } else { None };
         // Straight from the box: moving the whole body first costs two more copies.
         let event = match &mut frame.body {

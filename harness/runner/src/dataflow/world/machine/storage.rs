@@ -64,7 +64,8 @@ impl Storage {
 
     /// The process has ended, and its unfinished saves with it.
     pub fn abort(&mut self, now: Nanos) {
-        (self.free_at, self.last_done) = (now, now);
+        self.free_at = now;
+        self.last_done = now;
         self.writing.clear();
         self.pending_bytes = 0;
     }

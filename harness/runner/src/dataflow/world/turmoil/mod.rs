@@ -96,7 +96,8 @@ impl TurmoilWorld {
                 Err(error) => panic!("turmoil failed: {error}"),
             }
         }
-        let (polls, hosts) = (self.shared.polls.take(), self.shared.addresses.len());
+        let polls = self.shared.polls.take();
+        let hosts = self.shared.addresses.len();
         assert_eq!(polls, hosts, "every host works once a tick, at {tick_end} ns");
         let mut machines = self.shared.machines.borrow_mut();
         machines.sample_until(tick_end);

@@ -96,11 +96,14 @@ impl Source<'_> {
     }
 
     fn at_steps(&self, kind: &'static FaultEntry) -> Vec<Offer> {
-        let (effect, nodes) = ((kind.default)().effect(), self.topology.nodes_for(kind));
+        let effect = (kind.default)().effect();
+        let nodes = self.topology.nodes_for(kind);
         // By node and fault: the sends since the fault has healed.
-        let (mut sends, mut offers) = (BTreeMap::new(), Vec::new());
+        let mut sends = BTreeMap::new();
+        let mut offers = Vec::new();
         for step in self.steps.iter().filter(|step| nodes.contains(&&*step.point.host)) {
-            let (at, host) = (step.point.at, &step.point.host);
+            let at = step.point.at;
+            let host = &step.point.host;
             let rating = match self.cause(at) {
                 Some(cause) => {
                     let sends = sends.entry((host, cause.at_ns)).or_insert(0);
@@ -160,14 +163,16 @@ impl Source<'_> {
     }
 
     fn at_messages(&self, kind: &'static FaultEntry) -> Vec<Offer> {
-        let (effect, links) = ((kind.default)().effect(), self.topology.links_for(kind));
+        let effect = (kind.default)().effect();
+        let links = self.topology.links_for(kind);
         let weight = match effect {
             Effect::Link(LinkEffect::Reset { .. }) => Some(3),
             Effect::Link(LinkEffect::Cut) => Some(1),
             _ => None,
         };
         // By link and fault: when the first connection after the fault was opened.
-        let (mut reconnects, mut offers) = (BTreeMap::new(), Vec::new());
+        let mut reconnects = BTreeMap::new();
+        let mut offers = Vec::new();
         for message in self.messages.iter().filter(|sent| links.contains(&(sent.from, sent.to))) {
             let Message { at, from, to, opened, situation } = message;
             let (aim, situation, weight) = match (self.cause(*at), weight, *opened) {
@@ -190,7 +195,8 @@ impl Source<'_> {
             };
             // A cut takes what is in flight. The other faults act on what is sent while they last.
             let at = if aim == Aim::Other { *at } else { at + MILLISECOND };
-            let (host, peer) = (from.to_string(), Some(to.to_string()));
+            let host = from.to_string();
+            let peer = Some(to.to_string());
             let candidate = Candidate { kind, at, trigger: None, host, peer };
             offers.push(Offer { aim, situation, weight, candidate });
         }

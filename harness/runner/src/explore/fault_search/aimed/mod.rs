@@ -56,8 +56,11 @@ const OVERTIME: Nanos = 20 * SECOND;
 
 /// Makes the runs, up to the first that is broken.
 pub(super) fn runs(search: &Search, budget: &Budget) -> (Vec<Run>, Tried) {
-    let (mut aimer, mut seeds) = (Aimer::new(search.swarm, search.seed), search.seeds());
-    let (mut runs, mut aims, mut studied) = (Vec::<Run>::new(), Vec::new(), 0);
+    let mut aimer = Aimer::new(search.swarm, search.seed);
+    let mut seeds = search.seeds();
+    let mut runs = Vec::<Run>::new();
+    let mut aims = Vec::new();
+    let mut studied = 0;
     let mut random = (0..).map(|nth| search.random(nth));
     while runs.len() < budget.runs && !runs.last().is_some_and(Run::is_broken) {
         let plain = seeds.by_ref().take(SEEDS_PER_ROUND).map(|seed| (seed, &[][..], &[][..]));
@@ -119,7 +122,8 @@ impl Aimer<'_> {
 
     /// Queues the faults that could be added to a run.
     fn study(&mut self, seed: u64, faults: &[FaultConfig], injected: &[Fault], run: &Activity) {
-        let (steps, messages) = (moments::steps(run, injected), moments::messages(run));
+        let steps = moments::steps(run, injected);
+        let messages = moments::messages(run);
         if faults.is_empty() {
             let known = steps.iter().flat_map(|step| [&step.shape, &step.situation]);
             self.ordinary.extend(known.cloned());

@@ -58,13 +58,16 @@ pub struct Message<'a> {
 
 /// The steps of each node, in order. `faults` are those of the run.
 pub fn steps<'a>(activity: &'a Activity, faults: &[Fault]) -> Vec<Step<'a>> {
-    let (all, mut steps) = (triggers(activity), Vec::new());
+    let all = triggers(activity);
+    let mut steps = Vec::new();
     for node in &activity.hosts[..activity.nodes] {
         let points = Vec::from_iter(all.iter().filter(|(point, _)| point.host == *node));
         let shapes = Vec::from_iter(points.iter().map(|(point, _)| shape(&point.description)));
         let deaths = faults.iter().filter(|fault| fault.node == *node && kills(fault));
         let life = |at: Nanos| deaths.clone().filter(|fault| fault.healed_ns <= at).count();
-        let (mut unsynced, mut has_sent, mut last_file) = (Unsynced::default(), false, None);
+        let mut unsynced = Unsynced::default();
+        let mut has_sent = false;
+        let mut last_file = None;
         for (index, (point, trigger)) in points.iter().enumerate() {
             let in_same_life = |other: &usize| {
                 points.get(*other).is_some_and(|(other, _)| life(other.at) == life(point.at))
@@ -72,7 +75,8 @@ pub fn steps<'a>(activity: &'a Activity, faults: &[Fault]) -> Vec<Step<'a>> {
             let previous = index.checked_sub(1).filter(in_same_life);
             let next = Some(index + 1).filter(in_same_life);
             if previous.is_none() {
-                (unsynced, last_file) = (Unsynced::default(), None);
+                unsynced = Unsynced::default();
+                last_file = None;
             }
             let file_before = last_file;
             has_sent |= point.kind == PointKind::Send;
@@ -81,7 +85,8 @@ pub fn steps<'a>(activity: &'a Activity, faults: &[Fault]) -> Vec<Step<'a>> {
                 last_file = Some(point.at);
             }
             let [before, after] = [previous, next].map(|at| at.map_or("", |at| &shapes[at]));
-            let (shape, changes) = (&shapes[index], unsynced.kinds());
+            let shape = &shapes[index];
+            let changes = unsynced.kinds();
             let is_continued = next.is_some_and(|next| {
                 after == shape && (point.kind == PointKind::File || points[next].0.at == point.at)
             });
@@ -103,7 +108,8 @@ pub fn steps<'a>(activity: &'a Activity, faults: &[Fault]) -> Vec<Step<'a>> {
 
 /// The messages while the run is active, in order.
 pub fn messages(activity: &Activity) -> Vec<Message<'_>> {
-    let (mut connections, mut messages) = (BTreeMap::new(), Vec::new());
+    let mut connections = BTreeMap::new();
+    let mut messages = Vec::new();
     for packet in activity.packets.iter().filter(|packet| packet.at < activity.active_until) {
         let ends = (packet.from, packet.to);
         if matches!(packet.kind, PacketKind::Syn | PacketKind::SynAck) {

@@ -13,8 +13,11 @@ use aftermath_systems::protocol::MILLISECOND;
 
 /// Returns the same violation with fewer faults, if it finds that, and the runs that it has judged.
 pub(in super::super) fn prune(search: &Search, found: &Run, budget: u32) -> (Option<Run>, u32) {
-    let (mut best, mut used, mut index) = (None, 0, 0);
-    let (seed, wanted) = (found.record.run.seed, Signature::of(&found.record));
+    let mut best = None;
+    let mut used = 0;
+    let mut index = 0;
+    let seed = found.record.run.seed;
+    let wanted = Signature::of(&found.record);
     let shows = |run: &Run| {
         let both = wanted.as_ref().zip(Signature::of(&run.record));
         both.is_some_and(|(wanted, shown)| wanted.is_shown_by(&shown))
@@ -51,7 +54,8 @@ fn without(
     let mut fewer = faults[..removed].to_vec();
     let mut timed = fewer.clone();
     for (index, fault) in faults.iter().enumerate().skip(removed + 1) {
-        let (mut fault, mut at) = (fault.clone(), fault.at.clone());
+        let mut at = fault.at.clone();
+        let mut fault = fault.clone();
         if has_trigger(&fault) {
             let runs = [search.survey(seed, &faults[..index])?, search.survey(seed, &fewer)?];
             let [mut old, new] = runs.each_ref().map(|run| {
@@ -65,7 +69,8 @@ fn without(
                     step.situation != old.situation,
                 )
             })?;
-            (fault.at, at) = (new.trigger, FaultAt::Instant(Time(old.point.at + MILLISECOND)));
+            fault.at = new.trigger;
+            at = FaultAt::Instant(Time(old.point.at + MILLISECOND));
         }
         timed.push(FaultConfig { at, ..fault.clone() });
         fewer.push(fault);

@@ -61,7 +61,8 @@ mod tests {
 
     #[test]
     fn turns_follow_the_weights_and_each_candidate_comes_once() {
-        let (mut queue, draw) = (Queue::default(), &mut Seed(0).stream("test"));
+        let mut queue = Queue::default();
+        let draw = &mut Seed(0).stream("test");
         for number in 0..100 {
             let (group, weight) = if number < 40 { ("heavy", 3) } else { ("light", 1) };
             queue.offer(group.into(), weight, number, draw);

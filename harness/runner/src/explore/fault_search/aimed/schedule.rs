@@ -44,7 +44,8 @@ impl Base {
 
     /// Whether the fault model allows the candidate, however long its fault lasts.
     pub fn admits(&self, candidate: &Candidate, swarm: &Swarm) -> bool {
-        let (settings, place) = ((candidate.kind.default)(), host(&candidate.host));
+        let settings = (candidate.kind.default)();
+        let place = host(&candidate.host);
         let at = FaultAt::Instant(Time(candidate.at));
         let endless = FaultConfig { settings, place, at, for_ns: None, draws: None };
         candidate.at <= self.latest && with(&self.faults, endless, swarm).is_some()
@@ -58,7 +59,8 @@ impl Base {
         swarm: &Swarm,
         draw: &mut Draw,
     ) -> FaultConfig {
-        let (kind, from) = (candidate.kind, &candidate.host);
+        let kind = candidate.kind;
+        let from = &candidate.host;
         // The defaults of the kinds with an aim of their own hit for certain.
         let settings = if aim == Aim::Other { (kind.draw)(draw) } else { (kind.default)() };
         // A delay matters once it exceeds a timeout.
@@ -84,7 +86,8 @@ impl Base {
             Some(to) => FaultPlace::OneWay { from: end(from), to: end(to) },
         };
         let for_ns = Some(pick(draw, lengths_ms) * MILLISECOND);
-        let (settings, at) = (settings.with_disk_options(), FaultAt::Instant(Time(at)));
+        let settings = settings.with_disk_options();
+        let at = FaultAt::Instant(Time(at));
         FaultConfig { settings, place, at, for_ns, draws: None }
     }
 

@@ -13,14 +13,16 @@ const PERIOD: Nanos = SECOND / 5;
 /// Three nodes that write, answer, and connect to each other.
 fn activity() -> Activity {
     let hosts = ["a", "b", "c", "client"].map(String::from).to_vec();
-    let (mut points, mut packets) = (Vec::new(), Vec::new());
+    let mut points = Vec::new();
+    let mut packets = Vec::new();
     for (nth, node) in (1..15).flat_map(|nth| (0..3).map(move |node| (nth, node))) {
         let at = nth * PERIOD;
         for (kind, text) in [(PointKind::File, "write /log"), (PointKind::Send, "send client:1")] {
             let host = hosts[usize::from(node)].clone();
             points.push(HostPoint { at, host, kind, nth, description: text.into() });
         }
-        let (from, to) = ((node, 1), ((node + 1) % 3, 1));
+        let from = (node, 1);
+        let to = ((node + 1) % 3, 1);
         let kinds = [PacketKind::Syn, PacketKind::Data, PacketKind::Datagram];
         packets.extend(kinds.map(|kind| Packet { at, from, to, kind, bytes: 1, hash: 0 }));
     }
@@ -50,7 +52,8 @@ fn injected(fault: &FaultConfig) -> Fault {
 
 fn schedules(kinds: &[&str], swarm: Swarm) -> Vec<Vec<FaultConfig>> {
     let kinds = Some(kinds.iter().map(|kind| FaultName(kind.to_string())).collect());
-    let (swarm, run) = (Swarm { kinds, ..swarm }, activity());
+    let swarm = Swarm { kinds, ..swarm };
+    let run = activity();
     let mut aimer = Aimer::new(&swarm, 0);
     aimer.study(0, &[], &[], &run);
     let next = |_| {
@@ -94,7 +97,8 @@ fn the_limits_on_faults_and_on_nodes_down_are_reached_and_not_exceeded() {
         crashes.iter().map(|fault| down_at(fault.at_ns)).max().unwrap_or(0)
     };
     for (most, down) in [(1, 1), (3, 1), (4, 2)] {
-        let (at_most_down, until) = (Some(down), Some(Time(3 * SECOND)));
+        let at_most_down = Some(down);
+        let until = Some(Time(3 * SECOND));
         let swarm = Swarm { most, at_most_down, until, ..Swarm::default() };
         let all = schedules(&["process-crash", "power-loss"], swarm);
         assert_eq!(all.iter().map(Vec::len).max(), Some(most as usize));

@@ -84,7 +84,8 @@ fn a_time_that_outlasts_the_load_decides_only_smaller_bounds() {
 fn a_node_that_exits_before_the_fault_does_not_stand_in_for_an_expected_loss() {
     let mut recorded = without_final_read();
     recorded.faults[0].at = None;
-    let (host, why) = ("n1".to_string(), "exited with status 1".to_string());
+    let host = "n1".to_string();
+    let why = "exited with status 1".to_string();
     recorded.ended.push(HostEnd { at: 1_000 * MS, host, exit: Exit::Error, why });
     let expect = "status = 'broken', lost = { min = 1 }";
     assert_eq!(case(SET, expect, vec![recorded]), Status::Inconclusive);
@@ -99,8 +100,8 @@ fn values_that_an_unknown_dequeue_may_have_taken_do_not_count_as_kept() {
         operation(1, 8_100, Call::new("enqueue", 2), ok()),
         operation(1, 8_200, Call::new("final", ()), Outcome::Ok(vec![2].into())),
     ];
-    let (queue, run) =
-        ("kind = 'queue', claims = 'at-most-once'", Recorded { history, ..failover() });
+    let queue = "kind = 'queue', claims = 'at-most-once'";
+    let run = Recorded { history, ..failover() };
     assert_eq!(case(queue, "", vec![run.clone()]), Status::Held);
     assert_eq!(case(queue, "lost = 0", vec![run]), Status::Inconclusive);
 }
@@ -115,12 +116,14 @@ fn expecting_no_verdict_does_not_excuse_a_bound_that_was_not_checked() {
 #[test]
 fn a_busy_machine_leaves_a_missed_time_open_and_excuses_no_count() {
     let judge = |expect: &str, late_ns, run| {
-        let (engine, cores) = (String::new(), 2);
+        let engine = String::new();
+        let cores = 2;
         let computer =
             aftermath_core::hosts::Computer { engine, cores, late_ns, cpu_ns: 0, outputs_per_s: 0 };
         Test::new(SET, expect).judge(Recorded { computer: Some(computer), ..run })
     };
-    let (quiet, busy) = (MS, 30 * MS);
+    let quiet = MS;
+    let busy = 30 * MS;
     for expect in ["'output.stopped' = { max = '1ms' }", "'throughput.per_s' = { min = 9999 }"] {
         assert_broken(&judge(expect, quiet, failover()), "expected");
         assert_inconclusive(

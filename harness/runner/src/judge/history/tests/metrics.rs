@@ -119,7 +119,8 @@ fn the_level_is_that_before_the_first_fault() {
 #[test]
 fn a_fault_at_the_start_leaves_no_level() {
     let mut recorded = failover();
-    (recorded.faults[0].at, recorded.peer_bytes[1]) = (Some(0), (0, 500));
+    recorded.faults[0].at = Some(0);
+    recorded.peer_bytes[1] = (0, 500);
     let history = measured(recorded);
     assert_eq!((history.steady_per_s, history.latency_p50_ns), (None, None));
     assert_eq!((history.bytes_per_write, history.throughput_recovery), (None, Time::None));
@@ -145,7 +146,8 @@ fn the_warm_up_is_no_part_of_the_load() {
     for (at, outcome) in
         [Outcome::Fail("down".into()), Outcome::Ok(Value::Null)].into_iter().enumerate()
     {
-        let (call, invoked_ns) = (Call::new("add", -1), 2 * at as u64);
+        let call = Call::new("add", -1);
+        let invoked_ns = 2 * at as u64;
         let write =
             Operation { client: 0, call, invoked_ns, completed_ns: invoked_ns + 1, outcome };
         recorded.history.insert(at, write);
@@ -165,7 +167,8 @@ fn the_warm_up_is_no_part_of_the_load() {
 fn a_slow_load_that_is_never_served_again_has_not_recovered() {
     let mut recorded = run(|_, at| at < 6_000);
     recorded.history.retain(|operation| operation.invoked_ns % (1_000 * MS) == 0);
-    (recorded.faults[0].at, recorded.faults[0].until) = (Some(6_000 * MS), 7_000 * MS);
+    recorded.faults[0].at = Some(6_000 * MS);
+    recorded.faults[0].until = 7_000 * MS;
     let test = Test::new("kind = 'set', rate_per_s = 1, steady = '50%'", "");
     let history = test.judge(recorded).history.unwrap();
     assert_eq!(history.throughput_recovery, Time::MoreThanNs(2_000 * MS));

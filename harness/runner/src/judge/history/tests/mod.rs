@@ -71,7 +71,8 @@ impl Test {
     }
 
     fn judge_result(&self, result: &Result<Recorded, RunError>) -> Record {
-        let (scenario, case) = (&self.scenario, &self.scenario.services[0]);
+        let scenario = &self.scenario;
+        let case = &self.scenario.services[0];
         let plan = &workload_run(&case.config, case.config.workload.as_ref().unwrap(), Seed(0), 0);
         let run = HistoryRun { scenario, case, plan, result, folder: Some("runs/0".to_string()) };
         judge(&run, RunId { seed: 0, stratum: None }, self.backend, self.checker.clone())
@@ -103,7 +104,8 @@ fn run(is_up: impl Fn(u64, u64) -> bool) -> Recorded {
         history.push(operation(1, LOAD_END_MS + 200, Call::new("final", ()), all));
     }
     let client = |nth: u64| Client { name: format!("c{nth}"), node: None, is_affected: nth == 1 };
-    let (place, effects) = ("n1 <-> n2, n3".to_string(), vec!["dropped 9 frames".to_string()]);
+    let place = "n1 <-> n2, n3".to_string();
+    let effects = vec!["dropped 9 frames".to_string()];
     Recorded {
         nodes: ["n1", "n2", "n3"].map(String::from).to_vec(),
         clients: (1..=3).map(client).collect(),

@@ -133,7 +133,8 @@ fn a_later_fault_that_nobody_notices_hides_no_recovery() {
     for (until, from_the_last, recovery) in [(3_000, 0, 1_002), (4_500, 502, 2_502)] {
         let mut recorded = run(|_, at| !(2_000..until).contains(&at));
         recorded.faults[0].until = 3_000 * MS;
-        let (at, until) = (Some(4_000 * MS), 5_000 * MS);
+        let at = Some(4_000 * MS);
+        let until = 5_000 * MS;
         recorded.faults.push(InjectedFault { at, until, ..recorded.faults[0].clone() });
         let history = test.judge(recorded).history.unwrap();
         assert_eq!(history.throughput_recovery, Time::Ns(from_the_last * MS));

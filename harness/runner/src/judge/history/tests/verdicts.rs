@@ -70,7 +70,8 @@ fn two_leaders_break_the_run_only_if_one_is_claimed() {
 #[test]
 fn a_node_that_exits_breaks_the_run_and_one_that_is_not_ready_does_not() {
     let exit = |at_ms: u64| {
-        let (host, why) = ("n1".to_string(), "exited with status 2".to_string());
+        let host = "n1".to_string();
+        let why = "exited with status 2".to_string();
         let end = HostEnd { at: at_ms * MS, host, exit: Exit::Error, why };
         judged(Recorded { ended: vec![end], ..failover() })
     };
@@ -98,7 +99,8 @@ fn a_system_that_does_nothing_is_inconclusive() {
 
 #[test]
 fn only_ample_virtual_time_shows_that_a_system_never_recovers() {
-    let (real, simulated) = (Test::new(SET, ""), Test::new(SET, "").simulated());
+    let real = Test::new(SET, "");
+    let simulated = Test::new(SET, "").simulated();
     let record = simulated.judge(down_until(138));
     assert_broken(&record, "never recovered");
     assert!(words::happened(&record).starts_with("never recovered"));

@@ -74,7 +74,8 @@ impl UnixSocket {
         let inbox = to.map_or_else(|| self.peer(), |to| self.find(to))?;
         self.check_heard_by(&inbox)?;
         let mut state = self.state();
-        let (name, is_closed) = (state.name.clone(), state.is_write_closed);
+        let name = state.name.clone();
+        let is_closed = state.is_write_closed;
         state.awaited = Arc::downgrade(&inbox);
         // The socket may send to itself.
         drop(state);

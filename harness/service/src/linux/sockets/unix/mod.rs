@@ -90,7 +90,8 @@ impl UnixSocket {
 
     pub fn pair(owner: &Process, kind: i32) -> [UnixSocket; 2] {
         let [mut first, mut second] = [(); 2].map(|()| UnixSocket::new(owner.clone(), kind));
-        (first.is_paired, second.is_paired) = (true, true);
+        first.is_paired = true;
+        second.is_paired = true;
         first.join(&second);
         [first, second]
     }

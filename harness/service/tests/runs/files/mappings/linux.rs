@@ -55,7 +55,8 @@ impl Subject<'_> {
     fn call(&mut self, byte: u8) -> Outcome {
         let draw = &mut self.draw;
         let file = &self.files[pick(draw, &[0, 0, 0, 0, 0, 0, 1, 2])];
-        let (at, len) = (size(draw), size(draw));
+        let at = size(draw);
+        let len = size(draw);
         let protection = PROT_READ | pick(draw, &[0, PROT_WRITE, PROT_WRITE]);
         match draw.below(if self.mappings.is_empty() { 24 } else { 60 }) {
             0..6 => outcome("write", file.write_all_at(&vec![byte; len], at as u64)),
@@ -84,7 +85,8 @@ impl Subject<'_> {
         let Mapped { mapping, part, protection } = &mut self.mappings[index];
         // An access beyond the end of the file is undefined, or raises SIGBUS.
         let end = (self.files[0].metadata().unwrap().len() as usize).min(part.end);
-        let (usable, len) = (end.saturating_sub(part.start), range.len());
+        let usable = end.saturating_sub(part.start);
+        let len = range.len();
         let start = range.start % usable.max(1);
         let range = start..usable.min(start + len);
         match self.draw.below(20) {

@@ -65,7 +65,8 @@ fn linux_gives_the_results_of_the_table() {
 }
 
 fn start(name: &str, probe: &Probe, out: &Path) -> Child {
-    let (folder, program) = (out.join(name), current_exe().unwrap());
+    let folder = out.join(name);
+    let program = current_exe().unwrap();
     let mut scenario = format!("{SCENARIO}length = \"{}s\"\n\n", probe.seconds + 2);
     scenario += &format!("[vars]\nPROGRAM = {program:?}\nTEST = {TEST:?}\nPROBE = {name:?}\n");
     for &(fault, from, until) in probe.faults {
@@ -75,7 +76,8 @@ fn start(name: &str, probe: &Probe, out: &Path) -> Child {
             Fault::CutToClient => r#"from = "far1", to = "near1""#,
             Fault::Crash | Fault::MachineLoss => r#"node = "far1""#,
         };
-        let (kind, length) = (fault.name(), until.min(probe.seconds + 1) - from);
+        let kind = fault.name();
+        let length = until.min(probe.seconds + 1) - from;
         scenario += &format!(
             "\n[[fault]]\n{kind} = {{ {place} }}\nat = \"{from}s\"\nfor = \"{length}s\"\n"
         );

@@ -95,7 +95,8 @@ fn assert_simulated(probe: &'static Probe) {
             pending::<io::Result<()>>().await
         });
     });
-    let (mut plan, end_ms) = (plan(1), 1_000 * u64::from(seconds) + 10);
+    let mut plan = plan(1);
+    let end_ms = 1_000 * u64::from(seconds) + 10;
     for &(kind, from, until) in probe.faults {
         let [from, until] = [from, until].map(|at| 1_000 * u64::from(at));
         let until = until.min(end_ms);
@@ -103,7 +104,9 @@ fn assert_simulated(probe: &'static Probe) {
         plan.faults.push(fault(&settings, kind.place(), from, until - from));
     }
     // The run lasts until its input, which nothing answers, times out.
-    (plan.patience_ns, plan.longest_ns, plan.quiet_ns) = (end_ms * MS, end_ms * MS, MS);
+    plan.patience_ns = end_ms * MS;
+    plan.longest_ns = end_ms * MS;
+    plan.quiet_ns = MS;
     let seen = service.run(&plan).unwrap();
     let results = seen.outputs.first().map(|output| &*output.value);
     assert_eq!(results, probe.results.last().copied(), "{:?}", seen.ended);

@@ -15,7 +15,8 @@ use std::collections::BTreeSet;
 const SHIFTED: Answer = Answer::NotCovered("an operator depends on input arrival times");
 
 pub fn add(case: &Comparison, excuses: &mut Excuses) {
-    let (run, systems) = (case.run, &case.run.plan.systems);
+    let run = case.run;
+    let systems = &case.run.plan.systems;
     for fault in case.faults.iter().filter(|fault| !fault.kind.kills()) {
         let failover = case.failovers.iter().any(|failover| failover.fault == fault.hit.fault);
         let place = &run.plan.faults[fault.hit.fault].place;
@@ -34,7 +35,8 @@ pub fn add_changed_stalls(case: &Comparison, excuses: &mut Excuses) {
     let Some(last) = case.reference.deliveries.last() else { return };
     let machines = case.run.nodes.iter().zip(&case.reference.nodes);
     for (node, (machine, usual)) in (0..).map(NodeId).zip(machines) {
-        let (stalls, usual) = (&machine.log.stalls, &usual.log.stalls);
+        let stalls = &machine.log.stalls;
+        let usual = &usual.log.stalls;
         let same = stalls.iter().zip(usual).take_while(|(a, b)| a == b).count();
         let firsts = stalls.get(same).into_iter().chain(usual.get(same));
         let Some(at) = firsts.map(|(at, _)| *at).min().filter(|at| *at < last.at) else { continue };

@@ -70,10 +70,12 @@ fn was_blocked(case: &Comparison, fault: &FaultFacts, id: OperatorId) -> bool {
 
 /// Whether an operator has an output buffer.
 fn buffers(case: &Comparison, id: OperatorId) -> bool {
-    let (plan, systems) = (&case.run.plan, &case.run.plan.systems);
+    let plan = &case.run.plan;
+    let systems = &case.run.plan.systems;
     systems.operator(id).operator().is_some()
         && systems.channels.iter().any(|channel| {
-            let (from, to) = (systems.instance(channel.from), systems.instance(channel.to));
+            let from = systems.instance(channel.from);
+            let to = systems.instance(channel.to);
             from.operator == id && plan.buffer_ns(from.replicas[0], to.replicas[0]) > 0
         })
 }

@@ -138,14 +138,17 @@ impl<'a> Excuses<'a> {
     /// The outputs that no excuse covers: one finding for each kind, and witnesses. Then the
     /// excuses that were the first to cover an output.
     pub fn unexplained(&self) -> (Vec<Finding>, Vec<Witness>, BTreeSet<Excuse>) {
-        let (case, ledger) = (self.case, &self.case.ledger);
+        let case = self.case;
+        let ledger = &self.case.ledger;
         let kinds: [(_, _, _, Vec<&Delivery>); 4] = [
             (Checker::Lost, "gap", "lost", ledger.lost().collect()),
             (Checker::Duplicate, "duplicates", "duplicated", ledger.duplicates().to_vec()),
             (Checker::WrongValue, "value", "wrong", ledger.wrong_copies().to_vec()),
             (Checker::Unexpected, "value", "unexpected", ledger.unexpected().to_vec()),
         ];
-        let (mut sentences, mut witnesses, mut applied) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let mut sentences = Vec::new();
+        let mut witnesses = Vec::new();
+        let mut applied = BTreeSet::new();
         for (kind, property, adjective, mut outputs) in kinds {
             // An error that the joined claim forbids is reported as a violation of that claim.
             if outputs.is_empty() || !allows(self.joined, kind) {

@@ -30,7 +30,8 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
     case.failovers.iter().for_each(|failover| all.add(case, failover));
     let mut repairs = Repairs::default();
     for failover in &case.failovers {
-        let (at, resent) = (failover.at, resent_keys(case, failover));
+        let at = failover.at;
+        let resent = resent_keys(case, failover);
         let answers = answers(case, failover, &repairs, &all);
         if !answers.is_empty() && cuts_repeats(case, failover, &all) {
             excuses.add_scoped(Excuse::InterruptedReplay, OLD_ROWS, at, Scope::Overwritten);
@@ -58,7 +59,8 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
 
 /// A region that restarts after failed checkpoints promises what it does for a lost machine.
 pub fn add_failed_checkpoints(case: &Comparison, excuses: &mut Excuses) {
-    let (run, systems) = (case.run, &case.run.plan.systems);
+    let run = case.run;
+    let systems = &case.run.plan.systems;
     for (at, coordinator) in failed_checkpoints::rollbacks(run) {
         for operator in operators_hit(systems, coordinator) {
             let answer = run.plan.claim(operator, &undisturbed(systems, operator));
@@ -78,7 +80,8 @@ pub fn add_failed_checkpoints(case: &Comparison, excuses: &mut Excuses) {
 /// Applies the claims to take-overs during an outage that are no failovers: a failback, or the
 /// rollback after a timeout or a refused savepoint.
 pub fn allow_rollbacks(case: &Comparison, excuses: &mut Excuses) {
-    let (run, systems) = (case.run, &case.run.plan.systems);
+    let run = case.run;
+    let systems = &case.run.plan.systems;
     for outage in &case.outages {
         for instance in systems.operators.iter().flat_map(|operator| &operator.instances) {
             let operator = systems.instance(*instance).operator;
@@ -104,7 +107,8 @@ fn answers(
     repairs: &Repairs,
     all: &Repairs,
 ) -> Vec<(Excuse, Answer)> {
-    let (run, systems) = (case.run, &case.run.plan.systems);
+    let run = case.run;
+    let systems = &case.run.plan.systems;
     let fault = case.fault(failover.fault);
     let stopped = fault.hit.was_primary && !fault.effects.is_empty();
     // A member of a region does not lead while it restarts, but the region depends on it.
@@ -184,7 +188,8 @@ fn gap(run: &RunLog, operator: OperatorId) -> Answer {
 /// Whether the instance had no leader when a replica of it was hit: its leader had been killed
 /// before, and no other replica had taken over yet.
 fn headless(case: &Comparison, fault: &FaultFacts) -> bool {
-    let (run, hit) = (case.run, fault.hit);
+    let run = case.run;
+    let hit = fault.hit;
     let instance = run.plan.systems.node(fault.node).instance;
     case.faults.iter().any(|other| {
         let killed = other.kind.kills() && other.hit.was_primary;
@@ -203,9 +208,11 @@ fn situation(
     operator: OperatorId,
     under_repair: UnderRepair,
 ) -> Situation {
-    let (run, hit) = (case.run, fault.hit);
+    let run = case.run;
+    let hit = fault.hit;
     let systems = &run.plan.systems;
-    let (node, instance) = (failover.node, failover.instance);
+    let node = failover.node;
+    let instance = failover.instance;
     let stands = |kind: FaultKind| kind.kills() || kind == FaultKind::Pause;
     let alive = |peer: &NodeId| {
         *peer != node

@@ -16,7 +16,8 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
 
 /// Says that a region failed for good, and which spares it might have restarted on.
 pub fn reason(case: &Comparison) -> Option<String> {
-    let (run, systems) = (case.run, &case.run.plan.systems);
+    let run = case.run;
+    let systems = &case.run.plan.systems;
     let (at, coordinator) = gave_up(run, &case.outages)?;
     let marks = run.nodes[coordinator.index()].log.marks.iter();
     let restarts = marks.filter(|mark| mark.name == "restart" && mark.at <= at).count();

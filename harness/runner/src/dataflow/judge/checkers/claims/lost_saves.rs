@@ -13,7 +13,8 @@ use aftermath_systems::claim::Situation;
 use aftermath_systems::protocol::NodeId;
 
 pub fn add(case: &Comparison, excuses: &mut Excuses) {
-    let (run, systems) = (case.run, &case.run.plan.systems);
+    let run = case.run;
+    let systems = &case.run.plan.systems;
     for (node, misread) in misreads(run) {
         for operator in operators_hit(systems, node) {
             let fault = run.kind(misread.fault);

@@ -57,7 +57,8 @@ impl Repairs {
         failover: &Failover,
         operator: OperatorId,
     ) -> bool {
-        let (plan, systems) = (&case.run.plan, &case.run.plan.systems);
+        let plan = &case.run.plan;
+        let systems = &case.run.plan.systems;
         let Some(own) = self.0.get(&(failover.instance, failover.killed)) else { return false };
         let feeds = |instance: InstanceId| {
             let theirs = region_of(systems, instance)
@@ -87,7 +88,8 @@ impl Repairs {
         failover: &Failover,
         operator: OperatorId,
     ) -> UnderRepair {
-        let (plan, systems) = (&case.run.plan, &case.run.plan.systems);
+        let plan = &case.run.plan;
+        let systems = &case.run.plan.systems;
         let region = region_of(systems, failover.instance);
         // A region is set back as a whole, and so all instances of its operators.
         let mine = match region {
@@ -132,7 +134,8 @@ fn region_of(systems: &Plan, instance: InstanceId) -> Option<&RegionPlan> {
 /// When the messages have arrived that the receivers of a failed instance sent until `sent`, ns.
 /// Only their trims tell a successor without the log which of its outputs are obsolete.
 fn heard_by(case: &Comparison, failover: &Failover, sent: Nanos) -> Nanos {
-    let (plan, systems) = (&case.run.plan, &case.run.plan.systems);
+    let plan = &case.run.plan;
+    let systems = &case.run.plan.systems;
     let instance = systems.instance(failover.instance);
     if plan.strategy(instance.operator).log_survives() {
         return sent;
@@ -142,7 +145,8 @@ fn heard_by(case: &Comparison, failover: &Failover, sent: Nanos) -> Nanos {
         instance.replicas.contains(to) && receivers.any(|it| it == systems.node(*from).instance)
     };
     case.faults.iter().fold(sent, |heard, fault| {
-        let (planned, hit) = (&plan.faults[fault.hit.fault], fault.hit);
+        let planned = &plan.faults[fault.hit.fault];
+        let hit = fault.hit;
         let (PlannedPlace::Links { pairs, .. }, Effect::Link(effect)) =
             (&planned.place, planned.effect)
         else {
@@ -169,7 +173,8 @@ fn heard_by(case: &Comparison, failover: &Failover, sent: Nanos) -> Nanos {
 /// intervals and saves later, counted from the end of every fault that made saves fail meanwhile,
 /// or kept the checkpoints of a receiver from its standby.
 fn saved_anew(case: &Comparison, failover: &Failover, from: Nanos) -> Nanos {
-    let (plan, systems) = (&case.run.plan, &case.run.plan.systems);
+    let plan = &case.run.plan;
+    let systems = &case.run.plan.systems;
     let cycles = systems.settings.interval.saturating_add(plan.longest_save_ns());
     let cycles = cycles.saturating_mul(2).saturating_add(span_ns(systems));
     let outputs = &systems.instance(failover.instance).outputs;

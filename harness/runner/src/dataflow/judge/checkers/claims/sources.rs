@@ -14,7 +14,8 @@ use std::collections::BTreeSet;
 /// it says where it continues. `None`: the failover is of no replayable source, or a reader may
 /// have been recovering itself.
 pub fn resent_keys(case: &Comparison, failover: &Failover) -> Option<BTreeSet<u32>> {
-    let (run, systems) = (case.run, &case.run.plan.systems);
+    let run = case.run;
+    let systems = &case.run.plan.systems;
     if !systems.is_source(failover.instance) || !systems.workload.replayable {
         return None;
     }

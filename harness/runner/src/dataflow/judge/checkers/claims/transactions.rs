@@ -18,7 +18,8 @@ use aftermath_systems::protocol::{Nanos, NodeId, SaveKey};
 
 /// A timeout rolls the writers back. It loses only the outputs with a commit after the timeout.
 pub fn add(case: &Comparison, excuses: &mut Excuses) {
-    let (run, systems) = (case.run, &case.run.plan.systems);
+    let run = case.run;
+    let systems = &case.run.plan.systems;
     for (sink, machine) in (0..).map(NodeId).zip(&run.nodes) {
         for timeout in &machine.log.timeouts {
             let reported = reported_at(run, sink, timeout);
@@ -38,7 +39,8 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
 /// parts of the checkpoint whose commit came too late, ns. `None`: no commit came, or nothing was
 /// stored. The coordinator's own save does not count: once it has begun, no news can stop it.
 fn reported_at(run: &RunLog, sink: NodeId, timeout: &Timeout) -> Option<Nanos> {
-    let (systems, number) = (&run.plan.systems, timeout.checkpoint?);
+    let systems = &run.plan.systems;
+    let number = timeout.checkpoint?;
     let saved = |node: &NodeId, is_part: &dyn Fn(SaveKey) -> bool| {
         let mut saves = run.nodes[node.index()].log.saved_keys.iter();
         saves.find(|(_, key)| is_part(*key)).map(|(at, _)| *at)
@@ -57,7 +59,9 @@ fn reported_at(run: &RunLog, sink: NodeId, timeout: &Timeout) -> Option<Nanos> {
 /// When the coordinator has heard of a timeout at the latest, ns: after two messages, which faults
 /// of the sink, the writer, the coordinator or their links may hold up.
 fn known_by(case: &Comparison, sink: NodeId, timeout: &Timeout) -> Nanos {
-    let (run, plan, systems) = (case.run, &case.run.plan, &case.run.plan.systems);
+    let run = case.run;
+    let plan = &case.run.plan;
+    let systems = &case.run.plan.systems;
     let writer = systems.channel(timeout.writer).from;
     let is_on_the_way = |node: &NodeId| {
         *node == sink

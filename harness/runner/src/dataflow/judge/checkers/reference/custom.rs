@@ -72,7 +72,8 @@ fn compare(reference: &RunLog, sink: OperatorId, expected: &[(usize, &Row)]) -> 
     let (at, payload) = *lists.iter().filter_map(|list| list.get(same)).min()?;
     let [wanted, found] =
         lists.map(|list| list.iter().filter(|row| **row == (at, payload)).count() as u64);
-    let (value, sink) = (reference.value(payload), &systems.operator(sink).name);
+    let value = reference.value(payload);
+    let sink = &systems.operator(sink).name;
     Some(Witness {
         checker: Checker::Reference,
         subject: format!("{value} at `{sink}`, for the input at {}", seconds(at)),
@@ -202,13 +203,15 @@ fn sliding(pairs: &[Pair], window: Nanos) -> Vec<Row> {
 /// A window closes with the first tuple of a later one. The last window gets the schedule
 /// `Nanos::MAX`, which stands for the end of the input.
 fn tumbling(pairs: &[Pair], window: Nanos) -> Vec<Row> {
-    let (mut rows, mut next) = (Vec::new(), 0);
+    let mut rows = Vec::new();
+    let mut next = 0;
     for members in pairs.chunk_by(|a, b| a.at / window == b.at / window) {
         next += members.len();
         let mut totals: BTreeMap<u32, [i64; 2]> = BTreeMap::new();
         for pair in members {
             let [count, sum] = totals.entry(pair.key).or_default();
-            (*count, *sum) = (*count + 1, sum.wrapping_add(pair.value));
+            *count += 1;
+            *sum = sum.wrapping_add(pair.value);
         }
         let closed = pairs.get(next).map_or(Nanos::MAX, |pair| pair.at);
         let records = totals.into_values().map(|totals| totals.map(Field::Integer));

@@ -42,6 +42,7 @@ fn wrong_total(subject: &str, expected: i64, found: i64) -> Option<Witness> {
 }
 
 fn witness(subject: &str, expected: String, found: &str) -> Witness {
-    let (subject, observed) = (subject.to_string(), format!("{found} in the reference run"));
+    let subject = subject.to_string();
+    let observed = format!("{found} in the reference run");
     Witness { checker: Checker::Reference, subject, expected, observed, at_ns: None }
 }

@@ -56,8 +56,8 @@ pub fn check(reference: &RunLog, order: &Order) -> Option<Witness> {
 fn check_totals(reference: &RunLog) -> Option<Witness> {
     let outputs = reference.deliveries.iter();
     let outputs = outputs.map(|d| (identity(d), numbers(&d.payload).collect()));
-    let (expected, found) =
-        (nexmark::q12_totals(&reference.plan.systems), nexmark::totals_of(outputs));
+    let expected = nexmark::q12_totals(&reference.plan.systems);
+    let found = nexmark::totals_of(outputs);
     let bidders = expected.keys().chain(found.keys());
     let bidder = bidders.into_iter().find(|bidder| expected.get(bidder) != found.get(bidder))?;
     let bids = |totals: &BTreeMap<u32, i64>| totals.get(bidder).copied().unwrap_or(0);

@@ -39,7 +39,8 @@ pub(super) fn q3(systems: &Plan) -> Answer {
     let offer = |(_, _, event)| match event {
         Event::Auction { id, seller, category: 10 } => {
             let texts = people.get(&seller)?.iter().map(|text| i64::from(text.0));
-            let (seller_id, id_of) = (i64::from(seller), i64::from(id));
+            let seller_id = i64::from(seller);
+            let id_of = i64::from(id);
             let says = [seller_id].into_iter().chain(texts).chain([id_of]);
             Some(((1, seller, u64::from(id)), Vec::from_iter(says)))
         }

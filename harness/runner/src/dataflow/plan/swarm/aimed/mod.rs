@@ -121,7 +121,8 @@ impl<'a> Aim<'a> {
                 (Some((kind, start)), _) => self.fault(kind, start, followed, &reached)?,
                 (None, Some(masked)) if self.one_in(2) => self.exposing(&reached, masked)?,
                 (None, _) => {
-                    let (kind, start) = (self.kind(before)?, self.start(&reached, followed));
+                    let kind = self.kind(before)?;
+                    let start = self.start(&reached, followed);
                     self.fault(kind, start, followed, &reached)?
                 }
             };

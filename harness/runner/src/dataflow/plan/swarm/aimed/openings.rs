@@ -91,7 +91,8 @@ impl Aim<'_> {
     fn lost_spare(&mut self) -> Option<FaultConfig> {
         let instances = self.plan.systems.instances.iter();
         let spares = Vec::from_iter(instances.filter_map(|it| it.replicas.get(1).copied()));
-        let (spare, kind) = (self.pick(&spares)?, self.kill()?);
+        let spare = self.pick(&spares)?;
+        let kind = self.kill()?;
         let start = self.within(self.very_early());
         let for_ns = self.outlasting(start.instant).map(|ns| ns.next_multiple_of(GRAIN));
         let place = FaultPlace::nodes(vec![self.places.target(spare, true)]);
@@ -102,7 +103,8 @@ impl Aim<'_> {
     fn cut_off_receiver(&mut self) -> Option<(FaultConfig, Option<Opening>)> {
         let kind = self.allowed(FaultKind::Partition)?;
         let (sender, receiver) = self.ends(|_| true)?;
-        let (from, to) = (self.places.machine(sender), self.places.machine(receiver));
+        let from = self.places.machine(sender);
+        let to = self.places.machine(receiver);
         let start = self.within(self.early());
         let fault = self.placed(kind, FaultPlace::OneWay { from, to }, start, false);
         let fault = FaultConfig { settings: (kind.default)(), ..fault };
@@ -110,7 +112,8 @@ impl Aim<'_> {
     }
 
     fn lost_sender(&mut self, sender: NodeId, cut: &AimedFault) -> Option<FaultConfig> {
-        let (kind, place) = (self.allowed(FaultKind::MachineLoss)?, self.places.leader(sender)?);
+        let kind = self.allowed(FaultKind::MachineLoss)?;
+        let place = self.places.leader(sender)?;
         let start = self.within(self.in_span(cut.lasted.clone())?);
         Some(self.placed(kind, place, start, false))
     }
@@ -125,7 +128,8 @@ impl Aim<'_> {
     fn lost_reader(&mut self, reader: NodeId, source: &AimedFault) -> Option<FaultConfig> {
         self.places.leader(reader)?;
         let place = FaultPlace::nodes(vec![self.places.target(reader, true)]);
-        let (Range { start, end }, detection) = (source.lasted.clone(), self.detection_ns());
+        let Range { start, end } = source.lasted.clone();
+        let detection = self.detection_ns();
         self.brief_kill(place, end.saturating_sub(detection).max(start)..end + detection / 4)
     }
 
@@ -149,7 +153,8 @@ impl Aim<'_> {
     }
 
     fn slow_branch(&mut self) -> Option<(FaultConfig, Option<Opening>)> {
-        let (systems, kind) = (&self.plan.systems, self.allowed(FaultKind::SlowLink)?);
+        let systems = &self.plan.systems;
+        let kind = self.allowed(FaultKind::SlowLink)?;
         self.allowed(FaultKind::StorageRefuse)?;
         let places = &self.places;
         let is_branch = |channel: &ChannelPlan| {
@@ -160,7 +165,8 @@ impl Aim<'_> {
         let branch = self.pick(&branches)?;
         let [sender, receiver] =
             [branch.from, branch.to].map(|it| systems.instance(it).replicas[0]);
-        let (from, to) = (self.places.machine(sender), self.places.machine(receiver));
+        let from = self.places.machine(sender);
+        let to = self.places.machine(receiver);
         let start = self.within(self.very_early());
         let fault = self.placed(kind, FaultPlace::OneWay { from, to }, start, false);
         // The abort follows the refusal, and the next checkpoint begins up to an interval later.
@@ -175,7 +181,8 @@ impl Aim<'_> {
     /// Refuses the saves of one interval, from the start of the slow link.
     fn refused_save(&mut self, sender: NodeId, slow: &AimedFault) -> Option<FaultConfig> {
         let kind = self.allowed(FaultKind::StorageRefuse)?;
-        let (place, start) = (self.places.leader(sender)?, self.at_instant(slow.lasted.start)?);
+        let place = self.places.leader(sender)?;
+        let start = self.at_instant(slow.lasted.start)?;
         let for_ns = Some(self.rounded(self.plan.systems.settings.interval));
         let fault = self.placed(kind, place, start, false);
         Some(FaultConfig { settings: (kind.default)(), for_ns, ..fault })
@@ -187,7 +194,8 @@ impl Aim<'_> {
         fault: &AimedFault,
         reached: &[Reached],
     ) -> Option<FaultConfig> {
-        let (kind, place) = (self.kill()?, self.places.leader(node)?);
+        let kind = self.kill()?;
+        let place = self.places.leader(node)?;
         let end = fault.lasted.end;
         let time =
             self.in_span(end..end.saturating_add(self.recovery_ns + self.checkpoint_ns()))?;
@@ -198,7 +206,8 @@ impl Aim<'_> {
 
     /// A kill that lasts long enough to be detected, and leaves time for further faults.
     fn brief_kill(&mut self, place: FaultPlace, time: Range<Nanos>) -> Option<FaultConfig> {
-        let (kind, start) = (self.kill()?, self.within(self.in_span(time)?));
+        let kind = self.kill()?;
+        let start = self.within(self.in_span(time)?);
         let length = self.detection_ns() + self.draw.below(self.detection_ns());
         let for_ns = Some(self.rounded(length));
         Some(FaultConfig { for_ns, ..self.placed(kind, place, start, false) })
