@@ -49,7 +49,18 @@ pub fn main(registry: &Registry) -> ExitCode {
 
 /// Runs the command line like [`main`], and offers these templates through `init`.
 pub fn main_with_templates(registry: &Registry, templates: &Templates) -> ExitCode {
-    let matches = command(templates).try_get_matches();
+    main_with_commit(registry, templates, None)
+}
+
+/// Runs the command line like [`main_with_templates`], and names the commit of the build in
+/// `--version`: `aftermath 0.1.4 (1a2b3c4d)`. Without a commit, it prints the version alone.
+pub fn main_with_commit(
+    registry: &Registry,
+    templates: &Templates,
+    commit: Option<&str>,
+) -> ExitCode {
+    let parser = command(templates).version(version(commit));
+    let matches = help_layout::fitted(parser, output::screen().width).try_get_matches();
     let args = match matches.and_then(|matches| Args::from_arg_matches(&matches)) {
         Ok(args) => args,
         Err(error) => {
@@ -94,13 +105,25 @@ pub fn main_with_templates(registry: &Registry, templates: &Templates) -> ExitCo
     exit.into()
 }
 
-/// The parser of the command line. `init` lists the templates, and is hidden if there are none.
-fn command(templates: &Templates) -> clap::Command {
-    let command = Args::command().mut_subcommand("init", |init| {
+/// The whole command line with its help, for example to generate a manual page.
+///
+/// `init` lists the templates, and is hidden if there are none. The texts are not fitted to a
+/// terminal, so they are the same on every machine.
+pub fn command(templates: &Templates) -> clap::Command {
+    Args::command().mut_subcommand("init", |init| {
         let after_help = format!("Templates:{}\n\n{}", templates.table(), help::INIT);
         init.hide(templates.all.is_empty()).after_help(after_help)
-    });
-    help_layout::fitted(command, output::screen().width)
+    })
+}
+
+/// What `--version` prints after the name of the program.
+fn version(commit: Option<&str>) -> &'static str {
+    const VERSION: &str = env!("CARGO_PKG_VERSION");
+    match commit {
+        // clap takes only a static string, and a process needs only one.
+        Some(commit) => format!("{VERSION} ({commit})").leak(),
+        None => VERSION,
+    }
 }
 
 /// Prints help. clap could do that itself, but would ignore a write error.
@@ -124,5 +147,12 @@ mod tests {
         };
         assert!(lists_init(&[ONE]));
         assert!(!lists_init(&[]));
+    }
+
+    #[test]
+    fn the_version_names_the_commit_if_there_is_one() {
+        let number = env!("CARGO_PKG_VERSION");
+        assert_eq!(version(None), number);
+        assert_eq!(version(Some("1a2b3c4d")), format!("{number} (1a2b3c4d)"));
     }
 }
