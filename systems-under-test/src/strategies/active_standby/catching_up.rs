@@ -7,7 +7,7 @@ use crate::prelude::*;
 pub(super) struct CatchingUp {
     pub(super) inputs: Vec<Received>,
     /// For each upstream primary that has answered: the position from which it feeds this standby.
-    fed_from: Vec<(NodeId, Positions)>,
+    feed_starts: Vec<(NodeId, Positions)>,
 }
 
 impl CatchingUp {
@@ -19,8 +19,8 @@ impl CatchingUp {
             Link::Welcome { instance, answers, next, .. }
                 if *instance != own && *answers == replica.incarnation() =>
             {
-                self.fed_from.retain(|(node, _)| *node != from);
-                self.fed_from.push((from, next.clone()));
+                self.feed_starts.retain(|(node, _)| *node != from);
+                self.feed_starts.push((from, next.clone()));
             }
             Link::Takeover { instance, node, .. } if *instance != own => replica.say_hello(*node),
             _ => {}
@@ -28,9 +28,9 @@ impl CatchingUp {
     }
 
     /// Whether no input is missing between the state and the first of the collected inputs.
-    pub(super) fn continues(&self, replica: &Replica, state: &Snapshot) -> bool {
+    pub(super) fn follows_without_gap(&self, replica: &Replica, state: &Snapshot) -> bool {
         replica.upstream().all(|primary| {
-            let fed = self.fed_from.iter().find(|(node, _)| *node == primary);
+            let fed = self.feed_starts.iter().find(|(node, _)| *node == primary);
             fed.is_some_and(|(_, begin)| state.covers().includes(begin))
         })
     }

@@ -82,16 +82,16 @@ enum StoreAt {
 
 /// Which of the retained outputs a checkpoint contains.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Shipped {
-    Nothing,
-    New,
-    All,
+enum ShipOutputLog {
+    No,
+    Once,
+    Resend,
 }
 
 #[derive(Clone, Copy)]
 struct PassiveStandby {
     store_at: StoreAt,
-    shipped: Shipped,
+    ship_output_log: ShipOutputLog,
     ack_phase: Option<Nanos>,
 }
 
@@ -100,10 +100,10 @@ impl PassiveStandby {
         let primary = options.choice("store_at") == "primary";
         PassiveStandby {
             store_at: if primary { StoreAt::Primary } else { StoreAt::Secondary },
-            shipped: match options.choice("ship_output_log") {
-                "once" => Shipped::New,
-                "resend" => Shipped::All,
-                _ => Shipped::Nothing,
+            ship_output_log: match options.choice("ship_output_log") {
+                "once" => ShipOutputLog::Once,
+                "resend" => ShipOutputLog::Resend,
+                _ => ShipOutputLog::No,
             },
             ack_phase: options.duration("ack_phase"),
         }
@@ -145,7 +145,7 @@ impl Strategy for PassiveStandby {
     }
 
     fn log_survives(&self) -> bool {
-        self.shipped != Shipped::Nothing
+        self.ship_output_log != ShipOutputLog::No
     }
 
     fn claim(&self, situation: &Situation) -> Answer {

@@ -1,7 +1,7 @@
 //! The two replicas of a passive standby: the primary takes checkpoints, the standby applies them.
 
 use super::output_log::{Kept, ShippedLog};
-use super::{PassiveStandby, Shipped, StoreAt, transactions};
+use super::{PassiveStandby, ShipOutputLog, StoreAt, transactions};
 use crate::prelude::*;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -14,15 +14,15 @@ pub(super) struct CheckpointedPair {
     /// standby applies them, depending on [`StoreAt`].
     pub(super) storing: VecDeque<Checkpoint>,
     /// Empty unless each output is shipped once.
-    log: ShippedLog,
+    shipped_log: ShippedLog,
 
     // The primary:
     /// Number of the last checkpoint or transaction.
-    pub(super) number: u64,
+    pub(super) last_number: u64,
     /// The next checkpoint contains the whole state, not only changes.
-    pub(super) full_next: bool,
+    pub(super) next_is_full: bool,
     /// The channels with outputs that their sinks have not prepared, and the transaction of the last.
-    open: BTreeMap<ChannelId, u64>,
+    open_transactions: BTreeMap<ChannelId, u64>,
     /// The checkpoint whose outputs the sinks of these channels have not prepared yet.
     unprepared: Option<(Checkpoint, BTreeSet<ChannelId>)>,
     /// The sent checkpoint, with the inputs that it covers.
@@ -30,15 +30,15 @@ pub(super) struct CheckpointedPair {
     /// A checkpoint is due, and waits for the end of the one under way.
     is_due: bool,
     /// The standby has restarted, and has not confirmed a checkpoint since.
-    pub(super) pairing: bool,
+    pub(super) standby_is_new: bool,
 
     // The standby:
     /// It has the state that the next changes are relative to.
     pub(super) has_base: bool,
     /// Term and number of the last checkpoint received. An older one has been delivered again.
-    pub(super) newest: (Term, u64),
+    pub(super) last_received: (Term, u64),
     /// Number of the last checkpoint applied.
-    applied: u64,
+    last_applied: u64,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -92,23 +92,23 @@ impl ReplicaProtocol for CheckpointedPair {
     /// The primary sends its standby what has changed.
     fn on_checkpoint_due(&mut self, replica: &mut Replica) {
         self.is_due = replica.has_standby();
-        let before = self.number;
+        let before = self.last_number;
         self.begin_if_due(replica);
-        if transactions::channels(replica.cx).is_empty() {
+        if transactions::sink_channels(replica.cx).is_empty() {
             return;
         }
         // Transactions end on time, whatever the standby does, and checkpoints only with them.
         self.is_due = false;
-        if self.number == before && !self.open.is_empty() {
-            self.number += 1;
-            replica.send_barrier(self.number);
+        if self.last_number == before && !self.open_transactions.is_empty() {
+            self.last_number += 1;
+            replica.send_barrier(self.last_number);
         }
     }
 
     fn on_outputs(&mut self, replica: &mut Replica, outputs: &[(ChannelId, DeliveryId)]) {
         let plan = replica.cx.plan;
         let written = outputs.iter().filter(|(channel, _)| plan.contract(*channel).commits);
-        self.open.extend(written.map(|(channel, _)| (*channel, self.number + 1)));
+        self.open_transactions.extend(written.map(|(channel, _)| (*channel, self.last_number + 1)));
     }
 
     /// A sink has prepared a transaction.
@@ -118,7 +118,7 @@ impl ReplicaProtocol for CheckpointedPair {
             return;
         }
         replica.fx.link(sink, Link::Commit { channel, number });
-        self.open.retain(|open, last| *open != channel || *last > number);
+        self.open_transactions.retain(|open, last| *open != channel || *last > number);
         if let Some((_, awaited)) = self.unprepared.as_mut().filter(|(it, _)| it.number <= number) {
             awaited.remove(&channel);
         }
@@ -135,7 +135,7 @@ impl ReplicaProtocol for CheckpointedPair {
             PairMessage::Checkpoint(checkpoint)
                 if replica.follows(from) && self.is_next(replica, &checkpoint) =>
             {
-                self.newest = (checkpoint.term, checkpoint.number);
+                self.last_received = (checkpoint.term, checkpoint.number);
                 self.has_base = true;
                 match self.strategy.store_at {
                     StoreAt::Primary => self.apply(replica, checkpoint),
@@ -151,7 +151,7 @@ impl ReplicaProtocol for CheckpointedPair {
             }
             PairMessage::Refused { term, number } if replica.term() == term => {
                 self.unconfirmed.take_if(|(sent, _)| *sent >= number);
-                self.full_next = true;
+                self.next_is_full = true;
             }
             // Messages to a replica that has changed its role since.
             _ => {}
@@ -163,21 +163,22 @@ impl ReplicaProtocol for CheckpointedPair {
         self.storing.clear();
         self.unconfirmed = None;
         // The operator tracks changes since a checkpoint of the old primary.
-        self.full_next = true;
+        self.next_is_full = true;
         replica.resume(Resend::From(replica.received().clone()));
-        if !transactions::channels(replica.cx).is_empty() {
-            self.number = transactions::first_number(replica.term());
-            transactions::resume(replica, self.applied);
-            let channels = transactions::channels(replica.cx).into_iter();
-            self.open = channels.map(|channel| (channel, self.number + 1)).collect();
+        if !transactions::sink_channels(replica.cx).is_empty() {
+            self.last_number = transactions::first_number(replica.term());
+            transactions::resume(replica, self.last_applied);
+            let channels = transactions::sink_channels(replica.cx).into_iter();
+            self.open_transactions =
+                channels.map(|channel| (channel, self.last_number + 1)).collect();
         }
         replica.resend_outputs();
     }
 
     /// A restarted standby is sent the whole state first.
     fn on_standby_back(&mut self, _replica: &mut Replica, _standby: NodeId) {
-        self.full_next = true;
-        self.pairing = true;
+        self.next_is_full = true;
+        self.standby_is_new = true;
         // The checkpoint under way was for its former life and will not be confirmed.
         self.storing.clear();
         self.unprepared = None;
@@ -212,7 +213,7 @@ impl ReplicaProtocol for CheckpointedPair {
         replica.mark("checkpoint-refused");
         self.storing.retain(|checkpoint| checkpoint.number < number);
         if replica.is_primary() {
-            self.full_next = true;
+            self.next_is_full = true;
         } else {
             self.has_base = false;
             replica.send_to_primary(&PairMessage::Refused { term, number });
@@ -226,17 +227,17 @@ impl CheckpointedPair {
         CheckpointedPair {
             strategy,
             storing: VecDeque::new(),
-            log: ShippedLog::default(),
-            number: 0,
-            full_next: false,
-            open: BTreeMap::new(),
+            shipped_log: ShippedLog::default(),
+            last_number: 0,
+            next_is_full: false,
+            open_transactions: BTreeMap::new(),
             unprepared: None,
             unconfirmed: None,
             is_due: false,
-            pairing: false,
+            standby_is_new: false,
             has_base: true,
-            newest: (0, 0),
-            applied: 0,
+            last_received: (0, 0),
+            last_applied: 0,
         }
     }
 
@@ -248,10 +249,12 @@ impl CheckpointedPair {
         if is_under_way || !std::mem::take(&mut self.is_due) {
             return;
         }
-        self.unprepared = Some((self.cut(replica), self.open.keys().copied().collect()));
+        self.unprepared =
+            Some((self.take_checkpoint(replica), self.open_transactions.keys().copied().collect()));
         // An idle writer ends no transactions. With a distant sink, one would always be under way.
-        if !self.open.is_empty() || transactions::channels(replica.cx).is_empty() {
-            replica.send_barrier(self.number);
+        if !self.open_transactions.is_empty() || transactions::sink_channels(replica.cx).is_empty()
+        {
+            replica.send_barrier(self.last_number);
         }
         self.pass_on_if_prepared(replica);
     }
@@ -265,21 +268,21 @@ impl CheckpointedPair {
         }
     }
 
-    fn cut(&mut self, replica: &mut Replica) -> Checkpoint {
-        self.number += 1;
-        let full = std::mem::take(&mut self.full_next);
+    fn take_checkpoint(&mut self, replica: &mut Replica) -> Checkpoint {
+        self.last_number += 1;
+        let full = std::mem::take(&mut self.next_is_full);
         let mut content = if full { replica.snapshot() } else { replica.changes() };
         if full {
-            self.log = ShippedLog::default();
+            self.shipped_log = ShippedLog::default();
         }
-        let (kept, outputs) = match self.strategy.shipped {
-            Shipped::Nothing => (Kept::new(), replica.withheld_outputs()),
-            Shipped::New => self.log.advance(replica.retained_outputs()),
-            Shipped::All => (Kept::new(), replica.retained_outputs()),
+        let (kept, outputs) = match self.strategy.ship_output_log {
+            ShipOutputLog::No => (Kept::new(), replica.withheld_outputs()),
+            ShipOutputLog::Once => self.shipped_log.advance(replica.retained_outputs()),
+            ShipOutputLog::Resend => (Kept::new(), replica.retained_outputs()),
         };
         content.outputs = outputs;
         replica.mark("checkpoint-cut");
-        Checkpoint { term: replica.term(), number: self.number, full, content, kept }
+        Checkpoint { term: replica.term(), number: self.last_number, full, content, kept }
     }
 
     fn store(&mut self, replica: &mut Replica, checkpoint: Checkpoint) {
@@ -304,7 +307,7 @@ impl CheckpointedPair {
 
     /// Whether this checkpoint is new and the standby has the state that it is relative to.
     fn is_next(&self, replica: &Replica, checkpoint: &Checkpoint) -> bool {
-        let is_new = (checkpoint.term, checkpoint.number) > self.newest;
+        let is_new = (checkpoint.term, checkpoint.number) > self.last_received;
         // A restarted standby has forgotten `newest`, and its primary may have led before.
         let is_base = checkpoint.full && checkpoint.term >= replica.joined_in();
         is_new && (self.has_base || is_base)
@@ -312,15 +315,15 @@ impl CheckpointedPair {
 
     fn apply(&mut self, replica: &mut Replica, checkpoint: Checkpoint) {
         let Checkpoint { term, number, full, mut content, kept } = checkpoint;
-        if self.strategy.shipped == Shipped::New {
-            content.outputs = self.log.apply(&kept, content.outputs);
+        if self.strategy.ship_output_log == ShipOutputLog::Once {
+            content.outputs = self.shipped_log.apply(&kept, content.outputs);
         }
         if full {
             replica.restore(content);
         } else {
             replica.apply(content);
         }
-        self.applied = number;
+        self.last_applied = number;
         replica.send_to_primary(&PairMessage::Confirm { term, number });
         replica.mark("checkpoint-applied");
     }
@@ -329,7 +332,7 @@ impl CheckpointedPair {
     fn confirmed(&mut self, replica: &mut Replica, number: u64) -> Option<Positions> {
         let (_, covered) = self.unconfirmed.take_if(|(sent, _)| *sent == number)?;
         replica.mark("checkpoint-confirmed");
-        if std::mem::take(&mut self.pairing) {
+        if std::mem::take(&mut self.standby_is_new) {
             replica.mark("pair-complete");
         }
         Some(covered)

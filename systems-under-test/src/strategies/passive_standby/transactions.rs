@@ -10,7 +10,7 @@ use crate::prelude::*;
 use std::collections::BTreeSet;
 
 /// The channels into sinks that commit.
-pub(super) fn channels(cx: &Cx) -> BTreeSet<ChannelId> {
+pub(super) fn sink_channels(cx: &Cx) -> BTreeSet<ChannelId> {
     let outputs = cx.plan.instance(cx.instance()).outputs.iter().copied();
     outputs.filter(|channel| cx.plan.contract(*channel).commits).collect()
 }
@@ -25,7 +25,7 @@ pub(super) fn first_number(term: Term) -> u64 {
 pub(super) fn resume(replica: &mut Replica, number: u64) {
     let plan = replica.cx.plan;
     let term = replica.term();
-    for channel in channels(replica.cx) {
+    for channel in sink_channels(replica.cx) {
         let sink = plan.instance(plan.channel(channel).to).replicas[0];
         // The sink never restarts.
         replica.fx.link(sink, Link::Resume { channel, term, number, answers: 1 });

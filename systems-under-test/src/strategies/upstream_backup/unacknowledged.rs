@@ -7,30 +7,30 @@ use std::collections::VecDeque;
 #[derive(Clone, Default)]
 pub(super) struct Unacknowledged {
     /// One entry for each input that has caused outputs, in the order of processing.
-    inputs: VecDeque<CausedOutputs>,
+    batches: VecDeque<Batch>,
     /// Number of the first entry. Numbers stay valid when entries are removed.
-    first: u64,
+    first_batch: u64,
     /// For each channel its outputs, each with the number of its entry.
     channels: Vec<(ChannelId, VecDeque<(DeliveryId, u64)>)>,
 }
 
 /// The outputs of one input.
 #[derive(Clone)]
-struct CausedOutputs {
+struct Batch {
     /// Exclusive bounds of the inputs that no later output needs.
-    needs: Positions,
+    trimmable: Positions,
     /// Number of outputs that are not acknowledged.
     unacknowledged: usize,
 }
 
 impl Unacknowledged {
     pub(super) fn is_empty(&self) -> bool {
-        self.inputs.is_empty()
+        self.batches.is_empty()
     }
 
     /// Adds the outputs of one input, and the bounds of the inputs that no output after them needs.
-    pub(super) fn push(&mut self, outputs: &[(ChannelId, DeliveryId)], needs: Positions) {
-        let number = self.first + self.inputs.len() as u64;
+    pub(super) fn push(&mut self, outputs: &[(ChannelId, DeliveryId)], trimmable: Positions) {
+        let number = self.first_batch + self.batches.len() as u64;
         for (channel, id) in outputs {
             let at = self.channels.iter().position(|(c, _)| c == channel).unwrap_or_else(|| {
                 self.channels.push((*channel, VecDeque::new()));
@@ -38,29 +38,33 @@ impl Unacknowledged {
             });
             self.channels[at].1.push_back((*id, number));
         }
-        self.inputs.push_back(CausedOutputs { needs, unacknowledged: outputs.len() });
+        self.batches.push_back(Batch { trimmable, unacknowledged: outputs.len() });
     }
 
     /// Removes the outputs on `channel` before `received`. Returns new bounds of the inputs that
     /// upstream may delete, if there are any.
-    pub(super) fn pop(&mut self, channel: ChannelId, received: &Positions) -> Option<Positions> {
+    pub(super) fn acknowledge(
+        &mut self,
+        channel: ChannelId,
+        received: &Positions,
+    ) -> Option<Positions> {
         let (_, outputs) = self.channels.iter_mut().find(|(c, _)| *c == channel)?;
         while let Some((id, number)) = outputs.front()
             && received.covers(id.stream, id.position)
         {
-            self.inputs[(number - self.first) as usize].unacknowledged -= 1;
+            self.batches[(number - self.first_batch) as usize].unacknowledged -= 1;
             outputs.pop_front();
         }
-        let mut needs = None;
-        while self.inputs.front().is_some_and(|input| input.unacknowledged == 0) {
-            needs = self.inputs.pop_front().map(|input| input.needs);
-            self.first += 1;
+        let mut trimmable = None;
+        while self.batches.front().is_some_and(|input| input.unacknowledged == 0) {
+            trimmable = self.batches.pop_front().map(|input| input.trimmable);
+            self.first_batch += 1;
         }
-        needs
+        trimmable
     }
 
     /// The newest entry's bounds, for planted bugs.
-    pub(super) fn newest_needs(&mut self) -> Option<&mut Positions> {
-        self.inputs.back_mut().map(|input| &mut input.needs)
+    pub(super) fn newest_trimmable(&mut self) -> Option<&mut Positions> {
+        self.batches.back_mut().map(|input| &mut input.trimmable)
     }
 }
