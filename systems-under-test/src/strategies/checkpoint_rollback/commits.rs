@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Default)]
 pub(super) struct Commits {
     /// The checkpoint from which the task continues.
-    pub(super) restored: u64,
+    pub(super) restored_checkpoint: u64,
     /// The newest known incarnation of each sink that has restarted.
     incarnations: BTreeMap<InstanceId, u32>,
     /// What is not durable yet of each checkpoint: the task's own part (`None`), and the outputs
@@ -43,7 +43,7 @@ impl Commits {
     /// will come again.
     pub(super) fn resume(&self, replica: &mut Replica) {
         let term = replica.term();
-        let number = self.restored;
+        let number = self.restored_checkpoint;
         for channel in channels(replica.cx) {
             let instance = replica.cx.plan.channel(channel).to;
             let answers = self.incarnation(instance);

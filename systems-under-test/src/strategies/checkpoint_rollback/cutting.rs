@@ -3,7 +3,7 @@
 
 use super::messages::RegionMessage;
 use super::part::Cut;
-use super::task::{Checkpoints, RegionTask, begins_region};
+use super::task::{CheckpointOptions, RegionTask, begins_region};
 use crate::prelude::*;
 use crate::protocol::Tuple;
 use std::collections::BTreeSet;
@@ -20,10 +20,10 @@ impl RegionTask {
     /// Copies the state and passes the barrier on. Saves the part at once, unless barriers are
     /// awaited.
     pub(super) fn cut(&mut self, replica: &mut Replica, number: u64, awaited: BTreeSet<ChannelId>) {
-        let Checkpoints { incremental, copy_ns, .. } = self.checkpoints;
-        let full = std::mem::take(&mut self.full_next) || !incremental;
+        let CheckpointOptions { incremental, copy_ns, .. } = self.checkpoints;
+        let full = std::mem::take(&mut self.next_is_full) || !incremental;
         let mut cut = Cut::new(replica, number, full, awaited);
-        cut.part.contained.clone_from(&self.contained);
+        cut.part.covered_by_savepoint.clone_from(&self.covered_by_savepoint);
         if copy_ns > 0 {
             replica.fx.busy(copy_ns * cut.written_entries * replica.cx.plan.settings.scale);
         }
@@ -31,13 +31,13 @@ impl RegionTask {
         self.has_stopped |= self.stops_at == Some(number);
         self.may_have_stopped |= self.is_savepoint_due(replica.cx);
         self.open_cut = Some(cut);
-        self.save_if_whole(replica);
+        self.save_if_ready(replica);
         replica.send_barrier(number);
     }
 
     /// Saves the last cut once no more inputs belong to it.
-    pub(super) fn save_if_whole(&mut self, replica: &mut Replica) {
-        let Some(cut) = self.open_cut.take_if(|cut| cut.is_whole()) else { return };
+    pub(super) fn save_if_ready(&mut self, replica: &mut Replica) {
+        let Some(cut) = self.open_cut.take_if(|cut| cut.has_all_barriers()) else { return };
         replica.mark("checkpoint-cut");
         let covered = cut.part.snapshot.covers();
         let blob = cut.blob(replica.cx.plan);
@@ -45,7 +45,7 @@ impl RegionTask {
             self.local.keep(cut.number, &blob);
         }
         replica.save_blob(Scope::Shared, cut.number, blob, covered);
-        self.cuts.push_back((cut.number, covered.clone()));
+        self.incomplete.push_back((cut.number, covered.clone()));
     }
 
     /// An input has arrived in a region whose barriers are not aligned. `passed`: the inputs of the
@@ -65,7 +65,7 @@ impl RegionTask {
         };
         if number > self.alignment.done {
             // A checkpoint before this one that is still open here was aborted.
-            self.full_next |= self.open_cut.is_some();
+            self.next_is_full |= self.open_cut.is_some();
             self.alignment.done = number;
             let plan = replica.cx.plan;
             let inputs = plan.instance(replica.cx.instance()).inputs.iter().copied();
@@ -74,7 +74,7 @@ impl RegionTask {
         }
         if let Some(cut) = self.open_cut.as_mut().filter(|cut| cut.number == number) {
             cut.end_channel(input.channel, passed);
-            self.save_if_whole(replica);
+            self.save_if_ready(replica);
         }
     }
 
@@ -107,8 +107,8 @@ impl RegionTask {
     /// that it covers.
     pub(super) fn complete(&mut self, replica: &mut Replica, number: u64) {
         self.commits.commit(replica, number);
-        while self.cuts.front().is_some_and(|(oldest, _)| *oldest <= number) {
-            let (cut, covered) = self.cuts.pop_front().expect("there is a front");
+        while self.incomplete.front().is_some_and(|(oldest, _)| *oldest <= number) {
+            let (cut, covered) = self.incomplete.pop_front().expect("there is a front");
             if cut == number {
                 replica.trim_upstream(&covered);
             }

@@ -26,26 +26,31 @@ pub(super) struct LeasedCoordinator {
     /// When the lease runs out, ns.
     pub(super) until: Nanos,
     /// It has restarted, and neither leads nor stands by since.
-    returned: bool,
+    is_recovering: bool,
 }
 
 #[derive(Clone)]
 enum State {
     /// It has started, and does not know who has the lease.
-    Joins,
+    Joining,
     /// The other machine has the lease, as far as this one knows.
-    StandsBy,
+    Standby,
     /// It has read the newest pointer, and saves that under the number of this term.
-    TakesOver {
+    TakingOver {
         stored: Stored,
         term: Option<Term>,
     },
-    Leads,
+    Leading,
 }
 
 impl LeasedCoordinator {
     pub(super) fn new(coordinator: Coordinator) -> LeasedCoordinator {
-        LeasedCoordinator { coordinator, state: State::Joins, until: Nanos::MAX, returned: false }
+        LeasedCoordinator {
+            coordinator,
+            state: State::Joining,
+            until: Nanos::MAX,
+            is_recovering: false,
+        }
     }
 
     fn start(
@@ -56,26 +61,26 @@ impl LeasedCoordinator {
         from: RestartFrom,
         fx: &mut Effects,
     ) {
-        self.returned = incarnation > 1;
+        self.is_recovering = incarnation > 1;
         if incarnation == 1 && cx.plan.node(cx.me).replica == 0 {
-            self.state = State::Leads;
+            self.state = State::Leading;
             self.coordinator.on(cx, Event::Started { incarnation, stored, from }, fx);
         } else if matches!(from, RestartFrom::Shared { .. }) {
-            self.state = State::TakesOver { stored, term: None };
+            self.state = State::TakingOver { stored, term: None };
         }
-        ask(cx, fx);
+        request_lease(cx, fx);
     }
 
-    fn granted(&mut self, cx: &Cx, term: Term, fx: &mut Effects) {
+    fn on_lease_granted(&mut self, cx: &Cx, term: Term, fx: &mut Effects) {
         match &mut self.state {
-            State::Leads => {}
+            State::Leading => {}
             // Only a process that starts can read the store. It keeps the lease meanwhile.
-            State::Joins | State::StandsBy => {
+            State::Joining | State::Standby => {
                 let slot = cx.instance().slot();
                 fx.lease(slot, cx.plan.settings.join_after());
                 fx.restart(RestartFrom::Shared { slot, number: None, attempt: term });
             }
-            State::TakesOver { stored, term: own @ None } => {
+            State::TakingOver { stored, term: own @ None } => {
                 *own = Some(term);
                 let key =
                     SaveKey { slot: cx.instance().slot(), number: Coordinator::first_number(term) };
@@ -83,30 +88,30 @@ impl LeasedCoordinator {
                 let pointer = newest.unwrap_or_else(|| self.coordinator.pointer(0));
                 fx.save(key, pointer, Scope::Shared, Positions::default());
             }
-            State::TakesOver { .. } => {}
+            State::TakingOver { .. } => {}
         }
     }
 
     /// The pointer is saved under the number of this term: no older one can become the newest.
     fn lead(&mut self, cx: &Cx, fx: &mut Effects) {
-        let State::TakesOver { stored, term: Some(incarnation) } = &self.state else { return };
+        let State::TakingOver { stored, term: Some(incarnation) } = &self.state else { return };
         let stored = stored.clone();
         let incarnation = *incarnation;
         let from = RestartFrom::Shared { slot: cx.instance().slot(), number: None, attempt: 0 };
-        self.state = State::Leads;
+        self.state = State::Leading;
         fx.mark("elected");
         self.coordinator.on(cx, Event::Started { incarnation, stored, from }, fx);
     }
 }
 
 /// The lease lasts as long as a silent machine is not suspected.
-fn length(cx: &Cx) -> Nanos {
+fn lease_duration(cx: &Cx) -> Nanos {
     cx.plan.settings.suspect_after()
 }
 
 /// Asks for the lease, or to have it for longer.
-fn ask(cx: &Cx, fx: &mut Effects) {
-    fx.lease(cx.instance().slot(), length(cx));
+fn request_lease(cx: &Cx, fx: &mut Effects) {
+    fx.lease(cx.instance().slot(), lease_duration(cx));
     fx.timer(LEASE, cx.now + cx.plan.settings.heartbeat_every);
 }
 
@@ -120,15 +125,15 @@ impl Node for LeasedCoordinator {
             Event::Started { incarnation, stored, from } => {
                 self.start(cx, incarnation, stored, from, fx);
             }
-            Event::Timer(LEASE) => ask(cx, fx),
+            Event::Timer(LEASE) => request_lease(cx, fx),
             Event::Leased { term, until } => {
                 self.until = until;
-                self.granted(cx, term, fx);
+                self.on_lease_granted(cx, term, fx);
             }
             // The other machine leads, and this one protects it.
             Event::LeaseRefused => {
-                self.state = State::StandsBy;
-                if std::mem::take(&mut self.returned) {
+                self.state = State::Standby;
+                if std::mem::take(&mut self.is_recovering) {
                     fx.mark("pair-complete");
                 }
             }
@@ -136,7 +141,7 @@ impl Node for LeasedCoordinator {
             Event::Saved(_) => self.lead(cx, fx),
             // The next grant tries again.
             Event::SaveRefused(_) => {
-                if let State::TakesOver { term, .. } = &mut self.state {
+                if let State::TakingOver { term, .. } = &mut self.state {
                     *term = None;
                 }
             }
@@ -145,14 +150,14 @@ impl Node for LeasedCoordinator {
     }
 
     fn is_primary(&self) -> bool {
-        matches!(self.state, State::Leads)
+        matches!(self.state, State::Leading)
     }
 
     fn settled(&self) -> bool {
         match self.state {
-            State::StandsBy => true,
-            State::Joins | State::TakesOver { .. } => false,
-            State::Leads => self.coordinator.settled(),
+            State::Standby => true,
+            State::Joining | State::TakingOver { .. } => false,
+            State::Leading => self.coordinator.settled(),
         }
     }
 }

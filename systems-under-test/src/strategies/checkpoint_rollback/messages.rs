@@ -22,7 +22,7 @@ pub(super) enum RegionMessage {
     /// From a task: it has restored its state for this term.
     Restored { term: Term },
     /// To all tasks, when all have restored: continue.
-    Go { term: Term, deployment: Deployment },
+    Resume { term: Term, deployment: Deployment },
     /// To a node that has restarted in this incarnation: it is a spare now.
     Registered { incarnation: u32 },
     /// From a task: the storage has refused its part, so the checkpoint cannot be completed.
@@ -30,7 +30,7 @@ pub(super) enum RegionMessage {
     /// From a task: a sink lacks outputs of this term, which only a roll-back can make good.
     OutputsLost { term: Term },
     /// As `Trigger`, for a savepoint: process nothing after the cut.
-    Stop { term: Term, number: u64 },
+    TriggerSavepoint { term: Term, number: u64 },
     /// As `Restart`, from a savepoint, with another parallelism.
     Rescale { term: Term, number: u64 },
 }
@@ -40,12 +40,12 @@ impl ReplicaMessage for RegionMessage {
         use RegionMessage::*;
         let settings = &plan.settings;
         vec![match self {
-            Trigger { .. } | Stop { .. } => (Cause::Marker, settings.control_bytes),
+            Trigger { .. } | TriggerSavepoint { .. } => (Cause::Marker, settings.control_bytes),
             Stored { .. } | Complete { .. } | Refused { .. } => (Cause::Ack, settings.ack_bytes),
             Restart { .. }
             | Retire { .. }
             | Restored { .. }
-            | Go { .. }
+            | Resume { .. }
             | Registered { .. }
             | Rescale { .. }
             | OutputsLost { .. } => (Cause::Control, settings.control_bytes),

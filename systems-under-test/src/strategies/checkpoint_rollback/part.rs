@@ -14,7 +14,7 @@ pub(super) struct Part {
     /// Inputs that the state contains although they are asked for again, by the instance that had
     /// their keys: see `rescaling.rs`.
     #[serde(skip)]
-    pub(super) contained: Vec<(usize, Positions)>,
+    pub(super) covered_by_savepoint: Vec<(usize, Positions)>,
 }
 
 impl Part {
@@ -22,14 +22,14 @@ impl Part {
         if plan.rescale.is_none() {
             return decode(&blob.bytes);
         }
-        let (part, contained) = decode::<(Part, _)>(&blob.bytes);
-        Part { contained, ..part }
+        let (part, covered_by_savepoint) = decode::<(Part, _)>(&blob.bytes);
+        Part { covered_by_savepoint, ..part }
     }
 
     /// Only runs with another parallelism have inputs to skip.
     fn save(&self, plan: &Plan) -> Blob {
         match plan.rescale {
-            Some(_) => Blob::encode(&(self, &self.contained)),
+            Some(_) => Blob::encode(&(self, &self.covered_by_savepoint)),
             None => Blob::encode(self),
         }
     }
@@ -59,7 +59,7 @@ impl Cut {
         let outputs = replica.retained_outputs();
         let snapshot = Snapshot { outputs, ..replica.snapshot() };
         let written_entries = changed.unwrap_or(snapshot.state.entries);
-        let part = Part { snapshot, in_flight: Vec::new(), contained: Vec::new() };
+        let part = Part { snapshot, in_flight: Vec::new(), covered_by_savepoint: Vec::new() };
         Cut { number, part, written_entries, awaited }
     }
 
@@ -78,7 +78,7 @@ impl Cut {
     }
 
     /// Whether all barriers have arrived.
-    pub(super) fn is_whole(&self) -> bool {
+    pub(super) fn has_all_barriers(&self) -> bool {
         self.awaited.is_empty()
     }
 

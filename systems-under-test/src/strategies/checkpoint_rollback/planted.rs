@@ -26,11 +26,11 @@ pub(super) const TASK_VARIANTS: &[WrongVariant<TaskNode>] = &[
         honest.on(cx, event, fx);
     }),
     WrongVariant::on(Bug::TrimBeforeComplete, |honest, cx, event, fx| {
-        let cuts = honest.protocol.cuts.len();
+        let cuts = honest.protocol.incomplete.len();
         honest.on(cx, event, fx);
         fx.list.retain(|effect| !matches!(effect, Effect::Link { link: Link::Trim { .. }, .. }));
-        if honest.protocol.cuts.len() > cuts {
-            let covered = honest.protocol.cuts.back().map(|(_, covered)| covered.clone());
+        if honest.protocol.incomplete.len() > cuts {
+            let covered = honest.protocol.incomplete.back().map(|(_, covered)| covered.clone());
             honest.replica(cx, fx).trim_upstream(&covered.unwrap_or_default());
         }
     }),
@@ -77,7 +77,7 @@ pub(super) const TASK_VARIANTS: &[WrongVariant<TaskNode>] = &[
     }),
     WrongVariant::on(Bug::ContainedInputsTaken, |honest, cx, event, fx| {
         honest.on(cx, event, fx);
-        honest.protocol.contained.clear();
+        honest.protocol.covered_by_savepoint.clear();
     }),
     WrongVariant::on(Bug::CommitWhenPrepared, |honest, cx, event, fx| {
         if let Event::Link { from, link: Link::Vote { channel, number, prepared: true } } = event {
@@ -99,16 +99,16 @@ pub(super) const TASK_VARIANTS: &[WrongVariant<TaskNode>] = &[
     WrongVariant::on(Bug::TriggerObeyedTwice, |honest, cx, event, fx| {
         if let Event::Message { bytes, .. } = &event
             && let RegionMessage::Trigger { term, number } = decode(bytes)
-            && (term, number) == (honest.protocol.term, honest.protocol.newest)
+            && (term, number) == (honest.protocol.term, honest.protocol.last_checkpoint)
         {
-            honest.protocol.newest = number.saturating_sub(1);
+            honest.protocol.last_checkpoint = number.saturating_sub(1);
         }
         honest.on(cx, event, fx);
     }),
     WrongVariant::on(Bug::OldGoObeyed, |honest, cx, event, fx| {
         if let Event::Message { bytes, .. } = &event
-            && let RegionMessage::Go { term, .. } = decode(bytes)
-            && honest.protocol.restored
+            && let RegionMessage::Resume { term, .. } = decode(bytes)
+            && honest.protocol.awaits_resume
         {
             honest.protocol.term = term;
         }
@@ -116,7 +116,9 @@ pub(super) const TASK_VARIANTS: &[WrongVariant<TaskNode>] = &[
     }),
     WrongVariant::DUPLICATE_MOVES_POSITION,
     WrongVariant::on(Bug::RestartWithoutParking, process_before_go).and_admits(
-        |honest, cx, stamp, channel| honest.protocol.restored || honest.admits(cx, stamp, channel),
+        |honest, cx, stamp, channel| {
+            honest.protocol.awaits_resume || honest.admits(cx, stamp, channel)
+        },
     ),
 ];
 
@@ -127,7 +129,7 @@ fn internal_inputs(cx: &Cx) -> impl Iterator<Item = ChannelId> {
 
 /// Lets a task that has restored its state process inputs as if it had been told to go.
 fn process_before_go(honest: &mut TaskNode, cx: &Cx, event: Event, fx: &mut Effects) {
-    if !honest.protocol.restored || !matches!(event, Event::Data { .. }) {
+    if !honest.protocol.awaits_resume || !matches!(event, Event::Data { .. }) {
         return honest.on(cx, event, fx);
     }
     let member = honest.state.member.clone();
@@ -164,14 +166,14 @@ pub(super) const COORDINATOR_VARIANTS: &[WrongVariant<Coordinator>] = &[
         honest.unsaved_pointers = 0;
     }),
     WrongVariant::on(Bug::IncompleteCheckpoint, |honest, cx, event, fx| {
-        honest.complete = honest.triggered;
+        honest.last_complete = honest.last_triggered;
         honest.on(cx, event, fx);
     }),
     // Dead spares seem alive.
     WrongVariant::on(Bug::RestartOntoDeadSpare, |honest, cx, event, fx| {
         let region = cx.plan.region_of(cx.me).expect("a coordinator has a region");
         let replicas = region.instances.iter().flat_map(|i| &cx.plan.instance(*i).replicas);
-        let spares = replicas.copied().filter(|node| !honest.runs(*node));
+        let spares = replicas.copied().filter(|node| !honest.is_deployed(*node));
         let dead: Vec<_> = spares.filter(|node| !honest.alive.contains(node)).collect();
         honest.alive.extend(&dead);
         honest.on(cx, event, fx);

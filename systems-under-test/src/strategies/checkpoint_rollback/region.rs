@@ -9,7 +9,7 @@ use crate::rescale::Rescale;
 /// The next checkpoint is due.
 pub(super) const TRIGGER: TimerId = TimerId(1);
 /// All living nodes have had the time to send a heartbeat to a restarted coordinator.
-pub(super) const GATHERED: TimerId = TimerId(2);
+pub(super) const HEARTBEATS_DUE: TimerId = TimerId(2);
 /// The delay before a restart is over.
 pub(super) const RESTART: TimerId = TimerId(3);
 /// The lease of a coordinator must be renewed.
@@ -33,7 +33,7 @@ impl Region<'_> {
 
     /// Whether `instance` has inputs from outside the region, so that no other task sends it
     /// barriers on them.
-    pub(super) fn is_first(&self, instance: InstanceId) -> bool {
+    pub(super) fn has_outside_inputs(&self, instance: InstanceId) -> bool {
         let mut inputs = self.cx.plan.instance(instance).inputs.iter();
         inputs.any(|channel| !self.cx.plan.is_internal(*channel))
     }
@@ -63,7 +63,7 @@ impl Region<'_> {
     }
 
     /// The node that a timer of [`Region::watch`] belongs to.
-    pub(super) fn silent(timer: TimerId) -> NodeId {
+    pub(super) fn watched_node(timer: TimerId) -> NodeId {
         NodeId(timer.0 - SILENT)
     }
 

@@ -53,9 +53,9 @@ impl RegionTask {
         let relevant: Vec<_> = parts.into_iter().filter(|(number, _)| of_keys(*number)).collect();
         let received =
             |(number, snapshot): &(usize, Snapshot)| (*number, snapshot.covers().clone());
-        self.contained = relevant.iter().map(received).collect();
+        self.covered_by_savepoint = relevant.iter().map(received).collect();
         let inputs = InboxState {
-            wanted: earliest(&self.contained),
+            wanted: earliest(&self.covered_by_savepoint),
             ended: ended(cx, instances, &relevant),
         };
         let states: Vec<_> = relevant.into_iter().map(|(_, snapshot)| snapshot.state).collect();
@@ -63,8 +63,9 @@ impl RegionTask {
     }
 
     /// Whether the restored state contains an input that was asked for again.
-    pub(super) fn is_contained(&self, cx: &Cx, input: &Received) -> bool {
-        let (Item::Tuple(tuple), false) = (&input.item, self.contained.is_empty()) else {
+    pub(super) fn is_covered_by_savepoint(&self, cx: &Cx, input: &Received) -> bool {
+        let (Item::Tuple(tuple), false) = (&input.item, self.covered_by_savepoint.is_empty())
+        else {
             return false;
         };
         let edge = cx.plan.edge(cx.plan.channel(input.channel).edge);
@@ -72,7 +73,7 @@ impl RegionTask {
         let key = tuple.payload.key(column).zip(cx.plan.rescale);
         key.is_some_and(|(key, rescale)| {
             let owner = rescale.owner(key, false);
-            let part = self.contained.iter().find(|(number, _)| *number == owner);
+            let part = self.covered_by_savepoint.iter().find(|(number, _)| *number == owner);
             part.is_some_and(|(_, inputs)| inputs.covers(tuple.id.stream, tuple.id.position))
         })
     }

@@ -46,40 +46,42 @@ pub(super) const OPTIONS: [OptionDoc; 5] = [
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Policy {
+pub(super) enum RestartPolicy {
     AtOnce,
     FixedDelay { attempts: u64, delay: Nanos },
     ExponentialDelay { first: Nanos, longest: Nanos },
     FailureRate { attempts: u64, window: Nanos, delay: Nanos },
 }
 
-impl Policy {
-    pub(super) fn new(options: &Options) -> Policy {
+impl RestartPolicy {
+    pub(super) fn new(options: &Options) -> RestartPolicy {
         let time = |name| options.duration(name).unwrap_or_default();
         let delay = time("restart_delay");
         let attempts = options.number("restart_attempts");
         match options.choice("restart") {
-            "fixed-delay" => Policy::FixedDelay { attempts, delay },
+            "fixed-delay" => RestartPolicy::FixedDelay { attempts, delay },
             "exponential-delay" => {
-                Policy::ExponentialDelay { first: delay, longest: time("restart_delay_max") }
+                RestartPolicy::ExponentialDelay { first: delay, longest: time("restart_delay_max") }
             }
             "failure-rate" => {
-                Policy::FailureRate { attempts, window: time("restart_window"), delay }
+                RestartPolicy::FailureRate { attempts, window: time("restart_window"), delay }
             }
-            _ => Policy::AtOnce,
+            _ => RestartPolicy::AtOnce,
         }
     }
 
     /// Whether a failed machine keeps its slot until it has been silent for long.
     pub(super) fn keeps_slots(self) -> bool {
-        self != Policy::AtOnce
+        self != RestartPolicy::AtOnce
     }
 
     pub(super) fn longest_delay(self) -> Nanos {
         match self {
-            Policy::AtOnce => 0,
-            Policy::ExponentialDelay { longest, .. } => longest,
-            Policy::FixedDelay { delay, .. } | Policy::FailureRate { delay, .. } => delay,
+            RestartPolicy::AtOnce => 0,
+            RestartPolicy::ExponentialDelay { longest, .. } => longest,
+            RestartPolicy::FixedDelay { delay, .. } | RestartPolicy::FailureRate { delay, .. } => {
+                delay
+            }
         }
     }
 
@@ -88,14 +90,14 @@ impl Policy {
     pub(super) fn delay(self, earlier: &[Nanos], now: Nanos) -> Option<Nanos> {
         let count = earlier.len() as u64;
         match self {
-            Policy::AtOnce => Some(0),
-            Policy::FixedDelay { attempts, delay } => (count < attempts).then_some(delay),
-            Policy::ExponentialDelay { first, longest } => {
+            RestartPolicy::AtOnce => Some(0),
+            RestartPolicy::FixedDelay { attempts, delay } => (count < attempts).then_some(delay),
+            RestartPolicy::ExponentialDelay { first, longest } => {
                 let grown =
                     (0..count.min(100)).fold(first, |delay, _| longest.min(delay + delay / 2));
                 Some(grown.min(longest))
             }
-            Policy::FailureRate { attempts, window, delay } => {
+            RestartPolicy::FailureRate { attempts, window, delay } => {
                 let recent = earlier.iter().filter(|at| **at + window > now).count() as u64;
                 (recent < attempts).then_some(delay)
             }
@@ -108,26 +110,26 @@ mod tests {
     use super::*;
 
     /// The delays of failures at these instants, each noted after its own.
-    fn delays(policy: Policy, failures: &[Nanos]) -> Vec<Option<Nanos>> {
+    fn delays(policy: RestartPolicy, failures: &[Nanos]) -> Vec<Option<Nanos>> {
         let at = |number: usize| policy.delay(&failures[..number], failures[number]);
         (0..failures.len()).map(at).collect()
     }
 
     #[test]
     fn a_fixed_number_of_restarts_never_grows_again() {
-        let policy = Policy::FixedDelay { attempts: 2, delay: 5 };
+        let policy = RestartPolicy::FixedDelay { attempts: 2, delay: 5 };
         assert_eq!(delays(policy, &[0, 10, 1_000_000]), [Some(5), Some(5), None]);
     }
 
     #[test]
     fn delays_grow_by_half_up_to_the_longest() {
-        let policy = Policy::ExponentialDelay { first: 4, longest: 10 };
+        let policy = RestartPolicy::ExponentialDelay { first: 4, longest: 10 };
         assert_eq!(delays(policy, &[0, 1, 2, 3]), [Some(4), Some(6), Some(9), Some(10)]);
     }
 
     #[test]
     fn a_failure_rate_forgets_old_failures() {
-        let policy = Policy::FailureRate { attempts: 1, window: 100, delay: 7 };
+        let policy = RestartPolicy::FailureRate { attempts: 1, window: 100, delay: 7 };
         assert_eq!(delays(policy, &[0, 50, 200]), [Some(7), None, Some(7)]);
     }
 }

@@ -23,7 +23,7 @@ pub(super) const POINTS: &[Point] = &[
 
 /// How a region takes checkpoints.
 #[derive(Clone, Copy)]
-pub(super) struct Checkpoints {
+pub(super) struct CheckpointOptions {
     pub(super) barriers: Barriers,
     /// Whether a save writes only the entries that have changed.
     pub(super) incremental: bool,
@@ -37,26 +37,26 @@ pub(super) struct Checkpoints {
 
 #[derive(Clone)]
 pub(super) struct RegionTask {
-    pub(super) checkpoints: Checkpoints,
+    pub(super) checkpoints: CheckpointOptions,
     /// The term in which the task runs, or for which it has restored its state.
     pub(super) term: Term,
 
     // Checkpoints:
     pub(super) alignment: Alignment<Received>,
     /// Number of the last checkpoint that was triggered here or restored.
-    pub(super) newest: u64,
+    pub(super) last_checkpoint: u64,
     /// The last cut, while barriers of other channels are awaited.
     pub(super) open_cut: Option<Cut>,
     /// Checkpoints that are not complete yet, each with the inputs that it covers.
-    pub(super) cuts: VecDeque<(u64, Positions)>,
+    pub(super) incomplete: VecDeque<(u64, Positions)>,
     /// The storage has refused the last part, and with it the changes that it contained.
-    pub(super) full_next: bool,
+    pub(super) next_is_full: bool,
     pub(super) commits: Commits,
     pub(super) local: LocalCopies,
 
     // Restarts:
     /// The state is restored, and the other tasks may still be restoring theirs.
-    pub(super) restored: bool,
+    pub(super) awaits_resume: bool,
     /// The savepoint after which the task processes nothing more.
     pub(super) stops_at: Option<u64>,
     pub(super) has_stopped: bool,
@@ -65,43 +65,44 @@ pub(super) struct RegionTask {
     pub(super) may_have_stopped: bool,
     /// The inputs that the parts of a savepoint contain, by the instance that had their keys. Empty
     /// if nothing was restored with another parallelism.
-    pub(super) contained: Vec<(usize, Positions)>,
+    pub(super) covered_by_savepoint: Vec<(usize, Positions)>,
     /// Inputs that were under way when the restored checkpoint was cut.
     pub(super) in_flight: Vec<(ChannelId, Tuple)>,
     /// Inputs from tasks of the region that were told to go before this one.
-    early: Vec<Received>,
+    early_inputs: Vec<Received>,
     /// A checkpoint that was triggered before this task was told to go.
-    triggered: Option<u64>,
+    early_trigger: Option<u64>,
     /// Neighbours outside the region whose primary is not known since the restart.
-    unknown: BTreeSet<InstanceId>,
+    unknown_neighbours: BTreeSet<InstanceId>,
     /// The order to go, while neighbours are unknown.
-    go: Option<(Term, Deployment)>,
+    pending_resume: Option<(Term, Deployment)>,
 }
 
 impl ReplicaProtocol for RegionTask {
     type Message = RegionMessage;
 
     fn on_message(&mut self, replica: &mut Replica, _: NodeId, message: RegionMessage) {
-        let stops = matches!(message, RegionMessage::Stop { .. });
+        let stops = matches!(message, RegionMessage::TriggerSavepoint { .. });
         match message {
-            RegionMessage::Trigger { term, number } | RegionMessage::Stop { term, number }
-                if term == self.term && number > self.newest =>
+            RegionMessage::Trigger { term, number }
+            | RegionMessage::TriggerSavepoint { term, number }
+                if term == self.term && number > self.last_checkpoint =>
             {
-                self.newest = number;
+                self.last_checkpoint = number;
                 if stops {
                     self.stops_at = Some(number);
                 }
                 if replica.is_primary() {
                     self.trigger(replica, number);
                 } else {
-                    self.triggered = Some(number);
+                    self.early_trigger = Some(number);
                 }
             }
             RegionMessage::Complete { number } => self.complete(replica, number),
             RegionMessage::Restart { term, number } | RegionMessage::Rescale { term, number }
                 if term > self.term
-                    && self.restored
-                    && number == self.commits.restored
+                    && self.awaits_resume
+                    && number == self.commits.restored_checkpoint
                     && (term >= RESCALED) == (self.term >= RESCALED) =>
             {
                 self.restart_unchanged(replica, term);
@@ -119,14 +120,16 @@ impl ReplicaProtocol for RegionTask {
             RegionMessage::Retire { term } if term > self.term => {
                 replica.fx.restart(RestartFrom::Nothing);
             }
-            RegionMessage::Go { term, deployment } if self.restored && term == self.term => {
-                self.go = Some((term, deployment));
+            RegionMessage::Resume { term, deployment }
+                if self.awaits_resume && term == self.term =>
+            {
+                self.pending_resume = Some((term, deployment));
                 self.on_takeover(replica);
             }
             // A task that has restored may have said hello before it was told to restart. Then the
             // answer is to an older incarnation.
             RegionMessage::Registered { incarnation }
-                if incarnation == replica.incarnation() || self.restored =>
+                if incarnation == replica.incarnation() || self.awaits_resume =>
             {
                 replica.mark("pair-complete");
             }
@@ -141,8 +144,8 @@ impl ReplicaProtocol for RegionTask {
             return;
         }
         if !replica.is_primary() {
-            if self.restored {
-                self.early.push(input.clone());
+            if self.awaits_resume {
+                self.early_inputs.push(input.clone());
             }
             return;
         }
@@ -153,7 +156,7 @@ impl ReplicaProtocol for RegionTask {
         if self.has_stopped {
             return;
         }
-        if self.is_contained(replica.cx, input) {
+        if self.is_covered_by_savepoint(replica.cx, input) {
             return replica.skip(input.channel, &input.item);
         }
         if self.checkpoints.barriers == Barriers::Unaligned {
@@ -188,7 +191,10 @@ impl ReplicaProtocol for RegionTask {
     fn waits_behind_inputs(&self, cx: &Cx, message: &[u8]) -> bool {
         !self.lets_barriers_pass()
             && begins_region(cx)
-            && matches!(decode(message), RegionMessage::Trigger { .. } | RegionMessage::Stop { .. })
+            && matches!(
+                decode(message),
+                RegionMessage::Trigger { .. } | RegionMessage::TriggerSavepoint { .. }
+            )
     }
 
     fn holds_back(&self, channel: ChannelId) -> bool {
@@ -213,7 +219,7 @@ impl ReplicaProtocol for RegionTask {
             return;
         }
         replica.mark("checkpoint-refused");
-        self.full_next = true;
+        self.next_is_full = true;
         replica.send_to_coordinators(&RegionMessage::Refused { number });
     }
 
@@ -228,27 +234,27 @@ impl ReplicaProtocol for RegionTask {
             return;
         };
         self.term = term;
-        self.newest = match from {
+        self.last_checkpoint = match from {
             RestartFrom::Shared { number, .. } => number.unwrap_or(0),
             RestartFrom::SharedSlots { number, .. } => number,
             _ => 0,
         };
-        self.alignment = Alignment::new(self.newest);
-        self.commits.restored = self.newest;
+        self.alignment = Alignment::new(self.last_checkpoint);
+        self.commits.restored_checkpoint = self.last_checkpoint;
         if matches!(from, RestartFrom::SharedSlots { .. }) {
             self.restore_keys(replica, stored);
         } else if let Some((_, blob)) = stored.newest(replica.cx.instance().slot()) {
             let part = Part::read(replica.cx.plan, blob);
             replica.restore(part.snapshot);
-            self.contained = part.contained;
+            self.covered_by_savepoint = part.covered_by_savepoint;
             self.in_flight = part.in_flight;
         }
-        self.restored = true;
+        self.awaits_resume = true;
         replica.mark("restored");
         replica.send_to_coordinators(&RegionMessage::Restored { term });
         // The restart has erased which replicas lead the neighbours.
-        self.unknown = neighbours_outside(replica.cx).into_iter().collect();
-        for neighbour in &self.unknown {
+        self.unknown_neighbours = neighbours_outside(replica.cx).into_iter().collect();
+        for neighbour in &self.unknown_neighbours {
             for node in &replica.cx.plan.instance(*neighbour).replicas {
                 replica.say_hello(*node);
             }
@@ -263,15 +269,16 @@ impl ReplicaProtocol for RegionTask {
                 if *answers == replica.incarnation() =>
             {
                 self.commits.has_restarted(replica.cx, *instance, *incarnation);
-                self.unknown.remove(instance);
+                self.unknown_neighbours.remove(instance);
                 self.on_takeover(replica);
             }
-            Link::Takeover { instance, node, .. } if self.unknown.contains(instance) => {
+            Link::Takeover { instance, node, .. } if self.unknown_neighbours.contains(instance) => {
                 replica.say_hello(*node);
             }
             // A source that was away has not heard this task's hello.
             Link::Hello { instance, .. }
-                if self.unknown.contains(instance) && replica.cx.plan.is_source(*instance) =>
+                if self.unknown_neighbours.contains(instance)
+                    && replica.cx.plan.is_source(*instance) =>
             {
                 replica.say_hello(from);
             }
@@ -280,9 +287,9 @@ impl ReplicaProtocol for RegionTask {
             {
                 if replica.is_primary() {
                     self.report_lost_outputs(replica);
-                } else if self.restored {
+                } else if self.awaits_resume {
                     // The sink may have forgotten this task's hello.
-                    self.unknown.insert(*instance);
+                    self.unknown_neighbours.insert(*instance);
                     replica.say_hello(from);
                 }
             }
@@ -301,11 +308,11 @@ impl ReplicaProtocol for RegionTask {
 
     /// All tasks have restored, and all neighbours are known: the stream continues.
     fn on_takeover(&mut self, replica: &mut Replica) {
-        if !self.unknown.is_empty() {
+        if !self.unknown_neighbours.is_empty() {
             return;
         }
-        let Some((term, deployment)) = self.go.take() else { return };
-        self.restored = false;
+        let Some((term, deployment)) = self.pending_resume.take() else { return };
+        self.awaits_resume = false;
         replica.lead_region(term);
         for (instance, node) in deployment {
             replica.set_neighbour(instance, node, term);
@@ -318,10 +325,10 @@ impl ReplicaProtocol for RegionTask {
         replica.resume_from(&neighbours_outside(replica.cx), received);
         self.commits.resume(replica);
         self.process_in_flight(replica);
-        for input in std::mem::take(&mut self.early) {
+        for input in std::mem::take(&mut self.early_inputs) {
             self.on_input(replica, &input);
         }
-        if let Some(number) = self.triggered.take() {
+        if let Some(number) = self.early_trigger.take() {
             self.trigger(replica, number);
         }
     }
@@ -331,7 +338,7 @@ impl ReplicaProtocol for RegionTask {
     fn admits(&self, cx: &Cx, is_primary: bool, channel: ChannelId) -> Admission {
         if is_primary {
             Admission::Current
-        } else if self.restored && cx.plan.is_internal(channel) {
+        } else if self.awaits_resume && cx.plan.is_internal(channel) {
             Admission::All
         } else {
             Admission::None
@@ -341,11 +348,11 @@ impl ReplicaProtocol for RegionTask {
     fn held(&self) -> u64 {
         let of_cut = self.open_cut.as_ref().map_or(0, |cut| cut.part.in_flight.len());
         let saved = self.in_flight.len() + of_cut;
-        self.alignment.held() + (self.early.len() + saved) as u64
+        self.alignment.held() + (self.early_inputs.len() + saved) as u64
     }
 
     fn settled(&self) -> bool {
-        !self.restored && self.alignment.held() == 0 && self.early.is_empty()
+        !self.awaits_resume && self.alignment.held() == 0 && self.early_inputs.is_empty()
     }
 }
 
@@ -354,35 +361,35 @@ impl RegionTask {
     /// since, so it only forgets what it was told and sent in the term before.
     fn restart_unchanged(&mut self, replica: &mut Replica, term: Term) {
         self.term = term;
-        self.newest = self.commits.restored;
-        self.early.clear();
-        self.triggered = None;
-        self.go = None;
+        self.last_checkpoint = self.commits.restored_checkpoint;
+        self.early_inputs.clear();
+        self.early_trigger = None;
+        self.pending_resume = None;
         replica.mark("restored");
         replica.send_to_coordinators(&RegionMessage::Restored { term });
     }
 
-    pub(super) fn new(checkpoints: Checkpoints) -> RegionTask {
+    pub(super) fn new(checkpoints: CheckpointOptions) -> RegionTask {
         RegionTask {
             checkpoints,
             term: 1,
             alignment: Alignment::new(0),
-            newest: 0,
+            last_checkpoint: 0,
             open_cut: None,
-            cuts: VecDeque::new(),
-            full_next: false,
+            incomplete: VecDeque::new(),
+            next_is_full: false,
             commits: Commits::default(),
             local: LocalCopies::default(),
-            restored: false,
+            awaits_resume: false,
             stops_at: None,
             has_stopped: false,
             may_have_stopped: false,
-            contained: Vec::new(),
+            covered_by_savepoint: Vec::new(),
             in_flight: Vec::new(),
-            early: Vec::new(),
-            triggered: None,
-            unknown: BTreeSet::new(),
-            go: None,
+            early_inputs: Vec::new(),
+            early_trigger: None,
+            unknown_neighbours: BTreeSet::new(),
+            pending_resume: None,
         }
     }
 

@@ -22,7 +22,7 @@ pub(super) const OPTIONS: [OptionDoc; 2] = [
 ];
 
 #[derive(Clone, Copy)]
-pub(super) struct Patience {
+pub(super) struct Tolerance {
     /// In ns. Without one, any number of checkpoints may fail.
     pub(super) timeout: Option<Nanos>,
     tolerated: u64,
@@ -30,14 +30,14 @@ pub(super) struct Patience {
     failed: u64,
 }
 
-impl Patience {
-    pub(super) fn new(options: &Options) -> Patience {
+impl Tolerance {
+    pub(super) fn new(options: &Options) -> Tolerance {
         let timeout = options.duration("checkpoint_timeout").filter(|timeout| *timeout > 0);
-        Patience { timeout, tolerated: options.number("tolerated_failures"), failed: 0 }
+        Tolerance { timeout, tolerated: options.number("tolerated_failures"), failed: 0 }
     }
 
     /// Counts a failed checkpoint. Returns whether it is one too many.
-    pub(super) fn is_used_up(&mut self) -> bool {
+    pub(super) fn count_failure(&mut self) -> bool {
         self.failed += 1;
         self.timeout.is_some() && self.failed > self.tolerated
     }
