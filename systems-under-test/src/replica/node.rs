@@ -1,4 +1,5 @@
-//! The node that runs a [`ReplicaProtocol`].
+//! The node that runs a [`ReplicaProtocol`]. For each event it first updates the role of the
+//! replica, and then calls the method of the protocol that the event concerns.
 
 use super::view::ReplicaState;
 use super::{Admission, Received, Replica, ReplicaProtocol};
@@ -11,9 +12,10 @@ use crate::protocol::{
     ChannelId, Effects, Event, Item, Nanos, NodeId, SenderStamp, TimerId, decode,
 };
 
-/// The next checkpoint is due. A strategy that takes checkpoints has no other timer of this number.
+/// The timer for the next checkpoint. A protocol that takes checkpoints must not use this id.
 const CHECKPOINT: TimerId = TimerId(1);
-/// Timers from here on belong to blocks.
+/// The first timer id of the shared blocks, such as the failure detector and the inbox. Smaller ids
+/// are the protocol's.
 const BLOCK_TIMERS: TimerId = TimerId(0x7000);
 
 /// One replica of an operator: a protocol, and the state that all protocols share.
@@ -43,15 +45,20 @@ impl<P: ReplicaProtocol> Node for ReplicaNode<P> {
         let change = self.state.member.on(cx, &event, fx);
         let ReplicaNode { protocol, state } = self;
         let replica = &mut Replica { cx, fx, state };
-        if let (Change::TookOver(_), Event::Started { stored, from, .. }) = (change, &event) {
+        // With `LOADS_ON_FAILOVER`, a process takes over as it starts. It must restore first.
+        if let Change::TookOver(_) = change
+            && let Event::Started { stored, from, .. } = &event
+        {
             protocol.on_restart(replica, stored, *from);
         }
         act_on_role(protocol, replica, change);
         match event {
             Event::Started { incarnation, stored, from } => {
-                if incarnation > 1 && !replica.is_primary() {
+                let is_standby = !replica.is_primary();
+                let has_restarted = incarnation > 1;
+                if is_standby && has_restarted {
                     protocol.on_restart(replica, &stored, from);
-                } else if !replica.is_primary() && protocol.computes(false) {
+                } else if is_standby && protocol.computes(false) {
                     replica.start_task_timers();
                 }
             }
@@ -73,9 +80,9 @@ impl<P: ReplicaProtocol> Node for ReplicaNode<P> {
             Event::Timer(WAKE) if !protocol.wakes_operator() => {}
             Event::Timer(timer) => {
                 if protocol.computes(replica.is_primary()) {
-                    let due = replica.on_block_timer(timer);
+                    let edge_to_acknowledge = replica.on_block_timer(timer);
                     report_outputs(protocol, replica);
-                    if let Some(edge) = due {
+                    if let Some(edge) = edge_to_acknowledge {
                         protocol.on_ack_due(replica, edge);
                     }
                 }
@@ -88,7 +95,7 @@ impl<P: ReplicaProtocol> Node for ReplicaNode<P> {
             Event::Message { from, bytes } => protocol.on_message(replica, from, decode(&bytes)),
             Event::Saved(key) => protocol.on_saved(replica, key.number),
             Event::SaveRefused(key) => protocol.on_save_refused(replica, key.number),
-            // Only coordinators ask for leases.
+            // The membership has handled the first two, and only coordinators ask for leases.
             Event::Activated
             | Event::ConnectionLost(_)
             | Event::Leased { .. }
@@ -134,7 +141,7 @@ impl<P: ReplicaProtocol> Node for ReplicaNode<P> {
     }
 }
 
-/// Tells the protocol what has become of this replica's role.
+/// Acts on a change of roles, and tells the protocol about it.
 fn act_on_role<P: ReplicaProtocol>(protocol: &mut P, replica: &mut Replica, change: Change) {
     match change {
         Change::Leads => {
@@ -158,6 +165,7 @@ fn act_on_role<P: ReplicaProtocol>(protocol: &mut P, replica: &mut Replica, chan
     }
 }
 
+/// Sets the timer for the next checkpoint, if the protocol takes any.
 fn schedule_checkpoint<P: ReplicaProtocol>(replica: &mut Replica) {
     if P::TAKES_CHECKPOINTS {
         let cx = replica.cx;
@@ -173,7 +181,7 @@ fn report_outputs<P: ReplicaProtocol>(protocol: &mut P, replica: &mut Replica) {
             protocol.on_outputs(replica, &outputs);
             outputs.clear();
         }
-        // The list keeps its memory for the next input.
+        // The emptied list is put back, so that the next input allocates nothing.
         replica.state.outputs = Some(outputs);
     }
 }

@@ -1,4 +1,4 @@
-//! The state that a successor needs.
+//! Snapshots: the state that a replica needs to continue another replica's work.
 
 use crate::blocks::InboxState;
 use crate::operator::State;
@@ -29,6 +29,11 @@ impl Snapshot {
             (Cause::State, self.state.entries * plan.settings.entry_bytes),
             (Cause::Log, self.output_bytes(plan)),
         ]
+    }
+
+    /// The sum of [`Snapshot::bytes`].
+    pub(crate) fn total_bytes(&self, plan: &Plan) -> u64 {
+        self.bytes(plan).iter().map(|(_, bytes)| bytes).sum()
     }
 
     /// Modelled size of the outputs, bytes.
