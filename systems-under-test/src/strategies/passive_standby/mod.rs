@@ -1,37 +1,49 @@
-//! **Passive standby** (process pairs with checkpoints).
+//! **Passive standby**: only the primary processes inputs, and it sends checkpoints of its state to
+//! a standby.
 //!
-//! Source: Hwang et al., ICDE 2005.
+//! Source: Hwang et al., "High-Availability Algorithms for Distributed Stream Processing",
+//! ICDE 2005.
 //!
-//! Idea: every M the primary sends its standby what changed in the operator's state, together
-//! with the input positions that the state has absorbed. Only when the standby has confirmed a
-//! checkpoint may upstream delete the inputs that it covers. When the primary dies, the standby
-//! continues from the last checkpoint and asks upstream to send again from there.
+//! Idea: in every `timing.interval`, the primary sends its standby a checkpoint. It holds the
+//! changes to the operator's state, and the positions of the inputs that this state *covers*, which
+//! are those that it has processed. Upstream retains every input until the standby has confirmed a
+//! checkpoint that covers it. Only then does the primary send a *trim*, which lets upstream delete
+//! the input.
 //!
-//! One checkpoint is under way at a time. One that is due meanwhile follows the confirmation.
+//! ```text
+//! upstream            primary                       standby
+//!    |-- inputs 1, 2 --->|                             |
+//!    |                   |-- checkpoint, covers 1, 2 ->| stores and applies it
+//!    |-- input 3 ------->|                             |
+//!    |                   |<-- confirm -----------------|
+//!    |<-- trim 1, 2 -----|                             |
+//! ```
 //!
-//! A checkpoint whose write fails is dropped: it is neither confirmed nor applied, and the
-//! next one is full.
+//! On failover, the standby continues from its last checkpoint, and asks upstream to replay the
+//! inputs after it. It recomputes the outputs that the primary had sent since that checkpoint.
 //!
-//! With `ship_output_log` the standby also gets all outputs that a receiver may still request.
-//! These include acknowledged ones, because a receiver that is rolled back requests them again.
-//! With `"once"`, the protocol of the paper, a checkpoint holds those that the standby lacks (see
-//! `output_log.rs`); with `"resend"` it holds all of them. With `"no"`, the default, it holds only
-//! the outputs that wait for the answer to a handshake.
+//! ```text
+//! upstream            primary      standby          downstream
+//!    |-- input 3 ------->|-- output 3 ----------------->|
+//!    |                   X crash      |                 |
+//!    |<-- takeover: resend from 3 ----|-- takeover ---->|
+//!    |-- inputs 3, 4 ---------------->|- outputs 3, 4 ->|  3 is a duplicate
+//! ```
 //!
-//! An operator that writes to a transactional sink commits once per M (see `transactions.rs`).
+//! Claims: for every deterministic operator, exactly once if the receivers deduplicate or the sink
+//! is transactional, and otherwise duplicates with the same values. Nothing is claimed for
+//! arbitrary (nondeterministic) operators, which may recompute other values.
 //!
-//! Claims: exactly once with deduplication at the receivers or a transactional sink, duplicates
-//! with the same values without, for every deterministic operator; nothing for arbitrary ones,
-//! whose recomputation may differ.
+//! Costs: in every interval, the state entries that have changed and one confirmation, and on each
+//! edge an acknowledgement and a trim. Shipping the output log adds its bytes.
 //!
-//! Costs: state bytes per M (every entry that changed), one confirmation, acknowledgement and trim
-//! per M and hop; the shipped output log, if any.
+//! Cannot survive: a second failure of the pair before a restarted standby has been sent a full
+//! checkpoint. The standby never recomputes outputs from before its checkpoint. So unless
+//! `ship_output_log` is set, it also cannot supply outputs that a neighbour requests again after
+//! its own failure, or that a slow or partitioned link had not delivered at the failover.
 //!
-//! Cannot survive: a second failure of the pair before a returning standby has been sent a full
-//! checkpoint; failures of two neighbouring operators within one repair time, unless the output log
-//! is shipped. Without it, two kinds of outputs are lost: those that a neighbour requests again
-//! after its own rollback, and those that a slow or partitioned link has not delivered when the
-//! standby takes over.
+//! `pair.rs` has the protocol, `output_log.rs` ships each output once, and `transactions.rs`
+//! commits to a transactional sink.
 
 mod output_log;
 mod pair;
@@ -43,7 +55,7 @@ use crate::planted_nodes::plant;
 use crate::prelude::*;
 use pair::CheckpointedPair;
 
-/// The strategy's line in the list.
+/// The strategy's entry in [`ALL`](super::ALL).
 pub const ENTRY: StrategyEntry = StrategyEntry {
     name: "passive-standby",
     summary: "the primary sends checkpoints to a standby, which resumes from the last one",
@@ -73,21 +85,28 @@ pub const ENTRY: StrategyEntry = StrategyEntry {
     build: |options| Box::new(PassiveStandby::new(options)),
 };
 
-/// The machine that stores a checkpoint before it counts.
+/// The machine on whose disk a checkpoint must be durable before it is confirmed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum StoreAt {
+    /// The primary stores the checkpoint, and then sends it.
     Primary,
+    /// The standby stores the checkpoint, and then applies it.
     Secondary,
 }
 
-/// Which of the retained outputs a checkpoint contains.
+/// Whether checkpoints contain the output log: the outputs that a receiver may still request. The
+/// log includes acknowledged outputs, because a receiver that is rolled back requests them again.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ShipOutputLog {
+    /// A checkpoint contains only the outputs that are unsent because a handshake is open.
     No,
+    /// A checkpoint contains the part of the log that the standby lacks, as in the paper.
     Once,
+    /// Every checkpoint contains the whole log.
     Resend,
 }
 
+/// The strategy with its options. [`CheckpointedPair`] is the state of each replica.
 #[derive(Clone, Copy)]
 struct PassiveStandby {
     store_at: StoreAt,
@@ -97,16 +116,16 @@ struct PassiveStandby {
 
 impl PassiveStandby {
     fn new(options: &Options) -> PassiveStandby {
-        let primary = options.choice("store_at") == "primary";
-        PassiveStandby {
-            store_at: if primary { StoreAt::Primary } else { StoreAt::Secondary },
-            ship_output_log: match options.choice("ship_output_log") {
-                "once" => ShipOutputLog::Once,
-                "resend" => ShipOutputLog::Resend,
-                _ => ShipOutputLog::No,
-            },
-            ack_phase: options.duration("ack_phase"),
-        }
+        let store_at = match options.choice("store_at") {
+            "primary" => StoreAt::Primary,
+            _ => StoreAt::Secondary,
+        };
+        let ship_output_log = match options.choice("ship_output_log") {
+            "once" => ShipOutputLog::Once,
+            "resend" => ShipOutputLog::Resend,
+            _ => ShipOutputLog::No,
+        };
+        PassiveStandby { store_at, ship_output_log, ack_phase: options.duration("ack_phase") }
     }
 }
 
@@ -150,18 +169,19 @@ impl Strategy for PassiveStandby {
 
     fn claim(&self, situation: &Situation) -> Answer {
         if situation.fault.loses_saves() {
-            // A restarted replica is sent a full checkpoint. No replica reads a disk.
+            // No replica ever reads its disk: a restarted one is sent a full checkpoint.
             return Answer::Claim(Claim::PRECISE);
         }
         let repair = situation.under_repair;
         if repair.own_pair || !situation.spare_left {
             return Answer::NotCovered("redundancy was not yet restored");
         }
-        let promised = situation.planted == Some(Bug::UnshippedLogPromised);
-        if repair.upstream && !promised {
+        // This planted bug claims to survive the two cases below.
+        let overclaims = situation.planted == Some(Bug::UnshippedLogPromised);
+        if repair.upstream && !overclaims {
             return Answer::NotCovered("the upstream neighbour had lost what it had sent");
         }
-        if repair.downstream && !self.log_survives() && !promised {
+        if repair.downstream && !self.log_survives() && !overclaims {
             return Answer::NotCovered("a neighbour was recovering and no output log is shipped");
         }
         if situation.overtaken && !self.log_survives() && !situation.committed {

@@ -1,4 +1,21 @@
-//! The two replicas of a passive standby: the primary takes checkpoints, the standby applies them.
+//! The protocol of a passive standby pair: the primary takes checkpoints, and the standby applies
+//! them.
+//!
+//! A checkpoint passes through these steps. It is stored on one of the two machines, as
+//! [`StoreAt`] chooses.
+//!
+//! ```text
+//! primary   take -> wait for transactional sinks -> (store) -> send              trim upstream
+//!                                                               |                     ^
+//! standby                                                    (store) -> apply -> confirm
+//! ```
+//!
+//! One checkpoint is in progress at a time. If the next is due meanwhile, it is taken after the
+//! confirmation.
+//!
+//! A checkpoint normally holds only the changes since the previous one, its *base*. It is *full*
+//! if the standby may lack that base: after a restart, a failover or a failed write. A checkpoint
+//! whose write fails is neither applied nor confirmed.
 
 use super::output_log::{Kept, ShippedLog};
 use super::{PassiveStandby, ShipOutputLog, StoreAt, transactions};
@@ -6,68 +23,77 @@ use crate::prelude::*;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// The part of one replica.
+/// The state of one replica. It has the fields of both roles, because a standby may take over.
 #[derive(Clone)]
 pub(super) struct CheckpointedPair {
     strategy: PassiveStandby,
-    /// Checkpoints that are being stored on this machine. Then the primary sends them, or the
-    /// standby applies them, depending on [`StoreAt`].
+    /// Checkpoints that are being written to this machine's disk, oldest first.
     pub(super) storing: VecDeque<Checkpoint>,
-    /// Empty unless each output is shipped once.
+    /// The output log of the last checkpoint. Only [`ShipOutputLog::Once`] uses it.
     shipped_log: ShippedLog,
 
-    // The primary:
-    /// Number of the last checkpoint or transaction.
+    // As the primary:
+    /// The number of the last checkpoint or transaction. The two share one sequence.
     pub(super) last_number: u64,
-    /// The next checkpoint contains the whole state, not only changes.
+    /// Whether the next checkpoint must contain the whole state.
     pub(super) next_is_full: bool,
-    /// The channels with outputs that their sinks have not prepared, and the transaction of the last.
+    /// For each channel with outputs that its sink has not prepared: the transaction of the latest.
     open_transactions: BTreeMap<ChannelId, u64>,
-    /// The checkpoint whose outputs the sinks of these channels have not prepared yet.
-    unprepared: Option<(Checkpoint, BTreeSet<ChannelId>)>,
-    /// The sent checkpoint, with the inputs that it covers.
-    pub(super) unconfirmed: Option<(u64, Positions)>,
-    /// A checkpoint is due, and waits for the end of the one under way.
+    unprepared: Option<Unprepared>,
+    pub(super) unconfirmed: Option<Unconfirmed>,
+    /// Whether a checkpoint is due, and waits for the one in progress.
     is_due: bool,
-    /// The standby has restarted, and has not confirmed a checkpoint since.
+    /// Whether the standby has restarted, and has not confirmed a checkpoint since.
     pub(super) standby_is_new: bool,
 
-    // The standby:
-    /// It has the state that the next changes are relative to.
+    // As the standby:
+    /// Whether this replica has the state that the next changes are relative to.
     pub(super) has_base: bool,
-    /// Term and number of the last checkpoint received. An older one has been delivered again.
+    /// The term and number of the last checkpoint received, to recognize redelivered ones.
     pub(super) last_received: (Term, u64),
-    /// Number of the last checkpoint applied.
+    /// The number of the last checkpoint applied.
     last_applied: u64,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
+    /// The term (epoch) of the primary that took the checkpoint.
     term: Term,
     pub(super) number: u64,
-    /// It contains the whole state, not only changes since the checkpoint before.
+    /// Whether `content` is the whole state, or only the changes since the previous checkpoint.
     pub(super) full: bool,
     content: Snapshot,
-    /// The outputs of earlier checkpoints that precede those of `content`. On the wire it is part
-    /// of [`PairMessage::Continues`].
+    /// How many outputs of earlier checkpoints precede those in `content`. On the wire this is a
+    /// field of [`PairMessage::Continues`].
     #[serde(skip)]
     kept: Kept,
 }
 
+/// A checkpoint that the primary holds back until transactional sinks have prepared its outputs.
+#[derive(Clone)]
+struct Unprepared {
+    checkpoint: Checkpoint,
+    /// The channels whose sinks have not voted yet.
+    awaited: BTreeSet<ChannelId>,
+}
+
+/// A checkpoint that the primary has sent, and that the standby has not confirmed.
+#[derive(Clone)]
+pub(super) struct Unconfirmed {
+    pub(super) number: u64,
+    /// The inputs that upstream may delete after the confirmation.
+    covered: Positions,
+}
+
 #[derive(Serialize, Deserialize)]
 pub(super) enum PairMessage {
+    /// From the primary: a checkpoint that keeps no outputs of earlier ones.
     Checkpoint(Checkpoint),
-    /// The standby has applied this checkpoint.
-    Confirm {
-        term: Term,
-        number: u64,
-    },
-    /// The standby's storage has refused this checkpoint. Changes sent since have no base.
-    Refused {
-        term: Term,
-        number: u64,
-    },
-    /// A checkpoint whose outputs continue the log of the one before.
+    /// From the standby: it has applied this checkpoint.
+    Confirm { term: Term, number: u64 },
+    /// From the standby: it could not store this checkpoint, so later changes have no base.
+    Refused { term: Term, number: u64 },
+    /// From the primary: a checkpoint whose outputs continue the log of the previous one.
     Continues(Checkpoint, Kept),
 }
 
@@ -89,97 +115,79 @@ impl ReplicaProtocol for CheckpointedPair {
     const TAKES_CHECKPOINTS: bool = true;
     const TRACKS_OUTPUTS: bool = true;
 
-    /// The primary sends its standby what has changed.
     fn on_checkpoint_due(&mut self, replica: &mut Replica) {
         self.is_due = replica.has_standby();
-        let before = self.last_number;
-        self.begin_if_due(replica);
-        if transactions::sink_channels(replica.cx).is_empty() {
+        let has_begun = self.begin_if_due(replica);
+        if !has_transactional_sink(replica) {
             return;
         }
-        // Transactions end on time, whatever the standby does, and checkpoints only with them.
+        // Transactions end on time, whatever the standby does. A checkpoint is taken only together
+        // with one, so a checkpoint that cannot begin now is skipped.
         self.is_due = false;
-        if self.last_number == before && !self.open_transactions.is_empty() {
+        if !has_begun && !self.open_transactions.is_empty() {
             self.last_number += 1;
             replica.send_barrier(self.last_number);
         }
     }
 
+    /// Each output to a transactional sink belongs to the transaction that the next barrier ends.
     fn on_outputs(&mut self, replica: &mut Replica, outputs: &[(ChannelId, DeliveryId)]) {
-        let plan = replica.cx.plan;
-        let written = outputs.iter().filter(|(channel, _)| plan.contract(*channel).commits);
-        self.open_transactions.extend(written.map(|(channel, _)| (*channel, self.last_number + 1)));
+        for (channel, _) in outputs {
+            if replica.cx.plan.contract(*channel).commits {
+                self.open_transactions.insert(*channel, self.last_number + 1);
+            }
+        }
     }
 
-    /// A sink has prepared a transaction.
-    fn on_link(&mut self, replica: &mut Replica, sink: NodeId, link: &Link) {
-        let &Link::Vote { channel, number, prepared: true } = link else { return };
-        if !replica.is_primary() {
-            return;
+    fn on_link(&mut self, replica: &mut Replica, from: NodeId, link: &Link) {
+        if let Link::Vote { channel, number, prepared: true } = *link
+            && replica.is_primary()
+        {
+            self.on_prepared(replica, from, channel, number);
         }
-        replica.fx.link(sink, Link::Commit { channel, number });
-        self.open_transactions.retain(|open, last| *open != channel || *last > number);
-        if let Some((_, awaited)) = self.unprepared.as_mut().filter(|(it, _)| it.number <= number) {
-            awaited.remove(&channel);
-        }
-        self.pass_on_if_prepared(replica);
     }
 
     fn on_message(&mut self, replica: &mut Replica, from: NodeId, message: PairMessage) {
         match message {
+            PairMessage::Checkpoint(checkpoint) => self.on_checkpoint(replica, from, checkpoint),
             PairMessage::Continues(checkpoint, kept) => {
-                let checkpoint = Checkpoint { kept, ..checkpoint };
-                self.on_message(replica, from, PairMessage::Checkpoint(checkpoint));
+                self.on_checkpoint(replica, from, Checkpoint { kept, ..checkpoint });
             }
-            // The standby applies the checkpoint and confirms it.
-            PairMessage::Checkpoint(checkpoint)
-                if replica.follows(from) && self.is_next(replica, &checkpoint) =>
-            {
-                self.last_received = (checkpoint.term, checkpoint.number);
-                self.has_base = true;
-                match self.strategy.store_at {
-                    StoreAt::Primary => self.apply(replica, checkpoint),
-                    StoreAt::Secondary => self.store(replica, checkpoint),
-                }
+            PairMessage::Confirm { term, number } if term == replica.term() => {
+                self.on_confirmed(replica, number);
             }
-            // Only then may upstream delete the inputs that the checkpoint covers.
-            PairMessage::Confirm { term, number } if replica.term() == term => {
-                if let Some(covered) = self.confirmed(replica, number) {
-                    replica.trim_upstream(&covered);
-                    self.begin_if_due(replica);
-                }
-            }
-            PairMessage::Refused { term, number } if replica.term() == term => {
-                self.unconfirmed.take_if(|(sent, _)| *sent >= number);
+            PairMessage::Refused { term, number } if term == replica.term() => {
+                self.unconfirmed.take_if(|sent| sent.number >= number);
                 self.next_is_full = true;
             }
-            // Messages to a replica that has changed its role since.
-            _ => {}
+            // These answer a checkpoint of another term.
+            PairMessage::Confirm { .. } | PairMessage::Refused { .. } => {}
         }
     }
 
-    /// The standby continues from the last checkpoint, and requests the inputs after it.
+    /// The standby continues from its last checkpoint, and requests the inputs after it.
     fn on_takeover(&mut self, replica: &mut Replica) {
         self.storing.clear();
         self.unconfirmed = None;
-        // The operator tracks changes since a checkpoint of the old primary.
+        // The operator's changes are relative to a checkpoint of the old primary.
         self.next_is_full = true;
         replica.resume(Resend::From(replica.received().clone()));
-        if !transactions::sink_channels(replica.cx).is_empty() {
+        if has_transactional_sink(replica) {
             self.last_number = transactions::first_number(replica.term());
             transactions::resume(replica, self.last_applied);
-            let channels = transactions::sink_channels(replica.cx).into_iter();
-            self.open_transactions =
-                channels.map(|channel| (channel, self.last_number + 1)).collect();
+            // The outputs that are resent below belong to the first transaction of this term.
+            let first = self.last_number + 1;
+            let channels = transactions::sink_channels(replica.cx);
+            self.open_transactions = channels.into_iter().map(|channel| (channel, first)).collect();
         }
         replica.resend_outputs();
     }
 
-    /// A restarted standby is sent the whole state first.
+    /// A restarted standby has no state, so its first checkpoint must be full.
     fn on_standby_back(&mut self, _replica: &mut Replica, _standby: NodeId) {
         self.next_is_full = true;
         self.standby_is_new = true;
-        // The checkpoint under way was for its former life and will not be confirmed.
+        // The checkpoint in progress was for the process that died, and will never be confirmed.
         self.storing.clear();
         self.unprepared = None;
         self.unconfirmed = None;
@@ -194,6 +202,8 @@ impl ReplicaProtocol for CheckpointedPair {
         self.storing.clear();
     }
 
+    /// The checkpoints up to `number` are durable. A primary now sends them, and a standby applies
+    /// them.
     fn on_saved(&mut self, replica: &mut Replica, number: u64) {
         while self.storing.front().is_some_and(|checkpoint| checkpoint.number <= number) {
             let checkpoint = self.storing.pop_front().expect("there is a front");
@@ -205,8 +215,7 @@ impl ReplicaProtocol for CheckpointedPair {
         }
     }
 
-    /// Later checkpoints contain changes since the refused one. They are dropped with it, and the
-    /// next one is full.
+    /// Drops the checkpoint whose write has failed, and the later ones that build on it.
     fn on_save_refused(&mut self, replica: &mut Replica, number: u64) {
         let refused = self.storing.iter().find(|checkpoint| checkpoint.number == number);
         let Some(term) = refused.map(|checkpoint| checkpoint.term) else { return };
@@ -221,7 +230,7 @@ impl ReplicaProtocol for CheckpointedPair {
     }
 }
 
-/// The steps of a checkpoint. It is stored either before it is sent or after.
+/// What both roles do.
 impl CheckpointedPair {
     pub(super) fn new(strategy: PassiveStandby) -> CheckpointedPair {
         CheckpointedPair {
@@ -235,37 +244,46 @@ impl CheckpointedPair {
             unconfirmed: None,
             is_due: false,
             standby_is_new: false,
+            // At the start of the run both replicas have the empty state.
             has_base: true,
             last_received: (0, 0),
             last_applied: 0,
         }
     }
 
-    /// One checkpoint is under way at a time. If it takes longer than the interval, the next one
-    /// follows at once and contains more.
-    fn begin_if_due(&mut self, replica: &mut Replica) {
-        let is_under_way =
+    /// Writes a checkpoint to this machine's disk. `on_saved` or `on_save_refused` follows.
+    fn store(&mut self, replica: &mut Replica, checkpoint: Checkpoint) {
+        let content = &checkpoint.content;
+        let size = content.total_bytes(replica.cx.plan);
+        // No replica reads the blob: after a restart the primary sends a full checkpoint.
+        let bytes = content.state.bytes.clone();
+        let blob = Blob { bytes, modelled_bytes: size, restored_bytes: size };
+        replica.save_blob(Scope::Local, checkpoint.number, blob, content.covers());
+        self.storing.push_back(checkpoint);
+    }
+}
+
+/// The primary's steps, in their order.
+impl CheckpointedPair {
+    /// Begins a checkpoint if one is due and none is in progress. Returns whether it did.
+    fn begin_if_due(&mut self, replica: &mut Replica) -> bool {
+        let is_in_progress =
             self.unprepared.is_some() || !self.storing.is_empty() || self.unconfirmed.is_some();
-        if is_under_way || !std::mem::take(&mut self.is_due) {
-            return;
+        if is_in_progress || !self.is_due {
+            return false;
         }
-        self.unprepared =
-            Some((self.take_checkpoint(replica), self.open_transactions.keys().copied().collect()));
-        // An idle writer ends no transactions. With a distant sink, one would always be under way.
-        if !self.open_transactions.is_empty() || transactions::sink_channels(replica.cx).is_empty()
-        {
+        self.is_due = false;
+        let checkpoint = self.take_checkpoint(replica);
+        let awaited = self.open_transactions.keys().copied().collect();
+        self.unprepared = Some(Unprepared { checkpoint, awaited });
+        // A primary with no new outputs ends no transaction. If it did, and its sink were distant,
+        // a transaction would always be in progress.
+        let is_idle_writer = self.open_transactions.is_empty() && has_transactional_sink(replica);
+        if !is_idle_writer {
             replica.send_barrier(self.last_number);
         }
         self.pass_on_if_prepared(replica);
-    }
-
-    fn pass_on_if_prepared(&mut self, replica: &mut Replica) {
-        let prepared = self.unprepared.take_if(|(_, awaited)| awaited.is_empty());
-        let Some((checkpoint, _)) = prepared else { return };
-        match self.strategy.store_at {
-            StoreAt::Primary => self.store(replica, checkpoint),
-            StoreAt::Secondary => self.send(replica, checkpoint),
-        }
+        true
     }
 
     fn take_checkpoint(&mut self, replica: &mut Replica) -> Checkpoint {
@@ -285,34 +303,88 @@ impl CheckpointedPair {
         Checkpoint { term: replica.term(), number: self.last_number, full, content, kept }
     }
 
-    fn store(&mut self, replica: &mut Replica, checkpoint: Checkpoint) {
-        let content = &checkpoint.content;
-        let size = content.bytes(replica.cx.plan).iter().map(|(_, bytes)| bytes).sum();
-        // No replica reads it: after a restart the primary sends a full checkpoint.
-        let bytes = content.state.bytes.clone();
-        let blob = Blob { bytes, modelled_bytes: size, restored_bytes: size };
-        replica.save_blob(Scope::Local, checkpoint.number, blob, content.covers());
-        self.storing.push_back(checkpoint);
+    /// A sink has prepared transaction `number`. The primary commits it at once.
+    fn on_prepared(
+        &mut self,
+        replica: &mut Replica,
+        sink: NodeId,
+        channel: ChannelId,
+        number: u64,
+    ) {
+        replica.fx.link(sink, Link::Commit { channel, number });
+        if self.open_transactions.get(&channel).is_some_and(|latest| *latest <= number) {
+            self.open_transactions.remove(&channel);
+        }
+        if let Some(unprepared) = &mut self.unprepared
+            && unprepared.checkpoint.number <= number
+        {
+            unprepared.awaited.remove(&channel);
+        }
+        self.pass_on_if_prepared(replica);
+    }
+
+    /// Stores or sends the checkpoint once no vote is awaited. Without a transactional sink, that
+    /// is at once.
+    fn pass_on_if_prepared(&mut self, replica: &mut Replica) {
+        let prepared = self.unprepared.take_if(|unprepared| unprepared.awaited.is_empty());
+        let Some(Unprepared { checkpoint, .. }) = prepared else { return };
+        match self.strategy.store_at {
+            StoreAt::Primary => self.store(replica, checkpoint),
+            StoreAt::Secondary => self.send(replica, checkpoint),
+        }
     }
 
     fn send(&mut self, replica: &mut Replica, mut checkpoint: Checkpoint) {
-        self.unconfirmed = Some((checkpoint.number, checkpoint.content.covers().clone()));
+        let covered = checkpoint.content.covers().clone();
+        self.unconfirmed = Some(Unconfirmed { number: checkpoint.number, covered });
         let kept = std::mem::take(&mut checkpoint.kept);
-        replica.send_to_standby(&if kept.is_empty() {
+        let message = if kept.is_empty() {
             PairMessage::Checkpoint(checkpoint)
         } else {
             PairMessage::Continues(checkpoint, kept)
-        });
+        };
+        replica.send_to_standby(&message);
     }
 
-    /// Whether this checkpoint is new and the standby has the state that it is relative to.
-    fn is_next(&self, replica: &Replica, checkpoint: &Checkpoint) -> bool {
+    /// The standby has checkpoint `number`, so upstream may delete the inputs that it covers.
+    fn on_confirmed(&mut self, replica: &mut Replica, number: u64) {
+        let Some(confirmed) = self.unconfirmed.take_if(|sent| sent.number == number) else {
+            return;
+        };
+        replica.mark("checkpoint-confirmed");
+        if self.standby_is_new {
+            self.standby_is_new = false;
+            replica.mark("pair-complete");
+        }
+        replica.trim_upstream(&confirmed.covered);
+        self.begin_if_due(replica);
+    }
+}
+
+/// The standby's steps, in their order.
+impl CheckpointedPair {
+    fn on_checkpoint(&mut self, replica: &mut Replica, from: NodeId, checkpoint: Checkpoint) {
+        if !replica.follows(from) || !self.can_apply(replica, &checkpoint) {
+            return;
+        }
+        self.last_received = (checkpoint.term, checkpoint.number);
+        self.has_base = true;
+        match self.strategy.store_at {
+            StoreAt::Primary => self.apply(replica, checkpoint),
+            StoreAt::Secondary => self.store(replica, checkpoint),
+        }
+    }
+
+    /// Whether this checkpoint is new, and the standby has the state that it is relative to.
+    fn can_apply(&self, replica: &Replica, checkpoint: &Checkpoint) -> bool {
         let is_new = (checkpoint.term, checkpoint.number) > self.last_received;
-        // A restarted standby has forgotten `newest`, and its primary may have led before.
-        let is_base = checkpoint.full && checkpoint.term >= replica.joined_in();
-        is_new && (self.has_base || is_base)
+        // A restarted standby has forgotten `last_received`. It must not start from a redelivered
+        // checkpoint that its primary took in an earlier term.
+        let is_new_base = checkpoint.full && checkpoint.term >= replica.joined_in();
+        is_new && (self.has_base || is_new_base)
     }
 
+    /// Applies a checkpoint to the standby's operator, and confirms it.
     fn apply(&mut self, replica: &mut Replica, checkpoint: Checkpoint) {
         let Checkpoint { term, number, full, mut content, kept } = checkpoint;
         if self.strategy.ship_output_log == ShipOutputLog::Once {
@@ -327,14 +399,8 @@ impl CheckpointedPair {
         replica.send_to_primary(&PairMessage::Confirm { term, number });
         replica.mark("checkpoint-applied");
     }
+}
 
-    /// The standby has this checkpoint. Returns the inputs that it covers.
-    fn confirmed(&mut self, replica: &mut Replica, number: u64) -> Option<Positions> {
-        let (_, covered) = self.unconfirmed.take_if(|(sent, _)| *sent == number)?;
-        replica.mark("checkpoint-confirmed");
-        if std::mem::take(&mut self.standby_is_new) {
-            replica.mark("pair-complete");
-        }
-        Some(covered)
-    }
+fn has_transactional_sink(replica: &Replica) -> bool {
+    !transactions::sink_channels(replica.cx).is_empty()
 }
