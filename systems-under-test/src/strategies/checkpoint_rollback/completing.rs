@@ -1,5 +1,8 @@
-//! How a coordinator takes checkpoints: it triggers one, collects the parts of all tasks, and saves
-//! a pointer that makes it complete.
+//! The coordinator's side of a checkpoint: it triggers one, collects the parts of all tasks, and
+//! saves the pointer that makes it complete.
+//!
+//! A checkpoint is aborted if the write of a part or of the pointer fails, or if it times out. The
+//! region then keeps its previous checkpoint, and tries again in the next interval.
 
 use super::coordinator::{Coordinator, Phase};
 use super::messages::RegionMessage;
@@ -8,11 +11,11 @@ use crate::prelude::*;
 use crate::rescale::RESCALED;
 
 impl Coordinator {
-    /// Triggers a checkpoint, unless the one before is still under way.
+    /// Triggers a checkpoint, unless the region is recovering or the previous one is in progress.
     pub(super) fn trigger(&mut self, region: &mut Region) {
         region.schedule_checkpoint();
-        let is_under_way = !self.missing_parts.is_empty() || self.pending_savepoint.is_some();
-        if self.phase != Phase::Running || is_under_way {
+        let is_in_progress = !self.missing_parts.is_empty() || self.pending_savepoint.is_some();
+        if self.phase != Phase::Running || is_in_progress {
             return;
         }
         self.last_triggered += 1;
@@ -23,8 +26,8 @@ impl Coordinator {
         }
         let term = self.term;
         let number = self.last_triggered;
-        let is_due = region.rescale().is_some_and(|rescale| rescale.at <= region.cx.now);
-        let trigger = if is_due && self.savepoint.is_none() {
+        let is_rescale_due = region.rescale().is_some_and(|rescale| rescale.at <= region.cx.now);
+        let trigger = if is_rescale_due && self.savepoint.is_none() {
             self.pending_savepoint = Some(number);
             region.mark("savepoint");
             RegionMessage::TriggerSavepoint { term, number }
@@ -38,16 +41,36 @@ impl Coordinator {
         }
     }
 
-    /// One part is durable. After the last, the pointer is saved.
+    /// One part is durable. After the last one, the coordinator saves the pointer.
     pub(super) fn on_part_stored(&mut self, region: &mut Region, from: NodeId, number: u64) {
         if number != self.last_triggered || !self.is_deployed(from) {
             return;
         }
         let instance = region.cx.plan.node(from).instance;
-        if self.missing_parts.remove(&instance) && self.missing_parts.is_empty() {
+        let was_missing = self.missing_parts.remove(&instance);
+        if was_missing && self.missing_parts.is_empty() {
             region.save(number, self.pointer(number));
             self.unsaved_pointers += 1;
         }
+    }
+
+    /// The pointer is durable, so the checkpoint is complete.
+    pub(super) fn on_pointer_saved(&mut self, region: &mut Region, number: u64) {
+        self.last_complete = number;
+        self.tolerance.reset();
+        region.mark("checkpoint-complete");
+        region.fx.discard(region.slot(), number);
+        self.send_to_tasks(region, &RegionMessage::Complete { number });
+        if self.pending_savepoint == Some(number) {
+            self.pending_savepoint = None;
+            self.savepoint = Some(number);
+            self.term |= RESCALED;
+            // This phase makes the call below restart the region, with the new parallelism.
+            if self.phase == Phase::Running {
+                self.phase = Phase::AwaitingPointer;
+            }
+        }
+        self.on_pointer_settled(region);
     }
 
     /// One part will never be durable, so the checkpoint is aborted.
@@ -57,7 +80,22 @@ impl Coordinator {
         }
     }
 
-    /// Gives up the checkpoint whose parts are awaited, if there is one.
+    /// The write of the pointer has failed, so the checkpoint will never be complete.
+    pub(super) fn on_pointer_refused(&mut self, region: &mut Region, number: u64) {
+        region.mark("checkpoint-aborted");
+        self.on_pointer_settled(region);
+        self.recover_from_abort(region, number);
+    }
+
+    /// The save of a pointer has succeeded or failed. A restart that waited for it can proceed.
+    fn on_pointer_settled(&mut self, region: &mut Region) {
+        self.unsaved_pointers = self.unsaved_pointers.saturating_sub(1);
+        if self.phase == Phase::AwaitingPointer {
+            self.restart(region);
+        }
+    }
+
+    /// Aborts the checkpoint whose parts are awaited, if there is one.
     pub(super) fn abort(&mut self, region: &mut Region) {
         if !self.missing_parts.is_empty() {
             self.missing_parts.clear();
@@ -66,43 +104,20 @@ impl Coordinator {
         }
     }
 
-    /// Tasks that have stopped for a savepoint go on only after a restart. So does a region whose
-    /// checkpoints fail too often.
-    pub(super) fn recover_from_abort(&mut self, region: &mut Region, aborted: u64) {
-        let has_stopped =
-            self.pending_savepoint.take_if(|savepoint| *savepoint == aborted).is_some();
+    /// The region usually runs on after an abort. It restarts if too many checkpoints have failed,
+    /// or if this was a savepoint, for which the tasks have stopped.
+    fn recover_from_abort(&mut self, region: &mut Region, aborted: u64) {
+        let was_savepoint = self.pending_savepoint == Some(aborted);
+        if was_savepoint {
+            self.pending_savepoint = None;
+        }
         if self.phase != Phase::Running {
             return;
         }
-        if self.tolerance.count_failure() {
+        let is_one_too_many = self.tolerance.count_failure();
+        if is_one_too_many {
             self.fail(region);
-        } else if has_stopped {
-            self.restart(region);
-        }
-    }
-
-    /// The pointer is durable, and with it the checkpoint is complete.
-    pub(super) fn on_pointer_saved(&mut self, region: &mut Region, number: u64) {
-        self.last_complete = number;
-        self.tolerance.reset();
-        region.mark("checkpoint-complete");
-        region.fx.discard(region.slot(), number);
-        for node in self.deployment.values() {
-            region.send(*node, &RegionMessage::Complete { number });
-        }
-        if self.pending_savepoint.take_if(|savepoint| *savepoint == number).is_some() {
-            self.savepoint = Some(number);
-            self.term |= RESCALED;
-            if self.phase == Phase::Running {
-                self.phase = Phase::AwaitingPointer;
-            }
-        }
-    }
-
-    /// It is known whether a checkpoint is complete.
-    pub(super) fn on_pointer_settled(&mut self, region: &mut Region) {
-        self.unsaved_pointers = self.unsaved_pointers.saturating_sub(1);
-        if self.phase == Phase::AwaitingPointer {
+        } else if was_savepoint {
             self.restart(region);
         }
     }

@@ -15,11 +15,12 @@ pub(super) const POINTS: &[Point] = &[Point::of_replicas(
     "a task's copy of a complete checkpoint is on its own disk",
 )];
 
+/// A task's copies of its parts, for its own disk.
 #[derive(Clone, Default)]
 pub(super) struct LocalCopies {
     /// The parts of checkpoints that are not complete yet, by number.
     pub(super) parts: BTreeMap<u64, Blob>,
-    /// The last checkpoint that was copied; 0: none.
+    /// The last checkpoint that was copied, or 0 if there is none.
     copied: u64,
 }
 
@@ -32,14 +33,17 @@ impl LocalCopies {
 
     /// Writes the part of a complete checkpoint to the disk.
     pub(super) fn complete(&mut self, replica: &mut Replica, number: u64) {
-        let later = self.parts.split_off(&(number + 1));
-        let Some(part) = std::mem::replace(&mut self.parts, later).remove(&number) else { return };
+        let part = self.parts.remove(&number);
+        // Older checkpoints will never be complete.
+        self.parts.retain(|checkpoint, _| *checkpoint > number);
+        let Some(part) = part else { return };
         self.copied = number;
         let key = SaveKey { slot: replica.cx.instance().slot(), number };
         replica.fx.save(key, part, Scope::Local, Positions::default());
     }
 
-    /// Whether a finished save is a copy. The parts up to a complete checkpoint finished earlier.
+    /// Whether a save that has just finished is a local copy. It cannot be the part with the same
+    /// number, because that was durable before the checkpoint became complete.
     pub(super) fn is_copy(&self, number: u64) -> bool {
         number <= self.copied
     }

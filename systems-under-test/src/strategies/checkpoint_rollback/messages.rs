@@ -7,31 +7,33 @@ use serde::{Deserialize, Serialize};
 /// The node that runs each instance.
 pub(super) type Deployment = Vec<(InstanceId, NodeId)>;
 
+/// A message between a coordinator and a task. `number` names a checkpoint. `term` is the epoch of
+/// the region, which grows with every rollback, so that a redelivered command can be ignored.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) enum RegionMessage {
-    /// To the first tasks of the region: cut the state and send barriers.
+    /// To the first tasks of the region: take a snapshot, and send barriers.
     Trigger { term: Term, number: u64 },
     /// From a task: its part of the checkpoint is durable.
     Stored { number: u64 },
     /// To all tasks: the checkpoint is complete.
     Complete { number: u64 },
-    /// To all tasks: restart, and restore this checkpoint (0: the empty state) for this term.
+    /// To all tasks: restart, and restore this checkpoint. Number 0 is the empty state.
     Restart { term: Term, number: u64 },
     /// To a task that was replaced in this term: restart as a spare.
     Retire { term: Term },
     /// From a task: it has restored its state for this term.
     Restored { term: Term },
-    /// To all tasks, when all have restored: continue.
+    /// To all tasks, when all have restored: process inputs again.
     Resume { term: Term, deployment: Deployment },
-    /// To a node that has restarted in this incarnation: it is a spare now.
+    /// To a restarted node, in answer to its hello: the coordinator knows it as a spare.
     Registered { incarnation: u32 },
-    /// From a task: the storage has refused its part, so the checkpoint cannot be completed.
+    /// From a task: its part or its outputs could not be stored, so the checkpoint must be aborted.
     Refused { number: u64 },
-    /// From a task: a sink lacks outputs of this term, which only a roll-back can make good.
+    /// From a task: a sink has lost outputs of this term, and only a rollback can recompute them.
     OutputsLost { term: Term },
-    /// As `Trigger`, for a savepoint: process nothing after the cut.
+    /// Like `Trigger`, but for a savepoint: the task processes nothing after its snapshot.
     TriggerSavepoint { term: Term, number: u64 },
-    /// As `Restart`, from a savepoint, with another parallelism.
+    /// Like `Restart`, but from a savepoint and with the new parallelism.
     Rescale { term: Term, number: u64 },
 }
 
@@ -39,7 +41,7 @@ impl ReplicaMessage for RegionMessage {
     fn bytes(&self, plan: &Plan) -> Vec<(Cause, u64)> {
         use RegionMessage::*;
         let settings = &plan.settings;
-        vec![match self {
+        let size = match self {
             Trigger { .. } | TriggerSavepoint { .. } => (Cause::Marker, settings.control_bytes),
             Stored { .. } | Complete { .. } | Refused { .. } => (Cause::Ack, settings.ack_bytes),
             Restart { .. }
@@ -49,6 +51,7 @@ impl ReplicaMessage for RegionMessage {
             | Registered { .. }
             | Rescale { .. }
             | OutputsLost { .. } => (Cause::Control, settings.control_bytes),
-        }]
+        };
+        vec![size]
     }
 }

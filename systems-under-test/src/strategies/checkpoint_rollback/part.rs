@@ -5,20 +5,21 @@ use crate::protocol::{Tuple, decode};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// What is saved.
+/// What one task saves for a checkpoint.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Part {
     pub(super) snapshot: Snapshot,
-    /// Inputs that were sent before their barrier, and that the state does not contain.
+    /// The inputs that were sent before their barriers, and that the snapshot does not cover. Only
+    /// unaligned checkpoints have any.
     pub(super) in_flight: Vec<(ChannelId, Tuple)>,
-    /// Inputs that the state contains although they are asked for again, by the instance that had
-    /// their keys: see `rescaling.rs`.
+    /// The task's field of the same name. Only runs that rescale an operator save it.
     #[serde(skip)]
     pub(super) covered_by_savepoint: Vec<(usize, Positions)>,
 }
 
 impl Part {
-    pub(super) fn read(plan: &Plan, blob: &Blob) -> Part {
+    /// Reverses [`Part::encode`].
+    pub(super) fn decode(plan: &Plan, blob: &Blob) -> Part {
         if plan.rescale.is_none() {
             return decode(&blob.bytes);
         }
@@ -26,8 +27,7 @@ impl Part {
         Part { covered_by_savepoint, ..part }
     }
 
-    /// Only runs with another parallelism have inputs to skip.
-    fn save(&self, plan: &Plan) -> Blob {
+    fn encode(&self, plan: &Plan) -> Blob {
         match plan.rescale {
             Some(_) => Blob::encode(&(self, &self.covered_by_savepoint)),
             None => Blob::encode(self),
@@ -47,15 +47,16 @@ pub(super) struct Cut {
 }
 
 impl Cut {
-    /// Copies the state. `awaited`: the channels on which inputs of this part may still arrive.
+    /// Takes the snapshot. In-flight inputs may still arrive on the channels `awaited`.
     pub(super) fn new(
         replica: &mut Replica,
         number: u64,
         full: bool,
         awaited: BTreeSet<ChannelId>,
     ) -> Cut {
-        // A snapshot resets the changes, so they are counted before it.
-        let changed = (!full).then(|| replica.changes().state.entries);
+        // An incremental part also holds the whole state, and only its cost is that of the changes.
+        // A snapshot resets the changes, so they are counted first.
+        let changed = if full { None } else { Some(replica.changes().state.entries) };
         let outputs = replica.retained_outputs();
         let snapshot = Snapshot { outputs, ..replica.snapshot() };
         let written_entries = changed.unwrap_or(snapshot.state.entries);
@@ -64,33 +65,32 @@ impl Cut {
     }
 
     /// Adds an input that is processed after the cut, if it was sent before its barrier.
-    pub(super) fn add(&mut self, channel: ChannelId, tuple: &Tuple) {
+    pub(super) fn add_if_in_flight(&mut self, channel: ChannelId, tuple: &Tuple) {
         if self.awaited.contains(&channel) {
             self.part.in_flight.push((channel, tuple.clone()));
         }
     }
 
-    /// The barrier of a channel has arrived, before the inputs `passed` have been processed.
-    pub(super) fn end_channel(&mut self, channel: ChannelId, passed: Vec<Tuple>) {
+    /// The barrier of `channel` has arrived. The tuples that it has overtaken are in flight too.
+    pub(super) fn end_channel(&mut self, channel: ChannelId, overtaken: Vec<Tuple>) {
         if self.awaited.remove(&channel) {
-            self.part.in_flight.extend(passed.into_iter().map(|tuple| (channel, tuple)));
+            self.part.in_flight.extend(overtaken.into_iter().map(|tuple| (channel, tuple)));
         }
     }
 
-    /// Whether all barriers have arrived.
     pub(super) fn has_all_barriers(&self) -> bool {
         self.awaited.is_empty()
     }
 
-    /// The save, with its modelled sizes.
+    /// Encodes the part, with the modelled sizes of writing and of restoring it.
     pub(super) fn blob(&self, plan: &Plan) -> Blob {
         let Part { snapshot, in_flight, .. } = &self.part;
-        let tuples = snapshot.output_bytes(plan) + plan.bytes_of(in_flight);
-        let size = |entries| entries * plan.settings.entry_bytes + tuples;
+        let tuple_bytes = snapshot.output_bytes(plan) + plan.bytes_of(in_flight);
+        let entry_bytes = plan.settings.entry_bytes;
         Blob {
-            modelled_bytes: size(self.written_entries),
-            restored_bytes: size(snapshot.state.entries),
-            ..self.part.save(plan)
+            modelled_bytes: self.written_entries * entry_bytes + tuple_bytes,
+            restored_bytes: snapshot.state.entries * entry_bytes + tuple_bytes,
+            ..self.part.encode(plan)
         }
     }
 }

@@ -1,15 +1,18 @@
-//! Checkpoint-rollback with one bug, to test the judge with.
+//! Deliberately wrong variants of checkpoint-rollback, to test the judge with.
+//!
+//! Each variant wraps the correct node, `honest`, and changes the event before it or the state and
+//! the effects after it. [`Bug`] describes each bug.
 
 use super::coordinator::Coordinator;
 use super::lease::LeasedCoordinator;
 use super::messages::RegionMessage;
 use super::part::Cut;
-use super::task::RegionTask;
+use super::task::{RegionTask, internal_inputs};
 use crate::context::Cx;
 use crate::node::Node;
 use crate::planted_bugs::Bug;
 use crate::planted_nodes::WrongVariant;
-use crate::protocol::{ChannelId, Effect, Effects, Event, Item, Link, Nanos, Stored, decode};
+use crate::protocol::{Effect, Effects, Event, Item, Link, Nanos, Stored, decode};
 use crate::replica::ReplicaNode;
 use std::collections::BTreeSet;
 
@@ -115,20 +118,15 @@ pub(super) const TASK_VARIANTS: &[WrongVariant<TaskNode>] = &[
         honest.on(cx, event, fx);
     }),
     WrongVariant::DUPLICATE_MOVES_POSITION,
-    WrongVariant::on(Bug::RestartWithoutParking, process_before_go).and_admits(
+    WrongVariant::on(Bug::RestartWithoutParking, process_before_resume).and_admits(
         |honest, cx, stamp, channel| {
             honest.protocol.awaits_resume || honest.admits(cx, stamp, channel)
         },
     ),
 ];
 
-fn internal_inputs(cx: &Cx) -> impl Iterator<Item = ChannelId> {
-    let inputs = cx.plan.instance(cx.instance()).inputs.iter().copied();
-    inputs.filter(|channel| cx.plan.is_internal(*channel))
-}
-
-/// Lets a task that has restored its state process inputs as if it had been told to go.
-fn process_before_go(honest: &mut TaskNode, cx: &Cx, event: Event, fx: &mut Effects) {
+/// Lets a task that has restored its state process inputs as if it had been told to resume.
+fn process_before_resume(honest: &mut TaskNode, cx: &Cx, event: Event, fx: &mut Effects) {
     if !honest.protocol.awaits_resume || !matches!(event, Event::Data { .. }) {
         return honest.on(cx, event, fx);
     }
@@ -139,7 +137,7 @@ fn process_before_go(honest: &mut TaskNode, cx: &Cx, event: Event, fx: &mut Effe
     honest.state.member = member;
 }
 
-/// For a region with two coordinators.
+/// The variants for a region with two coordinators.
 pub(super) const LEASE_VARIANTS: &[WrongVariant<LeasedCoordinator>] = &[
     WrongVariant::on(Bug::LeaseOutlived, |honest, cx, event, fx| {
         honest.until = Nanos::MAX;
@@ -169,10 +167,11 @@ pub(super) const COORDINATOR_VARIANTS: &[WrongVariant<Coordinator>] = &[
         honest.last_complete = honest.last_triggered;
         honest.on(cx, event, fx);
     }),
-    // Dead spares seem alive.
+    // The coordinator takes dead spares for live ones.
     WrongVariant::on(Bug::RestartOntoDeadSpare, |honest, cx, event, fx| {
         let region = cx.plan.region_of(cx.me).expect("a coordinator has a region");
-        let replicas = region.instances.iter().flat_map(|i| &cx.plan.instance(*i).replicas);
+        let replicas =
+            region.instances.iter().flat_map(|instance| &cx.plan.instance(*instance).replicas);
         let spares = replicas.copied().filter(|node| !honest.is_deployed(*node));
         let dead: Vec<_> = spares.filter(|node| !honest.alive.contains(node)).collect();
         honest.alive.extend(&dead);

@@ -1,4 +1,4 @@
-//! The actions of a coordinator.
+//! What a coordinator can do while it handles an event: send commands, set timers, and save.
 
 use super::messages::RegionMessage;
 use crate::context::Cx;
@@ -6,20 +6,20 @@ use crate::prelude::*;
 use crate::protocol::{Effects, InstanceId, SaveKey};
 use crate::rescale::Rescale;
 
-/// The next checkpoint is due.
+/// The timer for the next checkpoint.
 pub(super) const TRIGGER: TimerId = TimerId(1);
-/// All living nodes have had the time to send a heartbeat to a restarted coordinator.
+/// The timer by which every live node has had time to send a restarted coordinator a heartbeat.
 pub(super) const HEARTBEATS_DUE: TimerId = TimerId(2);
-/// The delay before a restart is over.
+/// The timer for the end of the delay before a restart.
 pub(super) const RESTART: TimerId = TimerId(3);
-/// The lease of a coordinator must be renewed.
+/// The timer for requesting or renewing the coordinator's lease.
 pub(super) const LEASE: TimerId = TimerId(4);
-/// The checkpoint under way has timed out.
+/// The timer at which the checkpoint in progress times out.
 pub(super) const TIMEOUT: TimerId = TimerId(5);
-/// A node has been silent for too long: the timer of the first node, one for each.
-const SILENT: u16 = 0x100;
+/// The id of the timer that watches the heartbeats of node 0. The other nodes follow.
+const FIRST_WATCH: u16 = 0x100;
 
-/// A region while its coordinator handles one event.
+/// The handle through which a coordinator acts on its region while one event is handled.
 pub(super) struct Region<'a> {
     pub(super) cx: &'a Cx<'a>,
     pub(super) fx: &'a mut Effects,
@@ -31,14 +31,14 @@ impl Region<'_> {
         &self.cx.plan.instance(instance).replicas
     }
 
-    /// Whether `instance` has inputs from outside the region, so that no other task sends it
-    /// barriers on them.
+    /// Whether `instance` has inputs from outside the region. No barriers come on those, so the
+    /// coordinator sends it the trigger.
     pub(super) fn has_outside_inputs(&self, instance: InstanceId) -> bool {
         let mut inputs = self.cx.plan.instance(instance).inputs.iter();
         inputs.any(|channel| !self.cx.plan.is_internal(*channel))
     }
 
-    /// The operator of this region that gets another parallelism.
+    /// The planned change of parallelism, if it concerns an operator of this region.
     pub(super) fn rescale(&self) -> Option<Rescale> {
         rescale_of(self.cx)
     }
@@ -57,17 +57,17 @@ impl Region<'_> {
         self.fx.timer(TRIGGER, self.cx.next_on_grid(interval, phase));
     }
 
-    /// Suspects `node` if it sends no heartbeat for this long, ns.
-    pub(super) fn watch(&mut self, node: NodeId, patience: Nanos) {
-        self.fx.timer(TimerId(SILENT + node.0), self.cx.now + patience);
+    /// Sets the timer at which `node` is suspected, unless a heartbeat sets it again before.
+    pub(super) fn watch(&mut self, node: NodeId, timeout: Nanos) {
+        self.fx.timer(TimerId(FIRST_WATCH + node.0), self.cx.now + timeout);
     }
 
     /// The node that a timer of [`Region::watch`] belongs to.
     pub(super) fn watched_node(timer: TimerId) -> NodeId {
-        NodeId(timer.0 - SILENT)
+        NodeId(timer.0 - FIRST_WATCH)
     }
 
-    /// Saves a value under the number of a checkpoint.
+    /// Saves a blob in the coordinator's slot, under the number of a checkpoint.
     pub(super) fn save(&mut self, number: u64, blob: Blob) {
         let key = SaveKey { slot: self.slot(), number };
         self.fx.save(key, blob, Scope::Shared, Positions::default());
@@ -79,12 +79,11 @@ impl Region<'_> {
     }
 }
 
-/// The operator that gets another parallelism, if it is in this node's region.
+/// The planned change of parallelism, if it concerns an operator of this node's region.
 pub(super) fn rescale_of(cx: &Cx) -> Option<Rescale> {
     let region = cx.plan.region_of(cx.me)?;
-    let is_member = |rescale: &Rescale| {
-        let operator = |instance: &InstanceId| cx.plan.instance(*instance).operator;
-        region.instances.iter().map(operator).any(|operator| operator == rescale.operator)
-    };
-    cx.plan.rescale.filter(is_member)
+    let rescale = cx.plan.rescale?;
+    let mut operators =
+        region.instances.iter().map(|instance| cx.plan.instance(*instance).operator);
+    operators.any(|operator| operator == rescale.operator).then_some(rescale)
 }

@@ -1,11 +1,21 @@
-//! Another parallelism: a region stops with a savepoint, and continues from it with other
-//! instances.
+//! Rescaling: a region stops at a savepoint, and continues from it with another parallelism for
+//! one operator.
 //!
-//! A savepoint is a checkpoint after which the first tasks process nothing more. When it is
-//! complete, each instance of the operator reads the parts of all, and keeps the keys that are its
-//! own from now on. Tasks that read from outside the region have cut at different inputs. So an
-//! instance asks for the inputs after the earliest cut, and skips those that the part of their key
-//! contains.
+//! A *savepoint* is a checkpoint after which the first tasks process nothing more. When it is
+//! complete, the region restarts. Each instance of the operator then reads the parts of all
+//! instances, and keeps the keys that it owns from now on.
+//!
+//! Instances that read from outside the region have cut at different positions. So an instance
+//! requests the inputs after the earliest cut, and skips those that are already covered by the part
+//! of their key's old owner. For example, one instance takes over the keys of two:
+//!
+//! ```text
+//! old owner of key x   has cut after input 5
+//! old owner of key y   has cut after input 8
+//!
+//! replay               6 (x)     7 (y)   8 (x)     9 (y)
+//! new owner            process   skip    process   process
+//! ```
 
 use super::part::Part;
 use super::region::rescale_of;
@@ -14,21 +24,21 @@ use crate::blocks::InboxState;
 use crate::context::Cx;
 use crate::plan::Partitioning;
 use crate::prelude::*;
-use crate::protocol::{InstanceId, StreamId};
+use crate::protocol::{InstanceId, StreamId, Tuple};
 use crate::rescale::{RESCALED, Rescale};
 use std::collections::BTreeSet;
 
-/// The instances of the operator, if this node belongs to it.
-fn instances<'a>(cx: &'a Cx) -> Option<(Rescale, &'a [InstanceId])> {
-    let own = cx.plan.instance(cx.instance()).operator;
-    let rescale = cx.plan.rescale.filter(|rescale| rescale.operator == own)?;
-    Some((rescale, &cx.plan.operator(own).instances))
+/// One instance's part of the savepoint.
+struct OldPart {
+    /// The index of that instance within its operator.
+    index: usize,
+    snapshot: Snapshot,
 }
 
 impl RegionTask {
-    /// Whether this task's operator gets another parallelism.
+    /// Whether this task's own operator changes its parallelism.
     pub(super) fn is_rescaled(&self, cx: &Cx) -> bool {
-        instances(cx).is_some()
+        own_rescale(cx).is_some()
     }
 
     /// Whether this task's region is to stop with its next checkpoint.
@@ -39,67 +49,101 @@ impl RegionTask {
     /// Restores the keys of this instance from the parts of all instances.
     pub(super) fn restore_keys(&mut self, replica: &mut Replica, stored: &Stored) {
         let cx = replica.cx;
-        let Some((rescale, instances)) = instances(cx) else { return };
-        let me = usize::from(cx.plan.instance(cx.instance()).index);
-        let part = |(number, instance): (usize, &InstanceId)| {
-            let (_, blob) = stored.newest(instance.slot())?;
-            Some((number, Part::read(cx.plan, blob).snapshot))
-        };
-        let parts: Vec<_> = instances.iter().enumerate().filter_map(part).collect();
-        // An instance without keys continues where it was.
-        let gives = |number: usize| rescale.moves(number, me);
-        let has_keys = parts.iter().any(|(number, _)| gives(*number));
-        let of_keys = |number: usize| if has_keys { gives(number) } else { number == me };
-        let relevant: Vec<_> = parts.into_iter().filter(|(number, _)| of_keys(*number)).collect();
-        let received =
-            |(number, snapshot): &(usize, Snapshot)| (*number, snapshot.covers().clone());
-        self.covered_by_savepoint = relevant.iter().map(received).collect();
-        let inputs = InboxState {
-            wanted: earliest(&self.covered_by_savepoint),
-            ended: ended(cx, instances, &relevant),
-        };
-        let states: Vec<_> = relevant.into_iter().map(|(_, snapshot)| snapshot.state).collect();
-        replica.restore_keys(&states, &|key| rescale.owner(key, true) == me, inputs);
+        let Some(rescale) = own_rescale(cx) else { return };
+        let instances = &cx.plan.operator(rescale.operator).instances;
+        let own_index = usize::from(cx.plan.instance(cx.instance()).index);
+
+        let mut parts = read_parts(cx.plan, instances, stored);
+        let gets_keys = parts.iter().any(|part| rescale.moves(part.index, own_index));
+        if gets_keys {
+            parts.retain(|part| rescale.moves(part.index, own_index));
+        } else {
+            // An instance without keys continues from its own positions.
+            parts.retain(|part| part.index == own_index);
+        }
+
+        self.covered_by_savepoint =
+            parts.iter().map(|part| (part.index, part.snapshot.covers().clone())).collect();
+        let inputs =
+            InboxState { wanted: covered_by_all(&parts), ended: ended(cx, instances, &parts) };
+        let states: Vec<_> = parts.into_iter().map(|part| part.snapshot.state).collect();
+        replica.restore_keys(&states, &|key| rescale.owner(key, true) == own_index, inputs);
     }
 
-    /// Whether the restored state contains an input that was asked for again.
+    /// Whether the old owner of a replayed input's key had processed it before the savepoint.
     pub(super) fn is_covered_by_savepoint(&self, cx: &Cx, input: &Received) -> bool {
-        let (Item::Tuple(tuple), false) = (&input.item, self.covered_by_savepoint.is_empty())
-        else {
+        if self.covered_by_savepoint.is_empty() {
             return false;
-        };
-        let edge = cx.plan.edge(cx.plan.channel(input.channel).edge);
-        let Partitioning::Keyed { column } = edge.partitioning else { return false };
-        let key = tuple.payload.key(column).zip(cx.plan.rescale);
-        key.is_some_and(|(key, rescale)| {
-            let owner = rescale.owner(key, false);
-            let part = self.covered_by_savepoint.iter().find(|(number, _)| *number == owner);
-            part.is_some_and(|(_, inputs)| inputs.covers(tuple.id.stream, tuple.id.position))
-        })
+        }
+        let Item::Tuple(tuple) = &input.item else { return false };
+        let Some(owner) = old_owner(cx.plan, input.channel, tuple) else { return false };
+        let part = self.covered_by_savepoint.iter().find(|(index, _)| *index == owner);
+        part.is_some_and(|(_, covered)| covered.covers(tuple.id.stream, tuple.id.position))
     }
 }
 
-/// The inputs that all of these parts contain.
-fn earliest(parts: &[(usize, Positions)]) -> Positions {
-    let streams: BTreeSet<StreamId> =
-        parts.iter().flat_map(|(_, inputs)| inputs.iter().map(|(stream, _)| stream)).collect();
-    let first = |stream: StreamId| parts.iter().map(|(_, inputs)| inputs.get(stream)).min();
-    streams.into_iter().filter_map(|stream| Some((stream, first(stream)?))).collect()
+/// The planned change of parallelism, if it concerns this node's own operator.
+fn own_rescale(cx: &Cx) -> Option<Rescale> {
+    let operator = cx.plan.instance(cx.instance()).operator;
+    cx.plan.rescale.filter(|rescale| rescale.operator == operator)
 }
 
-/// The input channels of this instance whose senders have ended for all of these parts.
-fn ended(cx: &Cx, instances: &[InstanceId], parts: &[(usize, Snapshot)]) -> Vec<ChannelId> {
-    let ends = |channel: ChannelId| {
-        let plan = cx.plan.channel(channel);
-        (plan.edge, plan.from)
-    };
-    let has_ended = |channel: &ChannelId| {
-        parts.iter().all(|(number, snapshot)| {
-            let theirs = &cx.plan.instance(instances[*number]).inputs;
-            let mut same = theirs.iter().filter(|other| ends(**other) == ends(*channel));
-            same.all(|other| snapshot.inputs.ended.contains(other))
-        })
-    };
-    let own = cx.plan.instance(cx.instance()).inputs.iter();
-    own.copied().filter(has_ended).collect()
+/// The index of the instance that owned a tuple's key before the rescaling, if it has a key.
+fn old_owner(plan: &Plan, channel: ChannelId, tuple: &Tuple) -> Option<usize> {
+    let edge = plan.edge(plan.channel(channel).edge);
+    let Partitioning::Keyed { column } = edge.partitioning else { return None };
+    let key = tuple.payload.key(column)?;
+    Some(plan.rescale?.owner(key, false))
+}
+
+/// The parts that `stored` has of these instances.
+fn read_parts(plan: &Plan, instances: &[InstanceId], stored: &Stored) -> Vec<OldPart> {
+    let mut parts = Vec::new();
+    for (index, instance) in instances.iter().enumerate() {
+        if let Some((_, blob)) = stored.newest(instance.slot()) {
+            parts.push(OldPart { index, snapshot: Part::decode(plan, blob).snapshot });
+        }
+    }
+    parts
+}
+
+/// The inputs that all of these parts cover: for each stream, the earliest of their positions.
+fn covered_by_all(parts: &[OldPart]) -> Positions {
+    let mut streams: BTreeSet<StreamId> = BTreeSet::new();
+    for part in parts {
+        streams.extend(part.snapshot.covers().iter().map(|(stream, _)| stream));
+    }
+    let mut earliest = Positions::default();
+    for stream in streams {
+        if let Some(position) = parts.iter().map(|part| part.snapshot.covers().get(stream)).min() {
+            earliest.set(stream, position);
+        }
+    }
+    earliest
+}
+
+/// The input channels of this instance whose senders have ended in all of these parts.
+fn ended(cx: &Cx, instances: &[InstanceId], parts: &[OldPart]) -> Vec<ChannelId> {
+    let mut ended = cx.plan.instance(cx.instance()).inputs.clone();
+    for part in parts {
+        let old_instance = instances[part.index];
+        ended.retain(|channel| has_sender_ended(cx.plan, *channel, old_instance, &part.snapshot));
+    }
+    ended
+}
+
+/// Whether the sender of `channel` had ended for `old_instance`, which took `snapshot`. That
+/// instance has its own channel from the same sender on the same edge.
+fn has_sender_ended(
+    plan: &Plan,
+    channel: ChannelId,
+    old_instance: InstanceId,
+    snapshot: &Snapshot,
+) -> bool {
+    let own = plan.channel(channel);
+    plan.instance(old_instance).inputs.iter().all(|input| {
+        let theirs = plan.channel(*input);
+        let is_same_sender = theirs.edge == own.edge && theirs.from == own.from;
+        !is_same_sender || snapshot.inputs.ended.contains(input)
+    })
 }

@@ -1,10 +1,12 @@
 //! Restart policies: how long a coordinator waits after a failure before it restarts its region,
-//! and when it gives up.
+//! and when it gives up, so that the region fails permanently.
 //!
-//! Source: the restart strategies of Apache Flink 2.3, whose scheduler detects a failure in two
-//! ways. A closed connection tells that a task has failed, and a restart follows. Only missing
-//! heartbeats tell that its worker is lost. Until then the worker keeps its slot, and restarts onto
-//! it fail. A coordinator that has restarted does not know the failures before, and counts anew.
+//! Source: the restart strategies of Apache Flink 2.3. Flink's scheduler detects a failure in two
+//! ways. A closed connection shows that a task has failed, and a restart follows. Only missing
+//! heartbeats show that its worker is lost. Until then the worker keeps its slot, and restarts onto
+//! it fail. All policies but `at-once` behave like that.
+//!
+//! A coordinator that has itself restarted does not know the earlier failures, and counts from 0.
 
 use crate::prelude::*;
 
@@ -55,22 +57,23 @@ pub(super) enum RestartPolicy {
 
 impl RestartPolicy {
     pub(super) fn new(options: &Options) -> RestartPolicy {
-        let time = |name| options.duration(name).unwrap_or_default();
-        let delay = time("restart_delay");
+        let duration = |name| options.duration(name).unwrap_or_default();
+        let delay = duration("restart_delay");
         let attempts = options.number("restart_attempts");
         match options.choice("restart") {
             "fixed-delay" => RestartPolicy::FixedDelay { attempts, delay },
-            "exponential-delay" => {
-                RestartPolicy::ExponentialDelay { first: delay, longest: time("restart_delay_max") }
-            }
+            "exponential-delay" => RestartPolicy::ExponentialDelay {
+                first: delay,
+                longest: duration("restart_delay_max"),
+            },
             "failure-rate" => {
-                RestartPolicy::FailureRate { attempts, window: time("restart_window"), delay }
+                RestartPolicy::FailureRate { attempts, window: duration("restart_window"), delay }
             }
             _ => RestartPolicy::AtOnce,
         }
     }
 
-    /// Whether a failed machine keeps its slot until it has been silent for long.
+    /// Whether a failed machine keeps its task until its heartbeats time out.
     pub(super) fn keeps_slots(self) -> bool {
         self != RestartPolicy::AtOnce
     }
@@ -85,17 +88,19 @@ impl RestartPolicy {
         }
     }
 
-    /// The time before the next restart, ns; `None` if there is none. `earlier`: the instants of
-    /// the failures before this one, ns.
+    /// The delay before the restart for a failure at `now`, or `None` if the region gives up.
+    /// `earlier` has the times of all failures before this one. Times are in ns.
     pub(super) fn delay(self, earlier: &[Nanos], now: Nanos) -> Option<Nanos> {
         let count = earlier.len() as u64;
         match self {
             RestartPolicy::AtOnce => Some(0),
             RestartPolicy::FixedDelay { attempts, delay } => (count < attempts).then_some(delay),
             RestartPolicy::ExponentialDelay { first, longest } => {
-                let grown =
-                    (0..count.min(100)).fold(first, |delay, _| longest.min(delay + delay / 2));
-                Some(grown.min(longest))
+                let mut delay = first;
+                for _ in 0..count.min(100) {
+                    delay = longest.min(delay + delay / 2);
+                }
+                Some(delay.min(longest))
             }
             RestartPolicy::FailureRate { attempts, window, delay } => {
                 let recent = earlier.iter().filter(|at| **at + window > now).count() as u64;

@@ -1,11 +1,20 @@
-//! A task of a region, or its spare. The coordinator tells it when to cut, to restart and to run.
+//! A task of a region, or its spare: how it handles commands and inputs, and how it recovers.
+//! `cutting.rs` has its side of a checkpoint.
+//!
+//! A rollback restarts the process of every task, so a new [`RegionTask`] takes these steps:
+//!
+//! 1. It restores its part of the checkpoint, and reports that to the coordinator.
+//! 2. It says hello to its neighbours outside the region, to learn their primaries.
+//! 3. It waits for their welcomes and for the coordinator's command to resume. Other tasks may
+//!    resume earlier, so it buffers their inputs.
+//! 4. It asks upstream to replay the inputs after the checkpoint, and processes inputs again.
 
 use super::barriers::Barriers;
-use super::commits::Commits;
+use super::commits::{Commits, Write};
 use super::local::LocalCopies;
 use super::messages::{Deployment, RegionMessage};
 use super::part::{Cut, Part};
-use crate::blocks::{Alignment, Step};
+use crate::blocks::Alignment;
 use crate::context::Cx;
 use crate::prelude::*;
 use crate::protocol::{InstanceId, Tuple, decode};
@@ -21,7 +30,7 @@ pub(super) const POINTS: &[Point] = &[
     Point::of_replicas("took-over", "all tasks have restored, and a task resumes in a new term"),
 ];
 
-/// How a region takes checkpoints.
+/// The options that say how tasks take and restore checkpoints.
 #[derive(Clone, Copy)]
 pub(super) struct CheckpointOptions {
     pub(super) barriers: Barriers,
@@ -29,116 +38,115 @@ pub(super) struct CheckpointOptions {
     pub(super) incremental: bool,
     /// Processor time to copy one entry of state, ns.
     pub(super) copy_ns: Nanos,
-    /// Whether inputs after the restored checkpoint come again.
+    /// Whether upstream replays the inputs after the restored checkpoint.
     pub(super) replays: bool,
     /// Whether a task keeps a copy of the last complete checkpoint on its own disk.
     pub(super) local_recovery: bool,
 }
 
+/// The state of one task or spare. A task is the primary of its instance only while it runs, and
+/// not between its restore and the command to resume.
 #[derive(Clone)]
 pub(super) struct RegionTask {
     pub(super) checkpoints: CheckpointOptions,
-    /// The term in which the task runs, or for which it has restored its state.
+    /// The term (epoch) in which the task runs, or for which it has restored its state.
     pub(super) term: Term,
 
     // Checkpoints:
+    /// The barriers that have arrived, and the inputs that are held back behind them.
     pub(super) alignment: Alignment<Received>,
-    /// Number of the last checkpoint that was triggered here or restored.
+    /// The last checkpoint that was triggered here or restored.
     pub(super) last_checkpoint: u64,
-    /// The last cut, while barriers of other channels are awaited.
+    /// The cut of an unaligned checkpoint, while it waits for the barriers of other channels.
     pub(super) open_cut: Option<Cut>,
-    /// Checkpoints that are not complete yet, each with the inputs that it covers.
+    /// The checkpoints that are cut and not complete yet, each with the inputs that it covers.
     pub(super) incomplete: VecDeque<(u64, Positions)>,
-    /// The storage has refused the last part, and with it the changes that it contained.
+    /// Whether the next part must have the whole state, because the last changes were not saved.
     pub(super) next_is_full: bool,
     pub(super) commits: Commits,
     pub(super) local: LocalCopies,
 
-    // Restarts:
-    /// The state is restored, and the other tasks may still be restoring theirs.
+    // Recovery:
+    /// Whether the task has restored its state and has not resumed yet.
     pub(super) awaits_resume: bool,
-    /// The savepoint after which the task processes nothing more.
-    pub(super) stops_at: Option<u64>,
-    pub(super) has_stopped: bool,
-    /// The last cut may be the savepoint; only the first tasks are told. Outputs that a timer caused
-    /// after it would come again, so the timer waits for the restart that follows in any case.
-    pub(super) may_have_stopped: bool,
-    /// The inputs that the parts of a savepoint contain, by the instance that had their keys. Empty
-    /// if nothing was restored with another parallelism.
-    pub(super) covered_by_savepoint: Vec<(usize, Positions)>,
-    /// Inputs that were under way when the restored checkpoint was cut.
+    /// The in-flight inputs of a restored unaligned checkpoint, which are processed on resuming.
     pub(super) in_flight: Vec<(ChannelId, Tuple)>,
-    /// Inputs from tasks of the region that were told to go before this one.
+    /// Inputs from tasks of the region that have resumed before this one.
     early_inputs: Vec<Received>,
-    /// A checkpoint that was triggered before this task was told to go.
+    /// A checkpoint that was triggered before this task resumed.
     early_trigger: Option<u64>,
-    /// Neighbours outside the region whose primary is not known since the restart.
+    /// The neighbours outside the region whose primary has not answered since the restart.
     unknown_neighbours: BTreeSet<InstanceId>,
-    /// The order to go, while neighbours are unknown.
+    /// The command to resume, while it waits for `unknown_neighbours`.
     pending_resume: Option<(Term, Deployment)>,
+
+    // Rescaling (see `rescaling.rs`):
+    /// The savepoint at which the coordinator has told this task to stop.
+    pub(super) stops_at: Option<u64>,
+    /// Whether the task has cut that savepoint, and so processes no more inputs.
+    pub(super) has_stopped: bool,
+    /// Whether the last cut may be the savepoint, of which only the first tasks are told. Outputs
+    /// that the operator's timer caused after it would be repeated, so the timer waits for the
+    /// restart that follows in any case.
+    pub(super) may_have_stopped: bool,
+    /// For each instance from which this one has taken keys: its index, and the inputs that its
+    /// part of the savepoint covers. It is empty if the operator was not rescaled.
+    pub(super) covered_by_savepoint: Vec<(usize, Positions)>,
 }
 
 impl ReplicaProtocol for RegionTask {
     type Message = RegionMessage;
 
-    fn on_message(&mut self, replica: &mut Replica, _: NodeId, message: RegionMessage) {
-        let stops = matches!(message, RegionMessage::TriggerSavepoint { .. });
+    /// Obeys the coordinator. Any command may be redelivered, so most are checked against the term.
+    fn on_message(&mut self, replica: &mut Replica, _from: NodeId, message: RegionMessage) {
         match message {
-            RegionMessage::Trigger { term, number }
-            | RegionMessage::TriggerSavepoint { term, number }
-                if term == self.term && number > self.last_checkpoint =>
+            RegionMessage::Trigger { term, number } if self.is_new_trigger(term, number) => {
+                self.on_trigger(replica, number);
+            }
+            RegionMessage::TriggerSavepoint { term, number }
+                if self.is_new_trigger(term, number) =>
             {
-                self.last_checkpoint = number;
-                if stops {
-                    self.stops_at = Some(number);
-                }
-                if replica.is_primary() {
-                    self.trigger(replica, number);
-                } else {
-                    self.early_trigger = Some(number);
-                }
+                self.stops_at = Some(number);
+                self.on_trigger(replica, number);
             }
             RegionMessage::Complete { number } => self.complete(replica, number),
             RegionMessage::Restart { term, number } | RegionMessage::Rescale { term, number }
-                if term > self.term
-                    && self.awaits_resume
-                    && number == self.commits.restored_checkpoint
-                    && (term >= RESCALED) == (self.term >= RESCALED) =>
+                if term > self.term && self.has_already_restored(term, number) =>
             {
                 self.restart_unchanged(replica, term);
             }
-            RegionMessage::Rescale { term, number } if term > self.term => {
-                if self.is_rescaled(replica.cx) {
-                    replica.restart_from_all_instances(number, term);
-                } else {
-                    replica.restart_from_shared(Some(number), term);
-                }
+            RegionMessage::Rescale { term, number }
+                if term > self.term && self.is_rescaled(replica.cx) =>
+            {
+                replica.restart_from_all_instances(number, term);
             }
-            RegionMessage::Restart { term, number } if term > self.term => {
+            RegionMessage::Restart { term, number } | RegionMessage::Rescale { term, number }
+                if term > self.term =>
+            {
                 replica.restart_from_shared(Some(number), term);
             }
             RegionMessage::Retire { term } if term > self.term => {
                 replica.fx.restart(RestartFrom::Nothing);
             }
             RegionMessage::Resume { term, deployment }
-                if self.awaits_resume && term == self.term =>
+                if term == self.term && self.awaits_resume =>
             {
                 self.pending_resume = Some((term, deployment));
-                self.on_takeover(replica);
+                self.resume_if_ready(replica);
             }
-            // A task that has restored may have said hello before it was told to restart. Then the
-            // answer is to an older incarnation.
+            // A task that has restored may have said hello before it was told to restart. The
+            // answer is then addressed to an older incarnation.
             RegionMessage::Registered { incarnation }
                 if incarnation == replica.incarnation() || self.awaits_resume =>
             {
                 replica.mark("pair-complete");
             }
-            // Old messages that are delivered again, and those to the coordinator.
+            // The other messages are out of date, or meant for the coordinator.
             _ => {}
         }
     }
 
-    /// Aligns the barriers of a region, and cuts when the last one arrives.
+    /// Decides whether an input is dropped, buffered, skipped or handled.
     fn on_input(&mut self, replica: &mut Replica, input: &Received) {
         if is_foreign_barrier(replica.cx, input) {
             return;
@@ -149,33 +157,20 @@ impl ReplicaProtocol for RegionTask {
             }
             return;
         }
+        // Fencing: a task of the region sent this before the rollback, and will recompute it.
         if input.term < self.term && replica.cx.plan.is_internal(input.channel) {
             return;
         }
-        // They come again after the savepoint.
+        // Inputs after a savepoint are replayed when the region has restarted from it.
         if self.has_stopped {
             return;
         }
         if self.is_covered_by_savepoint(replica.cx, input) {
-            return replica.skip(input.channel, &input.item);
-        }
-        if self.checkpoints.barriers == Barriers::Unaligned {
-            return self.on_unaligned_input(replica, input, Vec::new());
-        }
-        if let Item::Barrier(number) = input.item {
-            for held in self.alignment.supersede(number) {
-                self.on_input(replica, &held);
-            }
-        }
-        match self.checkpoints.barriers.step(&mut self.alignment, replica.cx, input) {
-            Step::Take => replica.process(input.channel, &input.item),
-            Step::Wait => {}
-            Step::Cut(number) => {
-                self.cut(replica, number, BTreeSet::new());
-                for held in self.alignment.release() {
-                    self.on_input(replica, &held);
-                }
-            }
+            replica.skip(input.channel, &input.item);
+        } else if self.checkpoints.barriers == Barriers::Unaligned {
+            self.on_unaligned_input(replica, input, Vec::new());
+        } else {
+            self.on_aligned_input(replica, input);
         }
     }
 
@@ -187,34 +182,37 @@ impl ReplicaProtocol for RegionTask {
         self.checkpoints.barriers == Barriers::Unaligned
     }
 
-    /// Where a region begins, the trigger stands for the barrier of the source.
+    /// At a first task, the trigger stands for a barrier from the source. So it waits behind the
+    /// queued inputs, unless barriers are unaligned.
     fn waits_behind_inputs(&self, cx: &Cx, message: &[u8]) -> bool {
-        !self.lets_barriers_pass()
-            && begins_region(cx)
-            && matches!(
-                decode(message),
-                RegionMessage::Trigger { .. } | RegionMessage::TriggerSavepoint { .. }
-            )
+        !self.lets_barriers_pass() && begins_region(cx) && is_trigger(message)
     }
 
     fn holds_back(&self, channel: ChannelId) -> bool {
         self.checkpoints.barriers == Barriers::Aligned && self.alignment.arrived.contains(&channel)
     }
 
-    fn on_passing_barrier(&mut self, replica: &mut Replica, input: &Received, passed: Vec<Tuple>) {
-        if input.term >= self.term && !is_foreign_barrier(replica.cx, input) {
-            self.on_unaligned_input(replica, input, passed);
+    fn on_passing_barrier(
+        &mut self,
+        replica: &mut Replica,
+        barrier: &Received,
+        overtaken: Vec<Tuple>,
+    ) {
+        if barrier.term >= self.term && !is_foreign_barrier(replica.cx, barrier) {
+            self.on_unaligned_input(replica, barrier, overtaken);
         }
     }
 
     fn on_saved(&mut self, replica: &mut Replica, number: u64) {
         if self.local.is_copy(number) {
-            return replica.mark("local-copy-stored");
+            replica.mark("local-copy-stored");
+        } else {
+            self.on_durable(replica, number, Write::Part);
         }
-        self.part_is_durable(replica, number, None);
     }
 
     fn on_save_refused(&mut self, replica: &mut Replica, number: u64) {
+        // Without its local copy, a task restores from the shared store.
         if self.local.is_copy(number) {
             return;
         }
@@ -223,118 +221,63 @@ impl ReplicaProtocol for RegionTask {
         replica.send_to_coordinators(&RegionMessage::Refused { number });
     }
 
-    /// Restores the state, or registers as a spare.
+    /// A process that the coordinator has restarted restores its state. The previous process has
+    /// passed it the new term as `attempt`.
     fn on_restart(&mut self, replica: &mut Replica, stored: &Stored, from: RestartFrom) {
-        let (RestartFrom::Shared { attempt: term, .. }
-        | RestartFrom::SharedSlots { attempt: term, .. }) = from
-        else {
-            for coordinator in replica.cx.plan.coordinators(replica.cx.instance()) {
-                replica.say_hello(*coordinator);
+        match from {
+            RestartFrom::Shared { number, attempt: term, .. } => {
+                self.restore_part(replica, stored);
+                self.await_resume(replica, term, number.unwrap_or(0));
             }
-            return;
-        };
-        self.term = term;
-        self.last_checkpoint = match from {
-            RestartFrom::Shared { number, .. } => number.unwrap_or(0),
-            RestartFrom::SharedSlots { number, .. } => number,
-            _ => 0,
-        };
-        self.alignment = Alignment::new(self.last_checkpoint);
-        self.commits.restored_checkpoint = self.last_checkpoint;
-        if matches!(from, RestartFrom::SharedSlots { .. }) {
-            self.restore_keys(replica, stored);
-        } else if let Some((_, blob)) = stored.newest(replica.cx.instance().slot()) {
-            let part = Part::read(replica.cx.plan, blob);
-            replica.restore(part.snapshot);
-            self.covered_by_savepoint = part.covered_by_savepoint;
-            self.in_flight = part.in_flight;
-        }
-        self.awaits_resume = true;
-        replica.mark("restored");
-        replica.send_to_coordinators(&RegionMessage::Restored { term });
-        // The restart has erased which replicas lead the neighbours.
-        self.unknown_neighbours = neighbours_outside(replica.cx).into_iter().collect();
-        for neighbour in &self.unknown_neighbours {
-            for node in &replica.cx.plan.instance(*neighbour).replicas {
-                replica.say_hello(*node);
+            RestartFrom::SharedSlots { number, attempt: term, .. } => {
+                self.restore_keys(replica, stored);
+                self.await_resume(replica, term, number);
+            }
+            // The process has crashed or was retired, and registers as a spare.
+            RestartFrom::Nothing | RestartFrom::Local => {
+                for coordinator in replica.cx.plan.coordinators(replica.cx.instance()) {
+                    replica.say_hello(*coordinator);
+                }
             }
         }
     }
 
-    /// Learns which replicas lead the neighbours, and what sinks have done with outputs. A new
-    /// primary is asked for its position, too.
     fn on_link(&mut self, replica: &mut Replica, from: NodeId, link: &Link) {
-        match link {
+        match *link {
             Link::Welcome { instance, answers, incarnation, .. }
-                if *answers == replica.incarnation() =>
+                if answers == replica.incarnation() =>
             {
-                self.commits.has_restarted(replica.cx, *instance, *incarnation);
-                self.unknown_neighbours.remove(instance);
-                self.on_takeover(replica);
+                self.commits.note_incarnation(replica.cx, instance, incarnation);
+                self.unknown_neighbours.remove(&instance);
+                self.resume_if_ready(replica);
             }
-            Link::Takeover { instance, node, .. } if self.unknown_neighbours.contains(instance) => {
-                replica.say_hello(*node);
-            }
-            // A source that was away has not heard this task's hello.
-            Link::Hello { instance, .. }
-                if self.unknown_neighbours.contains(instance)
-                    && replica.cx.plan.is_source(*instance) =>
+            // The neighbour has a new primary, which may have missed this task's hello.
+            Link::Takeover { instance, node, .. }
+                if self.unknown_neighbours.contains(&instance) =>
             {
-                replica.say_hello(from);
+                replica.say_hello(node);
             }
-            Link::Hello { instance, incarnation }
-                if self.commits.has_restarted(replica.cx, *instance, *incarnation) =>
-            {
-                if replica.is_primary() {
-                    self.report_lost_outputs(replica);
-                } else if self.awaits_resume {
-                    // The sink may have forgotten this task's hello.
-                    self.unknown_neighbours.insert(*instance);
-                    replica.say_hello(from);
-                }
+            Link::Hello { instance, incarnation } => {
+                self.on_neighbour_restarted(replica, from, instance, incarnation);
             }
             Link::Vote { channel, number, prepared: true } => {
-                self.part_is_durable(replica, *number, Some(*channel));
+                self.on_durable(replica, number, Write::Outputs(channel));
             }
-            Link::Vote { number, .. } => {
-                replica.send_to_coordinators(&RegionMessage::Refused { number: *number });
+            Link::Vote { number, prepared: false, .. } => {
+                replica.send_to_coordinators(&RegionMessage::Refused { number });
             }
-            Link::Expired { term, .. } if *term == replica.term() => {
-                self.report_lost_outputs(replica);
-            }
+            Link::Expired { term, .. } if term == replica.term() => report_lost_outputs(replica),
             _ => {}
         }
     }
 
-    /// All tasks have restored, and all neighbours are known: the stream continues.
+    /// A task never takes over by itself: only the coordinator's command lets it resume.
     fn on_takeover(&mut self, replica: &mut Replica) {
-        if !self.unknown_neighbours.is_empty() {
-            return;
-        }
-        let Some((term, deployment)) = self.pending_resume.take() else { return };
-        self.awaits_resume = false;
-        replica.lead_region(term);
-        for (instance, node) in deployment {
-            replica.set_neighbour(instance, node, term);
-        }
-        let received = if self.checkpoints.replays {
-            Resend::From(replica.received().clone())
-        } else {
-            Resend::Nothing
-        };
-        replica.resume_from(&neighbours_outside(replica.cx), received);
-        self.commits.resume(replica);
-        self.process_in_flight(replica);
-        for input in std::mem::take(&mut self.early_inputs) {
-            self.on_input(replica, &input);
-        }
-        if let Some(number) = self.early_trigger.take() {
-            self.trigger(replica, number);
-        }
+        self.resume_if_ready(replica);
     }
 
-    /// A restored task admits the inputs from its region only. Neighbours outside will be asked to
-    /// send again, but tasks of the region will not.
+    /// A task that waits to resume admits inputs only from its region. Neighbours outside will be
+    /// asked to replay theirs, but tasks of the region send each output only once.
     fn admits(&self, cx: &Cx, is_primary: bool, channel: ChannelId) -> Admission {
         if is_primary {
             Admission::Current
@@ -346,9 +289,9 @@ impl ReplicaProtocol for RegionTask {
     }
 
     fn held(&self) -> u64 {
-        let of_cut = self.open_cut.as_ref().map_or(0, |cut| cut.part.in_flight.len());
-        let saved = self.in_flight.len() + of_cut;
-        self.alignment.held() + (self.early_inputs.len() + saved) as u64
+        let in_open_cut = self.open_cut.as_ref().map_or(0, |cut| cut.part.in_flight.len());
+        let buffered = self.early_inputs.len() + self.in_flight.len() + in_open_cut;
+        self.alignment.held() + buffered as u64
     }
 
     fn settled(&self) -> bool {
@@ -357,18 +300,6 @@ impl ReplicaProtocol for RegionTask {
 }
 
 impl RegionTask {
-    /// The task is to restore the checkpoint that it has restored already. It has done nothing
-    /// since, so it only forgets what it was told and sent in the term before.
-    fn restart_unchanged(&mut self, replica: &mut Replica, term: Term) {
-        self.term = term;
-        self.last_checkpoint = self.commits.restored_checkpoint;
-        self.early_inputs.clear();
-        self.early_trigger = None;
-        self.pending_resume = None;
-        replica.mark("restored");
-        replica.send_to_coordinators(&RegionMessage::Restored { term });
-    }
-
     pub(super) fn new(checkpoints: CheckpointOptions) -> RegionTask {
         RegionTask {
             checkpoints,
@@ -381,27 +312,162 @@ impl RegionTask {
             commits: Commits::default(),
             local: LocalCopies::default(),
             awaits_resume: false,
-            stops_at: None,
-            has_stopped: false,
-            may_have_stopped: false,
-            covered_by_savepoint: Vec::new(),
             in_flight: Vec::new(),
             early_inputs: Vec::new(),
             early_trigger: None,
             unknown_neighbours: BTreeSet::new(),
             pending_resume: None,
+            stops_at: None,
+            has_stopped: false,
+            may_have_stopped: false,
+            covered_by_savepoint: Vec::new(),
         }
     }
 
-    fn report_lost_outputs(&self, replica: &mut Replica) {
-        let term = replica.term();
-        replica.send_to_coordinators(&RegionMessage::OutputsLost { term });
+    fn is_new_trigger(&self, term: Term, number: u64) -> bool {
+        term == self.term && number > self.last_checkpoint
     }
+
+    /// Starts the checkpoint, or remembers it until the task has resumed.
+    fn on_trigger(&mut self, replica: &mut Replica, number: u64) {
+        self.last_checkpoint = number;
+        if replica.is_primary() {
+            self.trigger(replica, number);
+        } else {
+            self.early_trigger = Some(number);
+        }
+    }
+}
+
+/// The steps of a recovery, in their order.
+impl RegionTask {
+    /// Whether the task already has the state that a restart from checkpoint `number` in `term`
+    /// would give it.
+    fn has_already_restored(&self, term: Term, number: u64) -> bool {
+        let is_same_parallelism = (term >= RESCALED) == (self.term >= RESCALED);
+        self.awaits_resume && number == self.commits.restored_checkpoint && is_same_parallelism
+    }
+
+    /// Enters a new term without reading the checkpoint again. The task has processed nothing since
+    /// its restore, so it only forgets what it has received in the previous term.
+    fn restart_unchanged(&mut self, replica: &mut Replica, term: Term) {
+        self.term = term;
+        self.last_checkpoint = self.commits.restored_checkpoint;
+        self.early_inputs.clear();
+        self.early_trigger = None;
+        self.pending_resume = None;
+        self.report_restored(replica);
+    }
+
+    /// Restores this task's own part. Before the first checkpoint there is none, and the state
+    /// stays empty.
+    fn restore_part(&mut self, replica: &mut Replica, stored: &Stored) {
+        let Some((_, blob)) = stored.newest(replica.cx.instance().slot()) else { return };
+        let part = Part::decode(replica.cx.plan, blob);
+        replica.restore(part.snapshot);
+        self.covered_by_savepoint = part.covered_by_savepoint;
+        self.in_flight = part.in_flight;
+    }
+
+    /// The task has restored checkpoint `number` for `term`. It tells the coordinator, and asks its
+    /// neighbours for their primaries, which it forgot in the restart.
+    fn await_resume(&mut self, replica: &mut Replica, term: Term, number: u64) {
+        self.term = term;
+        self.last_checkpoint = number;
+        self.alignment = Alignment::new(number);
+        self.commits.restored_checkpoint = number;
+        self.awaits_resume = true;
+        self.report_restored(replica);
+        self.unknown_neighbours = neighbours_outside(replica.cx).into_iter().collect();
+        for neighbour in &self.unknown_neighbours {
+            for node in &replica.cx.plan.instance(*neighbour).replicas {
+                replica.say_hello(*node);
+            }
+        }
+    }
+
+    fn report_restored(&self, replica: &mut Replica) {
+        replica.mark("restored");
+        replica.send_to_coordinators(&RegionMessage::Restored { term: self.term });
+    }
+
+    /// Handles the hello of a neighbour. Only those of sources and transactional sinks matter.
+    fn on_neighbour_restarted(
+        &mut self,
+        replica: &mut Replica,
+        node: NodeId,
+        instance: InstanceId,
+        incarnation: u32,
+    ) {
+        if self.unknown_neighbours.contains(&instance) && replica.cx.plan.is_source(instance) {
+            // The source was down, and has missed this task's hello.
+            replica.say_hello(node);
+            return;
+        }
+        let is_restarted_sink = self.commits.note_incarnation(replica.cx, instance, incarnation);
+        if !is_restarted_sink {
+            return;
+        }
+        if replica.is_primary() {
+            report_lost_outputs(replica);
+        } else if self.awaits_resume {
+            // The sink may have forgotten this task's hello.
+            self.unknown_neighbours.insert(instance);
+            replica.say_hello(node);
+        }
+    }
+
+    /// Continues the stream, if the coordinator has said so and all neighbours have answered.
+    fn resume_if_ready(&mut self, replica: &mut Replica) {
+        if !self.unknown_neighbours.is_empty() {
+            return;
+        }
+        let Some((term, deployment)) = self.pending_resume.take() else { return };
+        self.awaits_resume = false;
+        replica.lead_region(term);
+        for (instance, node) in deployment {
+            replica.set_neighbour(instance, node, term);
+        }
+        let replay = if self.checkpoints.replays {
+            Resend::From(replica.received().clone())
+        } else {
+            Resend::Nothing
+        };
+        replica.resume_from(&neighbours_outside(replica.cx), replay);
+        self.commits.resume(replica);
+        self.process_in_flight(replica);
+        for input in std::mem::take(&mut self.early_inputs) {
+            self.on_input(replica, &input);
+        }
+        if let Some(number) = self.early_trigger.take() {
+            self.trigger(replica, number);
+        }
+    }
+}
+
+/// Asks the coordinator for a rollback, because a transactional sink has lost open outputs.
+fn report_lost_outputs(replica: &mut Replica) {
+    let term = replica.term();
+    replica.send_to_coordinators(&RegionMessage::OutputsLost { term });
 }
 
 /// Whether no task of the region sends barriers to this one.
 pub(super) fn begins_region(cx: &Cx) -> bool {
-    !cx.plan.instance(cx.instance()).inputs.iter().any(|channel| cx.plan.is_internal(*channel))
+    internal_inputs(cx).next().is_none()
+}
+
+/// The input channels that come from tasks of the same region. Barriers arrive on these.
+pub(super) fn internal_inputs(cx: &Cx) -> impl Iterator<Item = ChannelId> {
+    let inputs = cx.plan.instance(cx.instance()).inputs.iter().copied();
+    inputs.filter(|channel| cx.plan.is_internal(*channel))
+}
+
+/// Whether an encoded [`RegionMessage`] triggers a checkpoint or a savepoint.
+fn is_trigger(message: &[u8]) -> bool {
+    matches!(
+        decode(message),
+        RegionMessage::Trigger { .. } | RegionMessage::TriggerSavepoint { .. }
+    )
 }
 
 /// Whether an input is a marker of another strategy, such as a checkpoint index.
@@ -409,7 +475,8 @@ fn is_foreign_barrier(cx: &Cx, input: &Received) -> bool {
     matches!(input.item, Item::Barrier(_)) && !cx.plan.is_internal(input.channel)
 }
 
-/// Neighbours in the region are known from the coordinator, the others must be asked.
+/// The neighbours outside the region. A task must ask them for their primaries, whereas the
+/// coordinator tells it those within the region.
 fn neighbours_outside(cx: &Cx) -> Vec<InstanceId> {
     let region = cx.plan.instance(cx.instance()).region;
     let mut neighbours = cx.plan.neighbours(cx.instance());

@@ -1,7 +1,8 @@
 //! How long a coordinator waits for a checkpoint, and how many may fail before the region restarts.
 //!
-//! Source: `execution.checkpointing.timeout` and `tolerable-failed-checkpoints` of Apache Flink 2.3.
-//! Only consecutive failures count. Unlike there, a task finishes the write of an aborted part.
+//! Source: `execution.checkpointing.timeout` and `tolerable-failed-checkpoints` of Apache Flink
+//! 2.3. Only consecutive failures count. Unlike in Flink, a task finishes writing its part of an
+//! aborted checkpoint.
 
 use crate::prelude::*;
 
@@ -21,10 +22,12 @@ pub(super) const OPTIONS: [OptionDoc; 2] = [
     },
 ];
 
+/// The limits on failed checkpoints, and the coordinator's count of them.
 #[derive(Clone, Copy)]
 pub(super) struct Tolerance {
-    /// In ns. Without one, any number of checkpoints may fail.
+    /// The timeout of a checkpoint, ns. Without one, any number of checkpoints may fail.
     pub(super) timeout: Option<Nanos>,
+    /// How many checkpoints in a row may fail without a restart.
     tolerated: u64,
     /// Failures since the last complete checkpoint or restart.
     failed: u64,
@@ -37,6 +40,7 @@ impl Tolerance {
     }
 
     /// Counts a failed checkpoint. Returns whether it is one too many.
+    #[must_use]
     pub(super) fn count_failure(&mut self) -> bool {
         self.failed += 1;
         self.timeout.is_some() && self.failed > self.tolerated
