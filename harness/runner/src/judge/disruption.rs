@@ -4,7 +4,7 @@
 //! down while it owes an output and delivers no new one. Downtime is the longest such time of any
 //! part, and recovery ends with the last late output.
 
-use crate::judge::lateness::{Affected, Fate, FaultSpan, Owed, Timing, affected};
+use crate::judge::lateness::{Affected, ExpectedOutput, Fate, FaultSpan, Timing, affected};
 use aftermath_record::record::{Disruption, Time};
 use aftermath_systems::protocol::Nanos;
 
@@ -14,7 +14,7 @@ pub struct Account<'a> {
     pub count: usize,
     /// The n-th of them, by the time at which they are due. A list of all would not fit into memory
     /// beside the largest runs.
-    pub nth: Box<dyn Fn(usize) -> Owed + 'a>,
+    pub nth: Box<dyn Fn(usize) -> ExpectedOutput + 'a>,
     /// The route and arrival of each output that the reference run does not have.
     pub others: Vec<(usize, Nanos)>,
     /// The numbers of the parts on each route.
@@ -85,7 +85,7 @@ impl Account<'_> {
         windows.iter().map(|window| self.disruption(window, &affected)).collect()
     }
 
-    fn owed(&self) -> impl Iterator<Item = Owed> {
+    fn owed(&self) -> impl Iterator<Item = ExpectedOutput> {
         (0..self.count).map(&self.nth)
     }
 

@@ -1,8 +1,8 @@
 //! Which outputs a fault delayed or lost, each compared with itself in the reference run.
 //!
 //! A failover shifts the phases of buffers, checkpoints and commits for good, so an output may take
-//! as long as its likes do: the outputs that take the same route at about the same time. Sparse
-//! outputs have too few likes to show every phase. An output that is slower than its likes, but not
+//! as long as its neighbours do: the outputs that take the same route at about the same time. Sparse
+//! outputs have too few neighbours to show every phase. An output that is slower than its neighbours, but not
 //! than the slowest of all routes, is therefore late only if a fault explains it: its input was due
 //! before the fault was answered, or before a late output of its route arrived. In the first case
 //! it need only be slower than itself, or the stall of a checkpoint would hide a shorter outage.
@@ -21,7 +21,7 @@ pub enum Fate {
 
 /// An output that the system owes. All times are instants, ns.
 #[derive(Clone, Copy, Debug)]
-pub struct Owed {
+pub struct ExpectedOutput {
     /// The number of its path through a dataflow, or of its key.
     pub route: usize,
     /// When its latest input was due.
@@ -29,11 +29,11 @@ pub struct Owed {
     /// When it arrives without faults.
     pub due: Nanos,
     /// When it arrives at the latest if only the phases of buffers and commits differ.
-    pub own: Nanos,
-    /// When it arrives at the latest if it takes as long as its likes.
-    pub usual: Nanos,
+    pub own_deadline: Nanos,
+    /// When it arrives at the latest if it takes as long as its neighbours.
+    pub route_deadline: Nanos,
     /// When it arrives at the latest if it takes as long as the slowest of all routes.
-    pub latest: Nanos,
+    pub global_deadline: Nanos,
     pub fate: Fate,
 }
 
@@ -91,7 +91,7 @@ struct Backlog {
 
 /// The late and missing outputs. Outputs and faults are in the order of time, as is the result.
 pub fn affected(
-    owed: impl Iterator<Item = Owed>,
+    owed: impl Iterator<Item = ExpectedOutput>,
     routes: usize,
     faults: &[FaultSpan],
     timing: Timing,
@@ -137,12 +137,12 @@ pub fn affected(
     list
 }
 
-fn is_late(output: &Owed, at: Nanos, backlog: &Backlog, faults: &[FaultSpan]) -> bool {
+fn is_late(output: &ExpectedOutput, at: Nanos, backlog: &Backlog, faults: &[FaultSpan]) -> bool {
     let is_queued = || backlog.cleared.is_some_and(|cleared| output.scheduled <= cleared);
     let meets = |fault: &FaultSpan| fault.from < at && output.scheduled <= fault.answered;
-    at > output.latest
-        || (at > output.usual && is_queued())
-        || (at > output.own && faults.iter().any(meets))
+    at > output.global_deadline
+        || (at > output.route_deadline && is_queued())
+        || (at > output.own_deadline && faults.iter().any(meets))
 }
 
 /// The lag of an output without faults.
@@ -153,10 +153,10 @@ pub struct LagSample {
     pub lag: Nanos,
 }
 
-/// For each output, the lag that its likes reach both before and after it, within one or two times
+/// For each output, the lag that its neighbours reach both before and after it, within one or two times
 /// `every`, ns. That is the peak of a lag that rises and falls with some period, but the output's
 /// own lag if a backlog grows or shrinks. The samples are in the order of time.
-pub fn lags_of_likes(samples: &[LagSample], routes: usize, every: Nanos) -> Vec<Nanos> {
+pub fn lags_of_neighbours(samples: &[LagSample], routes: usize, every: Nanos) -> Vec<Nanos> {
     let mut lags = recent_peaks(samples.iter(), routes, every);
     let after = recent_peaks(samples.iter().rev(), routes, every);
     lags.iter_mut().zip(after.iter().rev()).for_each(|(lag, after)| *lag = *after.min(lag));
@@ -183,3 +183,7 @@ fn recent_peaks<'a>(
     };
     samples.map(peak).collect()
 }
+
+// Earlier releases exported these names.
+#[doc(hidden)]
+pub use self::{ExpectedOutput as Owed, lags_of_neighbours as lags_of_likes};

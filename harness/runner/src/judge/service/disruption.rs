@@ -5,15 +5,15 @@ use super::ServiceRun;
 use super::outputs::ServiceOutputs;
 use crate::judge::disruption::Account;
 use crate::judge::lag::{NormalLag, lag};
-use crate::judge::lateness::{Fate, LagSample, Owed, lags_of_likes};
+use crate::judge::lateness::{ExpectedOutput, Fate, LagSample, lags_of_neighbours};
 use crate::judge::ledger::Ledger;
 use crate::judge::outputs::Delivery;
 use aftermath_core::hosts::RunResult;
 use aftermath_systems::protocol::{Nanos, SECOND, SemanticId};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The likes of an output are due within about this time of it, ns.
-const LIKES_WITHIN: Nanos = 2 * SECOND;
+/// The neighbours of an output are due within about this time of it, ns.
+const NEIGHBOURS_WITHIN: Nanos = 2 * SECOND;
 
 /// The lags while nothing fails.
 pub struct Usual<'a> {
@@ -47,14 +47,15 @@ pub fn account(
         let scheduled = inputs[input as usize].due;
         let latest = scheduled + usual.lag.at(scheduled);
         let lags = id.and_then(|id| lags.get(&id));
-        let as_likes = lags.map_or(latest, |(_, likes)| scheduled + likes + usual.margin);
-        Owed {
+        let route_deadline =
+            lags.map_or(latest, |(_, neighbours)| scheduled + neighbours + usual.margin);
+        ExpectedOutput {
             route: key_of[input as usize],
             scheduled,
             due: scheduled + lags.map_or(typical, |(own, _)| *own),
-            own: as_likes,
-            usual: as_likes,
-            latest,
+            own_deadline: route_deadline,
+            route_deadline,
+            global_deadline: latest,
             fate,
         }
     };
@@ -95,8 +96,8 @@ pub fn account(
     }
 }
 
-/// For each output of the reference run, its lag and that of its likes, ns. A key has few outputs,
-/// and the timers of a service are unknown. So the likes are the outputs of all keys at that time,
+/// For each output of the reference run, its lag and that of its neighbours, ns. A key has few outputs,
+/// and the timers of a service are unknown. So the neighbours are the outputs of all keys at that time,
 /// unless some keys are far slower than this one and than most, and they get a quarter more.
 fn own_and_usual_lags(
     reference: &[Delivery],
@@ -113,10 +114,10 @@ fn own_and_usual_lags(
         |output: &Delivery| LagSample { route: 0, scheduled: output.scheduled, lag: lag(output) };
     let samples: Vec<_> = reference.iter().map(sample).collect();
     let lags = |(output, at_that_time): (&Delivery, Nanos)| {
-        let likes = at_that_time.min(worst[key(output)].unwrap_or(0).max(of_most_keys));
-        (output.semantic, (lag(output), likes + likes / 4))
+        let neighbours = at_that_time.min(worst[key(output)].unwrap_or(0).max(of_most_keys));
+        (output.semantic, (lag(output), neighbours + neighbours / 4))
     };
-    reference.iter().zip(lags_of_likes(&samples, 1, LIKES_WITHIN)).map(lags).collect()
+    reference.iter().zip(lags_of_neighbours(&samples, 1, NEIGHBOURS_WITHIN)).map(lags).collect()
 }
 
 /// The lower median; 0 without values.

@@ -7,7 +7,7 @@ use crate::dataflow::plan::reach::longest_buffer_ns;
 use crate::dataflow::world::run::RunLog;
 use crate::judge::disruption::Account;
 use crate::judge::lag::{NormalLag, lag};
-use crate::judge::lateness::{FaultSpan, LagSample, Owed, lags_of_likes};
+use crate::judge::lateness::{ExpectedOutput, FaultSpan, LagSample, lags_of_neighbours};
 use crate::judge::ledger::Ledger;
 use crate::judge::outputs::{Delivery, Route};
 use aftermath_record::record::{Disruption, LAG_MARGIN};
@@ -51,7 +51,7 @@ pub fn disruptions(
     };
     let samples: Vec<_> = fates.iter().map(|(expected, ..)| *expected).map(sample).collect();
     let others = ledger.unexpected().iter().map(|output| (number(output), output.at)).collect();
-    let likes = lags_of_likes(&samples, routes.len(), interval);
+    let neighbours = lags_of_neighbours(&samples, routes.len(), interval);
     let route_of: Vec<u32> = samples.iter().map(|sample| sample.route as u32).collect();
     drop(samples);
     let committed = fates.iter().filter(|(expected, ..)| expected.transaction_age_ms > 0);
@@ -62,22 +62,22 @@ pub fn disruptions(
     let buffers = longest_buffer_ns(plan) * plan.systems.operators.len() as Nanos;
     let owed = |index: usize| {
         let (expected, first, fate) = fates[index];
-        let likes = likes[index];
+        let neighbours = neighbours[index];
         // Where the clock decides what an output contains, its id may stand for other inputs.
         let scheduled = first.filter(|_| !is_repeatable).unwrap_or(expected).scheduled;
-        let slowest = likes.max(slowest_commit.unwrap_or(0)) + margin;
+        let slowest = neighbours.max(slowest_commit.unwrap_or(0)) + margin;
         let own = if slowest_commit.is_some() {
-            likes
+            neighbours
         } else {
-            likes.min(longest_lag(expected) + buffers)
+            neighbours.min(longest_lag(expected) + buffers)
         };
-        Owed {
+        ExpectedOutput {
             route: route_of[index] as usize,
             scheduled,
             due: scheduled + lag(expected),
-            own: scheduled + own + margin,
-            usual: scheduled + likes + margin,
-            latest: scheduled + slowest.max(normal.at(scheduled)),
+            own_deadline: scheduled + own + margin,
+            route_deadline: scheduled + neighbours + margin,
+            global_deadline: scheduled + slowest.max(normal.at(scheduled)),
             fate,
         }
     };
