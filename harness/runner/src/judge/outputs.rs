@@ -19,6 +19,22 @@ pub struct Delivery {
     pub transaction_age_ms: u32,
 }
 
+#[cfg(test)]
+impl Delivery {
+    /// The output of the input with this index, for unit tests.
+    pub(crate) fn example(index: u64, scheduled: Nanos, at: Nanos) -> Delivery {
+        Delivery {
+            at,
+            semantic: SemanticId { kind: 0, key: 0, index },
+            scheduled,
+            lineage: 0,
+            payload: Payload::Pair { key: 0, value: 0 },
+            route: Route::default(),
+            transaction_age_ms: 0,
+        }
+    }
+}
+
 /// The way of an output through a dataflow. The outputs of a service have the default.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Route {

@@ -1,7 +1,7 @@
 //! The packets of a service while nothing fails. Those between its own hosts are overhead; those
 //! that they exchange with the client and the sink are not.
 
-use crate::judge::lag::{lag, p99_lag, worst_lag};
+use crate::judge::lag::{mean_lag, p99_lag, worst_lag};
 use crate::judge::outputs::Delivery;
 use aftermath_core::hosts::{OUTSIDE, Packet, RunResult};
 use aftermath_record::record::{BETWEEN_HOSTS, Overhead, Traffic};
@@ -21,7 +21,6 @@ pub fn overhead(reference: &RunResult, outputs: &[Delivery]) -> Overhead {
     let outer = sum(&outer);
     let share = (u128::from(inner.bytes) * 1_000_000).checked_div(u128::from(outer.bytes));
     let share = share.unwrap_or(0) as u64;
-    let lags: u128 = outputs.iter().map(|output| u128::from(lag(output))).sum();
     let traffic = [(TUPLE, outer), (BETWEEN_HOSTS, inner)];
     let traffic = traffic.into_iter().filter(|(_, traffic)| traffic.messages > 0);
     Overhead {
@@ -29,7 +28,7 @@ pub fn overhead(reference: &RunResult, outputs: &[Delivery]) -> Overhead {
         bytes_per_hop_ppm: share,
         bytes_ppm: share,
         cpu_ns: reference.cpu_ns,
-        lag_mean_ns: lags.checked_div(outputs.len() as u128).unwrap_or(0) as u64,
+        lag_mean_ns: mean_lag(outputs),
         lag_p99_ns: p99_lag(outputs),
         lag_max_ns: worst_lag(outputs),
         ..Overhead::default()

@@ -2,7 +2,7 @@
 
 use crate::dataflow::world::machine::{Counters, MachineLog};
 use crate::dataflow::world::run::RunLog;
-use crate::judge::lag::{lag, p99_lag, worst_lag};
+use crate::judge::lag::{mean_lag, p99_lag, worst_lag};
 use aftermath_record::record::{Overhead, Traffic};
 use aftermath_systems::protocol::Cause;
 use std::collections::BTreeMap;
@@ -36,7 +36,6 @@ pub fn overhead(reference: &RunLog) -> Overhead {
         })
         .filter(|(_, traffic)| *traffic != Traffic::default())
         .collect();
-    let lags: u128 = reference.deliveries.iter().map(|d| u128::from(lag(d))).sum();
     let saved = reference.nodes.iter().map(|node| node.log.saved_bytes);
     Overhead {
         traffic,
@@ -46,7 +45,7 @@ pub fn overhead(reference: &RunLog) -> Overhead {
         saves: reference.nodes.iter().map(|node| node.log.saves).sum(),
         saved_bytes: Some(saved.fold(0, u64::saturating_add)),
         cpu_ns: reference.nodes.iter().map(|node| node.log.cpu_ns + node.log.serializing_ns).sum(),
-        lag_mean_ns: lags.checked_div(reference.deliveries.len() as u128).unwrap_or(0) as u64,
+        lag_mean_ns: mean_lag(&reference.deliveries),
         lag_p99_ns: p99_lag(&reference.deliveries),
         lag_max_ns: worst_lag(&reference.deliveries),
         retained_max: reference.retained.iter().copied().max().unwrap_or(0),
