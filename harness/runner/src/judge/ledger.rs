@@ -1,7 +1,20 @@
-//! The ledger: every expected output ends in exactly one bucket.
+//! The ledger, which finds the outputs that were lost, duplicated or wrong.
 //!
-//! Reports expected outputs that are missing, outputs that arrive more than once or that are not
-//! expected, and sums that do not add up.
+//! Every output has a *semantic id*, which says what it is the result of, and is the same in every
+//! run. The ledger has one row for each id of the reference run, and enters each output of the
+//! judged run in the row of its id. For example:
+//!
+//! ```text
+//! reference run   judged run    counted as
+//! 1: 10           1: 10         unique
+//! 2: 20           2: 20, 2: 20  unique, and one duplicate
+//! 3: 30           3: 31         unique, and wrong
+//! 4: 40                         lost
+//!                 5: 50         unexpected
+//! ```
+//!
+//! A missing output is *pending* instead of lost if the run ended while it could still have come.
+//! The ledger only counts. Whether a count breaks a guarantee is decided elsewhere.
 
 use crate::judge::finding::Finding;
 use crate::judge::lateness::Fate;
@@ -9,33 +22,37 @@ use crate::judge::order::Order;
 use crate::judge::outputs::{Delivery, Outputs};
 use aftermath_record::record::{Checker, Counts, Witness};
 use aftermath_record::words::plural;
-use aftermath_systems::protocol::{Nanos, Payload, SemanticId};
+use aftermath_systems::protocol::{Field, Nanos, Payload, SemanticId};
 use std::collections::BTreeMap;
 
-/// Most pieces of evidence of one kind.
+/// The largest number of witnesses that a record gives for one kind of error.
 pub const WITNESSES_MAX: usize = 3;
 
 /// An expected output and its copies.
 struct Row<'a> {
     expected: &'a Delivery,
-    /// Its place in the reference run.
+    /// The index of the expected output in the reference run.
     place: u32,
+    /// The first copy that arrived.
     first: Option<&'a Delivery>,
     /// The first duplicate.
     second: Option<&'a Delivery>,
     copies: u64,
+    /// The first copy or write that had a wrong value.
     wrong: Option<&'a Delivery>,
 }
 
-/// An expected output, its first copy, and what became of it.
+/// An output of the reference run, its first copy in the judged run, and what became of it.
 type Fated<'a> = (&'a Delivery, Option<&'a Delivery>, Fate);
 
-/// Outputs of a run beside the expected ones, by semantic id.
+/// The outputs of a run, matched with those of its reference run.
 pub struct Ledger<'a> {
     run: Outputs<'a>,
+    /// Sorted by id. The id is kept beside its row so that a search follows no pointers.
     rows: Vec<(SemanticId, Row<'a>)>,
-    /// The row of each output of the reference run.
+    /// For each output of the reference run, the index of its row.
     row_at: Vec<u32>,
+    /// Outputs whose id has no row.
     unexpected: Vec<&'a Delivery>,
     /// Copies with another value than expected.
     wrong: Vec<&'a Delivery>,
@@ -43,19 +60,21 @@ pub struct Ledger<'a> {
     new: Vec<&'a Delivery>,
     /// Further copies of expected outputs.
     duplicates: Vec<&'a Delivery>,
-    /// Missing outputs of inputs due from this instant on are pending, ns.
+    /// Missing outputs are pending if their input was scheduled at this instant or later, ns.
     pending_from: Option<Nanos>,
+    /// The number of new outputs that were overtaken by a later one of their key.
     reordered: u64,
+    /// The number of duplicates in the reference run itself.
     reference_repeats: u64,
 }
 
 impl<'a> Ledger<'a> {
-    /// Compares outputs with those of the run without faults.
+    /// Compares the outputs of a run with those of its reference run.
     pub fn new(run: Outputs<'a>, reference: &'a [Delivery]) -> Ledger<'a> {
         Ledger::in_order(run, reference, &Order::of(reference))
     }
 
-    /// The same, if the order of the reference run's outputs is known.
+    /// As [`Ledger::new`], but faster, because the reference run has already been sorted by id.
     pub fn in_order(run: Outputs<'a>, reference: &'a [Delivery], order: &Order) -> Ledger<'a> {
         let mut rows: Vec<(SemanticId, Row)> = Vec::with_capacity(reference.len());
         let mut row_at = vec![0; reference.len()];
@@ -81,30 +100,36 @@ impl<'a> Ledger<'a> {
             reordered: 0,
             reference_repeats,
         };
-        let mut next = 0;
-        for delivery in run.list {
-            let guess = ledger.row_at.get(next).map_or(0, |row| *row as usize);
-            let Some(index) = find(&ledger.rows, guess, &delivery.semantic) else {
-                ledger.unexpected.push(delivery);
+        ledger.enter_outputs();
+        ledger.reordered = count_reordered(&ledger.new);
+        ledger
+    }
+
+    /// Enters each output of the run in its row.
+    fn enter_outputs(&mut self) {
+        // Most outputs arrive in the order of the reference run, so guessing saves most searches.
+        let mut next_place = 0;
+        for delivery in self.run.list {
+            let guess = self.row_at.get(next_place).map_or(0, |row| *row as usize);
+            let Some(index) = find_row(&self.rows, guess, &delivery.semantic) else {
+                self.unexpected.push(delivery);
                 continue;
             };
-            let row = &mut ledger.rows[index].1;
-            next = row.place as usize + 1;
+            let (_, row) = &mut self.rows[index];
+            next_place = row.place as usize + 1;
             row.copies += 1;
             if delivery.payload != row.expected.payload {
-                row.wrong = row.wrong.or(Some(delivery));
-                ledger.wrong.push(delivery);
+                row.wrong.get_or_insert(delivery);
+                self.wrong.push(delivery);
             }
             if row.first.is_none() {
                 row.first = Some(delivery);
-                ledger.new.push(delivery);
+                self.new.push(delivery);
             } else {
-                row.second = row.second.or(Some(delivery));
-                ledger.duplicates.push(delivery);
+                row.second.get_or_insert(delivery);
+                self.duplicates.push(delivery);
             }
         }
-        ledger.reordered = reordered(&ledger.new);
-        ledger
     }
 
     /// First copies of expected outputs, in the order of arrival.
@@ -112,24 +137,29 @@ impl<'a> Ledger<'a> {
         &self.new
     }
 
-    /// Checks the values of writes that do not count as copies.
+    /// Checks the values of writes that do not count as copies, such as a second write to the row
+    /// of a table. A write with an unexpected id counts as wrong.
     pub fn check_values(&mut self, writes: &'a [Delivery]) {
         for write in writes {
-            let Some(index) = find(&self.rows, 0, &write.semantic) else {
+            let Some(index) = find_row(&self.rows, 0, &write.semantic) else {
                 self.wrong.push(write);
                 continue;
             };
-            let row = &mut self.rows[index].1;
+            let (_, row) = &mut self.rows[index];
             if write.payload != row.expected.payload {
-                row.wrong = row.wrong.or(Some(write));
+                row.wrong.get_or_insert(write);
                 self.wrong.push(write);
             }
         }
     }
 
-    /// Counts the missing outputs of inputs due at `from` or later as pending.
+    /// Counts the missing outputs of inputs scheduled at `from` or later as pending.
     pub fn set_pending(&mut self, from: Nanos) {
         self.pending_from = Some(from);
+    }
+
+    fn rows(&self) -> impl Iterator<Item = &Row<'a>> {
+        self.rows.iter().map(|(_, row)| row)
     }
 
     fn is_pending(&self, row: &Row) -> bool {
@@ -140,49 +170,63 @@ impl<'a> Ledger<'a> {
         row.first.is_none() && !self.is_pending(row)
     }
 
+    fn has_error(&self, row: &Row) -> bool {
+        self.is_lost(row) || row.second.is_some() || row.wrong.is_some()
+    }
+
     /// The outputs of the reference run that neither arrived nor are pending.
     pub fn lost(&self) -> impl Iterator<Item = &'a Delivery> + '_ {
-        self.rows.iter().filter(|(_, row)| self.is_lost(row)).map(|(_, row)| row.expected)
+        self.rows().filter(|row| self.is_lost(row)).map(|row| row.expected)
     }
 
-    /// Each expected output with its first copy, and what became of it, by id.
+    /// Each expected output, its first copy and its fate, in the order of their ids.
     pub fn fates(&self) -> impl Iterator<Item = Fated<'a>> + '_ {
-        self.rows.iter().map(|(_, row)| self.fate(row))
+        self.rows().map(|row| self.fate(row))
     }
 
-    /// The same in the order of the reference run.
+    /// As [`Ledger::fates`], but in the order of arrival in the reference run.
     pub fn fates_by_arrival(&self) -> impl Iterator<Item = Fated<'a>> + '_ {
-        let rows = (0..).zip(&self.row_at).map(|(place, row)| (place, &self.rows[*row as usize].1));
-        rows.filter(|(place, row)| row.place == *place).map(|(_, row)| self.fate(row))
+        (0..).zip(&self.row_at).filter_map(|(place, index)| {
+            let (_, row) = &self.rows[*index as usize];
+            // If the reference run repeats an id, several places lead to one row.
+            (row.place == place).then(|| self.fate(row))
+        })
     }
 
     fn fate(&self, row: &Row<'a>) -> Fated<'a> {
-        let missing = if self.is_pending(row) { Fate::Pending } else { Fate::Lost };
-        (row.expected, row.first, row.first.map_or(missing, |first| Fate::Arrived(first.at)))
+        let fate = match row.first {
+            Some(first) => Fate::Arrived(first.at),
+            None if self.is_pending(row) => Fate::Pending,
+            None => Fate::Lost,
+        };
+        (row.expected, row.first, fate)
     }
 
+    /// Every copy of an expected output after the first, in the order of arrival.
     pub fn duplicates(&self) -> &[&'a Delivery] {
         &self.duplicates
     }
 
+    /// Every copy or write that has a wrong value.
     pub fn wrong_copies(&self) -> &[&'a Delivery] {
         &self.wrong
     }
 
+    /// The outputs whose ids the reference run does not have.
     pub fn unexpected(&self) -> &[&'a Delivery] {
         &self.unexpected
     }
 
+    /// The totals for the record. An id counts as wrong once, however many of its copies are.
     pub fn counts(&self) -> Counts {
-        let rows = || self.rows.iter().map(|(_, row)| row);
         Counts {
             expected: self.rows.len() as u64,
             delivered: self.run.list.len() as u64,
             unique: self.new.len() as u64,
             lost: self.lost().count() as u64,
-            pending: rows().filter(|row| self.is_pending(row)).count() as u64,
-            duplicates: rows().map(|row| row.copies.saturating_sub(1)).sum(),
-            wrong: rows().filter(|row| row.wrong.is_some()).count() as u64,
+            pending: self.rows().filter(|row| self.is_pending(row)).count() as u64,
+            duplicates: self.rows().map(|row| row.copies.saturating_sub(1)).sum(),
+            wrong: self.rows().filter(|row| row.wrong.is_some()).count() as u64,
             unexpected: self.unexpected.len() as u64,
             reordered: self.reordered,
             outdated_ns: None,
@@ -194,7 +238,8 @@ impl<'a> Ledger<'a> {
         self.wrong.iter().chain(&self.unexpected).copied()
     }
 
-    /// The sums that do not add up, and outputs that the reference run delivers more than once.
+    /// Checks the ledger itself. Reports [totals that do not add up](broken_sums), and duplicates
+    /// in the reference run.
     pub fn broken_identities(&self) -> Vec<Finding> {
         let mut broken = broken_sums(&self.counts());
         if self.reference_repeats > 0 {
@@ -205,11 +250,9 @@ impl<'a> Ledger<'a> {
         broken
     }
 
-    /// Up to `max` pieces of evidence of each kind, the earliest of the stream first.
+    /// Up to `max` witnesses for each kind of error, the earliest of the stream first.
     pub fn witnesses(&self, max: usize) -> Vec<Witness> {
-        let is_flawed =
-            |row: &&Row| self.is_lost(row) || row.second.is_some() || row.wrong.is_some();
-        let mut rows: Vec<_> = self.rows.iter().map(|(_, row)| row).filter(is_flawed).collect();
+        let mut rows: Vec<_> = self.rows().filter(|row| self.has_error(row)).collect();
         rows.sort_by_key(|row| row.expected.at);
         let lost = rows.iter().filter(|row| self.is_lost(row)).map(|row| row.expected);
         let repeated = rows.iter().filter_map(|row| row.second);
@@ -225,48 +268,52 @@ impl<'a> Ledger<'a> {
 
     /// Describes one lost, duplicated, wrong or unexpected output.
     pub fn witness(&self, checker: Checker, output: &Delivery) -> Witness {
-        let names = self.run.names;
-        let row = find(&self.rows, 0, &output.semantic).map(|index| &self.rows[index].1);
+        let row = find_row(&self.rows, 0, &output.semantic).map(|index| &self.rows[index].1);
         // An empty value is worth a mention only beside another value.
-        let shown = |output: &Delivery, if_empty: &str| {
-            let value = names.value(&output.payload);
-            if value.is_empty() { if_empty.to_string() } else { value }
-        };
         let (expected, observed) = match (checker, row) {
-            (Checker::Lost, _) => (shown(output, "an output"), "never arrived".into()),
+            (Checker::Lost, _) => (self.value_or(output, "an output"), "never arrived".into()),
             (Checker::Duplicate, Some(row)) => ("once".into(), format!("{} times", row.copies)),
-            (_, Some(row)) => {
-                (shown(row.expected, "an empty value"), shown(output, "an empty value"))
-            }
-            (_, None) => ("nothing".into(), shown(output, "an output")),
+            (_, Some(row)) => (
+                self.value_or(row.expected, "an empty value"),
+                self.value_or(output, "an empty value"),
+            ),
+            (_, None) => ("nothing".into(), self.value_or(output, "an output")),
         };
+        let subject = self.run.names.output(&output.semantic);
         let at_ns = (checker != Checker::Lost).then_some(output.at);
-        Witness { checker, subject: names.output(&output.semantic), expected, observed, at_ns }
+        Witness { checker, subject, expected, observed, at_ns }
+    }
+
+    /// The value of an output as text, or `if_empty` if that text is empty.
+    fn value_or(&self, output: &Delivery, if_empty: &str) -> String {
+        let value = self.run.names.value(&output.payload);
+        if value.is_empty() { if_empty.to_string() } else { value }
     }
 }
 
-/// `unique + lost + pending = expected` and `delivered = unique + duplicates + unexpected`: counted
-/// in different ways, so that a slip shows.
-pub fn broken_sums(c: &Counts) -> Vec<Finding> {
+/// Checks that `unique + lost + pending = expected` and that
+/// `delivered = unique + duplicates + unexpected`. The two sides are counted in different ways, so
+/// a mistake in the counting shows here.
+pub fn broken_sums(counts: &Counts) -> Vec<Finding> {
+    let Counts { expected, delivered, unique, lost, pending, duplicates, unexpected, .. } = *counts;
     let mut broken = Vec::new();
-    if c.unique + c.lost + c.pending != c.expected {
+    if unique + lost + pending != expected {
         broken.push(format!(
-            "ledger: unique {} + lost {} + pending {} is not expected {}",
-            c.unique, c.lost, c.pending, c.expected
+            "ledger: unique {unique} + lost {lost} + pending {pending} is not expected {expected}"
         ));
     }
-    if c.delivered != c.unique + c.duplicates + c.unexpected {
+    if delivered != unique + duplicates + unexpected {
         broken.push(format!(
-            "ledger: delivered {} is not unique {} + duplicates {} + unexpected {}",
-            c.delivered, c.unique, c.duplicates, c.unexpected
+            "ledger: delivered {delivered} is not unique {unique} + duplicates {duplicates} + \
+             unexpected {unexpected}"
         ));
     }
     broken.into_iter().map(|text| Finding::new(Checker::Ledger, text)).collect()
 }
 
 /// How many outputs come after one of the same kind and key with a larger index.
-fn reordered(outputs: &[&Delivery]) -> u64 {
-    // Indexes that grow over all keys, as is usual, grow for each.
+fn count_reordered(outputs: &[&Delivery]) -> u64 {
+    // Usually the indexes grow over all keys together. Then they also grow for each key.
     if outputs.is_sorted_by_key(|output| output.semantic.index) {
         return 0;
     }
@@ -281,34 +328,36 @@ fn reordered(outputs: &[&Delivery]) -> u64 {
     reordered
 }
 
-/// The place of an output's row. Most outputs arrive in the order of the reference run, so `next`
-/// is tried first.
-fn find(rows: &[(SemanticId, Row)], next: usize, id: &SemanticId) -> Option<usize> {
-    if rows.get(next).is_some_and(|(there, _)| there == id) {
-        return Some(next);
+/// The index of the row with this id. The index `guess` is tried before a binary search.
+fn find_row(rows: &[(SemanticId, Row)], guess: usize, id: &SemanticId) -> Option<usize> {
+    if rows.get(guess).is_some_and(|(row_id, _)| row_id == id) {
+        return Some(guess);
     }
-    rows.binary_search_by_key(id, |(there, _)| *there).ok()
+    rows.binary_search_by_key(id, |(row_id, _)| *row_id).ok()
 }
 
-/// Writes a value for people.
+/// Writes a value for people. `symbols` has the texts that keys and fields refer to by number.
 pub fn show(payload: &Payload, symbols: &[String]) -> String {
-    use aftermath_systems::protocol::Field;
-    let field = |field: &Field| match field {
-        Field::Integer(number) => number.to_string(),
-        Field::Fixed { units, decimals } => format!("{units}e-{decimals}"),
-        Field::Text(symbol) => {
-            symbols.get(symbol.0 as usize).cloned().unwrap_or_else(|| format!("#{}", symbol.0))
-        }
-    };
     match payload {
         Payload::Pair { key, value } => match symbols.get(*key as usize) {
             Some(name) => format!("{name}: {value}"),
             None => format!("key {key}: {value}"),
         },
         Payload::Record(fields) => {
-            format!("({})", fields.iter().map(field).collect::<Vec<_>>().join(", "))
+            let fields: Vec<_> = fields.iter().map(|field| show_field(field, symbols)).collect();
+            format!("({})", fields.join(", "))
         }
         Payload::End => "end of stream".into(),
+    }
+}
+
+fn show_field(field: &Field, symbols: &[String]) -> String {
+    match field {
+        Field::Integer(number) => number.to_string(),
+        Field::Fixed { units, decimals } => format!("{units}e-{decimals}"),
+        Field::Text(symbol) => {
+            symbols.get(symbol.0 as usize).cloned().unwrap_or_else(|| format!("#{}", symbol.0))
+        }
     }
 }
 
@@ -330,16 +379,25 @@ mod tests {
     }
 
     #[test]
+    fn the_example_has_one_error_of_each_kind() {
+        let output = |(id, value)| Delivery {
+            payload: Payload::Pair { key: 0, value },
+            ..Delivery::example(id, 0, 0)
+        };
+        let reference = [(1, 10), (2, 20), (3, 30), (4, 40)].map(output);
+        let run = [(1, 10), (2, 20), (2, 20), (3, 31), (5, 50)].map(output);
+        let ledger = Ledger::new(Outputs { list: &run, names: &Indices }, &reference);
+        let counts = ledger.counts();
+        assert_eq!(counts.unique, 3);
+        assert_eq!([counts.lost, counts.duplicates, counts.wrong, counts.unexpected], [1; 4]);
+        let ids: Vec<_> = ledger.witnesses(3).into_iter().map(|witness| witness.subject).collect();
+        assert_eq!(ids, ["4", "2", "3", "5"]);
+        assert_eq!(ledger.broken_identities(), []);
+    }
+
+    #[test]
     fn the_witness_of_a_duplicate_has_the_time_of_the_second_copy() {
-        let copies = [10, 70, 90].map(|at| Delivery {
-            at,
-            semantic: SemanticId { kind: 0, key: 0, index: 0 },
-            scheduled: 0,
-            lineage: 0,
-            route: Default::default(),
-            transaction_age_ms: 0,
-            payload: Payload::Pair { key: 0, value: 0 },
-        });
+        let copies = [10, 70, 90].map(|at| Delivery::example(0, 0, at));
         let ledger = Ledger::new(Outputs { list: &copies, names: &Indices }, &copies[..1]);
         let witness = ledger.witnesses(1).remove(0);
         assert_eq!((&*witness.observed, witness.at_ns), ("3 times", Some(70)));
