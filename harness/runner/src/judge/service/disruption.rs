@@ -1,5 +1,8 @@
-//! Downtime and recovery time of a service or an engine. The run cannot know which host serves an
-//! input, so the parts that can be down are the keys of the inputs, and the service as a whole.
+//! Prepares the outputs of a service or an engine for the measurement of downtime and recovery
+//! time: gives each its route and its [deadlines](crate::judge::lateness).
+//!
+//! The harness cannot know which host serves an input. So the route of an output is the key of its
+//! input, and the parts that can be down are each key and the service as a whole.
 
 use super::ServiceRun;
 use super::outputs::ServiceOutputs;
@@ -8,116 +11,178 @@ use crate::judge::lag::{NormalLag, lag};
 use crate::judge::lateness::{ExpectedOutput, Fate, LagSample, lags_of_neighbours};
 use crate::judge::ledger::Ledger;
 use crate::judge::outputs::Delivery;
-use aftermath_core::hosts::RunResult;
+use aftermath_core::hosts::{HostsPlan, RunResult};
 use aftermath_systems::protocol::{Nanos, SECOND, SemanticId};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The neighbours of an output are due within about this time of it, ns.
+/// The neighbours of an output are scheduled within about this time of it, ns.
 const NEIGHBOURS_WITHIN: Nanos = 2 * SECOND;
 
-/// The lags while nothing fails.
-pub struct Usual<'a> {
+/// How the service behaves without faults.
+pub struct Undisturbed<'a> {
     /// The outputs of the reference run, or those before the first fault if runs do not repeat.
     pub outputs: &'a [Delivery],
-    pub lag: &'a NormalLag,
-    /// So much more lag is normal, ns.
+    pub normal_lag: &'a NormalLag,
+    /// The extra lag that every deadline allows, ns.
     pub margin: Nanos,
 }
 
-/// What the service owed, and what became of it.
+/// Lists the outputs that the service should have delivered, and what became of them.
 pub fn account(
     judged: &ServiceRun,
     run: &RunResult,
     outputs: &ServiceOutputs,
     ledger: &Ledger,
-    usual: &Usual,
+    undisturbed: &Undisturbed,
 ) -> Account<'static> {
-    let inputs = &judged.plan.inputs;
-    let mut keys: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut key_of = Vec::with_capacity(inputs.len());
-    for input in inputs {
-        let next = keys.len();
-        key_of.push(*keys.entry(&input.key).or_insert(next));
-    }
-    // The lags of real processes differ in each run, so no output has a lag of its own.
-    let repeated = if judged.capabilities().deterministic { usual.outputs } else { &[] };
-    let lags = own_and_usual_lags(repeated, &key_of, keys.len());
-    let typical = median(usual.outputs.iter().map(lag).collect());
-    let owe = |input: u64, id: Option<SemanticId>, fate: Fate| {
-        let scheduled = inputs[input as usize].due;
-        let latest = scheduled + usual.lag.at(scheduled);
-        let lags = id.and_then(|id| lags.get(&id));
-        let route_deadline =
-            lags.map_or(latest, |(_, neighbours)| scheduled + neighbours + usual.margin);
-        ExpectedOutput {
-            route: key_of[input as usize],
-            scheduled,
-            due: scheduled + lags.map_or(typical, |(own, _)| *own),
-            own_deadline: route_deadline,
-            route_deadline,
-            global_deadline: latest,
-            fate,
-        }
-    };
-    let mut owed = Vec::new();
-    let mut known = BTreeSet::new();
+    let keys = Keys::of(judged.plan);
+    let deadlines = Deadlines::new(judged, &keys, undisturbed);
+    let mut expected = Vec::new();
+    let mut known_ids = BTreeSet::new();
     for (Delivery { semantic, .. }, _, fate) in ledger.fates() {
-        known.insert(*semantic);
-        owed.push(owe(semantic.index, Some(*semantic), fate));
+        known_ids.insert(*semantic);
+        expected.push(deadlines.expect(semantic.index, Some(semantic), fate));
     }
     // The ledger has no row for the outputs of inputs that are rejected, unanswered or pending.
-    let is_rejected =
-        |input: u64| run.sent.get(input as usize).is_some_and(|sent| sent.rejection().is_some());
     for Delivery { semantic, .. } in &outputs.reference {
-        if known.insert(*semantic) {
-            let fate = if is_rejected(semantic.index) { Fate::Lost } else { Fate::Pending };
-            owed.push(owe(semantic.index, Some(*semantic), fate));
+        if known_ids.insert(*semantic) {
+            let fate = if is_rejected(run, semantic.index) { Fate::Lost } else { Fate::Pending };
+            expected.push(deadlines.expect(semantic.index, Some(semantic), fate));
         }
     }
     // A rejection is an outage for the client even if the input has no output.
-    let with_output: BTreeSet<u64> = known.iter().map(|id| id.index).collect();
-    let is_usually_accepted =
-        |input: u64| judged.reference.as_ref().is_ok_and(|reference| reference.accepted(input));
-    let rejected = (0..inputs.len() as u64).filter(|input| {
-        is_rejected(*input) && is_usually_accepted(*input) && !with_output.contains(input)
-    });
-    owed.extend(rejected.map(|input| owe(input, None, Fate::Lost)));
-    owed.sort_by_key(|output| (output.due, output.scheduled));
-    let other =
-        |output: &&Delivery| Some((*key_of.get(output.semantic.index as usize)?, output.at));
+    let with_output: BTreeSet<u64> = known_ids.iter().map(|id| id.index).collect();
+    for input in 0..judged.plan.inputs.len() as u64 {
+        if is_rejected(run, input)
+            && judged.reference.as_ref().is_ok_and(|reference| reference.accepted(input))
+            && !with_output.contains(&input)
+        {
+            expected.push(deadlines.expect(input, None, Fate::Lost));
+        }
+    }
+    expected.sort_by_key(|output| (output.due, output.scheduled));
+    let mut others = Vec::new();
+    for output in ledger.unexpected() {
+        if let Some(key) = keys.by_input.get(output.semantic.index as usize) {
+            others.push((*key, output.at));
+        }
+    }
+    let whole_service = keys.count;
     Account {
-        count: owed.len(),
-        nth: Box::new(move |nth| owed[nth]),
-        others: ledger.unexpected().iter().filter_map(other).collect(),
-        parts: (0..keys.len()).map(|key| vec![key, keys.len()]).collect(),
+        count: expected.len(),
+        nth: Box::new(move |nth| expected[nth]),
+        others,
+        parts: (0..keys.count).map(|key| vec![key, whole_service]).collect(),
         period: judged.case.config.pace.spacing().unwrap_or(0),
         is_probed: true,
         length: run.length_ns,
     }
 }
 
-/// For each output of the reference run, its lag and that of its neighbours, ns. A key has few outputs,
-/// and the timers of a service are unknown. So the neighbours are the outputs of all keys at that time,
-/// unless some keys are far slower than this one and than most, and they get a quarter more.
-fn own_and_usual_lags(
-    reference: &[Delivery],
-    key_of: &[usize],
-    keys: usize,
-) -> BTreeMap<SemanticId, (Nanos, Nanos)> {
-    let key = |output: &Delivery| key_of[output.semantic.index as usize];
-    let mut worst: Vec<Option<Nanos>> = vec![None; keys];
-    for output in reference {
-        worst[key(output)] = worst[key(output)].max(Some(lag(output)));
+fn is_rejected(run: &RunResult, input: u64) -> bool {
+    run.sent.get(input as usize).is_some_and(|sent| sent.rejection().is_some())
+}
+
+/// The keys of the inputs, numbered from 0 in the order of their first use.
+struct Keys {
+    by_input: Vec<usize>,
+    count: usize,
+}
+
+impl Keys {
+    fn of(plan: &HostsPlan) -> Keys {
+        let mut numbers: BTreeMap<&str, usize> = BTreeMap::new();
+        let mut by_input = Vec::with_capacity(plan.inputs.len());
+        for input in &plan.inputs {
+            let next = numbers.len();
+            by_input.push(*numbers.entry(&input.key).or_insert(next));
+        }
+        Keys { by_input, count: numbers.len() }
     }
-    let of_most_keys = 2 * median(worst.iter().flatten().copied().collect());
-    let sample =
-        |output: &Delivery| LagSample { route: 0, scheduled: output.scheduled, lag: lag(output) };
-    let samples: Vec<_> = reference.iter().map(sample).collect();
-    let lags = |(output, at_that_time): (&Delivery, Nanos)| {
-        let neighbours = at_that_time.min(worst[key(output)].unwrap_or(0).max(of_most_keys));
-        (output.semantic, (lag(output), neighbours + neighbours / 4))
-    };
-    reference.iter().zip(lags_of_neighbours(&samples, 1, NEIGHBOURS_WITHIN)).map(lags).collect()
+
+    fn of_output(&self, output: &Delivery) -> usize {
+        self.by_input[output.semantic.index as usize]
+    }
+}
+
+/// What the deadlines of outputs are made from.
+struct Deadlines<'a> {
+    plan: &'a HostsPlan,
+    keys: &'a Keys,
+    undisturbed: &'a Undisturbed<'a>,
+    reference_lags: BTreeMap<SemanticId, ReferenceLags>,
+    /// An output that has no lag in the reference run is due after this time, ns.
+    median_lag: Nanos,
+}
+
+impl<'a> Deadlines<'a> {
+    fn new(judged: &'a ServiceRun, keys: &'a Keys, undisturbed: &'a Undisturbed) -> Deadlines<'a> {
+        // The lags of real processes differ in each run, so no output has a lag of its own.
+        let reference = if judged.capabilities().deterministic { undisturbed.outputs } else { &[] };
+        Deadlines {
+            plan: judged.plan,
+            keys,
+            undisturbed,
+            reference_lags: reference_lags(reference, keys),
+            median_lag: median(undisturbed.outputs.iter().map(lag).collect()),
+        }
+    }
+
+    /// The expected output with this id. Without an id, it stands for the acceptance of the input.
+    fn expect(&self, input: u64, id: Option<&SemanticId>, fate: Fate) -> ExpectedOutput {
+        let scheduled = self.plan.inputs[input as usize].due;
+        let global_deadline = scheduled + self.undisturbed.normal_lag.at(scheduled);
+        let lags = id.and_then(|id| self.reference_lags.get(id));
+        let route_deadline = match lags {
+            Some(lags) => scheduled + lags.neighbours + self.undisturbed.margin,
+            None => global_deadline,
+        };
+        ExpectedOutput {
+            route: self.keys.by_input[input as usize],
+            scheduled,
+            due: scheduled + lags.map_or(self.median_lag, |lags| lags.own),
+            // The buffers and timers of a service are unknown, so no stricter deadline is safe.
+            own_deadline: route_deadline,
+            route_deadline,
+            global_deadline,
+            fate,
+        }
+    }
+}
+
+/// The lags that the reference run gives for one output, ns.
+struct ReferenceLags {
+    own: Nanos,
+    /// The lag that its neighbours allow it.
+    neighbours: Nanos,
+}
+
+/// The lags of each output of the reference run.
+///
+/// One key has too few outputs to show how much its lag varies, so the neighbours of an output are
+/// those of all keys at that time. A few very slow keys must not excuse the others, though. The
+/// allowance is therefore capped at the worst lag of the output's key, or at twice that of the
+/// median key if that is more. A quarter is then added, because the service's timers are unknown.
+fn reference_lags(reference: &[Delivery], keys: &Keys) -> BTreeMap<SemanticId, ReferenceLags> {
+    let mut worst_by_key: Vec<Option<Nanos>> = vec![None; keys.count];
+    for output in reference {
+        let worst = &mut worst_by_key[keys.of_output(output)];
+        *worst = Some(lag(output)).max(*worst);
+    }
+    let of_median_key = median(worst_by_key.iter().flatten().copied().collect());
+    let samples: Vec<_> = reference
+        .iter()
+        .map(|output| LagSample { route: 0, scheduled: output.scheduled, lag: lag(output) })
+        .collect();
+    reference
+        .iter()
+        .zip(lags_of_neighbours(&samples, 1, NEIGHBOURS_WITHIN))
+        .map(|(output, of_all_keys)| {
+            let of_own_key = worst_by_key[keys.of_output(output)].unwrap_or(0);
+            let capped = of_all_keys.min(of_own_key.max(2 * of_median_key));
+            (output.semantic, ReferenceLags { own: lag(output), neighbours: capped + capped / 4 })
+        })
+        .collect()
 }
 
 /// The lower median; 0 without values.

@@ -3,12 +3,14 @@
 use super::ServiceRun;
 use crate::judge::ledger::WITNESSES_MAX;
 use crate::judge::status::Evidence;
-use aftermath_core::hosts::{Exit, HostEnd, InjectedFault, RunResult};
+use aftermath_core::hosts::{Exit, HostEnd, InjectedFault, RunError, RunResult};
 use aftermath_record::record::Counts;
 use aftermath_record::words::{client_error, plural, seconds};
+use aftermath_systems::protocol::Nanos;
 
 const IN_REFERENCE: &str = "in the reference run, ";
 
+/// Collects the evidence from both runs. `run` and `reference` are empty if either has no result.
 pub fn collect(
     judged: &ServiceRun,
     run: &RunResult,
@@ -23,61 +25,80 @@ pub fn collect(
         ..Evidence::of_stream(counts)
     };
     for (result, prefix) in [(judged.run, ""), (judged.reference, IN_REFERENCE)] {
-        match result {
-            Ok(RunResult { impossible: Some(why), .. }) => {
-                evidence.harness_failure.get_or_insert(format!("{prefix}{why}"));
-            }
-            Ok(seen) => {
-                let ends = seen.ended.iter().filter(|end| !is_idle_exit(judged, seen, end));
-                let ends = ends.map(|end| format!("{prefix}{}", ended(seen, end)));
-                evidence.system_failures.extend(ends);
-                if let Some(pending) = &seen.pending {
-                    evidence.pending.get_or_insert(format!("{prefix}{}", pending.why));
-                }
-            }
-            // A supervisor outlives the system, and reports the system's failures in `ended`.
-            Err(why) if judged.capabilities().supervises || why.is_unsupported() => {
-                evidence
-                    .harness_failure
-                    .get_or_insert(format!("{prefix}the run has no result: {why}"));
-            }
-            Err(why) => {
-                evidence.system_failures.push(format!("{prefix}the run has no result: {why}"))
-            }
-        }
+        add_failures(&mut evidence, judged, result, prefix);
     }
     evidence
 }
 
-/// Whether a simulated host only shuts down once it has no work, as it does without a fault. A panic
-/// must be at the same place in the code, and a failure just after a fault is a failed recovery.
-fn is_idle_exit(judged: &ServiceRun, seen: &RunResult, end: &HostEnd) -> bool {
+/// Adds what went wrong in one of the two runs. `prefix` says in which.
+fn add_failures(
+    evidence: &mut Evidence,
+    judged: &ServiceRun,
+    result: &Result<RunResult, RunError>,
+    prefix: &str,
+) {
+    match result {
+        Ok(RunResult { impossible: Some(why), .. }) => {
+            evidence.harness_failure.get_or_insert(format!("{prefix}{why}"));
+        }
+        Ok(result) => {
+            for end in &result.ended {
+                if !is_idle_exit(judged, result, end) {
+                    evidence.system_failures.push(format!("{prefix}{}", ended(result, end)));
+                }
+            }
+            if let Some(pending) = &result.pending {
+                evidence.pending.get_or_insert(format!("{prefix}{}", pending.why));
+            }
+        }
+        Err(why) => {
+            let text = format!("{prefix}the run has no result: {why}");
+            // A supervisor outlives the system, and reports the system's failures in `ended`.
+            if judged.capabilities().supervises || why.is_unsupported() {
+                evidence.harness_failure.get_or_insert(text);
+            } else {
+                evidence.system_failures.push(text);
+            }
+        }
+    }
+}
+
+/// Whether a simulated host only shut down because it had no more work, which is no failure.
+///
+/// The host must have ended in the same way in the reference run, where a panic must be at the same
+/// place in the code. An error just after a fault is a failed recovery, even if the host was idle.
+fn is_idle_exit(judged: &ServiceRun, result: &RunResult, end: &HostEnd) -> bool {
     let quiet_ns = judged.plan.quiet_ns;
-    let is_idle = |run: &RunResult, other: &HostEnd| {
-        let busy_until = run.outputs.last().map(|output| output.at + quiet_ns);
-        (&other.host, other.exit) == (&end.host, end.exit)
-            && busy_until.is_some_and(|at| other.at >= at)
-    };
-    let is_recovering = seen.faults.iter().any(|fault| {
+    let Ok(reference) = judged.reference else { return false };
+    let is_recovering = result.faults.iter().any(|fault| {
         targets(fault, &end.host)
             && (fault.until..fault.until.saturating_add(quiet_ns)).contains(&end.at)
     });
-    let in_reference =
-        |reference: &RunResult| reference.ended.iter().any(|end| is_idle(reference, end));
+    let happens_without_faults = reference.ended.iter().any(|other| {
+        other.host == end.host && other.exit == end.exit && is_idle(reference, other.at, quiet_ns)
+    });
     judged.capabilities().virtual_time
-        && is_idle(seen, end)
+        && is_idle(result, end.at, quiet_ns)
         && (end.exit == Exit::Success || !is_recovering)
-        && judged.reference.as_ref().is_ok_and(in_reference)
+        && happens_without_faults
 }
 
+/// Whether the last output of a run is at least `quiet_ns` old at this instant.
+fn is_idle(result: &RunResult, at: Nanos, quiet_ns: Nanos) -> bool {
+    result.outputs.last().is_some_and(|last| at >= last.at + quiet_ns)
+}
+
+/// Whether a fault hit this host or one of its links.
 fn targets(fault: &InjectedFault, host: &str) -> bool {
     fault.place.split([' ', ',']).any(|name| name == host)
 }
 
-/// "host a ended at 0.500 s although no fault had targeted it: returned Err(AddrInUse)".
-pub fn ended(seen: &RunResult, end: &HostEnd) -> String {
+/// Describes the end of a host: "host a ended at 0.500 s although no fault had targeted it:
+/// returned Err(AddrInUse)".
+pub fn ended(result: &RunResult, end: &HostEnd) -> String {
     let HostEnd { at, host, why, .. } = end;
-    let mut earlier = seen.faults.iter().filter(|fault| fault.at.is_some_and(|start| start <= *at));
+    let mut earlier =
+        result.faults.iter().filter(|fault| fault.at.is_some_and(|start| start <= *at));
     if earlier.any(|fault| targets(fault, host)) {
         format!("host {host} failed to recover, at {}: {why}", seconds(*at))
     } else {
@@ -93,6 +114,7 @@ pub fn aggregates_differ(judged: &ServiceRun, counts: &Counts) -> bool {
         && (0..run.sent.len() as u64).any(|input| run.accepted(input) != reference.accepted(input))
 }
 
+/// Why the reference run does not say which outputs are right, with a hint; `None` if it does.
 fn reference_problem(
     judged: &ServiceRun,
     reference: &RunResult,

@@ -1,8 +1,16 @@
 //! Judges a run of a service against its reference run.
 //!
-//! The outputs of each accepted input must come. Those of a rejected input may come or not; the
-//! record counts the rejections. `evidence` collects what else a run must
-//! show, and `faults` what each fault did.
+//! The outputs of every input that the service accepted must arrive. Nothing is promised about an
+//! input that it rejected, so those outputs may arrive or not. The record counts the rejections.
+//!
+//! | question | file |
+//! |---|---|
+//! | Which outputs must arrive? | `outputs` |
+//! | What else must a run show in order to be held? | `evidence` |
+//! | What did each fault do, and how did the service recover? | `faults` |
+//! | How long may each output take before it is late? | `disruption` |
+//! | What does the service cost without faults? | `costs` |
+//! | What does the diagram of a run show? | `timeline` |
 
 mod costs;
 mod disruption;
@@ -17,7 +25,7 @@ pub use timeline::timeline;
 
 use crate::judge::finding::Finding;
 use crate::judge::ledger::{Ledger, WITNESSES_MAX};
-use crate::judge::outputs::Outputs;
+use crate::judge::outputs::{Delivery, Outputs};
 use crate::judge::record::{Measurements, RunDescription, RunId, build};
 use crate::judge::signature::broken_properties;
 use crate::judge::status::{AfterHealing, Findings};
@@ -33,12 +41,15 @@ use aftermath_systems::protocol::Nanos;
 use outputs::ServiceOutputs;
 use std::hash::{Hash, Hasher};
 
+/// The largest number of witnesses in a record, of all kinds together.
+const RECORD_WITNESSES_MAX: usize = 10;
+
 /// A run of a service, beside its reference run.
 pub struct ServiceRun<'a> {
     pub scenario: &'a Scenario,
     pub case: &'a ServiceCase,
     pub plan: &'a HostsPlan,
-    /// Its packets and outputs, or why it has no result.
+    /// The packets and outputs of the run, or why it has no result.
     pub run: &'a Result<RunResult, RunError>,
     pub reference: &'a Result<RunResult, RunError>,
     pub after_healing: AfterHealing,
@@ -51,53 +62,45 @@ impl ServiceRun<'_> {
 
     /// The run and its reference run, if both were observed.
     fn observed(&self) -> Option<(&RunResult, &RunResult)> {
-        let both = self.run.as_ref().ok().zip(self.reference.as_ref().ok());
-        both.filter(|(run, reference)| run.impossible.is_none() && reference.impossible.is_none())
+        let run = self.run.as_ref().ok()?;
+        let reference = self.reference.as_ref().ok()?;
+        (run.impossible.is_none() && reference.impossible.is_none()).then_some((run, reference))
     }
 }
 
 /// Judges a run and writes its record.
 pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     let ServiceRun { scenario, case, plan, .. } = *judged;
+    // A run without a result still gets a record, in which the evidence says what went wrong.
     let nothing = RunResult { drained: true, ..RunResult::default() };
     let (run, reference) = judged.observed().unwrap_or((&nothing, &nothing));
     let outputs = ServiceOutputs::new(judged, run, reference);
-    let ledger = Ledger::new(Outputs { list: &outputs.came, names: &outputs }, &outputs.expected);
-    let counts = ledger.counts();
-    let pending = outputs.pending;
-    let counts = Counts { pending, expected: counts.expected + pending, ..counts };
-    // Real processes lag differently in each run, so their normal lag is that before the fault.
-    let first = run.faults.iter().filter_map(|fault| fault.at).min().unwrap_or(Nanos::MAX);
-    let reference_outputs = if judged.capabilities().deterministic {
-        &outputs.reference
-    } else {
-        &outputs.came[..outputs.came.partition_point(|output| output.at < first)]
-    };
-    let observed = Guarantee {
-        gap: counts.lost > 0,
-        duplicates: counts.duplicates > 0,
-        value: match counts.wrong + counts.unexpected {
-            0 => ValueClass::Same,
-            _ => ValueClass::Diverges,
-        },
-        state_same: true,
-        memory_bounded: None,
-        settles: run.drained || run.pending.is_some(),
-    };
+    let ledger =
+        Ledger::new(Outputs { list: &outputs.arrived, names: &outputs }, &outputs.expected);
+    let mut counts = ledger.counts();
+    // The ledger has no rows for pending outputs.
+    counts.pending = outputs.pending;
+    counts.expected += outputs.pending;
+    let undisturbed = undisturbed_outputs(judged, run, &outputs);
+    let observed = observed_guarantee(run, &counts);
     let claim = case.config.claims.guarantee();
-    let mut evidence = ledger.witnesses(WITNESSES_MAX);
-    evidence.extend((!observed.settles).then(|| stuck(run)));
+    let mut candidates = ledger.witnesses(WITNESSES_MAX);
+    if !observed.settles {
+        candidates.push(stuck(run));
+    }
+    // Aggregates over different inputs cannot be compared, so their differences break no claim.
     let mut checked = claim;
     if evidence::aggregates_differ(judged, &counts) {
         checked.gap = true;
         checked.value = ValueClass::Diverges;
     }
-    let (broken_claims, mut witnesses) = broken_properties(&checked, &observed, &counts, evidence);
-    witnesses.truncate(10);
+    let (broken_claims, mut witnesses) =
+        broken_properties(&checked, &observed, &counts, candidates);
+    witnesses.truncate(RECORD_WITNESSES_MAX);
     let mut violations = ledger.broken_identities();
     violations.extend(reference_violations(judged, &outputs));
     let unreached = unreached(&plan.faults, &run.faults);
-    let faults = faults::faults(judged, run, (&outputs, reference_outputs), &ledger);
+    let faults = faults::faults(judged, run, &outputs, undisturbed, &ledger);
     let findings = Findings {
         violations,
         broken_claims,
@@ -125,7 +128,7 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
         inputs: Some(inputs),
         refused: Some(inputs - findings.evidence.accepted),
         computer: run.computer.clone(),
-        overhead: costs::overhead(reference, reference_outputs),
+        overhead: costs::overhead(reference, undisturbed),
         witnesses,
         handlers: run.packets.len() as u64,
         length_ns: run.length_ns,
@@ -136,13 +139,44 @@ pub fn record(judged: &ServiceRun, id: RunId) -> Record {
     build(description, measured, findings)
 }
 
+/// The outputs that show the service's lag without faults.
+///
+/// Real processes lag differently in each run, so their reference run is no guide. For them, these
+/// are the outputs of the judged run before its first fault.
+fn undisturbed_outputs<'a>(
+    judged: &ServiceRun,
+    run: &RunResult,
+    outputs: &'a ServiceOutputs,
+) -> &'a [Delivery] {
+    if judged.capabilities().deterministic {
+        return &outputs.reference;
+    }
+    let first_fault = run.faults.iter().filter_map(|fault| fault.at).min().unwrap_or(Nanos::MAX);
+    &outputs.arrived[..outputs.arrived.partition_point(|output| output.at < first_fault)]
+}
+
+/// The guarantee that the run kept. The state and the memory of a service cannot be inspected.
+fn observed_guarantee(run: &RunResult, counts: &Counts) -> Guarantee {
+    Guarantee {
+        gap: counts.lost > 0,
+        duplicates: counts.duplicates > 0,
+        value: match counts.wrong + counts.unexpected {
+            0 => ValueClass::Same,
+            _ => ValueClass::Diverges,
+        },
+        state_same: true,
+        memory_bounded: None,
+        settles: run.drained || run.pending.is_some(),
+    }
+}
+
 /// A hash of all packets and outputs.
-pub fn hash(seen: &RunResult) -> String {
+pub fn hash(result: &RunResult) -> String {
     let mut hash = TraceHash::default();
-    for packet in &seen.packets {
+    for packet in &result.packets {
         (packet.at, packet.from, packet.to, packet.bytes, packet.hash).hash(&mut hash);
     }
-    for output in &seen.outputs {
+    for output in &result.outputs {
         (output.at, output.input, &output.what, &output.value).hash(&mut hash);
     }
     format!("{:016x}", hash.finish())
@@ -164,6 +198,7 @@ fn reference_violations(judged: &ServiceRun, outputs: &ServiceOutputs) -> Vec<Fi
     violations
 }
 
+/// The witness of a run that never settled.
 fn stuck(run: &RunResult) -> Witness {
     let unanswered = run.sent.iter().filter(|sent| **sent == Sent::Unanswered).count() as u64;
     Witness {
