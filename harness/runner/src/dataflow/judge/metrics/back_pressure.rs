@@ -7,17 +7,20 @@ use aftermath_record::record::BackPressure;
 use aftermath_systems::plan::{InstancePlan, RegionPlan};
 use aftermath_systems::protocol::Nanos;
 
-/// `None`: buffers are unbounded.
+/// Returns `None` if buffers are unbounded.
 pub fn back_pressure(run: &RunLog) -> Option<BackPressure> {
     if run.plan.credits == 0 {
         return None;
     }
     let systems = &run.plan.systems;
     let flows = || run.nodes.iter().map(|node| &node.log.flow);
-    let instances = systems.instances.iter();
-    let tasks = instances.filter(|it| systems.operator(it.operator).operator().is_some());
+    let tasks = systems
+        .instances
+        .iter()
+        .filter(|instance| systems.operator(instance.operator).operator().is_some());
     let rounds: Vec<_> = systems.regions.iter().flat_map(|region| rounds(run, region)).collect();
     let mut marks = run.nodes.iter().flat_map(|node| &node.log.marks);
+    // Without a coordinator that triggers rounds, each save of a task is a checkpoint by itself.
     let checkpoint_ns = if marks.any(|mark| mark.name == TRIGGERED) {
         mean(rounds.iter().map(|round| round.duration_ns))
     } else {
@@ -46,34 +49,40 @@ const COMPLETE: &str = "checkpoint-complete";
 /// A complete checkpoint of a region. Both times start at its trigger.
 struct Round {
     duration_ns: Nanos,
-    /// Until the last task had all its barriers and began to save.
+    /// The time until the last task had all its barriers and began to save.
     barrier_delay_ns: Nanos,
 }
 
+/// The checkpoints of a region that were completed.
 fn rounds(run: &RunLog, region: &RegionPlan) -> Vec<Round> {
     let systems = &run.plan.systems;
     let tasks = region.instances.iter().map(|instance| systems.instance(*instance));
-    let mut parts: Vec<_> = tasks.flat_map(|task| saves(run, task)).map(|save| save.at).collect();
-    parts.sort_unstable();
+    let mut task_saves: Vec<_> =
+        tasks.flat_map(|task| saves(run, task)).map(|save| save.at).collect();
+    task_saves.sort_unstable();
     let mut rounds = Vec::new();
     for log in logs(run, systems.instance(region.coordinator)) {
-        let marked = |name| log.marks.iter().filter(move |mark| mark.name == name);
-        let triggers: Vec<_> = marked(TRIGGERED).map(|mark| mark.at).collect();
-        let completions: Vec<_> = marked(COMPLETE).map(|mark| mark.at).collect();
-        // The next checkpoint may be triggered while the pointer to this one is being saved.
+        let triggers = times_of_mark(log, TRIGGERED);
+        let completions = times_of_mark(log, COMPLETE);
+        // A checkpoint is complete when the coordinator has saved a pointer to it.
+        // The next one may be triggered during that save, so look for a trigger before its start.
         for pointer in &log.flow.saves {
             if completions.binary_search(&pointer.done).is_ok()
                 && let Some(triggered) = last_before(&triggers, pointer.at)
             {
-                let last_part = last_before(&parts, pointer.at).unwrap_or(triggered);
+                let last_task_save = last_before(&task_saves, pointer.at).unwrap_or(triggered);
                 rounds.push(Round {
                     duration_ns: pointer.done - triggered,
-                    barrier_delay_ns: last_part.saturating_sub(triggered),
+                    barrier_delay_ns: last_task_save.saturating_sub(triggered),
                 });
             }
         }
     }
     rounds
+}
+
+fn times_of_mark(log: &MachineLog, name: &str) -> Vec<Nanos> {
+    log.marks.iter().filter(|mark| mark.name == name).map(|mark| mark.at).collect()
 }
 
 fn last_before(sorted: &[Nanos], end: Nanos) -> Option<Nanos> {

@@ -1,5 +1,8 @@
-//! Downtime and recovery time of a dataflow: which instances each output passes, and how long it
-//! may take.
+//! Prepares the outputs of a dataflow for the measurement of downtime and recovery time: gives each
+//! its route and its [deadlines](crate::judge::lateness), and lists the instances on each route.
+//!
+//! The largest runs have millions of outputs, so the lists here hold few bytes for each, and an
+//! [`ExpectedOutput`] is built only when it is asked for.
 
 use super::recovery::FaultRecovery;
 use crate::dataflow::plan::RunPlan;
@@ -7,7 +10,7 @@ use crate::dataflow::plan::reach::longest_buffer_ns;
 use crate::dataflow::world::run::RunLog;
 use crate::judge::disruption::Account;
 use crate::judge::lag::{NormalLag, lag};
-use crate::judge::lateness::{ExpectedOutput, FaultSpan, LagSample, lags_of_neighbours};
+use crate::judge::lateness::{ExpectedOutput, Fate, FaultSpan, LagSample, lags_of_neighbours};
 use crate::judge::ledger::Ledger;
 use crate::judge::outputs::{Delivery, Route};
 use aftermath_record::record::{Disruption, LAG_MARGIN};
@@ -16,11 +19,12 @@ use aftermath_systems::plan::Plan;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, StreamId};
 use std::collections::BTreeMap;
 
-/// A commit may take longer than in the reference run by one part in so many of the interval,
-/// because a checkpoint at another instant has another size.
+/// A commit may take longer than in the reference run by the interval divided by this, because a
+/// checkpoint at another instant has another size.
 const COMMIT_TOLERANCE: u64 = 100;
 
-/// The disruption by each fault in `recoveries`; empty if the reference run is no reference.
+/// Measures the disruption by each fault in `recoveries`. The list is empty if the ledger expects
+/// no outputs, as when the reference run did not finish.
 pub fn disruptions(
     run: &RunLog,
     ledger: &Ledger,
@@ -32,62 +36,41 @@ pub fn disruptions(
     }
     let plan = &run.plan;
     let interval = plan.systems.settings.interval;
-    let mut routes: BTreeMap<Route, usize> = BTreeMap::new();
-    let mut number = |output: &Delivery| {
-        let next = routes.len();
-        *routes.entry(output.route).or_insert(next)
-    };
     let mut fates: Vec<_> = ledger.fates_by_arrival().collect();
     fates.shrink_to_fit();
-    fates.sort_by_key(|(expected, ..)| (expected.at, expected.scheduled, expected.semantic));
-    // With another phase of the commits, an output would have been the first of its transaction.
-    let longest_lag = |output: &Delivery| {
-        lag(output) + interval.min(Nanos::from(output.transaction_age_ms) * MILLISECOND)
-    };
-    let sample = |output: &Delivery| LagSample {
-        route: number(output),
-        scheduled: output.scheduled,
-        lag: longest_lag(output),
-    };
-    let samples: Vec<_> = fates.iter().map(|(expected, ..)| *expected).map(sample).collect();
-    let others = ledger.unexpected().iter().map(|output| (number(output), output.at)).collect();
-    let neighbours = lags_of_neighbours(&samples, routes.len(), interval);
+    fates.sort_by_key(|(reference, ..)| (reference.at, reference.scheduled, reference.semantic));
+
+    let mut routes = RouteNumbers::default();
+    let samples: Vec<_> = fates
+        .iter()
+        .map(|(reference, ..)| LagSample {
+            route: routes.number(reference.route),
+            scheduled: reference.scheduled,
+            lag: lag_with_longest_commit(reference, interval),
+        })
+        .collect();
+    let others =
+        ledger.unexpected().iter().map(|output| (routes.number(output.route), output.at)).collect();
+    let neighbour_lags = lags_of_neighbours(&samples, routes.0.len(), interval);
     let route_of: Vec<u32> = samples.iter().map(|sample| sample.route as u32).collect();
+    // The samples must not take up memory beside the lists that the measurement makes.
     drop(samples);
-    let committed = fates.iter().filter(|(expected, ..)| expected.transaction_age_ms > 0);
-    let slowest_commit = committed.map(|(expected, ..)| longest_lag(expected)).max();
-    let commit_margin = slowest_commit.map_or(0, |_| interval / COMMIT_TOLERANCE + plan.tick_ns);
-    let margin = LAG_MARGIN + plan.longest_jitter_ns() + commit_margin;
-    let is_repeatable = is_repeatable(&plan.systems);
-    let buffers = longest_buffer_ns(plan) * plan.systems.operators.len() as Nanos;
-    let owed = |index: usize| {
-        let (expected, first, fate) = fates[index];
-        let neighbours = neighbours[index];
-        // Where the clock decides what an output contains, its id may stand for other inputs.
-        let scheduled = first.filter(|_| !is_repeatable).unwrap_or(expected).scheduled;
-        let slowest = neighbours.max(slowest_commit.unwrap_or(0)) + margin;
-        let own = if slowest_commit.is_some() {
-            neighbours
-        } else {
-            neighbours.min(longest_lag(expected) + buffers)
-        };
-        ExpectedOutput {
-            route: route_of[index] as usize,
-            scheduled,
-            due: scheduled + lag(expected),
-            own_deadline: scheduled + own + margin,
-            route_deadline: scheduled + neighbours + margin,
-            global_deadline: scheduled + slowest.max(normal.at(scheduled)),
-            fate,
-        }
+
+    let deadlines = Deadlines::new(plan, normal, fates.iter().map(|(reference, ..)| *reference));
+    let expected = |index: usize| {
+        let (reference, first_copy, fate) = fates[index];
+        let route = route_of[index] as usize;
+        deadlines.expect(reference, first_copy, fate, route, neighbour_lags[index])
     };
-    let mut order = Vec::from_iter(0..fates.len());
-    if !is_repeatable {
-        order.sort_by_key(|index| owed(*index).due);
+    // The fates are already in the order in which they are due, unless outputs have other inputs
+    // than in the reference run.
+    let mut order: Vec<usize> = (0..fates.len()).collect();
+    if !deadlines.is_repeatable {
+        order.sort_by_key(|index| expected(*index).due);
     }
     let account = Account {
         count: order.len(),
-        nth: Box::new(|nth| owed(order[nth])),
+        nth: Box::new(|nth| expected(order[nth])),
         others,
         parts: instances_on(&plan.systems, &routes),
         period: period(plan),
@@ -98,39 +81,133 @@ pub fn disruptions(
     account.disruptions(&spans)
 }
 
+/// Numbers routes from 0, in the order in which they first occur.
+#[derive(Default)]
+struct RouteNumbers(BTreeMap<Route, usize>);
+
+impl RouteNumbers {
+    fn number(&mut self, route: Route) -> usize {
+        let next = self.0.len();
+        *self.0.entry(route).or_insert(next)
+    }
+}
+
+/// What the deadlines of all outputs have in common. All times are lengths, ns.
+struct Deadlines<'a> {
+    normal: &'a NormalLag,
+    /// The longest lag that any output can have because of a commit; `None` if no output waits for
+    /// one.
+    slowest_commit: Option<Nanos>,
+    /// The longest time for which an output can wait in the buffers of all operators.
+    buffers: Nanos,
+    /// The extra lag that every deadline allows.
+    margin: Nanos,
+    is_repeatable: bool,
+}
+
+impl<'a> Deadlines<'a> {
+    fn new(
+        plan: &RunPlan,
+        normal: &'a NormalLag,
+        reference: impl Iterator<Item = &'a Delivery>,
+    ) -> Deadlines<'a> {
+        let interval = plan.systems.settings.interval;
+        let slowest_commit = reference
+            .filter(|output| output.transaction_age_ms > 0)
+            .map(|output| lag_with_longest_commit(output, interval))
+            .max();
+        let mut margin = LAG_MARGIN + plan.longest_jitter_ns();
+        if slowest_commit.is_some() {
+            margin += interval / COMMIT_TOLERANCE + plan.tick_ns;
+        }
+        Deadlines {
+            normal,
+            slowest_commit,
+            buffers: longest_buffer_ns(plan) * plan.systems.operators.len() as Nanos,
+            margin,
+            is_repeatable: is_repeatable(&plan.systems),
+        }
+    }
+
+    /// Works out the deadlines of one output of the reference run.
+    #[inline]
+    fn expect(
+        &self,
+        reference: &Delivery,
+        first_copy: Option<&Delivery>,
+        fate: Fate,
+        route: usize,
+        neighbour_lag: Nanos,
+    ) -> ExpectedOutput {
+        let scheduled = match first_copy {
+            // Where the clock decides what an output contains, its id may stand for other inputs.
+            Some(copy) if !self.is_repeatable => copy.scheduled,
+            _ => reference.scheduled,
+        };
+        // Under transactions, any output may wait as long for a commit as its neighbours did.
+        let own_lag = if self.slowest_commit.is_some() {
+            neighbour_lag
+        } else {
+            neighbour_lag.min(lag(reference) + self.buffers)
+        };
+        let slowest_lag = neighbour_lag.max(self.slowest_commit.unwrap_or(0)) + self.margin;
+        ExpectedOutput {
+            route,
+            scheduled,
+            due: scheduled + lag(reference),
+            own_deadline: scheduled + own_lag + self.margin,
+            route_deadline: scheduled + neighbour_lag + self.margin,
+            global_deadline: scheduled + slowest_lag.max(self.normal.at(scheduled)),
+            fate,
+        }
+    }
+}
+
+/// The lag that an output would have had as the first of its transaction, which waits longest for
+/// the commit, ns. A failover shifts the commits, so any output can end up in that place.
+fn lag_with_longest_commit(output: &Delivery, interval: Nanos) -> Nanos {
+    lag(output) + interval.min(Nanos::from(output.transaction_age_ms) * MILLISECOND)
+}
+
 /// Whether the same inputs give the same outputs, whenever they arrive.
 fn is_repeatable(plan: &Plan) -> bool {
     let mut operators = plan.operators.iter().filter_map(|operator| operator.operator());
     operators.all(|operator| operator.class() != OperatorClass::Arbitrary)
 }
 
-/// The mean time between two inputs at an even rate, or else 0, ns.
+/// The mean time between two inputs, ns; 0 if the inputs are uneven.
 fn period(plan: &RunPlan) -> Nanos {
     let mut tuples = plan.systems.workload.tuples();
     match (tuples.next(), tuples.next_back()) {
         (Some(first), Some(last)) if !plan.is_uneven => {
-            (last.scheduled - first.scheduled) / (tuples.count() as Nanos + 1)
+            let gaps = tuples.count() as Nanos + 1;
+            (last.scheduled - first.scheduled) / gaps
         }
         _ => 0,
     }
 }
 
-/// The instances on each route, by the number of the route.
-fn instances_on(plan: &Plan, routes: &BTreeMap<Route, usize>) -> Vec<Vec<usize>> {
+/// For each route by its number, the instances on it, from the sink back to the source.
+fn instances_on(plan: &Plan, routes: &RouteNumbers) -> Vec<Vec<usize>> {
+    // For each stream, the instance that emits it and the stream from which that makes it.
     let mut origins: BTreeMap<StreamId, (usize, StreamId)> = BTreeMap::new();
     for (index, instance) in plan.instances.iter().enumerate() {
-        let streams = instance.streams.iter().chain(&instance.later_streams);
-        origins.extend(streams.map(|(input, output)| (*output, (index, *input))));
+        for (input, output) in instance.streams.iter().chain(&instance.later_streams) {
+            origins.insert(*output, (index, *input));
+        }
     }
-    let mut instances = vec![Vec::new(); routes.len()];
-    for (route, number) in routes {
+    let mut instances = vec![Vec::new(); routes.0.len()];
+    for (route, number) in &routes.0 {
         let path = &mut instances[*number];
         path.push(usize::from(route.sink));
-        let mut stream = Some(StreamId(route.stream));
-        while let Some((instance, input)) = stream.and_then(|stream| origins.get(&stream)) {
-            path.push(*instance);
+        let mut stream = StreamId(route.stream);
+        while let Some(&(instance, input)) = origins.get(&stream) {
+            path.push(instance);
             // The stream of a source is its own input.
-            stream = Some(*input).filter(|input| Some(*input) != stream);
+            if input == stream {
+                break;
+            }
+            stream = input;
         }
     }
     instances

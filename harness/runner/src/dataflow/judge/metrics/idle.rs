@@ -1,11 +1,12 @@
-//! Branches of a custom dataflow that carry few or no tuples in the reference run.
+//! Finds branches of a custom dataflow that carry few or no tuples in the reference run.
 
 use crate::dataflow::world::run::RunLog;
 use aftermath_systems::plan::OperatorRole;
 use aftermath_systems::protocol::{Nanos, OperatorId};
 use std::collections::BTreeSet;
 
-/// Why faults on the way to a sink would test nothing, if one gets no output.
+/// The message for a sink that gets no output, if there is one. Faults on the way to such a sink
+/// would test nothing.
 pub fn silent_sink(reference: &RunLog) -> Option<String> {
     let systems = &reference.plan.systems;
     if !systems.output_paths.is_custom() {
@@ -26,8 +27,8 @@ pub fn silent_sink(reference: &RunLog) -> Option<String> {
     ))
 }
 
-/// Whether outputs wait for an eighth of the stream or longer, as behind a merge with an idle
-/// channel. The merge then needs ever more inputs, under any strategy.
+/// Whether outputs wait for more than an eighth of the stream, as they do behind a merge with an
+/// idle channel. The merge then holds ever more inputs, under any strategy.
 pub fn stalls(reference: &RunLog, worst_lag: Nanos) -> bool {
     let systems = &reference.plan.systems;
     systems.output_paths.is_custom() && worst_lag > systems.workload.end_at / 8

@@ -1,77 +1,99 @@
-//! Whether a system keeps up with its input. One that does not teaches nothing about memory or
-//! about how long anything takes: queues grow, whatever the strategy does.
+//! Finds out whether a dataflow keeps up with its input.
+//!
+//! If it does not, its queues grow whatever the strategy does. Such a run says nothing about the
+//! strategy's memory, or about how long a recovery takes.
 
 use super::back_pressure::source_lag;
 use crate::dataflow::world::run::RunLog;
 use crate::judge::lag::{lag, worst_lag};
+use crate::judge::outputs::Delivery;
 use aftermath_systems::protocol::{Nanos, NodeId};
 
-/// Growth below this is none, ns.
+/// A lag that grows by less than this does not count as growing, ns.
 const MARGIN: Nanos = 1_000_000;
 
-/// Whether more comes in than operators and their links work off, without any fault: a machine
-/// needs more CPU time for the stream than its strategy leaves it, or the lag of outputs grows from
-/// the second to the last quarter of it, both the largest and the median. Of what has hardly any
-/// outputs only the former can be seen. Of events that come at their own times, a burst is an
-/// overload that takes longer than an interval to be worked off. So is back-pressure that holds up
-/// a source for longer than an interval.
+/// Whether more comes in than the operators and their links can work off, even without faults.
+///
+/// Any one of three signs is enough. Only the first shows in a dataflow with hardly any outputs.
+///
+/// - A machine needs more CPU time than the stream lasts.
+/// - The lag of the outputs grows. With uneven inputs: a burst takes over an interval to work off.
+/// - Back-pressure holds up a source for longer than an interval.
 pub fn is_overloaded(reference: &RunLog) -> bool {
-    let end = reference.plan.systems.workload.end_at;
-    let lags = reference.deliveries.iter().map(|delivery| (delivery.scheduled, lag(delivery)));
+    let systems = &reference.plan.systems;
+    let end = systems.workload.end_at;
+    let lacks_cpu = busiest(reference).is_some_and(|(_, load)| load > end);
     let piles_up = if reference.plan.is_uneven {
-        let least = reference.deliveries.iter().map(lag).min().unwrap_or(0);
-        let systems = &reference.plan.systems;
-        // Without any burst, outputs that a sink commits wait for up to an interval.
-        let commits = systems.edges.iter().any(|edge| edge.contract.commits);
-        let normal = systems.settings.interval * (1 + Nanos::from(commits));
-        worst_lag(&reference.deliveries) - least > normal
+        has_long_burst(reference)
     } else {
-        grows(lags, end)
+        lag_grows(&reference.deliveries, end)
     };
-    let is_held_up = source_lag(reference) > reference.plan.systems.settings.interval;
-    busiest(reference).is_some_and(|(_, load)| load > end) || piles_up || is_held_up
+    let is_held_up = source_lag(reference) > systems.settings.interval;
+    lacks_cpu || piles_up || is_held_up
+}
+
+/// Whether some burst of inputs takes longer than an interval to work off.
+fn has_long_burst(reference: &RunLog) -> bool {
+    let systems = &reference.plan.systems;
+    let least_lag = reference.deliveries.iter().map(lag).min().unwrap_or(0);
+    // Even without a burst, outputs that a sink commits wait for up to one more interval.
+    let commits = systems.edges.iter().any(|edge| edge.contract.commits);
+    let allowed = systems.settings.interval * (1 + Nanos::from(commits));
+    worst_lag(&reference.deliveries) - least_lag > allowed
 }
 
 /// The machine that needs the most CPU time for the stream, and that time, ns.
 pub fn busiest(reference: &RunLog) -> Option<(NodeId, Nanos)> {
     let end = reference.plan.systems.workload.end_at;
-    // Copies take longer as the state grows, so those of the last quarter count.
+    // Copying the state stalls a machine for longer as the state grows. So the stalls of the last
+    // quarter of the stream stand for all four.
     let loads = reference.nodes.iter().map(|node| {
         node.log.cpu_ns.saturating_add(4 * stalled_ns(&node.log.stalls, end - end / 4, end))
     });
     (0..).map(NodeId).zip(loads).max_by_key(|(_, load)| *load)
 }
 
-/// The processor time that the stalls which reach into [from, to) ask for within it, ns.
+/// How much of these stalls lies between `from` and `to`, ns.
 fn stalled_ns(stalls: &[(Nanos, Nanos)], from: Nanos, to: Nanos) -> Nanos {
     stalls.iter().map(|(at, until)| to.min(*until).saturating_sub(from.max(*at))).sum()
 }
 
-/// The machine whose tuples still waited at the end of a run for a stall of its processor: one that
-/// began before the previous one was over, or took up most of the wait for the run to drain.
+/// The name of a machine that still had tuples queued at the end of the run because its processor
+/// was stalled.
+///
+/// A single short stall does not count. The last stall must have begun before the previous one was
+/// over, or have taken up most of the time that the run had to drain.
 pub fn starved(run: &RunLog) -> Option<&str> {
-    let mut machines = run.plan.systems.nodes.iter().zip(&run.nodes);
-    let found = machines.find(|(_, machine)| {
-        let Some(((at, until), earlier)) = machine.log.stalls.split_last() else { return false };
-        let follows = earlier.last().is_some_and(|(_, over)| at <= over);
-        let is_long = until - at > run.plan.drain_within_ns / 2;
-        machine.queued > 0 && *until >= run.length_ns && (follows || is_long)
-    });
-    found.map(|(node, _)| node.name.as_str())
+    for (node, machine) in run.plan.systems.nodes.iter().zip(&run.nodes) {
+        let Some((&(from, until), earlier)) = machine.log.stalls.split_last() else { continue };
+        let follows_another = earlier.last().is_some_and(|(_, previous_end)| from <= *previous_end);
+        let is_long = until - from > run.plan.drain_within_ns / 2;
+        if machine.queued > 0 && until >= run.length_ns && (follows_another || is_long) {
+            return Some(&node.name);
+        }
+    }
+    None
 }
 
-/// Whether values with their instants grow over [0, end).
-fn grows(values: impl Iterator<Item = (Nanos, Nanos)>, end: Nanos) -> bool {
+/// Whether both the largest and the median lag grow from the second to the last quarter of a stream
+/// that ends at `end`.
+fn lag_grows(outputs: &[Delivery], end: Nanos) -> bool {
     let mut quarters: [Vec<Nanos>; 4] = Default::default();
-    for (at, value) in values.filter(|(at, _)| *at < end) {
-        quarters[(4 * u128::from(at) / u128::from(end)) as usize].push(value);
+    for output in outputs.iter().filter(|output| output.scheduled < end) {
+        let quarter = 4 * u128::from(output.scheduled) / u128::from(end);
+        quarters[quarter as usize].push(lag(output));
     }
     let [_, second, _, last] = &mut quarters;
+    if second.is_empty() || last.is_empty() {
+        return false;
+    }
     second.sort_unstable();
     last.sort_unstable();
-    let more = |before: Option<&Nanos>, after: Option<&Nanos>| match (before, after) {
-        (Some(before), Some(after)) => *after > before + before / 4 + MARGIN,
-        _ => false,
-    };
-    more(second.last(), last.last()) && more(second.get(second.len() / 2), last.get(last.len() / 2))
+    has_grown(second[second.len() - 1], last[last.len() - 1])
+        && has_grown(second[second.len() / 2], last[last.len() / 2])
+}
+
+/// Whether a lag has grown by more than a quarter plus the margin.
+fn has_grown(before: Nanos, after: Nanos) -> bool {
+    after > before + before / 4 + MARGIN
 }

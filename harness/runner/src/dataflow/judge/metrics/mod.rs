@@ -1,5 +1,16 @@
-//! Numbers from logs: recovery times, overhead, series. Pure functions; no opinion about what is
-//! good.
+//! Measures the run of a dataflow from its log. Nothing here decides whether a number is good.
+//!
+//! | question | file |
+//! |---|---|
+//! | How long did sources and machines wait for buffer space? | [`back_pressure`] |
+//! | What were the downtime and the recovery time? | [`disruption`] |
+//! | Does a branch carry too few tuples to be tested? | [`idle`] |
+//! | Does the dataflow keep up with its input? | [`load`] |
+//! | How much lag is normal? | [`normal`] |
+//! | What does protection cost without faults? | [`overhead`] |
+//! | Where did the time of a failover go? | [`phases`] |
+//! | What were R1, R2 and R3? | [`recovery`] |
+//! | What did a change of parallelism cost? | [`rescaling`] |
 
 pub mod back_pressure;
 pub mod disruption;

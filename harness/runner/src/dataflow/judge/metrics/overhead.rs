@@ -1,4 +1,4 @@
-//! The cost of protection while nothing fails: counted without faults, by cause.
+//! Measures what protection costs while nothing fails, on the reference run.
 
 use crate::dataflow::world::machine::{Counters, MachineLog};
 use crate::dataflow::world::run::RunLog;
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 const MILLION: u128 = 1_000_000;
 
-/// Adds up the reference run's traffic.
+/// Adds up the traffic, saves, CPU time and lag of the reference run.
 pub fn overhead(reference: &RunLog) -> Overhead {
     let mut all = Counters::default();
     let mut hop = Counters::default();
@@ -17,25 +17,16 @@ pub fn overhead(reference: &RunLog) -> Overhead {
         all.merge(&node.log.traffic);
         hop.merge(&node.log.hop_traffic);
     }
-    let sum = |counters: &Counters, free: &[Cause]| -> u64 {
-        let paid = Cause::ALL.iter().filter(|cause| !free.contains(cause));
-        paid.map(|cause| counters.bytes(*cause)).sum()
-    };
-    // The closed forms know neither heartbeats nor end markers.
-    let hop_extra = sum(&hop, &[Cause::Tuple, Cause::Heartbeat, Cause::Marker]);
-    let all_extra = sum(&all, &[Cause::Tuple]);
-    let ppm = |part: u64, whole: u64| {
-        (u128::from(part) * MILLION).checked_div(u128::from(whole)).unwrap_or(0) as u64
-    };
-    let traffic: BTreeMap<String, Traffic> = Cause::ALL
-        .iter()
-        .map(|cause| {
-            let messages = all.messages(*cause);
-            let bytes = all.bytes(*cause);
-            (cause.name().to_string(), Traffic { messages, bytes })
-        })
-        .filter(|(_, traffic)| *traffic != Traffic::default())
-        .collect();
+    // The figure per hop is compared with closed forms, which leave out heartbeats and end markers.
+    let hop_extra = bytes_except(&hop, &[Cause::Tuple, Cause::Heartbeat, Cause::Marker]);
+    let all_extra = bytes_except(&all, &[Cause::Tuple]);
+    let mut traffic = BTreeMap::new();
+    for cause in Cause::ALL.iter() {
+        let of_cause = Traffic { messages: all.messages(*cause), bytes: all.bytes(*cause) };
+        if of_cause != Traffic::default() {
+            traffic.insert(cause.name().to_string(), of_cause);
+        }
+    }
     let saved = reference.nodes.iter().map(|node| node.log.saved_bytes);
     Overhead {
         traffic,
@@ -52,10 +43,21 @@ pub fn overhead(reference: &RunLog) -> Overhead {
     }
 }
 
+/// The bytes that were sent for any cause but these.
+fn bytes_except(counters: &Counters, except: &[Cause]) -> u64 {
+    let causes = Cause::ALL.iter().filter(|cause| !except.contains(cause));
+    causes.map(|cause| counters.bytes(*cause)).sum()
+}
+
+/// A share in parts per million; 0 if the whole is 0.
+fn ppm(part: u64, whole: u64) -> u64 {
+    (u128::from(part) * MILLION).checked_div(u128::from(whole)).unwrap_or(0) as u64
+}
+
 /// The mark of a task that cuts its part of a checkpoint.
 const CUT: &str = "checkpoint-cut";
 
-/// How often a machine has done so.
+/// How often a machine has cut its part of a checkpoint.
 fn cuts(log: &MachineLog) -> u64 {
     log.marks.iter().filter(|mark| mark.name == CUT).count() as u64
 }

@@ -1,29 +1,37 @@
-//! The phases between a fault and the first input that is processed again.
+//! Divides a failover into phases, from the fault to the first input that is processed again.
 //!
-//! Either a spare suspects the failure and takes over, or the machine itself is back first. Then
-//! streams are redirected, which takes as long as the scenario says. What an activation or restart
-//! takes beyond that is restoring: asking for state, reading and loading it, and waiting for the
-//! other members of a region. A standby that has its state already has no such phase.
+//! ```text
+//! fault            suspected            redirected           took over
+//!   |---- detect ----|----- redirect -----|----- restore -----|
+//! ```
+//!
+//! If the machine itself is back before a spare suspects it, `down` takes the place of `detect`.
+//! Redirecting the streams takes as long as the scenario says. Any further time is restoring:
+//! asking for state, reading and loading it, and waiting for the other members of a region. A
+//! standby that already has its state has no such phase.
 
 use crate::dataflow::world::machine::FaultHit;
 use crate::dataflow::world::run::RunLog;
+use crate::judge::recovery::since;
 use aftermath_record::record::Time;
 use aftermath_systems::protocol::{InstanceId, Nanos};
 
-/// Phases up to the first input that is processed again.
+/// The lengths of the phases of one failover.
 pub struct Phases {
-    /// Until the machine itself was back.
+    /// The time until the machine itself was back.
     pub down: Time,
-    /// Until a spare suspected the failure.
+    /// The time until a spare suspected the failure.
     pub detect: Time,
     pub redirect: Time,
     pub restore: Time,
-    /// When all this was over, ns.
+    /// When the last phase ended, ns.
     pub over: Option<Nanos>,
 }
 
-/// Measures the phases after a hit on `instance` and before `until`, with its first activation
-/// and its first new output after that.
+/// Measures the phases after a fault has hit `instance`.
+///
+/// `until` is the start of the next fault, `activation` the instance's first activation after the
+/// fault, and `first_new` the arrival of the first new output that descends from it.
 pub fn phases(
     run: &RunLog,
     instance: InstanceId,
@@ -32,33 +40,32 @@ pub fn phases(
     activation: Option<Nanos>,
     first_new: Option<Nanos>,
 ) -> Phases {
-    let from = hit.at;
-    let before = |limit: Option<Nanos>, at: &Nanos| limit.is_none_or(|limit| *at <= limit);
-    let suspected = run.mark_after(instance, "suspected", from);
-    let suspected = suspected.filter(|at| *at < until && before(activation, at));
-    // Only a killed machine comes back.
-    let back = hit.healed.filter(|_| run.kind(hit.fault).kills());
-    let healed = back.filter(|at| suspected.is_none() && before(activation, at));
-    let healed = healed.filter(|_| activation.is_some());
-    let redirected = activation.and_then(|activation| {
-        let begun = suspected.or(healed)?;
-        Some(activation.min(begun + run.plan.systems.settings.redirect))
-    });
-    let took_over = activation.and_then(|at| run.first_mark(instance, "took-over", at));
-    let took_over = took_over.filter(|at| first_new.is_some_and(|first| *at <= first));
-    let over = took_over.or(activation);
-    let since = |a: Option<Nanos>, b: Option<Nanos>| match (a, b) {
-        (Some(a), Some(b)) => Time::Ns(b.saturating_sub(a)),
-        _ => Time::None,
+    let suspected = run
+        .mark_after(instance, "suspected", hit.at)
+        .filter(|at| *at < until && activation.is_none_or(|activation| *at <= activation));
+    let detect = since(Some(hit.at), suspected);
+    let Some(activation) = activation else {
+        let none = Time::None;
+        return Phases { down: none, detect, redirect: none, restore: none, over: None };
     };
+    // Only a killed machine comes back.
+    let came_back_first = hit
+        .healed
+        .filter(|at| run.kind(hit.fault).kills() && suspected.is_none() && *at <= activation);
+    let noticed = suspected.or(came_back_first);
+    let redirected = noticed.map(|at| activation.min(at + run.plan.systems.settings.redirect));
+    let took_over = run
+        .first_mark(instance, "took-over", activation)
+        .filter(|at| first_new.is_some_and(|first_new| *at <= first_new));
+    let over = Some(took_over.unwrap_or(activation));
     let restore = match since(redirected, over) {
         Time::Ns(0) => Time::None,
         time => time,
     };
     Phases {
-        down: since(healed.and(Some(from)), healed),
-        detect: since(suspected.and(Some(from)), suspected),
-        redirect: since(suspected.or(healed), redirected),
+        down: since(Some(hit.at), came_back_first),
+        detect,
+        redirect: since(noticed, redirected),
         restore,
         over,
     }

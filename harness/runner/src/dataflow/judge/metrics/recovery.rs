@@ -1,4 +1,5 @@
-//! Recovery of a dataflow from each fault, with the phases that only the simulator knows.
+//! Measures the recovery of a dataflow from each fault: [R1, R2 and R3](crate::judge::recovery) as
+//! the sink sees them, and the [phases](mod@super::phases) that only the simulator knows.
 
 use super::phases::phases;
 use crate::dataflow::judge::impact::FaultFacts;
@@ -10,20 +11,22 @@ use crate::judge::recovery::{Window, since};
 use aftermath_record::record::Recovery;
 use aftermath_systems::protocol::Nanos;
 
+/// The recovery from one fault, with the instants that checkers need.
 pub struct FaultRecovery {
-    /// Number of the fault in the schedule.
+    /// The number of the fault in the schedule.
     pub fault: usize,
+    /// The start of the fault, ns.
     pub at: Nanos,
     pub recovery: Recovery,
-    /// When lag was normal again, by an output that arrived, ns.
+    /// When the output arrived that ends R3, ns. Unlike R3, this includes any wait for an input.
     pub recovered_at: Option<Nanos>,
-    /// The first new output that descends from an activation after the fault, also if it arrived
-    /// after the next fault, ns.
+    /// When the first new output arrived that descends from an activation after the fault, even if
+    /// that was after the next fault, ns.
     pub back_at: Option<Nanos>,
     pub span: FaultSpan,
 }
 
-/// Recovery from each fault that had an effect.
+/// Measures the recovery from each fault that had an effect.
 pub fn recoveries(
     run: &RunLog,
     reference: &RunLog,
@@ -36,39 +39,46 @@ pub fn recoveries(
     let mut list = Vec::new();
     for fault in &faults {
         let from = fault.hit.at;
-        let later = faults.iter().find(|next| next.hit.at > from);
-        let until = later.map_or(Nanos::MAX, |next| next.hit.at);
-        let window = |until: Nanos, pauses: bool| Window {
+        let next_fault = faults.iter().find(|next| next.hit.at > from);
+        let until = next_fault.map_or(Nanos::MAX, |next| next.hit.at);
+        let activation = activation(run, fault);
+        let window = Window {
             all: &run.deliveries,
             new: ledger.new_outputs(),
             from,
             until,
-            activation: activation(run, fault).filter(|at| (from..until).contains(at)),
+            activation: activation.filter(|at| (from..until).contains(at)),
             normal,
-            pauses: pauses.then_some(&reference.deliveries),
+            pauses: run.plan.is_uneven.then_some(&reference.deliveries),
             length_ns: run.length_ns,
             stopped_leader: fault.kind.kills() && fault.hit.was_primary,
         };
-        let own = window(until, run.plan.is_uneven);
-        let r2_at = own.r2_at();
+        let r2_at = window.r2_at();
         let instance = run.plan.systems.node(fault.node).instance;
-        let phases = phases(run, instance, fault.hit, until, own.activation, r2_at);
+        let phases = phases(run, instance, fault.hit, until, window.activation, r2_at);
         let recovery = Recovery {
             down: phases.down,
             detect: phases.detect,
             redirect: phases.redirect,
             restore: phases.restore,
             replay: since(phases.over, r2_at),
-            ..own.recovery()
+            ..window.recovery()
         };
-        let recovered =
-            if run.plan.is_uneven { window(until, false).recovery().r3 } else { recovery.r3 };
-        let back_at = window(Nanos::MAX, false).r2_at();
+
+        // Checkers need the instants at which outputs really arrived, with no pause taken off.
+        let as_arrived = Window { pauses: None, ..window };
+        let r3 = if run.plan.is_uneven { as_arrived.recovery().r3 } else { recovery.r3 };
+        let to_the_end = Window {
+            until: Nanos::MAX,
+            activation: activation.filter(|at| (from..Nanos::MAX).contains(at)),
+            ..as_arrived
+        };
+        let back_at = to_the_end.r2_at();
         list.push(FaultRecovery {
             fault: fault.hit.fault,
             at: from,
             recovery,
-            recovered_at: recovered.ns().map(|r3| from + r3),
+            recovered_at: r3.ns().map(|r3| from + r3),
             back_at,
             span: FaultSpan {
                 from,
@@ -80,13 +90,14 @@ pub fn recoveries(
     list
 }
 
-/// Until when inputs may meet a fault or the failover, ns.
+/// Until when an input can be caught in a fault or in the failover after it, ns.
 fn answered(run: &RunLog, fault: &FaultFacts, back_at: Option<Nanos>) -> Nanos {
     let settings = &run.plan.systems.settings;
-    let noticed = fault.hit.at.saturating_add(settings.suspect_after() + settings.redirect);
+    let redirected = fault.hit.at.saturating_add(settings.suspect_after() + settings.redirect);
+    let answered = redirected.max(back_at.unwrap_or(0));
+    // A killed machine may stay down without harm if it was a spare or has been replaced.
     let is_replaced = fault.kind.kills() && (back_at.is_some() || !fault.hit.was_primary);
-    let over = if is_replaced { 0 } else { fault.hit.healed.unwrap_or(Nanos::MAX) };
-    noticed.max(over).max(back_at.unwrap_or(0))
+    if is_replaced { answered } else { answered.max(fault.hit.healed.unwrap_or(Nanos::MAX)) }
 }
 
 /// The first activation that answers a fault, ns. If the fault killed no process, an activation
@@ -94,7 +105,7 @@ fn answered(run: &RunLog, fault: &FaultFacts, back_at: Option<Nanos>) -> Nanos {
 fn activation(run: &RunLog, fault: &FaultFacts) -> Option<Nanos> {
     let instance = run.plan.systems.node(fault.node).instance;
     let activation = run.first_activation(instance, fault.hit.at)?;
-    let suspected = || run.mark_after(instance, "suspected", fault.hit.at);
-    let answers = fault.kind.kills() || suspected().is_some_and(|at| at <= activation);
+    let answers = fault.kind.kills()
+        || run.mark_after(instance, "suspected", fault.hit.at).is_some_and(|at| at <= activation);
     answers.then_some(activation)
 }
