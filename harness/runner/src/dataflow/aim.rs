@@ -1,15 +1,15 @@
 //! Builds the schedule of an aimed swarm, one fault at a time.
 //!
-//! Each fault is drawn from a *probe*, a run of the same seed with the faults so far, and the next
-//! probe shows what it did. The judge looks at that probe. The fault stays if it had an effect and
+//! Each fault is drawn from a *trial*, a run of the same seed with the faults so far, and the next
+//! trial shows what it did. The judge looks at that trial. The fault stays if it had an effect and
 //! the strategy still claims something, so no prediction of claims limits the schedules. A broken
-//! probe ends the schedule: a further fault could only excuse the violation.
+//! trial ends the schedule: a further fault could only excuse the violation.
 //!
 //! No run learns from another seed. So a run is a function of scenario and seed, and can be
 //! replayed, sharded and shrunk like any other.
 
 use crate::dataflow::judge::checkers::{Comparison, ReferenceFacts, judge};
-use crate::dataflow::plan::swarm::aimed::{Aim, AimedFault, Probe};
+use crate::dataflow::plan::swarm::aimed::{Aim, AimedFault, Trial};
 use crate::dataflow::plan::{PlannedFault, PlannedPlace, RunPlan, at_instant};
 use crate::dataflow::world::run::{RunLog, run};
 use crate::judge::status::Decision;
@@ -22,20 +22,20 @@ use aftermath_systems::protocol::{Nanos, NodeId};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// The most probes of a seed, for each fault that its schedule may have.
-const PROBES_PER_FAULT: u32 = 2;
+/// The most trials of a seed, for each fault that its schedule may have.
+const TRIALS_PER_FAULT: u32 = 2;
 
-/// A seed ends after so many probes without a useful fault: the strategy may claim nothing for its
-/// dataflow.
-const FIRST_PROBES: u32 = 3;
-/// The log of a probe with more events is not kept.
+/// A seed ends after this many trials without a useful fault: the strategy may claim nothing for
+/// its dataflow.
+const FIRST_TRIALS: u32 = 3;
+/// The log of a trial with more events is not kept.
 const KEPT_EVENTS_MAX: u64 = 4_000_000;
 
 /// An aimed schedule.
 pub struct Aimed {
     /// Its run in the event world.
     pub log: RunLog,
-    /// The runs that it took, including that one.
+    /// The number of trials that it took, including that run.
     pub probes: u32,
 }
 
@@ -60,22 +60,22 @@ pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, reference: &RunLog) ->
     let facts = ReferenceFacts::of(reference);
     let mut aim = Aim::new(config, swarm, &reference.plan, seed);
     let mut faults = Vec::new();
-    let mut seen = Probe { marks: marks(reference), struck: Vec::new() };
+    let mut last_trial = Trial { marks: marks(reference), struck: Vec::new() };
     let mut kept = Kept::Faults(Vec::new());
-    let mut probes = 0;
+    let mut trials = 0;
     let budget =
-        |faults: usize| if faults == 0 { FIRST_PROBES } else { PROBES_PER_FAULT * swarm.most };
-    while faults.len() < swarm.most as usize && probes < budget(faults.len()) {
-        let Some(fault) = aim.next(&faults, &seen) else { break };
+        |faults: usize| if faults == 0 { FIRST_TRIALS } else { TRIALS_PER_FAULT * swarm.most };
+    while faults.len() < swarm.most as usize && trials < budget(faults.len()) {
+        let Some(fault) = aim.next(&faults, &last_trial) else { break };
         let mut tried = [&faults[..], &[fault]].concat();
         FaultConfig::number(&mut tried);
         let log = run_with(tried.clone());
-        probes += 1;
+        trials += 1;
         match examine(&Comparison::new(&log, reference, &facts), &tried, swarm) {
-            Finding::Failure => return Aimed { log, probes },
-            Finding::Useful(struck) => {
+            Finding::Failure => return Aimed { log, probes: trials },
+            Finding::Useful(injected) => {
                 faults = tried.clone();
-                seen = Probe { marks: marks(&log), struck };
+                last_trial = Trial { marks: marks(&log), struck: injected };
                 kept = Kept::of(log, tried);
             }
             // If no fault is ever useful, the record of the last one says why.
@@ -87,13 +87,13 @@ pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, reference: &RunLog) ->
         Kept::Log(log) => *log,
         Kept::Faults(faults) => run_with(faults),
     };
-    Aimed { log, probes }
+    Aimed { log, probes: trials }
 }
 
-/// The best probe so far.
+/// The best trial so far.
 enum Kept {
     Log(Box<RunLog>),
-    /// It must be run again: a large log does not fit beside the next probe.
+    /// It must be run again: a large log does not fit beside the next trial.
     Faults(Vec<FaultConfig>),
 }
 
@@ -110,7 +110,7 @@ impl Kept {
 enum Finding {
     /// The run is broken, or may hide a violation.
     Failure,
-    /// All faults struck and count, and the run can be judged.
+    /// All faults were injected and count, and the run can be judged.
     Useful(Vec<AimedFault>),
     Useless,
 }
@@ -123,12 +123,13 @@ fn examine(case: &Comparison, faults: &[FaultConfig], swarm: &Swarm) -> Finding 
         return Finding::Failure;
     }
     let is_judged = is_covered && unproven.is_none();
-    let struck: Option<Vec<AimedFault>> = faults.iter().map(|fault| struck(case, fault)).collect();
-    struck.filter(|_| is_judged).map_or(Finding::Useless, Finding::Useful)
+    let injected: Option<Vec<AimedFault>> =
+        faults.iter().map(|fault| as_injected(case, fault)).collect();
+    injected.filter(|_| is_judged).map_or(Finding::Useless, Finding::Useful)
 }
 
 /// How a fault happened, if the judge takes it into account.
-fn struck(case: &Comparison, fault: &FaultConfig) -> Option<AimedFault> {
+fn as_injected(case: &Comparison, fault: &FaultConfig) -> Option<AimedFault> {
     let run = case.run;
     let plan = &case.run.plan;
     let at = if let FaultAt::Instant(at) = fault.at { at.ns() } else { Nanos::MAX };
@@ -140,7 +141,7 @@ fn struck(case: &Comparison, fault: &FaultConfig) -> Option<AimedFault> {
         PlannedPlace::Links { pairs, .. } => pairs.iter().flat_map(|(a, b)| [*a, *b]).collect(),
     };
     let lasted = facts.hit.at..facts.hit.healed.unwrap_or(run.length_ns);
-    Some(AimedFault { lasted, nodes: Vec::from_iter(nodes) })
+    Some(AimedFault { lasted, nodes: nodes.into_iter().collect() })
 }
 
 fn marks(run: &RunLog) -> Vec<Vec<(Nanos, &'static str)>> {

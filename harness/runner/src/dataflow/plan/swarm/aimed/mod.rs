@@ -1,6 +1,6 @@
-//! Draws the next fault of an aimed schedule from a probe: a run with the faults so far.
+//! Draws the next fault of an aimed schedule from a trial: a run with the faults so far.
 //!
-//! A probe shows which protocol points are reached, also those that exist only during a recovery.
+//! A trial shows which protocol points are reached, also those that exist only during a recovery.
 //! A point is drawn by its name first, so one that is reached once is as likely as one that is
 //! reached in every interval. Most faults follow an earlier one closely, in time and in place: the
 //! states that are rarely tested are those in which the system is still dealing with something.
@@ -31,12 +31,16 @@ const TRIES: u32 = 20;
 const CHANCES: u32 = 4;
 
 /// What a run with the faults so far has shown.
-pub struct Probe {
+pub struct Trial {
     /// The marks of each machine, in order.
     pub marks: Vec<Vec<(Nanos, &'static str)>>,
-    /// The faults, in the order in which they were drawn.
+    /// The faults as they were injected, in the order in which they were drawn.
     pub struck: Vec<AimedFault>,
 }
+
+// Earlier releases exported this name.
+#[doc(hidden)]
+pub use self::Trial as Probe;
 
 /// A fault as it happened.
 pub struct AimedFault {
@@ -101,10 +105,10 @@ impl<'a> Aim<'a> {
         }
     }
 
-    /// Draws a fault to join `before`, which `probe` ran. `None`: no kind has a place.
-    pub fn next(&mut self, before: &[FaultConfig], probe: &Probe) -> Option<FaultConfig> {
-        let reached = self.reached(probe);
-        let opening = self.open(probe.struck.last(), &reached);
+    /// Draws a fault to join `before`, which `trial` ran. `None`: no kind has a place.
+    pub fn next(&mut self, before: &[FaultConfig], trial: &Trial) -> Option<FaultConfig> {
+        let reached = self.reached(trial);
+        let opening = self.open(trial.struck.last(), &reached);
         if let Some(fault) = opening.filter(|fault| self.fits(fault, before)) {
             return Some(fault);
         }
@@ -112,9 +116,9 @@ impl<'a> Aim<'a> {
         (0..TRIES).find_map(|_| {
             // The latest fault is followed most often.
             let followed = if self.one_in(3) {
-                self.pick(&Vec::from_iter(&probe.struck))
+                self.pick(&Vec::from_iter(&trial.struck))
             } else {
-                probe.struck.last()
+                trial.struck.last()
             };
             let masked = followed.filter(|fault| self.is_masked(fault, &reached));
             let fault = match (self.at_pair(&reached, followed, is_last), masked) {
@@ -144,9 +148,9 @@ impl<'a> Aim<'a> {
     }
 
     /// The points at which a fault may begin, by time.
-    fn reached(&self, probe: &Probe) -> Vec<Reached> {
+    fn reached(&self, trial: &Trial) -> Vec<Reached> {
         let mut all = Vec::new();
-        for ((node, marks), listed) in (0..).map(NodeId).zip(&probe.marks).zip(&self.points) {
+        for ((node, marks), listed) in (0..).map(NodeId).zip(&trial.marks).zip(&self.points) {
             let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
             for &(at, point) in marks.iter().filter(|(_, name)| listed.names.contains(name)) {
                 let nth = counts.entry(point).or_default();
