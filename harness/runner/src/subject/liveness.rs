@@ -87,11 +87,11 @@ struct Response {
 impl Response {
     const FULL: Response = Response { accepted: TAIL, delivered: TAIL };
 
-    fn of(seen: &RunResult) -> Response {
-        let probes = seen.sent.len().saturating_sub(TAIL) as u64..seen.sent.len() as u64;
+    fn of(result: &RunResult) -> Response {
+        let probes = result.sent.len().saturating_sub(TAIL) as u64..result.sent.len() as u64;
         Response {
-            accepted: probes.clone().filter(|probe| seen.accepted(*probe)).count(),
-            delivered: seen.inputs_with_output().range(probes).count(),
+            accepted: probes.clone().filter(|probe| result.accepted(*probe)).count(),
+            delivered: result.inputs_with_output().range(probes).count(),
         }
     }
 }
@@ -100,25 +100,25 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &RunResult, healed: Nanos) ->
     let end = plan.inputs.last().map_or(healed, |input| input.due.max(healed));
     // Most services are back soon, and a short run shows it.
     let soon = HostsPlan { default_drain: false, ..with_probes(plan, run, end + SECOND) };
-    if hosts.run(&soon).is_ok_and(|seen| Response::of(&seen) == Response::FULL) {
+    if hosts.run(&soon).is_ok_and(|result| Response::of(&result) == Response::FULL) {
         return AfterHealing::Served;
     }
     let at = end.saturating_add(AfterHealing::AMPLE_NS.max(plan.quiet_ns));
     let late = with_probes(plan, run, at);
-    let seen = match hosts.run(&late) {
-        Ok(seen) => seen,
+    let result = match hosts.run(&late) {
+        Ok(result) => result,
         Err(why) => return AfterHealing::NotSeen(format!("probing after healing failed: {why}")),
     };
-    let response = Response::of(&seen);
+    let response = Response::of(&result);
     if response == Response::FULL {
         return AfterHealing::Served;
     }
     // A filter, or a sink that reads only once, drops probes without a fault too.
     let control = hosts.run(&HostsPlan { faults: Vec::new(), ..late });
-    let control = control.map_or(Response::default(), |seen| Response::of(&seen));
-    let rejection = seen.rejection_from(plan.inputs.len()).map_or("no answer", |(_, why)| why);
+    let control = control.map_or(Response::default(), |result| Response::of(&result));
+    let rejection = result.rejection_from(plan.inputs.len()).map_or("no answer", |(_, why)| why);
     let first_rejected =
-        seen.sent.iter().skip(plan.inputs.len()).find(|sent| sent.rejection().is_some());
+        result.sent.iter().skip(plan.inputs.len()).find(|sent| sent.rejection().is_some());
     let when =
         format!("the faults healed at {}, and new inputs at {}", seconds(healed), seconds(at));
     let Response { accepted, delivered } = response;
@@ -138,11 +138,11 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &RunResult, healed: Nanos) ->
         AfterHealing::NotSeen(format!(
             "{when} were not sent, because {rejection}; let it reconnect"
         ))
-    } else if let Some(why) = &seen.impossible {
+    } else if let Some(why) = &result.impossible {
         AfterHealing::NotSeen(why.clone())
     } else if accepted == 0 {
         AfterHealing::Never(format!("{NEVER}: {when} were rejected ({})", client_error(rejection)))
-    } else if seen.pending.is_some() {
+    } else if result.pending.is_some() {
         AfterHealing::NotSeen(format!("{when} were still pending; raise `drain_within`"))
     } else if delivered == 0 && control == Response::FULL {
         AfterHealing::Never(format!("{NEVER}: {when} were accepted and had no output"))

@@ -172,15 +172,15 @@ impl ServiceSubject<'_> {
         let hosts = &self.case.config.service.hosts;
         let capabilities = hosts.capabilities();
         // If runs are deterministic, this one reference run stands for those to come.
-        let seen = reference.as_ref().map_err(RunError::clone)?;
-        if seen.impossible.is_some() && capabilities.deterministic {
+        let result = reference.as_ref().map_err(RunError::clone)?;
+        if result.impossible.is_some() && capabilities.deterministic {
             // Each run is inconclusive, and says why.
             return Ok(());
         }
-        if seen.outputs.is_empty() && seen.pending.is_none() && capabilities.deterministic {
-            return Err(silence(seen).into());
+        if result.outputs.is_empty() && result.pending.is_none() && capabilities.deterministic {
+            return Err(silence(result).into());
         }
-        if let Some(why) = self.misplaced(seen) {
+        if let Some(why) = self.misplaced(result) {
             return Err(why.into());
         }
         let plan = self.plan(id, reference);

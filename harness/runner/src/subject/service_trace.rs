@@ -17,10 +17,10 @@ pub fn trace(plan: &HostsPlan, run: &RunResult, instants: &Range<Nanos>) -> Stri
 
 fn faults(plan: &HostsPlan, run: &RunResult) -> Vec<(Nanos, String)> {
     let mut events = Vec::new();
-    for (fault, struck) in plan.faults.iter().zip(&run.faults) {
-        let Some(at) = struck.at else { continue };
-        let name = format!("{} of {}", fault.settings.entry().name, struck.place);
-        events.extend([(at, format!("{name} begins")), (struck.until, format!("{name} ends"))]);
+    for (fault, injected) in plan.faults.iter().zip(&run.faults) {
+        let Some(at) = injected.at else { continue };
+        let name = format!("{} of {}", fault.settings.entry().name, injected.place);
+        events.extend([(at, format!("{name} begins")), (injected.until, format!("{name} ends"))]);
     }
     events
 }

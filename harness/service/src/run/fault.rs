@@ -316,7 +316,7 @@ impl Fault {
         }
     }
 
-    pub fn struck(&self, hosts: &[String]) -> InjectedFault {
+    pub fn as_injected(&self, hosts: &[String]) -> InjectedFault {
         let names = |side: &[usize]| side.iter().map(|host| hosts[*host].clone()).collect();
         let link = |from: Vec<String>, to: Vec<String>, both_ways: bool| {
             let arrow = if both_ways { "<->" } else { "->" };

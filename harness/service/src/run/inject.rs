@@ -126,7 +126,7 @@ impl World<'_> {
     /// All faults as they were injected, with their effects.
     pub(super) fn injected_faults(&mut self) -> Vec<InjectedFault> {
         (0..self.faults.len()).for_each(|fault| self.collect_effects(fault));
-        self.faults.iter().map(|fault| fault.struck(&self.names)).collect()
+        self.faults.iter().map(|fault| fault.as_injected(&self.names)).collect()
     }
 
     fn begin(&mut self, number: usize) {

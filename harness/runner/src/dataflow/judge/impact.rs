@@ -13,7 +13,7 @@ use aftermath_record::words;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::{Nanos, NodeId};
 
-/// A fault that struck.
+/// A fault that was injected.
 pub struct FaultFacts<'a> {
     /// The machine that it hit. For a fault on links, one machine stands for their ends.
     pub node: NodeId,
@@ -21,7 +21,7 @@ pub struct FaultFacts<'a> {
     pub kind: FaultKind,
     /// Its effects, for people.
     pub effects: Vec<String>,
-    /// Whether it struck after the last output and touched no item of the dataflow.
+    /// Whether it began after the last output and touched no item of the dataflow.
     pub is_too_late: bool,
 }
 
@@ -38,7 +38,7 @@ impl FaultFacts<'_> {
     }
 }
 
-/// The facts of all faults that struck, by start.
+/// The facts of all faults that were injected, by start.
 pub fn fault_facts(run: &RunLog) -> Vec<FaultFacts<'_>> {
     let mut facts = Vec::new();
     for (node, hit) in run.hits() {
@@ -164,7 +164,7 @@ pub fn idle(run: &RunLog, faults: &[FaultFacts]) -> Option<String> {
     }))
 }
 
-/// The faults that never struck, because no machine reached the point that they waited for.
+/// The faults that were never injected, because no machine reached the point that they waited for.
 pub fn unreached(run: &RunLog) -> Vec<Unreached> {
     let systems = &run.plan.systems;
     let place = |place: &PlannedPlace| match place {

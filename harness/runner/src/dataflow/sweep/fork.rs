@@ -147,7 +147,7 @@ impl SweepContext {
             let ended = world.step();
             let now = world.now();
             if std::mem::take(&mut first) {
-                if self.struck(&world) < failures {
+                if self.injected_failures(&world) < failures {
                     return Forked { verdict: None, early: false, until: now, steps: Vec::new() };
                 }
                 quiet = quiet_from(&world);
@@ -196,7 +196,7 @@ impl SweepContext {
     }
 
     /// How many failures have hit.
-    fn struck(&self, world: &EventWorld) -> usize {
+    fn injected_failures(&self, world: &EventWorld) -> usize {
         let hits = world.machines().iter().flat_map(|machine| &machine.log.hits);
         // A failure on links consists of several faults. All machines note their start.
         let begun = world.machines()[0].log.begun.keys();

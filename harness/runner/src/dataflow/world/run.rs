@@ -197,10 +197,10 @@ impl RunLog {
     /// The faults that never began, because no machine reached the point for which they waited.
     pub fn unreached(&self) -> Vec<usize> {
         let hits = self.hits();
-        let struck = |number: usize| hits.iter().any(|(_, hit)| hit.fault == number);
+        let was_injected = |number: usize| hits.iter().any(|(_, hit)| hit.fault == number);
         let faults = self.plan.faults.iter().enumerate();
         let waited = faults.filter(|(_, fault)| fault.trigger.is_some() && !fault.is_armed_later());
-        waited.map(|(number, _)| number).filter(|number| !struck(*number)).collect()
+        waited.map(|(number, _)| number).filter(|number| !was_injected(*number)).collect()
     }
 
     /// How often coordinators restarted their regions; `None`: there is no coordinator.

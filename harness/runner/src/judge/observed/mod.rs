@@ -184,7 +184,7 @@ fn findings(
     claim: Option<Guarantee>,
 ) -> (Findings, Vec<Witness>) {
     let is_wrong = counts.wrong + counts.unexpected > 0;
-    let seen = Guarantee {
+    let observed = Guarantee {
         gap: counts.lost > 0,
         duplicates: counts.duplicates > 0,
         value: if is_wrong { ValueClass::Diverges } else { ValueClass::Same },
@@ -195,7 +195,7 @@ fn findings(
     let mut broken_claims = Vec::new();
     let mut claimed = Claimed::NotCovered("no guarantee was claimed".to_string());
     if let Some(claim) = claim {
-        (broken_claims, witnesses) = broken_properties(&claim, &seen, counts, witnesses);
+        (broken_claims, witnesses) = broken_properties(&claim, &observed, counts, witnesses);
         claimed = Claimed::Guarantee(claim);
     }
     witnesses.truncate(10);
@@ -207,7 +207,7 @@ fn findings(
         unfinished: None,
         evidence: Evidence::of_stream(counts),
         claimed,
-        observed: seen,
+        observed,
     };
     (findings, witnesses)
 }

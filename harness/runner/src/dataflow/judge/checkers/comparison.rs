@@ -22,7 +22,7 @@ pub struct Comparison<'a> {
     pub reference: &'a RunLog,
     pub reference_facts: &'a ReferenceFacts,
     pub ledger: Ledger<'a>,
-    /// The faults that struck, by start.
+    /// The faults that were injected, by start.
     pub faults: Vec<FaultFacts<'a>>,
     /// Each loss of a leader, by time.
     pub failovers: Vec<Failover>,
@@ -117,7 +117,7 @@ impl<'a> Comparison<'a> {
     /// The fault with this number in the schedule.
     ///
     /// # Panics
-    /// If it never struck.
+    /// If it was never injected.
     pub fn fault(&self, number: usize) -> &FaultFacts<'a> {
         let fault = self.faults.iter().find(|fault| fault.hit.fault == number);
         fault.expect("the fault was injected")

@@ -104,7 +104,7 @@ pub struct RunVerdict {
     pub findings: Findings,
     pub counts: Counts,
     pub witnesses: Vec<Witness>,
-    /// Faults that never struck, because no machine reached their point.
+    /// Faults that were never injected, because no machine reached their point.
     pub unreached: Vec<Unreached>,
     /// Largest retained memory while a pair was incomplete.
     pub retained_unpaired: u64,

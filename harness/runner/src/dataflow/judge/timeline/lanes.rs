@@ -1,4 +1,4 @@
-//! The machines of a diagram: the struck one and its replicas, their neighbours, and the sink.
+//! The machines of a diagram: the target of the fault, its replicas and neighbours, and the sink.
 
 use super::Scene;
 use crate::dataflow::plan::reach;
@@ -73,12 +73,12 @@ pub fn lane(scene: &Scene, lanes: &[NodeId], node: NodeId) -> Lane {
     let systems = &scene.run().plan.systems;
     let operator = systems.operator_of(node);
     let instance = systems.node(node).instance;
-    let struck = systems.node(scene.fault.node).instance;
-    let own = lanes.iter().filter(|other| systems.node(**other).instance == struck);
+    let target = systems.node(scene.fault.node).instance;
+    let own = lanes.iter().filter(|other| systems.node(**other).instance == target);
     let part = match &operator.role {
         OperatorRole::Source | OperatorRole::Sink => "",
         OperatorRole::Coordinator => "coordinator",
-        OperatorRole::Task(_) if instance == struck => {
+        OperatorRole::Task(_) if instance == target => {
             if own.clone().next() == Some(&node) {
                 "first machine"
             } else {
@@ -86,7 +86,7 @@ pub fn lane(scene: &Scene, lanes: &[NodeId], node: NodeId) -> Lane {
             }
         }
         OperatorRole::Task(_) => {
-            let first = lanes.iter().position(|other| systems.node(*other).instance == struck);
+            let first = lanes.iter().position(|other| systems.node(*other).instance == target);
             let place = lanes.iter().position(|other| *other == node);
             if place < first { "upstream" } else { "downstream" }
         }
@@ -96,7 +96,7 @@ pub fn lane(scene: &Scene, lanes: &[NodeId], node: NodeId) -> Lane {
         if several { format!("/{}", systems.instance(instance).index) } else { String::new() };
     let down = down(scene, node);
     let leads = match operator.role {
-        OperatorRole::Task(_) if instance == struck => leads(scene, node, &down),
+        OperatorRole::Task(_) if instance == target => leads(scene, node, &down),
         _ => Vec::new(),
     };
     let spans = |list: Vec<(Nanos, Nanos)>| -> Vec<(Micros, Micros)> {

@@ -13,7 +13,7 @@ const LINES: u64 = 70;
 const WRONG_MAX: u64 = 80;
 
 /// An item that was sent to a machine.
-struct Seen<'a> {
+struct SentItem<'a> {
     fate: Fate,
     passage: &'a Passage,
     /// When a transactional sink committed it, ns.
@@ -23,7 +23,7 @@ struct Seen<'a> {
 pub fn messages(scene: &Scene, lanes: &[NodeId]) -> Vec<Messages> {
     let mut groups: BTreeMap<(usize, usize, Fate), Vec<&Passage>> = BTreeMap::new();
     let mut commits: BTreeMap<(usize, usize, Fate), Nanos> = BTreeMap::new();
-    for (to, Seen { fate, passage, committed }) in fates(scene, lanes) {
+    for (to, SentItem { fate, passage, committed }) in fates(scene, lanes) {
         if let Some(from) = lanes.iter().position(|node| *node == passage.from) {
             if let Some(at) = committed {
                 commits.entry((from, to, fate)).or_insert(at);
@@ -50,7 +50,7 @@ pub fn messages(scene: &Scene, lanes: &[NodeId]) -> Vec<Messages> {
 }
 
 /// The fate of each item that was sent to a machine of the diagram, with the receiver's lane.
-fn fates<'a>(scene: &'a Scene, lanes: &[NodeId]) -> Vec<(usize, Seen<'a>)> {
+fn fates<'a>(scene: &'a Scene, lanes: &[NodeId]) -> Vec<(usize, SentItem<'a>)> {
     let systems = &scene.run().plan.systems;
     let wrong = scene.case.ledger.wrong().map(|output| (output.semantic, output.at));
     let wrong: BTreeSet<(SemanticId, u64)> = wrong.collect();
@@ -58,7 +58,7 @@ fn fates<'a>(scene: &'a Scene, lanes: &[NodeId]) -> Vec<(usize, Seen<'a>)> {
     let mut fates = Vec::new();
     for (lane, node) in lanes.iter().enumerate() {
         match committed_fates(scene, *node, &wrong) {
-            Some(all) => fates.extend(all.into_iter().map(|seen| (lane, seen))),
+            Some(all) => fates.extend(all.into_iter().map(|item| (lane, item))),
             None => passages.extend(scene.arrived(*node).iter().map(|passage| (lane, passage))),
         }
     }
@@ -83,7 +83,7 @@ fn fates<'a>(scene: &'a Scene, lanes: &[NodeId]) -> Vec<(usize, Seen<'a>)> {
         } else {
             Fate::Normal
         };
-        fates.push((lane, Seen { fate, passage, committed: None }));
+        fates.push((lane, SentItem { fate, passage, committed: None }));
     }
     fates
 }
@@ -126,7 +126,7 @@ fn committed_fates<'a>(
     scene: &'a Scene,
     sink: NodeId,
     wrong: &BTreeSet<(SemanticId, u64)>,
-) -> Option<Vec<Seen<'a>>> {
+) -> Option<Vec<SentItem<'a>>> {
     let mut committed = scene.committed(sink)?;
     let normal = &scene.case.reference_facts.normal_lag;
     let mut fates = Vec::new();
@@ -143,7 +143,7 @@ fn committed_fates<'a>(
             }
             _ => Fate::Normal,
         };
-        fates.push(Seen { fate, passage, committed: copy.map(|copy| copy.at) });
+        fates.push(SentItem { fate, passage, committed: copy.map(|copy| copy.at) });
     }
     fates.reverse();
     Some(fates)

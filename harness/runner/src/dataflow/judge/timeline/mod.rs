@@ -168,14 +168,14 @@ fn phases(scene: &Scene) -> Vec<Phase> {
     parts.filter(|(_, micros)| *micros > 0).map(phase).collect()
 }
 
-/// The operators and edges of a plan, and which operators the faults struck.
+/// The operators and edges of a plan, and which operators the faults hit.
 pub fn dataflow(systems: &Plan, faults: &[FaultFacts]) -> Dataflow {
     let is_shown = |role: &OperatorRole| !matches!(role, OperatorRole::Coordinator);
     let shown =
         systems.operators.iter().enumerate().filter(|(_, operator)| is_shown(&operator.role));
     let places: BTreeMap<usize, usize> =
         shown.clone().enumerate().map(|(place, (index, _))| (index, place)).collect();
-    let struck = |index: usize| {
+    let is_hit = |index: usize| {
         faults.iter().filter(|fault| fault.counts()).any(|fault| {
             systems.instance(systems.node(fault.node).instance).operator.index() == index
         })
@@ -183,7 +183,7 @@ pub fn dataflow(systems: &Plan, faults: &[FaultFacts]) -> Dataflow {
     let operator = |(index, planned): (usize, &aftermath_systems::plan::OperatorPlan)| Operator {
         name: planned.name.clone(),
         spares: systems.instance(planned.instances[0]).replicas.len() as u16 - 1,
-        struck: struck(index),
+        struck: is_hit(index),
     };
     let edge = |edge: &aftermath_systems::plan::EdgePlan| {
         Some((*places.get(&edge.from.index())?, *places.get(&edge.to.index())?))

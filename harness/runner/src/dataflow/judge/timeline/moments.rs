@@ -18,11 +18,11 @@ pub fn moments(scene: &Scene, lanes: &[NodeId]) -> Vec<Moment> {
         let what = What::Fault(noun.strip_prefix("a ").unwrap_or(noun).to_string());
         list.extend(moment(scene, lanes, fault.hit.at, fault.node, what));
     }
-    let struck = scene.fault;
+    let injected = scene.fault;
     let systems = &scene.run().plan.systems;
     for node in lanes {
         let log = &scene.run().nodes[node.index()].log;
-        let in_recovery = |at: &Nanos| *at > struck.hit.at && scene.has(*at);
+        let in_recovery = |at: &Nanos| *at > injected.hit.at && scene.has(*at);
         let suspicions = log.marks.iter().filter(|mark| mark.name == "suspected");
         if let Some(at) = suspicions.map(|mark| mark.at).find(in_recovery) {
             missing_heartbeats(scene, lanes, *node, at, &mut list);
@@ -38,8 +38,8 @@ pub fn moments(scene: &Scene, lanes: &[NodeId]) -> Vec<Moment> {
         }
         let led_from = lanes::led_from(scene, *node);
         for at in log.activations.iter().copied().filter(in_recovery) {
-            let replaces = systems.node(*node).instance == systems.node(struck.node).instance
-                && !(struck.kind.kills() && *node == struck.node);
+            let replaces = systems.node(*node).instance == systems.node(injected.node).instance
+                && !(injected.kind.kills() && *node == injected.node);
             let takes_over = replaces && led_from.contains(&at);
             let what = if takes_over { What::TakesOver } else { What::Restarts };
             list.extend(moment(scene, lanes, at, *node, what));
@@ -78,7 +78,7 @@ fn state_moment(scene: &Scene, lanes: &[NodeId]) -> Option<Moment> {
     Some(Moment { to, ..sent })
 }
 
-/// The last state of the struck operator that was sent or saved before the fault, and the machine
+/// The last state of the failed operator that was sent or saved before the fault, and the machine
 /// that sent it. A standby saves a state that it is sent; the sending matters more.
 pub fn last_state<'a>(run: &'a RunLog, fault: &FaultFacts) -> Option<(NodeId, &'a SentState)> {
     let own = run.plan.systems.node(fault.node).instance;

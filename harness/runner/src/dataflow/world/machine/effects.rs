@@ -97,8 +97,8 @@ impl Machine {
                 }
                 let outputs = self.outside.change(writer, &step, now).into_iter();
                 if !systems.settings.reads_uncommitted {
-                    let seen = outputs.map(|output| committed(output, now, origin.lineage));
-                    self.log.deliveries.extend(seen);
+                    let visible = outputs.map(|output| committed(output, now, origin.lineage));
+                    self.log.deliveries.extend(visible);
                 }
             }
             Effect::Mark(name) => {
