@@ -1,7 +1,14 @@
 //! What each backend can do. Rejections of faults, commands and scenario keys follow from these
 //! declarations, and so do the support tables in docs/faults.md.
+//!
+//! A backend that accepted a fault and then ignored it would test nothing. So the `*_limit`
+//! functions list every effect that they accept, and a new effect does not compile until each
+//! backend has accepted or rejected it.
 
-use crate::faults::{self, Effect, FaultEntry, FaultSettings, Left, LinkEffect, StorageEffect};
+use crate::faults::{
+    self, ClockEffect, ClusterEffect, Effect, FaultEntry, FaultSettings, Left, LinkEffect,
+    StorageEffect,
+};
 
 /// What a backend can do. To declare your own, copy one of the constants and change its fields.
 #[derive(Clone, Copy, Debug)]
@@ -353,19 +360,14 @@ impl From<FaultLimit> for Obstacle {
 
 const HEARTBEATS_ARE_OPAQUE: &str = "a packet does not show whether it is a heartbeat";
 
-/// The faults that only services or clusters have.
-fn needs_hosts(effect: Effect) -> Option<FaultLimit> {
-    let why = match effect {
-        Effect::Terminate { .. } => "only services and the nodes of a cluster get SIGTERM",
-        Effect::Clock(_) => "only services and the nodes of a cluster have clocks of their own",
-        Effect::Command => "only the nodes of a cluster run scripts",
-        Effect::Cluster(_) => "only real clusters have this fault",
-        _ => return needs_page_cache(effect),
-    };
-    Some(FaultLimit::Kind { why })
-}
+const NO_SIGTERM: FaultLimit =
+    FaultLimit::Kind { why: "only services and the nodes of a cluster get SIGTERM" };
+const NO_CLOCKS: FaultLimit =
+    FaultLimit::Kind { why: "only services and the nodes of a cluster have clocks of their own" };
+const NO_SCRIPTS: FaultLimit = FaultLimit::Kind { why: "only the nodes of a cluster run scripts" };
+const NO_CLUSTER: FaultLimit = FaultLimit::Kind { why: "only real clusters have this fault" };
 
-/// The options that only the disk of a service has.
+/// Rejects the options that only the disk of a service has.
 fn needs_page_cache(effect: Effect) -> Option<FaultLimit> {
     let (key, usage, hint) = match effect {
         Effect::Crash { leaves: Left::SizeOrData, .. } => {
@@ -393,20 +395,70 @@ fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
                 hint: "remove `port`: it applies only to services",
             })
         }
-        _ => needs_hosts(effect),
+        Effect::Terminate { .. } => Some(NO_SIGTERM),
+        Effect::Clock(_) => Some(NO_CLOCKS),
+        Effect::Command => Some(NO_SCRIPTS),
+        Effect::Cluster(_) => Some(NO_CLUSTER),
+        Effect::Crash { .. } | Effect::Storage(StorageEffect::FailMidway { .. }) => {
+            needs_page_cache(effect)
+        }
+        Effect::Pause { .. }
+        | Effect::SlowServices { .. }
+        | Effect::Link(
+            LinkEffect::Cut
+            | LinkEffect::Hold
+            | LinkEffect::Slow { .. }
+            | LinkEffect::Lose { .. }
+            | LinkEffect::LoseHeartbeats { port: None, .. }
+            | LinkEffect::Copy { .. }
+            | LinkEffect::Delay { .. }
+            | LinkEffect::Again { .. }
+            | LinkEffect::Reset { .. },
+        )
+        | Effect::Storage(
+            StorageEffect::Slow { .. }
+            | StorageEffect::Refuse { .. }
+            | StorageEffect::Lose { .. }
+            | StorageEffect::Tear,
+        ) => None,
     }
 }
 
 fn service_limit(effect: Effect) -> Option<FaultLimit> {
     match effect {
-        Effect::Terminate { .. } | Effect::Clock(_) | Effect::Crash { .. } | Effect::Storage(_) => {
-            None
+        Effect::Command => Some(NO_SCRIPTS),
+        Effect::Cluster(_) => Some(NO_CLUSTER),
+        Effect::Pause { .. } | Effect::Link(LinkEffect::LoseHeartbeats { .. }) => {
+            process_limit(effect)
         }
-        _ => process_limit(effect),
+        Effect::Crash { .. }
+        | Effect::Terminate { .. }
+        | Effect::SlowServices { .. }
+        | Effect::Link(
+            LinkEffect::Cut
+            | LinkEffect::Hold
+            | LinkEffect::Slow { .. }
+            | LinkEffect::Lose { .. }
+            | LinkEffect::Copy { .. }
+            | LinkEffect::Delay { .. }
+            | LinkEffect::Again { .. }
+            | LinkEffect::Reset { .. },
+        )
+        | Effect::Storage(
+            StorageEffect::Slow { .. }
+            | StorageEffect::Refuse { .. }
+            | StorageEffect::Lose { .. }
+            | StorageEffect::Tear
+            | StorageEffect::FailMidway { .. },
+        )
+        | Effect::Clock(
+            ClockEffect::Offset { .. } | ClockEffect::Jump { .. } | ClockEffect::Drift { .. },
+        ) => None,
     }
 }
 
-/// The limits of every backend whose processes the harness cannot look into.
+/// The limits of every backend whose processes the harness cannot look into. The simulated queue
+/// and the backends of users get what this accepts.
 fn process_limit(effect: Effect) -> Option<FaultLimit> {
     match effect {
         Effect::Link(LinkEffect::LoseHeartbeats { port: None, .. }) => Some(FaultLimit::Setting {
@@ -422,7 +474,32 @@ fn process_limit(effect: Effect) -> Option<FaultLimit> {
             why: "a process decides for itself when it reads its connections",
             hint: "remove `reads_late`",
         }),
-        _ => needs_hosts(effect),
+        Effect::Terminate { .. } => Some(NO_SIGTERM),
+        Effect::Clock(_) => Some(NO_CLOCKS),
+        Effect::Command => Some(NO_SCRIPTS),
+        Effect::Cluster(_) => Some(NO_CLUSTER),
+        Effect::Crash { .. } | Effect::Storage(StorageEffect::FailMidway { .. }) => {
+            needs_page_cache(effect)
+        }
+        Effect::Pause { reads_late_ns: 0 }
+        | Effect::SlowServices { .. }
+        | Effect::Link(
+            LinkEffect::Cut
+            | LinkEffect::Hold
+            | LinkEffect::Slow { .. }
+            | LinkEffect::Lose { .. }
+            | LinkEffect::LoseHeartbeats { port: Some(_), .. }
+            | LinkEffect::Copy { .. }
+            | LinkEffect::Delay { .. }
+            | LinkEffect::Again { .. }
+            | LinkEffect::Reset { .. },
+        )
+        | Effect::Storage(
+            StorageEffect::Slow { .. }
+            | StorageEffect::Refuse { .. }
+            | StorageEffect::Lose { .. }
+            | StorageEffect::Tear,
+        ) => None,
     }
 }
 
@@ -490,9 +567,23 @@ fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
         Effect::Crash { .. }
         | Effect::Terminate { .. }
         | Effect::Command
-        | Effect::Storage(_)
-        | Effect::Clock(_)
-        | Effect::Cluster(_)
+        | Effect::Storage(
+            StorageEffect::Slow { .. }
+            | StorageEffect::Refuse { .. }
+            | StorageEffect::FailMidway { .. }
+            | StorageEffect::Tear,
+        )
+        | Effect::Clock(
+            ClockEffect::Offset { .. } | ClockEffect::Jump { .. } | ClockEffect::Drift { .. },
+        )
+        | Effect::Cluster(
+            ClusterEffect::Full
+            | ClusterEffect::Corrupt { .. }
+            | ClusterEffect::Truncate { .. }
+            | ClusterEffect::Bridge
+            | ClusterEffect::Ring
+            | ClusterEffect::LateStart,
+        )
         | Effect::Link(LinkEffect::Cut | LinkEffect::Slow { .. } | LinkEffect::Lose { .. }) => {
             return needs_page_cache(effect);
         }
