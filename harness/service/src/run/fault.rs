@@ -91,8 +91,8 @@ impl Fault {
                 resolve(&fault.place, targets)
             }
         };
-        if let (Some(Hit::Host(host)), Effect::Crash { .. } | Effect::Terminate { .. }) =
-            (&place, effect)
+        if let Some(Hit::Host(host)) = &place
+            && kills(effect)
         {
             let machine = &targets.machines[*host];
             let job = match machine.role {
@@ -258,8 +258,7 @@ impl Fault {
 
     /// Whether it keeps this host from restarting.
     pub fn keeps_down(&self, host: usize) -> bool {
-        let kills = matches!(self.effect, Effect::Crash { .. } | Effect::Terminate { .. });
-        kills && self.is_on() && self.host() == Some(host)
+        kills(self.effect) && self.is_on() && self.host() == Some(host)
     }
 
     /// Whether it keeps the process of this host from running in this ms.
@@ -267,7 +266,13 @@ impl Fault {
         let stops = match self.effect {
             Effect::Pause { .. } => true,
             Effect::SlowServices { times } => !now.is_multiple_of(times),
-            _ => false,
+            Effect::Crash { .. }
+            | Effect::Link(_)
+            | Effect::Storage(_)
+            | Effect::Terminate { .. }
+            | Effect::Command
+            | Effect::Clock(_)
+            | Effect::Cluster(_) => false,
         };
         stops && self.is_on() && self.host() == Some(host)
     }
@@ -347,6 +352,20 @@ impl Fault {
             place,
             effects: self.effects.iter().map(told).collect(),
         }
+    }
+}
+
+/// Whether an effect ends the process of its host.
+fn kills(effect: Effect) -> bool {
+    match effect {
+        Effect::Crash { .. } | Effect::Terminate { .. } => true,
+        Effect::Pause { .. }
+        | Effect::SlowServices { .. }
+        | Effect::Link(_)
+        | Effect::Storage(_)
+        | Effect::Command
+        | Effect::Clock(_)
+        | Effect::Cluster(_) => false,
     }
 }
 

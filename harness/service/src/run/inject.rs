@@ -1,4 +1,7 @@
 //! The beginning and the end of faults.
+//!
+//! `begin`, `end` and `collect_effects` list every effect, so that a new one does not compile until
+//! it is injected, healed and reported.
 
 use super::World;
 use super::fault::Fault;
@@ -12,6 +15,8 @@ use aftermath_core::faults::{Effect, LinkEffect, StorageEffect};
 use aftermath_core::hosts::InjectedFault;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+const REJECTED: &str = "`Fault::new` rejects this fault, or this target for it";
 
 /// Whether a fault is sure to begin or to end, so that the run has to wait for it.
 pub(super) fn awaited(faults: &[Fault]) -> bool {
@@ -148,7 +153,15 @@ impl World<'_> {
             (Effect::Storage(effect @ StorageEffect::FailMidway { .. }), Some(host)) => {
                 self.arm(number, host, effect);
             }
-            (Effect::Storage(effect), Some(host)) => self.machines[host].disk.begin(number, effect),
+            (
+                Effect::Storage(
+                    effect @ (StorageEffect::Slow { .. }
+                    | StorageEffect::Refuse { .. }
+                    | StorageEffect::Lose { .. }
+                    | StorageEffect::Tear),
+                ),
+                Some(host),
+            ) => self.machines[host].disk.begin(number, effect),
             (Effect::Link(LinkEffect::Cut | LinkEffect::Hold), _) => {
                 self.wire.cut(self.now, number, &mut self.faults);
             }
@@ -162,7 +175,21 @@ impl World<'_> {
             {
                 self.log.lock().again = Some(Again { millionths, within_ns, inputs: 0 });
             }
-            _ => {}
+            // These need no preparation: the world asks `Fault::stops` before each turn of a host,
+            // and the wire asks `Fault::on_link` about each packet.
+            (Effect::SlowServices { .. }, Some(_)) => {}
+            (
+                Effect::Link(
+                    LinkEffect::Slow { .. }
+                    | LinkEffect::Lose { .. }
+                    | LinkEffect::LoseHeartbeats { .. }
+                    | LinkEffect::Copy { .. }
+                    | LinkEffect::Delay { .. }
+                    | LinkEffect::Again { .. },
+                ),
+                _,
+            ) => {}
+            (Effect::Command | Effect::Cluster(_), _) | (_, None) => unreachable!("{REJECTED}"),
         }
     }
 
@@ -174,18 +201,32 @@ impl World<'_> {
             self.repaired_at = self.now + PROBE_AFTER;
         }
         match (self.faults[number].effect, self.faults[number].host()) {
-            (Effect::Crash { .. } | Effect::Terminate { .. }, Some(host))
-                if !self.faults.iter().any(|fault| fault.keeps_down(host)) =>
-            {
-                self.machines[host].restart_at = Some(self.now);
+            (Effect::Crash { .. } | Effect::Terminate { .. }, Some(host)) => {
+                if !self.faults.iter().any(|fault| fault.keeps_down(host)) {
+                    self.machines[host].restart_at = Some(self.now);
+                }
             }
             (Effect::Clock(_), Some(host)) => {
                 self.machines[host].change_clock(self.time(), |clock, at| clock.end(number, at));
             }
             (Effect::Storage(_), Some(host)) => self.machines[host].disk.end(number),
             (Effect::Link(LinkEffect::Again { .. }), _) => self.log.lock().again = None,
-            (Effect::Link(_), _) => self.wire.release(self.now, number, &mut self.faults),
-            _ => {}
+            (
+                Effect::Link(
+                    LinkEffect::Cut
+                    | LinkEffect::Hold
+                    | LinkEffect::Slow { .. }
+                    | LinkEffect::Lose { .. }
+                    | LinkEffect::LoseHeartbeats { .. }
+                    | LinkEffect::Copy { .. }
+                    | LinkEffect::Delay { .. }
+                    | LinkEffect::Reset { .. },
+                ),
+                _,
+            ) => self.wire.release(self.now, number, &mut self.faults),
+            // The host runs again as soon as `Fault::stops` no longer holds it.
+            (Effect::Pause { .. } | Effect::SlowServices { .. }, Some(_)) => {}
+            (Effect::Command | Effect::Cluster(_), _) | (_, None) => unreachable!("{REJECTED}"),
         }
     }
 
@@ -225,7 +266,18 @@ impl World<'_> {
                 let again = self.log.lock().again.take();
                 fault.had("inputs redelivered", again.map_or(0, |again| again.inputs));
             }
-            _ => {}
+            // These note their effects as they happen.
+            (
+                Effect::Crash { .. }
+                | Effect::Terminate { .. }
+                | Effect::Pause { .. }
+                | Effect::SlowServices { .. }
+                | Effect::Link(_),
+                _,
+            ) => {}
+            // The fault waited for a host that no mark ever named.
+            (Effect::Storage(_) | Effect::Clock(_), None) => {}
+            (Effect::Command | Effect::Cluster(_), _) => unreachable!("{REJECTED}"),
         }
     }
 }
