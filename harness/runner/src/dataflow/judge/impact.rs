@@ -7,7 +7,7 @@
 use crate::dataflow::plan::{PlannedFault, PlannedPlace};
 use crate::dataflow::world::machine::FaultHit;
 use crate::dataflow::world::run::RunLog;
-use aftermath_core::faults::Effect;
+use aftermath_core::faults::{Effect, LinkEffect, StorageEffect};
 use aftermath_record::record::{Rate, Unreached};
 use aftermath_record::words;
 use aftermath_systems::claim::FaultKind;
@@ -49,29 +49,32 @@ pub fn fault_facts(run: &RunLog) -> Vec<FaultFacts<'_>> {
     facts
 }
 
+/// What a fault did, for people; nothing if it had no effect.
+///
+/// This goes by the fault's effect, because a new fault borrows the `FaultKind` of an older one.
 fn effects(run: &RunLog, hit: &FaultHit, kind: FaultKind) -> Vec<String> {
     // A storage device also fails while its process is down, and a process that comes back during
     // the fault is slow, too.
     if hit.already_down && !kind.is_of_storage() && kind != FaultKind::SlowNode {
         return Vec::new();
     }
-    let words = match kind {
-        FaultKind::ProcessCrash => killed(hit),
-        FaultKind::MachineLoss | FaultKind::PowerLoss => {
+    let words = match run.plan.faults[hit.fault].effect {
+        Effect::Crash { .. } if kind == FaultKind::ProcessCrash => killed(hit),
+        Effect::Crash { .. } => {
             let unsent = hit.unsent.then(|| "unsent tuples lost".to_string());
             killed(hit).into_iter().chain([unsent]).collect()
         }
-        FaultKind::Pause => vec![
+        Effect::Pause { .. } => vec![
             hit.was_primary.then(|| "paused the active replica".to_string()),
             hit.delayed_start.then(|| "delayed the start of the process".to_string()),
             some(hit.waited, "event", "waited"),
         ],
-        FaultKind::SlowNode => vec![some(hit.stretched, "processing step", "slowed")],
-        FaultKind::StorageSlow => vec![some(hit.saves.delayed, "save", "slowed")],
-        FaultKind::StorageRefuse => vec![some(hit.saves.refused, "save", "rejected")],
-        FaultKind::StorageLose => vec![some(hit.saves.lost, "save", "acknowledged but lost")],
-        FaultKind::StorageTear => vec![some(hit.saves.torn, "stored version", "torn")],
-        kind => vec![over_links(run, hit, kind)],
+        Effect::SlowServices { .. } => vec![some(hit.stretched, "processing step", "slowed")],
+        Effect::Storage(effect) => vec![on_saves(hit, effect)],
+        Effect::Link(effect) => vec![over_links(run, hit, effect)],
+        Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) | Effect::Cluster(_) => {
+            unreachable!("the reader rejects these faults for strategies")
+        }
     };
     words.into_iter().flatten().collect()
 }
@@ -91,19 +94,36 @@ fn killed(hit: &FaultHit) -> Vec<Option<String>> {
     ]
 }
 
+/// The effect of a fault on storage.
+fn on_saves(hit: &FaultHit, effect: StorageEffect) -> Option<String> {
+    match effect {
+        StorageEffect::Slow { .. } => some(hit.saves.delayed, "save", "slowed"),
+        StorageEffect::Refuse { .. } | StorageEffect::FailMidway { .. } => {
+            some(hit.saves.refused, "save", "rejected")
+        }
+        StorageEffect::Lose { .. } => some(hit.saves.lost, "save", "acknowledged but lost"),
+        StorageEffect::Tear => some(hit.saves.torn, "stored version", "torn"),
+    }
+}
+
 /// The effect of a fault on links. Detectors tolerate lost heartbeats, so these count only if the
 /// fault is about them or a machine was suspected.
-fn over_links(run: &RunLog, hit: &FaultHit, kind: FaultKind) -> Option<String> {
+fn over_links(run: &RunLog, hit: &FaultHit, effect: LinkEffect) -> Option<String> {
     let touched = hit.touched;
     let heartbeats = touched.heartbeats > 0
-        && (kind == FaultKind::HeartbeatLoss || suspected_during(run, hit))
-        || kind == FaultKind::ConnectionReset && suspected_during(run, hit);
+        && (matches!(effect, LinkEffect::LoseHeartbeats { .. }) || suspected_during(run, hit))
+        || matches!(effect, LinkEffect::Reset { .. }) && suspected_during(run, hit);
     let has_effect = touched.items + touched.messages > 0 || heartbeats;
-    let how = match kind {
-        FaultKind::Duplicate => "duplicated",
-        FaultKind::Reorder => "delayed",
-        FaultKind::Redelivery => "redelivered",
-        _ => "lost or delayed",
+    let how = match effect {
+        LinkEffect::Copy { .. } => "duplicated",
+        LinkEffect::Delay { .. } => "delayed",
+        LinkEffect::Again { .. } => "redelivered",
+        LinkEffect::Cut
+        | LinkEffect::Hold
+        | LinkEffect::Slow { .. }
+        | LinkEffect::Lose { .. }
+        | LinkEffect::LoseHeartbeats { .. }
+        | LinkEffect::Reset { .. } => "lost or delayed",
     };
     has_effect.then(|| {
         format!(

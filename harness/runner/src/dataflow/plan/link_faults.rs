@@ -183,7 +183,14 @@ impl RunPlan {
                 {
                     by_ns
                 }
-                _ => 0,
+                LinkEffect::Cut
+                | LinkEffect::Hold
+                | LinkEffect::Lose { .. }
+                | LinkEffect::LoseHeartbeats { .. }
+                | LinkEffect::Copy { .. }
+                | LinkEffect::Delay { .. }
+                | LinkEffect::Again { .. }
+                | LinkEffect::Reset { .. } => 0,
             };
             if longer > 0 {
                 due += longer;
@@ -212,7 +219,13 @@ impl RunPlan {
                 {
                     self.draws(fault, sent, millionths, &mut note)
                 }
-                _ => false,
+                LinkEffect::Lose { .. } | LinkEffect::LoseHeartbeats { .. } => false,
+                // The other steps of this function apply these, and `redeliveries` the last.
+                LinkEffect::Hold
+                | LinkEffect::Slow { .. }
+                | LinkEffect::Copy { .. }
+                | LinkEffect::Delay { .. }
+                | LinkEffect::Again { .. } => false,
             };
             if lost {
                 note(fault.fault, LinkImpact::Changed);

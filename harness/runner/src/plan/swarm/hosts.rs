@@ -168,7 +168,18 @@ fn outages(fault: &FaultConfig, wait: Nanos) -> Vec<(&str, Range<Nanos>)> {
             fault.for_ns
         }
         Effect::Terminate { grace_ns } => fault.for_ns.map(|ns| ns.saturating_add(grace_ns)),
-        _ => return Vec::new(),
+        Effect::SlowServices { .. }
+        | Effect::Link(_)
+        | Effect::Command
+        | Effect::Clock(_)
+        | Effect::Storage(
+            StorageEffect::Slow { .. }
+            | StorageEffect::Refuse { .. }
+            | StorageEffect::FailMidway { .. },
+        )
+        | Effect::Cluster(ClusterEffect::Full | ClusterEffect::Bridge | ClusterEffect::Ring) => {
+            return Vec::new();
+        }
     };
     let time = |node: &str| match (&fault.at, length) {
         (FaultAt::Instant(Time(at)), Some(length)) => {

@@ -37,7 +37,18 @@ pub fn is_effective(plan: &RunPlan, fault: &PlannedFault) -> bool {
         }
         // Detectors tolerate some lost heartbeats, and a broken connection may be idle.
         (Effect::Link(LinkEffect::LoseHeartbeats { .. } | LinkEffect::Reset { .. }), _) => false,
-        (Effect::Link(effect), PlannedPlace::Links { pairs, .. }) => {
+        (
+            Effect::Link(
+                effect @ (LinkEffect::Cut
+                | LinkEffect::Hold
+                | LinkEffect::Slow { .. }
+                | LinkEffect::Lose { .. }
+                | LinkEffect::Copy { .. }
+                | LinkEffect::Delay { .. }
+                | LinkEffect::Again { .. }),
+            ),
+            PlannedPlace::Links { pairs, .. },
+        ) => {
             let leads = |(from, to): &&(NodeId, NodeId)| {
                 systems.node(*from).replica == 0 && systems.node(*to).replica == 0
             };
@@ -50,6 +61,13 @@ pub fn is_effective(plan: &RunPlan, fault: &PlannedFault) -> bool {
             };
             enough(pairs.iter().filter(leads).map(items).sum(), effect.millionths())
         }
-        _ => false,
+        (Effect::Storage(_), _) => false,
+        // The reader rejects these faults for strategies, and these places for the others.
+        (Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) | Effect::Cluster(_), _)
+        | (
+            Effect::Crash { .. } | Effect::Pause { .. } | Effect::SlowServices { .. },
+            PlannedPlace::Links { .. },
+        )
+        | (Effect::Link(_), PlannedPlace::Node { .. }) => false,
     }
 }

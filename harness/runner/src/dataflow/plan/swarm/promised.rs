@@ -155,17 +155,23 @@ impl<'p> Promised<'p> {
         let least = settings.suspect_after().saturating_sub(settings.heartbeat_every);
         let long = end.saturating_sub(fault.at) >= least;
         let waits = end.saturating_add(settings.first_suspect_after());
-        let over = match (fault.effect, &fault.place) {
-            (Effect::Crash { .. }, _) => fault.at,
-            (Effect::Pause { .. }, _) if long => waits,
+        let over = match fault.effect {
+            Effect::Crash { .. } => fault.at,
+            Effect::Pause { .. } if long => waits,
             // A reset connection looks like a crash at once.
-            (Effect::Link(LinkEffect::Reset { told: true }), _) => waits,
-            (Effect::Link(effect), _) if late(effect).is_some_and(|late| late >= least) => {
+            Effect::Link(LinkEffect::Reset { told: true }) => waits,
+            Effect::Link(effect) if late(effect).is_some_and(|late| late >= least) => {
                 waits.saturating_add(late(effect).unwrap_or(0))
             }
-            (Effect::Link(effect), _) if !suppresses_heartbeats(effect) => return Vec::new(),
-            (Effect::Link(_), _) if long => waits,
-            _ => return Vec::new(),
+            Effect::Link(effect) if long && suppresses_heartbeats(effect) => waits,
+            Effect::Pause { .. }
+            | Effect::Link(_)
+            | Effect::SlowServices { .. }
+            | Effect::Storage(_)
+            | Effect::Terminate { .. }
+            | Effect::Command
+            | Effect::Clock(_)
+            | Effect::Cluster(_) => return Vec::new(),
         };
         let wire_dies = matches!(fault.effect, Effect::Crash { wire_dies: true, .. });
         let overtakes = |instance: InstanceId| {
@@ -334,14 +340,29 @@ fn late(effect: LinkEffect) -> Option<Nanos> {
     match effect {
         LinkEffect::Slow { by_ns, jitter_ns } => Some(by_ns + jitter_ns),
         LinkEffect::Delay { by_ns, .. } => Some(by_ns),
-        _ => None,
+        LinkEffect::Cut
+        | LinkEffect::Hold
+        | LinkEffect::Lose { .. }
+        | LinkEffect::LoseHeartbeats { .. }
+        | LinkEffect::Copy { .. }
+        | LinkEffect::Again { .. }
+        | LinkEffect::Reset { .. } => None,
     }
 }
 
 /// Whether a fault may suppress all heartbeats while it lasts.
 fn suppresses_heartbeats(effect: LinkEffect) -> bool {
-    use LinkEffect::{Cut, Hold, Lose, LoseHeartbeats, Reset};
-    matches!(effect, Cut | Hold | Reset { .. } | Lose { .. } | LoseHeartbeats { .. })
+    match effect {
+        LinkEffect::Cut
+        | LinkEffect::Hold
+        | LinkEffect::Lose { .. }
+        | LinkEffect::LoseHeartbeats { .. }
+        | LinkEffect::Reset { .. } => true,
+        LinkEffect::Slow { .. }
+        | LinkEffect::Copy { .. }
+        | LinkEffect::Delay { .. }
+        | LinkEffect::Again { .. } => false,
+    }
 }
 
 /// Whether a fault may delay messages.

@@ -104,10 +104,17 @@ impl Machine {
     /// work, in the old order.
     pub(super) fn end_fault(&mut self, now: Nanos, fault: usize) {
         narrate!(INFO, now, "{}: fault ended", self.name());
-        self.faults.slow.retain(|(slow, _)| *slow != fault);
-        self.storage.faults.retain(|other| *other != fault);
         let was_paused = !self.faults.pauses.is_empty();
-        self.faults.pauses.retain(|pause| *pause != fault);
+        match self.plan.faults[fault].effect {
+            Effect::Pause { .. } => self.faults.pauses.retain(|pause| *pause != fault),
+            Effect::SlowServices { .. } => self.faults.slow.retain(|(slow, _)| *slow != fault),
+            Effect::Storage(_) => self.storage.faults.retain(|other| *other != fault),
+            // A crash ends with a boot, and a fault on links at a time that the plan knows.
+            Effect::Crash { .. } | Effect::Link(_) => {}
+            Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) | Effect::Cluster(_) => {
+                unreachable!("the reader rejects these faults for strategies")
+            }
+        }
         if was_paused && !self.faults.pauses.is_empty() {
             // The work that the ended pause has parked now waits for the others.
             let frames = self.process.parked.iter().filter(

@@ -143,16 +143,21 @@ impl Machine {
         for fault in self.storage.faults.iter().copied() {
             let drawn =
                 |millionths| self.plan.draws_save(self.id, self.log.saves, fault, millionths);
-            match self.plan.faults[fault].effect {
-                Effect::Storage(StorageEffect::Refuse { millionths }) if drawn(millionths) => {
+            let Effect::Storage(effect) = self.plan.faults[fault].effect else { continue };
+            match effect {
+                StorageEffect::Refuse { millionths } if drawn(millionths) => {
                     return SaveFate::Refused(fault);
                 }
-                Effect::Storage(StorageEffect::Lose { millionths })
+                StorageEffect::Lose { millionths }
                     if fate == SaveFate::Kept && drawn(millionths) =>
                 {
                     fate = SaveFate::Lost(fault);
                 }
-                _ => {}
+                StorageEffect::Refuse { .. } | StorageEffect::Lose { .. } => {}
+                // `durable_at` and `tear_saves` apply these.
+                StorageEffect::Slow { .. } | StorageEffect::Tear => {}
+                // The reader rejects this one for strategies.
+                StorageEffect::FailMidway { .. } => {}
             }
         }
         fate

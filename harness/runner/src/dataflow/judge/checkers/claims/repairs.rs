@@ -164,7 +164,10 @@ fn heard_by(case: &Comparison, failover: &Failover, sent: Nanos) -> Nanos {
             LinkEffect::Cut | LinkEffect::Hold | LinkEffect::Lose { .. } => {
                 healed.saturating_add(plan.retransmit_ns + plan.longest_latency_ns())
             }
-            _ => heard,
+            LinkEffect::LoseHeartbeats { .. }
+            | LinkEffect::Copy { .. }
+            | LinkEffect::Again { .. }
+            | LinkEffect::Reset { .. } => heard,
         })
     })
 }
