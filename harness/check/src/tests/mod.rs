@@ -11,6 +11,7 @@ mod log;
 mod properties;
 mod system;
 mod transactions;
+mod workloads;
 
 use crate::{Budget, Model, Operation, Report, Rules, Verdict, check};
 
