@@ -24,6 +24,7 @@ mod isolation;
 mod json;
 mod memory;
 mod model;
+mod options;
 mod order;
 mod transaction;
 mod value;
@@ -38,7 +39,8 @@ pub use generator::Generator;
 pub use history::{Call, Operation, Outcome, Tenure};
 pub use isolation::Isolation;
 pub use json::{JsonError, json_fields};
-pub use model::{Budget, CheckOptions, Model, Rules, StaleReads};
+pub use model::Model;
+pub use options::{Budget, CheckOptions, Rules, StaleReads};
 pub use value::Value;
 pub use verdict::{
     Anomaly, AnomalyKind, Checker, Dependency, DependencyKind, Explained, Report, Verdict,

@@ -2,7 +2,7 @@
 
 use super::findings::{Findings, Violation};
 use super::part::Part;
-use crate::model::CheckOptions;
+use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::BTreeMap;

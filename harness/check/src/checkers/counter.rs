@@ -3,7 +3,7 @@
 
 use super::findings::{Findings, STALE, Violation};
 use super::part::Part;
-use crate::model::{CheckOptions, StaleReads};
+use crate::options::{CheckOptions, StaleReads};
 use crate::order::Moment;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;

@@ -3,7 +3,7 @@
 
 use super::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, VANISHED, Violation};
 use super::part::{Part, Writes};
-use crate::model::Rules;
+use crate::options::Rules;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::{BTreeMap, BTreeSet};

@@ -15,7 +15,8 @@ mod unique_ids;
 pub use leaders::{check_leaders, split_brain_ns};
 
 use crate::history::Operation;
-use crate::model::{Budget, CheckOptions, Model, Rules, StaleReads};
+use crate::model::Model;
+use crate::options::{Budget, CheckOptions, Rules, StaleReads};
 use crate::order::Order;
 use crate::transaction::{self, Action};
 use crate::value::Value;

@@ -6,7 +6,7 @@
 
 use super::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, Violation};
 use super::part::{Part, Unwritten, Writes};
-use crate::model::Rules;
+use crate::options::Rules;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::BTreeMap;

@@ -2,7 +2,7 @@
 
 use super::findings::{DUPLICATED, Findings, LOST, STALE, UNEXPECTED, VANISHED, Violation};
 use super::part::{Part, Unwritten, Writes, is_whole_read};
-use crate::model::{CheckOptions, StaleReads};
+use crate::options::{CheckOptions, StaleReads};
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::{BTreeMap, BTreeSet};

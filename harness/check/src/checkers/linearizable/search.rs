@@ -11,7 +11,7 @@
 
 use super::machine::{Action, Machine, State, Step, UNOBSERVED};
 use super::visited::{Bits, Visited};
-use crate::model::Budget;
+use crate::options::Budget;
 use crate::order::Moment;
 use std::collections::BTreeMap;
 

@@ -7,7 +7,7 @@
 
 use super::machine::{Machine, Step};
 use super::search::{Answer, search};
-use crate::model::Budget;
+use crate::options::Budget;
 
 /// The most operations of a witness.
 const LONGEST: usize = 16;

@@ -4,7 +4,8 @@
 use crate::checkers::findings::Findings;
 use crate::history::Operation;
 use crate::isolation::Isolation;
-use crate::model::{CheckOptions, Model};
+use crate::model::Model;
+use crate::options::CheckOptions;
 use crate::order::Order;
 use crate::transaction::accesses;
 use crate::value::Value;
