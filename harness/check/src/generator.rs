@@ -1,6 +1,6 @@
 //! The calls that the clients of a workload make.
 
-use crate::checkers::bank::balances;
+use crate::data_types::bank::balances;
 use crate::hash::mix;
 use crate::history::{Call, Operation};
 use crate::model::Model;

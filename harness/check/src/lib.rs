@@ -14,6 +14,8 @@
 #![warn(missing_docs)]
 
 mod checkers;
+mod checking;
+mod data_types;
 mod formats;
 #[cfg(any(test, feature = "fuzz"))]
 pub mod fuzz;
@@ -33,7 +35,8 @@ mod verdict;
 #[cfg(test)]
 mod tests;
 
-pub use checkers::{check, check_leaders, check_with, is_complete, split_brain_ns};
+pub use checkers::{check_leaders, split_brain_ns};
+pub use checking::{check, check_with, is_complete};
 pub use formats::{HistoryFile, ReadError, read_history, read_history_within, write_json_lines};
 pub use generator::Generator;
 pub use history::{Call, Operation, Outcome, Tenure};

@@ -12,7 +12,7 @@ const LINKS: usize = 6;
 
 /// A violation, with the words that follow its count.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Violation {
+pub(crate) struct Violation {
     pub kind: AnomalyKind,
     pub one: &'static str,
     pub many: &'static str,
@@ -26,7 +26,7 @@ struct Cases {
 }
 
 #[derive(Default)]
-pub(super) struct Findings {
+pub(crate) struct Findings {
     cases: BTreeMap<Violation, Cases>,
     cycles: BTreeMap<AnomalyKind, Vec<Dependency>>,
     /// The violations that are only listed, whatever their kind.
@@ -132,28 +132,28 @@ impl Findings {
     }
 }
 
-pub(super) const LOST: Violation = Violation {
+pub(crate) const LOST: Violation = Violation {
     kind: AnomalyKind::Lost,
     one: "acknowledged write was lost",
     many: "acknowledged writes were lost",
 };
 
-pub(super) const VANISHED: Violation = Violation {
+pub(crate) const VANISHED: Violation = Violation {
     kind: AnomalyKind::Lost,
     one: "unacknowledged write was read and then lost",
     many: "unacknowledged writes were read and then lost",
 };
 
-pub(super) const STALE: Violation =
+pub(crate) const STALE: Violation =
     Violation { kind: AnomalyKind::Stale, one: "read was stale", many: "reads were stale" };
 
-pub(super) const UNEXPECTED: Violation = Violation {
+pub(crate) const UNEXPECTED: Violation = Violation {
     kind: AnomalyKind::Unexpected,
     one: "value appeared although its write failed or had not been invoked",
     many: "values appeared although their writes failed or had not been invoked",
 };
 
-pub(super) const DUPLICATED: Violation = Violation {
+pub(crate) const DUPLICATED: Violation = Violation {
     kind: AnomalyKind::Duplicated,
     one: "duplicate appeared",
     many: "duplicates appeared",

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
 
 /// The operations on one key. In models without keys, that is the whole history.
-pub(super) struct Part<'a> {
+pub(crate) struct Part<'a> {
     pub model: Model,
     pub key: &'a Value,
     pub history: &'a [Operation],
@@ -112,13 +112,13 @@ impl<'a> Part<'a> {
 }
 
 /// Whether an operation reads all of a set, a queue or a counter.
-pub(super) fn is_whole_read(operation: &Operation) -> bool {
+pub(crate) fn is_whole_read(operation: &Operation) -> bool {
     matches!(&*operation.call.f, "final" | "read")
 }
 
 /// The attempts to write one value to a set or a queue.
 #[derive(Default)]
-pub(super) struct Writes {
+pub(crate) struct Writes {
     /// The number of those that did not fail.
     pub possible: u64,
     /// The first of those to be invoked.
@@ -151,7 +151,7 @@ impl Writes {
 
 /// The values that occur only in final reads. One read can have millions, so little is kept of each.
 #[derive(Default)]
-pub(super) struct Unwritten<'a> {
+pub(crate) struct Unwritten<'a> {
     values: Vec<&'a Value>,
     /// The least value, and the first read to complete that saw it.
     least: Option<(&'a Value, Option<usize>)>,

@@ -28,7 +28,7 @@ const QUICK_STEPS: u64 = 2_000;
 /// The steps for a key that is known not to be linearizable. They find its first such operation.
 const REFUTED_STEPS: u64 = 200_000;
 
-pub(super) fn check(parts: &[Part], initial: &Value, budget: Budget, findings: &mut Findings) {
+pub(crate) fn check(parts: &[Part], initial: &Value, budget: Budget, findings: &mut Findings) {
     let mut open: Vec<&Part> = parts.iter().collect();
     let mut may_show_a_write = false;
     // A quick round comes first, so that one hard key cannot hide a violation on another.

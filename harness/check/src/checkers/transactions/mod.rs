@@ -35,7 +35,7 @@ const CLASSES: [Cycles; 4] =
     [Cycles::OfWrites, Cycles::OfWritesAndReads, Cycles::Nonadjacent, Cycles::All];
 
 /// Whether a level allows a kind of anomaly.
-pub(super) fn allows(level: Isolation, kind: AnomalyKind) -> bool {
+pub(crate) fn allows(level: Isolation, kind: AnomalyKind) -> bool {
     let least = match kind {
         AnomalyKind::G1a | AnomalyKind::G1b | AnomalyKind::G1c => Cycles::OfWritesAndReads,
         AnomalyKind::GSingle
@@ -49,7 +49,7 @@ pub(super) fn allows(level: Isolation, kind: AnomalyKind) -> bool {
 }
 
 /// Only the anomalies that need no graph, such as lost writes.
-pub(super) fn read<'a>(
+pub(crate) fn read<'a>(
     model: Model,
     options: &'a CheckOptions,
     (history, order): (&'a [Operation], &'a Order),
@@ -60,7 +60,7 @@ pub(super) fn read<'a>(
     versions
 }
 
-pub(super) fn check(mut versions: Versions, budget: Budget, findings: &mut Findings) {
+pub(crate) fn check(mut versions: Versions, budget: Budget, findings: &mut Findings) {
     let level = versions.level;
     let graph = Graph::new(&versions, false).cyclic_part();
     for class in CLASSES.into_iter().filter(|_| !graph.is_empty()) {

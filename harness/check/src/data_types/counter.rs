@@ -1,8 +1,8 @@
 //! A counter: a read includes every add that was acknowledged before it began, and none that
 //! failed or that was invoked after it ended.
 
-use super::findings::{Findings, STALE, Violation};
-use super::part::Part;
+use crate::checkers::findings::{Findings, STALE, Violation};
+use crate::checkers::part::Part;
 use crate::options::{CheckOptions, StaleReads};
 use crate::order::Moment;
 use crate::value::Value;
@@ -82,7 +82,7 @@ impl Read {
     }
 }
 
-pub(super) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
+pub(crate) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     let order = part.order;
     let initial = options.initial.as_int().map_or(0, i128::from);
     let adds = part.operations().filter(|(_, it)| it.call.f == "add" && !it.is_fail());

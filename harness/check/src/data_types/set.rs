@@ -1,7 +1,9 @@
 //! A set that only grows: every acknowledged value is there at the end, and no other.
 
-use super::findings::{DUPLICATED, Findings, LOST, STALE, UNEXPECTED, VANISHED, Violation};
-use super::part::{Part, Unwritten, Writes, is_whole_read};
+use crate::checkers::findings::{
+    DUPLICATED, Findings, LOST, STALE, UNEXPECTED, VANISHED, Violation,
+};
+use crate::checkers::part::{Part, Unwritten, Writes, is_whole_read};
 use crate::options::{CheckOptions, StaleReads};
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
@@ -52,7 +54,7 @@ impl Element {
     }
 }
 
-pub(super) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
+pub(crate) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     // A final read must find the values of later operations too.
     let mut elements: BTreeMap<&Value, Element> = BTreeMap::new();
     for operation in part.since_first_final() {

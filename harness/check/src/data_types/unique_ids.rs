@@ -1,7 +1,7 @@
 //! No two calls get the same id.
 
-use super::findings::{Findings, Violation};
-use super::part::Part;
+use crate::checkers::findings::{Findings, Violation};
+use crate::checkers::part::Part;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ const REISSUED: Violation = Violation {
     many: "calls got an id that another call got too",
 };
 
-pub(super) fn check(part: &Part, findings: &mut Findings) {
+pub(crate) fn check(part: &Part, findings: &mut Findings) {
     let mut owners = BTreeMap::new();
     for (index, operation) in part.operations() {
         match operation.result() {

@@ -1,8 +1,8 @@
 //! A partitioned log: every acknowledged record is there at the end, once, at its offset, and in the
 //! order of the sends. All partitions are one part, because a read returns records of all of them.
 
-use super::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, VANISHED, Violation};
-use super::part::{Part, Writes};
+use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, VANISHED, Violation};
+use crate::checkers::part::{Part, Writes};
 use crate::options::Rules;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
@@ -110,7 +110,7 @@ struct Log<'a, 'p> {
     reads: BTreeMap<usize, Vec<Record<'a>>>,
 }
 
-pub(super) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
+pub(crate) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
     let (entries, places, reads) = Default::default();
     let mut log = Log { part, entries, places, reads };
     log.take_sends(findings);

@@ -1,7 +1,7 @@
 //! Transfers between accounts: every read has the same total, and no balance is negative.
 
-use super::findings::{Findings, Violation};
-use super::part::Part;
+use crate::checkers::findings::{Findings, Violation};
+use crate::checkers::part::Part;
 use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
@@ -34,7 +34,7 @@ pub(crate) fn balances(result: &Value) -> Option<Vec<Option<i64>>> {
     result.as_list()?.iter().map(balance).collect()
 }
 
-pub(super) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
+pub(crate) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     // The reads of each total.
     let mut totals: BTreeMap<i128, Vec<usize>> = BTreeMap::new();
     let mut transfer = None;

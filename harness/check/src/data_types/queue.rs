@@ -4,8 +4,8 @@
 //! Missing values that they could account for are not called lost, but they leave the history
 //! undecided, because a queue that lost them would look the same.
 
-use super::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, Violation};
-use super::part::{Part, Unwritten, Writes};
+use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, Violation};
+use crate::checkers::part::{Part, Unwritten, Writes};
 use crate::options::Rules;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
@@ -60,7 +60,7 @@ impl Blind {
     }
 }
 
-pub(super) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
+pub(crate) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
     let finals = part.operations().filter(|(_, it)| it.call.f == "final" && it.is_ok());
     let last = finals.last().map(|(index, _)| index);
     let mut messages: BTreeMap<&Value, Message> = BTreeMap::new();
