@@ -1,11 +1,12 @@
 //! The steps that the check of every data type takes, around the checker of that type.
 
 use crate::checkers::findings::Findings;
+use crate::checkers::linearizable;
 use crate::checkers::part::Part;
-use crate::checkers::{linearizable, transactions};
-use crate::data_types::{bank, counter, log, queue, set, unique_ids};
-use crate::history::Operation;
-use crate::model::Model;
+use crate::checkers::transactions::{self, Objects};
+use crate::data_types::{Checker, DataType, Keys, Model};
+use crate::function::Role;
+use crate::history::{Call, Operation};
 use crate::options::{Budget, CheckOptions, Rules, StaleReads};
 use crate::order::Order;
 use crate::transaction::{self, Action};
@@ -27,8 +28,8 @@ pub fn check_with(
     history: &[Operation],
 ) -> Explained {
     let writes = history.iter().filter(|operation| model.is_acknowledged_write(operation)).count();
-    // Only sets, queues, logs and counters have weaker guarantees.
-    let rules = if model.has_final() { options.rules } else { Rules::default() };
+    let data_type = DataType::of(model);
+    let rules = data_type.applicable(options.rules);
     let options = &CheckOptions { rules, ..options.clone() };
     let allows = |kind| match kind {
         AnomalyKind::Lost => rules.may_lose,
@@ -38,131 +39,127 @@ pub fn check_with(
         AnomalyKind::NegativeValue => options.may_overdraw,
         _ => transactions::allows(options.isolation, kind),
     };
-    examine(model, options, Some(budget), history).conclude(writes as u64, allows)
+    examine(data_type, options, Some(budget), history).conclude(writes as u64, allows)
 }
 
 /// Whether the final reads so far account for every acknowledged write, so that reading again
 /// cannot help. It is always true for models without `final`, where a late write is a violation.
 pub fn is_complete(model: Model, history: &[Operation]) -> bool {
-    if !model.functions().contains(&"final") {
+    let data_type = DataType::of(model);
+    if !data_type.awaits_late_writes() {
         return true;
     }
-    let findings = examine(model, &CheckOptions::default(), None, history);
+    let findings = examine(data_type, &CheckOptions::default(), None, history);
     !findings.is_incomplete() && !findings.has(AnomalyKind::Lost)
 }
 
 /// Without a budget, it looks for no order of the operations.
 fn examine(
-    model: Model,
+    data_type: &'static DataType,
     options: &CheckOptions,
     budget: Option<Budget>,
     history: &[Operation],
 ) -> Findings {
+    let functions = &data_type.functions;
     let mut findings = Findings::default();
     // An operation whose effect is not understood could explain any result, so nothing is proven.
-    if let Some(reason) = history.iter().find_map(|operation| misfit(model, operation)) {
+    if let Some(reason) = history.iter().find_map(|operation| misfit(data_type, operation)) {
         findings.doubt(reason);
         return findings;
     }
-    if !history.iter().any(|operation| model.is_acknowledged_write(operation)) {
-        findings.doubt(match model {
+    if !history.iter().any(|operation| functions.is_acknowledged_write(operation)) {
+        findings.doubt(match functions.with_role(Role::Probe) {
             _ if history.is_empty() => "the history is empty".to_owned(),
-            Model::Ping | Model::UniqueIds => format!("no {} succeeded", model.functions()[0]),
-            _ => "no write was acknowledged".to_owned(),
+            Some(probe) => format!("no {probe} succeeded"),
+            None => "no write was acknowledged".to_owned(),
         });
     }
     let order = Order::new(history);
-    if model.has_transactions() {
-        let versions = transactions::read(model, options, (history, &order), &mut findings);
-        if let Some(budget) = budget {
-            transactions::check(versions, budget, &mut findings);
+    match &data_type.checker {
+        Checker::Own(check) => {
+            for part in &parts(data_type, history, &order, &mut findings) {
+                check(part, options, &mut findings);
+            }
         }
-        return findings;
-    }
-    let parts = Part::by_key(model, history, &order);
-    if parts.is_empty() {
-        findings.incomplete("no final read succeeded".to_owned());
-    }
-    if let Some(budget) = budget.filter(|_| model.has_keys()) {
-        linearizable::check(&parts, &options.initial, budget, &mut findings);
-    }
-    for part in &parts {
-        match model {
-            Model::Set => set::check(part, options, &mut findings),
-            Model::Queue => queue::check(part, options.rules, &mut findings),
-            Model::Log => log::check(part, options.rules, &mut findings),
-            Model::Counter => counter::check(part, options, &mut findings),
-            Model::UniqueIds => unique_ids::check(part, &mut findings),
-            Model::Bank => bank::check(part, options, &mut findings),
-            _ => {}
+        Checker::Linearizable(object) => {
+            let parts = parts(data_type, history, &order, &mut findings);
+            if let Some(budget) = budget {
+                linearizable::check(object, &parts, &options.initial, budget, &mut findings);
+            }
+        }
+        Checker::Transactions { objects, .. } => {
+            let versions = transactions::read(*objects, options, (history, &order), &mut findings);
+            if let Some(budget) = budget {
+                transactions::check(versions, budget, &mut findings);
+            }
         }
     }
     // Otherwise a system that acknowledges everything and stores nothing would be valid.
-    if options.rules.may_lose && !history.iter().any(|operation| shows_a_write(model, operation)) {
+    if options.rules.may_lose && !history.iter().any(|read| data_type.finds_a_write(read)) {
         findings.doubt("loss is allowed, but no written value was ever read".to_owned());
     }
     findings
 }
 
-/// Whether `operation` is a read that found something in a set, a queue, a log or a counter.
-fn shows_a_write(model: Model, operation: &Operation) -> bool {
-    let f = operation.call.f.as_str();
-    !model.is_write(f)
-        && operation.result().is_some_and(|result| match (model, f) {
-            (Model::Counter, _) => result.as_int() != Some(0),
-            (_, "read" | "poll" | "final") => {
-                result.as_list().is_some_and(|values| !values.is_empty())
-            }
-            (_, "has") => result.as_bool() == Some(true),
-            _ => !result.is_null(),
-        })
+/// The parts of a history that are checked independently.
+fn parts<'a>(
+    data_type: &'static DataType,
+    history: &'a [Operation],
+    order: &'a Order,
+    findings: &mut Findings,
+) -> Vec<Part<'a>> {
+    if history.is_empty() {
+        findings.incomplete("no final read succeeded".to_owned());
+    }
+    let key_of: fn(&Call) -> &Value = match data_type.keys {
+        Keys::Partitions => |_| &Value::Null,
+        _ => |call| &call.key,
+    };
+    Part::by_key(&data_type.functions, history, order, key_of)
 }
 
-/// Why the model cannot interpret the call of `operation`.
-fn misfit(model: Model, operation: &Operation) -> Option<String> {
+/// Why the data type cannot interpret the call of `operation`.
+fn misfit(data_type: &DataType, operation: &Operation) -> Option<String> {
     let call = &operation.call;
+    let name = data_type.name;
     if operation.is_fail() {
         return None;
     }
-    if !model.functions().contains(&call.f.as_str()) {
-        let name = model.name();
-        let functions = model.functions().join(", ");
+    let Some(function) = data_type.functions.named(&call.f) else {
+        let functions = data_type.functions.names().join(", ");
         return Some(format!(
             "{call} is not a function of the model {name}, which has {functions}"
         ));
-    }
-    if model.has_transactions() {
-        return misfit_transaction(model, operation);
-    }
-    let needed = match (model, call.f.as_str(), &call.value) {
-        (Model::Counter, "add", amount) if amount.as_int().is_none() => "an integer",
-        (_, "cas", pair) if !matches!(pair.as_list(), Some([_, _])) => "[from, to]",
-        (_, "put" | "append", text) if text.as_text().is_none() => "a string",
-        (_, "add" | "has" | "enqueue" | "send", Value::Null) => "a value",
-        (_, "send", _) if call.key.is_null() => "a partition as its key, and a value",
-        (_, _, value) if value.is_rounded() || call.key.is_rounded() => {
-            "a string in place of a number beyond 64 bits"
-        }
-        _ => return None,
     };
+    if let Checker::Transactions { objects, other } = data_type.checker {
+        return misfit_transaction(name, other, objects, operation);
+    }
+    let is_rounded = call.value.is_rounded() || call.key.is_rounded();
+    let exact = is_rounded.then_some("a string in place of a number beyond 64 bits");
+    let needed = function.needs(call).or(exact)?;
     Some(format!("{call} needs {needed} as its argument"))
 }
 
-fn misfit_transaction(model: Model, operation: &Operation) -> Option<String> {
+fn misfit_transaction(
+    model: &str,
+    other_model: &str,
+    objects: Objects,
+    operation: &Operation,
+) -> Option<String> {
     let call = &operation.call;
     let body = operation.body();
-    let (write, name) =
-        if model == Model::ListAppend { (Action::Append, "append") } else { (Action::Write, "w") };
+    let (write, name) = match objects {
+        Objects::Lists => (Action::Append, "append"),
+        Objects::Registers => (Action::Write, "w"),
+    };
     let fits = |access: transaction::Access| access.is_read() || access.action == write;
     if !transaction::is_transaction(&call.value) && !call.value.is_null()
         || !transaction::is_transaction(body)
         || !transaction::accesses(body).all(fits)
     {
         return Some(format!(
-            "{operation} is no transaction of the model {}, which is a list of [\"r\", key, result] \
-             and [\"{name}\", key, value]; the other model is {}",
-            model.name(),
-            if model == Model::ListAppend { Model::RwRegister } else { Model::ListAppend }.name()
+            "{operation} is no transaction of the model {model}, which is a list of \
+             [\"r\", key, result] and [\"{name}\", key, value]; the other model is {other_model}"
         ));
     }
     let is_answered = match operation.result() {

@@ -1,9 +1,9 @@
 //! The calls that the clients of a workload make.
 
+use crate::data_types::Model;
 use crate::data_types::bank::balances;
 use crate::hash::mix;
 use crate::history::{Call, Operation};
-use crate::model::Model;
 use crate::value::Value;
 use std::collections::BTreeMap;
 

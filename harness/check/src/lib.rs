@@ -17,6 +17,7 @@ mod checkers;
 mod checking;
 mod data_types;
 mod formats;
+mod function;
 #[cfg(any(test, feature = "fuzz"))]
 pub mod fuzz;
 mod generator;
@@ -37,12 +38,12 @@ mod tests;
 
 pub use checkers::{check_leaders, split_brain_ns};
 pub use checking::{check, check_with, is_complete};
+pub use data_types::{DataType, Keys, Model, Settings};
 pub use formats::{HistoryFile, ReadError, read_history, read_history_within, write_json_lines};
 pub use generator::Generator;
 pub use history::{Call, Operation, Outcome, Tenure};
 pub use isolation::Isolation;
 pub use json::{JsonError, json_fields};
-pub use model::Model;
 pub use options::{Budget, CheckOptions, Rules, StaleReads};
 pub use value::Value;
 pub use verdict::{

@@ -1,8 +1,8 @@
 //! The operations on one key, and the tests for evidence that the checkers share.
 
 use super::findings::{Findings, UNEXPECTED};
-use crate::history::Operation;
-use crate::model::Model;
+use crate::function::Functions;
+use crate::history::{Call, Operation};
 use crate::order::Order;
 use crate::value::Value;
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use std::mem::{Discriminant, discriminant};
 
 /// The operations on one key. In models without keys, that is the whole history.
 pub(crate) struct Part<'a> {
-    pub model: Model,
+    pub functions: &'static Functions,
     pub key: &'a Value,
     pub history: &'a [Operation],
     pub order: &'a Order,
@@ -21,12 +21,18 @@ pub(crate) struct Part<'a> {
 }
 
 impl<'a> Part<'a> {
-    pub fn by_key(model: Model, history: &'a [Operation], order: &'a Order) -> Vec<Part<'a>> {
+    /// Splits a history by `key_of`.
+    pub fn by_key(
+        functions: &'static Functions,
+        history: &'a [Operation],
+        order: &'a Order,
+        key_of: fn(&Call) -> &Value,
+    ) -> Vec<Part<'a>> {
         let mut parts: BTreeMap<&Value, Part> = BTreeMap::new();
         for (index, Operation { call, .. }) in history.iter().enumerate() {
-            let key = if model == Model::Log { &Value::Null } else { &call.key };
+            let key = key_of(call);
             let part = parts.entry(key).or_insert_with(|| Part {
-                model,
+                functions,
                 key,
                 history,
                 order,
@@ -34,12 +40,11 @@ impl<'a> Part<'a> {
                 types: Vec::new(),
             });
             part.indices.push(index);
-            let written = match (call.f.as_str(), call.value.as_list()) {
-                ("cas", Some([_, to])) => discriminant(to),
-                _ => discriminant(&call.value),
-            };
-            if !part.types.contains(&written) && model.is_write(&call.f) {
-                part.types.push(written);
+            if let Some(write) = functions.named(&call.f).filter(|function| function.is_write()) {
+                let written = discriminant(write.written(&call.value));
+                if !part.types.contains(&written) {
+                    part.types.push(written);
+                }
             }
         }
         let mut parts: Vec<Part> = parts.into_values().collect();
@@ -96,7 +101,7 @@ impl<'a> Part<'a> {
             return findings.incomplete(format!("no final read{place} succeeded"));
         };
         let late = self.operations().find(|(index, operation)| {
-            self.model.is_acknowledged_write(operation) && !self.order.precedes(*index, last)
+            self.functions.is_acknowledged_write(operation) && !self.order.precedes(*index, last)
         });
         if let Some((_, Operation { call, .. })) = late {
             findings.incomplete(format!("the final read began before {call} was acknowledged"));

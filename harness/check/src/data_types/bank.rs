@@ -1,11 +1,25 @@
 //! Transfers between accounts: every read has the same total, and no balance is negative.
 
+use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
 use crate::checkers::findings::{Findings, Violation};
 use crate::checkers::part::Part;
+use crate::function::{Argument, Function, Functions, Role};
 use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::BTreeMap;
+
+pub(super) static DATA_TYPE: DataType = DataType {
+    name: "bank",
+    functions: Functions::new(&[
+        Function { name: "transfer", role: Role::ConditionalWrite, argument: Argument::Any },
+        Function { name: "read", role: Role::Read, argument: Argument::Any },
+    ]),
+    keys: Keys::Pairs { too_few: "a bank needs two accounts" },
+    settings: Settings { negative: true, ..Settings::NONE },
+    final_read: FinalRead::Calls { f: "read" },
+    checker: Checker::Own(check),
+};
 
 const WRONG_TOTAL: Violation = Violation {
     kind: AnomalyKind::WrongTotal,
@@ -34,13 +48,13 @@ pub(crate) fn balances(result: &Value) -> Option<Vec<Option<i64>>> {
     result.as_list()?.iter().map(balance).collect()
 }
 
-pub(crate) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
+fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     // The reads of each total.
     let mut totals: BTreeMap<i128, Vec<usize>> = BTreeMap::new();
     let mut transfer = None;
     let mut is_tested = false;
     for (index, operation) in part.operations() {
-        if part.model.is_acknowledged_write(operation) {
+        if part.functions.is_acknowledged_write(operation) {
             part.keep_earliest(&mut transfer, index);
         }
         let Some(result) = operation.result().filter(|_| operation.call.f == "read") else {

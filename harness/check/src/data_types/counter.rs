@@ -1,13 +1,32 @@
 //! A counter: a read includes every add that was acknowledged before it began, and none that
 //! failed or that was invoked after it ended.
 
+use super::declaration::{Checker, DataType, FinalRead, Keys, Settings, WholeRead};
 use crate::checkers::findings::{Findings, STALE, Violation};
 use crate::checkers::part::Part;
+use crate::function::{Argument, Function, Functions, Role};
 use crate::options::{CheckOptions, StaleReads};
 use crate::order::Moment;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::BTreeSet;
+
+pub(super) static DATA_TYPE: DataType = DataType {
+    name: "counter",
+    functions: Functions::new(&[
+        Function { name: "add", role: Role::Write, argument: Argument::Integer },
+        Function { name: "read", role: Role::Read, argument: Argument::Any },
+        Function { name: "final", role: Role::Final, argument: Argument::Any },
+    ]),
+    keys: Keys::Unused,
+    settings: Settings { reads: true, claims: true, stale: true, ..Settings::NONE },
+    final_read: FinalRead::Whole(WholeRead { consumes: false, finds_a_write, written_value: None }),
+    checker: Checker::Own(check),
+};
+
+fn finds_a_write(_: &str, result: &Value) -> bool {
+    result.as_int().is_some_and(|sum| sum != 0)
+}
 
 const TOO_LOW: Violation = Violation {
     kind: AnomalyKind::Lost,
@@ -82,7 +101,7 @@ impl Read {
     }
 }
 
-pub(crate) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
+fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     let order = part.order;
     let initial = options.initial.as_int().map_or(0, i128::from);
     let adds = part.operations().filter(|(_, it)| it.call.f == "add" && !it.is_fail());

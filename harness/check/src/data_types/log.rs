@@ -1,14 +1,52 @@
 //! A partitioned log: every acknowledged record is there at the end, once, at its offset, and in the
 //! order of the sends. All partitions are one part, because a read returns records of all of them.
 
+use super::declaration::{Checker, DataType, FinalRead, Keys, Settings, WholeRead};
 use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, VANISHED, Violation};
 use crate::checkers::part::{Part, Writes};
-use crate::options::Rules;
+use crate::function::{Argument, Function, Functions, Role};
+use crate::history::Call;
+use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 use std::ops::Bound::Excluded;
+
+pub(super) static DATA_TYPE: DataType = DataType {
+    name: "log",
+    functions: Functions::new(&[
+        Function { name: "send", role: Role::Write, argument: Argument::Custom(needed_to_send) },
+        Function { name: "poll", role: Role::Read, argument: Argument::Any },
+        Function { name: "final", role: Role::Final, argument: Argument::Any },
+    ]),
+    keys: Keys::Partitions,
+    settings: Settings { reads: true, claims: true, ordered: true, ..Settings::NONE },
+    final_read: FinalRead::Whole(WholeRead {
+        consumes: false,
+        finds_a_write,
+        written_value: Some(value_of_record),
+    }),
+    checker: Checker::Own(check),
+};
+
+fn needed_to_send(call: &Call) -> Option<&'static str> {
+    if call.value.is_null() {
+        Some("a value")
+    } else if call.key.is_null() {
+        Some("a partition as its key, and a value")
+    } else {
+        None
+    }
+}
+
+fn finds_a_write(_: &str, result: &Value) -> bool {
+    result.as_list().is_some_and(|records| !records.is_empty())
+}
+
+fn value_of_record(record: &Value) -> Option<&Value> {
+    record.as_list()?.get(2)
+}
 
 const ABORTED: Violation = Violation {
     kind: AnomalyKind::Unexpected,
@@ -110,7 +148,7 @@ struct Log<'a, 'p> {
     reads: BTreeMap<usize, Vec<Record<'a>>>,
 }
 
-pub(crate) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
+fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     let (entries, places, reads) = Default::default();
     let mut log = Log { part, entries, places, reads };
     log.take_sends(findings);
@@ -121,7 +159,7 @@ pub(crate) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
     part.require_final(finals.last().copied(), findings);
     log.check_copies(findings);
     let lost = log.check_losses(&finals, findings);
-    if rules.may_lose {
+    if options.rules.may_lose {
         findings.tolerate(REUSED);
     }
     log.check_offsets(&lost, !finals.is_empty(), findings);

@@ -4,13 +4,39 @@
 //! Missing values that they could account for are not called lost, but they leave the history
 //! undecided, because a queue that lost them would look the same.
 
+use super::declaration::{Checker, DataType, FinalRead, Keys, Settings, WholeRead};
 use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, Violation};
 use crate::checkers::part::{Part, Unwritten, Writes};
-use crate::options::Rules;
+use crate::function::{Argument, Function, Functions, Role};
+use crate::options::{CheckOptions, Rules};
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+
+pub(super) static DATA_TYPE: DataType = DataType {
+    name: "queue",
+    functions: Functions::new(&[
+        Function { name: "enqueue", role: Role::Write, argument: Argument::NotNull },
+        Function { name: "dequeue", role: Role::Take, argument: Argument::Any },
+        Function { name: "final", role: Role::Final, argument: Argument::Any },
+    ]),
+    keys: Keys::Unused,
+    settings: Settings { claims: true, ordered: true, ..Settings::NONE },
+    final_read: FinalRead::Whole(WholeRead {
+        consumes: true,
+        finds_a_write,
+        written_value: Some(|item| Some(item)),
+    }),
+    checker: Checker::Own(check),
+};
+
+fn finds_a_write(f: &str, result: &Value) -> bool {
+    match f {
+        "dequeue" => !result.is_null(),
+        _ => result.as_list().is_some_and(|values| !values.is_empty()),
+    }
+}
 
 const LOST_AMONG: Violation = Violation {
     kind: AnomalyKind::Lost,
@@ -60,7 +86,8 @@ impl Blind {
     }
 }
 
-pub(crate) fn check(part: &Part, rules: Rules, findings: &mut Findings) {
+fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
+    let rules = options.rules;
     let finals = part.operations().filter(|(_, it)| it.call.f == "final" && it.is_ok());
     let last = finals.last().map(|(index, _)| index);
     let mut messages: BTreeMap<&Value, Message> = BTreeMap::new();

@@ -1,13 +1,46 @@
 //! A set that only grows: every acknowledged value is there at the end, and no other.
 
+use super::declaration::{Checker, DataType, FinalRead, Keys, Settings, WholeRead};
 use crate::checkers::findings::{
     DUPLICATED, Findings, LOST, STALE, UNEXPECTED, VANISHED, Violation,
 };
 use crate::checkers::part::{Part, Unwritten, Writes, is_whole_read};
+use crate::function::{Argument, Function, Functions, Role};
 use crate::options::{CheckOptions, StaleReads};
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::{BTreeMap, BTreeSet};
+
+pub(super) static DATA_TYPE: DataType = DataType {
+    name: "set",
+    functions: Functions::new(&[
+        Function { name: "add", role: Role::Write, argument: Argument::NotNull },
+        Function { name: "has", role: Role::Read, argument: Argument::NotNull },
+        Function { name: "read", role: Role::Read, argument: Argument::Any },
+        Function { name: "final", role: Role::Final, argument: Argument::Any },
+    ]),
+    keys: Keys::Unused,
+    settings: Settings {
+        reads: true,
+        claims: true,
+        idempotent: true,
+        stale: true,
+        ..Settings::NONE
+    },
+    final_read: FinalRead::Whole(WholeRead {
+        consumes: false,
+        finds_a_write,
+        written_value: Some(|item| Some(item)),
+    }),
+    checker: Checker::Own(check),
+};
+
+fn finds_a_write(f: &str, result: &Value) -> bool {
+    match f {
+        "has" => result.as_bool() == Some(true),
+        _ => result.as_list().is_some_and(|values| !values.is_empty()),
+    }
+}
 
 const LATE: Violation = Violation {
     kind: AnomalyKind::Stale,
@@ -54,7 +87,7 @@ impl Element {
     }
 }
 
-pub(crate) fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
+fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     // A final read must find the values of later operations too.
     let mut elements: BTreeMap<&Value, Element> = BTreeMap::new();
     for operation in part.since_first_final() {
@@ -102,7 +135,7 @@ fn values<'a>(part: &Part<'a>, read: usize) -> &'a [Value] {
 
 /// The reads that no later one follows. A `read` that began during the writes is merely slow.
 fn final_reads(part: &Part, reads: &[usize]) -> Vec<usize> {
-    let writes = part.operations().filter(|(_, it)| part.model.is_acknowledged_write(it));
+    let writes = part.operations().filter(|(_, it)| part.functions.is_acknowledged_write(it));
     let written = writes.map(|(index, _)| part.order.completed(index)).max();
     let mut finals = part.last_of(reads.to_vec());
     finals.retain(|read| {

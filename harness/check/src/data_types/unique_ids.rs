@@ -1,10 +1,26 @@
 //! No two calls get the same id.
 
+use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
 use crate::checkers::findings::{Findings, Violation};
 use crate::checkers::part::Part;
+use crate::function::{Argument, Function, Functions, Role};
+use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use std::collections::BTreeMap;
+
+pub(super) static DATA_TYPE: DataType = DataType {
+    name: "unique-ids",
+    functions: Functions::new(&[Function {
+        name: "generate",
+        role: Role::Probe,
+        argument: Argument::Any,
+    }]),
+    keys: Keys::Unused,
+    settings: Settings::NONE,
+    final_read: FinalRead::None,
+    checker: Checker::Own(check),
+};
 
 const REISSUED: Violation = Violation {
     kind: AnomalyKind::Duplicated,
@@ -12,7 +28,7 @@ const REISSUED: Violation = Violation {
     many: "calls got an id that another call got too",
 };
 
-pub(crate) fn check(part: &Part, findings: &mut Findings) {
+fn check(part: &Part, _: &CheckOptions, findings: &mut Findings) {
     let mut owners = BTreeMap::new();
     for (index, operation) in part.operations() {
         match operation.result() {

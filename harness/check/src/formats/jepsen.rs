@@ -2,8 +2,8 @@
 
 use super::event::ReadError;
 use super::pairing::{HistoryFile, is_query, is_update};
+use crate::data_types::Model;
 use crate::history::{Call, Operation, Outcome};
-use crate::model::Model;
 use crate::value::Value;
 use std::collections::BTreeMap;
 use std::mem::{discriminant, take};

@@ -12,7 +12,7 @@ pub use event::ReadError;
 pub use pairing::HistoryFile;
 pub use write::write_json_lines;
 
-use crate::model::Model;
+use crate::data_types::Model;
 use pairing::Pairing;
 
 #[derive(PartialEq)]

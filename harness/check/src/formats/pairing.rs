@@ -1,9 +1,9 @@
 //! Pairs invocations with their completions, while a file is read.
 
 use super::event::{Event, ReadError, Type};
+use crate::data_types::Model;
 use crate::history::{Call, Operation, Outcome};
 use crate::memory::Allowance;
-use crate::model::Model;
 use crate::transaction::answers;
 use crate::value::Value;
 use std::collections::BTreeMap;

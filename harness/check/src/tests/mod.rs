@@ -1,6 +1,7 @@
 //! Tests of the checkers, the generator and the file formats.
 
 mod brute_force;
+mod data_types;
 mod examples;
 mod files;
 mod formats;

@@ -3,9 +3,10 @@
 //! All values that no operation observes are one state. The search then need not tell apart the
 //! orders of writes and appends whose results nobody saw.
 
+use super::object::{Holds, Meaning, Object};
 use crate::checkers::findings::Findings;
 use crate::checkers::part::Part;
-use crate::model::Model;
+use crate::function::Function;
 use crate::order::Moment;
 use crate::value::Value;
 use std::collections::BTreeMap;
@@ -75,6 +76,7 @@ pub(super) struct Machine<'a> {
 impl<'a> Machine<'a> {
     /// `None` if the strings that were read need more than `memory_bytes`.
     pub fn new(
+        object: &Object,
         part: &Part<'a>,
         initial: &'a Value,
         memory_bytes: u64,
@@ -97,34 +99,34 @@ impl<'a> Machine<'a> {
         for (index, operation) in part.operations().filter(|(_, it)| !it.is_fail()) {
             let argument = &operation.call.value;
             let result = operation.result();
-            let (action, value) = match (operation.call.f.as_str(), argument.as_list(), result) {
-                ("write" | "put", ..) => (Action::Write(UNOBSERVED), argument),
-                ("append", ..) => (Action::Append(argument.as_text().unwrap_or("")), argument),
-                ("cas", Some([from, to]), Some(Value::Bool(false))) => {
-                    (Action::Mismatch(observe(from)), to)
+            let Some(meaning) = (object.meaning)(operation) else { continue };
+            let (action, value) = match (meaning, object.holds) {
+                (Meaning::Write(value), _) => (Action::Write(UNOBSERVED), Some(value)),
+                (Meaning::Append(text), _) => (Action::Append(text), None),
+                (Meaning::Mismatch(from), _) => (Action::Mismatch(observe(from)), None),
+                (Meaning::Cas { from, to }, _) => {
+                    (Action::Cas(observe(from), UNOBSERVED), Some(to))
                 }
-                ("cas", Some([from, to]), _) => (Action::Cas(observe(from), UNOBSERVED), to),
-                ("acquire" | "release", _, Some(Value::Bool(false))) => continue,
-                ("acquire", ..) => (Action::Cas(INITIAL, HELD), argument),
-                ("release", ..) => (Action::Cas(HELD, INITIAL), argument),
-                (_, _, None) => continue,
-                ("get", _, Some(Value::Null)) => (Action::Read(INITIAL), argument),
-                ("get", _, Some(Value::Text(text))) => {
-                    (Action::Read(machine.insert(text, most)?), argument)
+                (Meaning::Acquire, _) => (Action::Cas(INITIAL, HELD), None),
+                (Meaning::Release, _) => (Action::Cas(HELD, INITIAL), None),
+                (Meaning::Read(Value::Null), Holds::Text) => (Action::Read(INITIAL), None),
+                (Meaning::Read(Value::Text(text)), Holds::Text) => {
+                    (Action::Read(machine.insert(text, most)?), None)
                 }
-                ("read", _, Some(value))
+                (Meaning::Read(value), Holds::Values)
                     if value.is_null() || value == initial || part.has_written_type(value) =>
                 {
-                    (Action::Read(observe(value)), argument)
+                    (Action::Read(observe(value)), None)
                 }
-                _ => {
+                (Meaning::Read(_), _) => {
                     let expected = "null or a value of the type that was written";
                     part.wrong_type(index, expected, findings);
                     continue;
                 }
             };
             // A client may have passed on 0 or "false" to say that the comparison failed.
-            let is_clear = !matches!(&*operation.call.f, "cas" | "acquire" | "release")
+            let function = part.functions.named(&operation.call.f);
+            let is_clear = !function.is_some_and(Function::is_conditional)
                 || result.is_none_or(|it| it.is_null() || it.as_bool().is_some() || it == argument);
             if !is_clear {
                 part.wrong_type(index, "null, true or false", findings);
@@ -136,17 +138,17 @@ impl<'a> Machine<'a> {
             written.push(value);
         }
         for (position, value) in written.into_iter().enumerate() {
+            let Some(value) = value else { continue };
             let mut action = machine.steps[position].action;
             if let Action::Write(state) | Action::Cas(_, state) = &mut action {
-                *state = match (part.model, value) {
-                    (Model::Kv, Value::Text(text)) => machine.extend(INITIAL, text),
-                    (Model::Mutex, _) => *state,
+                *state = match (object.holds, value) {
+                    (Holds::Text, Value::Text(text)) => machine.extend(INITIAL, text),
                     _ => states.get(value).copied().unwrap_or(UNOBSERVED),
                 };
             }
             machine.steps[position].action = action;
         }
-        if let (Model::Kv, Value::Text(text)) = (part.model, initial) {
+        if let (Holds::Text, Value::Text(text)) = (object.holds, initial) {
             machine.initial = machine.extend(INITIAL, text);
         }
         machine.prefixes.shrink_to_fit();

@@ -2,14 +2,16 @@
 
 mod machine;
 mod necessary;
+mod object;
 mod search;
 mod visited;
 mod witness;
 
+pub(crate) use object::{Evidence, Holds, Meaning, Object};
+
 use super::findings::{Findings, Violation};
 use super::part::Part;
 use crate::history::Operation;
-use crate::model::Model;
 use crate::options::Budget;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
@@ -28,7 +30,13 @@ const QUICK_STEPS: u64 = 2_000;
 /// The steps for a key that is known not to be linearizable. They find its first such operation.
 const REFUTED_STEPS: u64 = 200_000;
 
-pub(crate) fn check(parts: &[Part], initial: &Value, budget: Budget, findings: &mut Findings) {
+pub(crate) fn check(
+    object: &Object,
+    parts: &[Part],
+    initial: &Value,
+    budget: Budget,
+    findings: &mut Findings,
+) {
     let mut open: Vec<&Part> = parts.iter().collect();
     let mut may_show_a_write = false;
     // A quick round comes first, so that one hard key cannot hide a violation on another.
@@ -41,13 +49,17 @@ pub(crate) fn check(parts: &[Part], initial: &Value, budget: Budget, findings: &
             let even_share = steps / keys_left;
             keys_left -= 1;
             // Only one machine exists at a time, so the memory does not grow with the keys.
-            let Some(machine) = &Machine::new(part, initial, budget.memory_bytes, findings) else {
+            let Some(machine) = &Machine::new(object, part, initial, budget.memory_bytes, findings)
+            else {
                 may_show_a_write = true;
                 exhausted.get_or_insert((part.key, Answer::OutOfMemory));
                 return true;
             };
-            may_show_a_write =
-                may_show_a_write || machine.has_read_after_write() || is_contended(part);
+            may_show_a_write = may_show_a_write
+                || match object.evidence {
+                    Evidence::ReadAfterWrite => machine.has_read_after_write(),
+                    Evidence::Custom { is_in, .. } => is_in(part),
+                };
             let budget = Budget { memory_bytes: budget.memory_bytes - machine.bytes(), ..budget };
             let quick = QUICK_STEPS * (machine.steps.len() as u64 + 1);
             let refuted = if is_quick { necessary::refute(machine) } else { None };
@@ -59,10 +71,11 @@ pub(crate) fn check(parts: &[Part], initial: &Value, budget: Budget, findings: &
             match (answer, refuted) {
                 (Answer::Linearizable, _) => {}
                 (Answer::Stuck(culprit), _) => {
-                    report(part, culprit, || witness::shrink(machine, culprit, budget), findings);
+                    let witness = || witness::shrink(machine, culprit, budget);
+                    report(object, part, culprit, witness, findings);
                 }
                 (_, Some(witness)) => {
-                    report(part, witness[witness.len() - 1], || (witness, true), findings);
+                    report(object, part, witness[witness.len() - 1], || (witness, true), findings);
                 }
                 (Answer::OutOfSteps | Answer::OutOfMemory, None) => {
                     exhausted.get_or_insert((part.key, answer));
@@ -73,12 +86,11 @@ pub(crate) fn check(parts: &[Part], initial: &Value, budget: Budget, findings: &
         });
     }
     if !may_show_a_write {
-        let is_lock = parts.first().is_some_and(|part| part.model == Model::Mutex);
-        findings.doubt(if is_lock {
-            "no two clients got an answer to `acquire` of the same lock".to_owned()
-        } else {
-            "no read succeeded after an acknowledged write to its key".to_owned()
-        });
+        let reason = match object.evidence {
+            Evidence::ReadAfterWrite => "no read succeeded after an acknowledged write to its key",
+            Evidence::Custom { missing, .. } => missing,
+        };
+        findings.doubt(reason.to_owned());
     }
     if let Some((key, answer)) = exhausted {
         let place = if key.is_null() { "" } else { &format!(" of key {key}") };
@@ -90,17 +102,9 @@ pub(crate) fn check(parts: &[Part], initial: &Value, budget: Budget, findings: &
     }
 }
 
-/// Whether two clients tried to acquire a lock, and got an answer.
-fn is_contended(part: &Part) -> bool {
-    let attempts = part
-        .operations()
-        .filter(|(_, operation)| operation.call.f == "acquire" && operation.is_ok());
-    let mut clients = attempts.map(|(_, operation)| operation.client);
-    clients.next().is_some_and(|first| clients.any(|client| client != first))
-}
-
 /// `witness` gives the operations that prove it, and whether none was cut off.
 fn report(
+    object: &Object,
     part: &Part,
     culprit: usize,
     witness: impl FnOnce() -> (Vec<usize>, bool),
@@ -111,12 +115,13 @@ fn report(
         return findings.add(NOT_LINEARIZABLE, 1, format_args!("nor {impossible}"), &[]);
     }
     let (witness, is_whole) = witness();
-    let note = match &*impossible.call.f {
+    let note = match (object.hint)(impossible) {
         _ if !is_whole => " (the witness is only the end of the proof)",
-        "acquire" => " (the lock would have two holders)",
-        "release" => " (the lock was not held)",
-        _ if may_be_initial(part, culprit) => " (if keys start with this value, pass `--initial`)",
-        _ => "",
+        Some(hint) => &format!(" ({hint})"),
+        None if may_be_initial(part, culprit) => {
+            " (if keys start with this value, pass `--initial`)"
+        }
+        None => "",
     };
     let example = format!("no order of the operations explains {impossible}{note}");
     findings.add(NOT_LINEARIZABLE, 1, example, &witness);
@@ -125,7 +130,7 @@ fn report(
 /// Whether an operation found a value before any write was acknowledged.
 fn may_be_initial(part: &Part, culprit: usize) -> bool {
     let is_earlier_write = |(index, operation): (usize, &Operation)| {
-        part.model.is_acknowledged_write(operation) && part.order.precedes(index, culprit)
+        part.functions.is_acknowledged_write(operation) && part.order.precedes(index, culprit)
     };
     !part.operations().any(is_earlier_write)
 }

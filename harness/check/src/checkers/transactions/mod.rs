@@ -22,7 +22,6 @@ mod versions;
 use super::findings::{Findings, Violation};
 use crate::history::Operation;
 use crate::isolation::{Cycles, Isolation, Kept};
-use crate::model::Model;
 use crate::options::{Budget, CheckOptions};
 use crate::order::Order;
 use crate::verdict::AnomalyKind;
@@ -30,6 +29,13 @@ use cycles::Cycle;
 use graph::{Graph, View};
 use search::Answer;
 use versions::Versions;
+
+/// What the keys of transactions hold.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Objects {
+    Lists,
+    Registers,
+}
 
 const CLASSES: [Cycles; 4] =
     [Cycles::OfWrites, Cycles::OfWritesAndReads, Cycles::Nonadjacent, Cycles::All];
@@ -50,12 +56,12 @@ pub(crate) fn allows(level: Isolation, kind: AnomalyKind) -> bool {
 
 /// Only the anomalies that need no graph, such as lost writes.
 pub(crate) fn read<'a>(
-    model: Model,
+    objects: Objects,
     options: &'a CheckOptions,
     (history, order): (&'a [Operation], &'a Order),
     findings: &mut Findings,
 ) -> Versions<'a> {
-    let mut versions = Versions::new(model, options, history, order, findings);
+    let mut versions = Versions::new(objects, options, history, order, findings);
     reads::follow(&mut versions, findings);
     versions
 }

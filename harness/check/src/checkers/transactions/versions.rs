@@ -1,10 +1,10 @@
 //! The versions of all keys: who wrote each, who read it, and what is known of their order.
 //! Transactions are numbered as in the history, and keys and versions as they appear.
 
+use super::Objects;
 use crate::checkers::findings::Findings;
 use crate::history::Operation;
 use crate::isolation::Isolation;
-use crate::model::Model;
 use crate::options::CheckOptions;
 use crate::order::Order;
 use crate::transaction::accesses;
@@ -82,7 +82,7 @@ pub struct Versions<'a> {
 impl<'a> Versions<'a> {
     /// Numbers the writes.
     pub fn new(
-        model: Model,
+        objects: Objects,
         options: &'a CheckOptions,
         history: &'a [Operation],
         order: &'a Order,
@@ -92,7 +92,7 @@ impl<'a> Versions<'a> {
             history,
             order,
             level: options.isolation,
-            are_lists: model == Model::ListAppend,
+            are_lists: objects == Objects::Lists,
             keys: Vec::new(),
             all: Vec::new(),
             written: Vec::new(),

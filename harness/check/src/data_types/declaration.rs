@@ -1,0 +1,156 @@
+//! The questions that every data type answers.
+//!
+//! A wrong answer can let a broken system pass, so [`DataType`] has no defaults: the compiler asks
+//! a new type for every field, and a new field of every type.
+
+use crate::checkers::findings::Findings;
+use crate::checkers::linearizable::Object;
+use crate::checkers::part::Part;
+use crate::checkers::transactions::Objects;
+use crate::function::{Functions, Role};
+use crate::history::Operation;
+use crate::options::{CheckOptions, Rules};
+use crate::value::Value;
+
+/// All that the harness knows about one [`Model`](crate::Model). Other crates ask this for a
+/// property, and name no model.
+pub struct DataType {
+    /// The name in scenarios and on the command line.
+    pub(crate) name: &'static str,
+    pub(crate) functions: Functions,
+    /// How the calls use keys.
+    pub keys: Keys,
+    /// The keys of `[workload]` and the flags of `aftermath history` that apply.
+    pub settings: Settings,
+    pub(crate) final_read: FinalRead,
+    pub(crate) checker: Checker,
+}
+
+/// How the calls of a data type use keys, and so what `workload.keys` counts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Keys {
+    /// The workload has one object, and its calls have no key.
+    Unused,
+    /// Every call has a key, and each key is checked by itself.
+    OnePerCall,
+    /// A write has a key, and a read returns the values of all keys. They are checked together.
+    Partitions,
+    /// An operation names some keys in its argument.
+    Several,
+    /// An operation names two different keys in its argument.
+    Pairs {
+        /// The error for a scenario that has only one key.
+        too_few: &'static str,
+    },
+}
+
+/// The optional settings of a data type. One that is false is rejected, so it allows no anomaly.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Settings {
+    /// `workload.reads`: the workload reads during the load only on request.
+    pub reads: bool,
+    /// `workload.claims` and `--claims`: a weaker guarantee can allow losses or duplicates.
+    pub claims: bool,
+    /// `workload.ordered` and `--unordered`: values can be allowed to come out of order.
+    pub ordered: bool,
+    /// `workload.idempotent`: a correct system may store a repeated write once.
+    pub idempotent: bool,
+    /// `--allow-stale` and `--deny-stale`.
+    pub stale: bool,
+    /// `--allow-negative`.
+    pub negative: bool,
+}
+
+impl Settings {
+    pub(super) const NONE: Settings = Settings {
+        reads: false,
+        claims: false,
+        ordered: false,
+        idempotent: false,
+        stale: false,
+        negative: false,
+    };
+}
+
+/// How a run reads what is stored at its end. A lost write shows only if it is read.
+pub(crate) enum FinalRead {
+    /// Nothing can be read.
+    None,
+    /// One call of `final` without an argument returns everything.
+    Whole(WholeRead),
+    /// The run ends with calls of the function `f`.
+    Calls { f: &'static str },
+}
+
+/// What the result of a `final` that returns everything means.
+pub(crate) struct WholeRead {
+    /// Whether it removes what it returns, so that the results of several calls add up.
+    pub consumes: bool,
+    /// Whether this result of the read `f` could not have come from an empty store.
+    pub finds_a_write: fn(f: &str, result: &Value) -> bool,
+    /// If the result is a list with an item for each write: the argument of the write of an item.
+    pub written_value: Option<fn(item: &Value) -> Option<&Value>>,
+}
+
+/// How a history is checked.
+pub(crate) enum Checker {
+    /// The function is called for each key. It must record a doubt unless the history has the
+    /// operations that could have shown a violation, because no finding means valid.
+    Own(fn(&Part, &CheckOptions, &mut Findings)),
+    /// Each key must be linearizable.
+    Linearizable(Object),
+    /// The transactions must be isolated as claimed.
+    Transactions {
+        objects: Objects,
+        /// The data type to suggest for a history with the other kind of write.
+        other: &'static str,
+    },
+}
+
+impl DataType {
+    /// Whether the history is checked against an isolation level.
+    pub fn has_transactions(&self) -> bool {
+        matches!(self.checker, Checker::Transactions { .. })
+    }
+
+    /// The part of `rules` that applies to this data type.
+    pub fn applicable(&self, rules: Rules) -> Rules {
+        Rules {
+            may_lose: rules.may_lose && self.settings.claims,
+            may_duplicate: rules.may_duplicate && self.settings.claims,
+            may_reorder: rules.may_reorder && self.settings.ordered,
+        }
+    }
+
+    /// The function that reads what is stored at the end; `None` if nothing can be read.
+    pub fn final_function(&self) -> Option<&'static str> {
+        match self.final_read {
+            FinalRead::None => None,
+            FinalRead::Whole(_) => Some("final"),
+            FinalRead::Calls { f } => Some(f),
+        }
+    }
+
+    /// Whether the final read removes what it returns, as that of a queue does.
+    pub fn final_read_consumes(&self) -> bool {
+        self.whole_read().is_some_and(|read| read.consumes)
+    }
+
+    /// Whether `operation` is a read that found something. It is always false for a data type
+    /// without [`Model::has_final`](crate::Model::has_final).
+    pub fn finds_a_write(&self, operation: &Operation) -> bool {
+        let f = &operation.call.f;
+        let Some(read) = self.whole_read() else { return false };
+        !self.functions.is_write(f)
+            && operation.result().is_some_and(|result| (read.finds_a_write)(f, result))
+    }
+
+    /// Whether the final reads are repeated while acknowledged writes are missing.
+    pub(crate) fn awaits_late_writes(&self) -> bool {
+        self.functions.with_role(Role::Final).is_some()
+    }
+
+    pub(crate) fn whole_read(&self) -> Option<&WholeRead> {
+        if let FinalRead::Whole(read) = &self.final_read { Some(read) } else { None }
+    }
+}

@@ -1,0 +1,18 @@
+//! Transactions that read lists and append to them. A read of a list shows the order of all its
+//! appends, which orders the transactions.
+
+use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
+use crate::checkers::transactions::Objects;
+use crate::function::{Argument, Function, Functions, Role};
+
+pub(super) static DATA_TYPE: DataType = DataType {
+    name: "list-append",
+    functions: Functions::new(&[
+        Function { name: "txn", role: Role::Transaction, argument: Argument::Any },
+        Function { name: "final", role: Role::Final, argument: Argument::Any },
+    ]),
+    keys: Keys::Several,
+    settings: Settings::NONE,
+    final_read: FinalRead::Calls { f: "final" },
+    checker: Checker::Transactions { objects: Objects::Lists, other: "rw-register" },
+};

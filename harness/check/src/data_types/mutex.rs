@@ -1,0 +1,53 @@
+//! Linearizable locks, one for each key. A lock has no owner and no lease.
+
+use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
+use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
+use crate::checkers::part::Part;
+use crate::function::{Argument, Function, Functions, Role};
+use crate::history::Operation;
+use crate::value::Value;
+
+pub(super) static DATA_TYPE: DataType = DataType {
+    name: "mutex",
+    functions: Functions::new(&[
+        Function { name: "acquire", role: Role::ConditionalWrite, argument: Argument::Any },
+        Function { name: "release", role: Role::ConditionalWrite, argument: Argument::Any },
+    ]),
+    keys: Keys::OnePerCall,
+    settings: Settings::NONE,
+    final_read: FinalRead::None,
+    checker: Checker::Linearizable(Object {
+        holds: Holds::Values,
+        meaning,
+        evidence: Evidence::Custom {
+            is_in: is_contended,
+            missing: "no two clients got an answer to `acquire` of the same lock",
+        },
+        hint,
+    }),
+};
+
+fn meaning(operation: &Operation) -> Option<Meaning<'_>> {
+    match (operation.call.f.as_str(), operation.result()) {
+        // A system may turn an attempt down for any reason, so that says nothing about the lock.
+        (_, Some(Value::Bool(false))) => None,
+        ("acquire", _) => Some(Meaning::Acquire),
+        _ => Some(Meaning::Release),
+    }
+}
+
+/// Whether two clients tried to acquire a lock, and got an answer.
+fn is_contended(part: &Part) -> bool {
+    let attempts = part
+        .operations()
+        .filter(|(_, operation)| operation.call.f == "acquire" && operation.is_ok());
+    let mut clients = attempts.map(|(_, operation)| operation.client);
+    clients.next().is_some_and(|first| clients.any(|client| client != first))
+}
+
+fn hint(impossible: &Operation) -> Option<&'static str> {
+    match impossible.call.f.as_str() {
+        "acquire" => Some("the lock would have two holders"),
+        _ => Some("the lock was not held"),
+    }
+}
