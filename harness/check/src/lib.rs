@@ -32,6 +32,7 @@ mod order;
 mod transaction;
 mod value;
 mod verdict;
+mod workload;
 
 #[cfg(test)]
 mod tests;

@@ -4,9 +4,11 @@ use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
 use crate::checkers::findings::{Findings, Violation};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role};
+use crate::history::{Call, Operation};
 use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
+use crate::workload::{Draws, Turn, Workload};
 use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
@@ -17,9 +19,53 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::Pairs { too_few: "a bank needs two accounts" },
     settings: Settings { negative: true, ..Settings::NONE },
-    final_read: FinalRead::Calls { f: "read" },
+    final_read: FinalRead::Calls { f: "read", calls: |_, f| vec![Call::new(f, ())] },
     checker: Checker::Own(check),
+    workload: || Box::new(Calls::default()),
 };
+
+/// The largest amount of a transfer.
+const AMOUNT_MAX: usize = 5;
+
+/// Half of the calls read all balances, and half transfer between random accounts.
+#[derive(Clone, Debug, Default)]
+struct Calls {
+    /// The account with the highest balance in the last read. A transfer from it should succeed.
+    richest: usize,
+}
+
+impl Workload for Calls {
+    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
+        if turn.percent < 50 {
+            return Call::new("read", ());
+        }
+        let from = draws.below(turn.client, draws.key_count());
+        let amount = 1 + draws.below(turn.client, AMOUNT_MAX);
+        transfer(draws, turn.client, from, amount)
+    }
+
+    fn write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        transfer(draws, client, self.richest, 1)
+    }
+
+    fn recovery_write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        self.write(draws, client)
+    }
+
+    fn observe(&mut self, draws: &Draws, operation: &Operation) {
+        if let Some(balances) = operation.result().and_then(balances) {
+            let accounts = 0..balances.len().min(draws.key_count());
+            self.richest = accounts.max_by_key(|account| balances[*account]).unwrap_or(0);
+        }
+    }
+}
+
+/// A transfer to a random other account.
+fn transfer(draws: &mut Draws, client: u64, from: usize, amount: usize) -> Call {
+    let accounts = draws.key_count();
+    let to = (from + 1 + draws.below(client, accounts - 1)) % accounts;
+    Call::new("transfer", [from, to, amount].map(|number| number as u64).to_vec())
+}
 
 const WRONG_TOTAL: Violation = Violation {
     kind: AnomalyKind::WrongTotal,
@@ -40,7 +86,7 @@ const NEGATIVE: Violation = Violation {
 };
 
 /// The balances in a list, or in a map from accounts. One that is null is `None`.
-pub(crate) fn balances(result: &Value) -> Option<Vec<Option<i64>>> {
+fn balances(result: &Value) -> Option<Vec<Option<i64>>> {
     let balance = |item: &Value| {
         let balance = if let Some([_, balance]) = item.as_list() { balance } else { item };
         balance.as_int().map(Some).or(balance.is_null().then_some(None))

@@ -5,10 +5,12 @@ use super::declaration::{Checker, DataType, FinalRead, Keys, Settings, WholeRead
 use crate::checkers::findings::{Findings, STALE, Violation};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role};
+use crate::history::Call;
 use crate::options::{CheckOptions, StaleReads};
 use crate::order::Moment;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
+use crate::workload::{Draws, Turn, Workload};
 use std::collections::BTreeSet;
 
 pub(super) static DATA_TYPE: DataType = DataType {
@@ -22,7 +24,30 @@ pub(super) static DATA_TYPE: DataType = DataType {
     settings: Settings { reads: true, claims: true, stale: true, ..Settings::NONE },
     final_read: FinalRead::Whole(WholeRead { consumes: false, finds_a_write, written_value: None }),
     checker: Checker::Own(check),
+    workload: || Box::new(Calls),
 };
+
+/// Adds 1. With `reads`, half of the calls read the sum.
+#[derive(Clone, Debug)]
+struct Calls;
+
+impl Workload for Calls {
+    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
+        if turn.reads && turn.percent < 50 {
+            Call::new("read", ())
+        } else {
+            self.write(draws, turn.client)
+        }
+    }
+
+    fn write(&mut self, _: &mut Draws, _: u64) -> Call {
+        Call::new("add", 1)
+    }
+
+    fn recovery_write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        self.write(draws, client)
+    }
+}
 
 fn finds_a_write(_: &str, result: &Value) -> bool {
     result.as_int().is_some_and(|sum| sum != 0)

@@ -8,9 +8,10 @@ use crate::checkers::linearizable::Object;
 use crate::checkers::part::Part;
 use crate::checkers::transactions::Objects;
 use crate::function::{Functions, Role};
-use crate::history::Operation;
+use crate::history::{Call, Operation};
 use crate::options::{CheckOptions, Rules};
 use crate::value::Value;
+use crate::workload::{Draws, Workload};
 
 /// All that the harness knows about one [`Model`](crate::Model). Other crates ask this for a
 /// property, and name no model.
@@ -24,6 +25,8 @@ pub struct DataType {
     pub settings: Settings,
     pub(crate) final_read: FinalRead,
     pub(crate) checker: Checker,
+    /// Starts the workload of one run.
+    pub(crate) workload: fn() -> Box<dyn Workload>,
 }
 
 /// How the calls of a data type use keys, and so what `workload.keys` counts.
@@ -42,6 +45,17 @@ pub enum Keys {
         /// The error for a scenario that has only one key.
         too_few: &'static str,
     },
+}
+
+impl Keys {
+    /// The number of keys that a workload uses if it is asked for `wanted`.
+    pub(crate) fn in_use(self, wanted: u32) -> u32 {
+        match self {
+            Keys::Unused => 0,
+            Keys::OnePerCall | Keys::Partitions | Keys::Several => wanted.max(1),
+            Keys::Pairs { .. } => wanted.max(2),
+        }
+    }
 }
 
 /// The optional settings of a data type. One that is false is rejected, so it allows no anomaly.
@@ -78,8 +92,8 @@ pub(crate) enum FinalRead {
     None,
     /// One call of `final` without an argument returns everything.
     Whole(WholeRead),
-    /// The run ends with calls of the function `f`.
-    Calls { f: &'static str },
+    /// The run ends with the calls of the function `f` that `calls` returns.
+    Calls { f: &'static str, calls: fn(&Draws, f: &str) -> Vec<Call> },
 }
 
 /// What the result of a `final` that returns everything means.
@@ -127,7 +141,7 @@ impl DataType {
         match self.final_read {
             FinalRead::None => None,
             FinalRead::Whole(_) => Some("final"),
-            FinalRead::Calls { f } => Some(f),
+            FinalRead::Calls { f, .. } => Some(f),
         }
     }
 

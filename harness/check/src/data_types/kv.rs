@@ -3,7 +3,8 @@
 use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
 use crate::function::{Argument, Function, Functions, Role};
-use crate::history::Operation;
+use crate::history::{Call, Operation};
+use crate::workload::{Draws, Turn, Workload};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "kv",
@@ -14,14 +15,42 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::OnePerCall,
     settings: Settings::NONE,
-    final_read: FinalRead::Calls { f: "get" },
+    final_read: FinalRead::Calls { f: "get", calls: Draws::read_recent_keys },
     checker: Checker::Linearizable(Object {
         holds: Holds::Text,
         meaning,
         evidence: Evidence::ReadAfterWrite,
         hint: |_| None,
     }),
+    workload: || Box::new(Calls),
 };
+
+/// Makes 50 % calls of `get`, 5 % of `put` and 45 % of `append`.
+#[derive(Clone, Debug)]
+struct Calls;
+
+impl Workload for Calls {
+    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
+        match turn.percent {
+            0..50 => Call::keyed("get", draws.use_key(turn.client), ()),
+            50..55 => write_text("put", draws, turn.client),
+            _ => self.write(draws, turn.client),
+        }
+    }
+
+    fn write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        write_text("append", draws, client)
+    }
+
+    fn recovery_write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        Call { key: Draws::RECOVERY_KEY.into(), ..self.write(draws, client) }
+    }
+}
+
+/// Writes a fresh number in brackets, so that a string splits into its writes in only one way.
+fn write_text(f: &str, draws: &mut Draws, client: u64) -> Call {
+    Call::keyed(f, draws.use_key(client), format!("({})", draws.fresh()))
+}
 
 fn meaning(operation: &Operation) -> Option<Meaning<'_>> {
     let argument = &operation.call.value;

@@ -4,6 +4,8 @@
 use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
 use crate::checkers::transactions::Objects;
 use crate::function::{Argument, Function, Functions, Role};
+use crate::value::Value;
+use crate::workload::transactions::{Transactions, access, final_reads_of_all_keys};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "list-append",
@@ -13,6 +15,11 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::Several,
     settings: Settings::NONE,
-    final_read: FinalRead::Calls { f: "final" },
+    final_read: FinalRead::Calls { f: "final", calls: final_reads_of_all_keys },
     checker: Checker::Transactions { objects: Objects::Lists, other: "rw-register" },
+    workload: || Box::new(Transactions { update }),
 };
+
+fn update(key: i64, value: i64) -> Vec<Value> {
+    vec![access("append", key, value)]
+}

@@ -9,6 +9,7 @@ use crate::history::Call;
 use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
+use crate::workload::{Draws, Turn, Workload};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 use std::ops::Bound::Excluded;
@@ -28,7 +29,30 @@ pub(super) static DATA_TYPE: DataType = DataType {
         written_value: Some(value_of_record),
     }),
     checker: Checker::Own(check),
+    workload: || Box::new(Calls),
 };
+
+/// Sends fresh values to random partitions. With `reads`, 30 % of the calls poll.
+#[derive(Clone, Debug)]
+struct Calls;
+
+impl Workload for Calls {
+    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
+        if turn.reads && turn.percent < 30 {
+            Call::new("poll", ())
+        } else {
+            self.write(draws, turn.client)
+        }
+    }
+
+    fn write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        Call::keyed("send", draws.any_key(client), draws.fresh())
+    }
+
+    fn recovery_write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        self.write(draws, client)
+    }
+}
 
 fn needed_to_send(call: &Call) -> Option<&'static str> {
     if call.value.is_null() {

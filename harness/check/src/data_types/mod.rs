@@ -8,7 +8,7 @@
 //! To add one, copy the most similar file, and name it here: as a module, in [`Model`], in
 //! [`Model::ALL`] and in [`DataType::of`]. The file `declaration` explains each field.
 
-pub(crate) mod bank;
+mod bank;
 mod cas_register;
 mod counter;
 mod declaration;
@@ -22,7 +22,7 @@ mod rw_register;
 mod set;
 mod unique_ids;
 
-pub(crate) use declaration::Checker;
+pub(crate) use declaration::{Checker, FinalRead};
 pub use declaration::{DataType, Keys, Settings};
 
 use serde::{Deserialize, Serialize};

@@ -4,8 +4,10 @@ use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role};
-use crate::history::Operation;
+use crate::history::{Call, Operation};
 use crate::value::Value;
+use crate::workload::{Draws, Turn, Workload};
+use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "mutex",
@@ -25,7 +27,43 @@ pub(super) static DATA_TYPE: DataType = DataType {
         },
         hint,
     }),
+    workload: || Box::new(Calls::default()),
 };
+
+/// Each client tries to acquire a lock, and then to release it until it gets an answer.
+#[derive(Clone, Debug, Default)]
+struct Calls {
+    /// The lock that each client may hold.
+    held: BTreeMap<u64, Value>,
+}
+
+impl Workload for Calls {
+    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
+        self.write(draws, turn.client)
+    }
+
+    fn write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        match self.held.get(&client) {
+            Some(key) => Call::keyed("release", key.clone(), ()),
+            None => Call::keyed("acquire", draws.use_key(client), ()),
+        }
+    }
+
+    fn recovery_write(&mut self, draws: &mut Draws, _: u64) -> Call {
+        // An earlier attempt may hold its lock, so each attempt takes another.
+        Call::keyed("acquire", Draws::RECOVERY_KEY - draws.fresh(), ())
+    }
+
+    fn observe(&mut self, _: &Draws, operation: &Operation) {
+        let Operation { client, call, .. } = operation;
+        let is_granted = DATA_TYPE.functions.is_acknowledged_write(operation);
+        if call.f == "acquire" && (is_granted || operation.is_unknown()) {
+            self.held.insert(*client, call.key.clone());
+        } else if call.f == "release" && operation.is_ok() {
+            self.held.remove(client);
+        }
+    }
+}
 
 fn meaning(operation: &Operation) -> Option<Meaning<'_>> {
     match (operation.call.f.as_str(), operation.result()) {

@@ -4,7 +4,9 @@ use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
 use crate::checkers::findings::Findings;
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role};
+use crate::history::Call;
 use crate::options::CheckOptions;
+use crate::workload::{Draws, Turn, Workload};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "ping",
@@ -17,7 +19,26 @@ pub(super) static DATA_TYPE: DataType = DataType {
     settings: Settings::NONE,
     final_read: FinalRead::None,
     checker: Checker::Own(check),
+    workload: || Box::new(Calls),
 };
+
+/// Only pings.
+#[derive(Clone, Debug)]
+struct Calls;
+
+impl Workload for Calls {
+    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
+        self.write(draws, turn.client)
+    }
+
+    fn write(&mut self, _: &mut Draws, _: u64) -> Call {
+        Call::new("ping", ())
+    }
+
+    fn recovery_write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        self.write(draws, client)
+    }
+}
 
 /// Every answer is right. That one ping succeeded is checked for all data types alike.
 fn check(_: &Part, _: &CheckOptions, _: &mut Findings) {}

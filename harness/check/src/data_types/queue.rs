@@ -8,9 +8,11 @@ use super::declaration::{Checker, DataType, FinalRead, Keys, Settings, WholeRead
 use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, Violation};
 use crate::checkers::part::{Part, Unwritten, Writes};
 use crate::function::{Argument, Function, Functions, Role};
+use crate::history::Call;
 use crate::options::{CheckOptions, Rules};
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
+use crate::workload::{Draws, Turn, Workload};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
@@ -29,7 +31,26 @@ pub(super) static DATA_TYPE: DataType = DataType {
         written_value: Some(|item| Some(item)),
     }),
     checker: Checker::Own(check),
+    workload: || Box::new(Calls),
 };
+
+/// Makes fewer dequeues than enqueues, so that a fault finds a backlog.
+#[derive(Clone, Debug)]
+struct Calls;
+
+impl Workload for Calls {
+    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
+        if turn.percent < 40 { Call::new("dequeue", ()) } else { self.write(draws, turn.client) }
+    }
+
+    fn write(&mut self, draws: &mut Draws, _: u64) -> Call {
+        Call::new("enqueue", draws.fresh())
+    }
+
+    fn recovery_write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        self.write(draws, client)
+    }
+}
 
 fn finds_a_write(f: &str, result: &Value) -> bool {
     match f {

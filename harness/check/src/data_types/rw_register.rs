@@ -3,6 +3,8 @@
 use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
 use crate::checkers::transactions::Objects;
 use crate::function::{Argument, Function, Functions, Role};
+use crate::value::Value;
+use crate::workload::transactions::{Transactions, access, final_reads_of_all_keys};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "rw-register",
@@ -12,6 +14,12 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::Several,
     settings: Settings::NONE,
-    final_read: FinalRead::Calls { f: "final" },
+    final_read: FinalRead::Calls { f: "final", calls: final_reads_of_all_keys },
     checker: Checker::Transactions { objects: Objects::Registers, other: "list-append" },
+    workload: || Box::new(Transactions { update }),
 };
+
+/// A register is read before it is written, which gives the order of its versions.
+fn update(key: i64, value: i64) -> Vec<Value> {
+    vec![access("r", key, ()), access("w", key, value)]
+}

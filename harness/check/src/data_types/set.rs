@@ -6,9 +6,11 @@ use crate::checkers::findings::{
 };
 use crate::checkers::part::{Part, Unwritten, Writes, is_whole_read};
 use crate::function::{Argument, Function, Functions, Role};
+use crate::history::{Call, Operation};
 use crate::options::{CheckOptions, StaleReads};
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
+use crate::workload::{Draws, Turn, Workload};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) static DATA_TYPE: DataType = DataType {
@@ -33,7 +35,41 @@ pub(super) static DATA_TYPE: DataType = DataType {
         written_value: Some(|item| Some(item)),
     }),
     checker: Checker::Own(check),
+    workload: || Box::new(Calls::default()),
 };
+
+/// Adds fresh values. With `reads`, half of the calls ask for an acknowledged value.
+#[derive(Clone, Debug, Default)]
+struct Calls {
+    /// The acknowledged values, oldest first.
+    acknowledged: Vec<Value>,
+}
+
+impl Workload for Calls {
+    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
+        let count = self.acknowledged.len();
+        if !turn.reads || turn.percent >= 50 || count == 0 {
+            return self.write(draws, turn.client);
+        }
+        // A replica that lags misses the newest value first.
+        let position = if turn.percent < 40 { count - 1 } else { draws.below(turn.client, count) };
+        Call::new("has", self.acknowledged[position].clone())
+    }
+
+    fn write(&mut self, draws: &mut Draws, _: u64) -> Call {
+        Call::new("add", draws.fresh())
+    }
+
+    fn recovery_write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        self.write(draws, client)
+    }
+
+    fn observe(&mut self, _: &Draws, operation: &Operation) {
+        if operation.call.f == "add" && operation.is_ok() {
+            self.acknowledged.push(operation.call.value.clone());
+        }
+    }
+}
 
 fn finds_a_write(f: &str, result: &Value) -> bool {
     match f {

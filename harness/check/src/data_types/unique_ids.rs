@@ -4,9 +4,11 @@ use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
 use crate::checkers::findings::{Findings, Violation};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role};
+use crate::history::Call;
 use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
+use crate::workload::{Draws, Turn, Workload};
 use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
@@ -20,7 +22,26 @@ pub(super) static DATA_TYPE: DataType = DataType {
     settings: Settings::NONE,
     final_read: FinalRead::None,
     checker: Checker::Own(check),
+    workload: || Box::new(Calls),
 };
+
+/// Only asks for ids.
+#[derive(Clone, Debug)]
+struct Calls;
+
+impl Workload for Calls {
+    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
+        self.write(draws, turn.client)
+    }
+
+    fn write(&mut self, _: &mut Draws, _: u64) -> Call {
+        Call::new("generate", ())
+    }
+
+    fn recovery_write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        self.write(draws, client)
+    }
+}
 
 const REISSUED: Violation = Violation {
     kind: AnomalyKind::Duplicated,
