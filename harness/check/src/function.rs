@@ -13,6 +13,7 @@ pub(crate) struct Function {
     pub name: &'static str,
     pub role: Role,
     pub argument: Argument,
+    pub shape: Shape,
 }
 
 /// What a function does. The success of a write shows that the system is up, so the roles also
@@ -51,6 +52,30 @@ pub(crate) enum Argument {
     FromTo,
     /// The function returns what a call lacks, in words that follow "needs".
     Custom(fn(&Call) -> Option<&'static str>),
+}
+
+/// What the events of a function carry in a history file. Jepsen has one field `value` for the key,
+/// the argument and the result, so the reader needs this to tell them apart.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Shape {
+    /// It has no argument, and must complete with a result, as `read`.
+    Query,
+    /// It has an argument, and must complete with a result, as `has`.
+    Lookup,
+    /// It stores its argument, which the file may give only in the completion, as `write`.
+    Update,
+    /// It is an update whose argument is a pair, which must not be taken for `[key value]`.
+    UpdateWithPair,
+    /// It has no argument and needs no result, as `acquire`.
+    Signal,
+    /// The reader takes its events as they are.
+    AsWritten,
+}
+
+impl Shape {
+    pub fn is_update(self) -> bool {
+        matches!(self, Shape::Update | Shape::UpdateWithPair)
+    }
 }
 
 impl Function {

@@ -1,9 +1,9 @@
 //! Transfers between accounts: every read has the same total, and no balance is negative.
 
-use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings};
 use crate::checkers::findings::{Findings, Violation};
 use crate::checkers::part::Part;
-use crate::function::{Argument, Function, Functions, Role};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
 use crate::options::CheckOptions;
 use crate::value::Value;
@@ -14,14 +14,20 @@ use std::collections::BTreeMap;
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "bank",
     functions: Functions::new(&[
-        Function { name: "transfer", role: Role::ConditionalWrite, argument: Argument::Any },
-        Function { name: "read", role: Role::Read, argument: Argument::Any },
+        Function {
+            name: "transfer",
+            role: Role::ConditionalWrite,
+            argument: Argument::Any,
+            shape: Shape::AsWritten,
+        },
+        Function { name: "read", role: Role::Read, argument: Argument::Any, shape: Shape::Query },
     ]),
     keys: Keys::Pairs { too_few: "a bank needs two accounts" },
     settings: Settings { negative: true, ..Settings::NONE },
     final_read: FinalRead::Calls { f: "read", calls: |_, f| vec![Call::new(f, ())] },
     checker: Checker::Own(check),
     workload: || Box::new(Calls::default()),
+    jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
 };
 
 /// The largest amount of a transfer.

@@ -1,8 +1,8 @@
 //! Linearizable registers with compare-and-set, one for each key.
 
-use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
-use crate::function::{Argument, Function, Functions, Role};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
 use crate::value::Value;
 use crate::workload::{Draws, Turn, Workload};
@@ -11,9 +11,19 @@ use std::collections::BTreeMap;
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "cas-register",
     functions: Functions::new(&[
-        Function { name: "read", role: Role::Read, argument: Argument::Any },
-        Function { name: "write", role: Role::Write, argument: Argument::Any },
-        Function { name: "cas", role: Role::CompareAndSet, argument: Argument::FromTo },
+        Function { name: "read", role: Role::Read, argument: Argument::Any, shape: Shape::Query },
+        Function {
+            name: "write",
+            role: Role::Write,
+            argument: Argument::Any,
+            shape: Shape::Update,
+        },
+        Function {
+            name: "cas",
+            role: Role::CompareAndSet,
+            argument: Argument::FromTo,
+            shape: Shape::UpdateWithPair,
+        },
     ]),
     keys: Keys::OnePerCall,
     settings: Settings::NONE,
@@ -25,6 +35,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
         hint: |_| None,
     }),
     workload: || Box::new(Calls::default()),
+    jepsen: Jepsen { aliases: &[], repeats_updates: true, ends_with_reads: false },
 };
 
 /// Makes 50 % reads, 30 % calls of `cas` and 20 % writes.

@@ -1,10 +1,10 @@
 //! A counter: a read includes every add that was acknowledged before it began, and none that
 //! failed or that was invoked after it ended.
 
-use super::declaration::{Checker, DataType, FinalRead, Keys, Settings, WholeRead};
+use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings, WholeRead};
 use crate::checkers::findings::{Findings, STALE, Violation};
 use crate::checkers::part::Part;
-use crate::function::{Argument, Function, Functions, Role};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::Call;
 use crate::options::{CheckOptions, StaleReads};
 use crate::order::Moment;
@@ -16,15 +16,21 @@ use std::collections::BTreeSet;
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "counter",
     functions: Functions::new(&[
-        Function { name: "add", role: Role::Write, argument: Argument::Integer },
-        Function { name: "read", role: Role::Read, argument: Argument::Any },
-        Function { name: "final", role: Role::Final, argument: Argument::Any },
+        Function {
+            name: "add",
+            role: Role::Write,
+            argument: Argument::Integer,
+            shape: Shape::Update,
+        },
+        Function { name: "read", role: Role::Read, argument: Argument::Any, shape: Shape::Query },
+        Function { name: "final", role: Role::Final, argument: Argument::Any, shape: Shape::Query },
     ]),
     keys: Keys::Unused,
     settings: Settings { reads: true, claims: true, stale: true, ..Settings::NONE },
     final_read: FinalRead::Whole(WholeRead { consumes: false, finds_a_write, written_value: None }),
     checker: Checker::Own(check),
     workload: || Box::new(Calls),
+    jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: true },
 };
 
 /// Adds 1. With `reads`, half of the calls read the sum.

@@ -7,7 +7,7 @@ use crate::checkers::findings::Findings;
 use crate::checkers::linearizable::Object;
 use crate::checkers::part::Part;
 use crate::checkers::transactions::Objects;
-use crate::function::{Functions, Role};
+use crate::function::{Functions, Role, Shape};
 use crate::history::{Call, Operation};
 use crate::options::{CheckOptions, Rules};
 use crate::value::Value;
@@ -27,6 +27,7 @@ pub struct DataType {
     pub(crate) checker: Checker,
     /// Starts the workload of one run.
     pub(crate) workload: fn() -> Box<dyn Workload>,
+    pub(crate) jepsen: Jepsen,
 }
 
 /// How the calls of a data type use keys, and so what `workload.keys` counts.
@@ -121,6 +122,23 @@ pub(crate) enum Checker {
     },
 }
 
+/// How the files of Jepsen and Maelstrom differ from ours.
+pub(crate) struct Jepsen {
+    pub aliases: &'static [Alias],
+    /// Whether an update completes with its argument, so that another value is an error in the file.
+    pub repeats_updates: bool,
+    /// Whether the last calls of `read` stand for `final`, although Jepsen does not mark them.
+    pub ends_with_reads: bool,
+}
+
+/// Another name of the function `f`.
+pub(crate) struct Alias {
+    pub name: &'static str,
+    pub f: &'static str,
+    /// The shape of the events with this name, which are paired before they are renamed.
+    pub shape: Shape,
+}
+
 impl DataType {
     /// Whether the history is checked against an isolation level.
     pub fn has_transactions(&self) -> bool {
@@ -162,6 +180,16 @@ impl DataType {
     /// Whether the final reads are repeated while acknowledged writes are missing.
     pub(crate) fn awaits_late_writes(&self) -> bool {
         self.functions.with_role(Role::Final).is_some()
+    }
+
+    pub(crate) fn alias(&self, name: &str) -> Option<&'static Alias> {
+        self.jepsen.aliases.iter().find(|alias| alias.name == name)
+    }
+
+    /// The shape of the function or the alias with this name.
+    pub(crate) fn shape(&self, name: &str) -> Option<Shape> {
+        let own = self.functions.named(name).map(|function| function.shape);
+        own.or_else(|| Some(self.alias(name)?.shape))
     }
 
     pub(crate) fn whole_read(&self) -> Option<&WholeRead> {

@@ -1,17 +1,22 @@
 //! Linearizable strings that can be replaced and appended to, one for each key.
 
-use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
-use crate::function::{Argument, Function, Functions, Role};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
 use crate::workload::{Draws, Turn, Workload};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "kv",
     functions: Functions::new(&[
-        Function { name: "get", role: Role::Read, argument: Argument::Any },
-        Function { name: "put", role: Role::Write, argument: Argument::Text },
-        Function { name: "append", role: Role::Write, argument: Argument::Text },
+        Function { name: "get", role: Role::Read, argument: Argument::Any, shape: Shape::Query },
+        Function { name: "put", role: Role::Write, argument: Argument::Text, shape: Shape::Update },
+        Function {
+            name: "append",
+            role: Role::Write,
+            argument: Argument::Text,
+            shape: Shape::Update,
+        },
     ]),
     keys: Keys::OnePerCall,
     settings: Settings::NONE,
@@ -23,6 +28,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
         hint: |_| None,
     }),
     workload: || Box::new(Calls),
+    jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
 };
 
 /// Makes 50 % calls of `get`, 5 % of `put` and 45 % of `append`.

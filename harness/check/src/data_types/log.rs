@@ -1,10 +1,10 @@
 //! A partitioned log: every acknowledged record is there at the end, once, at its offset, and in the
 //! order of the sends. All partitions are one part, because a read returns records of all of them.
 
-use super::declaration::{Checker, DataType, FinalRead, Keys, Settings, WholeRead};
+use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings, WholeRead};
 use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, VANISHED, Violation};
 use crate::checkers::part::{Part, Writes};
-use crate::function::{Argument, Function, Functions, Role};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::Call;
 use crate::options::CheckOptions;
 use crate::value::Value;
@@ -17,9 +17,14 @@ use std::ops::Bound::Excluded;
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "log",
     functions: Functions::new(&[
-        Function { name: "send", role: Role::Write, argument: Argument::Custom(needed_to_send) },
-        Function { name: "poll", role: Role::Read, argument: Argument::Any },
-        Function { name: "final", role: Role::Final, argument: Argument::Any },
+        Function {
+            name: "send",
+            role: Role::Write,
+            argument: Argument::Custom(needed_to_send),
+            shape: Shape::AsWritten,
+        },
+        Function { name: "poll", role: Role::Read, argument: Argument::Any, shape: Shape::Query },
+        Function { name: "final", role: Role::Final, argument: Argument::Any, shape: Shape::Query },
     ]),
     keys: Keys::Partitions,
     settings: Settings { reads: true, claims: true, ordered: true, ..Settings::NONE },
@@ -30,6 +35,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     }),
     checker: Checker::Own(check),
     workload: || Box::new(Calls),
+    jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
 };
 
 /// Sends fresh values to random partitions. With `reads`, 30 % of the calls poll.

@@ -1,9 +1,9 @@
 //! Linearizable locks, one for each key. A lock has no owner and no lease.
 
-use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
+use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
 use crate::checkers::part::Part;
-use crate::function::{Argument, Function, Functions, Role};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
 use crate::value::Value;
 use crate::workload::{Draws, Turn, Workload};
@@ -12,8 +12,18 @@ use std::collections::BTreeMap;
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "mutex",
     functions: Functions::new(&[
-        Function { name: "acquire", role: Role::ConditionalWrite, argument: Argument::Any },
-        Function { name: "release", role: Role::ConditionalWrite, argument: Argument::Any },
+        Function {
+            name: "acquire",
+            role: Role::ConditionalWrite,
+            argument: Argument::Any,
+            shape: Shape::Signal,
+        },
+        Function {
+            name: "release",
+            role: Role::ConditionalWrite,
+            argument: Argument::Any,
+            shape: Shape::Signal,
+        },
     ]),
     keys: Keys::OnePerCall,
     settings: Settings::NONE,
@@ -28,6 +38,14 @@ pub(super) static DATA_TYPE: DataType = DataType {
         hint,
     }),
     workload: || Box::new(Calls::default()),
+    jepsen: Jepsen {
+        aliases: &[
+            Alias { name: "lock", f: "acquire", shape: Shape::AsWritten },
+            Alias { name: "unlock", f: "release", shape: Shape::AsWritten },
+        ],
+        repeats_updates: false,
+        ends_with_reads: false,
+    },
 };
 
 /// Each client tries to acquire a lock, and then to release it until it gets an answer.

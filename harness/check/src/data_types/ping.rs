@@ -1,9 +1,9 @@
 //! A request that stores nothing. Only availability and leaders are judged.
 
-use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
+use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings};
 use crate::checkers::findings::Findings;
 use crate::checkers::part::Part;
-use crate::function::{Argument, Function, Functions, Role};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::Call;
 use crate::options::CheckOptions;
 use crate::workload::{Draws, Turn, Workload};
@@ -14,12 +14,18 @@ pub(super) static DATA_TYPE: DataType = DataType {
         name: "ping",
         role: Role::Probe,
         argument: Argument::Any,
+        shape: Shape::AsWritten,
     }]),
     keys: Keys::Unused,
     settings: Settings::NONE,
     final_read: FinalRead::None,
     checker: Checker::Own(check),
     workload: || Box::new(Calls),
+    jepsen: Jepsen {
+        aliases: &[Alias { name: "echo", f: "ping", shape: Shape::AsWritten }],
+        repeats_updates: false,
+        ends_with_reads: false,
+    },
 };
 
 /// Only pings.

@@ -4,10 +4,10 @@
 //! Missing values that they could account for are not called lost, but they leave the history
 //! undecided, because a queue that lost them would look the same.
 
-use super::declaration::{Checker, DataType, FinalRead, Keys, Settings, WholeRead};
+use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings, WholeRead};
 use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, Violation};
 use crate::checkers::part::{Part, Unwritten, Writes};
-use crate::function::{Argument, Function, Functions, Role};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::Call;
 use crate::options::{CheckOptions, Rules};
 use crate::value::Value;
@@ -19,9 +19,19 @@ use std::collections::btree_map::Entry;
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "queue",
     functions: Functions::new(&[
-        Function { name: "enqueue", role: Role::Write, argument: Argument::NotNull },
-        Function { name: "dequeue", role: Role::Take, argument: Argument::Any },
-        Function { name: "final", role: Role::Final, argument: Argument::Any },
+        Function {
+            name: "enqueue",
+            role: Role::Write,
+            argument: Argument::NotNull,
+            shape: Shape::Update,
+        },
+        Function {
+            name: "dequeue",
+            role: Role::Take,
+            argument: Argument::Any,
+            shape: Shape::Query,
+        },
+        Function { name: "final", role: Role::Final, argument: Argument::Any, shape: Shape::Query },
     ]),
     keys: Keys::Unused,
     settings: Settings { claims: true, ordered: true, ..Settings::NONE },
@@ -32,6 +42,11 @@ pub(super) static DATA_TYPE: DataType = DataType {
     }),
     checker: Checker::Own(check),
     workload: || Box::new(Calls),
+    jepsen: Jepsen {
+        aliases: &[Alias { name: "drain", f: "final", shape: Shape::Query }],
+        repeats_updates: true,
+        ends_with_reads: false,
+    },
 };
 
 /// Makes fewer dequeues than enqueues, so that a fault finds a backlog.

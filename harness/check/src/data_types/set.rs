@@ -1,11 +1,11 @@
 //! A set that only grows: every acknowledged value is there at the end, and no other.
 
-use super::declaration::{Checker, DataType, FinalRead, Keys, Settings, WholeRead};
+use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings, WholeRead};
 use crate::checkers::findings::{
     DUPLICATED, Findings, LOST, STALE, UNEXPECTED, VANISHED, Violation,
 };
 use crate::checkers::part::{Part, Unwritten, Writes, is_whole_read};
-use crate::function::{Argument, Function, Functions, Role};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
 use crate::options::{CheckOptions, StaleReads};
 use crate::value::Value;
@@ -16,10 +16,20 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "set",
     functions: Functions::new(&[
-        Function { name: "add", role: Role::Write, argument: Argument::NotNull },
-        Function { name: "has", role: Role::Read, argument: Argument::NotNull },
-        Function { name: "read", role: Role::Read, argument: Argument::Any },
-        Function { name: "final", role: Role::Final, argument: Argument::Any },
+        Function {
+            name: "add",
+            role: Role::Write,
+            argument: Argument::NotNull,
+            shape: Shape::Update,
+        },
+        Function {
+            name: "has",
+            role: Role::Read,
+            argument: Argument::NotNull,
+            shape: Shape::Lookup,
+        },
+        Function { name: "read", role: Role::Read, argument: Argument::Any, shape: Shape::Query },
+        Function { name: "final", role: Role::Final, argument: Argument::Any, shape: Shape::Query },
     ]),
     keys: Keys::Unused,
     settings: Settings {
@@ -36,6 +46,11 @@ pub(super) static DATA_TYPE: DataType = DataType {
     }),
     checker: Checker::Own(check),
     workload: || Box::new(Calls::default()),
+    jepsen: Jepsen {
+        aliases: &[Alias { name: "broadcast", f: "add", shape: Shape::Update }],
+        repeats_updates: true,
+        ends_with_reads: false,
+    },
 };
 
 /// Adds fresh values. With `reads`, half of the calls ask for an acknowledged value.

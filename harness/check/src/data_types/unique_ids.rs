@@ -1,9 +1,9 @@
 //! No two calls get the same id.
 
-use super::declaration::{Checker, DataType, FinalRead, Keys, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings};
 use crate::checkers::findings::{Findings, Violation};
 use crate::checkers::part::Part;
-use crate::function::{Argument, Function, Functions, Role};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::Call;
 use crate::options::CheckOptions;
 use crate::value::Value;
@@ -17,12 +17,14 @@ pub(super) static DATA_TYPE: DataType = DataType {
         name: "generate",
         role: Role::Probe,
         argument: Argument::Any,
+        shape: Shape::Query,
     }]),
     keys: Keys::Unused,
     settings: Settings::NONE,
     final_read: FinalRead::None,
     checker: Checker::Own(check),
     workload: || Box::new(Calls),
+    jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
 };
 
 /// Only asks for ids.

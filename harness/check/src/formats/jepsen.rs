@@ -1,22 +1,24 @@
 //! Translates the conventions of Jepsen's workloads into the functions of our models.
 
 use super::event::ReadError;
-use super::pairing::{HistoryFile, is_query, is_update};
-use crate::data_types::Model;
+use super::pairing::{HistoryFile, shape};
+use crate::data_types::{DataType, Model};
+use crate::function::Shape;
 use crate::history::{Call, Operation, Outcome};
 use crate::value::Value;
 use std::collections::BTreeMap;
 use std::mem::{discriminant, take};
 
 /// Splits the `[key value]` tuples of `jepsen.independent`, if some call shows that they are such.
-pub(super) fn split_tuples(file: &mut HistoryFile) -> Result<(), ReadError> {
+pub(super) fn split_tuples(model: Model, file: &mut HistoryFile) -> Result<(), ReadError> {
+    let shape = |call: &Call| shape(model, &call.f);
     // A pair could also be a plain argument, but not that of a function that has none.
-    let is_proof = |Operation { call, .. }: &Operation| match (&*call.f, call.value.as_list()) {
+    let is_proof = |Operation { call, .. }: &Operation| match (shape(call), call.value.as_list()) {
         _ if !call.key.is_null() => false,
-        ("cas", Some([key, pair])) => {
+        (Shape::UpdateWithPair, Some([key, pair])) => {
             key.as_list().is_none() && matches!(pair.as_list(), Some([_, _]))
         }
-        (f, Some([_, Value::Null])) => is_query(f) || matches!(f, "acquire" | "release"),
+        (Shape::Query | Shape::Signal, Some([_, Value::Null])) => true,
         _ => false,
     };
     // These have had no effect and no result.
@@ -24,13 +26,14 @@ pub(super) fn split_tuples(file: &mut HistoryFile) -> Result<(), ReadError> {
         |it: &Operation| it.is_fail() || it.is_unknown() && matches!(&*it.call.f, "read" | "get");
     // The read of a tuple may be invoked without its key.
     let is_tuple = |it: &Operation| {
-        let result = it.result().filter(|_| it.call.value.is_null() && is_query(&it.call.f));
+        let result =
+            it.result().filter(|_| it.call.value.is_null() && shape(&it.call) == Shape::Query);
         it.call.key.is_null() && matches!(result.unwrap_or(&it.call.value).as_list(), Some([_, _]))
     };
     let Some(proof) = file.operations.iter().position(is_proof) else { return Ok(()) };
     if let Some(at) = file.operations.iter().position(|it| !is_tuple(it) && !is_idle(it)) {
         // A register may hold both numbers and pairs.
-        if file.operations[proof].call.f == "cas" {
+        if shape(&file.operations[proof].call) == Shape::UpdateWithPair {
             return Ok(());
         }
         let operation = &file.operations[at];
@@ -49,7 +52,7 @@ pub(super) fn split_tuples(file: &mut HistoryFile) -> Result<(), ReadError> {
         }
         let Outcome::Ok(result) = outcome else { continue };
         // An update that was invoked without its value must tell it under its key.
-        let is_late = is_update(&call.f)
+        let is_late = shape(call).is_update()
             && call.value.is_null()
             && !matches!(result, Value::Null | Value::Bool(_));
         match items(result) {
@@ -57,7 +60,7 @@ pub(super) fn split_tuples(file: &mut HistoryFile) -> Result<(), ReadError> {
                 call.key = take(key);
                 *result = take(value);
             }
-            _ if is_query(&call.f) || is_late => {
+            _ if shape(call) == Shape::Query || is_late => {
                 let message = format!("the result of {call} is {result}");
                 let help = "write it as [key value], with the key of the invocation";
                 return Err(ReadError::new(lines.1.unwrap_or(lines.0), message, help));
@@ -75,29 +78,20 @@ fn items(value: &mut Value) -> Option<&mut [Value]> {
 /// The names that Jepsen and Maelstrom have for our functions.
 pub(super) fn rename(model: Model, operations: &mut [Operation]) {
     for Operation { call, .. } in operations {
-        let name = match (model, call.f.as_str()) {
-            (Model::Set, "broadcast") => "add",
-            (Model::Queue, "drain") => "final",
-            (Model::Ping, "echo") => "ping",
-            (Model::Mutex, "lock") => "acquire",
-            (Model::Mutex, "unlock") => "release",
-            (Model::ListAppend | Model::RwRegister, "read" | "write") => "txn",
-            _ => continue,
-        };
-        call.f = name.to_owned();
+        if let Some(alias) = DataType::of(model).alias(&call.f) {
+            call.f = alias.f.to_owned();
+        }
     }
 }
 
 /// In Jepsen, the completion of an update repeats its value, and Knossos trusts that one.
 pub(super) fn compare_values(model: Model, file: &HistoryFile) -> Result<(), ReadError> {
-    if !matches!(model, Model::Set | Model::Queue | Model::CasRegister) {
-        return Ok(());
-    }
     for (operation, (invoked, completed)) in file.operations.iter().zip(&file.lines) {
         let Call { f, value, .. } = &operation.call;
         let differs =
             |result: &&Value| *result != value && discriminant(*result) == discriminant(value);
-        if let Some(result) = operation.result().filter(|_| is_update(f)).filter(differs) {
+        let is_update = shape(model, f).is_update();
+        if let Some(result) = operation.result().filter(|_| is_update).filter(differs) {
             let message =
                 format!("{f} completes with {result}, but line {invoked} invoked it with {value}");
             let help = "repeat the value of the invocation, or invoke it with nil";
@@ -107,8 +101,8 @@ pub(super) fn compare_values(model: Model, file: &HistoryFile) -> Result<(), Rea
     Ok(())
 }
 
-/// Jepsen's counter has no final read. The reads of a key that no later one follows serve as such,
-/// if they follow every acknowledged add.
+/// Some of Jepsen's workloads, such as its counter, have no final read. The reads of a key that no
+/// later one follows serve as such, if they follow every acknowledged write.
 pub(super) fn mark_last_reads(operations: &mut [Operation]) {
     if operations.iter().any(|operation| operation.call.f == "final") {
         return;

@@ -12,7 +12,7 @@ pub use event::ReadError;
 pub use pairing::HistoryFile;
 pub use write::write_json_lines;
 
-use crate::data_types::Model;
+use crate::data_types::{DataType, Model};
 use pairing::Pairing;
 
 #[derive(PartialEq)]
@@ -55,11 +55,12 @@ pub fn read_history_within(
         return Err(ReadError::new(1, "the file has no events in a known format", help));
     }
     jepsen::rename(model, &mut file.operations);
-    jepsen::split_tuples(&mut file)?;
-    if matches!(format, Format::Edn | Format::Log) {
+    jepsen::split_tuples(model, &mut file)?;
+    let conventions = &DataType::of(model).jepsen;
+    if conventions.repeats_updates && matches!(format, Format::Edn | Format::Log) {
         jepsen::compare_values(model, &file)?;
     }
-    if model == Model::Counter && format != Format::Json {
+    if conventions.ends_with_reads && format != Format::Json {
         jepsen::mark_last_reads(&mut file.operations);
     }
     Ok(file)

@@ -1,7 +1,8 @@
 //! Pairs invocations with their completions, while a file is read.
 
 use super::event::{Event, ReadError, Type};
-use crate::data_types::Model;
+use crate::data_types::{DataType, Model};
+use crate::function::Shape;
 use crate::history::{Call, Operation, Outcome};
 use crate::memory::Allowance;
 use crate::transaction::answers;
@@ -24,24 +25,26 @@ pub struct HistoryFile {
     pub faults: u64,
 }
 
-/// Whether the function has no argument, and so is called for its result.
-pub(super) fn is_query(f: &str) -> bool {
-    matches!(f, "read" | "get" | "final" | "drain" | "dequeue" | "poll" | "generate")
-}
-
-/// Whether the function stores its argument.
-pub(super) fn is_update(f: &str) -> bool {
-    matches!(f, "add" | "broadcast" | "enqueue" | "write" | "cas" | "put" | "append" | "txn")
+/// The shape of the function `f`. If `model` does not have it, the user has probably chosen the wrong
+/// model. It is then read as by a model that has it, so that the checker can name the mistake.
+pub(super) fn shape(model: Model, f: &str) -> Shape {
+    let in_model = |model| DataType::of(model).shape(f);
+    let in_another = || Model::ALL.into_iter().find_map(in_model);
+    in_model(model).or_else(in_another).unwrap_or(Shape::AsWritten)
 }
 
 /// Takes the value that an update has only in its completion, as Knossos does. Returns its memory.
-fn adopt(call: &mut Call, completion: &Value) -> usize {
+fn adopt(call: &mut Call, shape: Shape, completion: &Value) -> usize {
     let late = match (call.value.as_list(), completion.as_list()) {
-        (Some([key, Value::Null]), Some([same, value])) if key == same && call.f != "cas" => value,
+        (Some([key, Value::Null]), Some([same, value]))
+            if key == same && shape != Shape::UpdateWithPair =>
+        {
+            value
+        }
         _ if call.value.is_null() => completion,
         _ => return 0,
     };
-    if !is_update(&call.f) || matches!(late, Value::Null | Value::Bool(_)) {
+    if !shape.is_update() || matches!(late, Value::Null | Value::Bool(_)) {
         return 0;
     }
     call.value = completion.clone();
@@ -150,7 +153,8 @@ impl Pairing {
     fn complete(&mut self, event: Event) -> Result<usize, ReadError> {
         let Event { line, process, r#type, f, key, value, error, time, .. } = event;
         let invalid = |message: String, help| Err(ReadError::new(line, message, help));
-        if r#type == Type::Ok && value.is_none() && (is_query(&f) || f == "has") {
+        let shape = shape(self.model, &f);
+        if r#type == Type::Ok && value.is_none() && matches!(shape, Shape::Query | Shape::Lookup) {
             let help = "put the result in the field `value`, even if it is null";
             return invalid(format!("{f} succeeded without a result"), help);
         }
@@ -171,7 +175,7 @@ impl Pairing {
             return invalid(message, "take all times from one monotonic clock");
         }
         let value = value.unwrap_or_default();
-        let adopted = adopt(&mut operation.call, &value);
+        let adopted = adopt(&mut operation.call, shape, &value);
         let (mut bytes, outcome) = match r#type {
             Type::Ok => (value.memory_bytes(), Outcome::Ok(value)),
             Type::Fail => (error.len(), Outcome::Fail(error)),
@@ -223,7 +227,7 @@ impl Pairing {
         for (operation, _) in found.iter_mut().filter(|(_, lines)| lines.1.is_none()) {
             operation.completed_ns = end;
         }
-        if model.has_final() || model.has_transactions() {
+        if DataType::of(model).awaits_late_writes() {
             declare_finals(model, &mut found, &finals);
         }
         found.sort_unstable_by_key(|(operation, lines)| (operation.invoked_ns, lines.0));
