@@ -5,7 +5,7 @@
 //! reports pending work. A write counts as lost only if successful reads missed it for some time.
 
 use crate::workload::WorkloadPlan;
-use aftermath_check::{Call, Generator, Model, Operation, Outcome, Value, is_complete};
+use aftermath_check::{Call, DataType, Generator, Model, Operation, Outcome, Value, is_complete};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 
 const FIRST_PAUSE_NS: Nanos = 50 * MILLISECOND;
@@ -153,8 +153,8 @@ impl FinalPhase {
 
     fn end_round(&mut self, now_ns: Nanos, results: Vec<Value>, is_complete: bool) {
         let has_changed = self.previous.as_ref().is_some_and(|previous| {
-            // The final read of a queue removes what it returns.
-            if self.model == Model::Queue {
+            // A read that removes what it returns has changed whenever it returns more.
+            if DataType::of(self.model).final_read_consumes() {
                 results.iter().any(|result| matches!(result, Value::List(new) if !new.is_empty()))
             } else {
                 *previous != results

@@ -28,6 +28,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     checker: Checker::Own(check),
     workload: || Box::new(Calls::default()),
     jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
+    anomalies: &[AnomalyKind::WrongTotal, AnomalyKind::NegativeValue],
+    lost_writes: None,
 };
 
 /// The largest amount of a transfer.

@@ -5,6 +5,7 @@ use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
 use crate::value::Value;
+use crate::verdict::AnomalyKind;
 use crate::workload::{Draws, Turn, Workload};
 use std::collections::BTreeMap;
 
@@ -36,6 +37,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     }),
     workload: || Box::new(Calls::default()),
     jepsen: Jepsen { aliases: &[], repeats_updates: true, ends_with_reads: false },
+    anomalies: &[AnomalyKind::NotLinearizable],
+    lost_writes: None,
 };
 
 /// Makes 50 % reads, 30 % calls of `cas` and 20 % writes.

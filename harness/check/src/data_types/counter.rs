@@ -31,6 +31,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     checker: Checker::Own(check),
     workload: || Box::new(Calls),
     jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: true },
+    anomalies: &[AnomalyKind::Lost, AnomalyKind::Stale, AnomalyKind::Duplicated],
+    lost_writes: None,
 };
 
 /// Adds 1. With `reads`, half of the calls read the sum.

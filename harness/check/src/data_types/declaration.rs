@@ -11,6 +11,7 @@ use crate::function::{Functions, Role, Shape};
 use crate::history::{Call, Operation};
 use crate::options::{CheckOptions, Rules};
 use crate::value::Value;
+use crate::verdict::AnomalyKind;
 use crate::workload::{Draws, Workload};
 
 /// All that the harness knows about one [`Model`](crate::Model). Other crates ask this for a
@@ -28,6 +29,11 @@ pub struct DataType {
     /// Starts the workload of one run.
     pub(crate) workload: fn() -> Box<dyn Workload>,
     pub(crate) jepsen: Jepsen,
+    /// The anomalies that the checker is sure to look for, apart from those of isolation. A run
+    /// without them reports a count of 0 and names them as checked, in this order.
+    pub anomalies: &'static [AnomalyKind],
+    /// Finds the lost writes for the figures. `None` if a loss names no write, as in a counter.
+    pub(crate) lost_writes: Option<LostWrites>,
 }
 
 /// How the calls of a data type use keys, and so what `workload.keys` counts.
@@ -122,6 +128,9 @@ pub(crate) enum Checker {
     },
 }
 
+/// Takes a history and its acknowledged writes, and returns those that are missing at its end.
+type LostWrites = for<'a> fn(&[Operation], Vec<&'a Operation>) -> Vec<&'a Operation>;
+
 /// How the files of Jepsen and Maelstrom differ from ours.
 pub(crate) struct Jepsen {
     pub aliases: &'static [Alias],
@@ -175,6 +184,29 @@ impl DataType {
         let Some(read) = self.whole_read() else { return false };
         !self.functions.is_write(f)
             && operation.result().is_some_and(|result| (read.finds_a_write)(f, result))
+    }
+
+    /// The function with which the clients read during the load, if there is one.
+    pub fn read_function(&self) -> Option<&'static str> {
+        self.functions.with_role(Role::Read)
+    }
+
+    /// Whether `operation` is a successful read that could have been stale.
+    pub fn is_successful_read(&self, operation: &Operation) -> bool {
+        operation.is_ok() && self.functions.role(&operation.call.f) == Some(Role::Read)
+    }
+
+    /// Whether `operation` is a failure that a healthy system gives too: a `cas` may have found
+    /// another value.
+    pub fn may_be_mismatch(&self, operation: &Operation) -> bool {
+        operation.is_fail() && self.functions.role(&operation.call.f) == Some(Role::CompareAndSet)
+    }
+
+    /// The acknowledged writes that the end of the history lacks. Counters and registers name none.
+    pub fn lost_writes<'a>(&self, history: &'a [Operation]) -> Vec<&'a Operation> {
+        let Some(lost_writes) = self.lost_writes else { return Vec::new() };
+        let writes = history.iter().filter(|write| self.functions.is_acknowledged_write(write));
+        lost_writes(history, writes.collect())
     }
 
     /// Whether the final reads are repeated while acknowledged writes are missing.

@@ -4,6 +4,7 @@ use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
+use crate::verdict::AnomalyKind;
 use crate::workload::{Draws, Turn, Workload};
 
 pub(super) static DATA_TYPE: DataType = DataType {
@@ -29,6 +30,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     }),
     workload: || Box::new(Calls),
     jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
+    anomalies: &[AnomalyKind::NotLinearizable],
+    lost_writes: None,
 };
 
 /// Makes 50 % calls of `get`, 5 % of `put` and 45 % of `append`.

@@ -4,8 +4,12 @@
 use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings};
 use crate::checkers::transactions::Objects;
 use crate::function::{Argument, Function, Functions, Role, Shape};
+use crate::history::Operation;
+use crate::transaction::{Action, accesses};
 use crate::value::Value;
+use crate::verdict::AnomalyKind;
 use crate::workload::transactions::{Transactions, access, final_reads_of_all_keys};
+use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "list-append",
@@ -31,8 +35,27 @@ pub(super) static DATA_TYPE: DataType = DataType {
         repeats_updates: false,
         ends_with_reads: false,
     },
+    anomalies: &[AnomalyKind::Lost],
+    lost_writes: Some(lost_writes),
 };
 
 fn update(key: i64, value: i64) -> Vec<Value> {
     vec![access("append", key, value)]
+}
+
+/// The transactions with an append that the last final read of its key lacks.
+fn lost_writes<'a>(history: &[Operation], mut writes: Vec<&'a Operation>) -> Vec<&'a Operation> {
+    let lists: BTreeMap<&Value, &[Value]> = history
+        .iter()
+        .filter(|operation| operation.call.f == "final")
+        .filter_map(Operation::result)
+        .flat_map(accesses)
+        .map(|read| (read.key, read.value.as_list().unwrap_or_default()))
+        .collect();
+    writes.retain(|transaction| {
+        let done = transaction.result().into_iter().flat_map(accesses);
+        let mut appends = done.filter(|step| step.action == Action::Append);
+        appends.any(|append| lists.get(append.key).is_some_and(|list| !list.contains(append.value)))
+    });
+    writes
 }

@@ -5,7 +5,7 @@ use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings, W
 use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, VANISHED, Violation};
 use crate::checkers::part::{Part, Writes};
 use crate::function::{Argument, Function, Functions, Role, Shape};
-use crate::history::Call;
+use crate::history::{Call, Operation};
 use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
@@ -36,6 +36,15 @@ pub(super) static DATA_TYPE: DataType = DataType {
     checker: Checker::Own(check),
     workload: || Box::new(Calls),
     jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
+    anomalies: &[
+        AnomalyKind::Lost,
+        AnomalyKind::Stale,
+        AnomalyKind::Duplicated,
+        AnomalyKind::Reordered,
+        AnomalyKind::OffsetConflict,
+        AnomalyKind::Unexpected,
+    ],
+    lost_writes: Some(lost_writes),
 };
 
 /// Sends fresh values to random partitions. With `reads`, 30 % of the calls poll.
@@ -76,6 +85,15 @@ fn finds_a_write(_: &str, result: &Value) -> bool {
 
 fn value_of_record(record: &Value) -> Option<&Value> {
     record.as_list()?.get(2)
+}
+
+/// The sends whose values the last final read lacks.
+fn lost_writes<'a>(history: &[Operation], mut writes: Vec<&'a Operation>) -> Vec<&'a Operation> {
+    let last = history.iter().rfind(|read| read.call.f == "final" && read.is_ok());
+    let records = last.and_then(|read| read.result()?.as_list()).unwrap_or_default();
+    let kept: BTreeSet<&Value> = records.iter().filter_map(value_of_record).collect();
+    writes.retain(|send| !kept.contains(&send.call.value));
+    writes
 }
 
 const ABORTED: Violation = Violation {

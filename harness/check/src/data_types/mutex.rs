@@ -6,6 +6,7 @@ use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
 use crate::value::Value;
+use crate::verdict::AnomalyKind;
 use crate::workload::{Draws, Turn, Workload};
 use std::collections::BTreeMap;
 
@@ -46,6 +47,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
         repeats_updates: false,
         ends_with_reads: false,
     },
+    anomalies: &[AnomalyKind::NotLinearizable],
+    lost_writes: None,
 };
 
 /// Each client tries to acquire a lock, and then to release it until it gets an answer.

@@ -26,6 +26,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
         repeats_updates: false,
         ends_with_reads: false,
     },
+    anomalies: &[],
+    lost_writes: None,
 };
 
 /// Only pings.

@@ -8,13 +8,13 @@ use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Sett
 use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, Violation};
 use crate::checkers::part::{Part, Unwritten, Writes};
 use crate::function::{Argument, Function, Functions, Role, Shape};
-use crate::history::Call;
+use crate::history::{Call, Operation};
 use crate::options::{CheckOptions, Rules};
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use crate::workload::{Draws, Turn, Workload};
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "queue",
@@ -47,6 +47,13 @@ pub(super) static DATA_TYPE: DataType = DataType {
         repeats_updates: true,
         ends_with_reads: false,
     },
+    anomalies: &[
+        AnomalyKind::Lost,
+        AnomalyKind::Duplicated,
+        AnomalyKind::Reordered,
+        AnomalyKind::Unexpected,
+    ],
+    lost_writes: Some(lost_writes),
 };
 
 /// Makes fewer dequeues than enqueues, so that a fault finds a backlog.
@@ -72,6 +79,18 @@ fn finds_a_write(f: &str, result: &Value) -> bool {
         "dequeue" => !result.is_null(),
         _ => result.as_list().is_some_and(|values| !values.is_empty()),
     }
+}
+
+/// The enqueues whose values never came out.
+fn lost_writes<'a>(history: &[Operation], mut writes: Vec<&'a Operation>) -> Vec<&'a Operation> {
+    let delivered: BTreeSet<&Value> = history
+        .iter()
+        .filter(|operation| operation.call.f != "enqueue")
+        .filter_map(Operation::result)
+        .flat_map(|result| result.as_list().unwrap_or(std::slice::from_ref(result)))
+        .collect();
+    writes.retain(|enqueue| !delivered.contains(&enqueue.call.value));
+    writes
 }
 
 const LOST_AMONG: Violation = Violation {

@@ -30,6 +30,9 @@ pub(super) static DATA_TYPE: DataType = DataType {
         repeats_updates: false,
         ends_with_reads: false,
     },
+    // A lost write that is overwritten before a read leaves no trace, so losses are not counted.
+    anomalies: &[],
+    lost_writes: None,
 };
 
 /// A register is read before it is written, which gives the order of its versions.

@@ -51,6 +51,13 @@ pub(super) static DATA_TYPE: DataType = DataType {
         repeats_updates: true,
         ends_with_reads: false,
     },
+    anomalies: &[
+        AnomalyKind::Lost,
+        AnomalyKind::Stale,
+        AnomalyKind::Duplicated,
+        AnomalyKind::Unexpected,
+    ],
+    lost_writes: Some(lost_writes),
 };
 
 /// Adds fresh values. With `reads`, half of the calls ask for an acknowledged value.
@@ -91,6 +98,18 @@ fn finds_a_write(f: &str, result: &Value) -> bool {
         "has" => result.as_bool() == Some(true),
         _ => result.as_list().is_some_and(|values| !values.is_empty()),
     }
+}
+
+/// The adds that the last final read lacks, or one that overlaps it.
+fn lost_writes<'a>(history: &[Operation], mut writes: Vec<&'a Operation>) -> Vec<&'a Operation> {
+    let finals = history.iter().filter(|read| read.call.f == "final" && read.is_ok());
+    let Some(last) = finals.clone().next_back() else { return Vec::new() };
+    let reads: Vec<BTreeSet<&Value>> = finals
+        .filter(|read| read.completed_ns > last.invoked_ns || *read == last)
+        .filter_map(|read| Some(read.result()?.as_list()?.iter().collect()))
+        .collect();
+    writes.retain(|add| reads.iter().any(|read| !read.contains(&add.call.value)));
+    writes
 }
 
 const LATE: Violation = Violation {

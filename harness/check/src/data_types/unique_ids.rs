@@ -25,6 +25,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     checker: Checker::Own(check),
     workload: || Box::new(Calls),
     jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
+    anomalies: &[AnomalyKind::Duplicated],
+    lost_writes: None,
 };
 
 /// Only asks for ids.

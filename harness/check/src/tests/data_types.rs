@@ -1,7 +1,8 @@
 //! What the declaration of every data type must satisfy, and the compiler cannot check.
 
+use super::examples::history;
 use crate::function::Role;
-use crate::{DataType, Model};
+use crate::{AnomalyKind, DataType, Model};
 
 #[test]
 fn every_model_is_listed_in_order_and_under_its_name() {
@@ -23,5 +24,36 @@ fn the_final_read_is_a_function_that_does_not_write() {
         let has_final = data_type.final_function() == Some("final");
         let declared = data_type.functions.with_role(Role::Final);
         assert_eq!(declared, has_final.then_some("final"), "{model:?}");
+    }
+}
+
+#[test]
+fn the_lost_writes_are_those_that_the_last_reads_lack() {
+    let cases = [
+        (Model::Set, "add 1; add 2; add 3 = ?; final = []; final = [1]", vec![1]),
+        (Model::Set, "add 1; add 2; final = [1] & final = [2]", vec![0, 1]),
+        (Model::Queue, "enqueue 1; enqueue 2; enqueue 3; dequeue = 1; final = [3]", vec![1]),
+        (Model::Log, "send 1; send 2; poll = [[0,0,1]]; final = [[0,1,2]]", vec![0]),
+        (
+            Model::ListAppend,
+            r#"txn = [["append",0,1]]; txn = [["append",0,2]]; final = [["r",0,[2]]]"#,
+            vec![0],
+        ),
+        (Model::Counter, "add 1; final = 0", vec![]),
+    ];
+    for (model, text, lost) in cases {
+        let history = history(text);
+        let lost: Vec<_> = lost.into_iter().map(|index: usize| &history[index]).collect();
+        assert_eq!(DataType::of(model).lost_writes(&history), lost, "{text}");
+    }
+}
+
+#[test]
+fn a_data_type_that_counts_stale_reads_has_a_read() {
+    for model in Model::ALL {
+        let data_type = DataType::of(model);
+        let needs_read =
+            data_type.settings.reads || data_type.anomalies.contains(&AnomalyKind::Stale);
+        assert!(!needs_read || data_type.read_function().is_some(), "{model:?}");
     }
 }

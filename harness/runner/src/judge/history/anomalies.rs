@@ -3,7 +3,7 @@
 use super::load::Load;
 use crate::judge::finding::Finding;
 use aftermath_core::check::{
-    self, AnomalyKind, Budget, CheckOptions, Checker, Dependency, Model, Operation, Tenure,
+    self, AnomalyKind, Budget, CheckOptions, Checker, DataType, Dependency, Operation, Tenure,
     Verdict, check_leaders, split_brain_ns,
 };
 use aftermath_core::workload::{Recorded, Workload};
@@ -88,12 +88,11 @@ impl Checked {
             // A queue that may lose is valid even if nobody knows where its missing values went.
             kinds.retain(|name| *name != kind::LOST);
         }
-        let is_read = |operation: &Operation| {
-            operation.is_ok() && ["has", "read", "poll"].contains(&&*operation.call.f)
-        };
-        if kinds.contains(&kind::STALE) && !history.iter().any(is_read) {
+        let data_type = load.data_type();
+        let has_read = history.iter().any(|operation| data_type.is_successful_read(operation));
+        if kinds.contains(&kind::STALE) && !has_read {
             kinds.retain(|name| *name != kind::STALE);
-            let f = model.functions()[1];
+            let f = data_type.read_function().unwrap_or("read");
             self.undecided.push(format!(
                 "no `{f}` succeeded, so a stale read could not show; implement it in the client, or \
                  remove `workload.reads`"
@@ -184,34 +183,17 @@ fn divergence(recorded: &Recorded) -> Option<String> {
 
 /// The kinds of anomaly that the checker of a workload looks for.
 fn detectable(workload: &Workload) -> Vec<&'static str> {
-    let stale = workload.reads.then_some(kind::STALE);
-    let lost = Some(kind::LOST);
-    let unexpected = Some(kind::UNEXPECTED);
-    let duplicated = Some(kind::DUPLICATED);
-    let kinds = match workload.model {
-        Model::Set => vec![lost, stale, duplicated, unexpected],
-        Model::Counter => vec![lost, stale, duplicated],
-        Model::Queue => vec![lost, duplicated, Some(kind::REORDERED), unexpected],
-        Model::Log => {
-            let reordered = Some(kind::REORDERED);
-            let conflict = Some(kind::OFFSET_CONFLICT);
-            vec![lost, stale, duplicated, reordered, conflict, unexpected]
-        }
-        Model::UniqueIds => vec![duplicated],
-        Model::CasRegister | Model::Kv | Model::Mutex => vec![Some(kind::NOT_LINEARIZABLE)],
-        Model::ListAppend => vec![Some(kind::ISOLATION), lost],
-        // A lost write that is overwritten before a read leaves no trace.
-        Model::RwRegister => vec![Some(kind::ISOLATION)],
-        Model::Bank => vec![Some(kind::WRONG_TOTAL), Some(kind::NEGATIVE_VALUE)],
-        _ => Vec::new(),
-    };
-    kinds.into_iter().flatten().collect()
+    let data_type = DataType::of(workload.model);
+    let has_reads = workload.reads || !data_type.settings.reads;
+    let kinds = data_type.anomalies.iter().map(|anomaly| anomaly.name());
+    let kinds = kinds.filter(|name| *name != kind::STALE || has_reads);
+    let isolation = data_type.has_transactions().then_some(kind::ISOLATION);
+    isolation.into_iter().chain(kinds).collect()
 }
 
 fn guarantees(workload: &Workload, kinds: &[&str]) -> Vec<String> {
-    let rules = workload.rules;
+    let rules = DataType::of(workload.model).applicable(workload.rules);
     let is_allowed = |name: &str| match name {
-        _ if !workload.model.has_final() => false,
         kind::LOST => rules.may_lose,
         kind::DUPLICATED => rules.may_duplicate,
         kind::REORDERED => rules.may_reorder,
@@ -241,12 +223,6 @@ fn run_custom(checker: &Checker, history: &[Operation]) -> Verdict {
     }
 }
 
-/// The function that reads what is stored at the end; `None` if the model stores nothing.
-fn final_function(model: Model) -> Option<&'static str> {
-    let mut functions = model.functions().iter().copied();
-    functions.rfind(|f| !model.is_write(f))
-}
-
 fn final_reads<'a>(load: &Load<'a>, f: &str) -> impl DoubleEndedIterator<Item = &'a Operation> {
     let from = load.recorded.load_end_ns.max(load.healed_ns.unwrap_or(0));
     load.recorded
@@ -257,14 +233,14 @@ fn final_reads<'a>(load: &Load<'a>, f: &str) -> impl DoubleEndedIterator<Item = 
 
 /// Whether every key that the final phase tried to read was read.
 fn has_final_read(load: &Load) -> bool {
-    final_function(load.plan.workload.model).is_none_or(|f| {
+    load.data_type().final_function().is_none_or(|f| {
         let Some(last) = final_reads(load, f).next_back() else { return false };
         final_reads(load, f).any(|read| read.is_ok() && read.call == last.call)
     })
 }
 
 fn missing_final_read(load: &Load) -> String {
-    let f = final_function(load.plan.workload.model).unwrap_or("final");
+    let f = load.data_type().final_function().unwrap_or("final");
     match final_reads(load, f).next_back() {
         Some(last) => format!(
             "the final read did not succeed, so a lost write could not show; the last attempt was \

@@ -1,6 +1,6 @@
 //! The operations of a run in time: throughput, latency and traffic.
 
-use aftermath_core::check::Operation;
+use aftermath_core::check::{DataType, Operation};
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_record::history::Interval;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
@@ -44,6 +44,11 @@ impl<'a> Load<'a> {
             (operation.invoked_ns, operation.completed_ns) == (*at, at + 1)
         });
         load.map(|(_, operation)| operation).filter(move |operation| operation.invoked_ns < end)
+    }
+
+    /// The declaration of the workload's data type.
+    pub fn data_type(&self) -> &'static DataType {
+        DataType::of(self.plan.workload.model)
     }
 
     /// The acknowledged writes of the whole run.

@@ -156,7 +156,7 @@ fn world(backend: Capabilities) -> &'static str {
 }
 
 fn mark_lost(history: &mut History, load: &Load) {
-    let lost = tally::lost_writes(load);
+    let lost = load.data_type().lost_writes(&load.recorded.history);
     history.lost_after_healing = tally::follow_healing(load, &lost);
     // Writes after the load count in its last interval.
     let last = history.intervals.len().saturating_sub(1);

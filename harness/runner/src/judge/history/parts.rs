@@ -67,7 +67,7 @@ impl<'a> Parts<'a> {
         let write = |operation: &Operation| {
             let is_acknowledged = model.is_acknowledged_write(operation);
             // A write that returns false was served. A `cas` also fails when it finds another value.
-            let is_served = operation.is_ok() || operation.call.f == "cas" && operation.is_fail();
+            let is_served = operation.is_ok() || load.data_type().may_be_mismatch(operation);
             let counts = is_acknowledged || (model.writes(&operation.call) && !is_served);
             counts.then(|| Write {
                 client: operation.client,

@@ -82,7 +82,7 @@ fn served(load: &Load) -> Vec<Nanos> {
     for operation in load.operations() {
         if operation.is_ok() {
             connected.insert(operation.client);
-        } else if !(operation.is_fail() && operation.call.f == "cas") {
+        } else if !load.data_type().may_be_mismatch(operation) {
             connected.remove(&operation.client);
         }
         if connected.contains(&operation.client) {

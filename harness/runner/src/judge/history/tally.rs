@@ -2,58 +2,14 @@
 //! and each node fared, and whether a failover happened at all.
 
 use super::load::Load;
-use aftermath_core::check::{Model, Operation, Outcome, Value};
+use aftermath_core::check::{Operation, Outcome};
 use aftermath_core::faults::{Effect, LinkEffect};
 use aftermath_core::hosts::InjectedFault;
 use aftermath_record::history::{ClientTally, NodeExits};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Faults that start within this time leave no node to fail over to, if they hit all.
 const AT_ONCE_NS: u64 = 100_000_000;
-
-/// The acknowledged writes that the end of the history lacks. Counters and registers name none.
-pub fn lost_writes<'a>(load: &Load<'a>) -> Vec<&'a Operation> {
-    let model = load.plan.workload.model;
-    let history = &load.recorded.history;
-    let reads = history.iter().filter(|op| ["final", "dequeue"].contains(&&*op.call.f));
-    let mut results = reads.filter_map(Operation::result);
-    let results: Vec<&Value> = match model {
-        Model::Set => return lost_adds(load),
-        Model::Queue => results.collect(),
-        Model::Log => results.next_back().into_iter().flat_map(|all| model.values(all)).collect(),
-        Model::ListAppend => return lost_appends(load),
-        _ => return Vec::new(),
-    };
-    let values = |result: &'a Value| result.as_list().unwrap_or(std::slice::from_ref(result));
-    let seen: BTreeSet<&Value> = results.into_iter().flat_map(values).collect();
-    load.acknowledged_writes().filter(|write| !seen.contains(&write.call.value)).collect()
-}
-
-/// The adds that the last final read lacks, or one that overlaps it.
-fn lost_adds<'a>(load: &Load<'a>) -> Vec<&'a Operation> {
-    let finals = load.recorded.history.iter().filter(|op| op.call.f == "final" && op.is_ok());
-    let Some(last) = finals.clone().next_back() else { return Vec::new() };
-    let reads = finals.filter(|read| read.completed_ns > last.invoked_ns || *read == last);
-    let reads = reads.filter_map(|read| Some(BTreeSet::from_iter(read.result()?.as_list()?)));
-    let reads = Vec::from_iter(reads);
-    let is_lost = |add: &&Operation| reads.iter().any(|read| !read.contains(&add.call.value));
-    load.acknowledged_writes().filter(is_lost).collect()
-}
-
-/// The transactions with an append that the last final read of its key lacks.
-fn lost_appends<'a>(load: &Load<'a>) -> Vec<&'a Operation> {
-    let accesses = |operation: &'a Operation| {
-        let all = operation.result().and_then(Value::as_list).unwrap_or_default();
-        all.iter().filter_map(|access| <&[Value; 3]>::try_from(access.as_list()?).ok())
-    };
-    let finals = load.recorded.history.iter().filter(|operation| operation.call.f == "final");
-    let lists = BTreeMap::from_iter(finals.flat_map(accesses).map(|[_, key, list]| (key, list)));
-    let is_lost = |[action, key, value]: &[Value; 3]| {
-        let lacks = |list: &&Value| !list.as_list().unwrap_or_default().contains(value);
-        action.as_text() == Some("append") && lists.get(key).is_some_and(lacks)
-    };
-    load.acknowledged_writes().filter(|write| accesses(write).any(is_lost)).collect()
-}
 
 /// Whether no fault can have lost these writes: all were made after healing, and the last write of
 /// the run is among them.

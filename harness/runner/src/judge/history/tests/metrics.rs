@@ -98,12 +98,16 @@ fn noise_is_no_dip_even_with_one_client() {
 #[test]
 fn a_cas_that_does_not_match_is_no_dip() {
     let mut recorded = run(|_, _| true);
+    for add in recorded.history.iter_mut().filter(|operation| operation.call.f == "add") {
+        add.call.f = "write".to_owned();
+    }
     let later = recorded.history.iter_mut().filter(|operation| operation.invoked_ns > 4_000 * MS);
     for operation in later.step_by(2) {
         operation.call = Call::new("cas", vec![1, 2]);
         operation.outcome = Outcome::Fail("mismatch".into());
     }
-    assert_eq!(measured(recorded).throughput_recovery, ms(0));
+    let record = Test::new("kind = 'cas-register'", "").judge(recorded);
+    assert_eq!(record.history.unwrap().throughput_recovery, ms(0));
 }
 
 #[test]
