@@ -55,6 +55,14 @@ pub enum Keys {
 }
 
 impl Keys {
+    /// The default of `workload.keys`. Operations that span keys need several to show anything.
+    pub fn default_count(self) -> u32 {
+        match self {
+            Keys::Unused | Keys::OnePerCall | Keys::Partitions => 1,
+            Keys::Several | Keys::Pairs { .. } => 4,
+        }
+    }
+
     /// The number of keys that a workload uses if it is asked for `wanted`.
     pub(crate) fn in_use(self, wanted: u32) -> u32 {
         match self {

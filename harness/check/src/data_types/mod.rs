@@ -98,4 +98,10 @@ impl DataType {
             Model::Log => &log::DATA_TYPE,
         }
     }
+
+    /// The names of the data types that have a property, for messages and help.
+    pub fn names_with(property: fn(&DataType) -> bool) -> Vec<&'static str> {
+        let all = Model::ALL.into_iter().map(DataType::of);
+        all.filter(|data_type| property(data_type)).map(|data_type| data_type.name).collect()
+    }
 }

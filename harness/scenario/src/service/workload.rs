@@ -3,16 +3,11 @@
 use crate::sections::TUPLES_MAX;
 use crate::settings::Settings;
 use crate::workload_sections as sections;
-use aftermath_core::check::{Isolation, Model, Rules};
+use aftermath_core::check::{DataType, Isolation, Keys, Model, Rules};
 use aftermath_core::claims::Claims;
 use aftermath_core::workload::Workload;
 use aftermath_systems::protocol::SECOND;
 use aftermath_tables::diagnostic::{Problem, list};
-
-/// Whether an operation uses several keys, which is what these models test.
-fn spans_keys(model: Model) -> bool {
-    model.has_transactions() || model == Model::Bank
-}
 
 /// Reads the workload and its claimed guarantee, which is `claims` unless the table has its own.
 pub fn read(settings: &Settings, claims: Claims, clients: u32) -> Option<(Workload, Claims)> {
@@ -22,7 +17,8 @@ pub fn read(settings: &Settings, claims: Claims, clients: u32) -> Option<(Worklo
     reject_unused_keys(settings, &parsed, model);
     check_size(settings, &parsed, clients);
     let claims = parsed.claims.unwrap_or(claims);
-    let claims = if model.has_final() { claims } else { Claims::ExactlyOnce };
+    let data_type = DataType::of(model);
+    let claims = if data_type.settings.claims { claims } else { Claims::ExactlyOnce };
     let workload = Workload {
         model,
         rules: Rules {
@@ -32,7 +28,7 @@ pub fn read(settings: &Settings, claims: Claims, clients: u32) -> Option<(Worklo
         },
         rate_per_s: parsed.rate_per_s,
         reads: parsed.reads,
-        keys: parsed.keys.unwrap_or(if spans_keys(model) { 4 } else { 1 }),
+        keys: parsed.keys.unwrap_or(data_type.keys.default_count()),
         isolation: parsed.isolation.0,
         single_leader: parsed.single_leader,
         idempotent: parsed.idempotent,
@@ -46,30 +42,29 @@ pub fn read(settings: &Settings, claims: Claims, clients: u32) -> Option<(Worklo
 /// Rejects keys that would have no effect on this model. A default is accepted, so that a case that
 /// changes the kind can reset a key.
 fn reject_unused_keys(settings: &Settings, parsed: &sections::Workload, model: Model) {
-    let check = |key: &str, is_default: bool, applies: fn(Model) -> bool| {
-        if is_default || applies(model) {
+    let data_type = DataType::of(model);
+    let check = |key: &str, is_default: bool, applies: fn(&DataType) -> bool| {
+        if is_default || applies(data_type) {
             return;
         }
-        let models = Model::ALL.into_iter().filter(|model| applies(*model));
-        let names: Vec<&str> = models.map(Model::name).collect();
+        let names = DataType::names_with(applies);
         let message = format!("`{key}` does not apply to the workload `{}`", model.name());
         let help = format!("remove it; it applies to {}", list(&names));
         settings.key_error(&format!("workload.{key}"), Problem::new(message).help(help));
     };
-    check("reads", !parsed.reads, |model| {
-        matches!(model, Model::Set | Model::Counter | Model::Log)
-    });
-    check("keys", parsed.keys.is_none_or(|keys| keys == 1), |model| {
-        model.has_keys() || spans_keys(model) || model == Model::Log
-    });
-    check("isolation", parsed.isolation.0 == Isolation::default(), Model::has_transactions);
-    if model == Model::Bank && parsed.keys == Some(1) {
-        let problem = Problem::new("a bank needs two accounts").help("raise it, or remove it");
-        settings.key_error("workload.keys", problem);
+    check("reads", !parsed.reads, |data_type| data_type.settings.reads);
+    let has_one_key = parsed.keys.is_none_or(|keys| keys == 1);
+    check("keys", has_one_key, |data_type| data_type.keys != Keys::Unused);
+    check("isolation", parsed.isolation.0 == Isolation::default(), DataType::has_transactions);
+    if let Keys::Pairs { too_few } = data_type.keys
+        && parsed.keys == Some(1)
+    {
+        settings.key_error("workload.keys", Problem::new(too_few).help("raise it, or remove it"));
     }
-    check("claims", parsed.claims.unwrap_or_default() == Claims::default(), Model::has_final);
-    check("idempotent", !parsed.idempotent, |model| model == Model::Set);
-    check("ordered", parsed.ordered, |model| matches!(model, Model::Queue | Model::Log));
+    let has_default_claims = parsed.claims.unwrap_or_default() == Claims::default();
+    check("claims", has_default_claims, |data_type| data_type.settings.claims);
+    check("idempotent", !parsed.idempotent, |data_type| data_type.settings.idempotent);
+    check("ordered", parsed.ordered, |data_type| data_type.settings.ordered);
 }
 
 /// A history is kept in memory, so its length is limited like that of an input.
