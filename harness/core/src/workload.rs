@@ -17,9 +17,9 @@ pub struct Workload {
     pub isolation: Isolation,
     /// The most operations that each client starts per second.
     pub rate_per_s: u32,
-    /// Whether a set workload reads acknowledged values back with `has`.
+    /// Whether the clients also read during the load, where the data type makes that optional.
     pub reads: bool,
-    /// The number of keys in use at a time, or of the accounts of a bank.
+    /// The number of keys in use at a time, such as the accounts of a bank.
     pub keys: u32,
     /// Whether the system claims that two nodes never lead at the same time.
     pub single_leader: bool,

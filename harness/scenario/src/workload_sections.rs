@@ -2,10 +2,11 @@
 //! `[[nodes]]`, `[client]` and `[vars]`. They work like those of [`super::sections`].
 
 use crate::values::{Positive, Share, Span, Time};
-use aftermath_core::check::{Isolation, Model};
+use aftermath_core::check::{DataType, Isolation, Keys, Model};
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::{ClientSpec, FinalRead, HOSTS_MAX, Role};
 use aftermath_core::workload;
+use aftermath_record::words::list;
 use aftermath_systems::protocol::Nanos;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
@@ -23,25 +24,44 @@ pub struct Workload {
     #[default = 20]
     #[schemars(range(min = 1, max = 100_000))]
     pub rate_per_s: u32,
-    /// Whether clients also read during the load, which reveals stale reads. For `set`, `log` and
-    /// `counter`.
+    #[schemars(description = format!(
+        "Whether clients also read during the load, which reveals stale reads. For {}.",
+        kinds_with(|data_type| data_type.settings.reads)
+    ))]
     pub reads: bool,
-    /// The number of keys in use at a time, of the partitions of a `log`, or of the accounts of a
-    /// `bank`. Default: 1 for `cas-register`, `kv`, `mutex` and `log`, and 4 for `list-append`, `rw-register` and `bank`.
+    #[schemars(description = format!(
+        "The number of keys in use at a time, of the partitions of a `log`, or of the accounts of \
+         a `bank`. Default: 1 for {}, and {} for {}.",
+        kinds_with(|data_type| matches!(data_type.keys, Keys::OnePerCall | Keys::Partitions)),
+        Keys::Several.default_count(),
+        kinds_with(|data_type| data_type.keys.default_count() > 1)
+    ))]
     #[schemars(range(min = 1, max = 10_000))]
     pub keys: Option<u32>,
-    /// The isolation level that the system claims. For `list-append` and `rw-register`.
+    #[schemars(description = format!(
+        "The isolation level that the system claims. For {}.",
+        kinds_with(DataType::has_transactions)
+    ))]
     pub isolation: IsolationLevel,
-    /// The guarantee claimed for acknowledged writes. For `set`, `queue`, `log` and `counter`.
-    /// Default: exactly-once, or `service.claims`.
+    #[schemars(description = format!(
+        "The guarantee claimed for acknowledged writes. For {}.\n\
+         Default: exactly-once, or `service.claims`.",
+        kinds_with(|data_type| data_type.settings.claims)
+    ))]
     pub claims: Option<Claims>,
-    /// Whether the system claims to deliver in order. For `queue` and `log`.
+    #[schemars(description = format!(
+        "Whether the system claims to deliver in order. For {}.",
+        kinds_with(|data_type| data_type.settings.ordered)
+    ))]
     #[default = true]
     pub ordered: bool,
     /// Whether the system claims that two nodes never lead at the same time.
     pub single_leader: bool,
-    /// Whether adding a value twice stores it once, so that duplicates are not measured. For `set`.
-    /// A cluster finds that out by itself.
+    #[schemars(description = format!(
+        "Whether adding a value twice stores it once, so that duplicates are not measured. For {}.\n\
+         A cluster finds that out by itself.",
+        kinds_with(|data_type| data_type.settings.idempotent)
+    ))]
     pub idempotent: bool,
     /// The minimum duration of the load.
     #[default(Positive::ms(5_000))]
@@ -52,6 +72,11 @@ pub struct Workload {
     /// The share of its level before the first fault at which throughput counts as recovered.
     #[default(Share::percent(80))]
     pub steady: Share,
+}
+
+/// The data types that have a property, for the description of a key: "`queue` and `log`".
+fn kinds_with(property: fn(&DataType) -> bool) -> String {
+    list(DataType::names_with(property).into_iter().map(|name| format!("`{name}`")).collect())
 }
 
 impl Workload {

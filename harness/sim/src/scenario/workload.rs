@@ -29,7 +29,8 @@ impl Workload {
         Workload(self.0.with("rate_per_s", per_s))
     }
 
-    /// For a set, a log or a counter: clients also read during the load, which reveals stale reads.
+    /// Clients also read during the load, which reveals stale reads. For models in which that is
+    /// optional, such as a set, a log or a counter.
     pub fn reads(self) -> Workload {
         Workload(self.0.with("reads", true))
     }
@@ -45,7 +46,8 @@ impl Workload {
         Workload(self.0.with("keys", keys))
     }
 
-    /// For a queue or a log: values may be delivered in any order (`ordered = false`).
+    /// Values may be delivered in any order (`ordered = false`). For models that have an order, such
+    /// as a queue or a log.
     pub fn unordered(self) -> Workload {
         Workload(self.0.with("ordered", false))
     }
