@@ -1,6 +1,6 @@
 //! Transfers between accounts: every read has the same total, and no balance is negative.
 
-use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::findings::{Findings, Violation};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role, Shape};
@@ -30,6 +30,9 @@ pub(super) static DATA_TYPE: DataType = DataType {
     jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
     anomalies: &[AnomalyKind::WrongTotal, AnomalyKind::NegativeValue],
     lost_writes: None,
+    replicas: Replicas::ReadOnce,
+    // New accounts have the right total again.
+    shows_total_loss: false,
 };
 
 /// The largest amount of a transfer.

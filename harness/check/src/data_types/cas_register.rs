@@ -1,6 +1,6 @@
 //! Linearizable registers with compare-and-set, one for each key.
 
-use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
@@ -39,6 +39,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     jepsen: Jepsen { aliases: &[], repeats_updates: true, ends_with_reads: false },
     anomalies: &[AnomalyKind::NotLinearizable],
     lost_writes: None,
+    replicas: Replicas::ReadOnce,
+    shows_total_loss: true,
 };
 
 /// Makes 50 % reads, 30 % calls of `cas` and 20 % writes.

@@ -1,7 +1,9 @@
 //! A counter: a read includes every add that was acknowledged before it began, and none that
 //! failed or that was invoked after it ended.
 
-use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings, WholeRead};
+use super::declaration::{
+    Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings, WholeRead,
+};
 use crate::checkers::findings::{Findings, STALE, Violation};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role, Shape};
@@ -33,6 +35,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: true },
     anomalies: &[AnomalyKind::Lost, AnomalyKind::Stale, AnomalyKind::Duplicated],
     lost_writes: None,
+    replicas: Replicas::Converge,
+    shows_total_loss: true,
 };
 
 /// Adds 1. With `reads`, half of the calls read the sum.

@@ -34,6 +34,11 @@ pub struct DataType {
     pub anomalies: &'static [AnomalyKind],
     /// Finds the lost writes for the figures. `None` if a loss names no write, as in a counter.
     pub(crate) lost_writes: Option<LostWrites>,
+    /// How a cluster finds a node that lacks writes which the others have.
+    pub replicas: Replicas,
+    /// Whether the final read must show that all data was wiped. If so, the self-test of a cluster
+    /// wipes it, and reports a client that does not notice.
+    pub shows_total_loss: bool,
 }
 
 /// How the calls of a data type use keys, and so what `workload.keys` counts.
@@ -134,6 +139,20 @@ pub(crate) enum Checker {
         /// The data type to suggest for a history with the other kind of write.
         other: &'static str,
     },
+}
+
+/// How the other clients of a cluster read, after one client has made the final read.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Replicas {
+    /// All call `final` until they have the same writes, and the report names the nodes that are
+    /// behind. It must return a list of the written values, or an integer that writes only raise.
+    Converge,
+    /// One after the other reads until it has all writes. This is for a checker that judges by the
+    /// last `final` alone.
+    CatchUp,
+    /// Each makes the final calls once. This is only for a checker that judges every read: one that
+    /// judges by the last would miss a node that is behind.
+    ReadOnce,
 }
 
 /// Takes a history and its acknowledged writes, and returns those that are missing at its end.

@@ -1,6 +1,6 @@
 //! Linearizable strings that can be replaced and appended to, one for each key.
 
-use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
@@ -32,6 +32,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
     anomalies: &[AnomalyKind::NotLinearizable],
     lost_writes: None,
+    replicas: Replicas::ReadOnce,
+    shows_total_loss: true,
 };
 
 /// Makes 50 % calls of `get`, 5 % of `put` and 45 % of `append`.

@@ -1,7 +1,7 @@
 //! Transactions that read lists and append to them. A read of a list shows the order of all its
 //! appends, which orders the transactions.
 
-use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings};
+use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::transactions::Objects;
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::Operation;
@@ -37,6 +37,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     },
     anomalies: &[AnomalyKind::Lost],
     lost_writes: Some(lost_writes),
+    replicas: Replicas::CatchUp,
+    shows_total_loss: true,
 };
 
 fn update(key: i64, value: i64) -> Vec<Value> {

@@ -1,7 +1,9 @@
 //! A partitioned log: every acknowledged record is there at the end, once, at its offset, and in the
 //! order of the sends. All partitions are one part, because a read returns records of all of them.
 
-use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings, WholeRead};
+use super::declaration::{
+    Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings, WholeRead,
+};
 use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, VANISHED, Violation};
 use crate::checkers::part::{Part, Writes};
 use crate::function::{Argument, Function, Functions, Role, Shape};
@@ -45,6 +47,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
         AnomalyKind::Unexpected,
     ],
     lost_writes: Some(lost_writes),
+    replicas: Replicas::CatchUp,
+    shows_total_loss: true,
 };
 
 /// Sends fresh values to random partitions. With `reads`, 30 % of the calls poll.

@@ -1,6 +1,6 @@
 //! Linearizable locks, one for each key. A lock has no owner and no lease.
 
-use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings};
+use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role, Shape};
@@ -49,6 +49,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     },
     anomalies: &[AnomalyKind::NotLinearizable],
     lost_writes: None,
+    replicas: Replicas::ReadOnce,
+    shows_total_loss: false,
 };
 
 /// Each client tries to acquire a lock, and then to release it until it gets an answer.

@@ -1,6 +1,6 @@
 //! A request that stores nothing. Only availability and leaders are judged.
 
-use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings};
+use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::findings::Findings;
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role, Shape};
@@ -28,6 +28,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     },
     anomalies: &[],
     lost_writes: None,
+    replicas: Replicas::ReadOnce,
+    shows_total_loss: false,
 };
 
 /// Only pings.

@@ -4,7 +4,9 @@
 //! Missing values that they could account for are not called lost, but they leave the history
 //! undecided, because a queue that lost them would look the same.
 
-use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings, WholeRead};
+use super::declaration::{
+    Alias, Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings, WholeRead,
+};
 use crate::checkers::findings::{DUPLICATED, Findings, LOST, UNEXPECTED, Violation};
 use crate::checkers::part::{Part, Unwritten, Writes};
 use crate::function::{Argument, Function, Functions, Role, Shape};
@@ -54,6 +56,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
         AnomalyKind::Unexpected,
     ],
     lost_writes: Some(lost_writes),
+    replicas: Replicas::ReadOnce,
+    shows_total_loss: true,
 };
 
 /// Makes fewer dequeues than enqueues, so that a fault finds a backlog.

@@ -1,6 +1,6 @@
 //! Transactions that read and write registers.
 
-use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings};
+use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::transactions::Objects;
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::value::Value;
@@ -33,6 +33,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     // A lost write that is overwritten before a read leaves no trace, so losses are not counted.
     anomalies: &[],
     lost_writes: None,
+    replicas: Replicas::CatchUp,
+    shows_total_loss: true,
 };
 
 /// A register is read before it is written, which gives the order of its versions.

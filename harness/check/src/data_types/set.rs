@@ -1,6 +1,8 @@
 //! A set that only grows: every acknowledged value is there at the end, and no other.
 
-use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Settings, WholeRead};
+use super::declaration::{
+    Alias, Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings, WholeRead,
+};
 use crate::checkers::findings::{
     DUPLICATED, Findings, LOST, STALE, UNEXPECTED, VANISHED, Violation,
 };
@@ -58,6 +60,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
         AnomalyKind::Unexpected,
     ],
     lost_writes: Some(lost_writes),
+    replicas: Replicas::Converge,
+    shows_total_loss: true,
 };
 
 /// Adds fresh values. With `reads`, half of the calls ask for an acknowledged value.

@@ -1,6 +1,6 @@
 //! No two calls get the same id.
 
-use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::findings::{Findings, Violation};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role, Shape};
@@ -27,6 +27,8 @@ pub(super) static DATA_TYPE: DataType = DataType {
     jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
     anomalies: &[AnomalyKind::Duplicated],
     lost_writes: None,
+    replicas: Replicas::ReadOnce,
+    shows_total_loss: false,
 };
 
 /// Only asks for ids.

@@ -1,8 +1,10 @@
 //! What the declaration of every data type must satisfy, and the compiler cannot check.
 
 use super::examples::history;
+use super::report;
+use super::system::{self, Store};
 use crate::function::Role;
-use crate::{AnomalyKind, DataType, Model};
+use crate::{AnomalyKind, DataType, Model, Replicas, Verdict};
 
 #[test]
 fn every_model_is_listed_in_order_and_under_its_name() {
@@ -55,5 +57,29 @@ fn a_data_type_that_counts_stale_reads_has_a_read() {
         let needs_read =
             data_type.settings.reads || data_type.anomalies.contains(&AnomalyKind::Stale);
         assert!(!needs_read || data_type.read_function().is_some(), "{model:?}");
+    }
+}
+
+#[test]
+fn replicas_are_compared_in_a_way_that_fits_the_final_read() {
+    for model in Model::ALL {
+        let data_type = DataType::of(model);
+        // A `final` may be repeated, so only the last one counts, unless their results add up.
+        let last_read_counts = data_type.awaits_late_writes() && !data_type.final_read_consumes();
+        assert_eq!(data_type.replicas != Replicas::ReadOnce, last_read_counts, "{model:?}");
+        assert!(data_type.replicas != Replicas::Converge || model.has_final(), "{model:?}");
+    }
+}
+
+#[test]
+fn a_wiped_store_is_invalid_if_the_data_type_says_so() {
+    const LOAD: usize = 300;
+    for model in Model::ALL {
+        let mut history = system::history(model, 1, LOAD, 1_000);
+        for final_read in &mut history[LOAD..] {
+            final_read.outcome = Store::default().apply(model, &final_read.call);
+        }
+        let is_invalid = matches!(report(model, &history).verdict, Verdict::Invalid(_));
+        assert_eq!(is_invalid, DataType::of(model).shows_total_loss, "{model:?}");
     }
 }

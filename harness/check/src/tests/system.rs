@@ -5,13 +5,13 @@ use crate::{Call, Generator, Model, Operation, Outcome, Value};
 use std::collections::{BTreeMap, VecDeque};
 
 #[derive(Default)]
-struct Store {
+pub struct Store {
     items: VecDeque<Value>,
     keys: BTreeMap<Value, Value>,
 }
 
 impl Store {
-    fn apply(&mut self, model: Model, Call { f, key, value }: &Call) -> Outcome {
+    pub fn apply(&mut self, model: Model, Call { f, key, value }: &Call) -> Outcome {
         if model.has_transactions() {
             return Outcome::Ok(run(&mut self.keys, value));
         }
