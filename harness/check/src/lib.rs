@@ -39,7 +39,7 @@ mod tests;
 
 pub use checkers::{check_leaders, split_brain_ns};
 pub use checking::{check, check_with, is_complete};
-pub use data_types::{DataType, Keys, Model, Replicas, Settings};
+pub use data_types::{DataType, Initial, Keys, Model, Replicas, Settings};
 pub use formats::{HistoryFile, ReadError, read_history, read_history_within, write_json_lines};
 pub use generator::Generator;
 pub use history::{Call, Operation, Outcome, Tenure};

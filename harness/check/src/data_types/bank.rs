@@ -1,6 +1,6 @@
 //! Transfers between accounts: every read has the same total, and no balance is negative.
 
-use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Initial, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::findings::{Findings, Violation};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role, Shape};
@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "bank",
+    summary: "transfer, read; the total stays, and no balance is negative",
     functions: Functions::new(&[
         Function {
             name: "transfer",
@@ -24,6 +25,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::Pairs { too_few: "a bank needs two accounts" },
     settings: Settings { negative: true, ..Settings::NONE },
+    initial: Some(Initial::Integer),
     final_read: FinalRead::Calls { f: "read", calls: |_, f| vec![Call::new(f, ())] },
     checker: Checker::Own(check),
     workload: || Box::new(Calls::default()),

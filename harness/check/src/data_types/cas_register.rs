@@ -1,6 +1,6 @@
 //! Linearizable registers with compare-and-set, one for each key.
 
-use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Initial, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "cas-register",
+    summary: "read, write, cas; must be linearizable",
     functions: Functions::new(&[
         Function { name: "read", role: Role::Read, argument: Argument::Any, shape: Shape::Query },
         Function {
@@ -28,6 +29,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::OnePerCall,
     settings: Settings::NONE,
+    initial: Some(Initial::Any),
     final_read: FinalRead::Calls { f: "read", calls: Draws::read_recent_keys },
     checker: Checker::Linearizable(Object {
         holds: Holds::Values,

@@ -2,7 +2,7 @@
 //! failed or that was invoked after it ended.
 
 use super::declaration::{
-    Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings, WholeRead,
+    Checker, DataType, FinalRead, Initial, Jepsen, Keys, Replicas, Settings, WholeRead,
 };
 use crate::checkers::findings::{Findings, STALE, Violation};
 use crate::checkers::part::Part;
@@ -17,6 +17,7 @@ use std::collections::BTreeSet;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "counter",
+    summary: "add, read, final",
     functions: Functions::new(&[
         Function {
             name: "add",
@@ -29,6 +30,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::Unused,
     settings: Settings { reads: true, claims: true, stale: true, ..Settings::NONE },
+    initial: Some(Initial::Integer),
     final_read: FinalRead::Whole(WholeRead { consumes: false, finds_a_write, written_value: None }),
     checker: Checker::Own(check),
     workload: || Box::new(Calls),

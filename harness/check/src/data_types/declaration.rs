@@ -19,11 +19,15 @@ use crate::workload::{Draws, Workload};
 pub struct DataType {
     /// The name in scenarios and on the command line.
     pub(crate) name: &'static str,
+    /// The functions in one line, for `aftermath history --help`.
+    pub summary: &'static str,
     pub(crate) functions: Functions,
     /// How the calls use keys.
     pub keys: Keys,
     /// The keys of `[workload]` and the flags of `aftermath history` that apply.
     pub settings: Settings,
+    /// What `--initial` takes; `None` if the checker does not use it.
+    pub initial: Option<Initial>,
     pub(crate) final_read: FinalRead,
     pub(crate) checker: Checker,
     /// Starts the workload of one run.
@@ -104,6 +108,33 @@ impl Settings {
         stale: false,
         negative: false,
     };
+}
+
+/// The kind of value that an object may hold before the first write.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Initial {
+    /// An integer.
+    Integer,
+    /// A string, with or without quotes.
+    Text,
+    /// JSON, a word, or `nil` or a keyword as Jepsen writes them.
+    Any,
+}
+
+impl Initial {
+    /// Reads the text of `--initial`. The error is what it must be, such as "an integer".
+    pub fn parse(self, text: &str) -> Result<Value, &'static str> {
+        let json = serde_json::from_str(text).ok().map(|json| Value::from_json(&json));
+        match (self, json) {
+            (Initial::Integer, Some(integer @ Value::Int(_))) => Ok(integer),
+            (Initial::Integer, _) => Err("an integer, such as 100"),
+            (Initial::Text, Some(quoted @ Value::Text(_))) => Ok(quoted),
+            (Initial::Text, _) => Ok(text.into()),
+            (Initial::Any, Some(json)) => Ok(json),
+            (Initial::Any, None) if text == "nil" => Ok(Value::Null),
+            (Initial::Any, None) => Ok(text.trim_start_matches(':').into()),
+        }
+    }
 }
 
 /// How a run reads what is stored at its end. A lost write shows only if it is read.

@@ -1,6 +1,6 @@
 //! Linearizable strings that can be replaced and appended to, one for each key.
 
-use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
+use super::declaration::{Checker, DataType, FinalRead, Initial, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::linearizable::{Evidence, Holds, Meaning, Object};
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
@@ -9,6 +9,7 @@ use crate::workload::{Draws, Turn, Workload};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "kv",
+    summary: "get, put, append; must be linearizable",
     functions: Functions::new(&[
         Function { name: "get", role: Role::Read, argument: Argument::Any, shape: Shape::Query },
         Function { name: "put", role: Role::Write, argument: Argument::Text, shape: Shape::Update },
@@ -21,6 +22,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::OnePerCall,
     settings: Settings::NONE,
+    initial: Some(Initial::Text),
     final_read: FinalRead::Calls { f: "get", calls: Draws::read_recent_keys },
     checker: Checker::Linearizable(Object {
         holds: Holds::Text,

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "list-append",
+    summary: "txn: a list of [\"append\", key, value] and [\"r\", key, list]",
     functions: Functions::new(&[
         Function {
             name: "txn",
@@ -24,6 +25,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::Several,
     settings: Settings::NONE,
+    initial: None,
     final_read: FinalRead::Calls { f: "final", calls: final_reads_of_all_keys },
     checker: Checker::Transactions { objects: Objects::Lists, other: "rw-register" },
     workload: || Box::new(Transactions { update }),

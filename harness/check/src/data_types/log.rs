@@ -18,6 +18,7 @@ use std::ops::Bound::Excluded;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "log",
+    summary: "send, poll, final; a record is [partition, offset, value]",
     functions: Functions::new(&[
         Function {
             name: "send",
@@ -30,6 +31,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::Partitions,
     settings: Settings { reads: true, claims: true, ordered: true, ..Settings::NONE },
+    initial: None,
     final_read: FinalRead::Whole(WholeRead {
         consumes: false,
         finds_a_write,

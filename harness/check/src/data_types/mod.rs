@@ -23,7 +23,7 @@ mod set;
 mod unique_ids;
 
 pub(crate) use declaration::{Checker, FinalRead};
-pub use declaration::{DataType, Keys, Replicas, Settings};
+pub use declaration::{DataType, Initial, Keys, Replicas, Settings};
 
 use serde::{Deserialize, Serialize};
 

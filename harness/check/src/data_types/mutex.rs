@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "mutex",
+    summary: "acquire, release; must be linearizable",
     functions: Functions::new(&[
         Function {
             name: "acquire",
@@ -28,6 +29,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::OnePerCall,
     settings: Settings::NONE,
+    initial: None,
     final_read: FinalRead::None,
     checker: Checker::Linearizable(Object {
         holds: Holds::Values,

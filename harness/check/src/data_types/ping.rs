@@ -10,6 +10,7 @@ use crate::workload::{Draws, Turn, Workload};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "ping",
+    summary: "ping",
     functions: Functions::new(&[Function {
         name: "ping",
         role: Role::Probe,
@@ -18,6 +19,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     }]),
     keys: Keys::Unused,
     settings: Settings::NONE,
+    initial: None,
     final_read: FinalRead::None,
     checker: Checker::Own(check),
     workload: || Box::new(Calls),

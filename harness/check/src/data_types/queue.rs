@@ -20,6 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "queue",
+    summary: "enqueue, dequeue, final",
     functions: Functions::new(&[
         Function {
             name: "enqueue",
@@ -37,6 +38,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::Unused,
     settings: Settings { claims: true, ordered: true, ..Settings::NONE },
+    initial: None,
     final_read: FinalRead::Whole(WholeRead {
         consumes: true,
         finds_a_write,

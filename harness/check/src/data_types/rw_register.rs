@@ -1,6 +1,8 @@
 //! Transactions that read and write registers.
 
-use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
+use super::declaration::{
+    Alias, Checker, DataType, FinalRead, Initial, Jepsen, Keys, Replicas, Settings,
+};
 use crate::checkers::transactions::Objects;
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::value::Value;
@@ -8,6 +10,7 @@ use crate::workload::transactions::{Transactions, access, final_reads_of_all_key
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "rw-register",
+    summary: "txn: a list of [\"w\", key, value] and [\"r\", key, value]",
     functions: Functions::new(&[
         Function {
             name: "txn",
@@ -19,6 +22,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     ]),
     keys: Keys::Several,
     settings: Settings::NONE,
+    initial: Some(Initial::Any),
     final_read: FinalRead::Calls { f: "final", calls: final_reads_of_all_keys },
     checker: Checker::Transactions { objects: Objects::Registers, other: "list-append" },
     workload: || Box::new(Transactions { update }),

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "set",
+    summary: "add, has, read, final",
     functions: Functions::new(&[
         Function {
             name: "add",
@@ -41,6 +42,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
         stale: true,
         ..Settings::NONE
     },
+    initial: None,
     final_read: FinalRead::Whole(WholeRead {
         consumes: false,
         finds_a_write,

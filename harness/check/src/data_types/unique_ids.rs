@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "unique-ids",
+    summary: "generate",
     functions: Functions::new(&[Function {
         name: "generate",
         role: Role::Probe,
@@ -21,6 +22,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     }]),
     keys: Keys::Unused,
     settings: Settings::NONE,
+    initial: None,
     final_read: FinalRead::None,
     checker: Checker::Own(check),
     workload: || Box::new(Calls),

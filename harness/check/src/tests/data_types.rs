@@ -4,7 +4,7 @@ use super::examples::history;
 use super::report;
 use super::system::{self, Store};
 use crate::function::Role;
-use crate::{AnomalyKind, DataType, Model, Replicas, Verdict};
+use crate::{AnomalyKind, DataType, Initial, Model, Replicas, Value, Verdict};
 
 #[test]
 fn every_model_is_listed_in_order_and_under_its_name() {
@@ -81,5 +81,22 @@ fn a_wiped_store_is_invalid_if_the_data_type_says_so() {
         }
         let is_invalid = matches!(report(model, &history).verdict, Verdict::Invalid(_));
         assert_eq!(is_invalid, DataType::of(model).shows_total_loss, "{model:?}");
+    }
+}
+
+#[test]
+fn an_initial_value_is_read_as_its_data_type_needs_it() {
+    let cases = [
+        (Initial::Integer, "-7", Ok(Value::Int(-7))),
+        (Initial::Integer, "seven", Err("an integer, such as 100")),
+        (Initial::Text, "7", Ok("7".into())),
+        (Initial::Text, "\"a\"", Ok("a".into())),
+        (Initial::Text, "nil", Ok("nil".into())),
+        (Initial::Any, "7", Ok(Value::Int(7))),
+        (Initial::Any, "nil", Ok(Value::Null)),
+        (Initial::Any, ":init", Ok("init".into())),
+    ];
+    for (initial, text, expected) in cases {
+        assert_eq!(initial.parse(text), expected, "{initial:?} {text}");
     }
 }
