@@ -100,3 +100,16 @@ fn an_initial_value_is_read_as_its_data_type_needs_it() {
         assert_eq!(initial.parse(text), expected, "{initial:?} {text}");
     }
 }
+
+#[test]
+fn writes_alone_are_never_valid_if_they_could_be_read() {
+    for model in Model::ALL {
+        let mut history = system::history(model, 1, 300, 1_000);
+        history.retain(|operation| model.is_write(&operation.call.f));
+        // A transaction is a write and a read at once.
+        let needs_reads =
+            DataType::of(model).final_function().is_some() && !model.has_transactions();
+        let is_undecided = matches!(report(model, &history).verdict, Verdict::Undecided(_));
+        assert_eq!(is_undecided, needs_reads, "{model:?}");
+    }
+}
