@@ -35,6 +35,10 @@ pub use aftermath_record::{
     table, timeline, timeline as story, words,
 };
 
+// `sample` is a file of aftermath-record, and imports this module from the top of its crate.
+#[cfg(test)]
+use aftermath_record::format;
+
 #[cfg(test)]
 mod history_tests;
 #[cfg(test)]

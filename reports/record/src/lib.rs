@@ -1,77 +1,32 @@
-//! The record of a run, summaries of many, and their tables for the terminal.
+//! The record of a run, summaries of many, and their words and tables for the terminal.
 //!
-//! | task | module |
-//! |---|---|
-//! | the record of one run; its numbers | [`record`], [`quantity`] |
-//! | whether a missing time is zero or unknown | [`reading`] |
-//! | why a run is not held, as values | [`grounds`], [`evidence`] |
-//! | the conditions and causes of a result; their words | [`conditions`], [`caveats`] |
-//! | reading and writing files | [`load`], [`files`] |
-//! | the timeline of one run; as text | [`timeline`], [`steps`] |
-//! | adding up the runs of one case and strategy | [`summary`], [`row`] |
-//! | the observed guarantee | [`outcome`] |
-//! | the headline and the rows under it | [`overview`] |
-//! | formatting guarantees, times, percentages and rows | [`words`], [`cells`] |
-//! | runs that are judged by their history; their words and cells | [`history`], [`history_summary`] |
-//! | the overhead beside an outcome: network or CPU time | [`cost`] |
-//! | comparing rows by two quantities | [`measure`], [`frontier`] |
-//! | the system of a run; comparing systems across scenarios | [`system`], [`systems`] |
-//! | the faults that met each protocol point | [`coverage`] |
-//! | the explanation of one run | [`explain`](mod@explain) |
-//! | tables and failures, before they have a format | [`fields`], [`failure`] |
-//! | tables for the terminal | [`table`], laid out by [`grid`] |
-//! | the width of the terminal; wrapping its lines | [`screen`] |
+//! The crate has four layers. Each uses only those above it:
+//!
+//! | layer | contents | may it change? |
+//! |---|---|---|
+//! | [`format`](mod@format) | what is stored, and how numbers are read from it | only by additions |
+//! | [`words`] | phrases for one value or one run: "289 ms", "at least once" | yes, unless records store them |
+//! | [`summary`] | sums over runs: rows, reports, frontiers | yes |
+//! | [`text`] | sentences and tables about rows; the terminal | yes |
+//!
+//! ```text
+//! records.jsonl ──load──▶ Record ──add──▶ Row, Report ──render──▶ terminal, page, Markdown
+//!                         format          summary                 text, aftermath-reports
+//! ```
 //!
 //! Everything is a function of records: equal records give equal bytes. Nothing here knows how a
 //! run was made, or reads a clock, an environment variable or a host name.
+//!
+//! The modules of the layers also have short paths, such as [`record`] for [`format::record`].
 
-pub mod caveats;
-pub mod cells;
-mod checker;
-pub mod conditions;
-pub mod cost;
-pub mod coverage;
-mod covered;
-pub mod difference;
-pub mod evidence;
-mod excuses;
-pub mod explain;
-pub mod failure;
-mod felt;
-pub mod fields;
-pub mod files;
-pub mod frontier;
-pub mod grid;
-pub mod grounds;
-pub mod harm;
-pub mod history;
-mod history_runs;
-pub mod history_summary;
-pub mod load;
-pub mod measure;
-pub mod outcome;
-pub mod overview;
-pub mod quantity;
-pub mod reading;
-pub mod record;
-pub mod row;
-pub mod screen;
-pub mod setting;
-mod spread;
-pub mod steps;
+pub mod format;
+mod short_paths;
 pub mod summary;
-pub mod swept;
-pub mod system;
-mod system_runs;
-pub mod systems;
-pub mod table;
-mod time;
-pub mod timeline;
+pub mod text;
 pub mod words;
-mod worst_runs;
 
-#[cfg(test)]
-mod documented;
+pub use short_paths::*;
+
 #[cfg(test)]
 #[allow(dead_code, reason = "the tests of aftermath-reports use the rest")]
 mod sample;

@@ -1,9 +1,9 @@
 //! Hand-made records, for tests.
 
-use crate::history::{self, Anomaly, History, Interval, Tenure, kind};
-use crate::record::*;
+use crate::format::history::{self, Anomaly, History, Interval, Tenure, kind};
+use crate::format::record::*;
+use crate::format::timeline::*;
 use crate::summary::Report;
-use crate::timeline::*;
 use std::collections::BTreeMap;
 
 const MS: u64 = 1_000_000;
@@ -539,7 +539,7 @@ pub fn never_ready(scenario: &str, case: &str, seed: u64) -> Record {
     Record {
         status: Status::Inconclusive,
         reasons: vec![why.to_owned()],
-        unproven: Some(crate::evidence::Unproven::Failed),
+        unproven: Some(crate::format::evidence::Unproven::Failed),
         counts: Counts::default(),
         faults: Vec::new(),
         history: Some(Box::new(History { workload, checked, nodes, folder, ..History::default() })),

@@ -1,10 +1,10 @@
 //! The words for one run that is judged by its history.
 
 use super::{amount, list, seconds, time};
-use crate::evidence::Unproven;
-use crate::history::{Anomaly, History, NodeExits, Operation, kind};
-use crate::outcome::NO_GUARANTEE;
-use crate::record::{Record, Status, Time};
+use crate::format::evidence::Unproven;
+use crate::format::history::{Anomaly, History, NodeExits, Operation, kind};
+use crate::format::record::{Record, Status, Time};
+use crate::words::outcome::NO_GUARANTEE;
 
 /// What every workload checks, and all that `ping` does.
 pub const SERVES_AGAIN: &str = "serves after healing";

@@ -1,0 +1,134 @@
+//! The conditions under which a result holds, and the causes of its losses, as values.
+//! [`crate::text::caveats`] has their words.
+
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// What the outcome and the numbers of a run of a strategy depend on. None of it affects the status.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Conditions {
+    /// The reader of the outputs, if duplicates would show without it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deduplicating_reader: Option<Reader>,
+    /// The restarts and failovers of the reference run, if it has any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub without_fault: Option<Restarts>,
+    /// The checkpoints of the reference run that timed out, if any did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub checkpoint_timeouts: Option<u64>,
+    /// Set if the reference run does not keep up with its input.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overload: Option<Overload>,
+    /// Set if outputs of the reference run wait for an idle branch until the stream ends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub held_back: Option<HeldBack>,
+    /// The operators that replayed inputs without a cost in CPU time.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub free_replay: BTreeSet<String>,
+    /// The operators that restored a large state in no time.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub free_restore: BTreeSet<String>,
+    /// Whether the tuples retained for replay grow with the stream. If the run is too short to show
+    /// that, the strategy's claim decides.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unbounded_memory: bool,
+    /// What the checkpoints contain. A mixture of strategies can have both kinds.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub checkpoints: BTreeSet<Checkpoints>,
+    /// Why outputs were lost. A loss that nothing explains has no entry.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub losses: BTreeSet<Loss>,
+    /// If a sample of the keys was simulated, the factor by which its counts were multiplied.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scale: Option<u64>,
+}
+
+/// A reader that hides repeated outputs, by its value of `sink.reads`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Reader {
+    Idempotent,
+    Upsert,
+}
+
+/// Recoveries that no fault caused.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct Restarts {
+    /// Restarts of regions, and failovers outside them.
+    pub restarts: u64,
+    /// Transactions that timed out.
+    pub transaction_timeouts: u64,
+}
+
+/// More input than the job can process. The order is by load.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct Overload {
+    /// The CPU time that the busiest machine needs, as a share of the stream's length, ppm.
+    pub load_ppm: u64,
+    /// The operator of that machine; `None`: it keeps up, and a link or a store does not.
+    pub operator: Option<String>,
+    /// The largest lag of an output, ns.
+    pub lag_ns: u64,
+}
+
+/// Outputs that only the end of the stream releases. The order is by share.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct HeldBack {
+    /// Their share of all outputs, ppm.
+    pub share_ppm: u64,
+    /// Their largest lag, ns.
+    pub lag_ns: u64,
+}
+
+/// The content of a checkpoint.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Checkpoints {
+    /// The entries that changed since the previous one.
+    Changes,
+    WholeState,
+}
+
+/// A cause of lost outputs.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Loss {
+    /// Their transaction timed out before its commit.
+    TransactionTimeout,
+    /// The strategy does not recover them after a failover.
+    Failover,
+    /// A source cannot send their inputs again.
+    SourceCannotReplay,
+    /// A store lost a checkpoint that it had reported durable.
+    LostSave,
+    /// Older rows replaced them in a table.
+    Overwritten,
+    /// Inputs that came twice changed which outputs exist.
+    RepeatedInputs,
+    /// The faults are outside the fault model; the claim of the run says why.
+    NotCovered,
+}
+
+impl Conditions {
+    pub fn is_empty(&self) -> bool {
+        *self == Conditions::default()
+    }
+
+    /// Adds those of another run, and keeps the worse of each.
+    pub(crate) fn merge(&mut self, other: &Conditions) {
+        self.deduplicating_reader = self.deduplicating_reader.or(other.deduplicating_reader);
+        self.without_fault = self.without_fault.max(other.without_fault);
+        if other.overload > self.overload {
+            self.overload.clone_from(&other.overload);
+        }
+        self.held_back = self.held_back.max(other.held_back);
+        self.free_replay.extend(other.free_replay.iter().cloned());
+        self.free_restore.extend(other.free_restore.iter().cloned());
+        self.unbounded_memory |= other.unbounded_memory;
+        self.checkpoints.extend(&other.checkpoints);
+        self.losses.extend(&other.losses);
+        self.checkpoint_timeouts = self.checkpoint_timeouts.max(other.checkpoint_timeouts);
+        self.scale = self.scale.max(other.scale);
+    }
+}

@@ -1,0 +1,42 @@
+//! What is stored, and how numbers are read from it. This is the contract between running and
+//! reporting, and between releases.
+//!
+//! Later releases read the files of earlier ones. Within one [`record::FORMAT_VERSION`], a field,
+//! a variant or a quantity may therefore be added, but never renamed, removed or redefined.
+//! `docs/records.md` lists the fields, and a test compares it with these types.
+//!
+//! | task | module |
+//! |---|---|
+//! | the record of one run, and the verdict on a case | [`record`] |
+//! | why a run is not held, as values | [`grounds`], [`evidence`] |
+//! | the conditions and causes of a result | [`conditions`] |
+//! | the findings of a run that is judged by its history | [`history`] |
+//! | the system that a run tests | [`system`] |
+//! | the timeline of one run | [`timeline`] |
+//! | the results of `compare` and `sweep` | [`difference`], [`swept`] |
+//! | the numbers of a run, by the names that scenarios and baselines use | [`quantity`] |
+//! | whether a missing time is zero or unknown | [`reading`] |
+//! | reading and writing files | [`load`], [`files`] |
+//!
+//! This layer uses no other. Phrases for its values belong in [`crate::words`].
+
+mod checker;
+pub mod conditions;
+pub(crate) mod covered;
+pub mod difference;
+pub mod evidence;
+mod felt;
+pub mod files;
+pub mod grounds;
+pub mod history;
+pub mod load;
+pub mod quantity;
+pub mod reading;
+pub mod record;
+pub mod swept;
+pub mod system;
+mod time;
+pub mod timeline;
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,478 @@
+//! Every number of a run, one entry each. Expectations, budgets, baselines, searches, tables and
+//! `summary.csv` read this table, so a new number is a new entry here and nothing else.
+
+use crate::format::history::{History, kind};
+use crate::format::record::{BackPressure, Record, Recovery, Time};
+use serde::{Deserialize, Serialize};
+
+/// A measured number, in the unit of its quantity.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Number {
+    Exactly(u64),
+    /// The run ended before the number was known; it is larger than this.
+    MoreThan(u64),
+}
+
+impl Number {
+    /// The number, if it is known exactly.
+    pub fn exact(self) -> Option<u64> {
+        match self {
+            Number::Exactly(value) => Some(value),
+            Number::MoreThan(_) => None,
+        }
+    }
+
+    /// The number, or the bound that it exceeds.
+    pub fn at_least(self) -> u64 {
+        match self {
+            Number::Exactly(value) | Number::MoreThan(value) => value,
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Unit {
+    Count,
+    Nanoseconds,
+    /// Parts per million, shown as percent.
+    Millionths,
+    Thousandths,
+}
+
+impl Unit {
+    /// A number in the unit that is shown: milliseconds, percent.
+    pub fn shown(self, number: f64) -> f64 {
+        match self {
+            Unit::Count => number,
+            Unit::Nanoseconds => number / 1e6,
+            Unit::Millionths => number / 1e4,
+            Unit::Thousandths => number / 1e3,
+        }
+    }
+
+    /// A name with the unit that is shown, for an axis.
+    pub fn beside(self, name: &str) -> String {
+        match self {
+            Unit::Count | Unit::Thousandths => name.to_owned(),
+            Unit::Nanoseconds => format!("{name}, ms"),
+            Unit::Millionths => format!("{name}, %"),
+        }
+    }
+
+    /// The end of a column's name in CSV.
+    pub fn suffix(self) -> &'static str {
+        match self {
+            Unit::Count | Unit::Thousandths => "",
+            Unit::Nanoseconds => "_ms",
+            Unit::Millionths => "_percent",
+        }
+    }
+
+    /// A whole number, as people write it, in this unit.
+    pub fn of_whole(self, number: u64) -> u64 {
+        match self {
+            Unit::Thousandths => number.saturating_mul(1_000),
+            Unit::Count | Unit::Nanoseconds | Unit::Millionths => number,
+        }
+    }
+}
+
+/// The columns of `summary.csv` that a quantity fills, with their name.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Columns {
+    No,
+    Mean(&'static str),
+    Max(&'static str),
+    /// Sum or number of runs, mean, smallest and largest; the name is the beginning of each.
+    All(&'static str),
+}
+
+/// Generates the enum and its table. An entry is: meaning, identifier, name, unit, columns of
+/// `summary.csv`, and how the number is read from a record.
+macro_rules! quantities {
+    ($($(#[doc = $meaning:literal])* $id:ident $name:literal, $unit:ident, $columns:expr,
+       $source:ident $from:ident => $value:expr;)*) => {
+        /// A metric of a run, which expectations, budgets and searches can name.
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+        #[serde(try_from = "String", into = "String")]
+        pub enum Quantity { $($(#[doc = $meaning])* $id,)* }
+
+        impl Quantity {
+            pub const ALL: &[Quantity] = &[$(Quantity::$id),*];
+
+            fn entry(self) -> Entry {
+                match self {
+                    $(Quantity::$id => Entry {
+                        name: $name,
+                        unit: Unit::$unit,
+                        meaning: concat!($($meaning),*),
+                        columns: $columns,
+                        read: Read::$source(|$from| Measured::number($value)),
+                    },)*
+                }
+            }
+        }
+    };
+}
+
+struct Entry {
+    name: &'static str,
+    unit: Unit,
+    meaning: &'static str,
+    columns: Columns,
+    read: Read,
+}
+
+/// How a number is read.
+enum Read {
+    Run(fn(&Record) -> Option<Number>),
+    /// From one recovery; a run has the number of its last one.
+    Recovery(fn(&Recovery) -> Option<Number>),
+    History(fn(&History) -> Option<Number>),
+    BackPressure(fn(&BackPressure) -> Option<Number>),
+}
+
+use Columns::{All, Max, Mean, No};
+
+quantities! {
+    /// Outputs of the reference run.
+    Expected "expected", Count, Mean("expected_mean"), Run r => r.counts.expected;
+    /// Outputs that arrived, including duplicates.
+    Delivered "delivered", Count, No, Run r => r.counts.delivered;
+    /// Distinct expected outputs that arrived.
+    Unique "unique", Count, No, Run r => r.counts.unique;
+    /// Outputs of the reference run that never arrived.
+    Lost "lost", Count, All("lost"), Run r => r.counts.lost;
+    /// Copies of outputs beyond the first.
+    Duplicates "duplicates", Count, All("duplicates"), Run r => r.counts.duplicates;
+    /// Outputs whose value differs from the reference run.
+    Wrong "wrong", Count, All("wrong"), Run r => r.counts.wrong;
+    /// Outputs that the reference run does not have.
+    Unexpected "unexpected", Count, All("unexpected"), Run r => r.counts.unexpected;
+    /// First copies that arrived after a later output of the same key.
+    Reordered "reordered", Count, All("reordered"), Run r => r.counts.reordered;
+    /// The longest time for which a table row went back to a stale value.
+    Outdated "outdated", Nanoseconds, No, Run r => r.counts.outdated_ns;
+
+    /// Inputs that a service rejected, or that timed out.
+    Refused "refused", Count, All("refused"), Run r => r.refused;
+    /// Region restarts by coordinators.
+    Restarts "restarts", Count, No, Run r => r.restarts;
+
+    /// Downtime while an operator was rescaled.
+    RescaleStopped "rescaling.stopped", Nanoseconds, No,
+        Run r => r.rescaling.map_or(Time::None, |rescaling| rescaling.stopped);
+    /// Time from the end of the rescaling downtime until lag is back to normal.
+    RescaleCatchUp "rescaling.catch_up", Nanoseconds, No,
+        Run r => r.rescaling.map_or(Time::None, |rescaling| rescaling.catch_up);
+    /// Bytes of state that the rescaled instances read.
+    RescaleMoved "rescaling.moved_bytes", Count, No,
+        Run r => r.rescaling.map(|rescaling| rescaling.moved_bytes);
+
+    /// Downtime: the longest time after any fault for which an instance or key owed outputs
+    /// and delivered none; none if no output was lost or late.
+    Stopped "output.stopped", Nanoseconds, All("output_stopped"),
+        Run r => r.stopped();
+    /// Recovery time: the longest time from a fault to its last late output; none if no output was
+    /// lost or late.
+    NormalAgain "output.normal_again", Nanoseconds, All("normal_again"),
+        Run r => r.normal_again();
+    /// The share of late or missing outputs among those that were due during the recovery; none if
+    /// no output was lost or late.
+    Affected "output.affected", Millionths, Mean("output_affected_mean_percent"),
+        Run r => r.affected_ppm();
+
+    /// Time from the fault to the first output after the failover or restart.
+    R1 "recovery.r1", Nanoseconds, All("r1"), Recovery r => r.r1;
+    /// Time from the fault to the first new output after the failover or restart.
+    R2 "recovery.r2", Nanoseconds, All("r2"), Recovery r => r.r2;
+    /// Time from the fault to the first output from which on lag stays normal.
+    R3 "recovery.r3", Nanoseconds, All("r3"), Recovery r => r.r3;
+    /// The longest gap between new outputs around the fault.
+    Silence "recovery.silence", Nanoseconds, All("silence"), Recovery r => r.silence_ns;
+    /// The largest lag of a new output around the fault.
+    PeakLag "recovery.peak_lag", Nanoseconds, All("peak_lag"), Recovery r => r.peak_lag_ns;
+    /// Time from the fault until the machine is back, if no spare replaced it.
+    Down "recovery.down", Nanoseconds, All("down"), Recovery r => r.down;
+    /// Detection time: from the fault until the machine is suspected.
+    Detect "recovery.detect", Nanoseconds, All("detect"), Recovery r => r.detect;
+    /// Time from detection, or the machine's return, until streams are redirected to the new
+    /// leader.
+    Redirect "recovery.redirect", Nanoseconds, All("redirect"), Recovery r => r.redirect;
+    /// Time from the redirect until state is restored.
+    Restore "recovery.restore", Nanoseconds, All("restore"), Recovery r => r.restore;
+    /// Time from the restore to the first new output.
+    Replay "recovery.replay", Nanoseconds, All("replay"), Recovery r => r.replay;
+    /// Time from the first new output until lag is back to normal.
+    CatchUp "recovery.catch_up", Nanoseconds, All("catch_up"), Recovery r => r.catch_up;
+
+    /// Faults that were injected.
+    FaultsStruck "faults.struck", Count, No, Run r => r.faults.len() as u64;
+    /// Faults that had an effect.
+    FaultsMet "faults.met", Count, No,
+        Run r => r.faults.iter().filter(|fault| !fault.met.is_empty()).count() as u64;
+    /// Faults that were never injected, because no machine reached their trigger point.
+    FaultsUnreached "faults.unreached", Count, No, Run r => r.unreached.len() as u64;
+
+    /// Network overhead without faults: extra bytes of a hop into a protected operator, excluding
+    /// heartbeats, in ppm of its tuple bytes.
+    BytesPerHopPpm "overhead.bytes_per_hop_ppm", Millionths,
+        Mean("overhead_bytes_per_hop_percent"), Run r => r.simulated(r.overhead.bytes_per_hop_ppm);
+    /// Total network overhead without faults: all extra bytes, in ppm of all tuple bytes.
+    BytesPpm "overhead.bytes_ppm", Millionths, Mean("overhead_bytes_percent"),
+        Run r => r.simulated(r.overhead.bytes_ppm);
+    /// Saves to storage in the reference run.
+    Saves "overhead.saves", Count, Mean("saves_mean"), Run r => r.simulated(r.overhead.saves);
+    /// Bytes written to local disks and the shared store in the reference run.
+    SavedBytes "overhead.saved_bytes", Count, Mean("saved_bytes_mean"),
+        Run r => r.overhead.saved_bytes;
+    /// Task checkpoints taken in the reference run.
+    Checkpoints "overhead.checkpoints", Count, No, Run r => r.simulated(r.overhead.checkpoints);
+    /// Messages that carry, confirm or coordinate checkpoints, per task checkpoint.
+    MessagesPerCheckpoint "overhead.messages_per_checkpoint", Thousandths, No,
+        Run r => r.overhead.messages_per_checkpoint_milli();
+    /// CPU time of all machines in the reference run.
+    Cpu "overhead.cpu", Nanoseconds, Mean("cpu_mean_ms"), Run r => r.simulated(r.overhead.cpu_ns);
+    /// CPU time of engine and consumer per output; real processes only.
+    CpuPerOutput "overhead.cpu_per_output", Nanoseconds, Mean("cpu_per_output_mean_ms"),
+        Run r => r.cpu_per_output_ns();
+    /// Peak throughput, in outputs per second; real processes only.
+    Throughput "output.most_per_s", Count, Max("output_most_per_s_max"),
+        Run r => r.computer.as_ref().map(|computer| computer.outputs_per_s);
+    /// Mean lag of outputs in the reference run.
+    LagMean "overhead.lag_mean", Nanoseconds, Mean("twin_lag_mean_ms"),
+        Run r => r.overhead.lag_mean_ns;
+    /// 99th percentile of the lag of outputs in the reference run.
+    LagP99 "overhead.lag_p99", Nanoseconds, Mean("twin_lag_p99_mean_ms"),
+        Run r => r.overhead.lag_p99_ns;
+    /// Largest lag of an output in the reference run.
+    LagMax "overhead.lag_max", Nanoseconds, Max("twin_lag_max_ms"), Run r => r.overhead.lag_max_ns;
+    /// Peak number of tuples retained for resending.
+    RetainedMax "overhead.retained_max", Count, Max("retained_max_tuples"),
+        Run r => r.simulated(r.overhead.retained_max);
+    /// Peak number of tuples retained for resending while a machine had no spare.
+    RetainedUnpaired "retained_unpaired", Count, Max("retained_unpaired_max_tuples"),
+        Run r => r.simulated(r.retained_unpaired);
+    /// Events that machines handled.
+    Handlers "handlers", Count, No, Run r => r.simulated(r.handlers);
+    /// Length of the run in virtual time.
+    Length "length", Nanoseconds, No, Run r => r.length_ns;
+    /// Outputs that the system still had when the run ended: late, and not counted as lost.
+    Pending "pending", Count, All("pending"), Run r => r.counts.pending;
+
+    /// Writes of a workload that were acknowledged.
+    Acknowledged "acknowledged", Count, All("acknowledged"),
+        History h => (h.ok + h.failed + h.unknown > 0).then_some(h.acknowledged_writes);
+    /// Reads of a workload that missed a write which had been acknowledged before they began.
+    Stale "stale", Count, All("stale"), History h => h.stale;
+    /// Keys of a workload whose history is not linearizable.
+    Nonlinearizable "nonlinearizable", Count, All("nonlinearizable"),
+        History h => h.count(kind::NOT_LINEARIZABLE);
+    /// Anomalies of transactions that `workload.isolation` forbids, or wrong reads of a bank.
+    IsolationAnomalies "isolation.anomalies", Count, No, History h => h.isolation_anomalies();
+    /// Cycles of transactions with write skew (G2-item), even if the level allows it.
+    WriteSkew "isolation.write_skew", Count, No,
+        History h => h.count(kind::WRITE_SKEW).or(h.count(kind::ISOLATION));
+    /// The total time for which two nodes led at once.
+    SplitBrain "split_brain", Nanoseconds, All("split_brain"), History h => h.split_brain_ns;
+    /// The longest time without an acknowledged write after the last fault has healed.
+    DowntimeAfterHealing "downtime.after_healing", Nanoseconds, All("downtime_after_healing"),
+        History h => h.times().downtime_after_healing;
+    /// The longest time that one client waited for an acknowledged write; unlike downtime, it
+    /// includes the clients of failed nodes.
+    ClientDowntime "downtime.worst_client", Nanoseconds, No, History h => h.times().worst_client;
+    /// Time from the start of the last fault until throughput stays at `workload.steady` of its
+    /// level before the first fault.
+    ThroughputRecovery "throughput.recovery", Nanoseconds, All("throughput_recovery"),
+        History h => h.throughput_recovery;
+    /// The largest share by which throughput fell after the first fault, over windows of 20 client
+    /// periods.
+    ThroughputDrop "throughput.drop", Millionths, No, History h => h.throughput_drop_ppm;
+    /// Successful operations of a workload per second, before the first fault.
+    ThroughputPerS "throughput.per_s", Count, Mean("throughput_per_s_mean"),
+        History h => h.steady_per_s;
+    /// Median latency of successful operations before the first fault.
+    LatencyP50 "latency.p50", Nanoseconds, Mean("latency_p50_mean_ms"),
+        History h => h.latency_p50_ns;
+    /// 99th percentile of the latency of successful operations before the first fault.
+    LatencyP99 "latency.p99", Nanoseconds, Mean("latency_p99_mean_ms"),
+        History h => h.latency_p99_ns;
+    /// Bytes between nodes per acknowledged write before the first fault, heartbeats included.
+    BytesPerWrite "overhead.bytes_per_write", Count, Mean("bytes_per_write_mean"),
+        History h => h.bytes_per_write;
+
+    /// The longest time by which a source emitted an input late; needs `network.credits`.
+    SourceLag "back_pressure.source_lag", Nanoseconds, No, BackPressure b => b.source_lag_ns;
+    /// The total time that inputs waited for credits, at the machine where it is longest; needs
+    /// `network.credits`.
+    Blocked "back_pressure.blocked", Nanoseconds, No, BackPressure b => b.blocked_ns;
+    /// The most items in the input queue of one machine; needs `network.credits`.
+    Queue "back_pressure.queue", Count, No, BackPressure b => b.queue;
+    /// Mean time from the trigger of a checkpoint until it is complete, or else of a save; needs
+    /// `network.credits`.
+    CheckpointDuration "checkpoint.duration", Nanoseconds, No, BackPressure b => b.checkpoint_ns;
+    /// Mean time from the trigger of a checkpoint until the last task has all its barriers; needs
+    /// `network.credits`.
+    BarrierDelay "checkpoint.barrier_delay", Nanoseconds, No, BackPressure b => b.barrier_delay_ns;
+    /// Mean size of a checkpoint of all tasks, with its in-flight tuples; needs `network.credits`.
+    CheckpointBytes "checkpoint.bytes", Count, No, BackPressure b => b.checkpoint_bytes;
+}
+
+/// These are read in the same way with and without a history.
+const OF_EVERY_RUN: [Quantity; 4] =
+    [Quantity::FaultsStruck, Quantity::FaultsMet, Quantity::FaultsUnreached, Quantity::Length];
+
+impl Quantity {
+    /// The quantity with that name in scenarios, budgets and searches.
+    pub fn named(name: &str) -> Option<Quantity> {
+        Quantity::ALL.iter().copied().find(|quantity| quantity.name() == name)
+    }
+
+    /// The quantity's name in scenarios, budgets and baselines, such as `output.stopped`.
+    pub fn name(self) -> &'static str {
+        self.entry().name
+    }
+
+    /// Whether a larger value is the better one.
+    pub fn is_benefit(self) -> bool {
+        use Quantity::{Acknowledged, Throughput, ThroughputPerS, Unique};
+        matches!(self, Throughput | ThroughputPerS | Acknowledged | Unique)
+    }
+
+    /// The quantity's definition, in one sentence.
+    pub fn meaning(self) -> &'static str {
+        self.entry().meaning.trim_start()
+    }
+
+    /// The unit of the quantity's values.
+    pub fn unit(self) -> Unit {
+        self.entry().unit
+    }
+
+    /// Whether the quantity is a duration, written like `"639ms"`.
+    pub fn is_time(self) -> bool {
+        self.unit() == Unit::Nanoseconds
+    }
+
+    /// The columns of `summary.csv` that the quantity fills.
+    pub fn columns(self) -> Columns {
+        self.entry().columns
+    }
+
+    /// The quantity's value in a run; `None` if the run has none.
+    pub fn read(self, record: &Record) -> Option<Number> {
+        match (self.entry().read, record.history.as_deref()) {
+            (Read::History(read), history) => read(history?),
+            (Read::Run(read), Some(history)) => self.of_history_run(record, history, read),
+            (Read::Run(read), None) => read(record),
+            (Read::BackPressure(read), _) => read(record.back_pressure.as_ref()?),
+            (Read::Recovery(_), _) => self.of_recovery(&record.last_recovery()?),
+        }
+    }
+
+    /// Whether only runs that are judged by their history have the quantity. Files about other runs
+    /// do not mention it.
+    pub fn is_history_only(self) -> bool {
+        matches!(self.entry().read, Read::History(_))
+    }
+
+    /// Whether a run with a history can have the quantity.
+    pub fn fits_histories(self) -> bool {
+        use Quantity::{Duplicates, Lost, NormalAgain, Pending, Reordered, Stopped, Unexpected};
+        self.is_history_only()
+            || self == Quantity::Affected
+            || OF_EVERY_RUN.contains(&self)
+            || matches!(
+                self,
+                Lost | Duplicates | Unexpected | Reordered | Pending | Stopped | NormalAgain
+            )
+    }
+
+    /// Whether a run without a history measures it for its last fault only.
+    pub fn is_of_last_fault(self) -> bool {
+        matches!(self, Quantity::Stopped | Quantity::NormalAgain | Quantity::Affected)
+            || matches!(self.entry().read, Read::Recovery(_))
+    }
+
+    /// Whether only runs with `network.credits` have the quantity. Files about other runs do not
+    /// mention it.
+    pub fn needs_credits(self) -> bool {
+        matches!(self.entry().read, Read::BackPressure(_))
+    }
+
+    /// A quantity of streams in a run that has a history instead of a reference run.
+    fn of_history_run(
+        self,
+        record: &Record,
+        history: &History,
+        read: fn(&Record) -> Option<Number>,
+    ) -> Option<Number> {
+        match self {
+            Quantity::Lost => history.count(kind::LOST).number(),
+            Quantity::Duplicates => history.count(kind::DUPLICATED).number(),
+            Quantity::Unexpected => history.count(kind::UNEXPECTED).number(),
+            Quantity::Reordered => history.count(kind::REORDERED).number(),
+            Quantity::Pending if record.counts.pending > 0 => read(record),
+            Quantity::Pending => history.count(kind::LOST).and_then(|_| read(record)),
+            Quantity::Stopped => history.times().downtime.number(),
+            Quantity::NormalAgain => history.times().recovery.number(),
+            Quantity::Affected => history.times().affected_ppm.number(),
+            _ if OF_EVERY_RUN.contains(&self) => read(record),
+            _ => None,
+        }
+    }
+
+    /// The quantity's value in one recovery; `None` if there is none, and for quantities of the
+    /// whole run.
+    pub fn of_recovery(self, recovery: &Recovery) -> Option<Number> {
+        match self.entry().read {
+            Read::Run(_) | Read::History(_) | Read::BackPressure(_) => None,
+            Read::Recovery(read) => read(recovery),
+        }
+    }
+}
+
+impl From<Quantity> for String {
+    fn from(quantity: Quantity) -> String {
+        quantity.name().to_owned()
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("unknown quantity `{0}`")]
+pub struct UnknownQuantity(String);
+
+impl TryFrom<String> for Quantity {
+    type Error = UnknownQuantity;
+
+    fn try_from(name: String) -> Result<Quantity, UnknownQuantity> {
+        Quantity::named(&name).ok_or(UnknownQuantity(name))
+    }
+}
+
+/// The types that numbers have in records.
+trait Measured {
+    fn number(self) -> Option<Number>;
+}
+
+impl Measured for u64 {
+    fn number(self) -> Option<Number> {
+        Some(Number::Exactly(self))
+    }
+}
+
+impl Measured for Option<u64> {
+    fn number(self) -> Option<Number> {
+        self.map(Number::Exactly)
+    }
+}
+
+impl Measured for Time {
+    fn number(self) -> Option<Number> {
+        match self {
+            Time::Ns(ns) => Some(Number::Exactly(ns)),
+            Time::MoreThanNs(ns) => Some(Number::MoreThan(ns)),
+            Time::None => None,
+        }
+    }
+}

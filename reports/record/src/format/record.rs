@@ -1,0 +1,658 @@
+//! The record of a run: one JSON line, and the contract between running and reporting. A record
+//! contains no date, host or path. Times are virtual, except for real processes ([`REAL`]). Numbers
+//! are integers and times are nanoseconds, so that records can be compared for equality.
+
+pub use crate::format::checker::Checker;
+use crate::format::conditions::Conditions;
+use crate::format::covered::RunCoverage;
+use crate::format::evidence::Unproven;
+use crate::format::grounds::Grounds;
+use crate::format::history::History;
+use crate::format::system::System;
+pub use crate::format::time::Time;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// The version of the record format. It is raised whenever the meaning of a field changes, or one
+/// is renamed or removed. New fields do not raise it.
+pub const FORMAT_VERSION: u32 = 3;
+/// The oldest version that can still be read: version 3 has removed fields that nothing needs.
+pub const OLDEST_FORMAT: u32 = 2;
+
+/// The reason recorded for a run in which two worlds differ.
+pub const WORLDS_DIFFER: &str = "the two worlds differ";
+
+/// The world of runs that were made in the event world and cross-checked on turmoil.
+pub const BOTH: &str = "both";
+
+/// The world of services: hosts that run their own code.
+pub const SERVICE: &str = "service";
+
+/// The world of engines: real processes. A seed determines when faults are injected, but not the
+/// results.
+pub const REAL: &str = "real";
+
+/// The world of deterministic clusters: real processes in virtual time.
+pub const DETERMINISTIC: &str = "deterministic";
+
+/// The world of outputs that another system wrote: its records have no seed, fault, time or cost.
+pub const OBSERVED: &str = "observed";
+
+/// The cause of the traffic between the hosts of a service.
+pub const BETWEEN_HOSTS: &str = "between-hosts";
+
+/// A guarantee, claimed or observed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Guarantee {
+    /// Whether outputs may be lost (claimed), or were lost (observed).
+    pub gap: bool,
+    /// Whether outputs may be duplicated (claimed), or were duplicated (observed).
+    pub duplicates: bool,
+    /// How output values compare with the reference run.
+    pub value: ValueClass,
+    /// Whether the operator state ends as in the reference run.
+    pub state_same: bool,
+    /// Whether retained memory stays bounded; `None`: not judged.
+    pub memory_bounded: Option<bool>,
+    /// Whether the stream drained after the faults had healed.
+    pub settles: bool,
+}
+
+/// How output values compare with the reference run.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ValueClass {
+    /// Values always equal those of the reference run.
+    Same,
+    /// Values are wrong for a bounded time, then correct.
+    Converges,
+    /// Values stay wrong.
+    Diverges,
+}
+
+/// The guarantee that the system claims for the faults of a run.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Claimed {
+    /// The claimed guarantee.
+    Guarantee(Guarantee),
+    /// The faults are outside the fault model, for this reason.
+    NotCovered(String),
+}
+
+/// A guarantee that a run must show, whatever its system claims.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Demanded {
+    pub guarantee: Guarantee,
+    /// Whether the run showed it; `None`: evidence is missing.
+    pub met: Option<bool>,
+}
+
+/// The verdict on a run or a case.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Status {
+    /// Every guarantee and expectation held.
+    Held,
+    /// The system claims no guarantee for the faults of the run.
+    NotCovered,
+    /// Nothing was broken, but evidence is missing: see the reasons of the record.
+    Inconclusive,
+    /// A guarantee or an expectation was broken.
+    Broken,
+}
+
+/// Numbers of outputs, compared with the reference run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Counts {
+    /// Outputs of the reference run.
+    pub expected: u64,
+    /// Outputs that arrived, including duplicates.
+    pub delivered: u64,
+    /// Distinct expected outputs that arrived.
+    pub unique: u64,
+    /// Expected outputs that never arrived.
+    pub lost: u64,
+    /// Expected outputs that the system still had when the run ended. They are not in `lost`.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub pending: u64,
+    /// Copies of outputs beyond the first.
+    pub duplicates: u64,
+    /// Outputs with a copy whose value differs from the reference run.
+    pub wrong: u64,
+    /// Outputs that the reference run does not have.
+    pub unexpected: u64,
+    /// First copies that arrived after a later one of the same key.
+    pub reordered: u64,
+    /// The longest time for which a table row went back to a stale value, ns; `None`: outputs are
+    /// not read as a table.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outdated_ns: Option<u64>,
+}
+
+/// Recovery from one fault, measured at the sink from the start of the fault.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Recovery {
+    /// R1: time to the first output that descends from a failover or restart after the fault.
+    pub r1: Time,
+    /// R2: time to the first such output that is new.
+    pub r2: Time,
+    /// R3: time to the first new output from which on no lag exceeds the worst lag of the reference
+    /// run by more than 50 us.
+    pub r3: Time,
+    /// Longest gap between arrivals of new outputs that overlaps [fault start, R3], ns.
+    pub silence_ns: u64,
+    /// Largest lag of a new output, ns.
+    pub peak_lag_ns: u64,
+    /// Whether a new output was late; `None`: inputs come at an even rate, so the lag decides.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub late: Option<bool>,
+    /// Phase: from the fault until the machine is back, ns; only if no spare replaced it.
+    pub down: Time,
+    /// Phase: from the fault until the machine is suspected, ns; none if the machine was back
+    /// first.
+    pub detect: Time,
+    /// Phase: redirecting the streams to the new leader, ns.
+    pub redirect: Time,
+    /// Phase: the rest of the failover or restart, ns: requesting state, reading and loading it,
+    /// waiting for the others of a region. None if there is nothing to restore.
+    pub restore: Time,
+    /// Phase: from the restore to the first new output, ns.
+    pub replay: Time,
+    /// Phase: from the first new output to R3, ns.
+    pub catch_up: Time,
+    /// Downtime and recovery time; `None` in old records, and if the reference run has no outputs
+    /// to compare with.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disruption: Option<Disruption>,
+}
+
+impl Recovery {
+    /// The downtime. That of an old record is the silence, capped at R3, and a lower bound if no
+    /// output ended it.
+    pub fn downtime(&self) -> Time {
+        match (self.disruption, self.r3) {
+            (Some(disruption), _) => disruption.downtime,
+            (None, Time::Ns(r3)) => Time::Ns(self.silence_ns.min(r3)),
+            (None, Time::MoreThanNs(_)) => Time::Ns(self.silence_ns),
+            (None, Time::None) => Time::MoreThanNs(self.silence_ns),
+        }
+    }
+
+    /// The recovery time. That of an old record is R3.
+    pub fn recovery_time(&self) -> Time {
+        self.disruption.map_or(self.r3, |disruption| disruption.recovery_time)
+    }
+}
+
+/// What a fault did to the outputs, each compared with itself in the reference run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Disruption {
+    /// The longest time for which an instance, or a key of a service, owed outputs and delivered
+    /// none.
+    pub downtime: Time,
+    /// Time from the start of the fault to the last late output; a lower bound if the stream ended
+    /// or the next fault began first.
+    pub recovery_time: Time,
+    /// Outputs that were late or are missing.
+    pub affected: u64,
+    /// Outputs that were due from the first of these until the end of the recovery.
+    pub due: u64,
+}
+
+impl Disruption {
+    /// No output was late or is missing.
+    pub const NONE: Disruption =
+        Disruption { downtime: Time::None, recovery_time: Time::None, affected: 0, due: 0 };
+
+    /// The same, with times that the true ones exceed.
+    #[must_use]
+    pub fn as_lower_bound(self) -> Disruption {
+        let bound = |time: Time| Time::MoreThanNs(time.at_least_ns().unwrap_or(0));
+        Disruption {
+            downtime: bound(self.downtime),
+            recovery_time: bound(self.recovery_time),
+            ..self
+        }
+    }
+}
+
+/// How often a probabilistic fault took effect.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Rate {
+    /// The configured probability, ppm.
+    pub configured_ppm: u32,
+    /// Transmissions (or arrivals) that the fault could have affected.
+    pub of: u64,
+    /// Transmissions that the fault affected.
+    pub changed: u64,
+    /// Delayed transmissions that were overtaken by a later one.
+    pub overtaken: u64,
+}
+
+/// A fault that was injected in the run.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Fault {
+    /// The fault's kind, as scenarios name it: `process-crash`, `partition`.
+    pub kind: String,
+    /// The targeted node or links: `source -> count`, `count/0/0 <-> count/0/1`.
+    pub node: String,
+    /// When the fault started, ns.
+    pub at_ns: u64,
+    /// When the fault healed, ns.
+    pub healed_ns: u64,
+    /// The fault's effects, as text; empty if it had none.
+    pub met: Vec<String>,
+    /// How often the fault took effect, if it is probabilistic.
+    #[serde(default)]
+    pub rate: Option<Rate>,
+    /// The recovery from the fault; `None` if it had no effect.
+    pub recovery: Option<Recovery>,
+    /// The fault as a noun phrase, such as `a lost machine`; empty in old records.
+    #[serde(default)]
+    pub noun: String,
+    /// The protocol point that triggered the fault, if it had no fixed time: `3rd checkpoint-cut of
+    /// count`. The fault was injected when a machine reached that point, or a tick later.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub point: Option<String>,
+}
+
+/// A fault that was never injected, because no machine reached its trigger point.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Unreached {
+    /// The fault's kind, as scenarios name it.
+    pub kind: String,
+    /// The fault's target: `count`, `count/0/1`, `source -> count`.
+    pub node: String,
+    /// The trigger point, as text.
+    pub point: String,
+}
+
+/// Network traffic of one cause.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Traffic {
+    /// The number of messages.
+    pub messages: u64,
+    /// The total size of the messages, bytes.
+    pub bytes: u64,
+}
+
+/// The cost of fault tolerance, measured in the reference run.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Overhead {
+    /// Traffic by cause (`tuple`, `copy`, `state`, `log`, `ack`, `trim`, `heartbeat`, …) of the
+    /// whole pipeline. `tuple` is the dataflow itself, everything else is overhead.
+    pub traffic: BTreeMap<String, Traffic>,
+    /// Overhead bytes without heartbeats ÷ tuple bytes of one hop, in parts per million.
+    pub bytes_per_hop_ppm: u64,
+    /// All overhead bytes ÷ all tuple bytes, in parts per million.
+    pub bytes_ppm: u64,
+    /// Saves to storage.
+    pub saves: u64,
+    /// Modelled bytes of those saves. `None` for services, and in records of earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub saved_bytes: Option<u64>,
+    /// Task checkpoints taken: how often `checkpoint-cut` was marked.
+    #[serde(default)]
+    pub checkpoints: u64,
+    /// CPU time served by all nodes, ns.
+    pub cpu_ns: u64,
+    /// Mean lag of outputs, ns.
+    pub lag_mean_ns: u64,
+    /// 99th percentile of the lag of outputs, ns. `None` without outputs, and in records of earlier
+    /// releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lag_p99_ns: Option<u64>,
+    /// Largest lag of an output, ns.
+    pub lag_max_ns: u64,
+    /// Largest number of retained tuples, all nodes together.
+    pub retained_max: u64,
+}
+
+impl Overhead {
+    /// Messages that carry, confirm or co-ordinate checkpoints (`state`, `log`, `ack`, `trim`,
+    /// `marker`, `control`) for each checkpoint cut, in thousandths; `None`: none was cut.
+    pub fn messages_per_checkpoint_milli(&self) -> Option<u64> {
+        let causes = ["state", "log", "ack", "trim", "marker", "control"];
+        let messages = causes.iter().filter_map(|cause| self.traffic.get(*cause));
+        let messages: u64 = messages.map(|traffic| traffic.messages).sum();
+        (messages * 1000).checked_div(self.checkpoints)
+    }
+}
+
+/// Evidence for one violation.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Witness {
+    /// The checker that found the violation.
+    pub checker: Checker,
+    /// The output or machine concerned ("origin DTW, row 51").
+    pub subject: String,
+    /// What the checker expected, as text.
+    pub expected: String,
+    /// What the checker observed, as text.
+    pub observed: String,
+    /// When the violation was observed, ns.
+    pub at_ns: Option<u64>,
+}
+
+/// The result of checking one expectation or formula.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Check {
+    /// The number or property that was compared: `lost`, `recovery.r2`, `observed`, …
+    pub what: String,
+    /// The limit, as text ("passive.r2 = 639.000 ms within 1% or 2 tuples").
+    pub expected: String,
+    /// The measured value, as text.
+    pub measured: String,
+    /// Whether the expectation was met.
+    pub held: bool,
+}
+
+/// A case of a scenario under a strategy or mixture of strategies: `flights / base / amnesia`.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct CaseName {
+    pub scenario: String,
+    pub case: String,
+    pub strategy: String,
+}
+
+impl fmt::Display for CaseName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} / {} / {}", self.scenario, self.case, self.strategy)
+    }
+}
+
+/// Identifies a run.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct RunIdentity {
+    /// The name of the scenario.
+    pub scenario: String,
+    /// The name of the case.
+    pub case: String,
+    /// The system under test: a strategy, or a mixture of them (`a + b`).
+    pub strategy: String,
+    /// Options of the strategy that differ from their defaults.
+    pub options: BTreeMap<String, String>,
+    /// The planted bug, if any.
+    pub planted: Option<String>,
+    /// The seed of all random choices in the run.
+    pub seed: u64,
+    /// The stratum of a stratified case, counted from 0.
+    pub stratum: Option<u32>,
+    /// The world in which the run was made: `events`, `turmoil`, or `both`, which agreed unless
+    /// `reasons` say otherwise; or [`SERVICE`], [`REAL`], [`DETERMINISTIC`] or [`OBSERVED`].
+    #[serde(default = "events")]
+    pub world: String,
+    /// Reserved for numbering several runs of one seed; aftermath does not write it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repetition: Option<u32>,
+}
+
+impl RunIdentity {
+    /// Whether the run was of real processes, in real or in virtual time.
+    pub fn is_real(&self) -> bool {
+        self.world == REAL || self.world == DETERMINISTIC
+    }
+
+    /// The scenario, case and strategy of the run.
+    pub fn case_name(&self) -> CaseName {
+        let RunIdentity { scenario, case, strategy, .. } = self.clone();
+        CaseName { scenario, case, strategy }
+    }
+}
+
+/// The result of one run: one line of `records.jsonl`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Record {
+    /// The [`FORMAT_VERSION`] that this line was written with.
+    pub format_version: u32,
+    /// The scenario, case, strategy and seed of the run.
+    #[serde(flatten)]
+    pub run: RunIdentity,
+    /// The settings by scenario section, as `key = value` lines. `fault` has one line per fault,
+    /// and `top` has the keys outside any section. A key that is left out had the default of the
+    /// program that ran it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub setting: BTreeMap<String, Vec<String>>,
+    /// The system that the scenario names; `None`: it has no `[system]`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub system: Option<Box<System>>,
+    /// The verdict on the run.
+    pub status: Status,
+    /// Why the run is broken, inconclusive or not covered; empty when held.
+    pub reasons: Vec<String>,
+    /// The same for programs, which read it with [`Record::grounds`]. `None` when held, and in
+    /// records of earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grounds: Option<Grounds>,
+    /// The evidence that is missing. If set, `observed` is no guarantee.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unproven: Option<Unproven>,
+    /// The guarantee that the system claims for the faults of this run.
+    pub claimed: Claimed,
+    /// The names of the excuses that withdrew the claim, or allowed something that the run showed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excuses: Vec<String>,
+    /// The guarantee that `--guarantee` demanded, if it was given.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub demanded: Option<Demanded>,
+    /// What the result depends on, and why outputs were lost.
+    #[serde(default, skip_serializing_if = "Conditions::is_empty")]
+    pub conditions: Conditions,
+    /// The guarantee that the run showed.
+    pub observed: Guarantee,
+    /// Numbers of outputs, compared with the reference run.
+    pub counts: Counts,
+    /// The faults, in the order of their start.
+    pub faults: Vec<Fault>,
+    /// The faults that were never injected.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreached: Vec<Unreached>,
+    /// The marks that some run of the case must reach, and whether this one did.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub must_reach: BTreeMap<String, bool>,
+    /// The faults that met protocol points; `None`: they are not those of an aimed swarm.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub coverage: Option<Box<RunCoverage>>,
+    /// Inputs that were offered to a service; `None`: the run tests a strategy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inputs: Option<u64>,
+    /// Inputs that a service rejected, or that timed out; `None`: the run tests a strategy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused: Option<u64>,
+    /// How often coordinators restarted their regions; `None`: there is no coordinator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restarts: Option<u64>,
+    /// The cost of rescaling; `None`: the parallelism did not change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rescaling: Option<Rescaling>,
+    /// The effects of bounded buffers; `None`: `network.credits` is not set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub back_pressure: Option<BackPressure>,
+    /// The test environment of real processes; `None`: the run was simulated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub computer: Option<Computer>,
+    /// The findings of a run that is judged by its history; `None`: it has a reference run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history: Option<Box<History>>,
+    /// The cost of fault tolerance, measured in the reference run.
+    pub overhead: Overhead,
+    /// The results of the expectations about this run.
+    pub checks: Vec<Check>,
+    /// Evidence for violations: up to ten witnesses.
+    pub witnesses: Vec<Witness>,
+    /// Peak number of tuples retained while a machine had no spare.
+    pub retained_unpaired: u64,
+    /// The number of events that machines handled.
+    pub handlers: u64,
+    /// Length of the run, ns; virtual time unless the world is [`REAL`].
+    pub length_ns: u64,
+    /// Malformed rows of the recorded stream that were left out.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub rows_left_out: u64,
+    /// Warnings about the scenario's settings. They do not affect the status.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+    /// Hash of every event of every node.
+    pub trace_hash: String,
+    /// The trace hash of the reference run.
+    pub twin_hash: String,
+    /// The command that reproduces this run alone.
+    pub replay: String,
+    /// The faults as scenarios write them, TOML, if a swarm generated them: pasted in place of the
+    /// swarm, they give the same run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub schedule: Option<String>,
+}
+
+/// The cost of rescaling: an operator stopped with a savepoint, and resumed with a different number
+/// of instances.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Rescaling {
+    /// The downtime.
+    pub stopped: Time,
+    /// Time from the end of the downtime until lag was back to normal.
+    pub catch_up: Time,
+    /// State that the new instances read, bytes.
+    pub moved_bytes: u64,
+}
+
+/// The effects of bounded buffers, measured in the run with its faults.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct BackPressure {
+    /// The longest time by which a source emitted an input late, ns.
+    pub source_lag_ns: u64,
+    /// The total time that inputs waited for credits, at the machine where it is longest, ns.
+    pub blocked_ns: u64,
+    /// The most items in the input queue of one machine.
+    pub queue: u64,
+    /// Mean time from the trigger of a checkpoint until it is complete, ns; without triggers, the
+    /// mean time of a save. `None`: there was no checkpoint.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checkpoint_ns: Option<u64>,
+    /// Mean time from the trigger of a checkpoint until the last task has all its barriers, ns.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub barrier_delay_ns: Option<u64>,
+    /// The size of a checkpoint: the mean size of a task's save, summed over tasks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checkpoint_bytes: Option<u64>,
+}
+
+/// The test environment of a run of real processes, and the resources that the run used.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Computer {
+    /// The engine's name and version, as the engine reports them.
+    pub engine: String,
+    /// The number of CPU cores.
+    pub cores: u32,
+    /// p99 timer delay in the harness process, ns.
+    pub late_ns: u64,
+    /// CPU time of the engine and the consumer, restarts included, ns.
+    #[serde(default)]
+    pub cpu_ns: u64,
+    /// Peak throughput, in outputs per second.
+    #[serde(default)]
+    pub outputs_per_s: u64,
+}
+
+impl Computer {
+    /// Whether the machine was too busy to measure times.
+    pub fn is_busy(&self) -> bool {
+        self.late_ns > 20_000_000
+    }
+}
+
+/// The margin by which an output's lag may exceed the worst lag of the reference run before the
+/// output counts as late, ns.
+pub const LAG_MARGIN: u64 = 50_000;
+
+impl Record {
+    /// Whether reports must name no guarantee for this run. The counts are checked too, because
+    /// older records have no `unproven`.
+    pub fn is_unproven(&self) -> bool {
+        let is_stuck = !self.observed.settles && self.counts.lost == 0;
+        self.unproven.is_some() || self.counts.delivered == 0 || is_stuck
+    }
+
+    /// The grounds of the verdict, also of a record of an earlier release.
+    pub fn grounds(&self) -> Grounds {
+        match &self.grounds {
+            Some(grounds) => grounds.clone(),
+            // Its reasons may be those of a custom checker, and `history` has its violations.
+            None if self.history.is_some() => Grounds::default(),
+            None => Grounds::of_old_reasons(&self.reasons),
+        }
+    }
+
+    /// Whether the run or its reference run was ended early, so that its numbers are partial.
+    pub fn was_stopped(&self) -> bool {
+        self.grounds().cut_short
+    }
+
+    /// The demanded guarantee, if the run was weaker.
+    pub fn missed_demand(&self) -> Option<Guarantee> {
+        self.demanded.filter(|demanded| demanded.met == Some(false)).map(|it| it.guarantee)
+    }
+
+    /// Whether this run keeps its case from showing a guarantee, whatever the other runs show.
+    pub fn casts_doubt(&self) -> bool {
+        self.unproven.is_some_and(Unproven::may_hide_a_violation)
+            || (self.status == Status::Broken && self.is_unproven())
+    }
+
+    pub(crate) fn cpu_per_output_ns(&self) -> Option<u64> {
+        let computer = self.computer.as_ref().filter(|computer| computer.cpu_ns > 0)?;
+        computer.cpu_ns.checked_div(self.counts.delivered)
+    }
+
+    /// A number that only simulated runs have.
+    pub(crate) fn simulated(&self, number: u64) -> Option<u64> {
+        (!self.run.is_real()).then_some(number)
+    }
+
+    /// Recovery from the last fault that had an effect; the `recovery.*` quantities are about this one.
+    pub fn last_recovery(&self) -> Option<Recovery> {
+        self.faults.iter().rev().find_map(|fault| fault.recovery)
+    }
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
+}
+
+/// The world of records that name none.
+fn events() -> String {
+    "events".to_string()
+}
+
+/// The version of cases that do not say so.
+fn current() -> u32 {
+    FORMAT_VERSION
+}
+
+/// The verdict on a case over all its runs: one JSON line each in `cases.jsonl`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CaseResult {
+    /// The [`FORMAT_VERSION`] that this line was written with.
+    #[serde(default = "current")]
+    pub format_version: u32,
+    pub scenario: String,
+    pub case: String,
+    pub strategy: String,
+    /// The worst of its runs and of its checks: broken over inconclusive over not covered over
+    /// held. Runs that merely tested nothing make it inconclusive only if all are such.
+    pub status: Status,
+    /// Number of runs by status.
+    pub runs: BTreeMap<String, u64>,
+    /// Expectations over all runs: predicted beside measured.
+    pub checks: Vec<Check>,
+}
+
+impl CaseResult {
+    /// The scenario, case and strategy of the verdict.
+    pub fn name(&self) -> CaseName {
+        let CaseResult { scenario, case, strategy, .. } = self.clone();
+        CaseName { scenario, case, strategy }
+    }
+}

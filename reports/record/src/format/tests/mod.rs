@@ -1,0 +1,200 @@
+//! `docs/records.md` documents every field that a record or a case has on disk, and no other.
+
+use crate::format::conditions::{
+    Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts,
+};
+use crate::format::grounds::{Grounds, Property, Violation};
+use crate::format::record::{
+    BackPressure, CaseResult, Check, Checker, Claimed, Computer, Demanded, Rate, Record, Rescaling,
+    Time, Unreached, Witness,
+};
+use crate::format::system::System;
+use crate::sample;
+use crate::summary::coverage::{Covered, RunCoverage};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/records.md");
+
+/// Records that together have every field.
+fn full() -> Vec<Record> {
+    let mut record = sample::record("s", "c", "a", 1);
+    record.run.options.insert("m_ms".into(), "250".into());
+    record.faults.push(sample::crash(300, Some(400)));
+    record.faults[0].rate = Some(Rate { configured_ppm: 1, of: 1, changed: 1, overtaken: 1 });
+    record.faults[0].recovery.iter_mut().for_each(|recovery| {
+        recovery.late = Some(true);
+        recovery.disruption = Some(crate::format::record::Disruption::NONE);
+    });
+    record.rows_left_out = 1;
+    record.overhead.saved_bytes = Some(1);
+    record.overhead.lag_p99_ns = Some(1);
+    record.warnings.push("a warning".into());
+    record.excuses.push("failover".into());
+    record.demanded = Some(Demanded { guarantee: record.observed, met: Some(true) });
+    record.conditions = Conditions {
+        deduplicating_reader: Some(Reader::Idempotent),
+        without_fault: Some(Restarts { restarts: 1, transaction_timeouts: 1 }),
+        overload: Some(Overload { load_ppm: 1, operator: None, lag_ns: 1 }),
+        held_back: Some(HeldBack { share_ppm: 1, lag_ns: 1 }),
+        free_replay: ["count".to_owned()].into(),
+        free_restore: ["count".to_owned()].into(),
+        unbounded_memory: true,
+        checkpoints: [Checkpoints::Changes].into(),
+        losses: [Loss::Failover].into(),
+        checkpoint_timeouts: Some(1),
+        scale: Some(2),
+    };
+    record.refused = Some(1);
+    record.inputs = Some(1);
+    record.counts.pending = 1;
+    record.unproven = Some(crate::format::evidence::Unproven::Pending);
+    record.restarts = Some(1);
+    let time = Time::Ns(1);
+    record.rescaling = Some(Rescaling { stopped: time, catch_up: time, moved_bytes: 1 });
+    record.back_pressure = Some(BackPressure {
+        source_lag_ns: 1,
+        blocked_ns: 1,
+        queue: 1,
+        checkpoint_ns: Some(1),
+        barrier_delay_ns: Some(1),
+        checkpoint_bytes: Some(1),
+    });
+    record.computer =
+        Some(Computer { engine: String::new(), cores: 1, late_ns: 1, cpu_ns: 1, outputs_per_s: 1 });
+    record.counts.outdated_ns = Some(1);
+    record.faults[0].point = Some("took-over".into());
+    let text = String::new;
+    record.unreached.push(Unreached { kind: text(), node: text(), point: text() });
+    record.must_reach.insert("compacted".into(), true);
+    record.checks.push(check());
+    record.reasons.push(text());
+    let violations = vec![Violation { checker: Checker::Lost, property: Some(Property::Gap) }];
+    record.grounds = Some(Grounds { violations, ..Grounds::default() });
+    record.schedule = Some(text());
+    let version = Some(text());
+    let timeouts = Some(text());
+    record.system = Some(Box::new(System { name: text(), version, model: true, timeouts }));
+    record.coverage = Some(Box::new(RunCoverage {
+        strategy: text(),
+        points: vec![text()],
+        kinds: vec![text()],
+        reached: vec![text()],
+        pairs: vec![Covered { point: text(), kind: text() }],
+    }));
+    record.witnesses.push(Witness {
+        checker: Checker::Lost,
+        subject: text(),
+        expected: text(),
+        observed: text(),
+        at_ns: Some(1),
+    });
+    let mut history = sample::stale_reads("s", "c", 1).history.expect("a history");
+    history.expected_status = Some(text());
+    history.unchecked.push(text());
+    history.events.push(crate::format::history::Event { at_ns: 1, node: text(), what: text() });
+    let name = text();
+    let node = text();
+    let error = Some(text());
+    history.clients.push(crate::format::history::ClientTally {
+        name,
+        node,
+        ok: 1,
+        errors: 1,
+        error,
+    });
+    history.exits.push(crate::format::history::NodeExits { node: text(), count: 1 });
+    history.notes.push(text());
+    history.anomalies[0]
+        .cycle
+        .push(crate::format::history::Dependency { kind: text(), text: text() });
+    history.intervals[0].lost = 1;
+    history.repeated = Some(true);
+    history.failover = Some(true);
+    history.lost_after_healing = true;
+    history.availability = Some(history.times().into_owned());
+    record.history = Some(history);
+    let not_covered = Record { claimed: Claimed::NotCovered(text()), ..record.clone() };
+    vec![record, not_covered]
+}
+
+fn check() -> Check {
+    let text = String::new;
+    Check { what: text(), expected: text(), measured: text(), held: true }
+}
+
+/// The paths of all fields; those of guarantees stand by themselves.
+fn paths(value: &Value, path: &str, found: &mut BTreeSet<String>) {
+    match value {
+        Value::Object(fields) => {
+            let keys: Vec<&str> = fields.keys().map(String::as_str).collect();
+            if matches!(keys[..], ["ns"] | ["more_than_ns"]) {
+                found.insert(path.to_owned());
+                return;
+            }
+            let is_guarantee = keys.contains(&"state_same");
+            if is_guarantee {
+                found.insert(path.to_owned());
+            }
+            let is_map =
+                ["must_reach", "options", "runs", "overhead.traffic", "setting"].contains(&path);
+            for (key, value) in fields {
+                let key = if is_map { "*" } else { key };
+                let below = match path {
+                    "" => key.to_owned(),
+                    _ if is_guarantee => format!("guarantee {key}"),
+                    path => format!("{path}.{key}"),
+                };
+                paths(value, &below, found);
+            }
+        }
+        Value::Array(list) if matches!(list.first(), Some(Value::Object(_))) => {
+            list.iter().for_each(|value| paths(value, &format!("{path}[]"), found));
+        }
+        Value::Array(_) => {
+            found.insert(format!("{path}[]"));
+        }
+        _ => {
+            found.insert(path.to_owned());
+        }
+    }
+}
+
+/// The fields that a table of the page names, by the title of its first column.
+fn documented(title: &str) -> BTreeSet<String> {
+    let page = std::fs::read_to_string(PAGE).unwrap_or_else(|error| panic!("{PAGE}: {error}"));
+    let lines = page.lines().skip_while(|line| !line.starts_with(&format!("| {title} |")));
+    let rows = lines.skip(2).take_while(|line| line.starts_with('|'));
+    let cells = rows.map(|row| row.split('|').nth(1).expect("a first cell").to_owned());
+    let names = cells.flat_map(|cell| {
+        let names: Vec<_> = cell.split('`').skip(1).step_by(2).map(str::to_owned).collect();
+        names
+    });
+    names.collect()
+}
+
+#[test]
+fn every_field_of_a_record_is_documented_and_nothing_else_is() {
+    let mut found = BTreeSet::new();
+    for record in full() {
+        paths(&serde_json::to_value(record).expect("JSON"), "", &mut found);
+    }
+    let (of_guarantee, of_record): (BTreeSet<_>, BTreeSet<_>) =
+        found.into_iter().partition(|path| path.starts_with("guarantee "));
+    // The title of another table of the page begins in the same way.
+    assert_eq!(documented("field | unit"), of_record);
+    let guarantee = documented("field of a Guarantee");
+    assert_eq!(
+        guarantee.iter().map(|g| format!("guarantee {g}")).collect::<BTreeSet<_>>(),
+        of_guarantee
+    );
+}
+
+#[test]
+fn every_field_of_a_case_is_documented_and_nothing_else_is() {
+    let mut case: CaseResult = sample::three_strategies_cases().remove(0);
+    case.checks = vec![check()];
+    let mut found = BTreeSet::new();
+    paths(&serde_json::to_value(case).expect("JSON"), "", &mut found);
+    assert_eq!(documented("field of a case"), found);
+}

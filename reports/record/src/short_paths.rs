@@ -1,0 +1,20 @@
+//! The paths at the top of the crate, by which other crates and released programs import its
+//! modules. Code in this crate names the layer instead, so that its imports show what it
+//! depends on.
+
+pub use crate::format::{
+    conditions, difference, evidence, files, grounds, history, load, quantity, reading, record,
+    swept, system, timeline,
+};
+pub use crate::summary::{cost, coverage, frontier, measure, row, setting};
+pub use crate::text::{
+    caveats, cells, explain, failure, fields, grid, harm, history_summary, screen, steps, systems,
+    table,
+};
+pub use crate::words::outcome;
+
+/// The rows that a table shows, and the sentences above it.
+pub mod overview {
+    pub use crate::summary::overview::*;
+    pub use crate::text::headline::*;
+}

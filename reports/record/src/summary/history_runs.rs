@@ -1,0 +1,192 @@
+//! Adds up the runs of a row that are judged by their histories. The memory is bounded.
+
+use crate::format::history::{History, kind};
+use crate::format::quantity::Number;
+use crate::format::record::{Record, Status, Time};
+use crate::summary::spread::Spread;
+use crate::words;
+
+/// The runs that are listed one by one.
+const LISTED_MAX: usize = 200;
+/// The typical run is one of this many first runs.
+const CANDIDATES_MAX: usize = 15;
+
+/// The most distinct notes of a row.
+const NOTES_MAX: usize = 6;
+
+/// What the runs of a row showed, beyond its quantities.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct HistoryRuns {
+    /// The workload's name in scenarios.
+    pub workload: String,
+    /// The guarantees that were checked.
+    pub checked: Vec<String>,
+    /// The anomalies by kind, in the order in which they first appeared.
+    pub anomalies: Vec<AnomalyTotal>,
+    /// Failures that are no anomalies, such as "a node failed", each with its number of runs.
+    pub failures: Vec<(&'static str, u64)>,
+    /// The status that the scenario expects of each run, if it names one.
+    pub expected_status: Option<String>,
+    /// The number of runs that did not meet an expectation about a quantity.
+    pub unmet: u64,
+    /// The verdict on the case, which takes expectations into account; `None` while runs are missing.
+    pub verdict: Option<Status>,
+    /// The first 200 runs.
+    pub runs: Vec<ListedRun>,
+    /// The quantities that the scenario bounds and that a run did not measure.
+    pub unchecked: Vec<String>,
+    /// The share of writes affected, ppm, in the runs in which only a part of the service was down.
+    pub partial: Spread,
+    /// That part in the first of those runs.
+    pub part: Option<String>,
+    /// The first distinct notes of the runs, each with its number of runs.
+    pub notes: Vec<(String, u64)>,
+    /// Whether a run has lost writes that a fault may have delayed.
+    pub may_be_late: bool,
+    /// The number of broken runs that differed when they were made again.
+    pub unrepeated: u64,
+    worst: Option<Record>,
+    /// The first inconclusive run that casts doubt, or else the first inconclusive one.
+    inconclusive: Option<Record>,
+    /// The first runs that held.
+    candidates: Vec<Record>,
+}
+
+/// One kind of anomaly over the runs of a row.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct AnomalyTotal {
+    /// See [`crate::format::history::kind`].
+    pub kind: String,
+    /// Whether the claimed guarantee allows it.
+    pub allowed: bool,
+    /// Its size in the runs that had it, which are `size.n`: a count, or ns for split brain.
+    pub size: Spread,
+    /// Whether it counts lost writes that were only read, and never acknowledged.
+    pub has_unacknowledged: bool,
+}
+
+/// One run in a list of runs.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ListedRun {
+    pub seed: u64,
+    pub stratum: Option<u32>,
+    pub status: Status,
+    pub downtime: Time,
+    /// The folder with its history and logs, relative to the report.
+    pub folder: Option<String>,
+}
+
+impl HistoryRuns {
+    pub(crate) fn add(&mut self, record: &Record, history: &History) {
+        if self.runs.is_empty() {
+            self.workload.clone_from(&history.workload);
+            self.checked.clone_from(&history.checked);
+            self.expected_status.clone_from(&history.expected_status);
+        }
+        self.add_findings(record, history);
+        let times = history.times();
+        if let (Some(part), Some(ppm)) = (&times.part, times.affected_ppm) {
+            self.partial.add(Number::Exactly(ppm));
+            self.part.get_or_insert_with(|| part.clone());
+        }
+        if self.runs.len() < LISTED_MAX {
+            self.runs.push(ListedRun {
+                seed: record.run.seed,
+                stratum: record.run.stratum,
+                status: record.status,
+                downtime: history.times().downtime,
+                folder: history.folder.clone(),
+            });
+        }
+        match record.status {
+            Status::Broken => {
+                if self.worst.as_ref().is_none_or(|worst| severity(record) > severity(worst)) {
+                    self.worst = Some(record.clone());
+                }
+            }
+            Status::Inconclusive => {
+                let kept = self.inconclusive.as_ref();
+                if kept.is_none_or(|kept| record.casts_doubt() && !kept.casts_doubt()) {
+                    self.inconclusive = Some(record.clone());
+                }
+            }
+            Status::Held | Status::NotCovered => {
+                if self.candidates.len() < CANDIDATES_MAX {
+                    self.candidates.push(record.clone());
+                }
+            }
+        }
+    }
+
+    fn add_findings(&mut self, record: &Record, history: &History) {
+        for anomaly in &history.anomalies {
+            let kind = anomaly.kind.clone();
+            let allowed = anomaly.allowed;
+            let known = self
+                .anomalies
+                .iter()
+                .position(|anomaly| anomaly.kind == kind && anomaly.allowed == allowed);
+            let at = known.unwrap_or_else(|| {
+                self.anomalies.push(AnomalyTotal {
+                    kind,
+                    allowed,
+                    size: Spread::default(),
+                    has_unacknowledged: false,
+                });
+                self.anomalies.len() - 1
+            });
+            self.anomalies[at].has_unacknowledged |= anomaly.has_unacknowledged();
+            self.anomalies[at].size.add(Number::Exactly(history.size_of(anomaly)));
+        }
+        if let Some(failure) = words::history::failure(record) {
+            match self.failures.iter_mut().find(|(known, _)| *known == failure) {
+                Some((_, runs)) => *runs += 1,
+                None => self.failures.push((failure, 1)),
+            }
+        }
+        for note in words::history::notes(history) {
+            match self.notes.iter().position(|(known, _)| *known == note) {
+                Some(at) => self.notes[at].1 += 1,
+                None => self.notes.extend((self.notes.len() < NOTES_MAX).then_some((note, 1))),
+            }
+        }
+        let has_lost = history.violations().any(|anomaly| anomaly.kind == kind::LOST);
+        self.may_be_late |= has_lost && !history.lost_after_healing;
+        self.unrepeated += u64::from(history.repeated == Some(false));
+        self.unmet += u64::from(record.checks.iter().any(|check| !check.held));
+        let unchecked = self.unchecked.iter().chain(&history.unchecked);
+        self.unchecked = words::distinct(unchecked.cloned());
+    }
+
+    /// The run to show: the worst broken one; or else one that casts doubt on the others; or else,
+    /// of the first that held, the one with the median downtime.
+    pub fn example(&self) -> Option<&Record> {
+        let mut held: Vec<&Record> = self.candidates.iter().collect();
+        held.sort_by_key(|record| {
+            record.history.as_ref().map(|history| history.times().downtime.at_least_ns())
+        });
+        let in_doubt = self.inconclusive.as_ref().filter(|record| record.casts_doubt());
+        let median = held.get(held.len() / 2).copied();
+        self.worst.as_ref().or(in_doubt).or(median).or(self.inconclusive.as_ref())
+    }
+
+    /// The worst broken run. One that the scenario does not expect comes first.
+    pub fn worst(&self) -> Option<&Record> {
+        self.worst.as_ref()
+    }
+
+    /// The inconclusive run that explains most.
+    pub fn inconclusive(&self) -> Option<&Record> {
+        self.inconclusive.as_ref()
+    }
+}
+
+fn severity(record: &Record) -> (bool, usize, u64) {
+    let sizes = record
+        .history
+        .iter()
+        .flat_map(|history| history.violations().map(|anomaly| history.size_of(anomaly)));
+    let sizes: Vec<u64> = sizes.collect();
+    let largest = sizes.iter().copied().max().unwrap_or(0);
+    (!words::history::is_as_expected(record), sizes.len(), largest)
+}

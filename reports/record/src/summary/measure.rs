@@ -1,0 +1,198 @@
+//! The quantities by which rows are compared: their short names, and their range over the runs of
+//! a row.
+
+use crate::format::quantity::{Quantity, Unit};
+use crate::format::record::ValueClass;
+use crate::summary::cost;
+use crate::summary::row::Row;
+use crate::words::{in_unit, percent, time};
+pub use crate::words::{title, with_title};
+
+/// A short name for the quantity that runs with a reference run and runs with a history each have.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ShortName {
+    pub name: &'static str,
+    pub of_streams: Quantity,
+    pub of_histories: Quantity,
+}
+
+const fn short(name: &'static str, of_streams: Quantity, of_histories: Quantity) -> ShortName {
+    ShortName { name, of_streams, of_histories }
+}
+
+pub const SHORT_NAMES: [ShortName; 6] = [
+    short("recovery", Quantity::NormalAgain, Quantity::NormalAgain),
+    short("downtime", Quantity::Stopped, Quantity::Stopped),
+    short("network", Quantity::BytesPerHopPpm, Quantity::BytesPerWrite),
+    short("storage", Quantity::SavedBytes, Quantity::SavedBytes),
+    short("memory", Quantity::RetainedMax, Quantity::RetainedMax),
+    short("latency", Quantity::LagP99, Quantity::LatencyP99),
+];
+
+/// A quantity, by its own name or by a short one.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Measure {
+    Short(ShortName),
+    Quantity(Quantity),
+}
+
+impl Measure {
+    pub fn named(name: &str) -> Option<Measure> {
+        let short = SHORT_NAMES.into_iter().find(|short| short.name == name);
+        short.map(Measure::Short).or_else(|| Quantity::named(name).map(Measure::Quantity))
+    }
+
+    /// Every name that [`Measure::named`] accepts.
+    pub fn names() -> impl Iterator<Item = &'static str> {
+        let short = SHORT_NAMES.into_iter().map(|short| short.name);
+        short.chain(Quantity::ALL.iter().map(|quantity| quantity.name()))
+    }
+
+    pub fn quantity(self, has_history: bool) -> Quantity {
+        match self {
+            Measure::Short(short) if has_history => short.of_histories,
+            Measure::Short(short) => short.of_streams,
+            Measure::Quantity(quantity) => quantity,
+        }
+    }
+}
+
+/// The axes that the user chose for trade-off figures.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Axes {
+    pub x: Option<Measure>,
+    pub y: Option<Measure>,
+}
+
+impl Axes {
+    /// The quantities for the rows of one scenario. The defaults are the recovery time, or the
+    /// downtime if no row has one, and the overhead.
+    pub fn quantities(self, rows: &[Row]) -> [Quantity; 2] {
+        let has_history = rows.iter().any(|row| row.history.is_some());
+        let overhead = if has_history { Quantity::BytesPerWrite } else { cost::of(rows).quantity };
+        let recovery = Quantity::NormalAgain;
+        let is_measured = rows.iter().any(|row| Extent::of(row, recovery).is_some());
+        let time = if is_measured { recovery } else { Quantity::Stopped };
+        [(self.x, time), (self.y, overhead)].map(|(chosen, default)| {
+            chosen.map_or(default, |measure| measure.quantity(has_history))
+        })
+    }
+}
+
+/// A warning about a limit such as `network < 10`, whose number is read as ppm. Only for runs
+/// without a history: the others count bytes.
+pub fn bare_share_warning(limit: &str) -> Option<String> {
+    let (name, number) = limit.split_at(limit.find(['<', '>', '='])?);
+    let ppm: u64 = number.trim_start_matches(['<', '>', '=']).trim().parse().ok()?;
+    (name.trim().split('.').next() == Some("network") && ppm > 0).then(|| {
+        let share = ppm as f64 / 1e4;
+        format!("warning: in \"{limit}\", {ppm} means {ppm} ppm, or {share} %; write {ppm}% for percent\n")
+    })
+}
+
+/// A value with three digits. A time is rounded up, so that it never seems to meet a limit that it
+/// misses.
+pub fn rounded_up(quantity: Quantity, value: f64) -> String {
+    match quantity.unit() {
+        Unit::Nanoseconds => {
+            let ns = value.ceil() as u64;
+            let step = 10_u64.pow(ns.checked_ilog10().unwrap_or(0).saturating_sub(2));
+            time(ns.div_ceil(step).saturating_mul(step) as f64)
+        }
+        Unit::Millionths => percent(value),
+        unit => in_unit(unit, value),
+    }
+}
+
+/// How much is known about the worst value of an [`Extent`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Certainty {
+    /// Every run measured the quantity.
+    Exact,
+    /// Some runs did not measure it, or only for the last of their faults, or the machine was too
+    /// busy to measure times.
+    Partial,
+    /// A run ended before its value was known, or did not measure a time that it should have, so
+    /// the worst value is a lower bound.
+    LowerBound,
+    /// The recovery time of a row whose values stay wrong.
+    Never,
+}
+
+/// The range of a quantity over the runs of a row, in the quantity's unit.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct Extent {
+    pub quantity: Quantity,
+    pub best: f64,
+    pub mean: f64,
+    pub worst: f64,
+    pub certainty: Certainty,
+}
+
+/// Records of services have zeros in the place of these, unless their hosts report CPU time.
+pub const OF_STRATEGIES_ONLY: [Quantity; 5] = [
+    Quantity::Saves,
+    Quantity::Checkpoints,
+    Quantity::Cpu,
+    Quantity::RetainedMax,
+    Quantity::RetainedUnpaired,
+];
+
+impl Extent {
+    /// `None` if no run measured the quantity. A run that recovered without a lost or late output
+    /// has a downtime and a recovery time of zero. A lower bound of zero says nothing, and gives
+    /// `None` too.
+    pub fn of(row: &Row, quantity: Quantity) -> Option<Extent> {
+        let spread = &row[quantity];
+        if row.is_of_service() && OF_STRATEGIES_ONLY.contains(&quantity) && spread.total == 0 {
+            return None;
+        }
+        let unnoticed = if row.is_unproven() { 0 } else { spread.undisturbed };
+        let exact = spread.n + unnoticed;
+        if exact + spread.beyond == 0 {
+            return None;
+        }
+        let stays_wrong = row.observed.value == ValueClass::Diverges && !row.is_of_service();
+        let certainty = if quantity == Quantity::NormalAgain && stays_wrong {
+            Certainty::Never
+        } else if spread.is_incomplete() {
+            Certainty::LowerBound
+        } else if exact < row.runs
+            || (quantity.is_time() && row.untimed > 0)
+            || row.misses_earlier_faults(quantity)
+        {
+            Certainty::Partial
+        } else {
+            Certainty::Exact
+        };
+        let max = spread.max.max(spread.beyond_bound_max) as f64;
+        if certainty == Certainty::LowerBound && max == 0.0 {
+            return None;
+        }
+        let (min, mean) = match exact {
+            0 => (max, max),
+            _ if unnoticed > 0 => (0.0, spread.total as f64 / exact as f64),
+            _ => (spread.min as f64, spread.total as f64 / exact as f64),
+        };
+        let (best, worst) = if quantity.is_benefit() { (max, min) } else { (min, max) };
+        Some(Extent { quantity, best, mean, worst, certainty })
+    }
+
+    /// The worst value, negated if larger is better, so that less is always better.
+    pub fn cost(&self) -> f64 {
+        if self.quantity.is_benefit() { -self.worst } else { self.worst }
+    }
+
+    /// The worst value as text: "540 ms", "> 9 s", "never".
+    pub fn worst_text(&self) -> String {
+        let value = match self.certainty {
+            Certainty::LowerBound => in_unit(self.quantity.unit(), self.worst),
+            _ => rounded_up(self.quantity, self.worst),
+        };
+        match self.certainty {
+            Certainty::Exact | Certainty::Partial => value,
+            Certainty::LowerBound => format!("> {value}"),
+            Certainty::Never => "never".to_owned(),
+        }
+    }
+}

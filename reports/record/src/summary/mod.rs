@@ -1,0 +1,43 @@
+//! Sums over runs, and the choices that follow from them: which run is typical, which rows stand
+//! side by side, and which are on a frontier.
+//!
+//! A [`Summary`] takes records one at a time and adds each to the [`Row`] of its case and strategy.
+//! A row has a [`Spread`] for every quantity. The finished summary is a [`Report`], from which all
+//! formats are written.
+//!
+//! ```text
+//! Record, seed 0: lost 4 ─┐
+//! Record, seed 1: lost 7 ─┴─▶ row[Quantity::Lost] = Spread { n: 2, total: 11, min: 4, max: 7, … }
+//! ```
+//!
+//! | task | module |
+//! |---|---|
+//! | the runs of one case and strategy | [`row`] |
+//! | the rows that a table shows, and their order | [`overview`] |
+//! | the settings that rows share | [`setting`] |
+//! | the overhead beside an outcome: network or CPU time | [`cost`] |
+//! | comparing rows by two quantities | [`measure`], [`frontier`] |
+//! | the faults that met each protocol point | [`coverage`] |
+//!
+//! This layer uses [`crate::words`] to name rows and to count equal findings. Sentences and cells
+//! about its sums belong in [`crate::text`].
+
+pub mod cost;
+pub mod coverage;
+pub mod frontier;
+pub(crate) mod history_runs;
+pub mod measure;
+pub mod overview;
+mod report;
+pub mod row;
+pub mod setting;
+mod spread;
+pub(crate) mod system_runs;
+mod worst_runs;
+
+pub use report::{
+    BROKEN_MAX, BROKEN_OF_SCENARIO_MAX, BaselineChanges, BaselineCheck, Failures, LINES_MAX,
+    Report, Section, Summary, TOLD_MAX, by_scenario, causes,
+};
+pub use row::{Row, TUPLE};
+pub use spread::Spread;

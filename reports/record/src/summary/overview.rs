@@ -1,0 +1,163 @@
+//! The rows of a scenario as people compare them: strategies one below the other and, if a few
+//! cases run the same strategies, the cases side by side.
+
+use crate::format::quantity::Quantity;
+use crate::summary::cost;
+use crate::summary::row::Row;
+use crate::words::outcome::{Delivery, Outcome};
+use crate::words::shown_case;
+use std::cmp::Reverse;
+
+/// So many cases stand side by side at most.
+const COLUMNS_MAX: usize = 3;
+/// Cases whose costs differ by more cannot share one cell for them.
+const ALIKE: f64 = 0.02;
+
+pub struct Overview<'a> {
+    /// The names of the cases that stand side by side; one empty name if there is only one column.
+    pub columns: Vec<&'a str>,
+    pub lines: Vec<Line<'a>>,
+    /// Whether the lines with the least network overhead come first; else as in the scenario.
+    pub cheapest_first: bool,
+    /// Rows that no line shows.
+    pub left_out: usize,
+}
+
+pub struct Line<'a> {
+    pub name: String,
+    /// Its case, if the name does not say it.
+    pub case: Option<&'a str>,
+    /// One for each column.
+    pub rows: Vec<&'a Row>,
+}
+
+impl<'a> Overview<'a> {
+    /// The rows of one scenario in at most so many lines. If there are more, those with the worst
+    /// outcomes are shown, and of equal outcomes those that recover last.
+    pub fn of(rows: &'a [Row], most: usize) -> Overview<'a> {
+        let cases: Vec<&[Row]> = rows.chunk_by(|a, b| a.case == b.case).collect();
+        let (columns, mut lines) = if side_by_side(&cases) {
+            let lines = (0..cases[0].len()).map(|at| Line {
+                name: cases[0][at].label(),
+                case: None,
+                rows: cases.iter().map(|case| &case[at]).collect(),
+            });
+            (cases.iter().map(|case| shown_case(&case[0].case)).collect(), lines.collect())
+        } else {
+            let one_each = cases.len() > 1 && cases.iter().all(|case| case.len() == 1);
+            let line = |row: &'a Row| Line {
+                name: if one_each { shown_case(&row.case).to_owned() } else { row.label() },
+                case: (cases.len() > 1 && !one_each).then(|| shown_case(&row.case)),
+                rows: vec![row],
+            };
+            (vec![""], rows.iter().map(line).collect::<Vec<_>>())
+        };
+        let left_out = lines.len().saturating_sub(most);
+        if left_out > 0 {
+            lines.sort_by_key(|line| Reverse((line.harm(), line.slowness())));
+            lines.truncate(most);
+        }
+        // The CPU time of real processes varies too much for an order.
+        let is_measured = rows.iter().any(|row| row[Quantity::BytesPerHopPpm].n > 0)
+            && !rows.iter().any(Row::is_real);
+        let cheapest_first = is_measured && (cases.len() == 1 || columns.len() > 1);
+        if cheapest_first {
+            let traffic = |line: &Line| line.mean(Quantity::BytesPerHopPpm).unwrap_or(0.0);
+            lines.sort_by(|a, b| traffic(a).total_cmp(&traffic(b)));
+        }
+        Overview { columns, lines, cheapest_first, left_out }
+    }
+}
+
+/// Whether a few cases run the same strategies at the same cost.
+fn side_by_side(cases: &[&[Row]]) -> bool {
+    if !(2..=COLUMNS_MAX).contains(&cases.len()) || cases[0].len() < 2 {
+        return false;
+    }
+    cases[1..].iter().all(|case| {
+        case.len() == cases[0].len()
+            && case.iter().zip(cases[0]).all(|(a, b)| a.label() == b.label() && costs_alike(a, b))
+    })
+}
+
+fn costs_alike(a: &Row, b: &Row) -> bool {
+    let price = cost::of(std::slice::from_ref(a)).quantity;
+    [Quantity::Stopped, Quantity::NormalAgain, price].into_iter().all(|cost| {
+        let a = &a[cost];
+        let b = &b[cost];
+        let alike = match (a.mean(), b.mean()) {
+            (Some(a), Some(b)) => (a - b).abs() <= ALIKE * a.max(b),
+            (a, b) => a.is_none() && b.is_none(),
+        };
+        alike && a.is_incomplete() == b.is_incomplete()
+    })
+}
+
+impl Line<'_> {
+    /// "interval 1s / amnesia".
+    pub fn full_name(&self) -> String {
+        self.case.map_or_else(|| self.name.clone(), |case| format!("{case} / {}", self.name))
+    }
+
+    pub fn harm(&self) -> (bool, Delivery) {
+        self.outcomes().into_iter().map(Outcome::harm).max().unwrap_or((false, Delivery::NoEffect))
+    }
+
+    /// The recovery time, and then the downtime, ns. A time that is not known may be the longest.
+    fn slowness(&self) -> [(bool, u64); 2] {
+        [Quantity::NormalAgain, Quantity::Stopped].map(|time| {
+            let spreads = self.rows.iter().map(|row| &row[time]);
+            let each =
+                spreads.map(|of| (of.is_incomplete(), of.least_mean().unwrap_or(0.0) as u64));
+            each.max().unwrap_or_default()
+        })
+    }
+
+    pub(crate) fn outcomes(&self) -> Vec<Outcome> {
+        self.rows.iter().map(|row| row.outcome()).collect()
+    }
+
+    /// The row that stands for a cost: the first that measured it, or else one in which it is
+    /// unknown. `None` if no run has the cost.
+    pub fn row_with(&self, quantity: Quantity) -> Option<&Row> {
+        let rows = || self.rows.iter().copied();
+        let measured = rows().find(|row| row[quantity].n > 0);
+        measured.or_else(|| rows().find(|row| row[quantity].is_incomplete()))
+    }
+
+    /// The mean of a cost that all columns share.
+    pub fn mean(&self, quantity: Quantity) -> Option<f64> {
+        self.rows.iter().find_map(|row| row[quantity].mean())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sample;
+    use crate::summary::Report;
+
+    #[test]
+    fn of_equal_outcomes_the_slowest_are_shown() {
+        let records = [("a", Some(400)), ("b", Some(900)), ("c", Some(500)), ("d", Some(2_000))];
+        let records = records.map(|(case, normal)| {
+            let mut record = sample::record("s", case, "amnesia", 0);
+            record.faults.push(sample::crash(300, normal));
+            record
+        });
+        let rows = Report::of(&records, &[]).rows;
+        let names: Vec<_> =
+            Overview::of(&rows, 2).lines.into_iter().map(|line| line.name).collect();
+        assert_eq!(names, ["d", "b"]);
+    }
+
+    #[test]
+    fn of_many_rows_the_worst_are_shown() {
+        let mut records = sample::long_names();
+        records[29].counts.wrong = 1;
+        let rows = Report::of(&records, &[]).rows;
+        let overview = Overview::of(&rows, 12);
+        assert_eq!((overview.lines.len(), overview.left_out), (12, 18));
+        assert!(overview.lines[0].name.contains("number-29"), "{}", overview.lines[0].name);
+    }
+}

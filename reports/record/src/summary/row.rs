@@ -1,0 +1,518 @@
+//! The runs of one case and strategy together: one line of every table.
+
+use crate::format::conditions::Conditions;
+use crate::format::quantity::Quantity;
+use crate::format::reading::Reading;
+use crate::format::record::{
+    BOTH, CaseResult, Claimed, Computer, Guarantee, REAL, Record, RunIdentity, SERVICE, Status,
+    Traffic,
+};
+use crate::summary::history_runs::HistoryRuns;
+use crate::summary::spread::Spread;
+use crate::summary::system_runs::SystemRuns;
+use crate::summary::worst_runs::WorstRuns;
+use crate::words::outcome::{NO_GUARANTEE, Outcome};
+use crate::words::{self, guarantee, options_label};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Index;
+use std::sync::Arc;
+
+/// All runs of one scenario, case, strategy and set of options.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Row {
+    pub scenario: String,
+    pub case: String,
+    pub strategy: String,
+    /// Its options that differ from the default: "m_ms=250, warm=true".
+    pub options: String,
+    /// The keys of the options that are the same in all rows of its strategy in the scenario.
+    common_keys: BTreeSet<String>,
+    /// The planted bug, if any.
+    pub planted: Option<String>,
+    /// The settings of the runs, by scenario section; `None` if they differ between runs.
+    pub setting: Option<BTreeMap<String, Vec<String>>>,
+    pub runs: u64,
+    /// Number of runs by status.
+    pub by_status: BTreeMap<Status, u64>,
+    /// The runs' common status: broken if any is, inconclusive if all are or one casts doubt, not
+    /// covered if any is, else held. Checks of the case are not in it: see [`Row::verdict`].
+    pub status: Status,
+    /// Expectations about the case as a whole that did not hold.
+    pub checks_broken: u64,
+    /// The checks over all runs that make the case inconclusive, as text.
+    pub checks_open: Vec<String>,
+    /// Runs that kept their guarantee, and are broken because they missed an expectation.
+    pub(crate) only_unmet: u64,
+    /// The verdict on its case, which takes expectations into account; `None` while runs are missing.
+    pub(crate) case_verdict: Option<Status>,
+    /// Whether runs of its case are known to be missing. It is then never counted as held.
+    pub lacks_runs: bool,
+    /// The worst that was claimed, over the covered runs; `None`: no run was covered.
+    pub claimed: Option<Guarantee>,
+    /// The replay command of the first run in which two worlds differ, if any.
+    pub differ: Option<String>,
+    /// Why runs were not covered.
+    pub not_covered: BTreeSet<String>,
+    /// The number of runs in which each excuse applied.
+    pub(crate) excuses: BTreeMap<String, u64>,
+    /// The conditions of any run, each with its worst numbers.
+    pub conditions: Conditions,
+    /// The demanded guarantee and the number of runs that were weaker, if any was.
+    pub(crate) missed_demand: Option<(Guarantee, u64)>,
+    /// Inputs of all runs; `None`: a record does not have that number.
+    pub(crate) inputs: Option<u64>,
+    /// Whether a swarm drew the faults of any run.
+    pub(crate) has_drawn_faults: bool,
+    /// Whether any run shows no guarantee.
+    has_unproven: bool,
+    /// Whether any run [casts doubt](Record::casts_doubt) on the others.
+    in_doubt: bool,
+    /// Whether any run is conclusive and shows a guarantee.
+    has_proven: bool,
+    /// Why a run is inconclusive: the first that casts doubt, or else the first of all.
+    pub inconclusive: Option<String>,
+    /// Runs in which a fault waited for a point that no machine reached.
+    pub unreached: u64,
+    /// Runs of real processes in which the machine was too busy to measure times.
+    pub untimed: u64,
+    /// Runs without a history that recovered more than once. Their `recovery.*` times are those of
+    /// the last fault.
+    pub recovered_again: u64,
+    has_merged_times: bool,
+    /// The number of runs that were cross-checked on turmoil.
+    pub cross_checked: u64,
+    /// The worst that was observed, over all runs, component by component.
+    pub observed: Guarantee,
+    /// The faults of all runs, as nouns in a sentence: "a lost machine".
+    pub faults: Vec<String>,
+    /// Set if the runs are judged by their histories. Then [`crate::text::history_summary`] has the
+    /// words for the row, and [`Row::outcome`] and [`Row::harms`] do not apply.
+    pub history: Option<Box<HistoryRuns>>,
+    /// Set if the runs have a `[system]`; [`crate::text::systems`] compares such rows.
+    pub system: Option<Box<SystemRuns>>,
+    /// The identity of the first run.
+    first: RunIdentity,
+    /// The first runs, with the numbers by which the most typical one is chosen.
+    candidates: Vec<Candidate>,
+    /// Traffic of the reference runs by cause, summed over runs.
+    pub traffic: BTreeMap<String, Traffic>,
+    /// By [`Quantity`]: see [`Row::index`].
+    numbers: [Spread; Quantity::ALL.len()],
+    worst_runs: WorstRuns,
+}
+
+/// A run among those from which the most typical one is chosen.
+#[derive(Clone, PartialEq, Debug)]
+struct Candidate {
+    seed: u64,
+    stratum: Option<u32>,
+    numbers: [Option<f64>; TYPICAL.len()],
+}
+
+/// The most typical run is the one whose numbers are closest to the means.
+const TYPICAL: [Quantity; 5] = [
+    Quantity::Lost,
+    Quantity::Duplicates,
+    Quantity::Wrong,
+    Quantity::Stopped,
+    Quantity::NormalAgain,
+];
+/// It is one of so many first runs.
+const CANDIDATES_MAX: usize = 200;
+
+/// The cause that is not overhead: the dataflow itself.
+pub const TUPLE: &str = "tuple";
+
+impl Row {
+    /// The strategy with the options that tell this row from its others, and its planted bug, if
+    /// any. [`crate::text::caveats::of_rows`] names the remaining options.
+    pub fn label(&self) -> String {
+        self.label_with(&self.options_label(|key| !self.common_keys.contains(key)))
+    }
+
+    /// The label with all options. It does not depend on other rows, so files identify a row by it.
+    pub fn full_label(&self) -> String {
+        self.label_with(&self.options)
+    }
+
+    /// The options that all rows of its strategy in the scenario have.
+    pub(crate) fn common_options(&self) -> String {
+        self.options_label(|key| self.common_keys.contains(key))
+    }
+
+    fn options_label(&self, is_wanted: impl Fn(&String) -> bool) -> String {
+        let mut options = self.first.options.clone();
+        options.retain(|key, _| is_wanted(key));
+        options_label(&options)
+    }
+
+    /// Finds the common options of each strategy in each scenario.
+    pub(crate) fn share_options(rows: &mut [Row]) {
+        let name = |row: &Row| (row.scenario.clone(), row.strategy.clone());
+        let mut common = BTreeMap::new();
+        for row in rows.iter() {
+            let own = &row.first.options;
+            let shared = common.entry(name(row)).or_insert_with(|| own.clone());
+            shared.retain(|key, value| own.get(key) == Some(value));
+        }
+        // The tables of services have no note for them.
+        for row in rows.iter_mut().filter(|row| !row.is_of_service() && row.history.is_none()) {
+            row.common_keys = common[&name(row)].keys().cloned().collect();
+        }
+    }
+
+    fn label_with(&self, options: &str) -> String {
+        let mut text = self.strategy.clone();
+        if !options.is_empty() {
+            text.push_str(&format!(" {options}"));
+        }
+        if let Some(planted) = &self.planted {
+            text.push_str(&format!(" (planted bug: {planted})"));
+        }
+        text
+    }
+
+    /// Whether its runs are of a service or an engine, which have variants in the place of
+    /// strategies.
+    pub fn is_of_service(&self) -> bool {
+        self.first.world == SERVICE || self.is_real()
+    }
+
+    /// Whether some runs had several faults, and measured a quantity only for the last one.
+    pub fn misses_earlier_faults(&self, quantity: Quantity) -> bool {
+        use Quantity::{Affected, NormalAgain, Stopped};
+        let is_of_all = matches!(quantity, Stopped | NormalAgain | Affected);
+        quantity.is_of_last_fault()
+            && self.recovered_again > 0
+            && (self.has_merged_times || !is_of_all)
+    }
+
+    /// Whether its runs were real processes. These cannot prove a guarantee, so reports give the
+    /// number of runs without a violation.
+    pub fn is_real(&self) -> bool {
+        self.first.is_real()
+    }
+
+    /// Whether its times are wall-clock times.
+    pub fn is_in_real_time(&self) -> bool {
+        self.first.world == REAL
+    }
+
+    /// Whether its outputs wait for checkpoints, because a sink commits them.
+    pub fn commits(&self) -> bool {
+        let sink = self.setting.as_ref().and_then(|setting| setting.get("sink"));
+        sink.is_some_and(|keys| keys.iter().any(|key| key == "kind = \"transactional\""))
+    }
+
+    /// Whether a run is one of the row's.
+    pub fn has(&self, run: &RunIdentity) -> bool {
+        (&self.scenario, &self.case, &self.strategy) == (&run.scenario, &run.case, &run.strategy)
+            && self.options == options_label(&run.options)
+            && self.planted == run.planted
+    }
+
+    /// Whether a judgement is about the case and strategy of the row.
+    pub fn is_of(&self, case: &CaseResult) -> bool {
+        (&self.scenario, &self.case, &self.strategy) == (&case.scenario, &case.case, &case.strategy)
+    }
+
+    /// The status of the runs, or broken if a check of the case was.
+    pub fn verdict(&self) -> Status {
+        if self.checks_broken > 0 { Status::Broken } else { self.status }
+    }
+
+    /// The number of runs with this status.
+    pub fn count(&self, status: Status) -> u64 {
+        self.by_status.get(&status).copied().unwrap_or(0)
+    }
+
+    /// The worst of all runs.
+    pub fn outcome(&self) -> Outcome {
+        Outcome::new(|quantity| self[quantity].above_zero > 0, self.without_effect())
+            .unless(self.is_unproven())
+    }
+
+    /// Whether the runs together show no guarantee.
+    pub fn is_unproven(&self) -> bool {
+        self.in_doubt || (self.has_unproven && !self.has_proven)
+    }
+
+    /// The observed guarantee in words, if the runs show one.
+    pub fn observed_words(&self) -> String {
+        if let Some(runs) = &self.history {
+            let kinds: Vec<&str> = runs.anomalies.iter().map(|total| &*total.kind).collect();
+            let workload = &runs.workload;
+            let checked = &runs.checked;
+            return words::history::observed_kinds(&kinds, self.is_unproven(), workload, checked);
+        }
+        if self.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&self.observed) }
+    }
+
+    /// Whether there should have been faults, and none had an effect.
+    fn without_effect(&self) -> bool {
+        let is_idle = |status: &Status| *status == Status::Inconclusive;
+        let planned = self[Quantity::FaultsStruck].total > 0 || self.unreached > 0;
+        self[Quantity::FaultsMet].total == 0 && (planned || self.by_status.keys().any(is_idle))
+    }
+
+    /// The run whose numbers are closest to the means.
+    pub fn typical(&self) -> RunIdentity {
+        self.typical_among(CANDIDATES_MAX)
+    }
+
+    /// The most typical of the `first` runs.
+    pub fn typical_among(&self, first: usize) -> RunIdentity {
+        let runs: Vec<_> =
+            self.candidates.iter().take(first).map(|c| (c.seed, c.stratum)).collect();
+        let nearest = self.nearest(|seed, stratum| runs.contains(&(seed, stratum)));
+        let (seed, stratum) = nearest.unwrap_or_default();
+        RunIdentity { seed, stratum, ..self.first.clone() }
+    }
+
+    /// Of the runs that `may` be chosen, the one whose numbers are closest to the means.
+    pub fn nearest(&self, may: impl Fn(u64, Option<u32>) -> bool) -> Option<(u64, Option<u32>)> {
+        let distance = |candidate: &&Candidate| -> f64 {
+            let each = TYPICAL.iter().zip(&candidate.numbers).map(|(quantity, number)| {
+                match (number, self[*quantity].mean()) {
+                    (Some(number), Some(mean)) if mean > 0.0 => ((number - mean) / mean).powi(2),
+                    (None, Some(_)) => 1.0,
+                    _ => 0.0,
+                }
+            });
+            each.sum()
+        };
+        let candidates = self.candidates.iter().filter(|run| may(run.seed, run.stratum));
+        let nearest = candidates.min_by(|a, b| distance(a).total_cmp(&distance(b)));
+        nearest.map(|run| (run.seed, run.stratum))
+    }
+
+    /// The replay command of the run with the worst value of a quantity. A value that is unknown or
+    /// a lower bound is worse than any exact one.
+    pub fn worst_replay(&self, quantity: Quantity) -> Option<&str> {
+        self.worst_runs.replay(quantity)
+    }
+
+    /// Bytes of one cause per tuple bytes, ppm; `None` when the cause does not occur or there are
+    /// no tuples.
+    pub fn cause_ppm(&self, cause: &str) -> Option<f64> {
+        let tuples = self.traffic.get(TUPLE).map_or(0, |t| t.bytes);
+        let bytes = self.traffic.get(cause)?.bytes;
+        (tuples > 0).then(|| bytes as f64 * 1e6 / tuples as f64)
+    }
+
+    pub(crate) fn new(record: &Record) -> Row {
+        Row {
+            scenario: record.run.scenario.clone(),
+            case: record.run.case.clone(),
+            strategy: record.run.strategy.clone(),
+            options: options_label(&record.run.options),
+            common_keys: BTreeSet::new(),
+            planted: record.run.planted.clone(),
+            setting: Some(record.setting.clone()),
+            runs: 0,
+            by_status: BTreeMap::new(),
+            status: record.status,
+            checks_broken: 0,
+            checks_open: Vec::new(),
+            only_unmet: 0,
+            case_verdict: None,
+            lacks_runs: false,
+            claimed: None,
+            differ: None,
+            not_covered: BTreeSet::new(),
+            excuses: BTreeMap::new(),
+            conditions: Conditions::default(),
+            missed_demand: None,
+            inputs: Some(0),
+            has_drawn_faults: false,
+            has_unproven: false,
+            in_doubt: false,
+            has_proven: false,
+            inconclusive: None,
+            unreached: 0,
+            untimed: 0,
+            recovered_again: 0,
+            has_merged_times: false,
+            cross_checked: 0,
+            observed: record.observed,
+            faults: Vec::new(),
+            history: None,
+            system: None,
+            first: record.run.clone(),
+            candidates: Vec::new(),
+            traffic: BTreeMap::new(),
+            numbers: [Spread::default(); Quantity::ALL.len()],
+            worst_runs: WorstRuns::new(),
+        }
+    }
+
+    pub(crate) fn add(&mut self, r: &Record) {
+        self.runs += 1;
+        // A schedule may also hold nothing but drawn settings.
+        self.has_drawn_faults |= r.schedule.as_ref().is_some_and(|it| it.contains("[[fault]]"));
+        *self.by_status.entry(r.status).or_default() += 1;
+        if let Some(history) = &r.history {
+            self.history.get_or_insert_default().add(r, history);
+        }
+        if let Some(system) = &r.system {
+            self.system.get_or_insert_default().add(r, system);
+        }
+        self.setting.take_if(|setting| *setting != r.setting);
+        self.observed = worse(self.observed, r.observed);
+        for excuse in &r.excuses {
+            *self.excuses.entry(excuse.clone()).or_default() += 1;
+        }
+        self.conditions.merge(&r.conditions);
+        // Records of earlier releases have no conditions.
+        self.conditions.unbounded_memory |= r.observed.memory_bounded == Some(false);
+        if let Some(demanded) = r.missed_demand() {
+            self.missed_demand.get_or_insert((demanded, 0)).1 += 1;
+        }
+        match &r.claimed {
+            Claimed::Guarantee(g) => {
+                self.claimed = Some(self.claimed.map_or(*g, |old| worse(old, *g)));
+            }
+            Claimed::NotCovered(reason) => {
+                self.not_covered.insert(reason.clone());
+            }
+        }
+        if self.differ.is_none() && r.grounds().worlds_differ {
+            self.differ = Some(r.replay.clone());
+        }
+        let is_first = self.inconclusive.is_none() || (r.casts_doubt() && !self.in_doubt);
+        if r.status == Status::Inconclusive && is_first {
+            self.inconclusive = r.reasons.first().cloned();
+        }
+        let unmet = r.checks.iter().filter(|check| !check.held).count();
+        self.only_unmet += u64::from(unmet > 0 && unmet == r.reasons.len());
+        self.in_doubt |= r.casts_doubt();
+        self.has_unproven |= r.is_unproven();
+        self.has_proven |= !r.is_unproven() && r.status != Status::Inconclusive;
+        self.inputs = self.inputs.zip(r.inputs).map(|(sum, inputs)| sum.saturating_add(inputs));
+        self.unreached += u64::from(!r.unreached.is_empty());
+        let mut starts =
+            r.faults.iter().filter(|fault| fault.recovery.is_some()).map(|fault| fault.at_ns);
+        let differ = starts.next().is_some_and(|first| starts.any(|at| at != first));
+        self.recovered_again += u64::from(differ && r.history.is_none());
+        self.has_merged_times |= r.has_merged_times();
+        self.untimed += u64::from(r.computer.as_ref().is_some_and(Computer::is_busy));
+        self.cross_checked += u64::from(r.run.world == BOTH);
+        let replay = Arc::from(r.replay.as_str());
+        for quantity in Quantity::ALL {
+            let reading = Reading::of(*quantity, r);
+            self.numbers[*quantity as usize].add_reading(reading);
+            self.worst_runs.add(*quantity, reading, r, &replay);
+        }
+        for fault in &r.faults {
+            if !self.faults.contains(&fault.noun) {
+                self.faults.push(fault.noun.clone());
+            }
+        }
+        if self.candidates.len() < CANDIDATES_MAX {
+            let read = |quantity: Quantity| Some(quantity.read(r)?.exact()? as f64);
+            let seed = r.run.seed;
+            let stratum = r.run.stratum;
+            self.candidates.push(Candidate { seed, stratum, numbers: TYPICAL.map(read) });
+        }
+        for (cause, traffic) in &r.overhead.traffic {
+            let sum = self.traffic.entry(cause.clone()).or_default();
+            sum.messages += traffic.messages;
+            sum.bytes += traffic.bytes;
+        }
+        self.status = common(&self.by_status);
+        if self.in_doubt {
+            self.status = self.status.max(Status::Inconclusive);
+        }
+    }
+}
+
+impl Index<Quantity> for Row {
+    type Output = Spread;
+
+    /// A number over all runs of the row.
+    fn index(&self, quantity: Quantity) -> &Spread {
+        &self.numbers[quantity as usize]
+    }
+}
+
+/// The worse of two guarantees, component by component. Memory that was not judged says nothing.
+pub fn worse(a: Guarantee, b: Guarantee) -> Guarantee {
+    Guarantee {
+        gap: a.gap || b.gap,
+        duplicates: a.duplicates || b.duplicates,
+        value: a.value.max(b.value),
+        state_same: a.state_same && b.state_same,
+        memory_bounded: match (a.memory_bounded, b.memory_bounded) {
+            (Some(a), Some(b)) => Some(a && b),
+            (a, b) => a.or(b),
+        },
+        settles: a.settles && b.settles,
+    }
+}
+
+/// The common status of several.
+fn common(by_status: &BTreeMap<Status, u64>) -> Status {
+    let has = |s: Status| by_status.contains_key(&s);
+    if has(Status::Broken) {
+        Status::Broken
+    } else if has(Status::NotCovered) {
+        Status::NotCovered
+    } else if has(Status::Held) {
+        Status::Held
+    } else {
+        Status::Inconclusive
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sample;
+    use crate::summary::Report;
+
+    fn outcome(change: impl Fn(&mut Record)) -> (String, Vec<String>) {
+        let mut records: Vec<_> = (0..20).map(|n| sample::record("s", "c", "a", n)).collect();
+        records.iter_mut().for_each(|record| record.faults.push(sample::crash(300, Some(400))));
+        records.iter_mut().take(3).for_each(change);
+        let rows = Report::of(&records, &[]).rows;
+        let harms = rows[0].harms().into_iter();
+        let harms = harms.map(|harm| format!("{} {}", harm.number, harm.words)).collect();
+        (rows[0].outcome().words(), harms)
+    }
+
+    #[test]
+    fn the_worst_run_decides_and_its_share_is_told() {
+        assert_eq!(outcome(|_| ()), ("exactly once".to_owned(), vec![]));
+        let (words, harms) = outcome(|record| record.counts.lost = 40);
+        assert_eq!(words, "at most once");
+        assert_eq!(harms, ["40 lost, in 3 of 20 runs"]);
+        let (words, harms) = outcome(|record| {
+            record.counts.duplicates = 20;
+            record.counts.lost = 20;
+            record.counts.wrong = 200;
+        });
+        assert_eq!(words, "loss and duplicates, wrong values");
+        assert_eq!(harms.len(), 3);
+        let (_, harms) = outcome(|record| record.counts.duplicates = 1);
+        assert_eq!(harms, ["1 duplicate, in 3 of 20 runs"]);
+        assert_eq!(outcome(|record| record.counts.wrong = 1).0, "wrong values");
+    }
+
+    #[test]
+    fn a_fault_without_effect_is_no_success() {
+        let mut record = sample::record("s", "c", "a", 1);
+        record.faults.push(sample::crash(300, None));
+        record.faults[0].met.clear();
+        let rows = Report::of(&[record], &[]).rows;
+        assert_eq!(rows[0].outcome().words(), "no fault had an effect");
+    }
+
+    #[test]
+    fn inconclusive_only_when_nothing_else_was_seen() {
+        let status = |list: &[Status]| common(&list.iter().map(|s| (*s, 1)).collect());
+        assert_eq!(status(&[Status::Inconclusive]), Status::Inconclusive);
+        assert_eq!(status(&[Status::Inconclusive, Status::Held]), Status::Held);
+        assert_eq!(status(&[Status::NotCovered, Status::Held]), Status::NotCovered);
+        assert_eq!(status(&[Status::Broken, Status::Held]), Status::Broken);
+    }
+}

@@ -1,0 +1,42 @@
+//! The replay command of the worst run of a row, for each quantity.
+
+use crate::format::quantity::{Number, Quantity};
+use crate::format::reading::Reading;
+use crate::format::record::Record;
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+/// Greater is worse: whether the value is in doubt, its cost, and then the earlier run, so that the
+/// order of the records does not matter.
+type Rank = (bool, i128, Reverse<(u64, Option<u32>)>);
+
+/// By [`Quantity`]; `None` if no run has it.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct WorstRuns(Vec<Option<(Rank, Arc<str>)>>);
+
+impl WorstRuns {
+    pub fn new() -> WorstRuns {
+        WorstRuns(vec![None; Quantity::ALL.len()])
+    }
+
+    /// `replay` is the command of the record, which its quantities share.
+    pub fn add(&mut self, quantity: Quantity, reading: Reading, run: &Record, replay: &Arc<str>) {
+        let (in_doubt, value) = match reading {
+            Reading::Measured(Number::Exactly(value)) => (false, i128::from(value)),
+            Reading::Measured(Number::MoreThan(bound)) => (true, i128::from(bound)),
+            Reading::Undisturbed => (false, 0),
+            Reading::Unknown => (true, 0),
+            Reading::Absent => return,
+        };
+        let cost = if quantity.is_benefit() { -value } else { value };
+        let rank = (in_doubt, cost, Reverse((run.run.seed, run.run.stratum)));
+        let worst = &mut self.0[quantity as usize];
+        if worst.as_ref().is_none_or(|(earlier, _)| rank > *earlier) {
+            *worst = Some((rank, Arc::clone(replay)));
+        }
+    }
+
+    pub fn replay(&self, quantity: Quantity) -> Option<&str> {
+        self.0[quantity as usize].as_ref().map(|(_, replay)| &**replay)
+    }
+}

@@ -1,0 +1,386 @@
+//! Rows in words: the cells of tables, and the notes below them.
+
+use crate::format::quantity::Quantity;
+use crate::format::record::CaseResult;
+use crate::format::record::{Checker, Claimed, Guarantee, Record, Status, ValueClass};
+use crate::summary::Report;
+use crate::summary::cost;
+use crate::summary::row::{Row, worse};
+use crate::text::history_summary;
+use crate::text::history_summary::Finding;
+use crate::words;
+use crate::words::outcome::Outcome;
+use crate::words::{guarantee, in_unit, of_outputs, percent, plural, share, status, time};
+
+/// The claim of a row; "not covered" when no run was covered.
+pub fn claimed(row: &Row) -> String {
+    if let Some(runs) = &row.history {
+        return runs.checked.join(", ");
+    }
+    row.claimed.as_ref().map_or_else(|| "not covered".to_owned(), guarantee)
+}
+
+/// The outcome of a row of any kind: "at most once, wrong values", "28 stale reads".
+pub fn outcome(row: &Row) -> String {
+    if row.history.is_some() { history_summary::outcome(row) } else { row.outcome().words() }
+}
+
+/// The statuses of a row's runs, worst first: "broken 3, held 17". No line breaks before numbers.
+pub fn statuses(row: &Row) -> String {
+    let runs = row.by_status.iter().rev().map(|(s, n)| format!("{}\u{a0}{n}", status(*s)));
+    let checks = match row.checks_broken {
+        0 => None,
+        1 => Some("1 check broken".to_owned()),
+        n => Some(format!("{n} checks broken")),
+    };
+    runs.chain(checks).collect::<Vec<_>>().join(", ")
+}
+
+/// The numbers that every table of results shows, with their titles. Their cost follows.
+pub const COLUMNS: [(Quantity, &str); 5] = [
+    (Quantity::Lost, "lost"),
+    (Quantity::Duplicates, "duplicates"),
+    (Quantity::Wrong, "wrong"),
+    (Quantity::Stopped, "downtime"),
+    (Quantity::NormalAgain, "recovery time"),
+];
+
+/// The columns of these rows. Latency is among them as soon as a sink commits outputs: it is the
+/// price of *exactly once*. So are the effects of back-pressure that any row has.
+pub fn columns(rows: &[Row]) -> Vec<(Quantity, &'static str)> {
+    if rows.iter().any(|row| row.history.is_some()) {
+        return history_summary::columns(rows);
+    }
+    let cost = cost::of(rows);
+    let latency = rows.iter().any(Row::commits).then_some((Quantity::LagMean, "mean latency"));
+    let is_measured = |(quantity, _): &(Quantity, _)| rows.iter().any(|row| row[*quantity].n > 0);
+    let optional = latency.into_iter().chain(BACK_PRESSURE.into_iter().filter(is_measured));
+    let mut columns = Vec::from(COLUMNS);
+    if is_measured(&AFFECTED) {
+        // It stands between the downtime and the recovery time.
+        columns.insert(COLUMNS.len() - 1, AFFECTED);
+    }
+    columns.into_iter().chain([(cost.quantity, cost.title)]).chain(optional).collect()
+}
+
+/// The share of outputs that were late or are missing, with its title. Old records have none.
+pub const AFFECTED: (Quantity, &str) = (Quantity::Affected, "affected");
+
+/// "25 % of outputs"; `None` if no output was late or is missing.
+pub fn affected(row: &Row) -> Option<String> {
+    row[Quantity::Affected].mean().map(of_outputs)
+}
+
+/// The effects of bounded buffers, with their titles.
+const BACK_PRESSURE: [(Quantity, &str); 4] = [
+    (Quantity::SourceLag, "source lag"),
+    (Quantity::BarrierDelay, "barrier delay"),
+    (Quantity::CheckpointDuration, "checkpoint duration"),
+    (Quantity::CheckpointBytes, "checkpoint bytes"),
+];
+
+/// "source lag 1.2 s, barrier delay 80 ms"; `None` if no machine was blocked.
+pub fn back_pressure(row: &Row) -> Option<String> {
+    (row[Quantity::Blocked].above_zero > 0).then(|| {
+        let measured = BACK_PRESSURE.iter().filter(|(quantity, _)| row[*quantity].n > 0);
+        let parts = measured.map(|(quantity, title)| format!("{title} {}", cell(row, *quantity)));
+        parts.collect::<Vec<_>>().join(", ")
+    })
+}
+
+/// The latencies of rows that stand in one line.
+pub fn latency(line: &[&Row]) -> String {
+    let mut all: Vec<String> = line.iter().map(|row| cell(row, Quantity::LagMean)).collect();
+    all.dedup();
+    all.join(" / ")
+}
+
+/// The recovery time of a row whose values stay wrong.
+pub const NEVER: &str = "never";
+
+/// A number of a row as a cell of a table: the mean over its runs, or over those with any harm. A
+/// star says that some runs ended before the time was known; they are left out.
+pub fn cell(row: &Row, quantity: Quantity) -> String {
+    if row.history.is_some() {
+        return history_summary::cell(row, quantity);
+    }
+    let spread = &row[quantity];
+    if row.is_unproven() && spread.total == 0 && spread.beyond == 0 {
+        // A zero would read as a result.
+        return "-".to_owned();
+    }
+    // Quick outputs are no recovery while their values stay wrong. Only the judge of strategies
+    // knows that they stay so; that of services reports any wrong value as diverging.
+    let stays_wrong = row.observed.value == ValueClass::Diverges && !row.is_of_service();
+    if quantity == Quantity::NormalAgain && stays_wrong {
+        return NEVER.to_owned();
+    }
+    if matches!(quantity, Quantity::Lost | Quantity::Duplicates | Quantity::Wrong)
+        && let Some((number, share)) = row.mean_of_harmed(quantity)
+    {
+        return number + &share;
+    }
+    let unit = quantity.unit();
+    let bound = spread.beyond_bound as f64;
+    match spread.mean() {
+        Some(mean) if quantity == Quantity::Affected => share(mean),
+        Some(mean) => {
+            format!("{}{}", in_unit(unit, mean), if spread.is_incomplete() { "*" } else { "" })
+        }
+        None if spread.beyond_bound > 0 => format!("> {}", in_unit(unit, bound)),
+        None if spread.is_incomplete() => "unknown".to_owned(),
+        None if quantity == Quantity::Stopped && row[Quantity::Delivered].total > 0 => {
+            "none".to_owned()
+        }
+        None => "-".to_owned(),
+    }
+}
+
+/// "677 to 1,004": the smallest and the largest number of any run.
+pub fn range(row: &Row, quantity: Quantity) -> String {
+    let number = |value: u64| in_unit(quantity.unit(), value as f64);
+    format!("{} to {}", number(row[quantity].min), number(row[quantity].max))
+}
+
+/// The verdict on a row in a word or three, with its sign.
+pub fn verdict_badge(report: &Report, row: &Row) -> Finding {
+    let (sign, words, class) = match (report.verdict_of(row), row.status) {
+        (Status::Broken, _) => ('✕', "broken", "fewer"),
+        _ if row.lacks_runs => ('?', words::INCOMPLETE, "none"),
+        (Status::Held, Status::Broken) => ('✕', "broken, as expected", "more"),
+        (Status::Inconclusive, _) | (_, Status::Inconclusive | Status::Broken) => {
+            ('?', "inconclusive", "none")
+        }
+        (Status::NotCovered, _) | (_, Status::NotCovered) => ('○', "not covered", "none"),
+        (Status::Held, _) => ('=', "held", "same"),
+    };
+    Finding { sign, words: words.to_owned(), class }
+}
+
+/// Whether a row's guarantee held, in a few words, with the share of rejected inputs.
+pub fn claim(verdict: Status, row: &Row) -> String {
+    if row.history.is_some() {
+        return history_summary::verdict(row);
+    }
+    let rejected = row.rejected_share().map(|share| format!("; {share} of inputs rejected"));
+    kept(verdict, row) + &rejected.unwrap_or_default()
+}
+
+fn kept(verdict: Status, row: &Row) -> String {
+    let broken = row.count(Status::Broken);
+    let held = row.count(Status::Held);
+    let promised = promised(row);
+    let runs = plural(row.runs, "run");
+    if let Some((demanded, missed)) = &row.missed_demand {
+        return format!("{} was demanded: missed in {missed} of {runs}", guarantee(demanded));
+    }
+    match verdict {
+        Status::Broken if broken > row.only_unmet => {
+            format!("{promised}: broken in {} of {runs}", broken - row.only_unmet)
+        }
+        Status::Broken if broken > 0 => format!("an expectation fails in {broken} of {runs}"),
+        Status::Broken => "an expectation does not hold".to_owned(),
+        _ if row.lacks_runs => words::incomplete(row.runs),
+        _ if !row.checks_open.is_empty() => format!("inconclusive: {}", row.checks_open[0]),
+        Status::Inconclusive if !row.is_unproven() => {
+            let had_effect = row[Quantity::FaultsMet].total > 0;
+            let why = if had_effect { "see the notes" } else { "no fault had an effect" };
+            format!("not tested: {why}")
+        }
+        _ if row.status == Status::Inconclusive && row.is_unproven() => {
+            format!("inconclusive in {} of {runs}", row.count(Status::Inconclusive))
+        }
+        _ if broken > 0 => format!("{promised}: broken in {broken} of {runs}, as expected"),
+        _ if held > 0 && row.is_real() => {
+            format!("{promised}: broken in 0 of {}", plural(held, "run"))
+        }
+        _ if held == row.runs => format!("{promised}: held"),
+        _ if held > 0 => format!("{promised}: held in {held} of {runs}"),
+        _ => "no guarantee is claimed for these faults".to_owned(),
+    }
+}
+
+/// "exactly once".
+fn promised(row: &Row) -> String {
+    row.claimed
+        .as_ref()
+        .map_or_else(|| "nothing".to_owned(), |claimed| Outcome::promised(claimed).words())
+}
+
+/// The bytes of one cause as a percentage of all tuple bytes; "-" when nothing was sent at all,
+/// or there are no tuples to compare with.
+pub fn cause_percent(row: &Row, cause: &str) -> String {
+    row.cause_ppm(cause).map_or_else(|| "-".to_owned(), percent)
+}
+
+/// How many runs are still to come, if it is known that there are any.
+pub fn missing(report: &Report) -> Option<String> {
+    let has_no_row = |case: &CaseResult| {
+        case.runs.values().any(|runs| *runs > 0) && !report.rows.iter().any(|row| row.is_of(case))
+    };
+    let lacks_runs = report.rows.iter().any(|row| row.lacks_runs);
+    let count = match report.planned.filter(|planned| *planned > report.runs) {
+        Some(planned) => format!("{} of {planned} runs are done", report.runs),
+        None if lacks_runs || report.cases.iter().any(has_no_row) => {
+            "not all runs are done".to_owned()
+        }
+        None => return None,
+    };
+    Some(format!("{count}; cases with missing runs have no overall verdict"))
+}
+
+/// "10 of 200 runs were cross-checked on turmoil."; `None` if no run was.
+pub fn cross_checked(report: &Report) -> Option<String> {
+    let checked: u64 = report.rows.iter().map(|row| row.cross_checked).sum();
+    let runs = plural(report.runs, "run");
+    let verb = if checked == 1 { "was" } else { "were" };
+    (checked > 0).then(|| format!("{checked} of {runs} {verb} cross-checked on turmoil."))
+}
+
+/// Notes without which the numbers of a row would mislead.
+pub fn notes(row: &Row) -> Vec<String> {
+    if row.history.is_some() {
+        return history_summary::notes(row);
+    }
+    let mut notes = Vec::new();
+    let late = &row[Quantity::NormalAgain];
+    if late.beyond > 0 {
+        let mean = if late.n > 0 { "; these are left out of the mean" } else { "" };
+        notes.push(format!(
+            "outputs were still late at the end of {} of {}, after at least {}{mean}",
+            late.beyond,
+            plural(row.runs, "run"),
+            time(late.beyond_bound as f64)
+        ));
+    }
+    if row.untimed > 0 {
+        let runs = plural(row.runs, "run");
+        notes.push(format!(
+            "the machine was too busy to measure times in {} of {runs}",
+            row.untimed
+        ));
+    }
+    for quantity in [Quantity::Pending, Quantity::Unexpected, Quantity::Reordered] {
+        let total = row[quantity].total as u64;
+        if total > 0 {
+            notes.push(format!("{} {}", plural(total, "output"), quantity.name()));
+        }
+    }
+    let outdated = &row[Quantity::Outdated];
+    if outdated.above_zero > 0 {
+        let longest = time(outdated.max as f64);
+        notes.push(format!("table rows went back to stale values for up to {longest}"));
+    }
+    let refused = row[Quantity::Refused].total as u64;
+    if refused > 0 {
+        let runs = plural(row.runs, "run");
+        notes.push(format!("{} rejected in {runs}", plural(refused, "input")));
+    }
+    let is_unexpected =
+        row.status == Status::Broken && !history_summary::is_broken_as_expected(row);
+    if row.is_of_service() && is_unexpected && row[Quantity::Lost].total > 0 {
+        notes.push("if lost outputs would be retried after the run, raise `drain_within`".into());
+    }
+    for reason in &row.not_covered {
+        notes.push(format!("not covered: {reason}"));
+    }
+    if let Some(why) = &row.inconclusive {
+        let runs = row.count(Status::Inconclusive);
+        let first = if runs > 1 { ", for example because " } else { ": " };
+        notes.push(format!("inconclusive in {runs} of {}{first}{why}", plural(row.runs, "run")));
+    }
+    if row.unreached > 0 {
+        let runs = plural(row.runs, "run");
+        notes.push(format!(
+            "a fault's trigger point was never reached in {} of {runs}",
+            row.unreached
+        ));
+    }
+    if row.setting.is_none() {
+        notes.push("the settings differ between these runs".to_owned());
+    }
+    notes
+}
+
+/// What kind of failure a broken run is.
+pub fn failure_title(record: &Record) -> &'static str {
+    if violated_only_an_invariant(record) {
+        "Invariant violated"
+    } else if broke_claim(record) {
+        "Guarantee broken"
+    } else if record.missed_demand().is_some() {
+        "Weaker than demanded"
+    } else if record.checks.iter().any(|check| !check.held) {
+        "Unmet expectation"
+    } else {
+        "Failed run"
+    }
+}
+
+/// Whether a run is broken although no guarantee is claimed for its faults: it violated an
+/// invariant that no fault excuses.
+pub(crate) fn violated_only_an_invariant(record: &Record) -> bool {
+    matches!(record.claimed, Claimed::NotCovered(_)) && broke_claim(record)
+}
+
+/// Whether a broken run broke a guarantee, and not only an expectation of the scenario.
+pub fn broke_claim(record: &Record) -> bool {
+    if let Some(history) = &record.history {
+        return history.violations().next().is_some();
+    }
+    let unkept = match &record.claimed {
+        Claimed::Guarantee(claim) => {
+            let memory_bounded = claim.memory_bounded.and(record.observed.memory_bounded);
+            worse(*claim, Guarantee { memory_bounded, ..record.observed }) != *claim
+        }
+        Claimed::NotCovered(_) => false,
+    };
+    let grounds = record.grounds();
+    let is_unexcused = Checker::UNEXCUSED.iter().any(|checker| grounds.has_violation(*checker));
+    unkept || is_unexcused || grounds.worlds_differ
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::format::grounds::{Grounds, Violation};
+    use crate::sample;
+
+    #[test]
+    fn a_violation_outside_the_fault_model_is_explained() {
+        let mut record = sample::record("s", "c", "a", 1);
+        record.status = Status::Broken;
+        record.claimed = Claimed::NotCovered("no spare".to_owned());
+        let violations = vec![Violation { checker: Checker::Pair, property: None }];
+        record.grounds = Some(Grounds { violations, ..Grounds::default() });
+        assert_eq!(failure_title(&record), "Invariant violated");
+        record.claimed = sample::record("s", "c", "a", 1).claimed;
+        assert_eq!(failure_title(&record), "Guarantee broken");
+    }
+
+    #[test]
+    fn wrong_values_of_a_service_do_not_hide_its_recovery_time() {
+        let mut record = sample::record("s", "c", "a", 1);
+        record.faults.push(sample::crash(300, Some(400)));
+        record.counts.wrong = 2;
+        record.observed.value = ValueClass::Diverges;
+        let recovery = |record: &Record| {
+            cell(&Report::of(std::slice::from_ref(record), &[]).rows[0], Quantity::NormalAgain)
+        };
+        assert_eq!(recovery(&record), NEVER);
+        record.run.world = crate::format::record::SERVICE.to_owned();
+        assert_eq!(recovery(&record), "400 ms");
+    }
+
+    #[test]
+    fn latency_is_a_column_as_soon_as_a_sink_commits() {
+        let mut record = sample::record("s", "c", "a", 1);
+        let titles = |record: &Record| -> Vec<&str> {
+            let report = Report::of(std::slice::from_ref(record), &[]);
+            columns(&report.rows).into_iter().map(|(_, title)| title).collect()
+        };
+        assert!(!titles(&record).contains(&"mean latency"));
+        record.setting.insert("sink".into(), vec!["kind = \"transactional\"".into()]);
+        assert!(titles(&record).contains(&"mean latency"));
+    }
+}

@@ -1,0 +1,145 @@
+//! Explains a run in words. The terminal, the page, Markdown, JUnit and shrunk scenarios lay out
+//! the sentences that are made here.
+
+mod history;
+
+use crate::format::record::{Claimed, Fault, REAL, Record, Time};
+use crate::format::timeline::Timeline;
+use crate::text::caveats;
+use crate::text::cells::violated_only_an_invariant;
+use crate::text::grid::clean;
+use crate::text::steps;
+use crate::words::outcome::Outcome;
+use crate::words::{self, full_run_name, milliseconds, run_name, time};
+use serde::Serialize;
+
+/// A run as sentences, in the order in which a person reads them.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct Explanation {
+    /// The name of the run within its scenario.
+    pub name: String,
+    /// Each fault and its effects, also the faults that were never injected.
+    pub faults: Vec<String>,
+    pub claimed: String,
+    pub observed: String,
+    /// What was observed, with its numbers.
+    pub happened: String,
+    /// The reasons for its status.
+    pub reasons: Vec<String>,
+    pub evidence: Vec<String>,
+    /// Whether a second run of its seed was the same, if one was made.
+    pub repeated: Option<&'static str>,
+    /// The folder of its history and logs, relative to the report.
+    pub logs: Option<String>,
+    /// The command that runs it again.
+    pub replay: String,
+}
+
+/// Explains a run.
+pub fn explain(record: &Record) -> Explanation {
+    if let Some(own) = &record.history {
+        return history::explain(record, own);
+    }
+    let faults = record.faults.iter().map(fault);
+    Explanation {
+        name: run_name(&record.run),
+        faults: faults.chain(record.unreached.iter().map(words::unreached)).collect(),
+        claimed: match &record.claimed {
+            Claimed::Guarantee(guarantee) => words::guarantee(guarantee),
+            Claimed::NotCovered(why) if violated_only_an_invariant(record) => {
+                format!("not covered ({why}), but no fault model excuses a violated invariant")
+            }
+            Claimed::NotCovered(why) => format!("not covered ({why})"),
+        },
+        observed: words::observed(record),
+        happened: words::happened(record),
+        reasons: record.reasons.clone(),
+        evidence: record.witnesses.iter().map(words::witness).collect(),
+        repeated: None,
+        logs: None,
+        replay: record.replay.clone(),
+    }
+}
+
+/// "process-crash of count/0/0 from 120 ms to 300 ms: stopped the active replica".
+fn fault(fault: &Fault) -> String {
+    let point = fault.point.as_ref().map_or(String::new(), |point| format!(" ({point})"));
+    format!(
+        "{} of {} from {}{point} to {}: {}",
+        fault.kind,
+        fault.node,
+        milliseconds(fault.at_ns),
+        milliseconds(fault.healed_ns),
+        effects(fault)
+    )
+}
+
+/// The effects of a fault in one line.
+pub fn effects(fault: &Fault) -> String {
+    if fault.met.is_empty() { "no effect".to_owned() } else { fault.met.join(", ") }
+}
+
+/// The settings and faults that the seed generated, as TOML indented by `indent` spaces.
+pub fn schedule(record: &Record, indent: usize) -> String {
+    let Some(schedule) = &record.schedule else { return String::new() };
+    let indent = " ".repeat(indent);
+    let lines = schedule.lines().filter(|line| !line.is_empty()).map(clean);
+    let lines: String = lines.map(|line| format!("{indent}  {line}\n")).collect();
+    if lines.is_empty() {
+        format!("{indent}the swarm generated no fault\n")
+    } else {
+        let strategy = clean(&record.run.strategy);
+        let drawn = [
+            ("[draw]", "`[draw]`"),
+            ("[case.draw]", "the case's `draw`"),
+            ("[[fault]]", "the swarm"),
+        ];
+        let places = drawn.iter().filter(|(table, _)| schedule.contains(table));
+        let places: Vec<_> = places.map(|(_, place)| *place).collect();
+        let places = places.join(" and ");
+        format!("{indent}generated for {strategy}; paste in place of {places}:\n{lines}")
+    }
+}
+
+/// Everything about a run, for a terminal: what arrived, what happened step by step, and why it is
+/// broken, if it is.
+pub fn in_full(record: &Record, timeline: &Timeline) -> String {
+    if let Some(own) = &record.history {
+        return history::in_full(record, own);
+    }
+    let told = explain(record);
+    let mut text = format!("{}\n{}", full_run_name(&record.run), schedule(record, 2));
+    let mut line = |indent: usize, words: &str| text += &format!("{:indent$}{words}\n", "");
+    let outcome = Outcome::of(record).signs_and_words();
+    line(2, &format!("{outcome}: {}", told.happened));
+    if record.felt_recovery().is_some() {
+        let stopped = time(record.stopped_ns().unwrap_or_default() as f64);
+        let bound = if record.stopped().ns().is_none() { "> " } else { "" };
+        let share =
+            record.affected_ppm().map(|ppm| format!(" ({})", words::of_outputs(ppm as f64)));
+        let recovery = match record.normal_again() {
+            _ if timeline.stays_wrong => "never recovered: values stay wrong".to_owned(),
+            Time::Ns(ns) => format!("recovery time {}", time(ns as f64)),
+            _ => "not recovered by the end of the run".to_owned(),
+        };
+        line(2, &format!("downtime {bound}{stopped}{}, {recovery}", share.unwrap_or_default()));
+    }
+    text += &format!("\n{}\n", steps::as_text(timeline));
+    let mut line = |indent: usize, words: &str| text += &format!("{:indent$}{words}\n", "");
+    told.faults.iter().for_each(|fault| line(2, fault));
+    line(2, &format!("claimed: {}; {}", told.claimed, words::status(record.status)));
+    crate::text::excuses::of_run(&record.excuses).lines().for_each(|excuses| line(0, excuses));
+    caveats::as_text(&caveats::of_run(&record.conditions)).lines().for_each(|text| line(0, text));
+    told.reasons.iter().chain(&told.evidence).for_each(|sentence| line(4, sentence));
+    let length = milliseconds(record.length_ns);
+    let end = if record.run.world == REAL {
+        format!("real processes, {length}; the next run of this seed may end differently")
+    } else {
+        format!(
+            "trace hash {}, identical in both runs; {} events in {length} of virtual time",
+            record.trace_hash, record.handlers
+        )
+    };
+    line(2, &end);
+    text
+}

@@ -1,0 +1,318 @@
+//! The sentences above the table of a scenario, such as "With a lost machine, three of four
+//! strategies delivered every output at least once."
+
+use crate::format::quantity::Quantity;
+use crate::format::record::Status;
+use crate::summary::overview::{Line, Overview};
+use crate::summary::row::Row;
+use crate::words::outcome::{Delivery, Outcome};
+use crate::words::{self, distinct, list, plural};
+use std::cmp::Reverse;
+
+/// If all lines ended differently, a headline names so many.
+const TOLD_MAX: usize = 3;
+
+/// One sentence about all runs of a scenario, and more about the worst line and rejected inputs.
+pub fn headline(rows: &[Row]) -> (String, Option<String>) {
+    if rows.iter().any(|row| row.history.is_some()) {
+        return crate::text::history_summary::headline(rows);
+    }
+    let (first, worst) = outcome_sentences(rows);
+    let most = rows.iter().max_by_key(|row| row[Quantity::Refused].total);
+    let rejected = most.and_then(|row| {
+        Some(format!("{}: {} of inputs were rejected.", row.label(), row.rejected_share()?))
+    });
+    (first, worst.into_iter().chain(rejected).reduce(|a, b| format!("{a} {b}")))
+}
+
+/// The sentences above the table of these rows, which are of one kind; the headline comes first.
+pub fn sentences(rows: &[Row]) -> Vec<String> {
+    let (first, worst) = headline(rows);
+    let verdicts = drawn_verdicts(rows).filter(|_| rows[0].history.is_none());
+    [first].into_iter().chain(worst).chain(verdicts).collect()
+}
+
+/// The verdicts of the simulated runs whose faults a swarm drew, if there are any. Each has a claim
+/// of its own, so their worst outcome does not say whether a guarantee was broken.
+pub fn drawn_verdicts(rows: &[Row]) -> Option<String> {
+    let drawn = || rows.iter().filter(|row| row.has_drawn_faults && !row.is_real());
+    let runs = drawn().map(|row| row.runs).reduce(|a, b| a + b)?;
+    let count = |status| drawn().map(|row| row.count(status)).sum::<u64>();
+    let all = [Status::Broken, Status::Held, Status::NotCovered, Status::Inconclusive];
+    let occurring = all.into_iter().filter(|status| count(*status) > 0);
+    let counts = occurring.map(|status| format!("{} {}", count(status), words::status(status)));
+    let mut text = format!("{} with drawn faults: {}", plural(runs, "run"), list(counts.collect()));
+    text += if count(Status::Broken) == 0 { "; none broke a guarantee." } else { "." };
+    if count(Status::Held) > 0 {
+        text += " In a run that held, any loss, duplicate or wrong value was within what was \
+                 claimed for its settings and faults.";
+    }
+    if count(Status::NotCovered) > 0 {
+        text += " No guarantee was claimed for a run that is not covered.";
+    }
+    Some(text)
+}
+
+fn outcome_sentences(rows: &[Row]) -> (String, Option<String>) {
+    let overview = &Overview::of(rows, usize::MAX);
+    let mut groups: Vec<(Vec<Outcome>, Vec<&Line>)> = Vec::new();
+    for line in &overview.lines {
+        let outcomes = line.outcomes();
+        match groups.iter_mut().find(|(known, _)| *known == outcomes) {
+            Some((_, lines)) => lines.push(line),
+            None => groups.push((outcomes, vec![line])),
+        }
+    }
+    // The largest group, and of equal ones that with the least harm.
+    let harm = |outcomes: &[Outcome]| outcomes.iter().map(|outcome| outcome.harm()).max();
+    groups.sort_by_key(|(outcomes, lines)| (Reverse(lines.len()), harm(outcomes)));
+    let Some((outcomes, lines)) = groups.first() else {
+        return ("Nothing ran.".to_owned(), None);
+    };
+    let all = overview.lines.len();
+    // "Lost outputs" is also true of the lines that did further harm.
+    let only_lose =
+        outcomes.iter().all(|outcome| outcome.delivery == Delivery::AtMostOnce && !outcome.wrong);
+    let loses =
+        |row: &&Row| matches!(row.outcome().delivery, Delivery::AtMostOnce | Delivery::Neither);
+    let losing = overview.lines.iter().filter(|line| line.rows.iter().all(loses)).count();
+    let count = if only_lose && lines.len() > 1 { losing } else { lines.len() };
+    let subject = match (count, all) {
+        (1, 1) => lines[0].full_name(),
+        // Each ended in another way.
+        (1, _) => {
+            let each = groups.iter().rev().take(TOLD_MAX);
+            let each = each.map(|(outcomes, lines)| (lines[0].full_name(), in_short(outcomes)));
+            let each: Vec<(String, String)> = each.collect();
+            let said = if each.iter().all(|(_, said)| *said == each[0].1) {
+                let names = each.iter().map(|(name, _)| name.clone()).collect();
+                format!("{} {}", list(names), each[0].1)
+            } else {
+                let each = each.iter().map(|(name, said)| format!("{name} {said}"));
+                each.collect::<Vec<_>>().join("; ")
+            };
+            return (words::capital(&format!("{}{said}.", with(overview))), None);
+        }
+        (2, 2) => format!("both {}", noun(overview)),
+        (some, all) if some == all => format!("all {} {}", number(all), noun(overview)),
+        (some, all) => format!("{} of {} {}", number(some), number(all), noun(overview)),
+    };
+    let said = format!("{}{subject} {}.", with(overview), said(&overview.columns, outcomes));
+    let rows = overview.lines.iter().flat_map(|line| line.rows.iter().map(move |row| (line, row)));
+    // Lost outputs first: nothing brings them back.
+    let harmed = [
+        Quantity::Lost,
+        Quantity::Wrong,
+        Quantity::Unexpected,
+        Quantity::Duplicates,
+        Quantity::Pending,
+    ];
+    let worst = rows.max_by_key(|(_, row)| harmed.map(|quantity| row[quantity].total));
+    (words::capital(&said), worst.and_then(|(line, row)| told(line, row)))
+}
+
+/// The worst of some outcomes, in a few words.
+fn in_short(outcomes: &[Outcome]) -> String {
+    match outcomes {
+        [one] => verb(*one),
+        several => {
+            let worst = several.iter().max_by_key(|outcome| outcome.harm());
+            match worst.map(|worst| (worst.delivery, worst.wrong)) {
+                Some((Delivery::ExactlyOnce | Delivery::AtLeastOnce, true)) => {
+                    "emitted wrong values"
+                }
+                Some((Delivery::AtMostOnce | Delivery::Neither, true)) => {
+                    "lost outputs and emitted wrong values"
+                }
+                Some((Delivery::AtMostOnce | Delivery::Neither, false)) => "lost outputs",
+                Some((Delivery::Unproven, _)) => "showed no guarantee",
+                _ => "delivered every output",
+            }
+            .to_owned()
+        }
+    }
+}
+
+/// "With a lost machine, ".
+fn with(overview: &Overview) -> String {
+    let rows = overview.lines.iter().flat_map(|line| &line.rows);
+    let kinds = distinct(rows.clone().flat_map(|row| row.faults.iter().cloned()));
+    match &kinds[..] {
+        // A run that failed has no record of its faults.
+        [] if rows.into_iter().any(|row| row.is_unproven()) => String::new(),
+        [] => "Without a fault, ".to_owned(),
+        [noun] if !noun.is_empty() => format!("With {noun}, "),
+        _ => "With faults, ".to_owned(),
+    }
+}
+
+fn noun(overview: &Overview) -> &'static str {
+    let first = overview.lines.first().map(|line| line.rows[0]);
+    let is_of_service = first.is_some_and(Row::is_of_service);
+    if overview.lines.iter().any(|line| line.case.is_some()) {
+        return if is_of_service {
+            "combinations of case and variant"
+        } else {
+            "combinations of case and strategy"
+        };
+    }
+    let mut rows = overview.lines.iter().flat_map(|line| &line.rows);
+    let case = first.map(|row| &row.case);
+    match overview.columns.len() > 1 || rows.all(|row| Some(&row.case) == case) {
+        true if is_of_service => "variants",
+        true => "strategies",
+        false => "cases",
+    }
+}
+
+fn number(n: usize) -> String {
+    const WORDS: [&str; 13] = [
+        "no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten",
+        "eleven", "twelve",
+    ];
+    WORDS.get(n).map_or_else(|| n.to_string(), |word| (*word).to_owned())
+}
+
+/// "delivered every output: at least once (plain sink), exactly once (deduplicating sink)".
+fn said(columns: &[&str], outcomes: &[Outcome]) -> String {
+    let first = outcomes[0];
+    if outcomes.iter().all(|outcome| *outcome == first) {
+        return verb(first);
+    }
+    let complete = |outcome: &Outcome| {
+        !outcome.wrong && matches!(outcome.delivery, Delivery::ExactlyOnce | Delivery::AtLeastOnce)
+    };
+    let each = columns.iter().zip(outcomes);
+    if outcomes.iter().all(complete) {
+        let each =
+            each.map(|(case, outcome)| format!("{} ({case})", outcome.delivery.badge().words));
+        return format!("delivered every output: {}", each.collect::<Vec<_>>().join(", "));
+    }
+    let each = each.map(|(case, outcome)| format!("{} ({case})", outcome.words()));
+    format!("had an outcome that depends on the case: {}", each.collect::<Vec<_>>().join("; "))
+}
+
+pub fn verb(outcome: Outcome) -> String {
+    let delivery = match outcome.delivery {
+        Delivery::NoEffect => "saw no effect of a fault",
+        Delivery::Unproven => "showed no guarantee",
+        Delivery::ExactlyOnce if outcome.wrong => "delivered every output, some with wrong values",
+        Delivery::ExactlyOnce => "delivered every output exactly once",
+        Delivery::AtLeastOnce => "delivered every output at least once",
+        Delivery::AtMostOnce => "lost outputs",
+        Delivery::Neither => "lost outputs and duplicated others",
+    };
+    match outcome.delivery {
+        Delivery::AtMostOnce if outcome.wrong => format!("{delivery} and emitted wrong values"),
+        Delivery::ExactlyOnce => delivery.to_owned(),
+        _ if outcome.wrong => format!("{delivery}, and emitted wrong values"),
+        _ => delivery.to_owned(),
+    }
+}
+
+/// The harm of one line: "amnesia: of 21,989 outputs, 805 lost and 13,010 wrong."
+fn told(line: &Line, row: &Row) -> Option<String> {
+    let harms = row.harms().into_iter().filter(|harm| !matches!(harm.class, "same" | "none"));
+    let harms: Vec<_> = harms.map(|harm| format!("{} {}", harm.number, harm.words)).collect();
+    let of = words::outputs(row[Quantity::Expected].mean().unwrap_or_default());
+    (!harms.is_empty()).then(|| format!("{}: of {of}, {}.", line.full_name(), list(harms)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::format::record::Record;
+    use crate::sample;
+    use crate::summary::Report;
+
+    /// Runs of two cases: outputs come again in the first, and never arrive under the first
+    /// strategy.
+    fn records(strategies: usize) -> Vec<Record> {
+        let mut records = Vec::new();
+        for case in ["appends", "drops"] {
+            for nth in 0..strategies {
+                let mut record = sample::record("s", case, &format!("strategy-{nth}"), 1);
+                record.faults.push(sample::crash(300, Some(400)));
+                record.counts.duplicates = if case == "appends" && nth > 0 { 60 } else { 0 };
+                record.counts.lost = if nth == 0 { 7 } else { 0 };
+                records.push(record);
+            }
+        }
+        records
+    }
+
+    fn said(records: &[Record]) -> (usize, String, Option<String>) {
+        let rows = Report::of(records, &[]).rows;
+        let (said, worst) = headline(&rows);
+        (Overview::of(&rows, 12).columns.len(), said, worst)
+    }
+
+    #[test]
+    fn cases_stand_side_by_side_and_the_largest_group_is_told() {
+        let (columns, told, worst) = said(&records(4));
+        assert_eq!(columns, 2);
+        assert_eq!(
+            told,
+            "With a crashed process, three of four strategies delivered every output: at least \
+             once (appends), exactly once (drops)."
+        );
+        assert_eq!(worst.as_deref(), Some("strategy-0: of 800 outputs, 7 lost."));
+    }
+
+    #[test]
+    fn one_strategy_and_strategies_that_all_differ_are_told_by_name() {
+        let one = &records(2)[1..2];
+        assert_eq!(
+            said(one).1,
+            "With a crashed process, strategy-1 delivered every output at least once."
+        );
+        let two = &records(2)[..2];
+        assert_eq!(
+            said(two).1,
+            "With a crashed process, strategy-0 lost outputs; strategy-1 delivered every output at \
+             least once."
+        );
+    }
+
+    #[test]
+    fn the_largest_loss_is_told_even_if_another_case_has_more_wrong_values() {
+        let runs =
+            [("own times", 0, 250), ("own times", 2, 250), ("steady", 30, 1), ("steady", 29, 1)];
+        let runs = runs.into_iter().zip(0..).map(|((case, lost, wrong), seed)| {
+            let mut record = sample::record("s", case, "amnesia", seed);
+            record.counts.lost = lost;
+            record.counts.wrong = wrong;
+            record
+        });
+        let runs: Vec<Record> = runs.collect();
+        let worst = |runs: &[Record]| said(runs).2.unwrap();
+        assert_eq!(worst(&runs), "steady: of 800 outputs, 29.5 lost and 1 wrong.");
+        let share = "amnesia: of 800 outputs, 2 lost, in 1 of 2 runs, and 250 wrong.";
+        assert_eq!(worst(&runs[..2]), share);
+    }
+
+    #[test]
+    fn cases_with_different_harm_are_listed_one_by_one() {
+        let mut records = records(3);
+        records.retain(|record| record.counts.lost == 0);
+        records[..2].iter_mut().for_each(|record| record.counts.wrong = 1);
+        assert_eq!(
+            said(&records).1,
+            "With a crashed process, both strategies had an outcome that depends on the case: at \
+             least once, wrong values (appends); exactly once (drops)."
+        );
+    }
+
+    #[test]
+    fn only_options_that_differ_are_in_the_names() {
+        let mut records = records(1);
+        for (record, interval) in records.iter_mut().zip(["1s", "2s"]) {
+            let options = [("log", "once"), ("interval", interval)];
+            record.run.options = options.map(|(key, value)| (key.into(), value.into())).into();
+        }
+        let rows = Report::of(&records, &[]).rows;
+        assert_eq!(rows[1].label(), "strategy-0 interval=2s");
+        assert_eq!(rows[1].full_label(), "strategy-0 interval=2s, log=once");
+        assert_eq!(crate::text::caveats::of_rows(&rows), ["strategy-0 runs with log=once"]);
+    }
+}

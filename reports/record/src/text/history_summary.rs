@@ -1,0 +1,333 @@
+//! The words and table cells for rows whose runs are judged by their histories. The terminal, the
+//! page, Markdown and JUnit all use them. A row is such a row if [`Row::history`] is set.
+
+use crate::format::history::kind;
+use crate::format::quantity::Quantity;
+use crate::format::record::Status;
+pub use crate::summary::history_runs::{AnomalyTotal, HistoryRuns, ListedRun};
+use crate::summary::row::Row;
+use crate::text::harm::most_broken;
+use crate::words::history::unacknowledged_phrase;
+pub use crate::words::history::{
+    SERVES_AGAIN, anomaly_phrase, claimed, duration, exits, failover, failure, finding_phrase,
+    guarantee_against, is_as_expected, operation, witness_meaning,
+};
+use crate::words::history::{counted, main_guarantees};
+use crate::words::outcome::NO_GUARANTEE;
+use crate::words::{self, capital, distinct, list, plural};
+use serde::Serialize;
+use std::fmt;
+
+/// The cases that a headline describes one by one.
+const NAMED_MAX: usize = 3;
+
+/// A client's outage gets a note if it lasts more than so many downtimes, and more than this long.
+const HIDDEN_RATIO: f64 = 10.0;
+const HIDDEN_MIN_NS: f64 = 1e9;
+
+const COLUMNS: [(Quantity, &str); 6] = [
+    (Quantity::Acknowledged, "acknowledged writes"),
+    (Quantity::Lost, "lost"),
+    (Quantity::Stopped, "downtime"),
+    (Quantity::DowntimeAfterHealing, "downtime after healing"),
+    (Quantity::NormalAgain, "recovery time"),
+    (Quantity::BytesPerWrite, "bytes per write"),
+];
+
+/// One part of the outcome of a row. The sign carries the meaning; a colour only repeats it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct Finding {
+    pub sign: char,
+    /// "no acknowledged write lost", "28 stale reads, in 3 of 5 runs".
+    pub words: String,
+    /// As [`crate::words::outcome::Badge::class`]: `same`, `more`, `fewer`, `wrong` or `none`.
+    pub class: &'static str,
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.sign, self.words)
+    }
+}
+
+/// The outcome of a row: its violations or else the guarantees that it showed, and then the
+/// anomalies that are allowed. Sizes are means over the runs that had the anomaly.
+pub fn findings(row: &Row) -> Vec<Finding> {
+    let Some(runs) = &row.history else { return Vec::new() };
+    let finding = |sign, words: String, class| Finding { sign, words, class };
+    let mut found = Vec::new();
+    for total in runs.anomalies.iter().filter(|total| !total.allowed) {
+        let class = if total.kind == kind::LOST { "fewer" } else { "wrong" };
+        found.push(finding('✕', anomaly_words(total, row), class));
+    }
+    for (failure, count) in &runs.failures {
+        found.push(finding('✕', format!("{failure}{}", share(*count, row)), "wrong"));
+    }
+    if found.is_empty() {
+        if row.is_unproven() {
+            found.push(finding('?', NO_GUARANTEE.to_owned(), "none"));
+        } else if row.status == Status::Inconclusive {
+            let had_effect = row[Quantity::FaultsMet].total > 0;
+            let why =
+                if had_effect { "a fault was not injected" } else { "no fault had an effect" };
+            found.push(finding('○', why.to_owned(), "none"));
+        } else {
+            let shown = main_guarantees(&runs.workload, &runs.checked).into_iter();
+            found.extend(shown.map(|words| finding('=', words, "same")));
+        }
+    }
+    for total in runs.anomalies.iter().filter(|total| total.allowed) {
+        found.push(finding('+', anomaly_words(total, row), "more"));
+    }
+    let pending = &row[Quantity::Pending];
+    if pending.above_zero > 0 {
+        let writes = counted((pending.total as f64 / pending.above_zero as f64).round(), "write");
+        let words = format!("{writes} still pending{}", share(pending.above_zero, row));
+        found.push(finding('?', words, "more"));
+    }
+    found
+}
+
+/// "28 stale reads, in 3 of 5 runs", "2 duplicates (allowed)".
+pub(crate) fn anomaly_words(total: &AnomalyTotal, row: &Row) -> String {
+    let size = total.size.mean().unwrap_or_default().round();
+    let phrase = if total.has_unacknowledged {
+        unacknowledged_phrase(size)
+    } else {
+        anomaly_phrase(&total.kind, size)
+    };
+    let allowed = if total.allowed { " (allowed)" } else { "" };
+    format!("{phrase}{allowed}{}", share(total.size.n, row))
+}
+
+/// The findings without their signs: "28 stale reads and two leaders for 5 s (allowed)".
+pub fn outcome(row: &Row) -> String {
+    list(findings(row).into_iter().map(|finding| finding.words).collect())
+}
+
+/// ", in 3 of 5 runs"; nothing if it is all of them.
+fn share(count: u64, row: &Row) -> String {
+    if count == row.runs { String::new() } else { format!(", in {}", of_runs(count, row)) }
+}
+
+fn of_runs(count: u64, row: &Row) -> String {
+    format!("{count} of {}", plural(row.runs, "run"))
+}
+
+/// Whether the runs of a row are broken, and its scenario expects exactly that.
+pub fn is_broken_as_expected(row: &Row) -> bool {
+    row.count(Status::Broken) > 0 && row.case_verdict == Some(Status::Held) && !row.lacks_runs
+}
+
+/// The verdict on a row: "5 of 5 broken, as expected", "0 of 5 runs broken (< 46 %)".
+pub fn verdict(row: &Row) -> String {
+    let Some(runs) = &row.history else { return String::new() };
+    let broken = row.count(Status::Broken);
+    let held = row.count(Status::Held);
+    let inconclusive = row.count(Status::Inconclusive);
+    let expected =
+        runs.expected_status.as_deref().filter(|status| *status != words::status(Status::Held));
+    let as_expected = expected.is_some() && runs.verdict == Some(Status::Held);
+    let as_expected = if as_expected { ", as expected" } else { "" };
+    match expected {
+        _ if runs.unmet > 0 => format!("an expectation failed in {}", of_runs(runs.unmet, row)),
+        Some(expected) if held > 0 => {
+            format!("expected {expected}, but held in {}", of_runs(held, row))
+        }
+        _ if row.checks_broken > 0 => "an expectation over all runs failed".to_owned(),
+        _ if broken > 0 && runs.verdict == Some(Status::Inconclusive) => {
+            format!("broken in {}, but the expectations lack evidence", of_runs(broken, row))
+        }
+        _ if is_broken_as_expected(row) => format!("{broken} of {} broken, as expected", row.runs),
+        _ if broken > 0 => format!("{} broken", of_runs(broken, row)),
+        _ if row.lacks_runs => words::incomplete(row.runs),
+        _ if !row.checks_open.is_empty() => format!("inconclusive: {}", row.checks_open[0]),
+        _ if row.status == Status::Inconclusive => {
+            format!("inconclusive in {}{as_expected}", of_runs(inconclusive, row))
+        }
+        _ if runs.verdict == Some(Status::Inconclusive) => {
+            "inconclusive: an expectation lacks its quantity in some runs".to_owned()
+        }
+        _ => confidence(row).unwrap_or_else(|| format!("held in {}", of_runs(held, row))),
+    }
+}
+
+/// "0 of 5 runs broken (< 46 %)": the share of runs that may still break, with 95 % confidence.
+/// `None` unless the runs were real and held.
+pub fn confidence(row: &Row) -> Option<String> {
+    let held = row.count(Status::Held);
+    (row.is_real() && row.status == Status::Held && !row.is_unproven())
+        .then(|| format!("0 of {} broken (<\u{a0}{})", plural(held, "run"), most_broken(held)))
+        .map(|text| text.replace(" %", "\u{a0}%"))
+}
+
+/// The quantities that a table of these rows shows, with their titles: those that any row has.
+pub fn columns(rows: &[Row]) -> Vec<(Quantity, &'static str)> {
+    let is_measured = |quantity| rows.iter().any(|row| row[quantity].n + row[quantity].beyond > 0);
+    COLUMNS.into_iter().filter(|(quantity, _)| is_measured(*quantity)).collect()
+}
+
+/// The mean of a quantity over the runs that measured it. If the load of any run ended before a time
+/// was known, the cell is a lower bound of the mean: "> 8 s".
+pub fn cell(row: &Row, quantity: Quantity) -> String {
+    row[quantity].mean_text(quantity.unit()).unwrap_or_else(|| "-".to_owned())
+}
+
+/// The smallest and the largest value of any run, if they differ: "162–178", "1.04–1.7 s".
+pub fn spread(row: &Row, quantity: Quantity) -> Option<String> {
+    row[quantity].range_text(quantity.unit())
+}
+
+/// The name of a row among those of its scenario: its case, its variant, or both.
+pub fn name(row: &Row, rows: &[Row]) -> String {
+    let has_cases = rows.iter().any(|other| other.case != row.case);
+    let has_variants = !row.is_real() && rows.iter().any(|other| other.label() != row.label());
+    let case = crate::words::shown_case(&row.case);
+    match (has_cases, has_variants) {
+        (true, true) => format!("{case} / {}", row.label()),
+        (false, true) => row.label(),
+        (_, false) => case.to_owned(),
+    }
+}
+
+/// One sentence about all rows of a scenario, and one about those that are broken.
+pub fn headline(rows: &[Row]) -> (String, Option<String>) {
+    let faults = distinct(rows.iter().flat_map(|row| row.faults.iter().cloned()));
+    let with = match &faults[..] {
+        [] if rows.iter().any(|row| row.is_unproven() || row.unreached > 0) => String::new(),
+        [] => "without a fault: ".to_owned(),
+        [noun] => format!("with {noun}: "),
+        _ => "with faults: ".to_owned(),
+    };
+    if let [row] = rows {
+        let expected = if is_broken_as_expected(row) { ", as the scenario expects" } else { "" };
+        let unexpected = is_unexpected(row).then(|| capital(&format!("{}.", verdict(row))));
+        return (capital(&format!("{with}{}{expected}.", outcome(row))), unexpected);
+    }
+    let mut parts = Vec::new();
+    let endings = ["held", "broken as expected", "broken", "not as expected", "inconclusive"];
+    for ending in endings.into_iter().chain([words::INCOMPLETE]) {
+        let count = rows.iter().filter(|row| ending_of(row) == ending).count() as u64;
+        match count {
+            0 => {}
+            _ if parts.is_empty() => {
+                parts.push(format!("{count} of {} {ending}", plural(rows.len() as u64, "case")));
+            }
+            _ => parts.push(format!("{count} {ending}")),
+        }
+    }
+    let mut named: Vec<&Row> =
+        rows.iter().filter(|row| row.status == Status::Broken || is_unexpected(row)).collect();
+    named.sort_by_key(|row| is_broken_as_expected(row));
+    let sentences = named.into_iter().take(NAMED_MAX).map(|row| {
+        let what = if is_unexpected(row) { verdict(row) } else { outcome(row) };
+        format!("{}: {what}.", name(row, rows))
+    });
+    let details = sentences.reduce(|a, b| format!("{a} {b}"));
+    (capital(&format!("{with}{}.", parts.join(", "))), details)
+}
+
+/// Whether a row fails because of its expectations, which its findings do not show.
+fn is_unexpected(row: &Row) -> bool {
+    row.history.as_ref().is_some_and(|runs| {
+        let held_anyway = runs.verdict == Some(Status::Broken)
+            && runs
+                .expected_status
+                .as_deref()
+                .is_some_and(|status| status != words::status(Status::Held))
+            && row.count(Status::Held) > 0;
+        runs.unmet > 0 || row.checks_broken > 0 || held_anyway
+    })
+}
+
+fn ending_of(row: &Row) -> &'static str {
+    let verdict = row.history.as_ref().and_then(|runs| runs.verdict);
+    match row.status {
+        _ if is_unexpected(row) => "not as expected",
+        _ if verdict == Some(Status::Inconclusive) => "inconclusive",
+        Status::Broken if is_broken_as_expected(row) => "broken as expected",
+        Status::Broken => "broken",
+        _ if row.lacks_runs => words::INCOMPLETE,
+        Status::Inconclusive => "inconclusive",
+        Status::Held | Status::NotCovered => "held",
+    }
+}
+
+/// Notes without which the numbers of a row would mislead. A note may have several lines.
+pub fn notes(row: &Row) -> Vec<String> {
+    notes_on_results(row).into_iter().chain(busy_note(std::slice::from_ref(row))).collect()
+}
+
+/// The note on runs whose times are unreliable, if these rows have any.
+pub(crate) fn busy_note(rows: &[Row]) -> Option<String> {
+    let busy: u64 = rows.iter().map(|row| row.untimed).sum();
+    let runs = plural(rows.iter().map(|row| row.runs).sum(), "run");
+    (busy > 0).then(|| format!("the machine was too busy to measure times in {busy} of {runs}"))
+}
+
+/// The note on a downtime that is not that of the whole service.
+fn partial_note(row: &Row) -> Option<String> {
+    let runs = row.history.as_ref()?;
+    let part = runs.part.as_ref()?;
+    let affected = words::share(runs.partial.mean()?);
+    let example = if runs.partial.n > 1 { "for example " } else { "" };
+    let of_runs = share(runs.partial.n, row);
+    Some(format!("the downtime affected {affected} of the writes{of_runs} ({example}{part})"))
+}
+
+/// The note on a client that was out for far longer than the downtime shows.
+fn client_note(row: &Row) -> Option<String> {
+    let client = &row[Quantity::ClientDowntime];
+    let down = row[Quantity::Stopped].least_mean()?;
+    let is_hidden = client.least_mean()? > (HIDDEN_RATIO * down).max(HIDDEN_MIN_NS);
+    let time = cell(row, Quantity::ClientDowntime);
+    is_hidden
+        .then(|| format!("one client was out for {time}; downtime omits those of failed nodes"))
+}
+
+/// The notes of a row without [`busy_note`].
+pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
+    let Some(runs) = &row.history else { return Vec::new() };
+    let mut notes = Vec::from_iter(partial_note(row).or_else(|| client_note(row)));
+    let down = &row[Quantity::Stopped];
+    let slow = &row[Quantity::NormalAgain];
+    let down_again = &row[Quantity::DowntimeAfterHealing];
+    let hint = "to measure it, raise `workload.after` or heal the fault with `for`";
+    if down.beyond + down_again.beyond > 0 {
+        let count = of_runs(down.beyond.max(down_again.beyond), row);
+        notes.push(format!("the load ended during the downtime in {count}; {hint}"));
+    } else if slow.beyond > 0 {
+        notes.push(format!(
+            "throughput had not recovered by the end of the load in {}; raise `workload.after`, \
+             or lower `workload.steady` if a node and its client stay off",
+            of_runs(slow.beyond, row)
+        ));
+    }
+    let of_some = |count: u64| {
+        if count == row.runs { String::new() } else { format!(" (in {})", of_runs(count, row)) }
+    };
+    notes.extend(runs.notes.iter().map(|(note, count)| format!("{note}{}", of_some(*count))));
+    if runs.unrepeated > 0 {
+        let broken = plural(row.count(Status::Broken), "broken run");
+        notes.push(format!("{} of {broken} did not repeat from the same seed", runs.unrepeated));
+    }
+    if row.is_real() && runs.may_be_late {
+        let waits_in_full = row.setting.iter().flat_map(|setting| setting.values().flatten());
+        let waits_in_full = waits_in_full.into_iter().any(|key| key.starts_with("drain_within"));
+        if !waits_in_full && !is_broken_as_expected(row) {
+            notes.push("if the lost writes may only be late, set a longer `drain_within`".into());
+        }
+    }
+    if let Some(why) = &row.inconclusive {
+        let count = row.count(Status::Inconclusive);
+        let because = if count > 1 { ", for example because " } else { ": " };
+        notes.push(format!("inconclusive in {}{because}{why}", of_runs(count, row)));
+    } else if !runs.unchecked.is_empty() {
+        let names = list(runs.unchecked.iter().map(|name| format!("`{name}`")).collect());
+        notes.push(format!("expected, but not measured in every run: {names}"));
+    }
+    if row.setting.is_none() {
+        notes.push("the settings differ between these runs".to_owned());
+    }
+    notes
+}

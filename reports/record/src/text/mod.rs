@@ -1,0 +1,31 @@
+//! Sentences and tables about rows and runs, and their layout for the terminal. The page, Markdown
+//! and JUnit take their sentences and cells from here too, so that all formats say the same.
+//!
+//! Any of this wording may change between releases, so no program should decide by it.
+//!
+//! | task | module |
+//! |---|---|
+//! | the sentences above a table | [`headline`](mod@headline) |
+//! | the cells and notes of rows that have a reference run | [`cells`], [`harm`] |
+//! | the cells and notes of rows that are judged by their histories | [`history_summary`] |
+//! | the conditions below a table | [`caveats`] |
+//! | comparing systems across scenarios | [`systems`] |
+//! | the explanation of one run; its timeline as steps | [`explain`](mod@explain), [`steps`] |
+//! | tables and failures, before they have a format | [`fields`], [`failure`] |
+//! | the report for the terminal | [`table`], laid out by [`grid`] |
+//! | the width of the terminal; wrapping its lines | [`screen`] |
+
+pub mod caveats;
+pub mod cells;
+mod excuses;
+pub mod explain;
+pub mod failure;
+pub mod fields;
+pub mod grid;
+pub mod harm;
+pub mod headline;
+pub mod history_summary;
+pub mod screen;
+pub mod steps;
+pub mod systems;
+pub mod table;

@@ -1,0 +1,41 @@
+//! The elements of terminal text. They replace the control characters in what a user has named.
+
+use crate::text::fields::{Field, Role};
+use crate::text::grid::{BOLD, Cell, Column, Stack, clean, layout, paint};
+use crate::text::screen::Screen;
+
+pub(super) const RED: &str = "1;31";
+pub(super) const YELLOW: &str = "1;33";
+/// The lines of one text that are printed. A reason may end with the tail of a log.
+const TEXT_LINES_MAX: usize = 25;
+
+/// A table. The details of a field stand below its value.
+pub fn write(table: &[Vec<Field>], screen: Screen) -> String {
+    let Some(first) = table.first() else { return String::new() };
+    let column = |role| if role == Role::Number { Column::Number } else { Column::Text };
+    let columns: Vec<_> = first.iter().map(|field| (&*field.title, column(field.role))).collect();
+    let stacks = |fields: &Vec<Field>| fields.iter().map(|field| field.lines.clone()).collect();
+    let body: Vec<Vec<Stack>> = table.iter().map(stacks).collect();
+    layout(&columns, &body, 2, screen)
+}
+
+/// A row with the columns of `fields` that has only a title, in the column `at`.
+pub(super) fn subtitle(fields: &[Field], at: usize, text: String) -> Vec<Field> {
+    let mut row = fields.to_vec();
+    row.iter_mut().for_each(|field| field.lines.clear());
+    row[at].lines.push(Cell { text, style: BOLD });
+    row
+}
+
+/// A text as one indented line, which [`Screen::fit`] wraps.
+pub(super) fn paragraph(text: &str, indent: usize, style: &str, colour: bool) -> String {
+    format!("{:indent$}{}\n", "", paint(clean(text).trim_end(), style, colour))
+}
+
+/// A text that may have several lines; the later ones are indented further.
+pub(super) fn lines(text: &str, indent: usize, style: &str, colour: bool) -> String {
+    let shown = text.lines().take(TEXT_LINES_MAX).enumerate().map(|(nth, line)| {
+        paragraph(line, if nth == 0 { indent } else { indent + 4 }, style, colour)
+    });
+    shown.collect()
+}
