@@ -22,53 +22,26 @@ pub mod kind {
     /// Stands for all anomalies of transactions in [`History::counted`](super::History::counted).
     pub const ISOLATION: &str = "isolation";
 
-    /// The anomalies of transactions and banks: the kind, what it is called, and what its witness shows.
-    const OF_TRANSACTIONS: [[&str; 3]; 13] = [
-        ["G0", "dirty write (G0)", CYCLE],
-        [
-            "G1a",
-            "aborted read (G1a)",
-            "The first transaction failed, and the second read its write.",
-        ],
-        [
-            "G1b",
-            "intermediate read (G1b)",
-            "The second transaction saw the first between two of its writes.",
-        ],
-        ["G1c", "circular information flow (G1c)", CYCLE],
-        ["G-single", "read skew (G-single)", CYCLE],
-        ["G-nonadjacent", "long fork (G-nonadjacent)", CYCLE],
-        [WRITE_SKEW, "write skew (G2-item)", CYCLE],
-        [
-            "lost-update",
-            "lost update",
-            "Both transactions read the same version of a key, and both overwrote it.",
-        ],
-        [
-            "non-repeatable-read",
-            "non-repeatable read",
-            "The transaction read two versions of one key.",
-        ],
-        ["internal", "own write not read", "A read contradicts the writes of its own transaction."],
-        [
-            "incompatible-order",
-            "incompatible order",
-            "No single order of the appends explains these reads.",
-        ],
-        [WRONG_TOTAL, "wrong total", "Transfers keep the total, and the last read has another."],
-        [NEGATIVE_VALUE, "negative balance", "A transfer took more than the account had."],
+    /// The kinds of anomaly that only transactions and banks have.
+    pub(crate) const OF_TRANSACTIONS: [&str; 13] = [
+        "G0",
+        "G1a",
+        "G1b",
+        "G1c",
+        "G-single",
+        "G-nonadjacent",
+        WRITE_SKEW,
+        "lost-update",
+        "non-repeatable-read",
+        "internal",
+        "incompatible-order",
+        WRONG_TOTAL,
+        NEGATIVE_VALUE,
     ];
-
-    const CYCLE: &str =
-        "Each transaction must come before the next, and the last before the first.";
-
-    pub(crate) fn of_transactions(kind: &str) -> Option<[&'static str; 3]> {
-        OF_TRANSACTIONS.into_iter().find(|[known, ..]| *known == kind)
-    }
 
     /// Whether only transactions and banks have this kind of anomaly.
     pub fn is_of_transactions(kind: &str) -> bool {
-        of_transactions(kind).is_some()
+        OF_TRANSACTIONS.contains(&kind)
     }
 }
 

@@ -50,15 +50,6 @@ impl Unit {
         }
     }
 
-    /// A name with the unit that is shown, for an axis.
-    pub fn beside(self, name: &str) -> String {
-        match self {
-            Unit::Count | Unit::Thousandths => name.to_owned(),
-            Unit::Nanoseconds => format!("{name}, ms"),
-            Unit::Millionths => format!("{name}, %"),
-        }
-    }
-
     /// The end of a column's name in CSV.
     pub fn suffix(self) -> &'static str {
         match self {

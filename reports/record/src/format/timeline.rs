@@ -75,14 +75,9 @@ pub struct Lane {
 }
 
 impl Lane {
-    /// The machine's role as reports show it. Stored timelines call the primary `first machine`.
-    pub fn role(&self) -> &str {
-        if self.part == "first machine" { "primary" } else { &self.part }
-    }
-
     /// Whether the machine is a replica of the targeted operator.
     pub fn is_replica(&self) -> bool {
-        matches!(self.role(), "primary" | "standby")
+        matches!(&*self.part, "first machine" | "primary" | "standby")
     }
 }
 

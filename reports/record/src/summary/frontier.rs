@@ -4,7 +4,7 @@
 
 use crate::format::quantity::Quantity;
 use crate::format::record::{Status, ValueClass};
-use crate::summary::measure::{Certainty, Extent, title};
+use crate::summary::measure::{Certainty, Extent};
 use crate::summary::row::Row;
 use crate::words::history::main_guarantees;
 use crate::words::outcome::Delivery;
@@ -37,20 +37,6 @@ pub enum Objection {
     NotCovered,
     /// The strategy is a deliberately wrong variant.
     Planted,
-}
-
-impl Objection {
-    pub fn words(self) -> &'static str {
-        match self {
-            Objection::Broken => "broken",
-            Objection::Incomplete => crate::words::INCOMPLETE,
-            Objection::Inconclusive => "inconclusive",
-            Objection::Untested => "not tested by a fault",
-            Objection::NoGuarantee => "no guarantee",
-            Objection::NotCovered => "not covered",
-            Objection::Planted => "planted bug",
-        }
-    }
 }
 
 impl Observed {
@@ -93,13 +79,6 @@ impl Observed {
         let exactly_once = Observed::Delivery(Delivery::ExactlyOnce);
         self == other || (*self == exactly_once && matches!(other, Observed::Delivery(_)))
     }
-
-    pub fn words(&self) -> &str {
-        match self {
-            Observed::Delivery(delivery) => delivery.badge().words,
-            Observed::History(words) => words,
-        }
-    }
 }
 
 /// Why a value that was measured after a short uptime says nothing about a long one.
@@ -123,15 +102,6 @@ impl Drift {
             Some(Drift::Overloaded)
         } else {
             (grows && row.conditions.checkpoint_timeouts.is_some()).then_some(Drift::TimesOut)
-        }
-    }
-
-    pub fn words(self, quantity: Quantity) -> String {
-        let title = title(quantity);
-        match self {
-            Drift::Grows => format!("{title} grows with uptime"),
-            Drift::Overloaded => format!("overloaded, so {title} depends on uptime"),
-            Drift::TimesOut => format!("checkpoints time out, so {title} depends on uptime"),
         }
     }
 }

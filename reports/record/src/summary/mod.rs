@@ -22,6 +22,7 @@
 //! This layer uses [`crate::words`] to name rows and to count equal findings. Sentences and cells
 //! about its sums belong in [`crate::text`].
 
+mod conditions;
 pub mod cost;
 pub mod coverage;
 pub mod frontier;

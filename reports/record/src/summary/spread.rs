@@ -1,8 +1,7 @@
 //! Number, sum, smallest and largest of a quantity over runs.
 
-use crate::format::quantity::{Number, Unit};
+use crate::format::quantity::Number;
 use crate::format::reading::Reading;
-use crate::words::{decimals, in_unit};
 
 /// Number, sum, smallest and largest of a quantity over runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -70,30 +69,6 @@ impl Spread {
     pub fn least_mean(&self) -> Option<f64> {
         let total = self.total as f64 + self.beyond as f64 * self.beyond_bound as f64;
         (self.n + self.beyond > 0).then(|| total / (self.n + self.beyond) as f64)
-    }
-
-    /// [`Spread::least_mean`] as text: "1.2 s", or "> 8 s" if it is a bound.
-    pub(crate) fn mean_text(&self, unit: Unit) -> Option<String> {
-        let mean = self.least_mean()?;
-        let mean = if unit == Unit::Count && mean >= 10.0 { mean.round() } else { mean };
-        Some(format!("{}{}", if self.beyond > 0 { "> " } else { "" }, in_unit(unit, mean)))
-    }
-
-    /// The smallest and the largest value, if they are known and differ: "1.04–1.7 s".
-    pub(crate) fn range_text(&self, unit: Unit) -> Option<String> {
-        let [min, max] = [self.min, self.max].map(|end| in_unit(unit, end as f64));
-        if min == max || self.beyond > 0 {
-            return None;
-        }
-        if unit != Unit::Nanoseconds {
-            return Some(format!("{min}–{max}"));
-        }
-        let min = match (min.split_once(' '), max.split_once(' ')) {
-            (Some((number, own)), Some((_, other))) if own == other => number.to_owned(),
-            (_, Some((_, "s"))) => decimals(self.min as f64 / 1e9, 2),
-            _ => min,
-        };
-        Some(format!("{min}–{max}"))
     }
 }
 

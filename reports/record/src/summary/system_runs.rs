@@ -25,16 +25,6 @@ impl Metric {
     pub const ALL: [Metric; 5] =
         [Metric::Lost, Metric::Duplicates, Metric::TwoLeaders, Metric::Downtime, Metric::Overhead];
 
-    pub fn title(self) -> &'static str {
-        match self {
-            Metric::Lost => "writes lost",
-            Metric::Duplicates => "duplicates",
-            Metric::TwoLeaders => "two leaders",
-            Metric::Downtime => "downtime",
-            Metric::Overhead => "bytes per write",
-        }
-    }
-
     pub fn unit(self) -> Unit {
         match self {
             Metric::Lost | Metric::Duplicates | Metric::Overhead => Unit::Count,

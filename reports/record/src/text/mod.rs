@@ -9,23 +9,31 @@
 //! | the cells and notes of rows that have a reference run | [`cells`], [`harm`] |
 //! | the cells and notes of rows that are judged by their histories | [`history_summary`] |
 //! | the conditions below a table | [`caveats`] |
+//! | values that are compared with limits | [`measure`] |
 //! | comparing systems across scenarios | [`systems`] |
 //! | the explanation of one run; its timeline as steps | [`explain`](mod@explain), [`steps`] |
 //! | tables and failures, before they have a format | [`fields`], [`failure`] |
 //! | the report for the terminal | [`table`], laid out by [`grid`] |
 //! | the width of the terminal; wrapping its lines | [`screen`] |
+//!
+//! The methods that put a type of [`crate::summary`] into words are here too, in a file with the
+//! same name as the one that defines the type.
 
 pub mod caveats;
 pub mod cells;
+mod coverage;
 mod excuses;
 pub mod explain;
 pub mod failure;
 pub mod fields;
+mod frontier;
 pub mod grid;
 pub mod harm;
 pub mod headline;
 pub mod history_summary;
+pub mod measure;
 pub mod screen;
+mod spread;
 pub mod steps;
 pub mod systems;
 pub mod table;

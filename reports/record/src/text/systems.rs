@@ -21,6 +21,19 @@ pub const KEY: &str = "Numbers are means per run. Lost writes had been acknowled
 /// A recovery time of more than so many downtimes gets a remark.
 const HIDDEN_RATIO: f64 = 10.0;
 
+impl Metric {
+    /// The title of the column.
+    pub fn title(self) -> &'static str {
+        match self {
+            Metric::Lost => "writes lost",
+            Metric::Duplicates => "duplicates",
+            Metric::TwoLeaders => "two leaders",
+            Metric::Downtime => "downtime",
+            Metric::Overhead => "bytes per write",
+        }
+    }
+}
+
 /// What ran under the name of a system.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Form {

@@ -1,6 +1,6 @@
 //! The words for one run that is judged by its history.
 
-use super::{amount, list, seconds, time};
+use super::{amount, list, seconds, time, transactions};
 use crate::format::evidence::Unproven;
 use crate::format::history::{Anomaly, History, NodeExits, Operation, kind};
 use crate::format::record::{Record, Status, Time};
@@ -53,8 +53,8 @@ pub fn anomaly_phrase(anomaly: &str, size: f64) -> String {
         kind::NOT_LINEARIZABLE => "not linearizable".to_owned(),
         kind::SPLIT_BRAIN if size > 0.0 => format!("two leaders for {}", time(size)),
         kind::SPLIT_BRAIN => "two leaders".to_owned(),
-        _ => match kind::of_transactions(anomaly) {
-            Some([_, name, _]) => format!("{} of {name}", counted(size, "case")),
+        _ => match transactions::describe(anomaly) {
+            Some(description) => format!("{} of {}", counted(size, "case"), description.name),
             None => format!("{} of the custom checker", counted(size, "finding")),
         },
     }
@@ -115,7 +115,8 @@ pub(crate) fn observed_kinds(
         kind::OFFSET_CONFLICT => "offset conflicts",
         kind::NOT_LINEARIZABLE => "not linearizable",
         kind::SPLIT_BRAIN => "two leaders",
-        other => kind::of_transactions(other).map_or("invalid by the custom checker", |it| it[1]),
+        other => transactions::describe(other)
+            .map_or("invalid by the custom checker", |description| description.name),
     };
     if !kinds.is_empty() {
         kinds.iter().map(name).collect::<Vec<_>>().join(", ")
@@ -211,8 +212,10 @@ pub fn witness_meaning(anomaly: &Anomaly) -> &'static str {
             "No order of these operations that respects their times explains the last result."
         }
         kind::SPLIT_BRAIN => "Two nodes were observed to lead at the same time.",
-        other => kind::of_transactions(other)
-            .map_or("The custom checker rejects these operations.", |it| it[2]),
+        other => transactions::describe(other)
+            .map_or("The custom checker rejects these operations.", |description| {
+                description.witness_meaning
+            }),
     }
 }
 

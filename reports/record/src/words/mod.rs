@@ -9,11 +9,13 @@
 
 pub(crate) mod history;
 pub mod outcome;
+mod transactions;
 
 use crate::format::quantity::{Quantity, Unit};
 use crate::format::record::{
     Check, Guarantee, Rate, Record, RunIdentity, Status, Unreached, ValueClass, Witness,
 };
+use crate::format::timeline::Lane;
 use crate::words::outcome::{NO_GUARANTEE, Outcome};
 use std::collections::BTreeMap;
 
@@ -130,6 +132,17 @@ pub fn in_unit(unit: Unit, number: f64) -> String {
         Unit::Millionths => share(number),
         Unit::Count => amount(number),
         Unit::Thousandths => amount(number / 1_000.0),
+    }
+}
+
+impl Unit {
+    /// A name with the unit that is shown, for an axis.
+    pub fn beside(self, name: &str) -> String {
+        match self {
+            Unit::Count | Unit::Thousandths => name.to_owned(),
+            Unit::Nanoseconds => format!("{name}, ms"),
+            Unit::Millionths => format!("{name}, %"),
+        }
     }
 }
 
@@ -295,6 +308,13 @@ pub fn full_run_name(run: &RunIdentity) -> String {
 pub fn seed_name((seed, stratum): (u64, Option<u32>)) -> String {
     let stratum = stratum.map_or(String::new(), |stratum| format!(", stratum {stratum}"));
     format!("seed {seed}{stratum}")
+}
+
+impl Lane {
+    /// The machine's role as reports show it. Stored timelines call the primary `first machine`.
+    pub fn role(&self) -> &str {
+        if self.part == "first machine" { "primary" } else { &self.part }
+    }
 }
 
 /// A piece of evidence as one line.

@@ -1,0 +1,22 @@
+//! Adds up the conditions of several runs.
+
+use crate::format::conditions::Conditions;
+
+impl Conditions {
+    /// Adds the conditions of another run, and keeps the worse of each.
+    pub(crate) fn merge(&mut self, other: &Conditions) {
+        self.deduplicating_reader = self.deduplicating_reader.or(other.deduplicating_reader);
+        self.without_fault = self.without_fault.max(other.without_fault);
+        if other.overload > self.overload {
+            self.overload.clone_from(&other.overload);
+        }
+        self.held_back = self.held_back.max(other.held_back);
+        self.free_replay.extend(other.free_replay.iter().cloned());
+        self.free_restore.extend(other.free_restore.iter().cloned());
+        self.unbounded_memory |= other.unbounded_memory;
+        self.checkpoints.extend(&other.checkpoints);
+        self.losses.extend(&other.losses);
+        self.checkpoint_timeouts = self.checkpoint_timeouts.max(other.checkpoint_timeouts);
+        self.scale = self.scale.max(other.scale);
+    }
+}
