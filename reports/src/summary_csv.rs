@@ -8,17 +8,6 @@ use aftermath_record::record::Status;
 use aftermath_record::summary::{Row, Spread, causes};
 use aftermath_record::words::{decimals, status};
 
-/// The quantities that runs with a reference run and runs with a history both have.
-const SHARED: [Quantity; 7] = [
-    Quantity::Lost,
-    Quantity::Duplicates,
-    Quantity::Unexpected,
-    Quantity::Reordered,
-    Quantity::Pending,
-    Quantity::Stopped,
-    Quantity::NormalAgain,
-];
-
 /// The rows as CSV. An empty field means that there was no such value. Columns that only one kind of
 /// run has, with or without a history, are there if the report has such runs.
 pub fn render(rows: &[Row]) -> String {
@@ -30,7 +19,8 @@ pub fn render(rows: &[Row]) -> String {
         if quantity.is_history_only() {
             has_histories
         } else {
-            has_streams || SHARED.contains(quantity)
+            // The released files about histories alone have no column for the share affected.
+            has_streams || (quantity.fits_histories() && *quantity != Quantity::Affected)
         }
     };
     let quantities: Vec<Quantity> = Quantity::ALL.iter().copied().filter(is_shown).collect();

@@ -1,5 +1,15 @@
-//! Every number of a run, one entry each. Expectations, budgets, baselines, searches, tables and
-//! `summary.csv` read this table, so a new number is a new entry here and nothing else.
+//! Every number of a run, one entry each. Expectations, budgets, baselines, searches, the sums of a
+//! row and `summary.csv` read this table, so a new number is a new entry here.
+//!
+//! ```text
+//! /// Copies of outputs beyond the first.            meaning, for `aftermath list`
+//! Duplicates "duplicates", Count, All("duplicates"), variant, name, unit, columns of summary.csv
+//!     Both r => r.counts.duplicates,                 its value in a run with a reference run
+//!          h => h.count(kind::DUPLICATED);           and in a run with a history
+//! ```
+//!
+//! The word before the first closure is a variant of `Read`. It says which runs have the quantity.
+//! Less is better, unless [`Quantity::is_benefit`] lists it.
 
 use crate::format::history::{History, kind};
 use crate::format::record::{BackPressure, Record, Recovery, Time};
@@ -82,7 +92,7 @@ pub enum Columns {
 /// `summary.csv`, and how the number is read from a record.
 macro_rules! quantities {
     ($($(#[doc = $meaning:literal])* $id:ident $name:literal, $unit:ident, $columns:expr,
-       $source:ident $from:ident => $value:expr;)*) => {
+       $source:ident $($from:ident => $value:expr),+;)*) => {
         /// A metric of a run, which expectations, budgets and searches can name.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
         #[serde(try_from = "String", into = "String")]
@@ -98,7 +108,7 @@ macro_rules! quantities {
                         unit: Unit::$unit,
                         meaning: concat!($($meaning),*),
                         columns: $columns,
-                        read: Read::$source(|$from| Measured::number($value)),
+                        read: Read::$source($(|$from| Measured::number($value)),+),
                     },)*
                 }
             }
@@ -114,12 +124,19 @@ struct Entry {
     read: Read,
 }
 
-/// How a number is read.
+/// Which runs have a number, and how it is read.
 enum Read {
+    /// Every run has the number in the same place.
+    Any(fn(&Record) -> Option<Number>),
+    /// Only runs with a reference run have the number.
     Run(fn(&Record) -> Option<Number>),
-    /// From one recovery; a run has the number of its last one.
-    Recovery(fn(&Recovery) -> Option<Number>),
+    /// Only runs that are judged by their history have the number.
     History(fn(&History) -> Option<Number>),
+    /// Runs with a reference run have the number in one place, and runs with a history in another.
+    Both(fn(&Record) -> Option<Number>, fn(&History) -> Option<Number>),
+    /// Each recovery has the number. A run has that of its last recovery.
+    Recovery(fn(&Recovery) -> Option<Number>),
+    /// Only runs with `network.credits` have the number.
     BackPressure(fn(&BackPressure) -> Option<Number>),
 }
 
@@ -133,15 +150,19 @@ quantities! {
     /// Distinct expected outputs that arrived.
     Unique "unique", Count, No, Run r => r.counts.unique;
     /// Outputs of the reference run that never arrived.
-    Lost "lost", Count, All("lost"), Run r => r.counts.lost;
+    Lost "lost", Count, All("lost"),
+        Both r => r.counts.lost, h => h.count(kind::LOST);
     /// Copies of outputs beyond the first.
-    Duplicates "duplicates", Count, All("duplicates"), Run r => r.counts.duplicates;
+    Duplicates "duplicates", Count, All("duplicates"),
+        Both r => r.counts.duplicates, h => h.count(kind::DUPLICATED);
     /// Outputs whose value differs from the reference run.
     Wrong "wrong", Count, All("wrong"), Run r => r.counts.wrong;
     /// Outputs that the reference run does not have.
-    Unexpected "unexpected", Count, All("unexpected"), Run r => r.counts.unexpected;
+    Unexpected "unexpected", Count, All("unexpected"),
+        Both r => r.counts.unexpected, h => h.count(kind::UNEXPECTED);
     /// First copies that arrived after a later output of the same key.
-    Reordered "reordered", Count, All("reordered"), Run r => r.counts.reordered;
+    Reordered "reordered", Count, All("reordered"),
+        Both r => r.counts.reordered, h => h.count(kind::REORDERED);
     /// The longest time for which a table row went back to a stale value.
     Outdated "outdated", Nanoseconds, No, Run r => r.counts.outdated_ns;
 
@@ -163,15 +184,15 @@ quantities! {
     /// Downtime: the longest time after any fault for which an instance or key owed outputs
     /// and delivered none; none if no output was lost or late.
     Stopped "output.stopped", Nanoseconds, All("output_stopped"),
-        Run r => r.stopped();
+        Both r => r.stopped(), h => h.times().downtime;
     /// Recovery time: the longest time from a fault to its last late output; none if no output was
     /// lost or late.
     NormalAgain "output.normal_again", Nanoseconds, All("normal_again"),
-        Run r => r.normal_again();
+        Both r => r.normal_again(), h => h.times().recovery;
     /// The share of late or missing outputs among those that were due during the recovery; none if
     /// no output was lost or late.
     Affected "output.affected", Millionths, Mean("output_affected_mean_percent"),
-        Run r => r.affected_ppm();
+        Both r => r.affected_ppm(), h => h.times().affected_ppm;
 
     /// Time from the fault to the first output after the failover or restart.
     R1 "recovery.r1", Nanoseconds, All("r1"), Recovery r => r.r1;
@@ -198,12 +219,12 @@ quantities! {
     CatchUp "recovery.catch_up", Nanoseconds, All("catch_up"), Recovery r => r.catch_up;
 
     /// Faults that were injected.
-    FaultsStruck "faults.struck", Count, No, Run r => r.faults.len() as u64;
+    FaultsStruck "faults.struck", Count, No, Any r => r.faults.len() as u64;
     /// Faults that had an effect.
     FaultsMet "faults.met", Count, No,
-        Run r => r.faults.iter().filter(|fault| !fault.met.is_empty()).count() as u64;
+        Any r => r.faults.iter().filter(|fault| !fault.met.is_empty()).count() as u64;
     /// Faults that were never injected, because no machine reached their trigger point.
-    FaultsUnreached "faults.unreached", Count, No, Run r => r.unreached.len() as u64;
+    FaultsUnreached "faults.unreached", Count, No, Any r => r.unreached.len() as u64;
 
     /// Network overhead without faults: extra bytes of a hop into a protected operator, excluding
     /// heartbeats, in ppm of its tuple bytes.
@@ -247,9 +268,9 @@ quantities! {
     /// Events that machines handled.
     Handlers "handlers", Count, No, Run r => r.simulated(r.handlers);
     /// Length of the run in virtual time.
-    Length "length", Nanoseconds, No, Run r => r.length_ns;
+    Length "length", Nanoseconds, No, Any r => r.length_ns;
     /// Outputs that the system still had when the run ended: late, and not counted as lost.
-    Pending "pending", Count, All("pending"), Run r => r.counts.pending;
+    Pending "pending", Count, All("pending"), Any r => pending(r);
 
     /// Writes of a workload that were acknowledged.
     Acknowledged "acknowledged", Count, All("acknowledged"),
@@ -309,9 +330,14 @@ quantities! {
     CheckpointBytes "checkpoint.bytes", Count, No, BackPressure b => b.checkpoint_bytes;
 }
 
-/// These are read in the same way with and without a history.
-const OF_EVERY_RUN: [Quantity; 4] =
-    [Quantity::FaultsStruck, Quantity::FaultsMet, Quantity::FaultsUnreached, Quantity::Length];
+/// The outputs or writes that were still pending. A history shows that none was pending only if it
+/// could count lost writes.
+fn pending(record: &Record) -> Option<u64> {
+    let pending = record.counts.pending;
+    let counts_losses =
+        record.history.as_ref().is_none_or(|history| history.count(kind::LOST).is_some());
+    (pending > 0 || counts_losses).then_some(pending)
+}
 
 impl Quantity {
     /// The quantity with that name in scenarios, budgets and searches.
@@ -353,11 +379,11 @@ impl Quantity {
     /// The quantity's value in a run; `None` if the run has none.
     pub fn read(self, record: &Record) -> Option<Number> {
         match (self.entry().read, record.history.as_deref()) {
-            (Read::History(read), history) => read(history?),
-            (Read::Run(read), Some(history)) => self.of_history_run(record, history, read),
-            (Read::Run(read), None) => read(record),
+            (Read::Any(read), _) | (Read::Run(read) | Read::Both(read, _), None) => read(record),
+            (Read::History(read) | Read::Both(_, read), Some(history)) => read(history),
+            (Read::Run(_), Some(_)) | (Read::History(_), None) => None,
             (Read::BackPressure(read), _) => read(record.back_pressure.as_ref()?),
-            (Read::Recovery(_), _) => self.of_recovery(&record.last_recovery()?),
+            (Read::Recovery(read), _) => read(&record.last_recovery()?),
         }
     }
 
@@ -369,14 +395,7 @@ impl Quantity {
 
     /// Whether a run with a history can have the quantity.
     pub fn fits_histories(self) -> bool {
-        use Quantity::{Duplicates, Lost, NormalAgain, Pending, Reordered, Stopped, Unexpected};
-        self.is_history_only()
-            || self == Quantity::Affected
-            || OF_EVERY_RUN.contains(&self)
-            || matches!(
-                self,
-                Lost | Duplicates | Unexpected | Reordered | Pending | Stopped | NormalAgain
-            )
+        matches!(self.entry().read, Read::Any(_) | Read::History(_) | Read::Both(..))
     }
 
     /// Whether a run without a history measures it for its last fault only.
@@ -391,35 +410,11 @@ impl Quantity {
         matches!(self.entry().read, Read::BackPressure(_))
     }
 
-    /// A quantity of streams in a run that has a history instead of a reference run.
-    fn of_history_run(
-        self,
-        record: &Record,
-        history: &History,
-        read: fn(&Record) -> Option<Number>,
-    ) -> Option<Number> {
-        match self {
-            Quantity::Lost => history.count(kind::LOST).number(),
-            Quantity::Duplicates => history.count(kind::DUPLICATED).number(),
-            Quantity::Unexpected => history.count(kind::UNEXPECTED).number(),
-            Quantity::Reordered => history.count(kind::REORDERED).number(),
-            Quantity::Pending if record.counts.pending > 0 => read(record),
-            Quantity::Pending => history.count(kind::LOST).and_then(|_| read(record)),
-            Quantity::Stopped => history.times().downtime.number(),
-            Quantity::NormalAgain => history.times().recovery.number(),
-            Quantity::Affected => history.times().affected_ppm.number(),
-            _ if OF_EVERY_RUN.contains(&self) => read(record),
-            _ => None,
-        }
-    }
-
     /// The quantity's value in one recovery; `None` if there is none, and for quantities of the
     /// whole run.
     pub fn of_recovery(self, recovery: &Recovery) -> Option<Number> {
-        match self.entry().read {
-            Read::Run(_) | Read::History(_) | Read::BackPressure(_) => None,
-            Read::Recovery(read) => read(recovery),
-        }
+        let Read::Recovery(read) = self.entry().read else { return None };
+        read(recovery)
     }
 }
 

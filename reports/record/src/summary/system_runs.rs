@@ -1,5 +1,9 @@
 //! Adds up the runs of a row that names its system, in measures that mean the same for runs with a
-//! history and runs with a reference run. A run adds nothing to a measure that it has no evidence for.
+//! history and runs with a reference run.
+//!
+//! These sums are kept apart from the quantities of the row, because they differ for a run with a
+//! reference run. Such a run adds nothing to a measure that it has no evidence for, although its
+//! record has a zero there. Its overhead counts per input, since it has no acknowledged writes.
 
 use crate::format::quantity::{Number, Quantity, Unit};
 use crate::format::record::{BETWEEN_HOSTS, Record, Recovery, SERVICE, Time};
@@ -25,23 +29,27 @@ impl Metric {
     pub const ALL: [Metric; 5] =
         [Metric::Lost, Metric::Duplicates, Metric::TwoLeaders, Metric::Downtime, Metric::Overhead];
 
+    /// The unit of the metric's values.
     pub fn unit(self) -> Unit {
+        self.quantity().unit()
+    }
+
+    /// The quantity that the metric is in a run with a history.
+    fn quantity(self) -> Quantity {
         match self {
-            Metric::Lost | Metric::Duplicates | Metric::Overhead => Unit::Count,
-            Metric::TwoLeaders | Metric::Downtime => Unit::Nanoseconds,
+            Metric::Lost => Quantity::Lost,
+            Metric::Duplicates => Quantity::Duplicates,
+            Metric::TwoLeaders => Quantity::SplitBrain,
+            Metric::Downtime => Quantity::Stopped,
+            Metric::Overhead => Quantity::BytesPerWrite,
         }
     }
 
     fn read(self, record: &Record) -> Option<Number> {
-        let Some(history) = &record.history else {
-            return self.of_stream(record).map(Number::Exactly);
-        };
-        match self {
-            Metric::Lost => Quantity::Lost.read(record),
-            Metric::Duplicates => Quantity::Duplicates.read(record),
-            Metric::TwoLeaders => history.split_brain_ns.map(Number::Exactly),
-            Metric::Downtime => Quantity::Stopped.read(record),
-            Metric::Overhead => history.bytes_per_write.map(Number::Exactly),
+        if record.history.is_some() {
+            self.quantity().read(record)
+        } else {
+            self.of_stream(record).map(Number::Exactly)
         }
     }
 
