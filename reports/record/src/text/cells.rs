@@ -4,10 +4,9 @@ use crate::format::quantity::Quantity;
 use crate::format::record::CaseResult;
 use crate::format::record::{Checker, Claimed, Guarantee, Record, Status, ValueClass};
 use crate::summary::Report;
-use crate::summary::cost;
 use crate::summary::row::{Row, worse};
-use crate::text::history_summary;
 use crate::text::history_summary::Finding;
+use crate::text::{columns, history_summary};
 use crate::words;
 use crate::words::outcome::Outcome;
 use crate::words::{guarantee, in_unit, of_outputs, percent, plural, share, status, time};
@@ -36,56 +35,22 @@ pub fn statuses(row: &Row) -> String {
     runs.chain(checks).collect::<Vec<_>>().join(", ")
 }
 
-/// The numbers that every table of results shows, with their titles. Their cost follows.
-pub const COLUMNS: [(Quantity, &str); 5] = [
-    (Quantity::Lost, "lost"),
-    (Quantity::Duplicates, "duplicates"),
-    (Quantity::Wrong, "wrong"),
-    (Quantity::Stopped, "downtime"),
-    (Quantity::NormalAgain, "recovery time"),
-];
-
-/// The columns of these rows. Latency is among them as soon as a sink commits outputs: it is the
-/// price of *exactly once*. So are the effects of back-pressure that any row has.
-pub fn columns(rows: &[Row]) -> Vec<(Quantity, &'static str)> {
-    if rows.iter().any(|row| row.history.is_some()) {
-        return history_summary::columns(rows);
-    }
-    let cost = cost::of(rows);
-    let latency = rows.iter().any(Row::commits).then_some((Quantity::LagMean, "mean latency"));
-    let is_measured = |(quantity, _): &(Quantity, _)| rows.iter().any(|row| row[*quantity].n > 0);
-    let optional = latency.into_iter().chain(BACK_PRESSURE.into_iter().filter(is_measured));
-    let mut columns = Vec::from(COLUMNS);
-    if is_measured(&AFFECTED) {
-        // It stands between the downtime and the recovery time.
-        columns.insert(COLUMNS.len() - 1, AFFECTED);
-    }
-    columns.into_iter().chain([(cost.quantity, cost.title)]).chain(optional).collect()
-}
-
-/// The share of outputs that were late or are missing, with its title. Old records have none.
-pub const AFFECTED: (Quantity, &str) = (Quantity::Affected, "affected");
-
 /// "25 % of outputs"; `None` if no output was late or is missing.
 pub fn affected(row: &Row) -> Option<String> {
     row[Quantity::Affected].mean().map(of_outputs)
 }
 
-/// The effects of bounded buffers, with their titles.
-const BACK_PRESSURE: [(Quantity, &str); 4] = [
-    (Quantity::SourceLag, "source lag"),
-    (Quantity::BarrierDelay, "barrier delay"),
-    (Quantity::CheckpointDuration, "checkpoint duration"),
-    (Quantity::CheckpointBytes, "checkpoint bytes"),
-];
-
 /// "source lag 1.2 s, barrier delay 80 ms"; `None` if no machine was blocked.
 pub fn back_pressure(row: &Row) -> Option<String> {
-    (row[Quantity::Blocked].above_zero > 0).then(|| {
-        let measured = BACK_PRESSURE.iter().filter(|(quantity, _)| row[*quantity].n > 0);
-        let parts = measured.map(|(quantity, title)| format!("{title} {}", cell(row, *quantity)));
-        parts.collect::<Vec<_>>().join(", ")
-    })
+    if row[Quantity::Blocked].above_zero == 0 {
+        return None;
+    }
+    let parts: Vec<String> = columns::of_outputs(std::slice::from_ref(row))
+        .into_iter()
+        .filter(|(quantity, _)| quantity.needs_credits())
+        .map(|(quantity, title)| format!("{title} {}", cell(row, quantity)))
+        .collect();
+    Some(parts.join(", "))
 }
 
 /// The latencies of rows that stand in one line.
@@ -370,17 +335,5 @@ mod tests {
         assert_eq!(recovery(&record), NEVER);
         record.run.world = crate::format::record::SERVICE.to_owned();
         assert_eq!(recovery(&record), "400 ms");
-    }
-
-    #[test]
-    fn latency_is_a_column_as_soon_as_a_sink_commits() {
-        let mut record = sample::record("s", "c", "a", 1);
-        let titles = |record: &Record| -> Vec<&str> {
-            let report = Report::of(std::slice::from_ref(record), &[]);
-            columns(&report.rows).into_iter().map(|(_, title)| title).collect()
-        };
-        assert!(!titles(&record).contains(&"mean latency"));
-        record.setting.insert("sink".into(), vec!["kind = \"transactional\"".into()]);
-        assert!(titles(&record).contains(&"mean latency"));
     }
 }

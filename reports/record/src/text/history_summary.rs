@@ -25,15 +25,6 @@ const NAMED_MAX: usize = 3;
 const HIDDEN_RATIO: f64 = 10.0;
 const HIDDEN_MIN_NS: f64 = 1e9;
 
-const COLUMNS: [(Quantity, &str); 6] = [
-    (Quantity::Acknowledged, "acknowledged writes"),
-    (Quantity::Lost, "lost"),
-    (Quantity::Stopped, "downtime"),
-    (Quantity::DowntimeAfterHealing, "downtime after healing"),
-    (Quantity::NormalAgain, "recovery time"),
-    (Quantity::BytesPerWrite, "bytes per write"),
-];
-
 /// One part of the outcome of a row. The sign carries the meaning; a colour only repeats it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Finding {
@@ -159,12 +150,6 @@ pub fn confidence(row: &Row) -> Option<String> {
     (row.is_real() && row.status == Status::Held && !row.is_unproven())
         .then(|| format!("0 of {} broken (<\u{a0}{})", plural(held, "run"), most_broken(held)))
         .map(|text| text.replace(" %", "\u{a0}%"))
-}
-
-/// The quantities that a table of these rows shows, with their titles: those that any row has.
-pub fn columns(rows: &[Row]) -> Vec<(Quantity, &'static str)> {
-    let is_measured = |quantity| rows.iter().any(|row| row[quantity].n + row[quantity].beyond > 0);
-    COLUMNS.into_iter().filter(|(quantity, _)| is_measured(*quantity)).collect()
 }
 
 /// The mean of a quantity over the runs that measured it. If the load of any run ended before a time

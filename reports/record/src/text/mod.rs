@@ -6,6 +6,7 @@
 //! | task | module |
 //! |---|---|
 //! | the sentences above a table | [`headline`](mod@headline) |
+//! | the columns of a table | [`columns`] |
 //! | the cells and notes of rows that have a reference run | [`cells`], [`harm`] |
 //! | the cells and notes of rows that are judged by their histories | [`history_summary`] |
 //! | the conditions below a table | [`caveats`] |
@@ -21,6 +22,7 @@
 
 pub mod caveats;
 pub mod cells;
+pub mod columns;
 mod coverage;
 mod excuses;
 pub mod explain;

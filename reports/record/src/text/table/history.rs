@@ -4,6 +4,7 @@ use super::failure::path;
 use super::text::{RED, lines, write};
 use crate::format::record::Status;
 use crate::summary::row::Row;
+use crate::text::columns;
 use crate::text::fields::{self, Field, Role, Table};
 use crate::text::grid::{Cell, DIM};
 use crate::text::history_summary as summary;
@@ -27,7 +28,7 @@ pub(super) fn results(rows: &[Row], folder: &Path, screen: Screen) -> String {
 }
 
 fn table(rows: &[Row]) -> Table {
-    let columns = summary::columns(rows);
+    let columns = columns::of_histories(rows);
     let fields = |row| {
         let name = Field::new("case", Role::Name, vec![summary::name(row, rows).into()]);
         [vec![name, outcome(row)], fields::means_and_ranges(row, &columns)].concat()

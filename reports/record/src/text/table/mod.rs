@@ -19,7 +19,7 @@ use crate::text::grid::{BOLD, Cell, DIM, GREEN, clean, paint};
 use crate::text::headline::sentences;
 use crate::text::screen::Screen;
 use crate::text::systems::{Systems, scenario_title};
-use crate::text::{caveats, cells, history_summary};
+use crate::text::{caveats, cells, columns};
 use crate::words::{distinct, full_run_name, of_outputs, plural, shown_case, title, with_title};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -77,7 +77,7 @@ fn heading(rows: &[Row], colour: bool) -> String {
     let means = match rows[0].history {
         _ if rows.iter().all(|row| row.runs <= 1) => "",
         None => "; numbers are means",
-        Some(_) if history_summary::columns(rows).is_empty() => "",
+        Some(_) if columns::of_histories(rows).is_empty() => "",
         Some(_) => "; numbers are means, with the range of the runs below",
     };
     let name = paint(&clean(&scenario_title(rows)), BOLD, colour);
@@ -174,14 +174,15 @@ fn costs(line: &Line, rows: &[Row]) -> Vec<Field> {
     let first = line.rows[0];
     let cost = cost::of(rows);
     let stopped = line.row_with(Quantity::Stopped).unwrap_or(first);
-    let mut downtime = Field::number("downtime", cells::cell(stopped, Quantity::Stopped));
+    let mut downtime =
+        Field::number(title(Quantity::Stopped), cells::cell(stopped, Quantity::Stopped));
     // A second line keeps the table narrow. It is left out if nearly all outputs were affected.
     let share = stopped[Quantity::Affected].mean().filter(|ppm| *ppm < NEARLY_ALL_PPM);
     let share = share.map(|ppm| of_outputs(ppm).replace(' ', "\u{a0}"));
     downtime.lines.extend(share.map(|text| Cell { text, style: DIM }));
     let mut fields = vec![
         downtime,
-        Field::number("recovery time", cells::cell(stopped, Quantity::NormalAgain)),
+        Field::number(title(Quantity::NormalAgain), cells::cell(stopped, Quantity::NormalAgain)),
         Field::number(cost.title, cells::cell(first, cost.quantity)),
     ];
     if rows.iter().any(Row::commits) {
