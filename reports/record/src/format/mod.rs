@@ -11,6 +11,7 @@
 //! | why a run is not held, as values | [`grounds`], [`evidence`] |
 //! | the conditions and causes of a result | [`conditions`] |
 //! | the findings of a run that is judged by its history | [`history`] |
+//! | the faults that met protocol points | [`coverage`] |
 //! | the system that a run tests | [`system`] |
 //! | the timeline of one run | [`timeline`] |
 //! | the results of `compare` and `sweep` | [`difference`], [`swept`] |
@@ -22,10 +23,10 @@
 
 mod checker;
 pub mod conditions;
-pub(crate) mod covered;
+pub mod coverage;
 pub mod difference;
+mod downtime;
 pub mod evidence;
-mod felt;
 pub mod files;
 pub mod grounds;
 pub mod history;

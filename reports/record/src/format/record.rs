@@ -4,7 +4,7 @@
 
 pub use crate::format::checker::Checker;
 use crate::format::conditions::Conditions;
-use crate::format::covered::RunCoverage;
+use crate::format::coverage::RunCoverage;
 use crate::format::evidence::Unproven;
 use crate::format::grounds::Grounds;
 use crate::format::history::History;

@@ -1,6 +1,6 @@
 //! The coverage of aimed swarms: which kinds of fault began at which protocol points, by strategy.
 
-pub use crate::format::covered::{Covered, RunCoverage};
+pub use crate::format::coverage::{Covered, RunCoverage};
 use crate::format::files::{csv, csv_text};
 use std::collections::BTreeMap;
 

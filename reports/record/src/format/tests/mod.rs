@@ -3,6 +3,7 @@
 use crate::format::conditions::{
     Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts,
 };
+use crate::format::coverage::{Covered, RunCoverage};
 use crate::format::grounds::{Grounds, Property, Violation};
 use crate::format::record::{
     BackPressure, CaseResult, Check, Checker, Claimed, Computer, Demanded, Rate, Record, Rescaling,
@@ -10,7 +11,6 @@ use crate::format::record::{
 };
 use crate::format::system::System;
 use crate::sample;
-use crate::summary::coverage::{Covered, RunCoverage};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
