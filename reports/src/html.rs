@@ -218,16 +218,16 @@ fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>
                 })
             })
             .collect::<Result<_, RenderError>>()?;
-        let felt = line.row_with(Quantity::Stopped);
+        let disrupted = line.row_with(Quantity::Stopped);
         Ok(context! {
             name => line.name.clone(),
             case => line.case,
             about => about.map(|timeline| timeline.strategy.clone()),
             cells,
             unproven => line.rows.iter().any(|row| row.is_unproven()),
-            stopped => felt.map(|row| cells::cell(row, Quantity::Stopped)),
-            affected => felt.and_then(cells::affected),
-            normal => felt.map(|row| cells::cell(row, Quantity::NormalAgain)),
+            stopped => disrupted.map(|row| cells::cell(row, Quantity::Stopped)),
+            affected => disrupted.and_then(cells::affected),
+            normal => disrupted.map(|row| cells::cell(row, Quantity::NormalAgain)),
             stopped_bar => line.mean(Quantity::Stopped).map(|ns| percent(ns, longest)),
             normal_bar => line.mean(Quantity::NormalAgain).map(|ns| percent(ns, longest)),
             cost => cells::cell(line.rows[0], cost.quantity),

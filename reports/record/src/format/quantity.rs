@@ -184,11 +184,11 @@ quantities! {
     /// Downtime: the longest time after any fault for which an instance or key owed outputs
     /// and delivered none; none if no output was lost or late.
     Stopped "output.stopped", Nanoseconds, All("output_stopped"),
-        Both r => r.stopped(), h => h.times().downtime;
+        Both r => r.downtime(), h => h.times().downtime;
     /// Recovery time: the longest time from a fault to its last late output; none if no output was
     /// lost or late.
     NormalAgain "output.normal_again", Nanoseconds, All("normal_again"),
-        Both r => r.normal_again(), h => h.times().recovery;
+        Both r => r.recovery_time(), h => h.times().recovery;
     /// The share of late or missing outputs among those that were due during the recovery; none if
     /// no output was lost or late.
     Affected "output.affected", Millionths, Mean("output_affected_mean_percent"),

@@ -83,13 +83,13 @@ fn longest_downtime(record: &Record) -> Option<u64> {
         // No output ended the last gap.
         return None;
     }
-    let (felt, unnoticed): (Vec<_>, Vec<_>) =
+    let (disruptive, harmless): (Vec<_>, Vec<_>) =
         recoveries().partition(|recovery| has_gaps || record.is_late(recovery));
-    match felt.iter().filter_map(|recovery| recovery.downtime().at_least_ns()).max() {
+    match disruptive.iter().filter_map(|recovery| recovery.downtime().at_least_ns()).max() {
         // Harm without any gap between outputs: the fault came before the first of them.
         Some(0) => None,
         Some(longest) => Some(longest),
-        None => (!unnoticed.is_empty()).then_some(0),
+        None => (!harmless.is_empty()).then_some(0),
     }
 }
 

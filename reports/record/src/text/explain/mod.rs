@@ -114,10 +114,10 @@ pub fn in_full(record: &Record, timeline: &Timeline) -> String {
     line(2, &format!("{outcome}: {}", told.happened));
     if record.felt_recovery().is_some() {
         let stopped = time(record.stopped_ns().unwrap_or_default() as f64);
-        let bound = if record.stopped().ns().is_none() { "> " } else { "" };
+        let bound = if record.downtime().ns().is_none() { "> " } else { "" };
         let share =
             record.affected_ppm().map(|ppm| format!(" ({})", words::of_outputs(ppm as f64)));
-        let recovery = match record.normal_again() {
+        let recovery = match record.recovery_time() {
             _ if timeline.stays_wrong => "never recovered: values stay wrong".to_owned(),
             Time::Ns(ns) => format!("recovery time {}", time(ns as f64)),
             _ => "not recovered by the end of the run".to_owned(),
