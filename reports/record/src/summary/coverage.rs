@@ -13,8 +13,9 @@ pub struct Coverage {
     /// In the order of the records, as are `kinds`.
     pub points: Vec<String>,
     pub kinds: Vec<String>,
-    /// Numbers of runs.
+    /// The number of runs that reached each point.
     reached: BTreeMap<String, u64>,
+    /// The number of runs that covered each pair of point and kind.
     pairs: BTreeMap<Covered, u64>,
 }
 
@@ -29,17 +30,21 @@ pub fn add(all: &mut Vec<Coverage>, scenario: &str, run: &RunCoverage) {
         all.push(Coverage { scenario, strategy, ..Coverage::default() });
         all.len() - 1
     });
-    let own = &mut all[at];
-    own.runs += 1;
-    for (known, names) in [(&mut own.points, &run.points), (&mut own.kinds, &run.kinds)] {
+    let coverage = &mut all[at];
+    coverage.runs += 1;
+    for (known, names) in [(&mut coverage.points, &run.points), (&mut coverage.kinds, &run.kinds)] {
         for name in names {
             if !known.contains(name) {
                 known.push(name.clone());
             }
         }
     }
-    run.reached.iter().for_each(|point| *own.reached.entry(point.clone()).or_default() += 1);
-    run.pairs.iter().for_each(|pair| *own.pairs.entry(pair.clone()).or_default() += 1);
+    for point in &run.reached {
+        *coverage.reached.entry(point.clone()).or_default() += 1;
+    }
+    for pair in &run.pairs {
+        *coverage.pairs.entry(pair.clone()).or_default() += 1;
+    }
 }
 
 impl Coverage {
@@ -63,12 +68,20 @@ impl Coverage {
 /// `coverage.csv`: a line for each pair, covered or not.
 pub fn table(all: &[Coverage]) -> String {
     let mut lines = Vec::new();
-    for own in all {
-        for point in &own.points {
-            lines.extend(own.kinds.iter().map(|kind| {
+    for coverage in all {
+        for point in &coverage.points {
+            lines.extend(coverage.kinds.iter().map(|kind| {
                 let [scenario, strategy, at, fault] =
-                    [&own.scenario, &own.strategy, point, kind].map(|name| csv_text(name));
-                (scenario, strategy, at, fault, own.reaching(point), own.covering(point, kind))
+                    [&coverage.scenario, &coverage.strategy, point, kind]
+                        .map(|name| csv_text(name));
+                (
+                    scenario,
+                    strategy,
+                    at,
+                    fault,
+                    coverage.reaching(point),
+                    coverage.covering(point, kind),
+                )
             }));
         }
     }

@@ -1,6 +1,9 @@
 //! Adds up the runs of a row that are judged by their histories. The memory is bounded.
+//!
+//! The row itself sums their quantities, as it does for any run. This file sums what is no single
+//! number: anomalies by kind, notes, and the runs to show.
 
-use crate::format::history::{History, kind};
+use crate::format::history::{Anomaly, History, kind};
 use crate::format::quantity::Number;
 use crate::format::record::{Record, Status, Time};
 use crate::summary::spread::Spread;
@@ -94,7 +97,7 @@ impl HistoryRuns {
                 seed: record.run.seed,
                 stratum: record.run.stratum,
                 status: record.status,
-                downtime: history.times().downtime,
+                downtime: times.downtime,
                 folder: history.folder.clone(),
             });
         }
@@ -120,23 +123,9 @@ impl HistoryRuns {
 
     fn add_findings(&mut self, record: &Record, history: &History) {
         for anomaly in &history.anomalies {
-            let kind = anomaly.kind.clone();
-            let allowed = anomaly.allowed;
-            let known = self
-                .anomalies
-                .iter()
-                .position(|anomaly| anomaly.kind == kind && anomaly.allowed == allowed);
-            let at = known.unwrap_or_else(|| {
-                self.anomalies.push(AnomalyTotal {
-                    kind,
-                    allowed,
-                    size: Spread::default(),
-                    has_unacknowledged: false,
-                });
-                self.anomalies.len() - 1
-            });
-            self.anomalies[at].has_unacknowledged |= anomaly.has_unacknowledged();
-            self.anomalies[at].size.add(Number::Exactly(history.size_of(anomaly)));
+            let total = self.total_of(anomaly);
+            total.has_unacknowledged |= anomaly.has_unacknowledged();
+            total.size.add(Number::Exactly(history.size_of(anomaly)));
         }
         if let Some(failure) = words::history::failure(record) {
             match self.failures.iter_mut().find(|(known, _)| *known == failure) {
@@ -147,7 +136,8 @@ impl HistoryRuns {
         for note in words::history::notes(history) {
             match self.notes.iter().position(|(known, _)| *known == note) {
                 Some(at) => self.notes[at].1 += 1,
-                None => self.notes.extend((self.notes.len() < NOTES_MAX).then_some((note, 1))),
+                None if self.notes.len() < NOTES_MAX => self.notes.push((note, 1)),
+                None => {}
             }
         }
         let has_lost = history.violations().any(|anomaly| anomaly.kind == kind::LOST);
@@ -156,6 +146,24 @@ impl HistoryRuns {
         self.unmet += u64::from(record.checks.iter().any(|check| !check.held));
         let unchecked = self.unchecked.iter().chain(&history.unchecked);
         self.unchecked = words::distinct(unchecked.cloned());
+    }
+
+    /// The total that an anomaly counts towards. The first anomaly of its kind creates it.
+    fn total_of(&mut self, anomaly: &Anomaly) -> &mut AnomalyTotal {
+        let known = self
+            .anomalies
+            .iter()
+            .position(|total| total.kind == anomaly.kind && total.allowed == anomaly.allowed);
+        let at = known.unwrap_or(self.anomalies.len());
+        if known.is_none() {
+            self.anomalies.push(AnomalyTotal {
+                kind: anomaly.kind.clone(),
+                allowed: anomaly.allowed,
+                size: Spread::default(),
+                has_unacknowledged: false,
+            });
+        }
+        &mut self.anomalies[at]
     }
 
     /// The run to show: the worst broken one; or else one that casts doubt on the others; or else,
@@ -181,12 +189,23 @@ impl HistoryRuns {
     }
 }
 
-fn severity(record: &Record) -> (bool, usize, u64) {
-    let sizes = record
-        .history
-        .iter()
-        .flat_map(|history| history.violations().map(|anomaly| history.size_of(anomaly)));
-    let sizes: Vec<u64> = sizes.collect();
-    let largest = sizes.iter().copied().max().unwrap_or(0);
-    (!words::history::is_as_expected(record), sizes.len(), largest)
+/// How bad a broken run is. Severities compare by these fields in this order, and the greater one
+/// is worse.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Severity {
+    is_unexpected: bool,
+    kinds_of_violation: usize,
+    largest_violation: u64,
+}
+
+fn severity(record: &Record) -> Severity {
+    let mut sizes = Vec::new();
+    if let Some(history) = &record.history {
+        sizes.extend(history.violations().map(|anomaly| history.size_of(anomaly)));
+    }
+    Severity {
+        is_unexpected: !words::history::is_as_expected(record),
+        kinds_of_violation: sizes.len(),
+        largest_violation: sizes.into_iter().max().unwrap_or(0),
+    }
 }

@@ -8,9 +8,9 @@ use crate::words::outcome::{Delivery, Outcome};
 use crate::words::shown_case;
 use std::cmp::Reverse;
 
-/// So many cases stand side by side at most.
+/// The most cases that stand side by side.
 const COLUMNS_MAX: usize = 3;
-/// Cases whose costs differ by more cannot share one cell for them.
+/// Cases whose costs differ by more than this share cannot share one cell for them.
 const ALIKE: f64 = 0.02;
 
 pub struct Overview<'a> {
@@ -32,7 +32,7 @@ pub struct Line<'a> {
 }
 
 impl<'a> Overview<'a> {
-    /// The rows of one scenario in at most so many lines. If there are more, those with the worst
+    /// The rows of one scenario in at most `most` lines. If there are more, those with the worst
     /// outcomes are shown, and of equal outcomes those that recover last.
     pub fn of(rows: &'a [Row], most: usize) -> Overview<'a> {
         let cases: Vec<&[Row]> = rows.chunk_by(|a, b| a.case == b.case).collect();
@@ -107,8 +107,8 @@ impl Line<'_> {
     fn slowness(&self) -> [(bool, u64); 2] {
         [Quantity::NormalAgain, Quantity::Stopped].map(|time| {
             let spreads = self.rows.iter().map(|row| &row[time]);
-            let each =
-                spreads.map(|of| (of.is_incomplete(), of.least_mean().unwrap_or(0.0) as u64));
+            let each = spreads
+                .map(|spread| (spread.is_incomplete(), spread.least_mean().unwrap_or(0.0) as u64));
             each.max().unwrap_or_default()
         })
     }

@@ -24,11 +24,14 @@ pub const LINES_MAX: usize = 12;
 #[derive(Default)]
 pub struct Summary {
     rows: Vec<Row>,
-    index: BTreeMap<Key, usize>,
+    /// The index in `rows` of each row.
+    index: BTreeMap<RowKey, usize>,
+    /// The number of each scenario, in the order in which runs first name them.
     scenarios: BTreeMap<String, usize>,
+    /// The same for each pair of scenario and case.
     cases: BTreeMap<(String, String), usize>,
-    /// The places of scenario, case and row.
-    order: Vec<(usize, usize, usize)>,
+    /// The position of each row in the report.
+    order: Vec<Position>,
     runs: u64,
     broken: Option<Failures>,
     broken_of: BTreeMap<String, Failures>,
@@ -36,8 +39,23 @@ pub struct Summary {
     coverage: Vec<Coverage>,
 }
 
-/// The common fields of the runs of a row.
-type Key = (String, String, String, BTreeMap<String, String>, Option<String>);
+/// The fields that the runs of a row have in common.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct RowKey {
+    scenario: String,
+    case: String,
+    strategy: String,
+    options: BTreeMap<String, String>,
+    planted: Option<String>,
+}
+
+/// Where a row stands in the report. Rows are sorted by these fields, in this order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Position {
+    scenario: usize,
+    case: usize,
+    row: usize,
+}
 
 /// Everything that tables, figures and pages show.
 #[derive(Clone, PartialEq, Debug)]
@@ -111,25 +129,27 @@ impl Summary {
         }
         if record.status == Status::Broken {
             self.broken.get_or_insert_with(|| Failures::new(BROKEN_MAX)).add(record, at);
-            let own = self.broken_of.entry(record.run.scenario.clone());
-            own.or_insert_with(|| Failures::new(BROKEN_OF_SCENARIO_MAX)).add(record, at);
+            let of_scenario = self.broken_of.entry(record.run.scenario.clone());
+            of_scenario.or_insert_with(|| Failures::new(BROKEN_OF_SCENARIO_MAX)).add(record, at);
         }
     }
 
-    fn row_of(&mut self, r: &Record) -> usize {
-        let name = || (r.run.scenario.clone(), r.run.case.clone());
-        let (scenario, case) = name();
-        let key =
-            (scenario, case, r.run.strategy.clone(), r.run.options.clone(), r.run.planted.clone());
-        *self.index.entry(key).or_insert_with(|| {
-            let next = self.scenarios.len();
-            let scenario = *self.scenarios.entry(r.run.scenario.clone()).or_insert(next);
-            let next = self.cases.len();
-            let case = *self.cases.entry(name()).or_insert(next);
-            self.order.push((scenario, case, self.rows.len()));
-            self.rows.push(Row::new(r));
-            self.rows.len() - 1
-        })
+    /// The index of the row that a record belongs to. The first record of a row creates it.
+    fn row_of(&mut self, record: &Record) -> usize {
+        let RunIdentity { scenario, case, strategy, options, planted, .. } = record.run.clone();
+        let key = RowKey { scenario, case, strategy, options, planted };
+        if let Some(row) = self.index.get(&key) {
+            return *row;
+        }
+        let next_scenario = self.scenarios.len();
+        let scenario = *self.scenarios.entry(key.scenario.clone()).or_insert(next_scenario);
+        let next_case = self.cases.len();
+        let case = *self.cases.entry((key.scenario.clone(), key.case.clone())).or_insert(next_case);
+        let row = self.rows.len();
+        self.order.push(Position { scenario, case, row });
+        self.rows.push(Row::new(record));
+        self.index.insert(key, row);
+        row
     }
 
     /// The report of all that was taken in, with these judgements of cases.
@@ -145,13 +165,15 @@ impl Summary {
                 row.checks_broken = unmet.count() as u64;
             }
             row.case_verdict = verdict;
-            row.history.iter_mut().for_each(|runs| runs.verdict = verdict);
+            if let Some(runs) = &mut row.history {
+                runs.verdict = verdict;
+            }
         }
         Row::share_options(&mut self.rows);
         self.order.sort_unstable();
         let mut rows: Vec<Option<Row>> = self.rows.into_iter().map(Some).collect();
         Report {
-            rows: self.order.iter().filter_map(|(_, _, at)| rows[*at].take()).collect(),
+            rows: self.order.iter().filter_map(|position| rows[position.row].take()).collect(),
             cases,
             runs: self.runs,
             planned,
@@ -182,7 +204,7 @@ impl Report {
             // The record of a history has all that its pictures show.
             let shown = lines.iter().flat_map(|line| &line.rows);
             wanted.extend(shown.filter(|row| row.history.is_none()).map(|row| typical(row)));
-            wanted.extend(self.told_broken(rows));
+            wanted.extend(self.pictured_broken(rows));
         }
         wanted.into_iter().collect()
     }
@@ -192,14 +214,14 @@ impl Report {
     pub fn shown_runs(&self) -> Vec<RunIdentity> {
         let mut shown = Vec::new();
         for rows in by_scenario(&self.rows) {
-            shown.extend(self.example(rows).map(|told| told.run.clone()));
-            shown.extend(self.told_broken(rows));
+            shown.extend(self.example(rows).map(|traced| traced.run.clone()));
+            shown.extend(self.pictured_broken(rows));
         }
         shown
     }
 
     /// The broken runs of a scenario that pictures show.
-    fn told_broken(&self, rows: &[Row]) -> impl Iterator<Item = RunIdentity> {
+    fn pictured_broken(&self, rows: &[Row]) -> impl Iterator<Item = RunIdentity> {
         let broken = self.broken_runs(&rows[0].scenario).filter(|record| record.history.is_none());
         broken.take(TOLD_MAX).map(|record| record.run.clone())
     }
@@ -210,41 +232,33 @@ impl Report {
         let lines = Overview::of(rows, LINES_MAX).lines;
         let rows = lines.iter().flat_map(|line| &line.rows);
         let rows = rows.filter(|row| row.status != Status::Broken && !row.is_unproven());
-        let told = rows.filter_map(|row| Some((*row, self.typical(row)?)));
-        let told = told.filter(|(_, told)| !told.timeline.lanes.is_empty());
-        let rank = |(row, _): &(&Row, &TracedRun)| {
-            let outcome = row.outcome();
-            let rank = match outcome.delivery {
-                Delivery::AtLeastOnce if !outcome.wrong => 0,
-                Delivery::NoEffect => 3,
-                Delivery::ExactlyOnce if !outcome.wrong => 2,
-                _ => 1,
-            };
-            (rank, row[Quantity::Duplicates].total)
-        };
-        told.min_by_key(rank).map(|(_, told)| told)
+        let traced = rows.filter_map(|row| Some((*row, self.typical(row)?)));
+        let traced = traced.filter(|(_, traced)| !traced.timeline.lanes.is_empty());
+        traced.min_by_key(|(row, _)| rank_as_example(row)).map(|(_, traced)| traced)
     }
 
     /// The most typical run of a row among those that have a timeline.
     pub fn typical(&self, row: &Row) -> Option<&TracedRun> {
-        // A run that failed has an empty story.
-        let drawn = self.timelines.iter().filter(|told| told.timeline != Timeline::default());
-        let own: Vec<&TracedRun> = drawn.filter(|told| row.has(&told.run)).collect();
-        let is_told = |seed, stratum| {
-            own.iter().any(|told| (told.run.seed, told.run.stratum) == (seed, stratum))
+        // A run that failed has an empty timeline.
+        let drawn = self.timelines.iter().filter(|traced| traced.timeline != Timeline::default());
+        let of_row: Vec<&TracedRun> = drawn.filter(|traced| row.has(&traced.run)).collect();
+        let has_timeline = |seed, stratum| {
+            of_row.iter().any(|traced| (traced.run.seed, traced.run.stratum) == (seed, stratum))
         };
-        let nearest = row.nearest(is_told)?;
-        own.into_iter().find(|told| (told.run.seed, told.run.stratum) == nearest)
+        let nearest = row.nearest(has_timeline)?;
+        of_row.into_iter().find(|traced| (traced.run.seed, traced.run.stratum) == nearest)
     }
 
     pub fn timeline(&self, run: &RunIdentity) -> Option<&Timeline> {
-        self.timelines.iter().find(|told| told.run == *run).map(|told| &told.timeline)
+        self.timelines.iter().find(|traced| traced.run == *run).map(|traced| &traced.timeline)
     }
 
     /// The report of these records.
     pub fn of(records: &[Record], cases: &[CaseResult]) -> Report {
         let mut summary = Summary::default();
-        records.iter().for_each(|record| summary.add(record));
+        for record in records {
+            summary.add(record);
+        }
         summary.finish(cases.to_vec(), None)
     }
 
@@ -280,6 +294,19 @@ impl Report {
     }
 }
 
+/// How well a row shows a recovery; less is better. Duplicates show the replay, and few of them
+/// keep the diagram readable.
+fn rank_as_example(row: &Row) -> (u8, u128) {
+    let outcome = row.outcome();
+    let rank = match outcome.delivery {
+        Delivery::AtLeastOnce if !outcome.wrong => 0,
+        Delivery::ExactlyOnce if !outcome.wrong => 2,
+        Delivery::NoEffect => 3,
+        _ => 1,
+    };
+    (rank, row[Quantity::Duplicates].total)
+}
+
 /// The judgement of a row's case. Merged records may have several, of different seeds; a broken
 /// one then counts.
 fn judgement<'a>(cases: &'a [CaseResult], row: &Row) -> Option<&'a CaseResult> {
@@ -290,8 +317,10 @@ fn judgement<'a>(cases: &'a [CaseResult], row: &Row) -> Option<&'a CaseResult> {
 #[derive(Clone, PartialEq, Debug)]
 pub struct Failures {
     limit: usize,
-    /// By (how many of its row came before it, how many at all).
+    /// The kept runs, by the number of earlier broken runs in their row, and then in all rows. The
+    /// last entry gives way first.
     kept: BTreeMap<(u64, u64), Record>,
+    /// The number of broken runs so far, by the index of their row.
     of_row: BTreeMap<usize, u64>,
     count: u64,
 }
@@ -340,8 +369,9 @@ pub fn by_scenario(rows: &[Row]) -> Vec<&[Row]> {
 
 /// The causes of overhead that occur, without the dataflow itself.
 pub fn causes(rows: &[Row]) -> Vec<&str> {
-    let all: BTreeSet<&str> = rows.iter().flat_map(|r| r.traffic.keys()).map(|c| &**c).collect();
-    all.into_iter().filter(|c| *c != TUPLE).collect()
+    let all: BTreeSet<&str> =
+        rows.iter().flat_map(|row| row.traffic.keys()).map(String::as_str).collect();
+    all.into_iter().filter(|cause| *cause != TUPLE).collect()
 }
 
 #[cfg(test)]

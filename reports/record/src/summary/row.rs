@@ -117,7 +117,7 @@ const TYPICAL: [Quantity; 5] = [
     Quantity::Stopped,
     Quantity::NormalAgain,
 ];
-/// It is one of so many first runs.
+/// The most typical run is chosen among this many first runs, so that memory is bounded.
 const CANDIDATES_MAX: usize = 200;
 
 /// The cause that is not overhead: the dataflow itself.
@@ -151,9 +151,9 @@ impl Row {
         let name = |row: &Row| (row.scenario.clone(), row.strategy.clone());
         let mut common = BTreeMap::new();
         for row in rows.iter() {
-            let own = &row.first.options;
-            let shared = common.entry(name(row)).or_insert_with(|| own.clone());
-            shared.retain(|key, value| own.get(key) == Some(value));
+            let options = &row.first.options;
+            let shared = common.entry(name(row)).or_insert_with(|| options.clone());
+            shared.retain(|key, value| options.get(key) == Some(value));
         }
         // The tables of services have no note for them.
         for row in rows.iter_mut().filter(|row| !row.is_of_service() && row.history.is_none()) {
@@ -263,7 +263,7 @@ impl Row {
     /// The most typical of the `first` runs.
     pub fn typical_among(&self, first: usize) -> RunIdentity {
         let runs: Vec<_> =
-            self.candidates.iter().take(first).map(|c| (c.seed, c.stratum)).collect();
+            self.candidates.iter().take(first).map(|run| (run.seed, run.stratum)).collect();
         let nearest = self.nearest(|seed, stratum| runs.contains(&(seed, stratum)));
         let (seed, stratum) = nearest.unwrap_or_default();
         RunIdentity { seed, stratum, ..self.first.clone() }
@@ -271,19 +271,23 @@ impl Row {
 
     /// Of the runs that `may` be chosen, the one whose numbers are closest to the means.
     pub fn nearest(&self, may: impl Fn(u64, Option<u32>) -> bool) -> Option<(u64, Option<u32>)> {
-        let distance = |candidate: &&Candidate| -> f64 {
-            let each = TYPICAL.iter().zip(&candidate.numbers).map(|(quantity, number)| {
-                match (number, self[*quantity].mean()) {
-                    (Some(number), Some(mean)) if mean > 0.0 => ((number - mean) / mean).powi(2),
-                    (None, Some(_)) => 1.0,
-                    _ => 0.0,
-                }
-            });
-            each.sum()
-        };
         let candidates = self.candidates.iter().filter(|run| may(run.seed, run.stratum));
-        let nearest = candidates.min_by(|a, b| distance(a).total_cmp(&distance(b)));
+        let nearest = candidates.min_by(|a, b| self.distance(a).total_cmp(&self.distance(b)));
         nearest.map(|run| (run.seed, run.stratum))
+    }
+
+    /// How far a run is from the means: the sum of the squares of its relative deviations. A number
+    /// that the run lacks counts as a deviation of 100 %.
+    fn distance(&self, candidate: &Candidate) -> f64 {
+        let mut sum = 0.0;
+        for (quantity, number) in TYPICAL.iter().zip(candidate.numbers) {
+            sum += match (number, self[*quantity].mean()) {
+                (Some(number), Some(mean)) if mean > 0.0 => ((number - mean) / mean).powi(2),
+                (None, Some(_)) => 1.0,
+                _ => 0.0,
+            };
+        }
+        sum
     }
 
     /// The replay command of the run with the worst value of a quantity. A value that is unknown or
@@ -295,7 +299,7 @@ impl Row {
     /// Bytes of one cause per tuple bytes, ppm; `None` when the cause does not occur or there are
     /// no tuples.
     pub fn cause_ppm(&self, cause: &str) -> Option<f64> {
-        let tuples = self.traffic.get(TUPLE).map_or(0, |t| t.bytes);
+        let tuples = self.traffic.get(TUPLE).map_or(0, |traffic| traffic.bytes);
         let bytes = self.traffic.get(cause)?.bytes;
         (tuples > 0).then(|| bytes as f64 * 1e6 / tuples as f64)
     }
@@ -346,84 +350,117 @@ impl Row {
         }
     }
 
-    pub(crate) fn add(&mut self, r: &Record) {
+    /// Adds a run of this row.
+    pub(crate) fn add(&mut self, record: &Record) {
         self.runs += 1;
-        // A schedule may also hold nothing but drawn settings.
-        self.has_drawn_faults |= r.schedule.as_ref().is_some_and(|it| it.contains("[[fault]]"));
-        *self.by_status.entry(r.status).or_default() += 1;
-        if let Some(history) = &r.history {
-            self.history.get_or_insert_default().add(r, history);
+        self.add_status(record);
+        self.add_guarantees(record);
+        self.add_circumstances(record);
+        self.add_faults(record);
+        self.add_numbers(record);
+        if let Some(history) = &record.history {
+            self.history.get_or_insert_default().add(record, history);
         }
-        if let Some(system) = &r.system {
-            self.system.get_or_insert_default().add(r, system);
+        if let Some(system) = &record.system {
+            self.system.get_or_insert_default().add(record, system);
         }
-        self.setting.take_if(|setting| *setting != r.setting);
-        self.observed = worse(self.observed, r.observed);
-        for excuse in &r.excuses {
-            *self.excuses.entry(excuse.clone()).or_default() += 1;
+    }
+
+    /// Adds the status of a run and its evidence, and updates the status of the row.
+    fn add_status(&mut self, record: &Record) {
+        *self.by_status.entry(record.status).or_default() += 1;
+        if self.differ.is_none() && record.grounds().worlds_differ {
+            self.differ = Some(record.replay.clone());
         }
-        self.conditions.merge(&r.conditions);
-        // Records of earlier releases have no conditions.
-        self.conditions.unbounded_memory |= r.observed.memory_bounded == Some(false);
-        if let Some(demanded) = r.missed_demand() {
-            self.missed_demand.get_or_insert((demanded, 0)).1 += 1;
+        let is_first_doubt = record.casts_doubt() && !self.in_doubt;
+        if record.status == Status::Inconclusive && (self.inconclusive.is_none() || is_first_doubt)
+        {
+            self.inconclusive = record.reasons.first().cloned();
         }
-        match &r.claimed {
-            Claimed::Guarantee(g) => {
-                self.claimed = Some(self.claimed.map_or(*g, |old| worse(old, *g)));
-            }
-            Claimed::NotCovered(reason) => {
-                self.not_covered.insert(reason.clone());
-            }
-        }
-        if self.differ.is_none() && r.grounds().worlds_differ {
-            self.differ = Some(r.replay.clone());
-        }
-        let is_first = self.inconclusive.is_none() || (r.casts_doubt() && !self.in_doubt);
-        if r.status == Status::Inconclusive && is_first {
-            self.inconclusive = r.reasons.first().cloned();
-        }
-        let unmet = r.checks.iter().filter(|check| !check.held).count();
-        self.only_unmet += u64::from(unmet > 0 && unmet == r.reasons.len());
-        self.in_doubt |= r.casts_doubt();
-        self.has_unproven |= r.is_unproven();
-        self.has_proven |= !r.is_unproven() && r.status != Status::Inconclusive;
-        self.inputs = self.inputs.zip(r.inputs).map(|(sum, inputs)| sum.saturating_add(inputs));
-        self.unreached += u64::from(!r.unreached.is_empty());
-        let mut starts =
-            r.faults.iter().filter(|fault| fault.recovery.is_some()).map(|fault| fault.at_ns);
-        let differ = starts.next().is_some_and(|first| starts.any(|at| at != first));
-        self.recovered_again += u64::from(differ && r.history.is_none());
-        self.has_merged_times |= r.has_merged_times();
-        self.untimed += u64::from(r.computer.as_ref().is_some_and(Computer::is_busy));
-        self.cross_checked += u64::from(r.run.world == BOTH);
-        let replay = Arc::from(r.replay.as_str());
-        for quantity in Quantity::ALL {
-            let reading = Reading::of(*quantity, r);
-            self.numbers[*quantity as usize].add_reading(reading);
-            self.worst_runs.add(*quantity, reading, r, &replay);
-        }
-        for fault in &r.faults {
-            if !self.faults.contains(&fault.noun) {
-                self.faults.push(fault.noun.clone());
-            }
-        }
-        if self.candidates.len() < CANDIDATES_MAX {
-            let read = |quantity: Quantity| Some(quantity.read(r)?.exact()? as f64);
-            let seed = r.run.seed;
-            let stratum = r.run.stratum;
-            self.candidates.push(Candidate { seed, stratum, numbers: TYPICAL.map(read) });
-        }
-        for (cause, traffic) in &r.overhead.traffic {
-            let sum = self.traffic.entry(cause.clone()).or_default();
-            sum.messages += traffic.messages;
-            sum.bytes += traffic.bytes;
-        }
+        let unmet = record.checks.iter().filter(|check| !check.held).count();
+        self.only_unmet += u64::from(unmet > 0 && unmet == record.reasons.len());
+        self.in_doubt |= record.casts_doubt();
+        self.has_unproven |= record.is_unproven();
+        self.has_proven |= !record.is_unproven() && record.status != Status::Inconclusive;
         self.status = common(&self.by_status);
         if self.in_doubt {
             self.status = self.status.max(Status::Inconclusive);
         }
     }
+
+    /// Adds what was claimed for a run, demanded of it and observed in it.
+    fn add_guarantees(&mut self, record: &Record) {
+        self.observed = worse(self.observed, record.observed);
+        for excuse in &record.excuses {
+            *self.excuses.entry(excuse.clone()).or_default() += 1;
+        }
+        if let Some(demanded) = record.missed_demand() {
+            let (_, weaker_runs) = self.missed_demand.get_or_insert((demanded, 0));
+            *weaker_runs += 1;
+        }
+        match &record.claimed {
+            Claimed::Guarantee(claim) => {
+                self.claimed = Some(self.claimed.map_or(*claim, |earlier| worse(earlier, *claim)));
+            }
+            Claimed::NotCovered(reason) => {
+                self.not_covered.insert(reason.clone());
+            }
+        }
+    }
+
+    /// Adds the settings and conditions of a run, and how it was made.
+    fn add_circumstances(&mut self, record: &Record) {
+        self.setting.take_if(|setting| *setting != record.setting);
+        self.conditions.merge(&record.conditions);
+        // Records of earlier releases have no conditions.
+        self.conditions.unbounded_memory |= record.observed.memory_bounded == Some(false);
+        self.has_merged_times |= record.has_merged_times();
+        self.untimed += u64::from(record.computer.as_ref().is_some_and(Computer::is_busy));
+        self.cross_checked += u64::from(record.run.world == BOTH);
+    }
+
+    fn add_faults(&mut self, record: &Record) {
+        // A schedule may also hold nothing but drawn settings.
+        self.has_drawn_faults |=
+            record.schedule.as_ref().is_some_and(|schedule| schedule.contains("[[fault]]"));
+        self.unreached += u64::from(!record.unreached.is_empty());
+        self.recovered_again += u64::from(record.history.is_none() && recovers_again(record));
+        for fault in &record.faults {
+            if !self.faults.contains(&fault.noun) {
+                self.faults.push(fault.noun.clone());
+            }
+        }
+    }
+
+    /// Adds every [`Quantity`] of a run, its inputs and its traffic.
+    fn add_numbers(&mut self, record: &Record) {
+        let replay = Arc::from(record.replay.as_str());
+        for quantity in Quantity::ALL {
+            let reading = Reading::of(*quantity, record);
+            self.numbers[*quantity as usize].add_reading(reading);
+            self.worst_runs.add(*quantity, reading, record, &replay);
+        }
+        if self.candidates.len() < CANDIDATES_MAX {
+            self.candidates.push(Candidate {
+                seed: record.run.seed,
+                stratum: record.run.stratum,
+                numbers: TYPICAL.map(|quantity| Some(quantity.read(record)?.exact()? as f64)),
+            });
+        }
+        self.inputs =
+            self.inputs.zip(record.inputs).map(|(sum, inputs)| sum.saturating_add(inputs));
+        for (cause, traffic) in &record.overhead.traffic {
+            let sum = self.traffic.entry(cause.clone()).or_default();
+            sum.messages += traffic.messages;
+            sum.bytes += traffic.bytes;
+        }
+    }
+}
+
+/// Whether a run recovered from faults that started at different times.
+fn recovers_again(record: &Record) -> bool {
+    let mut recovered = record.faults.iter().filter(|fault| fault.recovery.is_some());
+    recovered.next().is_some_and(|first| recovered.any(|fault| fault.at_ns != first.at_ns))
 }
 
 impl Index<Quantity> for Row {

@@ -1,4 +1,7 @@
 //! Number, sum, smallest and largest of a quantity over runs.
+//!
+//! A run can end before a time is known. Its lower bound would make the mean look better than it
+//! is, so bounds are counted apart: of 10, 20 and "more than 90", the mean is 15 and `beyond` is 1.
 
 use crate::format::quantity::Number;
 use crate::format::reading::Reading;

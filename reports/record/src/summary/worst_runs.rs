@@ -6,11 +6,20 @@ use crate::format::record::Record;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-/// Greater is worse: whether the value is in doubt, its cost, and then the earlier run, so that the
-/// order of the records does not matter.
-type Rank = (bool, i128, Reverse<(u64, Option<u32>)>);
+/// How bad a run is for one quantity. Ranks compare by these fields in this order, and the greater
+/// one is worse.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+struct Rank {
+    /// Whether the value is unknown or only a lower bound.
+    in_doubt: bool,
+    /// The value, negated if more is better.
+    cost: i128,
+    /// The lowest seed and stratum win a tie, so that the order of the records does not matter.
+    run: Reverse<(u64, Option<u32>)>,
+}
 
-/// By [`Quantity`]; `None` if no run has it.
+/// The rank and the replay command of the worst run, by [`Quantity`]; `None` if no run has the
+/// quantity.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) struct WorstRuns(Vec<Option<(Rank, Arc<str>)>>);
 
@@ -20,7 +29,13 @@ impl WorstRuns {
     }
 
     /// `replay` is the command of the record, which its quantities share.
-    pub fn add(&mut self, quantity: Quantity, reading: Reading, run: &Record, replay: &Arc<str>) {
+    pub fn add(
+        &mut self,
+        quantity: Quantity,
+        reading: Reading,
+        record: &Record,
+        replay: &Arc<str>,
+    ) {
         let (in_doubt, value) = match reading {
             Reading::Measured(Number::Exactly(value)) => (false, i128::from(value)),
             Reading::Measured(Number::MoreThan(bound)) => (true, i128::from(bound)),
@@ -29,7 +44,7 @@ impl WorstRuns {
             Reading::Absent => return,
         };
         let cost = if quantity.is_benefit() { -value } else { value };
-        let rank = (in_doubt, cost, Reverse((run.run.seed, run.run.stratum)));
+        let rank = Rank { in_doubt, cost, run: Reverse((record.run.seed, record.run.stratum)) };
         let worst = &mut self.0[quantity as usize];
         if worst.as_ref().is_none_or(|(earlier, _)| rank > *earlier) {
             *worst = Some((rank, Arc::clone(replay)));
