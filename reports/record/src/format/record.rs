@@ -592,7 +592,9 @@ impl Record {
 
     /// The demanded guarantee, if the run was weaker.
     pub fn missed_demand(&self) -> Option<Guarantee> {
-        self.demanded.filter(|demanded| demanded.met == Some(false)).map(|it| it.guarantee)
+        self.demanded
+            .filter(|demanded| demanded.met == Some(false))
+            .map(|demanded| demanded.guarantee)
     }
 
     /// Whether this run keeps its case from showing a guarantee, whatever the other runs show.

@@ -26,7 +26,11 @@ pub fn outcome(row: &Row) -> String {
 
 /// The statuses of a row's runs, worst first: "broken 3, held 17". No line breaks before numbers.
 pub fn statuses(row: &Row) -> String {
-    let runs = row.by_status.iter().rev().map(|(s, n)| format!("{}\u{a0}{n}", status(*s)));
+    let runs = row
+        .by_status
+        .iter()
+        .rev()
+        .map(|(verdict, count)| format!("{}\u{a0}{count}", status(*verdict)));
     let checks = match row.checks_broken {
         0 => None,
         1 => Some("1 check broken".to_owned()),
@@ -65,6 +69,8 @@ pub const NEVER: &str = "never";
 
 /// A number of a row as a cell of a table: the mean over its runs, or over those with any harm. A
 /// star says that some runs ended before the time was known; they are left out.
+///
+/// A row with histories has other rules: see [`history_summary::cell`].
 pub fn cell(row: &Row, quantity: Quantity) -> String {
     if row.history.is_some() {
         return history_summary::cell(row, quantity);

@@ -23,21 +23,30 @@ impl Coverage {
     /// run reached.
     pub fn gaps(&self) -> Vec<String> {
         let points = self.points.iter().map(String::as_str);
-        let (unreached, reached): (Vec<_>, Vec<_>) = points.partition(|it| self.reaching(it) == 0);
-        let gap = |point: &str| {
-            let unseen = self.unseen(point);
-            let seen = self.kinds.iter().map(String::as_str);
-            let count = unseen.len();
-            let seen = Vec::from_iter(seen.filter(|kind| !unseen.contains(kind)));
-            match seen.len() {
-                _ if count == 0 => None,
-                0 => Some(format!("{point}: reached, no fault covered")),
-                few if few < count => Some(format!("{point}: only {}", seen.join(", "))),
-                _ => Some(format!("{point}: all except {}", unseen.join(", "))),
-            }
-        };
-        let never =
-            (!unreached.is_empty()).then(|| format!("never reached: {}", unreached.join(", ")));
-        reached.into_iter().filter_map(gap).chain(never).collect()
+        let (unreached, reached): (Vec<_>, Vec<_>) =
+            points.partition(|point| self.reaching(point) == 0);
+        let mut gaps: Vec<String> =
+            reached.into_iter().filter_map(|point| self.gap_at(point)).collect();
+        if !unreached.is_empty() {
+            gaps.push(format!("never reached: {}", unreached.join(", ")));
+        }
+        gaps
+    }
+
+    /// Names the covered or the missing kinds of fault at a point, whichever are fewer. `None` if
+    /// no kind is missing.
+    fn gap_at(&self, point: &str) -> Option<String> {
+        let missing = self.unseen(point);
+        let kinds = self.kinds.iter().map(String::as_str);
+        let covered: Vec<&str> = kinds.filter(|kind| !missing.contains(kind)).collect();
+        if missing.is_empty() {
+            None
+        } else if covered.is_empty() {
+            Some(format!("{point}: reached, no fault covered"))
+        } else if covered.len() < missing.len() {
+            Some(format!("{point}: only {}", covered.join(", ")))
+        } else {
+            Some(format!("{point}: all except {}", missing.join(", ")))
+        }
     }
 }

@@ -99,7 +99,8 @@ pub fn layout(
     let kinds: Vec<Column> = columns.iter().map(|(_, kind)| *kind).collect();
     let names = kinds.iter().position(|kind| *kind == Column::Text).map_or(1, |at| at + 1);
     let mut grid = Grid { kinds, rows, names, indent, screen };
-    let words = grid.kinds[names.min(columns.len())..].iter().take_while(|it| **it == Column::Text);
+    let words =
+        grid.kinds[names.min(columns.len())..].iter().take_while(|kind| **kind == Column::Text);
     let most = (names + words.count()).min(columns.len().saturating_sub(1));
     let names = (names..=most).find(|count| grid.tells_rows_apart(*count)).unwrap_or(names);
     grid.names = names;
@@ -253,7 +254,7 @@ impl Grid {
     fn name_line(&self, row: &[Stack]) -> String {
         let mut name = String::new();
         for (at, stack) in row[..self.names].iter().enumerate() {
-            let text = Vec::from_iter(stack.iter().map(|cell| cell.text.as_str())).join(" ");
+            let text = texts(std::slice::from_ref(stack)).join(" ");
             if !name.is_empty() && !text.is_empty() {
                 name += if self.kinds[at - 1] == Column::Text { " / " } else { " " };
             }

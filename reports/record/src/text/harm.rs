@@ -70,7 +70,7 @@ fn share(spread: &Spread, runs: u64) -> String {
     }
 }
 
-/// The share of runs that may break a promise although none of so many has: if it were larger, one
+/// The share of runs that may break a promise although none of `runs` has: if it were larger, one
 /// of them would have broken it with a probability of 95 %. It is rounded up.
 pub(crate) fn most_broken(runs: u64) -> String {
     let percent = 100.0 * (1.0 - 0.05_f64.powf(1.0 / runs as f64));

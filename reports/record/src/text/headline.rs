@@ -9,8 +9,14 @@ use crate::words::outcome::{Delivery, Outcome};
 use crate::words::{self, distinct, list, plural};
 use std::cmp::Reverse;
 
-/// If all lines ended differently, a headline names so many.
-const TOLD_MAX: usize = 3;
+/// The most lines that a headline names, if each has an outcome of its own.
+const NAMED_MAX: usize = 3;
+
+/// The lines of an overview that have the same outcome in each column.
+struct Group<'a> {
+    outcomes: Vec<Outcome>,
+    lines: Vec<&'a Line<'a>>,
+}
 
 /// One sentence about all runs of a scenario, and more about the worst line and rejected inputs.
 pub fn headline(rows: &[Row]) -> (String, Option<String>) {
@@ -53,62 +59,83 @@ pub fn drawn_verdicts(rows: &[Row]) -> Option<String> {
     Some(text)
 }
 
+/// A sentence about the most common outcome, and one about the line with the most harm.
 fn outcome_sentences(rows: &[Row]) -> (String, Option<String>) {
     let overview = &Overview::of(rows, usize::MAX);
-    let mut groups: Vec<(Vec<Outcome>, Vec<&Line>)> = Vec::new();
-    for line in &overview.lines {
-        let outcomes = line.outcomes();
-        match groups.iter_mut().find(|(known, _)| *known == outcomes) {
-            Some((_, lines)) => lines.push(line),
-            None => groups.push((outcomes, vec![line])),
-        }
-    }
-    // The largest group, and of equal ones that with the least harm.
-    let harm = |outcomes: &[Outcome]| outcomes.iter().map(|outcome| outcome.harm()).max();
-    groups.sort_by_key(|(outcomes, lines)| (Reverse(lines.len()), harm(outcomes)));
-    let Some((outcomes, lines)) = groups.first() else {
+    let groups = groups(overview);
+    let Some(largest) = groups.first() else {
         return ("Nothing ran.".to_owned(), None);
     };
-    let all = overview.lines.len();
-    // "Lost outputs" is also true of the lines that did further harm.
-    let only_lose =
-        outcomes.iter().all(|outcome| outcome.delivery == Delivery::AtMostOnce && !outcome.wrong);
-    let loses =
-        |row: &&Row| matches!(row.outcome().delivery, Delivery::AtMostOnce | Delivery::Neither);
-    let losing = overview.lines.iter().filter(|line| line.rows.iter().all(loses)).count();
-    let count = if only_lose && lines.len() > 1 { losing } else { lines.len() };
-    let subject = match (count, all) {
-        (1, 1) => lines[0].full_name(),
-        // Each ended in another way.
-        (1, _) => {
-            let each = groups.iter().rev().take(TOLD_MAX);
-            let each = each.map(|(outcomes, lines)| (lines[0].full_name(), in_short(outcomes)));
-            let each: Vec<(String, String)> = each.collect();
-            let said = if each.iter().all(|(_, said)| *said == each[0].1) {
-                let names = each.iter().map(|(name, _)| name.clone()).collect();
-                format!("{} {}", list(names), each[0].1)
-            } else {
-                let each = each.iter().map(|(name, said)| format!("{name} {said}"));
-                each.collect::<Vec<_>>().join("; ")
-            };
-            return (words::capital(&format!("{}{said}.", with(overview))), None);
-        }
-        (2, 2) => format!("both {}", noun(overview)),
-        (some, all) if some == all => format!("all {} {}", number(all), noun(overview)),
-        (some, all) => format!("{} of {} {}", number(some), number(all), noun(overview)),
+    let opening = with_faults(overview);
+    let noun = noun(overview);
+    let subject = match (count_lines_like(largest, overview), overview.lines.len()) {
+        (1, 1) => largest.lines[0].full_name(),
+        (1, _) => return (words::capital(&format!("{opening}{}.", one_by_one(&groups))), None),
+        (2, 2) => format!("both {noun}"),
+        (some, all) if some == all => format!("all {} {noun}", number(all)),
+        (some, all) => format!("{} of {} {noun}", number(some), number(all)),
     };
-    let said = format!("{}{subject} {}.", with(overview), said(&overview.columns, outcomes));
-    let rows = overview.lines.iter().flat_map(|line| line.rows.iter().map(move |row| (line, row)));
-    // Lost outputs first: nothing brings them back.
-    let harmed = [
+    let predicate = predicate(&overview.columns, &largest.outcomes);
+    (words::capital(&format!("{opening}{subject} {predicate}.")), worst_harm(overview))
+}
+
+/// The lines by their outcomes. The largest group comes first, and of equally large groups the one
+/// with the least harm.
+fn groups<'a>(overview: &'a Overview<'a>) -> Vec<Group<'a>> {
+    let mut groups: Vec<Group> = Vec::new();
+    for line in &overview.lines {
+        let outcomes = line.outcomes();
+        match groups.iter_mut().find(|group| group.outcomes == outcomes) {
+            Some(group) => group.lines.push(line),
+            None => groups.push(Group { outcomes, lines: vec![line] }),
+        }
+    }
+    groups.sort_by_key(|group| (Reverse(group.lines.len()), group.lines[0].harm()));
+    groups
+}
+
+/// The number of lines of which the sentence about a group is true. "Lost outputs" is also true of
+/// the lines that did further harm.
+fn count_lines_like(group: &Group, overview: &Overview) -> usize {
+    let only_loss = Outcome { delivery: Delivery::AtMostOnce, wrong: false };
+    if group.lines.len() > 1 && group.outcomes.iter().all(|outcome| *outcome == only_loss) {
+        overview.lines.iter().filter(|line| line.rows.iter().copied().all(loses_outputs)).count()
+    } else {
+        group.lines.len()
+    }
+}
+
+fn loses_outputs(row: &Row) -> bool {
+    matches!(row.outcome().delivery, Delivery::AtMostOnce | Delivery::Neither)
+}
+
+/// Names the worst lines when each is a group of its own: "amnesia lost outputs; upstream-backup
+/// delivered every output at least once".
+fn one_by_one(groups: &[Group]) -> String {
+    let worst = groups.iter().rev().take(NAMED_MAX);
+    let names: Vec<String> = worst.clone().map(|group| group.lines[0].full_name()).collect();
+    let predicates: Vec<String> = worst.map(|group| in_short(&group.outcomes)).collect();
+    if predicates.iter().all(|predicate| *predicate == predicates[0]) {
+        return format!("{} {}", list(names), predicates[0]);
+    }
+    let clauses =
+        names.iter().zip(&predicates).map(|(name, predicate)| format!("{name} {predicate}"));
+    clauses.collect::<Vec<_>>().join("; ")
+}
+
+/// The sentence about the row with the most harm, if any row has some.
+fn worst_harm(overview: &Overview) -> Option<String> {
+    // Lost outputs weigh most, because nothing brings them back.
+    const HARMS: [Quantity; 5] = [
         Quantity::Lost,
         Quantity::Wrong,
         Quantity::Unexpected,
         Quantity::Duplicates,
         Quantity::Pending,
     ];
-    let worst = rows.max_by_key(|(_, row)| harmed.map(|quantity| row[quantity].total));
-    (words::capital(&said), worst.and_then(|(line, row)| told(line, row)))
+    let rows = overview.lines.iter().flat_map(|line| line.rows.iter().map(move |row| (line, row)));
+    let (line, row) = rows.max_by_key(|(_, row)| HARMS.map(|quantity| row[quantity].total))?;
+    harm_sentence(line, row)
 }
 
 /// The worst of some outcomes, in a few words.
@@ -134,7 +161,7 @@ fn in_short(outcomes: &[Outcome]) -> String {
 }
 
 /// "With a lost machine, ".
-fn with(overview: &Overview) -> String {
+fn with_faults(overview: &Overview) -> String {
     let rows = overview.lines.iter().flat_map(|line| &line.rows);
     let kinds = distinct(rows.clone().flat_map(|row| row.faults.iter().cloned()));
     match &kinds[..] {
@@ -146,6 +173,7 @@ fn with(overview: &Overview) -> String {
     }
 }
 
+/// What the lines of an overview are: "strategies", "variants", "cases".
 fn noun(overview: &Overview) -> &'static str {
     let first = overview.lines.first().map(|line| line.rows[0]);
     let is_of_service = first.is_some_and(Row::is_of_service);
@@ -165,6 +193,7 @@ fn noun(overview: &Overview) -> &'static str {
     }
 }
 
+/// A number as a word, up to twelve.
 fn number(n: usize) -> String {
     const WORDS: [&str; 13] = [
         "no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten",
@@ -174,7 +203,7 @@ fn number(n: usize) -> String {
 }
 
 /// "delivered every output: at least once (plain sink), exactly once (deduplicating sink)".
-fn said(columns: &[&str], outcomes: &[Outcome]) -> String {
+fn predicate(columns: &[&str], outcomes: &[Outcome]) -> String {
     let first = outcomes[0];
     if outcomes.iter().all(|outcome| *outcome == first) {
         return verb(first);
@@ -192,6 +221,7 @@ fn said(columns: &[&str], outcomes: &[Outcome]) -> String {
     format!("had an outcome that depends on the case: {}", each.collect::<Vec<_>>().join("; "))
 }
 
+/// An outcome as the predicate of a sentence: "lost outputs and duplicated others".
 pub fn verb(outcome: Outcome) -> String {
     let delivery = match outcome.delivery {
         Delivery::NoEffect => "saw no effect of a fault",
@@ -211,7 +241,7 @@ pub fn verb(outcome: Outcome) -> String {
 }
 
 /// The harm of one line: "amnesia: of 21,989 outputs, 805 lost and 13,010 wrong."
-fn told(line: &Line, row: &Row) -> Option<String> {
+fn harm_sentence(line: &Line, row: &Row) -> Option<String> {
     let harms = row.harms().into_iter().filter(|harm| !matches!(harm.class, "same" | "none"));
     let harms: Vec<_> = harms.map(|harm| format!("{} {}", harm.number, harm.words)).collect();
     let of = words::outputs(row[Quantity::Expected].mean().unwrap_or_default());

@@ -21,8 +21,9 @@ use std::fmt;
 /// The cases that a headline describes one by one.
 const NAMED_MAX: usize = 3;
 
-/// A client's outage gets a note if it lasts more than so many downtimes, and more than this long.
+/// A client's outage gets a note only if it exceeds the downtime by this factor.
 const HIDDEN_RATIO: f64 = 10.0;
+/// A client's outage gets a note only if it is longer than this.
 const HIDDEN_MIN_NS: f64 = 1e9;
 
 /// One part of the outcome of a row. The sign carries the meaning; a colour only repeats it.
@@ -273,7 +274,8 @@ fn client_note(row: &Row) -> Option<String> {
 /// The notes of a row without [`busy_note`].
 pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
     let Some(runs) = &row.history else { return Vec::new() };
-    let mut notes = Vec::from_iter(partial_note(row).or_else(|| client_note(row)));
+    let mut notes: Vec<String> =
+        partial_note(row).or_else(|| client_note(row)).into_iter().collect();
     let down = &row[Quantity::Stopped];
     let slow = &row[Quantity::NormalAgain];
     let down_again = &row[Quantity::DowntimeAfterHealing];

@@ -18,7 +18,7 @@ pub const KEY: &str = "Numbers are means per run. Lost writes had been acknowled
     are those between nodes without faults, heartbeats included; a system with inputs counts them per \
     input. Loads, faults and timeouts differ between rows, so this is no ranking.";
 
-/// A recovery time of more than so many downtimes gets a remark.
+/// A recovery time gets a remark if it exceeds the downtime by this factor.
 const HIDDEN_RATIO: f64 = 10.0;
 
 impl Metric {
@@ -282,7 +282,9 @@ impl<'a> Line<'a> {
         self.has(Metric::Duplicates)
             || self.has(Metric::TwoLeaders)
             || anomalies.any(|total| total.kind != kind::LOST)
-            || [Quantity::Wrong, Quantity::Unexpected].iter().any(|it| row[*it].above_zero > 0)
+            || [Quantity::Wrong, Quantity::Unexpected]
+                .iter()
+                .any(|quantity| row[*quantity].above_zero > 0)
             || (row.verdict() == Status::Broken && !self.has(Metric::Lost))
     }
 

@@ -223,8 +223,10 @@ pub fn witness_meaning(anomaly: &Anomaly) -> &'static str {
 pub(crate) fn witness_lines(anomaly: &Anomaly) -> Vec<String> {
     let name =
         |nth: usize| if anomaly.cycle.is_empty() { String::new() } else { format!("T{nth}: ") };
-    let operations = (1..).zip(&anomaly.witness).map(|(nth, it)| name(nth) + &operation(it));
-    operations.chain(anomaly.cycle.iter().map(|it| format!("{}.", it.text))).collect()
+    let operations = (1..).zip(&anomaly.witness).map(|(nth, step)| name(nth) + &operation(step));
+    operations
+        .chain(anomaly.cycle.iter().map(|dependency| format!("{}.", dependency.text)))
+        .collect()
 }
 
 /// The witnesses of a run's violations: for each its meaning, and then its operations.

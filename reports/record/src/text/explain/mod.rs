@@ -7,6 +7,7 @@ use crate::format::record::{Claimed, Fault, REAL, Record, Time};
 use crate::format::timeline::Timeline;
 use crate::text::caveats;
 use crate::text::cells::violated_only_an_invariant;
+use crate::text::excuses;
 use crate::text::grid::clean;
 use crate::text::steps;
 use crate::words::outcome::Outcome;
@@ -107,30 +108,22 @@ pub fn in_full(record: &Record, timeline: &Timeline) -> String {
     if let Some(own) = &record.history {
         return history::in_full(record, own);
     }
-    let told = explain(record);
+    let explanation = explain(record);
     let mut text = format!("{}\n{}", full_run_name(&record.run), schedule(record, 2));
-    let mut line = |indent: usize, words: &str| text += &format!("{:indent$}{words}\n", "");
-    let outcome = Outcome::of(record).signs_and_words();
-    line(2, &format!("{outcome}: {}", told.happened));
+    text += &format!("  {}: {}\n", Outcome::of(record).signs_and_words(), explanation.happened);
     if record.felt_recovery().is_some() {
-        let stopped = time(record.stopped_ns().unwrap_or_default() as f64);
-        let bound = if record.downtime().ns().is_none() { "> " } else { "" };
-        let share =
-            record.affected_ppm().map(|ppm| format!(" ({})", words::of_outputs(ppm as f64)));
-        let recovery = match record.recovery_time() {
-            _ if timeline.stays_wrong => "never recovered: values stay wrong".to_owned(),
-            Time::Ns(ns) => format!("recovery time {}", time(ns as f64)),
-            _ => "not recovered by the end of the run".to_owned(),
-        };
-        line(2, &format!("downtime {bound}{stopped}{}, {recovery}", share.unwrap_or_default()));
+        text += &format!("  {}\n", downtime_and_recovery(record, timeline));
     }
     text += &format!("\n{}\n", steps::as_text(timeline));
-    let mut line = |indent: usize, words: &str| text += &format!("{:indent$}{words}\n", "");
-    told.faults.iter().for_each(|fault| line(2, fault));
-    line(2, &format!("claimed: {}; {}", told.claimed, words::status(record.status)));
-    crate::text::excuses::of_run(&record.excuses).lines().for_each(|excuses| line(0, excuses));
-    caveats::as_text(&caveats::of_run(&record.conditions)).lines().for_each(|text| line(0, text));
-    told.reasons.iter().chain(&told.evidence).for_each(|sentence| line(4, sentence));
+    for fault in &explanation.faults {
+        text += &format!("  {fault}\n");
+    }
+    text += &format!("  claimed: {}; {}\n", explanation.claimed, words::status(record.status));
+    text += &excuses::of_run(&record.excuses);
+    text += &caveats::as_text(&caveats::of_run(&record.conditions));
+    for sentence in explanation.reasons.iter().chain(&explanation.evidence) {
+        text += &format!("    {sentence}\n");
+    }
     let length = milliseconds(record.length_ns);
     let end = if record.run.world == REAL {
         format!("real processes, {length}; the next run of this seed may end differently")
@@ -140,6 +133,18 @@ pub fn in_full(record: &Record, timeline: &Timeline) -> String {
             record.trace_hash, record.handlers
         )
     };
-    line(2, &end);
-    text
+    text + &format!("  {end}\n")
+}
+
+/// "downtime 300 ms (25 % of outputs), recovery time 400 ms".
+fn downtime_and_recovery(record: &Record, timeline: &Timeline) -> String {
+    let downtime = time(record.stopped_ns().unwrap_or_default() as f64);
+    let bound = if record.downtime().ns().is_none() { "> " } else { "" };
+    let share = record.affected_ppm().map(|ppm| format!(" ({})", words::of_outputs(ppm as f64)));
+    let recovery = match record.recovery_time() {
+        _ if timeline.stays_wrong => "never recovered: values stay wrong".to_owned(),
+        Time::Ns(ns) => format!("recovery time {}", time(ns as f64)),
+        _ => "not recovered by the end of the run".to_owned(),
+    };
+    format!("downtime {bound}{downtime}{}, {recovery}", share.unwrap_or_default())
 }

@@ -45,7 +45,8 @@ mod tests {
 
     #[test]
     fn every_edge_occurs_once_in_the_order_of_the_flow() {
-        let names = ["out", "join", "a", "b", "sum", "log", "map"].map(|it| (it, it == "join"));
+        let names =
+            ["out", "join", "a", "b", "sum", "log", "map"].map(|name| (name, name == "join"));
         let edges = [(4, 0), (1, 4), (1, 5), (6, 1), (3, 1), (2, 6)];
         assert_eq!(chains(&names, &edges), ["a → map", "b, map → join ✕ → sum, log", "sum → out"]);
         assert_eq!(chains(&names, &[(1, 0), (2, 1)]), ["a → join ✕ → out"]);

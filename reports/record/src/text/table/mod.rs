@@ -94,7 +94,8 @@ fn results(report: &Report, rows: &[Row], screen: Screen) -> String {
     let overview = Overview::of(rows, LINES_MAX);
     let mut text = String::new();
     let mut shown = overview.lines.iter().flat_map(|line| &line.rows);
-    if let Some(timeline) = shown.find_map(|row| report.typical(row).map(|told| &told.timeline)) {
+    if let Some(timeline) = shown.find_map(|row| report.typical(row).map(|traced| &traced.timeline))
+    {
         let flow = &timeline.dataflow;
         let operators = flow.operators.iter().map(|operator| (&*operator.name, operator.struck));
         for chain in dataflow::chains(&operators.collect::<Vec<_>>(), &flow.edges) {
@@ -117,13 +118,13 @@ fn results(report: &Report, rows: &[Row], screen: Screen) -> String {
 /// How many pairs of protocol point and fault kind an aimed swarm has covered, and which it has not.
 fn coverage(report: &Report, scenario: &str, colour: bool) -> String {
     let mut text = String::new();
-    for own in report.coverage.iter().filter(|coverage| coverage.scenario == scenario) {
+    for covered in report.coverage.iter().filter(|coverage| coverage.scenario == scenario) {
         if text.is_empty() {
             let title = "faults covered at each protocol point (all pairs are in coverage.csv)";
             text = format!("\n{}", paragraph(title, 2, BOLD, colour));
         }
-        text += &paragraph(&own.headline(), 2, "", colour);
-        text.extend(own.gaps().iter().map(|gap| paragraph(gap, 4, DIM, colour)));
+        text += &paragraph(&covered.headline(), 2, "", colour);
+        text.extend(covered.gaps().iter().map(|gap| paragraph(gap, 4, DIM, colour)));
     }
     text
 }

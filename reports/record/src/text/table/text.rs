@@ -22,7 +22,9 @@ pub fn write(table: &[Vec<Field>], screen: Screen) -> String {
 /// A row with the columns of `fields` that has only a title, in the column `at`.
 pub(super) fn subtitle(fields: &[Field], at: usize, text: String) -> Vec<Field> {
     let mut row = fields.to_vec();
-    row.iter_mut().for_each(|field| field.lines.clear());
+    for field in &mut row {
+        field.lines.clear();
+    }
     row[at].lines.push(Cell { text, style: BOLD });
     row
 }
