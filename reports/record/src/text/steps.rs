@@ -1,6 +1,6 @@
 //! A run as steps in words, in the order of time: for terminals, phones and screen readers.
 
-use crate::format::timeline::{Fate, Messages, Micros, Timeline, What};
+use crate::format::timeline::{Fate, Lane, Messages, Micros, Moment, Timeline, Values, What};
 use crate::text::grid::clean;
 use crate::words::{amount, list, plural, time};
 use serde::Serialize;
@@ -12,97 +12,114 @@ pub struct Step {
     pub what: String,
 }
 
+/// One thing that happened, as the two halves of a sentence.
+struct Event {
+    at: Micros,
+    subject: String,
+    predicate: String,
+}
+
 /// The steps of a run; none if no fault was injected.
 pub fn steps(timeline: &Timeline) -> Vec<Step> {
-    let name = |lane: usize| match &timeline.lanes[lane] {
-        lane if lane.is_replica() => {
-            format!("the {} of {}", lane.role(), lane.name)
+    let of_machines = timeline.moments.iter().filter_map(|moment| of_moment(timeline, moment));
+    let of_messages =
+        timeline.messages.iter().filter_map(|messages| of_messages(timeline, messages));
+    let wrong_value = timeline.values.as_ref().and_then(first_wrong_value);
+    let mut events: Vec<Event> = of_machines.chain(of_messages).chain(wrong_value).collect();
+    events.sort_by_key(|event| event.at);
+    events.chunk_by(|a, b| a.at == b.at).map(step).collect()
+}
+
+/// The name of a machine: "the standby of count", "sink".
+fn name(lane: &Lane) -> String {
+    if lane.is_replica() {
+        format!("the {} of {}", lane.role(), lane.name)
+    } else {
+        lane.name.clone()
+    }
+}
+
+/// What a machine did. A missing heartbeat is no event: the suspicion that follows counts them.
+fn of_moment(timeline: &Timeline, moment: &Moment) -> Option<Event> {
+    let at = moment.at;
+    let machine = name(&timeline.lanes[moment.lane]);
+    let receiver = moment.to.map(|(lane, _)| match &timeline.lanes[lane] {
+        lane if lane.part == "standby" => "its standby".to_owned(),
+        lane => name(lane),
+    });
+    let predicate = match (&moment.what, receiver) {
+        (What::Fault(noun), _) => {
+            return Some(Event { at, subject: format!("{noun}:"), predicate: machine });
         }
-        lane => lane.name.clone(),
+        (What::MissingHeartbeat, _) => return None,
+        (What::LastState(_), Some(receiver)) => format!("sends its state to {receiver}"),
+        (What::LastState(_), None) => "saves its state".to_owned(),
+        (What::Suspects, _) => match missing_heartbeats(timeline) {
+            0 => "suspects a failure".to_owned(),
+            missing => format!("misses {} and suspects a failure", plural(missing, "heartbeat")),
+        },
+        (What::TakesOver, _) => "takes over".to_owned(),
+        (What::StepsDown, _) => "learns of its successor and steps down".to_owned(),
+        (What::Restarts, _) => "restarts".to_owned(),
+        (What::TimesOut(0), _) => "aborts a transaction that timed out".to_owned(),
+        (What::TimesOut(lost), _) => {
+            format!("aborts a transaction that timed out, losing {}", plural(*lost, "output"))
+        }
+        (What::AsksAgain, receiver) => format!("asks {} to resend", receiver.unwrap_or_default()),
     };
-    let missing = timeline.moments.iter().filter(|moment| moment.what == What::MissingHeartbeat);
-    let missing = missing.count();
-    // Of each step the instant, the subject and the rest of the sentence.
-    let mut all: Vec<(Micros, String, String)> = Vec::new();
-    for moment in &timeline.moments {
-        let machine = name(moment.lane);
-        let other = moment.to.map(|(lane, _)| match &*timeline.lanes[lane].part {
-            "standby" => "its standby".to_owned(),
-            _ => name(lane),
-        });
-        let said = match (&moment.what, other) {
-            (What::Fault(noun), _) => {
-                all.push((moment.at, format!("{noun}:"), machine));
-                continue;
-            }
-            (What::MissingHeartbeat, _) => continue,
-            (What::LastState(_), Some(other)) => format!("sends its state to {other}"),
-            (What::LastState(_), None) => "saves its state".to_owned(),
-            (What::Suspects, _) if missing > 0 => {
-                format!("misses {} and suspects a failure", plural(missing as u64, "heartbeat"))
-            }
-            (What::Suspects, _) => "suspects a failure".to_owned(),
-            (What::TakesOver, _) => "takes over".to_owned(),
-            (What::StepsDown, _) => "learns of its successor and steps down".to_owned(),
-            (What::Restarts, _) => "restarts".to_owned(),
-            (What::TimesOut(0), _) => "aborts a transaction that timed out".to_owned(),
-            (What::TimesOut(lost), _) => {
-                format!("aborts a transaction that timed out, losing {}", plural(*lost, "output"))
-            }
-            (What::AsksAgain, other) => {
-                format!("asks {} to resend", other.unwrap_or_default())
-            }
-        };
-        all.push((moment.at, machine, said));
-    }
+    Some(Event { at, subject: machine, predicate })
+}
+
+fn missing_heartbeats(timeline: &Timeline) -> u64 {
+    timeline.moments.iter().filter(|moment| moment.what == What::MissingHeartbeat).count() as u64
+}
+
+/// What became of messages that were dropped, or that reached the sink other than normally.
+fn of_messages(timeline: &Timeline, messages: &Messages) -> Option<Event> {
     let sink = timeline.lanes.len().saturating_sub(1);
-    for messages in
-        timeline.messages.iter().filter(|group| group.to == sink || group.fate == Fate::Lost)
-    {
-        let number = amount(messages.count as f64);
-        let (s, verb_s) = if messages.count == 1 { ("", "s") } else { ("s", "") };
-        let are = if messages.count == 1 { "is" } else { "are" };
-        let arrive = match messages.committed {
-            Some(_) => format!("{are} committed"),
-            None => format!("arrive{verb_s}"),
-        };
-        let (subject, said) = match messages.fate {
-            Fate::Normal => continue,
-            Fate::Lost => {
-                let of = name(messages.from);
-                (format!("{number} message{s} from {of}"), format!("{are} dropped"))
-            }
-            Fate::Again => (
-                format!("{number} output{s}"),
-                format!(
-                    "{arrive} as {}",
-                    if messages.count == 1 { "a duplicate" } else { "duplicates" }
-                ),
-            ),
-            Fate::Late => (format!("{number} new output{s}"), format!("{arrive} late")),
-            Fate::Wrong => (format!("{number} output{s}"), format!("{arrive} with a wrong value")),
-        };
-        all.push((messages.committed.unwrap_or_else(|| first(messages)), subject, said));
+    if messages.to != sink && messages.fate != Fate::Lost {
+        return None;
     }
-    if let Some(values) = &timeline.values {
-        let wrong = values.said.iter().find(|said| said.value != said.due);
-        all.extend(wrong.map(|said| {
-            let rest = format!("has the value {}, expected {}", said.value, said.due);
-            (said.at, values.key.clone(), rest)
-        }));
-    }
-    all.sort_by_key(|(at, ..)| *at);
-    all.chunk_by(|a, b| a.0 == b.0).map(step).collect()
+    let number = amount(messages.count as f64);
+    let is_one = messages.count == 1;
+    let s = if is_one { "" } else { "s" };
+    let are = if is_one { "is" } else { "are" };
+    let arrive = match messages.committed {
+        Some(_) => format!("{are} committed"),
+        None if is_one => "arrives".to_owned(),
+        None => "arrive".to_owned(),
+    };
+    let (subject, predicate) = match messages.fate {
+        Fate::Normal => return None,
+        Fate::Lost => {
+            let sender = name(&timeline.lanes[messages.from]);
+            (format!("{number} message{s} from {sender}"), format!("{are} dropped"))
+        }
+        Fate::Again => {
+            let duplicates = if is_one { "a duplicate" } else { "duplicates" };
+            (format!("{number} output{s}"), format!("{arrive} as {duplicates}"))
+        }
+        Fate::Late => (format!("{number} new output{s}"), format!("{arrive} late")),
+        Fate::Wrong => (format!("{number} output{s}"), format!("{arrive} with a wrong value")),
+    };
+    let at = messages.committed.unwrap_or_else(|| first_arrival(messages));
+    Some(Event { at, subject, predicate })
+}
+
+fn first_wrong_value(values: &Values) -> Option<Event> {
+    let wrong = values.said.iter().find(|output| output.value != output.due)?;
+    let predicate = format!("has the value {}, expected {}", wrong.value, wrong.due);
+    Some(Event { at: wrong.at, subject: values.key.clone(), predicate })
 }
 
 /// The events of one instant as one step; a subject that repeats is named once.
-fn step(same: &[(Micros, String, String)]) -> Step {
+fn step(events: &[Event]) -> Step {
     let mut parts = Vec::new();
-    for of_one in same.chunk_by(|a, b| a.1 == b.1) {
-        let said = list(of_one.iter().map(|(.., said)| said.clone()).collect());
-        parts.push(format!("{} {said}", of_one[0].1));
+    for of_subject in events.chunk_by(|a, b| a.subject == b.subject) {
+        let predicates = list(of_subject.iter().map(|event| event.predicate.clone()).collect());
+        parts.push(format!("{} {predicates}", of_subject[0].subject));
     }
-    Step { when: instant(same[0].0), what: parts.join("; ") }
+    Step { when: instant(events[0].at), what: parts.join("; ") }
 }
 
 /// A run as steps, one a line.
@@ -116,7 +133,7 @@ pub fn as_text(timeline: &Timeline) -> String {
     text
 }
 
-fn first(messages: &Messages) -> Micros {
+fn first_arrival(messages: &Messages) -> Micros {
     messages.drawn.iter().map(|(_, arrived)| *arrived).min().unwrap_or_default()
 }
 

@@ -93,7 +93,7 @@ pub fn failure(record: &Record) -> Option<&'static str> {
 }
 
 /// The anomalies of a run, or the guarantees that it showed, without numbers. Equal outcomes have
-/// equal words, so baselines can store them.
+/// equal words.
 pub(crate) fn observed(record: &Record, history: &History) -> String {
     let kinds: Vec<&str> = history.anomalies.iter().map(|anomaly| &*anomaly.kind).collect();
     observed_kinds(&kinds, record.is_unproven(), &history.workload, &history.checked)

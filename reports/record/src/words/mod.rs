@@ -73,8 +73,8 @@ pub(crate) fn incomplete(runs: u64) -> String {
 
 /// "of 2,000 outputs, 49 were lost and 3 were duplicates".
 pub fn happened(record: &Record) -> String {
-    if let Some(own) = &record.history {
-        return history::happened(record, own);
+    if let Some(history) = &record.history {
+        return history::happened(record, history);
     }
     let c = &record.counts;
     let parts = [
@@ -119,8 +119,8 @@ pub(crate) fn rejected_share(rejected: u64, inputs: u64) -> Option<String> {
 
 /// The observed guarantee of a run, if it shows one.
 pub fn observed(record: &Record) -> String {
-    if let Some(own) = &record.history {
-        return history::observed(record, own);
+    if let Some(history) = &record.history {
+        return history::observed(record, history);
     }
     if record.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&record.observed) }
 }

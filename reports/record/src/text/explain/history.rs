@@ -10,20 +10,20 @@ use crate::words::{self, amount, failed_check, full_run_name, run_name, seconds,
 /// The entries of a timeline that are printed.
 const TIMELINE_MAX: usize = 60;
 
-pub fn explain(record: &Record, own: &History) -> Explanation {
-    let times = own.times();
+pub fn explain(record: &Record, history: &History) -> Explanation {
+    let times = history.times();
     let downtimes = times.downtimes.iter().copied().chain(std::iter::repeat(Time::None));
     let faults = record.faults.iter().zip(downtimes).map(|(one, downtime)| fault(one, downtime));
     Explanation {
         name: run_name(&record.run),
         faults: faults.chain(record.unreached.iter().map(words::not_injected)).collect(),
-        claimed: history::claimed(own),
+        claimed: history::claimed(history),
         observed: words::observed(record),
         happened: words::happened(record),
         reasons: record.reasons.clone(),
-        evidence: history::evidence(own),
-        repeated: own.repeated.map(repeated),
-        logs: own.folder.clone(),
+        evidence: history::evidence(history),
+        repeated: history.repeated.map(repeated),
+        logs: history.folder.clone(),
         replay: record.replay.clone(),
     }
 }
@@ -46,22 +46,22 @@ fn fault(fault: &Fault, downtime: Time) -> String {
 }
 
 /// Everything about a run, for a terminal.
-pub fn in_full(record: &Record, own: &History) -> String {
+pub fn in_full(record: &Record, history: &History) -> String {
     let mut lines = vec![(0, full_run_name(&record.run)), (2, words::happened(record))];
-    lines.extend(measurements(own).into_iter().map(|line| (2, line)));
-    let timeline = timeline(record, own);
+    lines.extend(measurements(history).into_iter().map(|line| (2, line)));
+    let timeline = timeline(record, history);
     if !timeline.is_empty() {
         lines.push((0, String::new()));
         lines.extend(timeline.into_iter().map(|line| (2, line)));
     }
     lines.push((0, String::new()));
-    lines.push((2, format!("claimed: {}; {}", history::claimed(own), status(record, own))));
+    lines.push((2, format!("claimed: {}; {}", history::claimed(history), status(record, history))));
     lines.extend(record.reasons.iter().flat_map(|why| why.lines()).map(|why| (4, why.to_owned())));
-    for anomaly in own.violations().filter(|anomaly| !anomaly.witness.is_empty()) {
+    for anomaly in history.violations().filter(|anomaly| !anomaly.witness.is_empty()) {
         lines.push((4, format!("witness: {}", witness_meaning(anomaly))));
         lines.extend(history::witness_lines(anomaly).into_iter().map(|line| (6, line)));
     }
-    let allowed = own.anomalies.iter().filter(|anomaly| anomaly.allowed);
+    let allowed = history.anomalies.iter().filter(|anomaly| anomaly.allowed);
     lines.extend(allowed.map(|anomaly| (4, format!("allowed: {}", anomaly.text))));
     let length = time(record.length_ns as f64);
     let end = if record.run.world == REAL {
@@ -72,15 +72,15 @@ pub fn in_full(record: &Record, own: &History) -> String {
         format!("history hash {}; {length} of virtual time", record.trace_hash)
     };
     lines.push((2, end));
-    lines.extend(own.repeated.map(|is_same| (2, repeated(is_same).to_owned())));
+    lines.extend(history.repeated.map(|is_same| (2, repeated(is_same).to_owned())));
     lines.iter().map(|(indent, line)| format!("{:indent$}{}\n", "", clean(line))).collect()
 }
 
-fn status(record: &Record, own: &History) -> String {
+fn status(record: &Record, history: &History) -> String {
     let status = words::status(record.status);
     let unmet: Vec<String> =
         record.checks.iter().filter(|check| !check.held).map(failed_check).collect();
-    match &own.expected_status {
+    match &history.expected_status {
         Some(_) if record.status == Status::Held && is_as_expected(record) => status.to_owned(),
         Some(_) if is_as_expected(record) => format!("{status}, as the scenario expects"),
         Some(_) if !unmet.is_empty() => format!("{status}, but not as the scenario expects"),
@@ -89,15 +89,15 @@ fn status(record: &Record, own: &History) -> String {
     }
 }
 
-fn measurements(own: &History) -> Vec<String> {
+fn measurements(history: &History) -> Vec<String> {
     let count = |number: u64| amount(number as f64);
-    let operations = (own.ok + own.failed + own.unknown > 0).then(|| {
-        let ok = count(own.ok);
-        let failed = count(own.failed);
-        let unknown = count(own.unknown);
+    let operations = (history.ok + history.failed + history.unknown > 0).then(|| {
+        let ok = count(history.ok);
+        let failed = count(history.failed);
+        let unknown = count(history.unknown);
         format!("operations: {ok} ok, {failed} failed, {unknown} unknown")
     });
-    let measured = own.times();
+    let measured = history.times();
     let part = measured.part.as_ref().zip(measured.affected_ppm).map(|(part, ppm)| {
         format!("the downtime affected {} of the writes ({part})", words::share(ppm as f64))
     });
@@ -109,10 +109,14 @@ fn measurements(own: &History) -> Vec<String> {
     let times =
         times.iter().filter_map(|(name, time)| Some(format!("{name} {}", duration(*time)?)));
     let steady = [
-        own.steady_per_s.map(|rate| format!("{} per second", counted(rate as f64, "operation"))),
-        own.latency_p50_ns.map(|ns| format!("latency p50 {}", time(ns as f64))),
-        own.latency_p99_ns.map(|ns| format!("p99 {}", time(ns as f64))),
-        own.bytes_per_write.map(|bytes| format!("{} bytes between nodes per write", count(bytes))),
+        history
+            .steady_per_s
+            .map(|rate| format!("{} per second", counted(rate as f64, "operation"))),
+        history.latency_p50_ns.map(|ns| format!("latency p50 {}", time(ns as f64))),
+        history.latency_p99_ns.map(|ns| format!("p99 {}", time(ns as f64))),
+        history
+            .bytes_per_write
+            .map(|bytes| format!("{} bytes between nodes per write", count(bytes))),
     ];
     let join = |a: String, b: String| format!("{a}, {b}");
     let steady = steady.into_iter().flatten().reduce(join);
@@ -121,9 +125,9 @@ fn measurements(own: &History) -> Vec<String> {
 }
 
 /// Faults, leaders and events, in the order of time.
-fn timeline(record: &Record, own: &History) -> Vec<String> {
+fn timeline(record: &Record, history: &History) -> Vec<String> {
     let mut entries: Vec<(u64, String)> = Vec::new();
-    for tenure in own.leaders.iter().flatten() {
+    for tenure in history.leaders.iter().flatten() {
         let until = seconds(tenure.until_ns);
         entries.push((tenure.from_ns, format!("{} leads, until {until}", tenure.node)));
     }
@@ -132,9 +136,11 @@ fn timeline(record: &Record, own: &History) -> Vec<String> {
         entries.push((fault.at_ns, format!("{name}: {}", effects(fault))));
         entries.push((fault.healed_ns, format!("{name} ends")));
     }
-    let events = own.events.iter();
+    let events = history.events.iter();
     entries.extend(events.map(|event| (event.at_ns, format!("{} {}", event.node, event.what))));
-    entries.extend((own.load_end_ns > 0).then(|| (own.load_end_ns, "the load ends".to_owned())));
+    entries.extend(
+        (history.load_end_ns > 0).then(|| (history.load_end_ns, "the load ends".to_owned())),
+    );
     entries.sort_by_key(|(at, _)| *at);
     let shown = entries.iter().take(TIMELINE_MAX);
     let mut lines: Vec<_> =

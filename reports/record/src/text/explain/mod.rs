@@ -38,8 +38,8 @@ pub struct Explanation {
 
 /// Explains a run.
 pub fn explain(record: &Record) -> Explanation {
-    if let Some(own) = &record.history {
-        return history::explain(record, own);
+    if let Some(history) = &record.history {
+        return history::explain(record, history);
     }
     let faults = record.faults.iter().map(fault);
     Explanation {
@@ -105,8 +105,8 @@ pub fn schedule(record: &Record, indent: usize) -> String {
 /// Everything about a run, for a terminal: what arrived, what happened step by step, and why it is
 /// broken, if it is.
 pub fn in_full(record: &Record, timeline: &Timeline) -> String {
-    if let Some(own) = &record.history {
-        return history::in_full(record, own);
+    if let Some(history) = &record.history {
+        return history::in_full(record, history);
     }
     let explanation = explain(record);
     let mut text = format!("{}\n{}", full_run_name(&record.run), schedule(record, 2));
