@@ -23,7 +23,7 @@ pub enum Outcome {
     /// The kernel makes the call. It takes no virtual time, and the thread goes on.
     Pass,
     /// The same for a call that has been answered.
-    Free(i64),
+    Unscheduled(i64),
     /// It has this result. It takes time, counts for the hash, and may let another thread run.
     Done(i64),
     /// It is tried again when its thread is woken.
@@ -33,11 +33,11 @@ pub enum Outcome {
 /// What a signal handler does to a blocked call.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum OnSignal {
-    Fails,
+    FailsWithEintr,
     /// It starts again under `SA_RESTART`.
     Restarts,
     /// The handler waits for the call.
-    Waits,
+    KeepsWaiting,
 }
 
 pub enum Failure {
@@ -94,18 +94,18 @@ impl Call {
     }
 
     /// The same call with another value of one argument.
-    pub fn with(mut self, index: usize, value: u64) -> Call {
+    pub fn with_arg(mut self, index: usize, value: u64) -> Call {
         self.args[index] = value;
         self
     }
 
     /// Another call of the same thread.
-    pub fn other(mut self, number: c_long, args: &[u64]) -> Call {
+    pub fn replaced_by(mut self, number: c_long, args: &[u64]) -> Call {
         self.args[..args.len()].copy_from_slice(args);
         Call { number, ..self }
     }
 
-    pub fn bytes(&self, at: u64, length: usize) -> Result<Vec<u8>> {
+    pub fn read_bytes(&self, at: u64, length: usize) -> Result<Vec<u8>> {
         /// No call that is read whole takes more.
         const LENGTH_MAX: usize = 16 << 20;
         if length > LENGTH_MAX {
@@ -123,26 +123,26 @@ impl Call {
     }
 
     /// Does nothing if the pointer is null, like the two that follow.
-    pub fn put_int(&self, at: u64, value: i32) -> Result<()> {
+    pub fn write_int(&self, at: u64, value: i32) -> Result<()> {
         if at == 0 { Ok(()) } else { Ok(self.thread.write_bytes(at, &value.to_ne_bytes())?) }
     }
 
-    pub fn put(&self, at: u64, words: &[i64]) -> Result<()> {
+    pub fn write_words(&self, at: u64, words: &[i64]) -> Result<()> {
         if at == 0 { Ok(()) } else { Ok(self.thread.write(at, words)?) }
     }
 
     /// Writes as much as the `socklen_t` at `length_at` allows, and sets that to the full length.
-    pub fn put_sized(&self, at: u64, length_at: u64, bytes: &[u8]) -> Result<()> {
+    pub fn write_sized(&self, at: u64, length_at: u64, bytes: &[u8]) -> Result<()> {
         if at == 0 {
             return Ok(());
         }
         let room = usize::try_from(self.read_int(length_at)?).or(fail(EINVAL))?;
         self.thread.write_bytes(at, &bytes[..room.min(bytes.len())])?;
-        self.put_int(length_at, bytes.len() as i32)
+        self.write_int(length_at, bytes.len() as i32)
     }
 
     /// A `timespec` (`unit` 1) or a `timeval` (`unit` 1,000) as ns; `None` for a null pointer.
-    pub fn time(&self, at: u64, unit: i64) -> Result<Option<i64>> {
+    pub fn read_time(&self, at: u64, unit: i64) -> Result<Option<i64>> {
         if at == 0 {
             return Ok(None);
         }
@@ -154,7 +154,7 @@ impl Call {
     }
 }
 
-/// The inverse of [`Call::time`].
-pub fn split(ns: i64, unit: i64) -> [i64; 2] {
+/// The inverse of [`Call::read_time`].
+pub fn time_words(ns: i64, unit: i64) -> [i64; 2] {
     [ns.div_euclid(SECOND), ns.rem_euclid(SECOND) / unit]
 }

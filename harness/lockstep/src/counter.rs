@@ -22,7 +22,7 @@ impl World {
         let ticks = self.time.shown(call.host, false) as u64;
         let is_lost = self.process(call.process).fault_handler.is_some_and(|it| it.is_lost);
         let registers = &mut self.thread(id).registers;
-        match call.bytes(registers.rip, 3).as_deref() {
+        match call.read_bytes(registers.rip, 3).as_deref() {
             Ok([0x0f, 0x31, _]) => registers.rip += 2,
             Ok([0x0f, 0x01, 0xf9]) => {
                 registers.rip += 3;
@@ -53,11 +53,11 @@ impl World {
         if call.thread.read_bytes(call.args[1], &mut action).is_err() {
             return Ok(Outcome::Pass);
         }
-        let result = self.perform(call)?;
+        let result = self.run_in_kernel(call)?;
         let handler =
             catches_faults(call.thread).then_some(FaultHandler { action, is_lost: false });
         self.process(call.process).fault_handler = handler;
-        Ok(Outcome::Free(result))
+        Ok(Outcome::Unscheduled(result))
     }
 
     /// Returns whether that was needed. The thread then enters its call again.
@@ -66,7 +66,11 @@ impl World {
         let handler = &mut self.process(call.process).fault_handler;
         let Some(FaultHandler { action, is_lost: true }) = *handler else { return Ok(false) };
         *handler = Some(FaultHandler { action, is_lost: false });
-        self.perform_with(&call.other(SYS_rt_sigaction, &[SIGSEGV as u64, 0, 0, 8]), 1, &action)?;
+        self.run_in_kernel_with(
+            &call.replaced_by(SYS_rt_sigaction, &[SIGSEGV as u64, 0, 0, 8]),
+            1,
+            &action,
+        )?;
         let registers = &mut self.thread(id).registers;
         registers.rip -= SYSCALL_BYTES;
         registers.rax = registers.orig_rax;

@@ -106,7 +106,7 @@ impl World {
         while self.run_to_call(id)? {
             match self.attempt(id)? {
                 Outcome::Pass => {}
-                Outcome::Free(_) => id.set_registers(&self.thread(id).registers)?,
+                Outcome::Unscheduled(_) => id.set_registers(&self.thread(id).registers)?,
                 Outcome::Done(_) => {
                     self.requeue(id);
                     break;
@@ -117,7 +117,7 @@ impl World {
         Ok(())
     }
 
-    /// Tries the call at which a thread has stopped. An interrupted call is `Free`.
+    /// Tries the call at which a thread has stopped. An interrupted call is `Unscheduled`.
     fn attempt(&mut self, id: Tracee) -> Result {
         let call = self.call_of(id);
         let mut outcome = match self.answer(&call) {
@@ -134,7 +134,7 @@ impl World {
                 return Ok(outcome);
             };
             self.charge(&call, result);
-            outcome = Outcome::Free(result);
+            outcome = Outcome::Unscheduled(result);
         } else if let Outcome::Done(result) = outcome {
             self.charge(&call, result);
         }
@@ -142,7 +142,7 @@ impl World {
         let thread = self.thread(id);
         thread.is_blocked = false;
         thread.wait = Wait::default();
-        if let Outcome::Free(result) | Outcome::Done(result) = outcome {
+        if let Outcome::Unscheduled(result) | Outcome::Done(result) = outcome {
             thread.registers.rax = result as u64;
             if thread.is_at_entry {
                 // The kernel skips the call.
@@ -171,18 +171,18 @@ impl World {
 
     /// Whether other threads get a chance before this call, which must then block. Free calls may
     /// have come before it, such as reading what it overwrites or closing what it locks.
-    pub fn gives_way(&mut self, call: &Call) -> bool {
-        let gives_way = !self.thread(call.thread).is_blocked && self.schedule.below(2) == 0;
-        if gives_way {
+    pub fn yields_first(&mut self, call: &Call) -> bool {
+        let yields_first = !self.thread(call.thread).is_blocked && self.schedule.below(2) == 0;
+        if yields_first {
             self.contenders.wake_all();
             self.thread(call.thread).waker.wake_by_ref();
         }
-        gives_way
+        yields_first
     }
 
     /// Whether a call has reached the deadline of its first attempt. If not, it is woken then.
     pub fn has_reached(&mut self, call: &Call, deadline: Deadline) -> bool {
-        let deadline = *self.wait(call).deadline.get_or_insert(deadline);
+        let deadline = *self.wait_state(call).deadline.get_or_insert(deadline);
         let has_reached = self.time.left(call.host, deadline) <= 0;
         let due = self.time.due(call.host, deadline).saturating_add(SLACK_NS);
         self.set_alarm(call.thread, (!has_reached).then_some(due));

@@ -1,7 +1,7 @@
 //! Signals stay in the kernel, which delivers them when a thread next runs. The tracer looks which
 //! are pending, and ends the calls that they would interrupt.
 
-use crate::call::{Call, Failure, OnSignal, Outcome, Result, fail, refuse, split};
+use crate::call::{Call, Failure, OnSignal, Outcome, Result, fail, refuse, time_words};
 use crate::file::Kind;
 use crate::procfs;
 use crate::world::World;
@@ -92,7 +92,7 @@ impl World {
     pub fn interrupt(&mut self, call: &Call, on_signal: OnSignal) -> Result<Option<i64>> {
         let id = call.thread;
         let known = self.threads[&id].pending | self.processes[&call.process].pending;
-        if known == 0 || on_signal == OnSignal::Waits {
+        if known == 0 || on_signal == OnSignal::KeepsWaiting {
             return Ok(None);
         }
         let open = (id.pending_signals(false)? | id.pending_signals(true)?) & !self.mask(id)?;
@@ -100,13 +100,13 @@ impl World {
             return Ok(None);
         }
         self.report_time_left(call)?;
-        match self.wait(call).mask_at {
+        match self.wait_state(call).mask_at {
             // The kernel restarts only a call that it has made.
-            0 => self.perform(&call.other(SYS_getpid, &[]))?,
+            0 => self.run_in_kernel(&call.replaced_by(SYS_getpid, &[]))?,
             // It returns at once, and restores the mask after the handler.
-            at => self.perform(&call.other(SYS_rt_sigsuspend, &[at, 8]))?,
+            at => self.run_in_kernel(&call.replaced_by(SYS_rt_sigsuspend, &[at, 8]))?,
         };
-        Ok(Some(match self.wait(call).moved {
+        Ok(Some(match self.wait_state(call).moved {
             0 if on_signal == OnSignal::Restarts => -ERESTARTSYS,
             0 => (-EINTR).into(),
             moved => moved as i64,
@@ -116,7 +116,7 @@ impl World {
     pub fn report_time_left(&self, call: &Call) -> Result<()> {
         let wait = &self.threads[&call.thread].wait;
         let Some(((at, unit), deadline)) = wait.left_at.zip(wait.deadline) else { return Ok(()) };
-        match call.put(at, &split(self.time.left(call.host, deadline).max(0), unit)) {
+        match call.write_words(at, &time_words(self.time.left(call.host, deadline).max(0), unit)) {
             // A timeout may be a constant.
             Err(Failure::Errno(EFAULT)) => Ok(()),
             reported => reported,
@@ -125,7 +125,7 @@ impl World {
 
     /// `kill` and its relatives.
     pub fn send_signal(&mut self, call: &Call) -> Result {
-        let result = self.perform(call)?;
+        let result = self.run_in_kernel(call)?;
         self.settle().map_err(Failure::untraceable)?;
         if self.threads.contains_key(&call.thread) {
             Ok(Outcome::Done(result))
@@ -136,8 +136,8 @@ impl World {
 
     /// `rt_sigtimedwait`.
     pub fn await_signal(&mut self, call: &Call) -> Result {
-        let timeout = call.time(call.args[2], 1)?;
-        let (result, _) = self.perform_with(call, 2, &[0; size_of::<timespec>()])?;
+        let timeout = call.read_time(call.args[2], 1)?;
+        let (result, _) = self.run_in_kernel_with(call, 2, &[0; size_of::<timespec>()])?;
         if result != i64::from(-EAGAIN) {
             self.refresh_signals(call.process)?;
             return Ok(Outcome::Done(result));
@@ -145,7 +145,7 @@ impl World {
         if self.has_timed_out(call, timeout) {
             fail(EAGAIN)
         } else {
-            Ok(Outcome::Blocked(OnSignal::Fails))
+            Ok(Outcome::Blocked(OnSignal::FailsWithEintr))
         }
     }
 
@@ -153,11 +153,13 @@ impl World {
     pub fn open_signals(&mut self, call: &Call, flags: c_int) -> Result {
         let [set] = call.thread.read(call.args[1])?.map(|set| set as u64);
         let outcome = if call.int(0) == -1 {
-            self.open(call, Kind::Signals(set.into(), Default::default()), flags)?
+            self.open_simulated(call, Kind::Signals(set.into(), Default::default()), flags)?
         } else {
-            let Kind::Signals(taken, _) = &self.subject(call)?.kind else { return fail(EINVAL) };
+            let Kind::Signals(taken, _) = &self.held_file(call, call.int(0))?.kind else {
+                return fail(EINVAL);
+            };
             taken.store(set, Relaxed);
-            Outcome::Done(self.perform(call)?)
+            Outcome::Done(self.run_in_kernel(call)?)
         };
         self.process(call.process).has_signalfd = true;
         Ok(outcome)

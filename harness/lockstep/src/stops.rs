@@ -115,7 +115,7 @@ impl World {
     }
 
     /// Has the kernel make a call that does not block, and returns its result or negated error.
-    pub fn perform(&mut self, call: &Call) -> Result<i64> {
+    pub fn run_in_kernel(&mut self, call: &Call) -> Result<i64> {
         let id = call.thread;
         let entry = self.thread(id).registers;
         if !std::mem::take(&mut self.thread(id).is_at_entry) {
@@ -140,7 +140,7 @@ impl World {
     }
 
     /// The same with an argument that points to these bytes. Also returns what became of them.
-    pub fn perform_with(
+    pub fn run_in_kernel_with(
         &mut self,
         call: &Call,
         index: usize,
@@ -148,9 +148,10 @@ impl World {
     ) -> Result<(i64, Vec<u8>)> {
         let at = (self.thread(call.thread).registers.rsp - RED_ZONE - bytes.len() as u64) & !15;
         // Below the stack of a goroutine lies another.
-        let saved = call.bytes(at, bytes.len()).or_else(|_| refuse("a full stack"))?;
+        let saved = call.read_bytes(at, bytes.len()).or_else(|_| refuse("a full stack"))?;
         call.thread.write_bytes(at, bytes)?;
-        let result = (self.perform(&call.with(index, at))?, call.bytes(at, bytes.len())?);
+        let result =
+            (self.run_in_kernel(&call.with_arg(index, at))?, call.read_bytes(at, bytes.len())?);
         call.thread.write_bytes(at, &saved)?;
         Ok(result)
     }

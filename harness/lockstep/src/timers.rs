@@ -1,6 +1,6 @@
 //! `alarm`, `setitimer`, POSIX timers and timerfds.
 
-use crate::call::{Call, MICROSECOND, Outcome, Result, SECOND, fail, refuse, split};
+use crate::call::{Call, MICROSECOND, Outcome, Result, SECOND, fail, refuse, time_words};
 use crate::file::Kind;
 use crate::procfs;
 use crate::thread::{Expiry, Timer};
@@ -58,7 +58,7 @@ impl World {
                 let is_wall = is_wall_clock(call.int(0))?;
                 let level = Arc::default();
                 let timer = self.add_timer(call, is_wall, Expiry::Counts(Arc::downgrade(&level)));
-                return self.open(call, Kind::Timer(timer, level), call.int(1));
+                return self.open_simulated(call, Kind::Timer(timer, level), call.int(1));
             }
             SYS_timer_create => self.create_timer(call)?,
             SYS_alarm => {
@@ -129,7 +129,7 @@ impl World {
             }
             _ => return fail(EINVAL),
         };
-        call.put_int(call.args[2], id)?;
+        call.write_int(call.args[2], id)?;
         self.add_timer(
             call,
             is_wall,
@@ -142,10 +142,12 @@ impl World {
         let process = call.process;
         let own = &self.processes[&call.process].timers;
         match call.number {
-            SYS_timerfd_settime | SYS_timerfd_gettime => match self.subject(call)?.kind {
-                Kind::Timer(number, _) => Ok(number),
-                _ => fail(EINVAL),
-            },
+            SYS_timerfd_settime | SYS_timerfd_gettime => {
+                match self.held_file(call, call.int(0))?.kind {
+                    Kind::Timer(number, _) => Ok(number),
+                    _ => fail(EINVAL),
+                }
+            }
             SYS_alarm | SYS_setitimer | SYS_getitimer => {
                 let expiry =
                     Expiry::Signals { process, thread: None, signal: SIGALRM, id: ALARM, value: 0 };
@@ -170,10 +172,10 @@ impl World {
     ) -> Result<()> {
         let timer = self.timer_of(call)?;
         let before = [self.timers[&timer].interval, self.time_left(timer)];
-        if let Some(interval) = call.time(new, unit)? {
-            self.arm(timer, call.time(new + 16, unit)?.unwrap_or(0), interval, is_absolute);
+        if let Some(interval) = call.read_time(new, unit)? {
+            self.arm(timer, call.read_time(new + 16, unit)?.unwrap_or(0), interval, is_absolute);
         }
-        call.put(old, before.map(|ns| split(ns, unit)).as_flattened())
+        call.write_words(old, before.map(|ns| time_words(ns, unit)).as_flattened())
     }
 
     fn arm(&mut self, timer: u64, ns: i64, interval: i64, is_absolute: bool) {

@@ -115,7 +115,7 @@ impl World {
         self.processes.get_mut(&id).expect("a process is listed as long as its threads")
     }
 
-    pub fn wait(&mut self, call: &Call) -> &mut Wait {
+    pub fn wait_state(&mut self, call: &Call) -> &mut Wait {
         &mut self.thread(call.thread).wait
     }
 

@@ -1,6 +1,6 @@
 //! Reading a clock, and sleeping.
 
-use crate::call::{Call, MICROSECOND, OnSignal, Outcome, Result, SECOND, fail, split};
+use crate::call::{Call, MICROSECOND, OnSignal, Outcome, Result, SECOND, fail, time_words};
 use crate::time::{Deadline, is_cpu_clock, is_wall_clock, real_date};
 use crate::world::World;
 use aftermath_interpose::trace::Clock;
@@ -16,21 +16,26 @@ impl World {
         }
         match (call.number, call.int(0)) {
             (SYS_time, _) => {
-                return call.put(a, &[date / SECOND]).map(|()| Outcome::Done(date / SECOND));
+                return call
+                    .write_words(a, &[date / SECOND])
+                    .map(|()| Outcome::Done(date / SECOND));
             }
-            (SYS_gettimeofday, _) => {
-                call.put(a, &split(date, MICROSECOND)).and(call.put(b, &[0]))?
-            }
+            (SYS_gettimeofday, _) => call
+                .write_words(a, &time_words(date, MICROSECOND))
+                .and(call.write_words(b, &[0]))?,
             // The first process compares it with the real times of files.
             (_, CLOCK_REALTIME) if call.host.is_none() => {
-                return call.put(b, &split(real_date(), 1)).map(|()| Outcome::Free(0));
+                return call
+                    .write_words(b, &time_words(real_date(), 1))
+                    .map(|()| Outcome::Unscheduled(0));
             }
             (_, clock) if is_cpu_clock(clock) => {
-                call.put(b, &split(self.process(call.process).cpu_ns, 1))?
+                call.write_words(b, &time_words(self.process(call.process).cpu_ns, 1))?
             }
-            (_, clock) => {
-                call.put(b, &split(self.time.shown(call.host, is_wall_clock(clock)?), 1))?
-            }
+            (_, clock) => call.write_words(
+                b,
+                &time_words(self.time.shown(call.host, is_wall_clock(clock)?), 1),
+            )?,
         }
         Ok(Outcome::Done(0))
     }
@@ -40,17 +45,17 @@ impl World {
             (SYS_nanosleep, [time, left, ..]) => [CLOCK_MONOTONIC as u64, 0, time, left],
             (_, [clock, flags, time, left, ..]) => [clock, flags, time, left],
         };
-        let deadline = match self.wait(call).deadline {
+        let deadline = match self.wait_state(call).deadline {
             Some(deadline) => deadline,
             None => {
                 let is_wall = is_wall_clock(clock as clockid_t)?;
-                let Some(ns) = call.time(time_at, 1)? else { return fail(EFAULT) };
+                let Some(ns) = call.read_time(time_at, 1)? else { return fail(EFAULT) };
                 let is_relative = flags as c_int & TIMER_ABSTIME == 0;
-                self.wait(call).left_at = is_relative.then_some((left_at, 1));
+                self.wait_state(call).left_at = is_relative.then_some((left_at, 1));
                 if is_relative { self.time.after(call.host, ns) } else { Deadline { is_wall, ns } }
             }
         };
         let is_over = self.has_reached(call, deadline);
-        Ok(if is_over { Outcome::Done(0) } else { Outcome::Blocked(OnSignal::Fails) })
+        Ok(if is_over { Outcome::Done(0) } else { Outcome::Blocked(OnSignal::FailsWithEintr) })
     }
 }

@@ -18,7 +18,7 @@ const RANDOM_DEVICES: [dev_t; 2] = [makedev(1, 8), makedev(1, 9)];
 const TERMINAL_MASTER: dev_t = makedev(5, 2);
 
 /// A descriptor of the tracer for the same open file.
-pub fn copy(call: &Call, fd: c_int) -> Result<OwnedFd> {
+pub fn copy_fd(call: &Call, fd: c_int) -> Result<OwnedFd> {
     let from = |id, flags| {
         let owner = pidfd_open(Pid::from_raw(id).ok_or(Errno::SRCH)?, flags)?;
         pidfd_getfd(owner, fd, PidfdGetfdFlags::empty())
@@ -33,7 +33,7 @@ pub fn copy(call: &Call, fd: c_int) -> Result<OwnedFd> {
     })
 }
 
-pub fn path(call: &Call, fd: c_int) -> String {
+pub fn proc_path(call: &Call, fd: c_int) -> String {
     call.thread.file(&format!("fd/{fd}"))
 }
 
@@ -47,22 +47,23 @@ impl World {
         Ok(file)
     }
 
-    /// The file that the first argument named when the call began.
-    pub fn subject(&mut self, call: &Call) -> Result<Arc<File>> {
-        let file = self.wait(call).file.take().map_or_else(|| self.file(call, call.int(0)), Ok)?;
-        Ok(Arc::clone(self.wait(call).file.insert(file)))
+    /// The file that `fd` named when the call began.
+    pub fn held_file(&mut self, call: &Call, fd: c_int) -> Result<Arc<File>> {
+        let file = self.wait_state(call).file.take().map_or_else(|| self.file(call, fd), Ok)?;
+        Ok(Arc::clone(self.wait_state(call).file.insert(file)))
     }
 
     fn examine(&mut self, call: &Call, fd: c_int) -> Result<Arc<File>> {
-        let copy = copy(call, fd)?;
+        let copy = copy_fd(call, fd)?;
         let about = rustix::fs::fstat(&copy)?;
         let inode = (about.st_dev, about.st_ino);
         if let Some(at) = self.passed.iter().position(|(passed, ..)| *passed == inode) {
             return Ok(self.passed.remove(at).1);
         }
         // Only file systems without a device have files that the kernel makes up.
-        let name =
-            (major(about.st_dev) == 0).then(|| std::fs::read_link(path(call, fd)).ok()).flatten();
+        let name = (major(about.st_dev) == 0)
+            .then(|| std::fs::read_link(proc_path(call, fd)).ok())
+            .flatten();
         let name = name.as_ref().map_or("/".into(), |name| name.to_string_lossy());
         let kind = match about.st_mode & S_IFMT {
             S_IFREG if name.starts_with("/proc/") || name.starts_with("/sys/") => {
@@ -85,19 +86,19 @@ impl World {
     }
 
     /// Makes a call that returns a descriptor, and lets that stand for a simulated object.
-    pub fn open(&mut self, call: &Call, kind: Kind, flags: c_int) -> Result {
+    pub fn open_simulated(&mut self, call: &Call, kind: Kind, flags: c_int) -> Result {
         self.install(call, File::new(kind, flags)).map(Outcome::Done)
     }
 
     fn install(&mut self, call: &Call, file: Arc<File>) -> Result<i64> {
-        let result = self.perform(call)?;
+        let result = self.run_in_kernel(call)?;
         self.process(call.process).files.extend((result >= 0).then_some((result as c_int, file)));
         Ok(result)
     }
 
     pub(super) fn duplicate(&mut self, call: &Call) -> Result {
-        let file = self.subject(call)?;
-        self.install(call, file).map(Outcome::Free)
+        let file = self.held_file(call, call.int(0))?;
+        self.install(call, file).map(Outcome::Unscheduled)
     }
 
     pub(super) fn close(&mut self, call: &Call) -> Result {
@@ -105,7 +106,7 @@ impl World {
         if call.number == SYS_close {
             // The network takes the effect of closing a socket in before the thread goes on.
             if files.remove(&call.int(0)).is_some_and(|it| matches!(it.kind, Kind::Socket(_))) {
-                return self.perform(call).map(Outcome::Done);
+                return self.run_in_kernel(call).map(Outcome::Done);
             }
         } else if call.args[2] as c_uint & CLOSE_RANGE_CLOEXEC == 0 {
             files
@@ -121,13 +122,13 @@ impl World {
                 return refuse("signal-driven I/O (`O_ASYNC`)");
             }
             F_SETFL => self.set_nonblocking(call, call.int(2) & O_NONBLOCK != 0),
-            F_SETLK | F_OFD_SETLK => return self.perform(call).map(Outcome::Done),
-            F_SETLKW | F_OFD_SETLKW if self.gives_way(call) => {
-                return Ok(Outcome::Blocked(OnSignal::Waits));
+            F_SETLK | F_OFD_SETLK => return self.run_in_kernel(call).map(Outcome::Done),
+            F_SETLKW | F_OFD_SETLKW if self.yields_first(call) => {
+                return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
             }
             command @ (F_SETLKW | F_OFD_SETLKW) => {
                 let command = if command == F_SETLKW { F_SETLK } else { F_OFD_SETLK };
-                let result = self.perform(&call.with(1, command as u64))?;
+                let result = self.run_in_kernel(&call.with_arg(1, command as u64))?;
                 return Ok(self.retry_if_busy(call, result, OnSignal::Restarts));
             }
             _ => {}
@@ -139,10 +140,10 @@ impl World {
         match call.args[1] & 0xffff_ffff {
             FIONBIO => self.set_nonblocking(call, call.read_int(call.args[2])? != 0),
             FIONREAD => {
-                let Kind::Socket(socket) = &self.subject(call)?.kind else {
-                    return self.perform(call).map(Outcome::Done);
+                let Kind::Socket(socket) = &self.held_file(call, call.int(0))?.kind else {
+                    return self.run_in_kernel(call).map(Outcome::Done);
                 };
-                call.put_int(call.args[2], socket.ip.unread() as c_int)?;
+                call.write_int(call.args[2], socket.ip.unread() as c_int)?;
                 return Ok(Outcome::Done(0));
             }
             SIOCSIFADDR | SIOCSIFFLAGS | SIOCADDRT | SIOCDELRT if call.host.is_some() => {

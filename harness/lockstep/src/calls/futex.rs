@@ -26,28 +26,29 @@ impl World {
             FUTEX_UNLOCK_PI | FUTEX_TRYLOCK_PI => Ok(Outcome::Pass),
             FUTEX_LOCK_PI => {
                 let command = call.int(1) & FUTEX_PRIVATE_FLAG | FUTEX_TRYLOCK_PI;
-                let result = self.perform(&call.with(1, command as u64))?;
-                let deadline = call.time(call.args[3], 1)?.map(|ns| Deadline { is_wall: true, ns });
+                let result = self.run_in_kernel(&call.with_arg(1, command as u64))?;
+                let deadline =
+                    call.read_time(call.args[3], 1)?.map(|ns| Deadline { is_wall: true, ns });
                 if result == i64::from(-EAGAIN)
                     && deadline.is_some_and(|it| self.has_reached(call, it))
                 {
                     return fail(ETIMEDOUT);
                 }
-                Ok(self.retry_if_busy(call, result, OnSignal::Waits))
+                Ok(self.retry_if_busy(call, result, OnSignal::KeepsWaiting))
             }
             command => refuse(&format!("the futex operation {command}")),
         }
     }
 
     fn await_futex(&mut self, call: &Call, bits: i32, is_absolute: bool) -> Result {
-        match self.wait(call).futex {
+        match self.wait_state(call).futex {
             Some(Futex { is_woken: true, .. }) => return Ok(Outcome::Done(0)),
             Some(_) => {}
             None => {
                 let address = call.args[0];
                 let value = call.int(2);
                 let is_wall = call.int(1) & FUTEX_CLOCK_REALTIME != 0;
-                self.wait(call).deadline = call.time(call.args[3], 1)?.map(|ns| {
+                self.wait_state(call).deadline = call.read_time(call.args[3], 1)?.map(|ns| {
                     if is_absolute {
                         Deadline { is_wall, ns }
                     } else {
@@ -59,14 +60,14 @@ impl World {
                 }
                 let is_private = call.int(1) & FUTEX_PRIVATE_FLAG != 0;
                 let serial = self.serial();
-                self.wait(call).futex =
+                self.wait_state(call).futex =
                     Some(Futex { address, value, bits, is_private, serial, is_woken: false });
             }
         }
-        let deadline = self.wait(call).deadline;
+        let deadline = self.wait_state(call).deadline;
         match deadline {
             Some(deadline) if self.has_reached(call, deadline) => fail(ETIMEDOUT),
-            Some(_) => Ok(Outcome::Blocked(OnSignal::Fails)),
+            Some(_) => Ok(Outcome::Blocked(OnSignal::FailsWithEintr)),
             None => Ok(Outcome::Blocked(OnSignal::Restarts)),
         }
     }

@@ -1,6 +1,6 @@
 //! What a program can ask about its machine. Every host has one idle core, and much free space.
 
-use crate::call::{Call, MICROSECOND, MILLISECOND, Outcome, Result, SECOND, fail, split};
+use crate::call::{Call, MICROSECOND, MILLISECOND, Outcome, Result, SECOND, fail, time_words};
 use crate::procfs::MEMORY_BYTES;
 use crate::world::World;
 use libc::*;
@@ -21,17 +21,22 @@ impl World {
                 self.count_moved(call, bytes.len());
                 return Ok(Outcome::Done(bytes.len() as i64));
             }
-            SYS_getcpu => call.put_int(a, 0).and(call.put_int(b, 0))?,
+            SYS_getcpu => call.write_int(a, 0).and(call.write_int(b, 0))?,
             SYS_sched_getaffinity if b < 8 => return fail(EINVAL),
-            SYS_sched_getaffinity => return call.put(c, &[1]).map(|()| Outcome::Done(8)),
+            SYS_sched_getaffinity => return call.write_words(c, &[1]).map(|()| Outcome::Done(8)),
             SYS_sysinfo => {
                 let total = MEMORY_BYTES;
                 let free = MEMORY_BYTES / 2;
-                call.put(a, &[uptime / SECOND, 0, 0, 0, total, free, 0, 0, 0, 0, 1, 0, 0, 1])?;
+                call.write_words(
+                    a,
+                    &[uptime / SECOND, 0, 0, 0, total, free, 0, 0, 0, 0, 1, 0, 0, 1],
+                )?;
             }
-            SYS_getrusage => call.put(b, &[&split(cpu_ns, MICROSECOND)[..], &[0; 16]].concat())?,
+            SYS_getrusage => {
+                call.write_words(b, &[&time_words(cpu_ns, MICROSECOND)[..], &[0; 16]].concat())?
+            }
             SYS_times => {
-                call.put(a, &[cpu_ns / TICK_NS, 0, 0, 0])?;
+                call.write_words(a, &[cpu_ns / TICK_NS, 0, 0, 0])?;
                 return Ok(Outcome::Done(uptime / TICK_NS));
             }
             SYS_statfs | SYS_fstatfs => return self.describe_disk(call),
@@ -40,8 +45,8 @@ impl World {
                 if call.read_int(at)? != 0 {
                     return fail(EPERM);
                 }
-                let date = split(self.time.shown(call.host, true), MICROSECOND);
-                call.put(at, &[&[0; 9][..], &date, &[0; 15]].concat())?;
+                let date = time_words(self.time.shown(call.host, true), MICROSECOND);
+                call.write_words(at, &[&[0; 9][..], &date, &[0; 15]].concat())?;
             }
             _ => {}
         }
@@ -50,16 +55,16 @@ impl World {
 
     /// A tmpfs belongs to the run, and shows whether a fault has filled it.
     fn describe_disk(&mut self, call: &Call) -> Result {
-        let result = self.perform(call)?;
+        let result = self.run_in_kernel(call)?;
         if result == 0 && call.host.is_some() {
             let [kind, block, blocks, free] = call.thread.read(call.args[1])?;
             if blocks > 0 && (kind != TMPFS_MAGIC || free > blocks / 4) {
                 let all = DISK_BYTES / block.max(1);
                 let half = DISK_BYTES / block.max(1) / 2;
-                call.put(call.args[1] + 16, &[all, half, half, all, half, 0])?;
+                call.write_words(call.args[1] + 16, &[all, half, half, all, half, 0])?;
             }
         }
-        Ok(Outcome::Free(result))
+        Ok(Outcome::Unscheduled(result))
     }
 
     pub(super) fn random_bytes(&mut self, count: usize) -> Vec<u8> {

@@ -91,7 +91,8 @@ impl Message {
         let mut offset = 0;
         while start != 0 && offset + header <= room {
             let [length, kind] = call.thread.read(start + offset)?.map(|word| word as u64);
-            let data = call.bytes(start + offset + header, length.wrapping_sub(header) as usize)?;
+            let data =
+                call.read_bytes(start + offset + header, length.wrapping_sub(header) as usize)?;
             all.push((kind as c_int, (kind >> 32) as c_int, data));
             offset += length.next_multiple_of(8);
         }
@@ -101,6 +102,6 @@ impl Message {
 
 fn vectors(call: &Call, at: u64, count: u64) -> Result<Vec<[u64; 2]>> {
     let count @ 0..=UIO_MAXIOV = count as c_int else { return fail(EINVAL) };
-    let bytes = call.bytes(at, count as usize * size_of::<iovec>())?;
+    let bytes = call.read_bytes(at, count as usize * size_of::<iovec>())?;
     Ok(bytes.as_chunks().0.as_chunks().0.iter().map(|it| it.map(u64::from_ne_bytes)).collect())
 }

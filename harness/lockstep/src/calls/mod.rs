@@ -74,8 +74,8 @@ impl World {
             SYS_execve | SYS_execveat | SYS_exit_group => Ok(Outcome::Pass),
             SYS_exit => self.exit_thread(call),
             SYS_wait4 | SYS_waitid => self.await_child(call),
-            SYS_flock if call.int(1) & LOCK_NB == 0 && self.gives_way(call) => {
-                Ok(Outcome::Blocked(OnSignal::Waits))
+            SYS_flock if call.int(1) & LOCK_NB == 0 && self.yields_first(call) => {
+                Ok(Outcome::Blocked(OnSignal::KeepsWaiting))
             }
             SYS_flock => self.try_without_waiting(call, 1, LOCK_NB),
             SYS_msgsnd => self.try_without_waiting(call, 3, IPC_NOWAIT),
@@ -87,10 +87,10 @@ impl World {
 
             number if sends_signal(number) => self.send_signal(call),
             SYS_rt_sigaction => self.note_fault_handler(call),
-            SYS_pause => Ok(Outcome::Blocked(OnSignal::Fails)),
+            SYS_pause => Ok(Outcome::Blocked(OnSignal::FailsWithEintr)),
             SYS_rt_sigsuspend => {
-                self.wait(call).mask_at = call.args[0];
-                Ok(Outcome::Blocked(OnSignal::Fails))
+                self.wait_state(call).mask_at = call.args[0];
+                Ok(Outcome::Blocked(OnSignal::FailsWithEintr))
             }
             SYS_rt_sigtimedwait => self.await_signal(call),
             SYS_signalfd => self.open_signals(call, 0),
@@ -113,7 +113,7 @@ impl World {
     }
 
     fn ask_supervisor(&mut self, call: &Call) -> Result {
-        let message = call.bytes(call.args[0], call.args[1] as usize)?;
+        let message = call.read_bytes(call.args[0], call.args[1] as usize)?;
         let answer = self.supervisor.answer(call.host, &message, &mut self.network);
         match answer.map_err(Failure::untraceable)? {
             Answer::Number(number) => return Ok(Outcome::Done(number as i64)),
@@ -126,7 +126,7 @@ impl World {
             Answer::AwaitRefusal if self.refusal.is_some() => {}
             Answer::AwaitRefusal => {
                 self.parents.add(Some(&self.threads[&call.thread].waker));
-                return Ok(Outcome::Blocked(OnSignal::Waits));
+                return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
             }
         }
         Ok(Outcome::Done(0))

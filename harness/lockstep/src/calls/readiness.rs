@@ -30,12 +30,12 @@ impl World {
         let timeout = if call.number == SYS_poll {
             millis(call.int(2))
         } else {
-            let wait = self.wait(call);
+            let wait = self.wait_state(call);
             wait.mask_at = mask_at;
             wait.left_at = Some((time_at, 1));
-            call.time(time_at, 1)?
+            call.read_time(time_at, 1)?
         };
-        let mut entries = call.bytes(at, count as u32 as usize * size_of::<pollfd>())?;
+        let mut entries = call.read_bytes(at, count as u32 as usize * size_of::<pollfd>())?;
         let mut ready = 0;
         for entry in entries.as_chunks_mut().0 {
             let word = u64::from_ne_bytes(*entry);
@@ -49,7 +49,7 @@ impl World {
         }
         call.thread.write_bytes(at, &entries)?;
         if ready == 0 && !self.has_timed_out(call, timeout) {
-            return Ok(Outcome::Blocked(OnSignal::Fails));
+            return Ok(Outcome::Blocked(OnSignal::FailsWithEintr));
         }
         self.report_time_left(call).map(|()| Outcome::Done(ready))
     }
@@ -69,16 +69,16 @@ impl World {
                 Some(Ok([seconds @ (0..), micros @ (0..)])) => {
                     Some(seconds.saturating_mul(SECOND).saturating_add(micros.saturating_mul(unit)))
                 }
-                _ => call.time(time_at, unit)?,
+                _ => call.read_time(time_at, unit)?,
             };
-        self.wait(call).left_at = Some((time_at, unit));
+        self.wait_state(call).left_at = Some((time_at, unit));
         if call.number == SYS_pselect6 && mask_at != 0 {
-            self.wait(call).mask_at = call.thread.read::<1>(mask_at)?[0] as u64;
+            self.wait_state(call).mask_at = call.thread.read::<1>(mask_at)?[0] as u64;
         }
         let mut results = Vec::new();
         let mut ready = 0;
         for (at, wanted) in sets.into_iter().zip(SELECTED).filter(|(at, _)| *at != 0) {
-            let asked = call.bytes(at, count.div_ceil(64) * 8)?;
+            let asked = call.read_bytes(at, count.div_ceil(64) * 8)?;
             let mut found = vec![0; asked.len()];
             for fd in (0..count).filter(|fd| asked[fd / 8] & 1 << (fd % 8) != 0) {
                 if self.events(call, fd as c_int)? & wanted != 0 {
@@ -89,7 +89,7 @@ impl World {
             results.push((at, found));
         }
         if ready == 0 && !self.has_timed_out(call, timeout) {
-            return Ok(Outcome::Blocked(OnSignal::Fails));
+            return Ok(Outcome::Blocked(OnSignal::FailsWithEintr));
         }
         results.iter().try_for_each(|(at, found)| call.thread.write_bytes(*at, found))?;
         self.report_time_left(call).map(|()| Outcome::Done(ready))
@@ -97,11 +97,15 @@ impl World {
 
     pub(super) fn open_epoll(&mut self, call: &Call) -> Result {
         let watchers = Arc::new(Watchers::default());
-        self.open(call, Kind::Epoll(Epoll::watched_by(Arc::clone(&watchers).into()), watchers), 0)
+        self.open_simulated(
+            call,
+            Kind::Epoll(Epoll::watched_by(Arc::clone(&watchers).into()), watchers),
+            0,
+        )
     }
 
     pub(super) fn control_epoll(&mut self, call: &Call) -> Result {
-        let file = self.subject(call)?;
+        let file = self.held_file(call, call.int(0))?;
         let target = self.file(call, call.int(2))?;
         let Kind::Epoll(epoll, _) = &file.kind else { return fail(EINVAL) };
         if !target.can_block() {
@@ -109,7 +113,7 @@ impl World {
         }
         // The kernel finds the loops.
         if matches!(target.kind, Kind::Epoll(..))
-            && let error @ ..0 = self.perform(call)?
+            && let error @ ..0 = self.run_in_kernel(call)?
         {
             return Ok(Outcome::Done(error));
         }
@@ -124,12 +128,13 @@ impl World {
 
     pub(super) fn await_epoll(&mut self, call: &Call) -> Result {
         self.update_signalfds(call)?;
-        let file = self.subject(call)?;
+        let file = self.held_file(call, call.int(0))?;
         let (Kind::Epoll(epoll, watchers), most @ 1..) = (&file.kind, call.int(2)) else {
             return fail(EINVAL);
         };
         let is_precise = call.number == SYS_epoll_pwait2;
-        let timeout = if is_precise { call.time(call.args[3], 1)? } else { millis(call.int(3)) };
+        let timeout =
+            if is_precise { call.read_time(call.args[3], 1)? } else { millis(call.int(3)) };
         // Closing a pipe does not end a turn.
         self.streams.wake_changed()?;
         let mut bytes = Vec::new();
@@ -140,8 +145,9 @@ impl World {
             call.thread.write_bytes(call.args[1], &bytes)?;
         } else if !self.has_timed_out(call, timeout) {
             watchers.add(Some(&self.thread(call.thread).waker));
-            self.wait(call).mask_at = if call.number == SYS_epoll_wait { 0 } else { call.args[4] };
-            return Ok(Outcome::Blocked(OnSignal::Fails));
+            self.wait_state(call).mask_at =
+                if call.number == SYS_epoll_wait { 0 } else { call.args[4] };
+            return Ok(Outcome::Blocked(OnSignal::FailsWithEintr));
         }
         Ok(Outcome::Done(count as i64))
     }

@@ -1,6 +1,6 @@
 //! Moving data from one descriptor to another: `sendfile` and `splice`.
 
-use super::descriptors::copy;
+use super::descriptors::copy_fd;
 use super::transfer::{CHUNK, receive_some, send_some};
 use crate::call::{Call, Failure, Outcome, Result, fail};
 use crate::file::{File, Kind, WRITABLE};
@@ -13,21 +13,21 @@ use rustix::pipe::{SpliceFlags, pipe, tee};
 
 impl World {
     pub(super) fn send_file(&mut self, call: &Call) -> Result {
-        let file = self.subject(call)?;
+        let file = self.held_file(call, call.int(0))?;
         let [_, _, offset_at, length, ..] = call.args;
         if !matches!(self.file(call, call.int(1))?.kind, Kind::Disk(_)) {
             return fail(EINVAL);
         } else if !file.can_block() {
             return self.modify(call, call.int(0));
         }
-        let source = copy(call, call.int(1))?;
+        let source = copy_fd(call, call.int(1))?;
         loop {
             let [at] = if offset_at == 0 {
                 [tell(&source)? as i64]
             } else {
                 call.thread.read(offset_at)?
             };
-            let moved = self.wait(call).moved;
+            let moved = self.wait_state(call).moved;
             let mut bytes = vec![0; CHUNK.min(length as usize - moved)];
             let read @ 1.. = rustix::io::pread(&source, &mut bytes[..], at as u64)? else {
                 return Ok(Outcome::Done(moved as i64));
@@ -37,7 +37,7 @@ impl World {
                 Err(failure) => return self.fail_to_send(call, &file, 0, failure),
             };
             self.count_moved(call, count);
-            call.put(offset_at, &[at + count as i64])?;
+            call.write_words(offset_at, &[at + count as i64])?;
             if offset_at == 0 {
                 seek(&source, SeekFrom::Current(count as i64))?;
             }
@@ -45,7 +45,7 @@ impl World {
     }
 
     pub(super) fn splice(&mut self, call: &Call) -> Result {
-        let from = self.subject(call)?;
+        let from = self.held_file(call, call.int(0))?;
         let to = self.file(call, call.int(2))?;
         let flags = if call.args[5] as c_uint & SPLICE_F_NONBLOCK == 0 { 0 } else { MSG_DONTWAIT };
         let moved = match (&from.kind, &to.kind) {
@@ -56,9 +56,10 @@ impl World {
                 fail(EINVAL)
             }
             _ => {
-                let attempt = call.with(5, call.args[5] | u64::from(SPLICE_F_NONBLOCK));
-                let result =
-                    without_blocking(&from, || without_blocking(&to, || self.perform(&attempt)))?;
+                let attempt = call.with_arg(5, call.args[5] | u64::from(SPLICE_F_NONBLOCK));
+                let result = without_blocking(&from, || {
+                    without_blocking(&to, || self.run_in_kernel(&attempt))
+                })?;
                 if result == i64::from(-EAGAIN) { fail(EAGAIN) } else { Ok(result) }
             }
         };

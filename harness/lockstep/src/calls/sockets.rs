@@ -35,7 +35,7 @@ impl World {
             (AF_INET | AF_INET6, SOCK_STREAM, 0 | IPPROTO_TCP)
             | (AF_INET | AF_INET6, SOCK_DGRAM, 0 | IPPROTO_UDP) => {
                 let socket = Socket::new(self.network.socket(host, domain, kind));
-                self.open(call, Kind::Socket(socket), call.int(1))
+                self.open_simulated(call, Kind::Socket(socket), call.int(1))
             }
             (AF_UNIX, ..) | (AF_NETLINK, _, NETLINK_ROUTE | NETLINK_AUDIT) => Ok(Outcome::Pass),
             // Go tries it first.
@@ -51,7 +51,7 @@ impl World {
     }
 
     pub(super) fn answer_socket(&mut self, call: &Call) -> Result {
-        let file = self.subject(call)?;
+        let file = self.held_file(call, call.int(0))?;
         let [_, b, c, ..] = call.args;
         let socket = match &file.kind {
             Kind::Socket(socket) => socket,
@@ -68,11 +68,11 @@ impl World {
                 how @ SHUT_RD..=SHUT_RDWR => socket.ip.shut_down(how != SHUT_WR, how != SHUT_RD)?,
                 _ => return fail(EINVAL),
             },
-            SYS_getsockname => call.put_sized(b, c, &encode(&socket.ip.local_address()?))?,
-            SYS_getpeername => call.put_sized(b, c, &encode(&socket.ip.peer_address()?))?,
+            SYS_getsockname => call.write_sized(b, c, &encode(&socket.ip.local_address()?))?,
+            SYS_getpeername => call.write_sized(b, c, &encode(&socket.ip.peer_address()?))?,
             SYS_setsockopt if is_harmless(call.int(1), call.int(2)) => return Ok(Outcome::Pass),
             SYS_setsockopt => {
-                let value = call.bytes(call.args[3], call.int(4) as usize)?;
+                let value = call.read_bytes(call.args[3], call.int(4) as usize)?;
                 socket.ip.set_option(call.int(1), call.int(2), &value)?;
             }
             SYS_getsockopt => return self.read_option(call, socket),
@@ -84,7 +84,7 @@ impl World {
 
     /// Reads an address. One outside the network of the hosts fails with `error`.
     fn address(&self, call: &Call, at: u64, length: usize, error: c_int) -> Result<Address> {
-        let Some(address) = decode(&call.bytes(at, length as u32 as usize)?) else {
+        let Some(address) = decode(&call.read_bytes(at, length as u32 as usize)?) else {
             return fail(EINVAL);
         };
         let Address::Ip(ip) = &address else { return Ok(address) };
@@ -122,10 +122,10 @@ impl World {
             }
             accepted => accepted?,
         };
-        call.put_sized(call.args[1], call.args[2], &encode(&peer))?;
-        let real =
-            call.other(SYS_socket, &[accepted.domain as u64, (SOCK_STREAM | flags) as u64, 0]);
-        self.open(&real, Kind::Socket(Socket::new(accepted)), flags)
+        call.write_sized(call.args[1], call.args[2], &encode(&peer))?;
+        let real = call
+            .replaced_by(SYS_socket, &[accepted.domain as u64, (SOCK_STREAM | flags) as u64, 0]);
+        self.open_simulated(&real, Kind::Socket(Socket::new(accepted)), flags)
     }
 
     /// The unused real socket has the defaults of the options that the model lacks.
@@ -142,7 +142,7 @@ impl World {
         } else {
             return Ok(Outcome::Pass);
         };
-        call.put_sized(at, length_at, &value[..room.min(value.len())]).map(|()| Outcome::Done(0))
+        call.write_sized(at, length_at, &value[..room.min(value.len())]).map(|()| Outcome::Done(0))
     }
 
     fn exchange(&mut self, call: &Call, file: &File, message: &Message) -> Result {
@@ -170,12 +170,12 @@ impl World {
             let flags = call.int(3) | if nth > 0 { MSG_DONTWAIT } else { 0 };
             match self.exchange(call, file, &Message::at(call, at, flags)?) {
                 Ok(Outcome::Done(length)) => {
-                    call.put_int(at + offset_of!(mmsghdr, msg_len) as u64, length as c_int)?
+                    call.write_int(at + offset_of!(mmsghdr, msg_len) as u64, length as c_int)?
                 }
                 Err(Failure::Errno(_)) if nth > 0 => return Ok(Outcome::Done(nth as i64)),
                 other => return other,
             }
-            self.wait(call).moved = 0;
+            self.wait_state(call).moved = 0;
         }
         Ok(Outcome::Done(count as i64))
     }

@@ -1,6 +1,6 @@
 //! Reading and writing.
 
-use super::descriptors::{copy, path};
+use super::descriptors::{copy_fd, proc_path};
 use super::message::Message;
 use crate::call::{Call, Failure, OnSignal, Outcome, Result, SECOND, fail, refuse};
 use crate::file::{File, Kind};
@@ -24,7 +24,7 @@ fn position(call: &Call) -> Option<u64> {
 
 impl World {
     pub(super) fn read(&mut self, call: &Call) -> Result {
-        let file = self.subject(call)?;
+        let file = self.held_file(call, call.int(0))?;
         if matches!(file.kind, Kind::Disk(_) | Kind::Plain | Kind::Epoll(..)) {
             self.thread(call.thread).idle_calls = 0;
             return Ok(Outcome::Pass);
@@ -47,7 +47,7 @@ impl World {
                 if level.get() == 0 {
                     return self.block_on(call, &file, Timeout::Recv, 0);
                 }
-                let result = self.perform(call)?;
+                let result = self.run_in_kernel(call)?;
                 level.set(0);
                 Ok(Outcome::Done(result))
             }
@@ -58,25 +58,25 @@ impl World {
 
     /// The real file keeps the offset.
     fn read_volatile(&mut self, call: &Call, volatile: Volatile, message: &Message) -> Result {
-        let Ok(real) = std::fs::read(path(call, call.int(0))) else { return fail(ESRCH) };
+        let Ok(real) = std::fs::read(proc_path(call, call.int(0))) else { return fail(ESRCH) };
         let uptime_s = self.time.shown(call.host, false) / SECOND;
         let Some(text) =
             volatile.text(&String::from_utf8_lossy(&real), uptime_s, &mut self.randomness)
         else {
             return refuse("the list of sockets in /proc/net");
         };
-        let file = copy(call, call.int(0))?;
+        let file = copy_fd(call, call.int(0))?;
         let at = position(call).map_or_else(|| tell(&file), Ok)?;
         let count =
             message.scatter(call, 0, text.as_bytes().get(at as usize..).unwrap_or_default())?;
         if position(call).is_none() {
             seek(&file, SeekFrom::Start(at + count as u64))?;
         }
-        Ok(Outcome::Free(count))
+        Ok(Outcome::Unscheduled(count))
     }
 
     pub(super) fn write(&mut self, call: &Call) -> Result {
-        let file = self.subject(call)?;
+        let file = self.held_file(call, call.int(0))?;
         match file.kind {
             Kind::Socket(_) | Kind::Stream(_) if position(call).is_none() => {
                 self.send(call, &file, &Message::of(call)?, None)
@@ -98,7 +98,7 @@ impl World {
             if !self.has_timed_out(call, timeout) {
                 file.events(Some(&self.thread(call.thread).waker));
                 return Ok(Outcome::Blocked(
-                    timeout.map_or(OnSignal::Restarts, |_| OnSignal::Fails),
+                    timeout.map_or(OnSignal::Restarts, |_| OnSignal::FailsWithEintr),
                 ));
             }
         }
@@ -107,7 +107,7 @@ impl World {
 
     /// An error counts only if the call has moved nothing.
     fn end_early(&mut self, call: &Call, error: c_int) -> Result {
-        match self.wait(call).moved {
+        match self.wait_state(call).moved {
             0 => fail(error),
             moved => Ok(Outcome::Done(moved as i64)),
         }
@@ -129,7 +129,7 @@ impl World {
         to: Option<&Address>,
     ) -> Result {
         loop {
-            let bytes = message.gather(call, self.wait(call).moved, CHUNK)?;
+            let bytes = message.gather(call, self.wait_state(call).moved, CHUNK)?;
             let moved = match send_some(file, &bytes, to) {
                 Ok(count) => self.count_moved(call, count),
                 Err(failure) => return self.fail_to_send(call, file, message.flags, failure),
@@ -151,7 +151,7 @@ impl World {
         if error == EAGAIN {
             return self.block_on(call, file, Timeout::Send, flags);
         }
-        if error == EPIPE && flags & MSG_NOSIGNAL == 0 && self.wait(call).moved == 0 {
+        if error == EPIPE && flags & MSG_NOSIGNAL == 0 && self.wait_state(call).moved == 0 {
             call.thread.signal(call.process, SIGPIPE)?;
         }
         self.end_early(call, error)
@@ -160,7 +160,7 @@ impl World {
     pub(super) fn receive(&mut self, call: &Call, file: &File, message: &Message) -> Result {
         let has = |flag| message.flags & flag != 0;
         loop {
-            let before = self.wait(call).moved;
+            let before = self.wait_state(call).moved;
             let room = message.length().saturating_sub(before);
             let (bytes, Received { count, truncated, from }) =
                 match receive_some(file, room, has(MSG_PEEK)) {
@@ -173,11 +173,11 @@ impl World {
             message.scatter(call, before, &bytes[..count])?;
             if before == 0 {
                 let name = encode(from.as_ref().unwrap_or(&Address::None));
-                call.put_sized(message.name_at, message.name_length_at, &name)?;
+                call.write_sized(message.name_at, message.name_length_at, &name)?;
             }
             if before == 0 && message.header_at != 0 {
                 let flags = if truncated > 0 { MSG_TRUNC } else { 0 };
-                call.put(
+                call.write_words(
                     message.header_at + offset_of!(msghdr, msg_controllen) as u64,
                     &[0, flags.into()],
                 )?;

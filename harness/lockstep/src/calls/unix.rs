@@ -1,7 +1,7 @@
 //! The calls on Unix and netlink sockets. The thread makes them itself, without blocking, because
 //! paths, credentials and passed descriptors depend on the caller.
 
-use super::descriptors::copy;
+use super::descriptors::copy_fd;
 use super::message::Message;
 use crate::call::{Call, OnSignal, Outcome, Result, refuse};
 use crate::file::{File, Kind, WRITABLE};
@@ -25,11 +25,11 @@ impl World {
             _ => return Ok(Outcome::Pass),
         };
         let sends = direction == Timeout::Send;
-        if self.wait(call).moved == 0 {
+        if self.wait_state(call).moved == 0 {
             if sends && call.host.is_some() && changes_network(call, stream, &message)? {
                 return refuse("a change to its addresses, routes or links");
             }
-            let result = stream.without_blocking(|| self.perform(call))??;
+            let result = stream.without_blocking(|| self.run_in_kernel(call))??;
             if call.number == SYS_connect && file.blocks(0) {
                 return Ok(self.retry_if_busy(call, result, OnSignal::Restarts));
             } else if result == i64::from(-EAGAIN) {
@@ -72,7 +72,7 @@ impl World {
                 let file = self.file(call, fd)?;
                 match file.kind {
                     Kind::Socket(_) if sends => {
-                        let about = rustix::fs::fstat(copy(call, fd)?)?;
+                        let about = rustix::fs::fstat(copy_fd(call, fd)?)?;
                         self.passed.push(((about.st_dev, about.st_ino), file, call.host));
                     }
                     Kind::Epoll(..) | Kind::Timer(..) | Kind::Signals(..) => {

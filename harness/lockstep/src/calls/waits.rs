@@ -12,19 +12,19 @@ impl World {
         let index = if call.number == SYS_wait4 { 2 } else { 3 };
         let flags = call.int(index);
         let usage_at = call.args[index + 1];
-        let attempt = call.with(index, (flags | WNOHANG) as u64).with(index + 1, 0);
+        let attempt = call.with_arg(index, (flags | WNOHANG) as u64).with_arg(index + 1, 0);
         let (result, has_found) = if call.number == SYS_wait4 {
-            self.perform(&attempt).map(|result| (result, result > 0))?
+            self.run_in_kernel(&attempt).map(|result| (result, result > 0))?
         } else {
             // The signal, the error, the code, padding, the pid, the user and the status.
-            let (result, info) = self.perform_with(&attempt, 2, &[0; 28])?;
+            let (result, info) = self.run_in_kernel_with(&attempt, 2, &[0; 28])?;
             if result == 0 && call.args[2] != 0 {
                 call.thread.write_bytes(call.args[2], &info)?;
             }
             (result, info[0] != 0)
         };
         if has_found {
-            call.put(usage_at, &[0; size_of::<rusage>() / 8])?;
+            call.write_words(usage_at, &[0; size_of::<rusage>() / 8])?;
         }
         if has_found || result < 0 || flags & WNOHANG != 0 {
             return Ok(Outcome::Done(result));
@@ -39,16 +39,18 @@ impl World {
 
     /// A call that does not wait if the argument at `index` has `flag`.
     pub(super) fn try_without_waiting(&mut self, call: &Call, index: usize, flag: c_int) -> Result {
-        let result = self.perform(&call.with(index, (call.int(index) | flag) as u64))?;
-        let on_signal = if call.number == SYS_flock { OnSignal::Restarts } else { OnSignal::Fails };
+        let result = self.run_in_kernel(&call.with_arg(index, (call.int(index) | flag) as u64))?;
+        let on_signal =
+            if call.number == SYS_flock { OnSignal::Restarts } else { OnSignal::FailsWithEintr };
         let waits = call.int(index) & flag == 0;
         Ok(if waits { self.retry_if_busy(call, result, on_signal) } else { Outcome::Done(result) })
     }
 
     pub(super) fn change_semaphores(&mut self, call: &Call) -> Result {
-        let timeout = if call.number == SYS_semop { None } else { call.time(call.args[3], 1)? };
+        let timeout =
+            if call.number == SYS_semop { None } else { call.read_time(call.args[3], 1)? };
         let mut operations =
-            call.bytes(call.args[1], call.int(2) as u16 as usize * size_of::<sembuf>())?;
+            call.read_bytes(call.args[1], call.int(2) as u16 as usize * size_of::<sembuf>())?;
         // It is in the last byte of an operation.
         let no_wait = (IPC_NOWAIT >> 8) as u8;
         let mut waits = true;
@@ -56,11 +58,11 @@ impl World {
             waits &= *flags & no_wait == 0;
             *flags |= no_wait;
         }
-        let (result, _) = self.perform_with(call, 1, &operations)?;
+        let (result, _) = self.run_in_kernel_with(call, 1, &operations)?;
         if result == i64::from(-EAGAIN) && (!waits || self.has_timed_out(call, timeout)) {
             return fail(EAGAIN);
         }
-        Ok(self.retry_if_busy(call, result, OnSignal::Fails))
+        Ok(self.retry_if_busy(call, result, OnSignal::FailsWithEintr))
     }
 
     pub(super) fn retry_if_busy(
