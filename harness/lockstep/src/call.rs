@@ -8,6 +8,7 @@ use std::io::{self, ErrorKind};
 pub const SECOND: i64 = 1_000_000_000;
 pub const MILLISECOND: i64 = 1_000_000;
 pub const MICROSECOND: i64 = 1_000;
+pub const NANOSECOND: i64 = 1;
 
 #[derive(Clone, Copy)]
 pub struct Call {
@@ -91,6 +92,11 @@ impl Call {
     /// An argument of type `int`, whose upper half is undefined.
     pub fn int(&self, index: usize) -> i32 {
         self.args[index] as i32
+    }
+
+    /// An argument that is an address in the memory of the calling process. Null is 0.
+    pub fn pointer(&self, index: usize) -> u64 {
+        self.args[index]
     }
 
     /// The same call with another value of one argument.

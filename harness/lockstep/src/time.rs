@@ -31,8 +31,19 @@ impl Time {
         (origin + self.now).saturating_add(self.clock(host).ahead_at(self.now, is_wall))
     }
 
+    /// The date that the wall clock of a host shows, in ns since 1970.
+    pub fn wall(&self, host: Option<usize>) -> i64 {
+        self.shown(host, true)
+    }
+
+    /// The time that the monotonic clock of a host shows, in ns since it booted.
+    pub fn monotonic(&self, host: Option<usize>) -> i64 {
+        self.shown(host, false)
+    }
+
+    /// The deadline that lies `ns` ahead on the monotonic clock of a host.
     pub fn after(&self, host: Option<usize>, ns: i64) -> Deadline {
-        Deadline { is_wall: false, ns: self.shown(host, false).saturating_add(ns) }
+        Deadline { is_wall: false, ns: self.monotonic(host).saturating_add(ns) }
     }
 
     /// Negative if the deadline has passed.

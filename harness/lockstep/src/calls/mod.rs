@@ -28,8 +28,13 @@ impl World {
         match call.number {
             SYS_futex => self.futex(call),
             SYS_sched_yield => Ok(Outcome::Done(0)),
-            SYS_clock_gettime | SYS_gettimeofday | SYS_time => self.read_clock(call),
-            SYS_nanosleep | SYS_clock_nanosleep => self.sleep(call),
+
+            SYS_time => self.sys_time(call),
+            SYS_gettimeofday => self.sys_gettimeofday(call),
+            SYS_clock_gettime => self.sys_clock_gettime(call),
+            SYS_nanosleep => self.sys_nanosleep(call),
+            SYS_clock_nanosleep => self.sys_clock_nanosleep(call),
+
             SYS_alarm
             | SYS_setitimer
             | SYS_getitimer
