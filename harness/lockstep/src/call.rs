@@ -94,6 +94,11 @@ impl Call {
         self.args[index] as i32
     }
 
+    /// An argument of type `size_t`.
+    pub fn size(&self, index: usize) -> usize {
+        self.args[index] as usize
+    }
+
     /// An argument that is an address in the memory of the calling process. Null is 0.
     pub fn pointer(&self, index: usize) -> u64 {
         self.args[index]

@@ -103,17 +103,17 @@ impl World {
             SYS_signalfd => self.open_signals(call, 0),
             SYS_signalfd4 => self.open_signals(call, call.int(3)),
 
-            SYS_getrandom
-            | SYS_getcpu
-            | SYS_sched_getaffinity
-            | SYS_sched_setaffinity
-            | SYS_sysinfo
-            | SYS_getrusage
-            | SYS_times
-            | SYS_statfs
-            | SYS_fstatfs
-            | SYS_adjtimex
-            | SYS_clock_adjtime => self.describe_machine(call),
+            SYS_getrandom => self.sys_getrandom(call),
+            SYS_getcpu => self.sys_getcpu(call),
+            SYS_sched_getaffinity => self.sys_sched_getaffinity(call),
+            // A host has one core, so there is nothing to choose.
+            SYS_sched_setaffinity => Ok(Outcome::Done(0)),
+            SYS_sysinfo => self.sys_sysinfo(call),
+            SYS_getrusage => self.sys_getrusage(call),
+            SYS_times => self.sys_times(call),
+            SYS_adjtimex | SYS_clock_adjtime => self.sys_adjtimex(call),
+            SYS_statfs | SYS_fstatfs => self.sys_statfs(call),
+
             ASK => self.ask_supervisor(call),
             number => refuse(&describe(number)),
         }
