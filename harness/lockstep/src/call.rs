@@ -94,6 +94,11 @@ impl Call {
         self.args[index] as i32
     }
 
+    /// An argument of type `unsigned int` or `socklen_t`, whose upper half is undefined.
+    pub fn uint(&self, index: usize) -> u32 {
+        self.args[index] as u32
+    }
+
     /// An argument of type `size_t`.
     pub fn size(&self, index: usize) -> usize {
         self.args[index] as usize

@@ -35,13 +35,17 @@ impl World {
             SYS_nanosleep => self.sys_nanosleep(call),
             SYS_clock_nanosleep => self.sys_clock_nanosleep(call),
 
-            SYS_alarm
-            | SYS_setitimer
-            | SYS_getitimer
-            | SYS_timer_create..=SYS_timer_delete
-            | SYS_timerfd_create
-            | SYS_timerfd_settime
-            | SYS_timerfd_gettime => self.answer_timer(call),
+            SYS_alarm => self.sys_alarm(call),
+            SYS_setitimer => self.sys_setitimer(call),
+            SYS_getitimer => self.sys_getitimer(call),
+            SYS_timer_create => self.sys_timer_create(call),
+            SYS_timer_settime => self.sys_timer_settime(call),
+            SYS_timer_gettime => self.sys_timer_gettime(call),
+            SYS_timer_getoverrun => self.sys_timer_getoverrun(call),
+            SYS_timer_delete => self.sys_timer_delete(call),
+            SYS_timerfd_create => self.sys_timerfd_create(call),
+            SYS_timerfd_settime => self.sys_timerfd_settime(call),
+            SYS_timerfd_gettime => self.sys_timerfd_gettime(call),
 
             SYS_read | SYS_readv | SYS_pread64 | SYS_preadv | SYS_preadv2 => self.read(call),
             SYS_write | SYS_writev | SYS_pwrite64 | SYS_pwritev | SYS_pwritev2 => self.write(call),
