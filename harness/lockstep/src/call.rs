@@ -138,6 +138,12 @@ impl Call {
         Ok(i32::from_ne_bytes(bytes))
     }
 
+    /// Reads 64 bits, such as a pointer or a set of signals.
+    pub fn read_word(&self, at: u64) -> Result<u64> {
+        let [word] = self.thread.read(at)?;
+        Ok(word as u64)
+    }
+
     /// Does nothing if the pointer is null, like the two that follow.
     pub fn write_int(&self, at: u64, value: i32) -> Result<()> {
         if at == 0 { Ok(()) } else { Ok(self.thread.write_bytes(at, &value.to_ne_bytes())?) }

@@ -47,10 +47,19 @@ impl World {
         Ok(true)
     }
 
-    /// `rt_sigaction` for SIGSEGV.
-    pub fn note_fault_handler(&mut self, call: &Call) -> Result {
+    /// Lets the kernel set the action for SIGSEGV, and keeps a copy with which to restore it. The
+    /// filter stops this call for no other signal.
+    ///
+    /// ```c
+    /// int rt_sigaction(int signum, const struct sigaction *act,
+    ///                  struct sigaction *oldact, size_t sigsetsize);
+    /// ```
+    pub fn sys_rt_sigaction(&mut self, call: &Call) -> Result {
+        let act = call.pointer(1);
+
         let mut action = [0; 32];
-        if call.thread.read_bytes(call.args[1], &mut action).is_err() {
+        // With a null or invalid pointer, the call changes nothing.
+        if call.thread.read_bytes(act, &mut action).is_err() {
             return Ok(Outcome::Pass);
         }
         let result = self.run_in_kernel(call)?;

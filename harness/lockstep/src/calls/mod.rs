@@ -96,16 +96,13 @@ impl World {
             SYS_unshare if call.int(0) & (CLONE_NEWNET | CLONE_FILES) == 0 => Ok(Outcome::Pass),
             SYS_unshare | SYS_setns => refuse("a namespace of its own"),
 
-            number if sends_signal(number) => self.send_signal(call),
-            SYS_rt_sigaction => self.note_fault_handler(call),
+            number if sends_signal(number) => self.sys_kill(call),
+            SYS_rt_sigaction => self.sys_rt_sigaction(call),
+            // Only a signal ends it.
             SYS_pause => Ok(Outcome::Blocked(OnSignal::FailsWithEintr)),
-            SYS_rt_sigsuspend => {
-                self.wait_state(call).mask_at = call.args[0];
-                Ok(Outcome::Blocked(OnSignal::FailsWithEintr))
-            }
-            SYS_rt_sigtimedwait => self.await_signal(call),
-            SYS_signalfd => self.open_signals(call, 0),
-            SYS_signalfd4 => self.open_signals(call, call.int(3)),
+            SYS_rt_sigsuspend => self.sys_rt_sigsuspend(call),
+            SYS_rt_sigtimedwait => self.sys_rt_sigtimedwait(call),
+            SYS_signalfd | SYS_signalfd4 => self.sys_signalfd(call),
 
             SYS_getrandom => self.sys_getrandom(call),
             SYS_getcpu => self.sys_getcpu(call),
