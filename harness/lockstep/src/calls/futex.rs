@@ -1,67 +1,126 @@
 //! Futexes, on which all locks and condition variables wait.
+//!
+//! A futex is a 32-bit word in the memory of a process. A thread sleeps on its address for as long
+//! as the word has an expected value, until another thread wakes the sleepers of that address. The
+//! sleepers are kept here and not in the kernel, so they are woken in the same order in every run.
 
-use crate::call::{Call, OnSignal, Outcome, Result, fail, refuse};
+use crate::call::{Call, NANOSECOND, OnSignal, Outcome, Result, fail, refuse};
 use crate::procfs;
 use crate::thread::Futex;
 use crate::time::Deadline;
 use crate::world::World;
 use aftermath_interpose::trace::step::Tracee;
 use libc::*;
+use std::cell::LazyCell;
+use std::task::Waker;
 
-const PAGE: u64 = 4096;
+const PAGE_BYTES: u64 = 4096;
+
+/// The bitset that matches every other.
 const ANY_BITS: i32 = -1;
 
+/// The position of `futex_op` among the arguments.
+const FUTEX_OP: usize = 1;
+
+/// The arguments of `futex`. The meaning of most depends on the operation.
+struct Arguments {
+    /// The address of the futex.
+    uaddr: u64,
+    /// The operation, with the flags `FUTEX_PRIVATE_FLAG` and `FUTEX_CLOCK_REALTIME`.
+    futex_op: c_int,
+    /// For a wait, the value that the word must have. Otherwise, how many waiters to wake.
+    val: i32,
+    /// For a wait, the address of its timeout, or null.
+    timeout: u64,
+    /// For a requeue, how many waiters to move. It is passed in place of `timeout`.
+    val2: i32,
+    /// For a requeue, the futex to which waiters move.
+    uaddr2: u64,
+    /// The bitset of a `BITSET` operation, or the value that `FUTEX_CMP_REQUEUE` expects.
+    val3: i32,
+}
+
+impl Arguments {
+    /// Whether the caller promises that no other process uses the futex.
+    fn is_private(&self) -> bool {
+        self.futex_op & FUTEX_PRIVATE_FLAG != 0
+    }
+}
+
+/// A thread that sleeps on the futex that is being woken.
+struct Waiter<'a> {
+    futex: &'a mut Futex,
+    waker: &'a Waker,
+    /// Whether it sleeps on the very address, in the caller's process.
+    is_local: bool,
+}
+
+/// The place in a file that a shared mapping shows at some address.
+#[derive(PartialEq)]
+struct Backing {
+    /// The device, the inode and the path.
+    file: String,
+    offset: u64,
+}
+
 impl World {
-    pub(super) fn futex(&mut self, call: &Call) -> Result {
-        match call.int(1) & FUTEX_CMD_MASK {
-            FUTEX_WAIT => self.await_futex(call, ANY_BITS, false),
-            FUTEX_WAIT_BITSET => self.await_futex(call, call.int(5), true),
-            FUTEX_WAKE => Ok(self.wake_futex(call, ANY_BITS, call.int(2).max(1), 0)),
-            FUTEX_WAKE_BITSET => Ok(self.wake_futex(call, call.int(5), call.int(2).max(1), 0)),
-            FUTEX_CMP_REQUEUE if call.read_int(call.args[0])? != call.int(5) => fail(EAGAIN),
+    /// Sleeps on the futex at `uaddr`, or wakes those that do. [`Arguments`] explains the others.
+    ///
+    /// ```c
+    /// long futex(uint32_t *uaddr, int futex_op, uint32_t val,
+    ///            const struct timespec *timeout, /* or: uint32_t val2 */
+    ///            uint32_t *uaddr2, uint32_t val3);
+    /// ```
+    pub(super) fn sys_futex(&mut self, call: &Call) -> Result {
+        let args = Arguments {
+            uaddr: call.pointer(0),
+            futex_op: call.int(FUTEX_OP),
+            val: call.int(2),
+            timeout: call.pointer(3),
+            val2: call.int(3),
+            uaddr2: call.pointer(4),
+            val3: call.int(5),
+        };
+
+        match args.futex_op & FUTEX_CMD_MASK {
+            FUTEX_WAIT => self.futex_wait(call, &args, ANY_BITS),
+            FUTEX_WAIT_BITSET => self.futex_wait(call, &args, args.val3),
+            // Linux wakes one waiter even if it is asked for none.
+            FUTEX_WAKE => self.futex_wake(call, &args, ANY_BITS, args.val.max(1), 0),
+            FUTEX_WAKE_BITSET => self.futex_wake(call, &args, args.val3, args.val.max(1), 0),
+            FUTEX_CMP_REQUEUE if call.read_int(args.uaddr)? != args.val3 => fail(EAGAIN),
             FUTEX_REQUEUE | FUTEX_CMP_REQUEUE => {
-                Ok(self.wake_futex(call, ANY_BITS, call.int(2), call.int(3)))
+                self.futex_wake(call, &args, ANY_BITS, args.val, args.val2)
             }
+            FUTEX_LOCK_PI => self.futex_lock_pi(call, &args),
             // Nobody waits in the kernel, so these only change the word.
             FUTEX_UNLOCK_PI | FUTEX_TRYLOCK_PI => Ok(Outcome::Pass),
-            FUTEX_LOCK_PI => {
-                let command = call.int(1) & FUTEX_PRIVATE_FLAG | FUTEX_TRYLOCK_PI;
-                let result = self.run_in_kernel(&call.with_arg(1, command as u64))?;
-                let deadline =
-                    call.read_time(call.args[3], 1)?.map(|ns| Deadline { is_wall: true, ns });
-                if result == i64::from(-EAGAIN)
-                    && deadline.is_some_and(|it| self.has_reached(call, it))
-                {
-                    return fail(ETIMEDOUT);
-                }
-                Ok(self.retry_if_busy(call, result, OnSignal::KeepsWaiting))
-            }
-            command => refuse(&format!("the futex operation {command}")),
+            operation => refuse(&format!("the futex operation {operation}")),
         }
     }
 
-    fn await_futex(&mut self, call: &Call, bits: i32, is_absolute: bool) -> Result {
+    /// Sleeps until the timeout, or until a wake-up whose bitset shares a bit with `bits`. Fails
+    /// with `EAGAIN` if the word no longer has the expected value when the call begins.
+    fn futex_wait(&mut self, call: &Call, args: &Arguments, bits: i32) -> Result {
         match self.wait_state(call).futex {
             Some(Futex { is_woken: true, .. }) => return Ok(Outcome::Done(0)),
+            // Something else caused this attempt, such as the deadline or a signal.
             Some(_) => {}
+            // This is the first attempt.
             None => {
-                let address = call.args[0];
-                let value = call.int(2);
-                let is_wall = call.int(1) & FUTEX_CLOCK_REALTIME != 0;
-                self.wait_state(call).deadline = call.read_time(call.args[3], 1)?.map(|ns| {
-                    if is_absolute {
-                        Deadline { is_wall, ns }
-                    } else {
-                        self.time.after(call.host, ns)
-                    }
-                });
-                if call.read_int(address)? != value {
+                self.wait_state(call).deadline = self.futex_deadline(call, args)?;
+                if call.read_int(args.uaddr)? != args.val {
                     return fail(EAGAIN);
                 }
-                let is_private = call.int(1) & FUTEX_PRIVATE_FLAG != 0;
-                let serial = self.serial();
-                self.wait_state(call).futex =
-                    Some(Futex { address, value, bits, is_private, serial, is_woken: false });
+                let futex = Futex {
+                    address: args.uaddr,
+                    value: args.val,
+                    bits,
+                    is_private: args.is_private(),
+                    serial: self.serial(),
+                    is_woken: false,
+                };
+                self.wait_state(call).futex = Some(futex);
             }
         }
         let deadline = self.wait_state(call).deadline;
@@ -72,39 +131,87 @@ impl World {
         }
     }
 
-    /// Wakes some waiters, and moves some more to the second address of the call.
-    fn wake_futex(&mut self, call: &Call, bits: i32, woken: i32, moved: i32) -> Outcome {
-        let address = call.args[0];
-        let is_private = call.int(1) & FUTEX_PRIVATE_FLAG != 0;
-        let shared = std::cell::LazyCell::new(|| backing(call.thread, address));
-        let mut waiters = Vec::from_iter(self.threads.iter_mut().filter_map(|(id, thread)| {
-            let futex =
-                thread.wait.futex.as_mut().filter(|it| !it.is_woken && it.bits & bits != 0)?;
-            let is_own = thread.process == call.process && futex.address == address;
-            let may_share =
-                !is_private && !futex.is_private && futex.address % PAGE == address % PAGE;
-            let is_same =
-                is_own || may_share && shared.is_some() && *shared == backing(*id, futex.address);
-            is_same.then_some((futex, &thread.waker, is_own))
-        }));
-        waiters.sort_unstable_by_key(|(futex, ..)| futex.serial);
-        waiters.truncate(woken.saturating_add(moved).max(0) as usize);
-        for ((futex, waker, is_own), nth) in waiters.iter_mut().zip(0..) {
-            if nth >= woken && *is_own {
-                futex.address = call.args[4];
-            } else {
-                futex.is_woken = true;
-                waker.wake_by_ref();
-            }
+    /// The timeout of `FUTEX_WAIT` is a duration, and that of `FUTEX_WAIT_BITSET` a point in time.
+    fn futex_deadline(&self, call: &Call, args: &Arguments) -> Result<Option<Deadline>> {
+        let Some(ns) = call.read_time(args.timeout, NANOSECOND)? else { return Ok(None) };
+        if args.futex_op & FUTEX_CMD_MASK == FUTEX_WAIT {
+            return Ok(Some(self.time.after(call.host, ns)));
         }
-        Outcome::Done(waiters.len() as i64)
+        Ok(Some(Deadline { is_wall: args.futex_op & FUTEX_CLOCK_REALTIME != 0, ns }))
     }
 
-    /// When a thread ends, the kernel changes the words of its joiners and of its robust locks.
+    /// Wakes the `to_wake` oldest waiters whose bitset shares a bit with `bits`, and lets the next
+    /// `to_move` sleep on `uaddr2` instead. Returns how many it has woken or moved.
+    fn futex_wake(
+        &mut self,
+        call: &Call,
+        args: &Arguments,
+        bits: i32,
+        to_wake: i32,
+        to_move: i32,
+    ) -> Result {
+        let mut waiters = self.futex_waiters(call, args, bits);
+        waiters.truncate(to_wake.saturating_add(to_move).max(0) as usize);
+        for (waiter, position) in waiters.iter_mut().zip(0..) {
+            // `uaddr2` means nothing in another process, so a waiter there is woken instead.
+            // Programs must expect such spurious wake-ups.
+            if position >= to_wake && waiter.is_local {
+                waiter.futex.address = args.uaddr2;
+            } else {
+                waiter.futex.is_woken = true;
+                waiter.waker.wake_by_ref();
+            }
+        }
+        Ok(Outcome::Done(waiters.len() as i64))
+    }
+
+    /// The threads that sleep on `uaddr` with one of these `bits`, oldest first. In shared memory,
+    /// a thread may know the same word by another address.
+    fn futex_waiters(&mut self, call: &Call, args: &Arguments, bits: i32) -> Vec<Waiter<'_>> {
+        // Reading the mappings of a process is slow, so cheaper tests come first.
+        let own_backing = LazyCell::new(|| backing(call.thread, args.uaddr));
+        let mut waiters = Vec::new();
+        for (id, thread) in &mut self.threads {
+            let Some(futex) = &mut thread.wait.futex else { continue };
+            if futex.is_woken || futex.bits & bits == 0 {
+                continue;
+            }
+            let is_local = thread.process == call.process && futex.address == args.uaddr;
+            let is_shared = !is_local
+                && !args.is_private()
+                && !futex.is_private
+                && futex.address % PAGE_BYTES == args.uaddr % PAGE_BYTES
+                && own_backing.is_some()
+                && *own_backing == backing(*id, futex.address);
+            if is_local || is_shared {
+                waiters.push(Waiter { futex, waker: &thread.waker, is_local });
+            }
+        }
+        waiters.sort_unstable_by_key(|waiter| waiter.futex.serial);
+        waiters
+    }
+
+    /// Takes a lock with priority inheritance, whose word the kernel manages. Each attempt asks
+    /// the kernel with `FUTEX_TRYLOCK_PI`. The timeout is a date on the wall clock.
+    fn futex_lock_pi(&mut self, call: &Call, args: &Arguments) -> Result {
+        let try_lock = FUTEX_TRYLOCK_PI | (args.futex_op & FUTEX_PRIVATE_FLAG);
+        let result = self.run_in_kernel(&call.with_arg(FUTEX_OP, try_lock as u64))?;
+        if let Some(ns) = call.read_time(args.timeout, NANOSECOND)?
+            && result == i64::from(-EAGAIN)
+            && self.has_reached(call, Deadline { is_wall: true, ns })
+        {
+            return fail(ETIMEDOUT);
+        }
+        Ok(self.retry_if_busy(call, result, OnSignal::KeepsWaiting))
+    }
+
+    /// Wakes the waiters whose word the kernel has changed because a thread ended: those that join
+    /// the thread, and those that wait for one of its robust locks. No system call announces that.
     pub fn wake_changed_futexes(&mut self) {
         for (id, thread) in &mut self.threads {
             let mut word = [0; 4];
-            if let Some(futex) = thread.wait.futex.as_mut().filter(|it| !it.is_private)
+            if let Some(futex) = &mut thread.wait.futex
+                && !futex.is_private
                 && id.read_bytes(futex.address, &mut word).is_ok()
                 && i32::from_ne_bytes(word) != futex.value
             {
@@ -115,15 +222,35 @@ impl World {
     }
 }
 
-/// The file that is shared at an address, and the offset in it.
-fn backing(thread: Tracee, address: u64) -> Option<(String, u64)> {
-    procfs::read(thread, "maps").lines().find_map(|line| {
-        let [range, access, offset, file] = Vec::from_iter(line.splitn(4, ' '))[..] else {
-            return None;
-        };
-        let (start, end) = range.split_once('-').filter(|_| access.ends_with('s'))?;
-        let [start, end, offset] = [start, end, offset].map(|it| u64::from_str_radix(it, 16).ok());
-        let within = address.checked_sub(start?).filter(|_| Some(address) < end)?;
-        Some((Vec::from_iter(file.split_whitespace()).join(" "), offset? + within))
+/// What a thread has mapped at an address, or `None` if that memory is not shared.
+fn backing(thread: Tracee, address: u64) -> Option<Backing> {
+    procfs::read(thread, "maps").lines().find_map(|line| backing_in(line, address))
+}
+
+/// Looks an address up in one line of /proc/PID/maps. The `s` marks a shared mapping:
+///
+/// ```text
+/// 7f00a000-7f00c000 rw-s 00001000 00:01 1234    /dev/shm/locks
+/// ```
+fn backing_in(line: &str, address: u64) -> Option<Backing> {
+    let mut columns = line.splitn(4, ' ');
+    let (start, end) = columns.next()?.split_once('-')?;
+    let permissions = columns.next()?;
+    let offset = columns.next()?;
+    let file = columns.next()?;
+    if !permissions.ends_with('s') {
+        return None;
+    }
+    let range = hexadecimal(start)?..hexadecimal(end)?;
+    if !range.contains(&address) {
+        return None;
+    }
+    Some(Backing {
+        file: file.split_whitespace().collect::<Vec<_>>().join(" "),
+        offset: hexadecimal(offset)? + (address - range.start),
     })
+}
+
+fn hexadecimal(digits: &str) -> Option<u64> {
+    u64::from_str_radix(digits, 16).ok()
 }

@@ -26,7 +26,8 @@ use libc::*;
 impl World {
     pub fn answer(&mut self, call: &Call) -> Result {
         match call.number {
-            SYS_futex => self.futex(call),
+            SYS_futex => self.sys_futex(call),
+            // Any scheduled call may let another thread run.
             SYS_sched_yield => Ok(Outcome::Done(0)),
 
             SYS_time => self.sys_time(call),
