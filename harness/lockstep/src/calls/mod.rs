@@ -85,14 +85,11 @@ impl World {
 
             SYS_execve | SYS_execveat | SYS_exit_group => Ok(Outcome::Pass),
             SYS_exit => self.exit_thread(call),
-            SYS_wait4 | SYS_waitid => self.await_child(call),
-            SYS_flock if call.int(1) & LOCK_NB == 0 && self.yields_first(call) => {
-                Ok(Outcome::Blocked(OnSignal::KeepsWaiting))
-            }
-            SYS_flock => self.try_without_waiting(call, 1, LOCK_NB),
-            SYS_msgsnd => self.try_without_waiting(call, 3, IPC_NOWAIT),
-            SYS_msgrcv => self.try_without_waiting(call, 4, IPC_NOWAIT),
-            SYS_semop | SYS_semtimedop => self.change_semaphores(call),
+            SYS_wait4 => self.sys_wait4(call),
+            SYS_waitid => self.sys_waitid(call),
+            SYS_flock => self.sys_flock(call),
+            SYS_msgsnd | SYS_msgrcv => self.sys_msgsnd_or_msgrcv(call),
+            SYS_semop | SYS_semtimedop => self.sys_semop(call),
             SYS_unshare | SYS_setns if call.host.is_none() => Ok(Outcome::Pass),
             SYS_unshare if call.int(0) & (CLONE_NEWNET | CLONE_FILES) == 0 => Ok(Outcome::Pass),
             SYS_unshare | SYS_setns => refuse("a namespace of its own"),
