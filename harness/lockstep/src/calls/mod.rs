@@ -60,11 +60,13 @@ impl World {
             | SYS_sendmmsg
             | SYS_recvmmsg => self.answer_socket(call),
 
-            SYS_poll | SYS_ppoll => self.poll(call),
-            SYS_select | SYS_pselect6 => self.select(call),
-            SYS_epoll_create | SYS_epoll_create1 => self.open_epoll(call),
-            SYS_epoll_ctl => self.control_epoll(call),
-            SYS_epoll_wait | SYS_epoll_pwait | SYS_epoll_pwait2 => self.await_epoll(call),
+            SYS_poll => self.sys_poll(call),
+            SYS_ppoll => self.sys_ppoll(call),
+            SYS_select => self.sys_select(call),
+            SYS_pselect6 => self.sys_pselect6(call),
+            SYS_epoll_create | SYS_epoll_create1 => self.sys_epoll_create(call),
+            SYS_epoll_ctl => self.sys_epoll_ctl(call),
+            SYS_epoll_wait | SYS_epoll_pwait | SYS_epoll_pwait2 => self.sys_epoll_wait(call),
 
             SYS_close | SYS_close_range => self.close(call),
             SYS_dup | SYS_dup2 | SYS_dup3 => self.duplicate(call),
