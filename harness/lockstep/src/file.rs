@@ -25,6 +25,15 @@ pub struct File {
     pub is_nonblocking: AtomicBool,
 }
 
+/// A simulated socket that has been sent through a Unix socket, and not yet used by the receiver.
+pub struct PassedSocket {
+    /// The inode of its real socket, by which it is recognised when it arrives.
+    pub inode: Inode,
+    pub file: Arc<File>,
+    /// The host of the sender.
+    pub host: Option<usize>,
+}
+
 pub enum Kind {
     /// A regular file or a folder.
     Disk(Inode),

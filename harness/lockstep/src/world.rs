@@ -1,7 +1,7 @@
 //! The state of a run. The other modules add their methods to it.
 
 use crate::call::Call;
-use crate::file::{File, Inode};
+use crate::file::{Inode, PassedSocket};
 use crate::procfs;
 use crate::stream::Streams;
 use crate::supervisor::{Host, Supervisor};
@@ -41,8 +41,8 @@ pub struct World {
     pub timers: BTreeMap<u64, Timer>,
     pub network: Network,
     pub streams: Arc<Streams>,
-    /// Simulated sockets in a Unix socket, each with the inode of its real one and its host.
-    pub passed: Vec<(Inode, Arc<File>, Option<usize>)>,
+    /// The simulated sockets that are on their way to another process.
+    pub passed: Vec<PassedSocket>,
     /// The virtual date of the last write to each file.
     pub modified: BTreeMap<Inode, i64>,
     /// The real date of the start.

@@ -68,10 +68,11 @@ impl World {
             SYS_epoll_ctl => self.sys_epoll_ctl(call),
             SYS_epoll_wait | SYS_epoll_pwait | SYS_epoll_pwait2 => self.sys_epoll_wait(call),
 
-            SYS_close | SYS_close_range => self.close(call),
-            SYS_dup | SYS_dup2 | SYS_dup3 => self.duplicate(call),
-            SYS_fcntl => self.fcntl(call),
-            SYS_ioctl => self.ioctl(call),
+            SYS_close => self.sys_close(call),
+            SYS_close_range => self.sys_close_range(call),
+            SYS_dup | SYS_dup2 | SYS_dup3 => self.sys_dup(call),
+            SYS_fcntl => self.sys_fcntl(call),
+            SYS_ioctl => self.sys_ioctl(call),
 
             SYS_open => self.create(call, call.int(1)),
             SYS_openat => self.create(call, call.int(2)),

@@ -4,7 +4,7 @@
 use super::descriptors::copy_fd;
 use super::message::Message;
 use crate::call::{Call, OnSignal, Outcome, Result, refuse};
-use crate::file::{File, Kind, WRITABLE};
+use crate::file::{File, Kind, PassedSocket, WRITABLE};
 use crate::stream::Stream;
 use crate::world::World;
 use libc::*;
@@ -73,7 +73,8 @@ impl World {
                 match file.kind {
                     Kind::Socket(_) if sends => {
                         let about = rustix::fs::fstat(copy_fd(call, fd)?)?;
-                        self.passed.push(((about.st_dev, about.st_ino), file, call.host));
+                        let inode = (about.st_dev, about.st_ino);
+                        self.passed.push(PassedSocket { inode, file, host: call.host });
                     }
                     Kind::Epoll(..) | Kind::Timer(..) | Kind::Signals(..) => {
                         return refuse(
@@ -89,7 +90,7 @@ impl World {
 
     /// Closes the sockets that were on their way when their host went down.
     pub fn drop_passed_sockets(&mut self) {
-        self.passed.retain(|(.., host)| self.processes.values().any(|it| it.host == *host));
+        self.passed.retain(|passed| self.processes.values().any(|it| it.host == passed.host));
     }
 }
 
