@@ -1,6 +1,7 @@
 //! The answers to the calls that stop. Each is written so that it can be tried any number of times.
 
 mod clock;
+mod dates;
 mod descriptors;
 mod disk;
 mod futex;
@@ -74,17 +75,20 @@ impl World {
             SYS_fcntl => self.sys_fcntl(call),
             SYS_ioctl => self.sys_ioctl(call),
 
-            SYS_open => self.create(call, call.int(1)),
-            SYS_openat => self.create(call, call.int(2)),
-            SYS_creat => self.create(call, O_CREAT | O_TRUNC),
+            SYS_open | SYS_creat => self.sys_open(call),
+            SYS_openat => self.sys_openat(call),
             SYS_rename | SYS_renameat | SYS_renameat2 | SYS_link | SYS_linkat | SYS_unlink
             | SYS_unlinkat | SYS_symlink | SYS_symlinkat | SYS_mkdir | SYS_mkdirat | SYS_rmdir
             | SYS_truncate => self.change_path(call),
-            SYS_ftruncate | SYS_fallocate => self.modify(call, call.int(0)),
-            SYS_copy_file_range => self.modify(call, call.int(2)),
-            SYS_fsync | SYS_fdatasync | SYS_sync | SYS_syncfs | SYS_msync => self.sync(call),
-            SYS_stat | SYS_fstat | SYS_lstat | SYS_newfstatat | SYS_statx => self.stat(call),
-            SYS_utime | SYS_utimes | SYS_futimesat | SYS_utimensat => self.touch(call),
+            SYS_ftruncate | SYS_fallocate => self.sys_ftruncate(call),
+            SYS_copy_file_range => self.sys_copy_file_range(call),
+            SYS_fsync | SYS_fdatasync | SYS_syncfs => self.sys_fsync(call),
+            SYS_sync | SYS_msync => self.sys_sync(call),
+
+            SYS_stat | SYS_fstat | SYS_lstat | SYS_newfstatat => self.sys_stat(call),
+            SYS_statx => self.sys_statx(call),
+            SYS_utime | SYS_utimes | SYS_futimesat => self.sys_utimes(call),
+            SYS_utimensat => self.sys_utimensat(call),
 
             SYS_execve | SYS_execveat | SYS_exit_group => Ok(Outcome::Pass),
             SYS_exit => self.exit_thread(call),

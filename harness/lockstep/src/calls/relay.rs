@@ -1,6 +1,7 @@
 //! Moving data from one descriptor to another: `sendfile` and `splice`.
 
 use super::descriptors::copy_fd;
+use super::disk::WriteMode;
 use super::transfer::{CHUNK, receive_some, send_some};
 use crate::call::{Call, Failure, Outcome, Result, fail};
 use crate::file::{File, Kind, WRITABLE};
@@ -18,7 +19,7 @@ impl World {
         if !matches!(self.file(call, call.int(1))?.kind, Kind::Disk(_)) {
             return fail(EINVAL);
         } else if !file.can_block() {
-            return self.modify(call, call.int(0));
+            return self.change_contents(call, call.int(0), WriteMode::Buffered);
         }
         let source = copy_fd(call, call.int(1))?;
         loop {

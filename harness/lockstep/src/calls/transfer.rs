@@ -1,6 +1,7 @@
 //! Reading and writing.
 
 use super::descriptors::{copy_fd, proc_path};
+use super::disk::WriteMode;
 use super::message::Message;
 use crate::call::{Call, Failure, OnSignal, Outcome, Result, SECOND, fail, refuse};
 use crate::file::{File, Kind};
@@ -81,7 +82,10 @@ impl World {
             Kind::Socket(_) | Kind::Stream(_) if position(call).is_none() => {
                 self.send(call, &file, &Message::of(call)?, None)
             }
-            _ => self.modify(call, call.int(0)),
+            _ if call.number == SYS_pwritev2 && call.int(5) & (RWF_SYNC | RWF_DSYNC) != 0 => {
+                self.change_contents(call, call.int(0), WriteMode::Synchronous)
+            }
+            _ => self.change_contents(call, call.int(0), WriteMode::Buffered),
         }
     }
 
