@@ -99,6 +99,11 @@ impl Call {
         self.args[index] as u32
     }
 
+    /// An argument of type `long` or `off_t`.
+    pub fn long(&self, index: usize) -> i64 {
+        self.args[index] as i64
+    }
+
     /// An argument of type `size_t`.
     pub fn size(&self, index: usize) -> usize {
         self.args[index] as usize

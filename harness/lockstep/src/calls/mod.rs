@@ -49,10 +49,13 @@ impl World {
             SYS_timerfd_settime => self.sys_timerfd_settime(call),
             SYS_timerfd_gettime => self.sys_timerfd_gettime(call),
 
-            SYS_read | SYS_readv | SYS_pread64 | SYS_preadv | SYS_preadv2 => self.read(call),
-            SYS_write | SYS_writev | SYS_pwrite64 | SYS_pwritev | SYS_pwritev2 => self.write(call),
-            SYS_sendfile => self.send_file(call),
-            SYS_splice => self.splice(call),
+            SYS_read | SYS_readv | SYS_pread64 | SYS_preadv | SYS_preadv2 => self.sys_read(call),
+            SYS_write | SYS_writev | SYS_pwrite64 | SYS_pwritev | SYS_pwritev2 => {
+                self.sys_write(call)
+            }
+            SYS_sendfile => self.sys_sendfile(call),
+            SYS_splice => self.sys_splice(call),
+
             SYS_socket => self.open_socket(call),
             SYS_connect..=SYS_getpeername
             | SYS_setsockopt

@@ -168,7 +168,7 @@ impl World {
         for nth in 0..count {
             let at = call.args[1] + nth * size_of::<mmsghdr>() as u64;
             let flags = call.int(3) | if nth > 0 { MSG_DONTWAIT } else { 0 };
-            match self.exchange(call, file, &Message::at(call, at, flags)?) {
+            match self.exchange(call, file, &Message::from_header(call, at, flags)?) {
                 Ok(Outcome::Done(length)) => {
                     call.write_int(at + offset_of!(mmsghdr, msg_len) as u64, length as c_int)?
                 }

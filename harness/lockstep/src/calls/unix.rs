@@ -2,7 +2,7 @@
 //! paths, credentials and passed descriptors depend on the caller.
 
 use super::descriptors::copy_fd;
-use super::message::Message;
+use super::message::{Control, Message};
 use crate::call::{Call, OnSignal, Outcome, Result, refuse};
 use crate::file::{File, Kind, PassedSocket, WRITABLE};
 use crate::stream::Stream;
@@ -66,7 +66,7 @@ impl World {
 
     /// Keeps a simulated socket open while its real one travels to another process.
     fn follow_descriptors(&mut self, call: &Call, sends: bool) -> Result<()> {
-        for (level, kind, data) in Message::of(call)?.controls(call)? {
+        for Control { level, kind, data } in Message::of(call)?.controls(call)? {
             let numbers = data.as_chunks().0.iter().copied().map(c_int::from_ne_bytes);
             for fd in numbers.filter(|_| (level, kind) == (SOL_SOCKET, SCM_RIGHTS)) {
                 let file = self.file(call, fd)?;
