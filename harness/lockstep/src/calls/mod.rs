@@ -56,13 +56,12 @@ impl World {
             SYS_sendfile => self.sys_sendfile(call),
             SYS_splice => self.sys_splice(call),
 
-            SYS_socket => self.open_socket(call),
-            SYS_connect..=SYS_getpeername
-            | SYS_setsockopt
-            | SYS_getsockopt
-            | SYS_accept4
-            | SYS_sendmmsg
-            | SYS_recvmmsg => self.answer_socket(call),
+            SYS_socket => self.sys_socket(call),
+            SYS_bind | SYS_listen | SYS_connect | SYS_accept | SYS_accept4 | SYS_shutdown
+            | SYS_getsockname | SYS_getpeername | SYS_setsockopt | SYS_getsockopt | SYS_sendto
+            | SYS_sendmsg | SYS_sendmmsg | SYS_recvfrom | SYS_recvmsg | SYS_recvmmsg => {
+                self.answer_socket(call)
+            }
 
             SYS_poll => self.sys_poll(call),
             SYS_ppoll => self.sys_ppoll(call),

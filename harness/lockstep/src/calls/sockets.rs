@@ -4,21 +4,289 @@ use super::message::Message;
 use crate::call::{Call, Failure, Outcome, Result, fail, refuse};
 use crate::file::{File, Kind, WRITABLE};
 use crate::socket::Socket;
+use crate::supervisor::Host;
 use crate::world::World;
 use aftermath_interpose::sockets::{Address, decode, encode};
 use libc::*;
 use rustix::net::sockopt::Timeout;
 use std::io::ErrorKind;
 use std::mem::offset_of;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
+/// The bits of a socket's type that are not flags, such as `SOCK_NONBLOCK`.
 const TYPE_MASK: c_int = 0xf;
+
+/// The state of an open connection in `struct tcp_info`.
 const TCP_ESTABLISHED: u8 = 1;
 
-/// Options that the model lacks, and that change nothing on its network.
-fn is_harmless(level: c_int, name: c_int) -> bool {
+impl World {
+    /// Creates a socket. TCP and UDP are simulated, and sockets that stay within the host are the
+    /// kernel's. Any other could bypass the simulated network, so it ends the run.
+    ///
+    /// ```c
+    /// int socket(int domain, int type, int protocol);
+    /// ```
+    pub(super) fn sys_socket(&mut self, call: &Call) -> Result {
+        let domain = call.int(0);
+        let type_and_flags = call.int(1);
+        let protocol = call.int(2);
+
+        let Some(host) = call.host else { return Ok(Outcome::Pass) };
+        let kind = type_and_flags & TYPE_MASK;
+        match (domain, kind, protocol) {
+            (AF_INET | AF_INET6, SOCK_STREAM, 0 | IPPROTO_TCP)
+            | (AF_INET | AF_INET6, SOCK_DGRAM, 0 | IPPROTO_UDP) => {
+                let socket = Socket::new(self.network.socket(host, domain, kind));
+                self.open_simulated(call, Kind::Socket(socket), type_and_flags)
+            }
+            (AF_UNIX, ..) | (AF_NETLINK, _, NETLINK_ROUTE | NETLINK_AUDIT) => Ok(Outcome::Pass),
+            // Go tries multipath TCP first, and falls back to TCP after this error.
+            (_, _, IPPROTO_MPTCP) => fail(EPROTONOSUPPORT),
+            (AF_NETLINK, ..) => refuse(&format!("a netlink socket of protocol {protocol}")),
+            (AF_PACKET, ..) | (_, SOCK_RAW, _) => refuse("a raw socket"),
+            _ => {
+                refuse(&format!("a socket of family {domain}, type {kind} and protocol {protocol}"))
+            }
+        }
+    }
+
+    /// Looks up the socket that a call names in its first argument, and chooses the handler.
+    pub(super) fn answer_socket(&mut self, call: &Call) -> Result {
+        let sockfd = call.int(0);
+
+        let file = self.held_file(call, sockfd)?;
+        let socket = match &file.kind {
+            Kind::Socket(socket) => socket,
+            Kind::Stream(stream) => return self.answer_local_socket(call, &file, stream),
+            _ => return fail(ENOTSOCK),
+        };
+        match call.number {
+            SYS_bind => self.sys_bind(call, socket),
+            SYS_listen => sys_listen(call, socket),
+            SYS_connect => self.sys_connect(call, &file, socket),
+            SYS_accept | SYS_accept4 => self.sys_accept(call, &file, socket),
+            SYS_shutdown => sys_shutdown(call, socket),
+            SYS_getsockname | SYS_getpeername => sys_getsockname(call, socket),
+            SYS_setsockopt => sys_setsockopt(call, socket),
+            SYS_getsockopt => sys_getsockopt(call, socket),
+            SYS_sendmmsg | SYS_recvmmsg => self.sys_sendmmsg_or_recvmmsg(call, &file),
+            // These are `sendto`, `sendmsg`, `recvfrom` and `recvmsg`.
+            _ => self.send_or_receive(call, &file, &Message::of(call)?),
+        }
+    }
+
+    /// Gives a socket its local address.
+    ///
+    /// ```c
+    /// int bind(int sockfd, const struct sockaddr *addr, socklen_t addrlen);
+    /// ```
+    fn sys_bind(&self, call: &Call, socket: &Socket) -> Result {
+        let addr = call.pointer(1);
+        let addrlen = call.uint(2) as usize;
+
+        socket.ip.bind(self.read_address(call, addr, addrlen, EADDRNOTAVAIL)?)?;
+        Ok(Outcome::Done(0))
+    }
+
+    /// Connects a socket to `addr`. The first attempt starts the handshake of TCP. A blocking call
+    /// then waits until the socket is writable, which it becomes on success and on failure.
+    ///
+    /// ```c
+    /// int connect(int sockfd, const struct sockaddr *addr, socklen_t addrlen);
+    /// ```
+    fn sys_connect(&mut self, call: &Call, file: &File, socket: &Socket) -> Result {
+        let addr = call.pointer(1);
+        let addrlen = call.uint(2) as usize;
+
+        let is_first_attempt = !self.thread(call.thread).is_blocked;
+        if is_first_attempt {
+            let peer = self.read_address(call, addr, addrlen, ENETUNREACH)?;
+            match socket.ip.connect(peer).map_err(Failure::from) {
+                Ok(()) => return Ok(Outcome::Done(0)),
+                Err(Failure::Errno(EINPROGRESS | EALREADY)) if file.blocks(0) => {}
+                Err(failure) => return Err(failure),
+            }
+        }
+        if socket.events(None) & WRITABLE == 0 {
+            // If the socket's timeout passes, the handshake goes on without the call.
+            return self.block_on(call, file, Timeout::Send, 0).or(fail(EINPROGRESS));
+        }
+        socket.ip.take_error()?;
+        Ok(Outcome::Done(0))
+    }
+
+    /// Waits for a connection to a listening socket, stores the peer's address in `addr`, and
+    /// returns a descriptor for the connection.
+    ///
+    /// ```c
+    /// int accept(int sockfd, struct sockaddr *addr, socklen_t *addrlen);
+    /// int accept4(int sockfd, struct sockaddr *addr, socklen_t *addrlen, int flags);
+    /// ```
+    fn sys_accept(&mut self, call: &Call, file: &File, listener: &Socket) -> Result {
+        let addr = call.pointer(1);
+        let addrlen = call.pointer(2);
+        let flags = if call.number == SYS_accept4 { call.int(3) } else { 0 };
+
+        let (connection, peer) = match listener.ip.accept() {
+            Err(error) if error.kind() == ErrorKind::WouldBlock => {
+                return self.block_on(call, file, Timeout::Recv, 0);
+            }
+            accepted => accepted?,
+        };
+        call.write_sized(addr, addrlen, &encode(&peer))?;
+        // The kernel knows of no connection, so the descriptor is that of a new, unused socket.
+        let arguments = [connection.domain as u64, (SOCK_STREAM | flags) as u64, 0];
+        let placeholder = call.replaced_by(SYS_socket, &arguments);
+        self.open_simulated(&placeholder, Kind::Socket(Socket::new(connection)), flags)
+    }
+
+    /// Sends or receives up to `vlen` messages, stores the length of each in its `msg_len`, and
+    /// returns their number. It waits for the first message only, and `timeout` has no effect.
+    ///
+    /// ```c
+    /// int sendmmsg(int sockfd, struct mmsghdr *msgvec, unsigned int vlen, int flags);
+    /// int recvmmsg(int sockfd, struct mmsghdr *msgvec, unsigned int vlen, int flags,
+    ///              struct timespec *timeout);
+    /// struct mmsghdr { struct msghdr msg_hdr; unsigned int msg_len; };
+    /// ```
+    fn sys_sendmmsg_or_recvmmsg(&mut self, call: &Call, file: &File) -> Result {
+        let msgvec = call.pointer(1);
+        let vlen = call.int(2).clamp(0, UIO_MAXIOV) as u64;
+        let flags = call.int(3);
+
+        for index in 0..vlen {
+            let entry = msgvec + index * size_of::<mmsghdr>() as u64;
+            let entry_flags = if index == 0 { flags } else { flags | MSG_DONTWAIT };
+            let message = Message::from_header(call, entry, entry_flags)?;
+            match self.send_or_receive(call, file, &message) {
+                Ok(Outcome::Done(length)) => {
+                    call.write_int(entry + offset_of!(mmsghdr, msg_len) as u64, length as c_int)?;
+                }
+                // After the first message, an error only ends the batch.
+                Err(Failure::Errno(_)) if index > 0 => return Ok(Outcome::Done(index as i64)),
+                blocked_or_failed => return blocked_or_failed,
+            }
+            self.wait_state(call).moved = 0;
+        }
+        Ok(Outcome::Done(vlen as i64))
+    }
+
+    /// Sends or receives one message, unless it asks for something that the model lacks.
+    fn send_or_receive(&mut self, call: &Call, file: &File, message: &Message) -> Result {
+        if message.has(MSG_OOB) || message.has(MSG_FASTOPEN) {
+            return refuse("`MSG_OOB` or `MSG_FASTOPEN`");
+        }
+        if matches!(call.number, SYS_recvfrom | SYS_recvmsg | SYS_recvmmsg) {
+            // The queue of errors is always empty.
+            if message.has(MSG_ERRQUEUE) {
+                return fail(EAGAIN);
+            }
+            return self.receive(call, file, message);
+        }
+        if !message.controls(call)?.is_empty() {
+            return refuse("a control message on a TCP or UDP socket");
+        }
+        if message.name_at == 0 || message.name_length == 0 {
+            return self.send(call, file, message, None);
+        }
+        let to = self.read_address(call, message.name_at, message.name_length, ENETUNREACH)?;
+        self.send(call, file, message, Some(&to))
+    }
+
+    /// Reads a `sockaddr`. An address outside the network of the hosts fails with `if_outside`.
+    fn read_address(
+        &self,
+        call: &Call,
+        at: u64,
+        length: usize,
+        if_outside: c_int,
+    ) -> Result<Address> {
+        let Some(address) = decode(&call.read_bytes(at, length)?) else { return fail(EINVAL) };
+        let Address::Ip(ip_and_port) = &address else { return Ok(address) };
+        match ip_and_port.ip().to_canonical() {
+            ip if ip.is_loopback() || ip.is_unspecified() || ip.is_multicast() => Ok(address),
+            IpAddr::V4(ip) if ip.octets()[3] == u8::MAX => refuse("a broadcast address"),
+            IpAddr::V4(ip) if self.hosts.iter().any(|host| is_in_subnet(host, ip)) => Ok(address),
+            _ => fail(if_outside),
+        }
+    }
+}
+
+/// Whether an address is in the /24 network of a host.
+fn is_in_subnet(host: &Host, ip: Ipv4Addr) -> bool {
+    host.address.octets()[..3] == ip.octets()[..3]
+}
+
+/// Lets a socket accept connections, of which `backlog` may wait at a time.
+///
+/// ```c
+/// int listen(int sockfd, int backlog);
+/// ```
+fn sys_listen(call: &Call, socket: &Socket) -> Result {
+    let backlog = call.int(1);
+
+    socket.ip.listen(backlog)?;
+    Ok(Outcome::Done(0))
+}
+
+/// Closes one direction of a connection, or both.
+///
+/// ```c
+/// int shutdown(int sockfd, int how);
+/// ```
+fn sys_shutdown(call: &Call, socket: &Socket) -> Result {
+    let how = call.int(1);
+
+    let ends_reads = matches!(how, SHUT_RD | SHUT_RDWR);
+    let ends_writes = matches!(how, SHUT_WR | SHUT_RDWR);
+    if !ends_reads && !ends_writes {
+        return fail(EINVAL);
+    }
+    socket.ip.shut_down(ends_reads, ends_writes)?;
+    Ok(Outcome::Done(0))
+}
+
+/// Stores the address of a socket in `addr`, or that of its peer.
+///
+/// ```c
+/// int getsockname(int sockfd, struct sockaddr *addr, socklen_t *addrlen);
+/// int getpeername(int sockfd, struct sockaddr *addr, socklen_t *addrlen);
+/// ```
+fn sys_getsockname(call: &Call, socket: &Socket) -> Result {
+    let addr = call.pointer(1);
+    let addrlen = call.pointer(2);
+
+    let address = match call.number {
+        SYS_getsockname => socket.ip.local_address()?,
+        _ => socket.ip.peer_address()?,
+    };
+    call.write_sized(addr, addrlen, &encode(&address))?;
+    Ok(Outcome::Done(0))
+}
+
+/// Sets an option of a socket. A harmless one that the model lacks goes to the unused real socket,
+/// from which `getsockopt` can read it back.
+///
+/// ```c
+/// int setsockopt(int sockfd, int level, int optname, const void *optval, socklen_t optlen);
+/// ```
+fn sys_setsockopt(call: &Call, socket: &Socket) -> Result {
+    let level = call.int(1);
+    let optname = call.int(2);
+    let optval = call.pointer(3);
+    let optlen = call.uint(4) as usize;
+
+    if is_harmless(level, optname) {
+        return Ok(Outcome::Pass);
+    }
+    socket.ip.set_option(level, optname, &call.read_bytes(optval, optlen)?)?;
+    Ok(Outcome::Done(0))
+}
+
+/// Whether the model lacks an option, and the option would change nothing on its network.
+fn is_harmless(level: c_int, optname: c_int) -> bool {
     matches!(
-        (level, name),
+        (level, optname),
         (SOL_SOCKET, SO_OOBINLINE | SO_RCVBUFFORCE | SO_SNDBUFFORCE | SO_BUSY_POLL)
             | (IPPROTO_TCP, TCP_CONGESTION | TCP_SYNCNT | TCP_LINGER2 | TCP_FASTOPEN_CONNECT)
             | (IPPROTO_IP, IP_RECVERR | IP_MULTICAST_ALL | IP_MULTICAST_TTL | IP_MULTICAST_LOOP)
@@ -26,157 +294,36 @@ fn is_harmless(level: c_int, name: c_int) -> bool {
     )
 }
 
-impl World {
-    pub(super) fn open_socket(&mut self, call: &Call) -> Result {
-        let Some(host) = call.host else { return Ok(Outcome::Pass) };
-        let domain = call.int(0);
-        let kind = call.int(1) & TYPE_MASK;
-        match (domain, kind, call.int(2)) {
-            (AF_INET | AF_INET6, SOCK_STREAM, 0 | IPPROTO_TCP)
-            | (AF_INET | AF_INET6, SOCK_DGRAM, 0 | IPPROTO_UDP) => {
-                let socket = Socket::new(self.network.socket(host, domain, kind));
-                self.open_simulated(call, Kind::Socket(socket), call.int(1))
-            }
-            (AF_UNIX, ..) | (AF_NETLINK, _, NETLINK_ROUTE | NETLINK_AUDIT) => Ok(Outcome::Pass),
-            // Go tries it first.
-            (_, _, IPPROTO_MPTCP) => fail(EPROTONOSUPPORT),
-            (AF_NETLINK, _, protocol) => {
-                refuse(&format!("a netlink socket of protocol {protocol}"))
-            }
-            (AF_PACKET, ..) | (_, SOCK_RAW, _) => refuse("a raw socket"),
-            (.., protocol) => {
-                refuse(&format!("a socket of family {domain}, type {kind} and protocol {protocol}"))
-            }
-        }
-    }
+/// Stores an option of a socket in `optval`. `*optlen` is the room there, and becomes the length
+/// that was stored. The unused real socket answers for the options that the model lacks.
+///
+/// ```c
+/// int getsockopt(int sockfd, int level, int optname, void *optval, socklen_t *optlen);
+/// ```
+fn sys_getsockopt(call: &Call, socket: &Socket) -> Result {
+    let level = call.int(1);
+    let optname = call.int(2);
+    let optval = call.pointer(3);
+    let optlen = call.pointer(4);
 
-    pub(super) fn answer_socket(&mut self, call: &Call) -> Result {
-        let file = self.held_file(call, call.int(0))?;
-        let [_, b, c, ..] = call.args;
-        let socket = match &file.kind {
-            Kind::Socket(socket) => socket,
-            Kind::Stream(stream) => return self.answer_local_socket(call, &file, stream),
-            _ => return fail(ENOTSOCK),
-        };
-        match call.number {
-            SYS_bind => socket.ip.bind(self.address(call, b, c as usize, EADDRNOTAVAIL)?)?,
-            SYS_listen => socket.ip.listen(call.int(1))?,
-            SYS_connect => return self.connect(call, &file, socket),
-            SYS_accept => return self.accept(call, &file, socket, 0),
-            SYS_accept4 => return self.accept(call, &file, socket, call.int(3)),
-            SYS_shutdown => match call.int(1) {
-                how @ SHUT_RD..=SHUT_RDWR => socket.ip.shut_down(how != SHUT_WR, how != SHUT_RD)?,
-                _ => return fail(EINVAL),
-            },
-            SYS_getsockname => call.write_sized(b, c, &encode(&socket.ip.local_address()?))?,
-            SYS_getpeername => call.write_sized(b, c, &encode(&socket.ip.peer_address()?))?,
-            SYS_setsockopt if is_harmless(call.int(1), call.int(2)) => return Ok(Outcome::Pass),
-            SYS_setsockopt => {
-                let value = call.read_bytes(call.args[3], call.int(4) as usize)?;
-                socket.ip.set_option(call.int(1), call.int(2), &value)?;
-            }
-            SYS_getsockopt => return self.read_option(call, socket),
-            SYS_sendmmsg | SYS_recvmmsg => return self.exchange_many(call, &file),
-            _ => return self.exchange(call, &file, &Message::of(call)?),
+    let room = call.read_int(optlen)? as usize;
+    let mut value = match (level, optname) {
+        // A datagram was sent to a closed port. Reading the error clears it.
+        (SOL_SOCKET, SO_ERROR) if socket.take_refusal().is_err() => {
+            ECONNREFUSED.to_ne_bytes().to_vec()
         }
-        Ok(Outcome::Done(0))
-    }
-
-    /// Reads an address. One outside the network of the hosts fails with `error`.
-    fn address(&self, call: &Call, at: u64, length: usize, error: c_int) -> Result<Address> {
-        let Some(address) = decode(&call.read_bytes(at, length as u32 as usize)?) else {
-            return fail(EINVAL);
-        };
-        let Address::Ip(ip) = &address else { return Ok(address) };
-        match ip.ip().to_canonical() {
-            ip if ip.is_loopback() || ip.is_unspecified() || ip.is_multicast() => Ok(address),
-            IpAddr::V4(ip) if ip.octets()[3] == u8::MAX => refuse("a broadcast address"),
-            IpAddr::V4(ip)
-                if self.hosts.iter().any(|it| it.address.octets()[..3] == ip.octets()[..3]) =>
-            {
-                Ok(address)
-            }
-            _ => fail(error),
+        // The state is the first byte, and all statistics are 0.
+        (IPPROTO_TCP, TCP_INFO) if socket.ip.peer_address().is_ok() => {
+            let mut info = vec![0; size_of::<tcp_info>()];
+            info[0] = TCP_ESTABLISHED;
+            info
         }
-    }
-
-    fn connect(&mut self, call: &Call, file: &File, socket: &Socket) -> Result {
-        if !self.thread(call.thread).is_blocked {
-            let address = self.address(call, call.args[1], call.args[2] as usize, ENETUNREACH)?;
-            match socket.ip.connect(address).map_err(Failure::from) {
-                Err(Failure::Errno(EINPROGRESS | EALREADY)) if file.blocks(0) => {}
-                connected => return connected.map(|()| Outcome::Done(0)),
-            }
-        }
-        if socket.events(None) & WRITABLE == 0 {
-            return self.block_on(call, file, Timeout::Send, 0).or(fail(EINPROGRESS));
-        }
-        socket.ip.take_error()?;
-        Ok(Outcome::Done(0))
-    }
-
-    fn accept(&mut self, call: &Call, file: &File, socket: &Socket, flags: c_int) -> Result {
-        let (accepted, peer) = match socket.ip.accept() {
-            Err(error) if error.kind() == ErrorKind::WouldBlock => {
-                return self.block_on(call, file, Timeout::Recv, 0);
-            }
-            accepted => accepted?,
-        };
-        call.write_sized(call.args[1], call.args[2], &encode(&peer))?;
-        let real = call
-            .replaced_by(SYS_socket, &[accepted.domain as u64, (SOCK_STREAM | flags) as u64, 0]);
-        self.open_simulated(&real, Kind::Socket(Socket::new(accepted)), flags)
-    }
-
-    /// The unused real socket has the defaults of the options that the model lacks.
-    fn read_option(&mut self, call: &Call, socket: &Socket) -> Result {
-        let option = (call.int(1), call.int(2));
-        let [.., at, length_at, _] = call.args;
-        let room = call.read_int(length_at)? as usize;
-        let value = if option == (SOL_SOCKET, SO_ERROR) && socket.take_refusal().is_err() {
-            ECONNREFUSED.to_ne_bytes().into()
-        } else if option == (IPPROTO_TCP, TCP_INFO) && socket.ip.peer_address().is_ok() {
-            [&[TCP_ESTABLISHED][..], &[0; size_of::<tcp_info>() - 1]].concat()
-        } else if let Ok(value) = socket.ip.option(option.0, option.1) {
-            value
-        } else {
-            return Ok(Outcome::Pass);
-        };
-        call.write_sized(at, length_at, &value[..room.min(value.len())]).map(|()| Outcome::Done(0))
-    }
-
-    fn exchange(&mut self, call: &Call, file: &File, message: &Message) -> Result {
-        if message.flags & (MSG_OOB | MSG_FASTOPEN) != 0 {
-            return refuse("`MSG_OOB` or `MSG_FASTOPEN`");
-        }
-        if matches!(call.number, SYS_recvfrom | SYS_recvmsg | SYS_recvmmsg) {
-            let wants_errors = message.flags & MSG_ERRQUEUE != 0;
-            return if wants_errors { fail(EAGAIN) } else { self.receive(call, file, message) };
-        }
-        if !message.controls(call)?.is_empty() {
-            return refuse("a control message on a TCP or UDP socket");
-        }
-        let has_name = message.name_at != 0 && message.name_length != 0;
-        let to =
-            has_name.then(|| self.address(call, message.name_at, message.name_length, ENETUNREACH));
-        self.send(call, file, message, to.transpose()?.as_ref())
-    }
-
-    /// `sendmmsg` and `recvmmsg`, which wait for the first message only.
-    fn exchange_many(&mut self, call: &Call, file: &File) -> Result {
-        let count = call.int(2).clamp(0, UIO_MAXIOV) as u64;
-        for nth in 0..count {
-            let at = call.args[1] + nth * size_of::<mmsghdr>() as u64;
-            let flags = call.int(3) | if nth > 0 { MSG_DONTWAIT } else { 0 };
-            match self.exchange(call, file, &Message::from_header(call, at, flags)?) {
-                Ok(Outcome::Done(length)) => {
-                    call.write_int(at + offset_of!(mmsghdr, msg_len) as u64, length as c_int)?
-                }
-                Err(Failure::Errno(_)) if nth > 0 => return Ok(Outcome::Done(nth as i64)),
-                other => return other,
-            }
-            self.wait_state(call).moved = 0;
-        }
-        Ok(Outcome::Done(count as i64))
-    }
+        _ => match socket.ip.option(level, optname) {
+            Ok(value) => value,
+            Err(_) => return Ok(Outcome::Pass),
+        },
+    };
+    value.truncate(room);
+    call.write_sized(optval, optlen, &value)?;
+    Ok(Outcome::Done(0))
 }
