@@ -15,6 +15,26 @@ use std::{fs, io};
 /// The code segment of a 64-bit program.
 const LONG_MODE: u64 = 0x33;
 
+/// The `CLONE_` flags of a call that has created a thread or a process.
+///
+/// ```c
+/// long clone(unsigned long flags, void *stack, int *parent_tid, int *child_tid, long tls);
+/// long clone3(struct clone_args { uint64_t flags; ... } *cl_args, size_t size);
+/// pid_t vfork(void);
+/// pid_t fork(void);
+/// ```
+fn clone_flags(call: &Call) -> Result<c_int> {
+    let flags = call.int(0);
+    let cl_args = call.pointer(0);
+
+    match call.number {
+        SYS_clone => Ok(flags),
+        SYS_clone3 => call.read_int(cl_args),
+        SYS_vfork => Ok(CLONE_VFORK),
+        _ => Ok(0),
+    }
+}
+
 impl World {
     pub fn add_thread(&mut self, id: Tracee, process: Tracee) -> io::Result<()> {
         let thread = Thread::new(id, process, id.registers()?, &self.ready);
@@ -24,15 +44,11 @@ impl World {
         Ok(())
     }
 
+    /// Lists the thread or process that the thread `id` has just created.
     pub fn adopt_child(&mut self, id: Tracee) -> Result<()> {
         let call = self.call_of(id);
         let child = id.child()?;
-        let flags = match call.number {
-            SYS_clone => call.int(0),
-            SYS_clone3 => call.read_int(call.args[0])?,
-            SYS_vfork => CLONE_VFORK,
-            _ => 0,
-        };
+        let flags = clone_flags(&call)?;
         if self.newborn.take() != Some(child) {
             step::wait(Some(child))?;
         }
@@ -85,8 +101,13 @@ impl World {
         }
     }
 
-    /// `exit`. The kernel does not report the end of a first thread while others live.
-    pub fn exit_thread(&mut self, call: &Call) -> Result {
+    /// Ends the calling thread. The kernel does not report the end of the first thread of a process
+    /// while others live, so in that case the tracer watches it become a zombie.
+    ///
+    /// ```c
+    /// void exit(int status);
+    /// ```
+    pub fn sys_exit(&mut self, call: &Call) -> Result {
         if call.thread != call.process || self.process(call.process).threads.len() == 1 {
             return Ok(Outcome::Pass);
         }

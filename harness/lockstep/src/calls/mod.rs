@@ -93,15 +93,14 @@ impl World {
             SYS_utimensat => self.sys_utimensat(call),
 
             SYS_execve | SYS_execveat | SYS_exit_group => Ok(Outcome::Pass),
-            SYS_exit => self.exit_thread(call),
+            SYS_exit => self.sys_exit(call),
             SYS_wait4 => self.sys_wait4(call),
             SYS_waitid => self.sys_waitid(call),
             SYS_flock => self.sys_flock(call),
             SYS_msgsnd | SYS_msgrcv => self.sys_msgsnd_or_msgrcv(call),
             SYS_semop | SYS_semtimedop => self.sys_semop(call),
-            SYS_unshare | SYS_setns if call.host.is_none() => Ok(Outcome::Pass),
-            SYS_unshare if call.int(0) & (CLONE_NEWNET | CLONE_FILES) == 0 => Ok(Outcome::Pass),
-            SYS_unshare | SYS_setns => refuse("a namespace of its own"),
+            SYS_unshare => sys_unshare(call),
+            SYS_setns => change_namespace(call),
 
             number if sends_signal(number) => self.sys_kill(call),
             SYS_rt_sigaction => self.sys_rt_sigaction(call),
@@ -127,16 +126,31 @@ impl World {
         }
     }
 
+    /// Passes a message to the supervisor, and carries out its answer. This is aftermath's own
+    /// call, with which the controller and the agents on the hosts inject faults.
+    ///
+    /// ```c
+    /// long ask(const void *message, size_t length);
+    /// ```
     fn ask_supervisor(&mut self, call: &Call) -> Result {
-        let message = call.read_bytes(call.args[0], call.args[1] as usize)?;
-        let answer = self.supervisor.answer(call.host, &message, &mut self.network);
+        let message = call.pointer(0);
+        let length = call.size(1);
+
+        let bytes = call.read_bytes(message, length)?;
+        let answer = self.supervisor.answer(call.host, &bytes, &mut self.network);
         match answer.map_err(Failure::untraceable)? {
             Answer::Number(number) => return Ok(Outcome::Done(number as i64)),
             Answer::Enter(host) => self.process(call.process).host = Some(host),
             Answer::SetClock(clock) => {
-                call.host.inspect(|host| self.time.clocks[*host] = clock);
-                let own = self.processes.iter().filter(|(_, process)| process.host == call.host);
-                own.for_each(|(id, _)| self.wake_process(*id));
+                if let Some(host) = call.host {
+                    self.time.clocks[host] = clock;
+                }
+                // The deadlines of the host's blocked calls now come at other times.
+                for (id, process) in &self.processes {
+                    if process.host == call.host {
+                        self.wake_process(*id);
+                    }
+                }
             }
             Answer::AwaitRefusal if self.refusal.is_some() => {}
             Answer::AwaitRefusal => {
@@ -146,4 +160,25 @@ impl World {
         }
         Ok(Outcome::Done(0))
     }
+}
+
+/// Gives the caller its own copy of what it shares with others. The tracer keeps one network for
+/// each host and one table of descriptors for each process, so a host must go on sharing those.
+///
+/// ```c
+/// int unshare(int flags);
+/// ```
+fn sys_unshare(call: &Call) -> Result {
+    let flags = call.int(0);
+
+    if flags & (CLONE_NEWNET | CLONE_FILES) == 0 {
+        Ok(Outcome::Pass)
+    } else {
+        change_namespace(call)
+    }
+}
+
+/// Lets only the controller change its namespaces, which it does to set the hosts up.
+fn change_namespace(call: &Call) -> Result {
+    if call.host.is_none() { Ok(Outcome::Pass) } else { refuse("a namespace of its own") }
 }
