@@ -1,4 +1,5 @@
 //! A system call that has stopped, the memory that it points to, and its possible outcomes.
+//! [`crate::calls`] shows how a call travels.
 
 use aftermath_interpose::sockets::errno;
 use aftermath_interpose::trace::step::Tracee;
@@ -10,38 +11,47 @@ pub const MILLISECOND: i64 = 1_000_000;
 pub const MICROSECOND: i64 = 1_000;
 pub const NANOSECOND: i64 = 1;
 
+/// A system call at which a thread has stopped.
 #[derive(Clone, Copy)]
 pub struct Call {
     pub thread: Tracee,
     /// The first thread of its process.
     pub process: Tracee,
+    /// The host of its process. It is `None` for the controller, which is the first process of the
+    /// run, and for what that has started outside the hosts.
     pub host: Option<usize>,
     pub number: c_long,
+    /// The raw arguments. A handler reads them by their C type, with [`Call::int`] and the like.
     pub args: [u64; 6],
 }
 
+/// What a handler has decided about one attempt at a call.
 pub enum Outcome {
     /// The kernel makes the call. It takes no virtual time, and the thread goes on.
     Pass,
-    /// The same for a call that has been answered.
+    /// The call has this result. It takes no virtual time, and the thread goes on.
     Unscheduled(i64),
-    /// It has this result. It takes time, counts for the hash, and may let another thread run.
+    /// The call has this result, and is *scheduled*: it takes virtual time, counts for the hash of
+    /// the run, and ends the turn of the thread, so that another may run.
     Done(i64),
-    /// It is tried again when its thread is woken.
+    /// The call cannot end yet. It is tried again when its thread is woken.
     Blocked(OnSignal),
 }
 
 /// What a signal handler does to a blocked call.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum OnSignal {
+    /// The call fails with `EINTR` after the handler.
     FailsWithEintr,
-    /// It starts again under `SA_RESTART`.
+    /// The call starts again if the handler has `SA_RESTART`, and otherwise fails with `EINTR`.
     Restarts,
-    /// The handler waits for the call.
+    /// The call is not interrupted, and the handler runs only after it.
     KeepsWaiting,
 }
 
+/// Why a handler has no [`Outcome`].
 pub enum Failure {
+    /// The call fails with this error number, which the program sees.
     Errno(i32),
     /// What the process did that cannot be simulated, to follow its name.
     Refused(String),
@@ -51,10 +61,12 @@ pub enum Failure {
 
 pub type Result<T = Outcome> = std::result::Result<T, Failure>;
 
+/// Lets the call fail with an error number.
 pub fn fail<T>(number: i32) -> Result<T> {
     Err(Failure::Errno(number))
 }
 
+/// Ends the run, because the process has used `what` and that is not simulated.
 pub fn refuse<T>(what: &str) -> Result<T> {
     Err(Failure::unsupported(what))
 }
@@ -114,18 +126,20 @@ impl Call {
         self.args[index]
     }
 
-    /// The same call with another value of one argument.
+    /// The same call with another value of one argument, for the kernel to make.
     pub fn with_arg(mut self, index: usize, value: u64) -> Call {
         self.args[index] = value;
         self
     }
 
-    /// Another call of the same thread.
+    /// Another call of the same thread, for the kernel to make.
     pub fn replaced_by(mut self, number: c_long, args: &[u64]) -> Call {
         self.args[..args.len()].copy_from_slice(args);
         Call { number, ..self }
     }
 
+    /// Copies bytes out of the calling process. Like all access to its memory, this fails with
+    /// `EFAULT` for a bad address.
     pub fn read_bytes(&self, at: u64, length: usize) -> Result<Vec<u8>> {
         /// No call that is read whole takes more.
         const LENGTH_MAX: usize = 16 << 20;
@@ -137,6 +151,7 @@ impl Call {
         Ok(bytes)
     }
 
+    /// Reads an `int`.
     pub fn read_int(&self, at: u64) -> Result<i32> {
         let mut bytes = [0; 4];
         self.thread.read_bytes(at, &mut bytes)?;
@@ -149,16 +164,18 @@ impl Call {
         Ok(word as u64)
     }
 
-    /// Does nothing if the pointer is null, like the two that follow.
+    /// Writes an `int`, unless the pointer is null.
     pub fn write_int(&self, at: u64, value: i32) -> Result<()> {
         if at == 0 { Ok(()) } else { Ok(self.thread.write_bytes(at, &value.to_ne_bytes())?) }
     }
 
+    /// Writes a struct as 64-bit words, unless the pointer is null.
     pub fn write_words(&self, at: u64, words: &[i64]) -> Result<()> {
         if at == 0 { Ok(()) } else { Ok(self.thread.write(at, words)?) }
     }
 
-    /// Writes as much as the `socklen_t` at `length_at` allows, and sets that to the full length.
+    /// Writes as many of the bytes as the `socklen_t` at `length_at` allows, and sets that to
+    /// their full length. It does nothing if `at` is null.
     pub fn write_sized(&self, at: u64, length_at: u64, bytes: &[u8]) -> Result<()> {
         if at == 0 {
             return Ok(());
@@ -168,7 +185,8 @@ impl Call {
         self.write_int(length_at, bytes.len() as i32)
     }
 
-    /// A `timespec` (`unit` 1) or a `timeval` (`unit` 1,000) as ns; `None` for a null pointer.
+    /// Reads a time in ns, or `None` for a null pointer. The `unit` is that of its fraction of a
+    /// second: [`NANOSECOND`] for a `timespec`, and [`MICROSECOND`] for a `timeval`.
     pub fn read_time(&self, at: u64, unit: i64) -> Result<Option<i64>> {
         if at == 0 {
             return Ok(None);
@@ -181,7 +199,7 @@ impl Call {
     }
 }
 
-/// The inverse of [`Call::read_time`].
+/// The two words of a `timespec` or a `timeval`. It is the inverse of [`Call::read_time`].
 pub fn time_words(ns: i64, unit: i64) -> [i64; 2] {
     [ns.div_euclid(SECOND), ns.rem_euclid(SECOND) / unit]
 }

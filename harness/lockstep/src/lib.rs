@@ -4,6 +4,7 @@
 //! Memory, files, pipes, processes and signals stay the kernel's. Clocks, timers, randomness,
 //! futexes, epoll, TCP and UDP are simulated. No call may block in the kernel: one that would is
 //! set aside, and tried again when its thread is woken. Waking a thread too often is harmless.
+//! The header of `calls/mod.rs` follows one call from its stop to its result.
 //!
 //! | files | contents |
 //! |---|---|

@@ -169,8 +169,11 @@ impl World {
         }
     }
 
-    /// Whether other threads get a chance before this call, which must then block. Free calls may
-    /// have come before it, such as reading what it overwrites or closing what it locks.
+    /// Draws whether other threads may run before this call. If so, its handler must return
+    /// `Blocked`; the thread is already woken, and its next attempt does not yield again.
+    ///
+    /// Without this, nothing could come between the call and the unscheduled calls before it. Two
+    /// processes that read a file and then overwrite it would never race.
     pub fn yields_first(&mut self, call: &Call) -> bool {
         let yields_first = !self.thread(call.thread).is_blocked && self.schedule.below(2) == 0;
         if yields_first {
@@ -189,7 +192,8 @@ impl World {
         has_reached
     }
 
-    /// The same for a timeout in ns, if there is one.
+    /// Whether a timeout in ns has passed since the first attempt at a call. If not, the thread is
+    /// woken when it does. With `None`, the call never times out.
     pub fn has_timed_out(&mut self, call: &Call, timeout: Option<i64>) -> bool {
         timeout.is_some_and(|ns| self.has_reached(call, self.time.after(call.host, ns)))
     }

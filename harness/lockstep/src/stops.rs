@@ -139,7 +139,8 @@ impl World {
         Ok(id.registers()?.rax as i64)
     }
 
-    /// The same with an argument that points to these bytes. Also returns what became of them.
+    /// Works like [`World::run_in_kernel`], with the argument at `index` pointing to a copy of
+    /// `bytes` on the stack of the thread. It also returns that copy as the kernel has left it.
     pub fn run_in_kernel_with(
         &mut self,
         call: &Call,

@@ -115,6 +115,7 @@ impl World {
         self.processes.get_mut(&id).expect("a process is listed as long as its threads")
     }
 
+    /// What a call keeps from one attempt to the next. It is cleared when the call ends.
     pub fn wait_state(&mut self, call: &Call) -> &mut Wait {
         &mut self.thread(call.thread).wait
     }

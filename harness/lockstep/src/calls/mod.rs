@@ -1,4 +1,41 @@
-//! The answers to the calls that stop. Each is written so that it can be tried any number of times.
+//! The handlers of the system calls that stop.
+//!
+//! # How a call travels
+//!
+//! The [filter](crate::filter) stops a thread as it enters a call. The scheduler makes a [`Call`]
+//! of its registers, and [`World::answer`] gives that to a handler, which decides what happens:
+//!
+//! | The handler returns | Then |
+//! |---|---|
+//! | [`Outcome::Pass`] | The kernel makes the call, and the thread goes on. |
+//! | [`Outcome::Unscheduled`] | The call has this result, and the thread goes on. |
+//! | [`Outcome::Done`] | The call has this result. It takes 2 µs, and the turn of the thread ends. |
+//! | [`Outcome::Blocked`] | The thread stays stopped. When it is woken, the handler runs again. |
+//! | `fail(EINVAL)` | The call is done, and fails with this error. |
+//! | `refuse("…")` | The call cannot be simulated, so the run ends without a verdict. |
+//!
+//! A handler never waits. For example, thread A reads from a socket that has no data yet:
+//!
+//! ```text
+//! thread A               scheduler              sys_read
+//! read(5, buf, 100) ──▶  first attempt ───────▶ finds no data, and leaves A's waker
+//!   (stays stopped)                    ◀─────── with the socket: Blocked
+//!                        runs other threads
+//!                        delivers 3 bytes to the socket, which wakes A
+//!                        second attempt ──────▶ copies the bytes to buf
+//! read returns 3    ◀──                 ◀────── Done(3)
+//! ```
+//!
+//! # Rules for a handler
+//!
+//! - It runs from the top in every attempt, and a thread may be woken in vain. What must last from
+//!   one attempt to the next, such as the deadline, goes into [`World::wait_state`].
+//! - Before it returns `Blocked`, it arranges to be woken: it leaves the waker of the thread with
+//!   an object, or sets an alarm with [`World::has_timed_out`]. A signal wakes the thread anyway.
+//! - If it needs the kernel's result, it calls [`World::run_in_kernel`], in a form that cannot
+//!   block. That returns a raw result, in which an error is a negative number such as `-EAGAIN`.
+//! - It is named `sys_` and its call, and names the arguments first. The C signatures here are the
+//!   kernel's for x86_64, which differ from those of libc for a few calls.
 
 mod clock;
 mod dates;
@@ -25,6 +62,7 @@ use aftermath_interpose::trace::ASK;
 use libc::*;
 
 impl World {
+    /// Makes one attempt at a call, with the handler for its number.
     pub fn answer(&mut self, call: &Call) -> Result {
         match call.number {
             SYS_futex => self.sys_futex(call),
