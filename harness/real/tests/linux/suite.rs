@@ -1,6 +1,6 @@
 //! The tests as libtest-mimic runs them: in parallel, except for those that need the machine alone.
 
-use libtest_mimic::{Arguments, Trial};
+use libtest_mimic::{Arguments, Completion, Trial};
 use std::process::ExitCode;
 use std::sync::{PoisonError, RwLock};
 
@@ -11,18 +11,28 @@ static MACHINE: RwLock<()> = RwLock::new(());
 const FLAGS_WITH_VALUE: [&str; 6] =
     ["--color", "--format", "--logfile", "--skip", "--test-threads", "-Z"];
 
+/// Checks that this machine can run a test. The error says why it cannot.
+pub type Requirement = fn() -> Result<(), &'static str>;
+
 pub struct Test {
     name: &'static str,
     body: Box<dyn FnOnce() + Send>,
     is_ignored: bool,
     runs_alone: bool,
+    requirement: Requirement,
 }
 
 /// A test that plain `cargo test` runs. It is named after its function.
 pub fn quick(body: impl FnOnce() + Send + 'static) -> Test {
     let path = std::any::type_name_of_val(&body);
     let name = path.split_once("linux::").map_or(path, |(_, name)| name);
-    Test { name, body: Box::new(body), is_ignored: false, runs_alone: false }
+    Test {
+        name,
+        body: Box::new(body),
+        is_ignored: false,
+        runs_alone: false,
+        requirement: || Ok(()),
+    }
 }
 
 /// A test that runs only with `--ignored` or `--include-ignored`.
@@ -36,30 +46,35 @@ impl Test {
         Test { runs_alone: true, ..self }
     }
 
-    /// The body runs only if `condition` returns true.
-    pub fn only_if(self, condition: fn() -> bool) -> Test {
-        let body = self.body;
-        let body = move || {
-            if condition() {
-                body();
-            }
-        };
-        Test { body: Box::new(body), ..self }
+    /// On a machine that does not meet the requirement, the test is reported as ignored, with the
+    /// reason. That also holds under `--ignored`, so it never passes without having run.
+    pub fn needs(self, requirement: Requirement) -> Test {
+        Test { requirement, ..self }
     }
 
     fn into_trial(self) -> Trial {
-        let Test { name, body, is_ignored, runs_alone } = self;
-        let run = move || {
-            if runs_alone {
-                let _alone = MACHINE.write().unwrap_or_else(PoisonError::into_inner);
-                body();
-            } else {
-                let _shared = MACHINE.read().unwrap_or_else(PoisonError::into_inner);
-                body();
-            }
-            Ok(())
-        };
-        Trial::test(name, run).with_ignored_flag(is_ignored)
+        let name = self.name;
+        let is_ignored = self.is_ignored;
+        Trial::ignorable_test(name, move || Ok(self.run_in_turn())).with_ignored_flag(is_ignored)
+    }
+
+    /// Waits until the test may use the machine, and runs it.
+    fn run_in_turn(self) -> Completion {
+        if self.runs_alone {
+            let _alone = MACHINE.write().unwrap_or_else(PoisonError::into_inner);
+            self.run_if_possible()
+        } else {
+            let _shared = MACHINE.read().unwrap_or_else(PoisonError::into_inner);
+            self.run_if_possible()
+        }
+    }
+
+    fn run_if_possible(self) -> Completion {
+        if let Err(reason) = (self.requirement)() {
+            return Completion::ignored_with(reason);
+        }
+        (self.body)();
+        Completion::Completed
     }
 }
 

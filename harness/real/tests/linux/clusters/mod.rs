@@ -4,14 +4,12 @@ mod deterministic;
 mod faults;
 mod fixture;
 mod isolation;
+mod machine;
 mod peer;
 mod setups;
 mod verdicts;
 
 use super::suite::{Test, quick, slow};
-use fixture::Fixture;
-use std::process::Command;
-use std::sync::LazyLock;
 
 /// If the tests have started this program as a part of theirs, runs that part and exits.
 pub fn run_part() {
@@ -66,23 +64,7 @@ pub fn tests() -> Vec<Test> {
         slow(deterministic::a_cluster_passes_its_own_baseline_until_it_gets_slower),
     ];
     let mut tests = vec![quick(setups::bad_plans_and_missing_programs_are_rejected_before_a_run)];
-    tests.extend(with_cluster.map(|test| test.only_if(is_permitted)));
-    if cfg!(all(target_arch = "x86_64", target_env = "gnu")) {
-        tests.extend(in_virtual_time.map(|test| test.only_if(is_permitted)));
-    }
+    tests.extend(with_cluster.map(|test| test.needs(machine::can_run_clusters)));
+    tests.extend(in_virtual_time.map(|test| test.needs(machine::can_run_in_virtual_time)));
     tests
-}
-
-/// Whether this machine lets the user make a cluster. If not, asserts that the error has remedies.
-fn is_permitted() -> bool {
-    static PERMITTED: LazyLock<bool> = LazyLock::new(|| {
-        let Err(error) = Fixture::new().check() else { return true };
-        // A bug in the backend must not pass for a restriction.
-        let unshare = Command::new("unshare").args(["-Urnpf", "--mount-proc", "true"]).output();
-        assert!(!unshare.is_ok_and(|output| output.status.success()), "`unshare` works: {error}");
-        setups::assert_has_remedies(&error.to_string());
-        eprintln!("user namespaces are restricted here, so only this error is tested: {error}");
-        false
-    });
-    *PERMITTED
 }
