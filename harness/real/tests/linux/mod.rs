@@ -234,10 +234,17 @@ fn started(place: &Place, scenario: &str) -> Child {
     child
 }
 
+/// How often a test kills the command: ten times, or as often as `AFTERMATH_SEEDS` says.
+fn kills() -> u64 {
+    let Ok(text) = std::env::var("AFTERMATH_SEEDS") else { return 10 };
+    let kills = text.parse().expect("AFTERMATH_SEEDS is a number");
+    assert!(kills > 0, "with AFTERMATH_SEEDS=0, this test would kill nothing");
+    kills
+}
+
 fn a_killed_command_leaves_nothing() {
     let place = Place::new("killed");
-    let kills = std::env::var("AFTERMATH_SEEDS").map_or(10, |n| n.parse().expect("a number"));
-    for nth in 0..kills {
+    for nth in 0..kills() {
         // Half of them have a disk of their own.
         let scenario = if nth % 2 == 0 { QUEUE } else { POWER };
         let mut child = started(&place, scenario);

@@ -1,6 +1,6 @@
 //! What commands see of the machine, and what a run leaves on it.
 
-use super::super::Place;
+use super::super::{Place, kills};
 use super::fixture::{Fixture, MS, log, node};
 use super::verdicts::CASES;
 use rustix::process::{Pid, Signal, kill_process_group};
@@ -101,8 +101,7 @@ pub fn a_finished_or_killed_run_leaves_nothing() {
     let place = Place::new("cluster-killed");
     assert!(start(&place).wait().expect("it is a child").success());
     place.is_empty();
-    let kills = std::env::var("AFTERMATH_SEEDS").map_or(10, |n| n.parse().expect("a number"));
-    for nth in 0..kills {
+    for nth in 0..kills() {
         let mut child = start(&place);
         // Over the probe, the start of the nodes, the faults and the restart.
         sleep(Duration::from_millis(nth * 149 % 1500));
