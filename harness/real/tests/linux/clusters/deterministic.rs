@@ -87,6 +87,23 @@ fn faults(record: &Value) -> Vec<(&str, &str)> {
     faults.map(|it| it["kind"].as_str().zip(it["node"].as_str()).expect("a fault")).collect()
 }
 
+/// This is the one test in virtual time that plain `cargo test` runs, so it is as small as it can
+/// be. It uses `replay`, which draws no figures.
+pub fn a_crash_loses_the_same_writes_in_every_replay() {
+    let project = Project::new("crash", "crash.toml");
+    let record = project.record("replay crash.toml", 1);
+    assert_eq!(record["world"], "deterministic");
+    assert_eq!(record["status"], "broken");
+    assert_eq!(faults(&record), [("process-crash", "n1")]);
+    assert_eq!(record["reasons"][0], "5 acknowledged writes were lost: 1, 2, 3, 4, 5");
+    let log = project.file(&record, MERGED_LOG);
+    assert!(log.contains("n1 | date 2027-01-01 00:00:00."), "{log}");
+
+    let again = project.record("replay crash.toml", 1);
+    assert_eq!(again, record);
+    assert_eq!(project.file(&again, MERGED_LOG), log);
+}
+
 pub fn a_seed_repeats_its_run_and_another_seed_does_not() {
     let project = Project::new("repeats", "noisy.toml");
     let run = |seeds: &str| {

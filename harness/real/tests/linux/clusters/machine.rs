@@ -30,5 +30,24 @@ pub fn can_run_in_virtual_time() -> Result<(), &'static str> {
     if !cfg!(all(target_arch = "x86_64", target_env = "gnu")) {
         return Err("virtual time needs x86_64 and glibc");
     }
+    if kernel_version() < (5, 11) {
+        return Err("virtual time needs Linux 5.11");
+    }
+    if read_setting("yama/ptrace_scope") == "3" {
+        return Err("virtual time needs ptrace, which kernel.yama.ptrace_scope forbids");
+    }
     can_run_clusters()
+}
+
+/// The first two numbers of a release such as `6.8.0-45-generic`.
+fn kernel_version() -> (u32, u32) {
+    let release = read_setting("osrelease");
+    let mut numbers = release.split(['.', '-']).map_while(|part| part.parse().ok());
+    numbers.next().zip(numbers.next()).expect("a release starts with two numbers")
+}
+
+/// A setting of the kernel, or an empty string if this kernel does not have it.
+fn read_setting(name: &str) -> String {
+    let text = std::fs::read_to_string(format!("/proc/sys/kernel/{name}")).unwrap_or_default();
+    text.trim().to_string()
 }

@@ -53,6 +53,7 @@ pub fn tests() -> Vec<Test> {
         slow(setups::a_client_that_never_answers_is_reported_after_three_timeouts).alone(),
     ];
     let in_virtual_time = [
+        quick(deterministic::a_crash_loses_the_same_writes_in_every_replay),
         slow(deterministic::a_seed_repeats_its_run_and_another_seed_does_not),
         slow(deterministic::the_merged_log_has_the_lines_of_all_hosts_in_order),
         slow(deterministic::clocks_jump_and_drift_by_the_given_amounts),
