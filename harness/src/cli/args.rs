@@ -2,7 +2,8 @@
 
 use super::help;
 use super::values::{
-    at_least_one, instants, jobs, measure, mebibytes, seed, seeds, shard, steps, time_limit,
+    at_least_one, guarantees, instants, jobs, levels, measure, mebibytes, models, one_of, quotes,
+    seed, seeds, shard, steps, swept_faults, time_limit, worlds,
 };
 use crate::baseline::{FailOn, Tolerance};
 use crate::records::Shard;
@@ -10,14 +11,12 @@ use crate::search::Until;
 use aftermath_core::check::{Budget, Isolation, Model};
 use aftermath_core::claims::Claims;
 use aftermath_record::measure::Measure;
-use aftermath_runner::dataflow::sweep::FAULTS;
 use aftermath_scenario::config::Worlds;
 use aftermath_scenario::parameter::Amount;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::{parse_duration, parse_percent};
 use aftermath_systems::protocol::Nanos;
 use aftermath_tables::Quotes;
-use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args as ClapArgs, Parser, Subcommand, ValueEnum};
 use std::num::NonZeroUsize;
 use std::ops::Range;
@@ -571,46 +570,4 @@ pub enum What {
 pub enum Format {
     Human,
     Json,
-}
-
-/// The kinds of faults that a sweep of strategies or of a service can inject.
-fn swept_faults() -> impl TypedValueParser<Value = FaultKind> {
-    let kinds = FAULTS.into_iter().chain([FaultKind::PowerLoss]);
-    one_of(kinds.map(|kind| (aftermath_core::faults::of(kind).name, kind)).collect())
-}
-
-/// Accepts the names of these values, and lists them in `--help`.
-fn one_of<T: Copy + Send + Sync + 'static>(
-    named: Vec<(&'static str, T)>,
-) -> impl TypedValueParser<Value = T> {
-    PossibleValuesParser::new(named.iter().map(|(name, _)| *name)).map(move |given| {
-        named.iter().find(|(name, _)| *name == given).expect("clap checked the name").1
-    })
-}
-
-fn guarantees() -> impl TypedValueParser<Value = Claims> {
-    one_of(Claims::ALL.map(|claims| (claims.name(), claims)).to_vec())
-}
-
-fn models() -> impl TypedValueParser<Value = Model> {
-    one_of(Model::ALL.map(|model| (model.name(), model)).to_vec())
-}
-
-fn quotes(text: &str) -> Result<[Quotes; 2], String> {
-    let style = |name: &str| match name {
-        "standard" => Ok(Quotes::Standard),
-        "backslash" => Ok(Quotes::Backslash),
-        "none" => Ok(Quotes::None),
-        _ => Err("write standard, backslash or none, or two of them: standard=none".to_string()),
-    };
-    let (expected, observed) = text.split_once('=').unwrap_or((text, text));
-    Ok([style(expected)?, style(observed)?])
-}
-
-fn levels() -> impl TypedValueParser<Value = Isolation> {
-    one_of(Isolation::ALL.iter().map(|level| (level.name(), *level)).collect())
-}
-
-fn worlds() -> impl TypedValueParser<Value = Worlds> {
-    one_of(Worlds::ALL.to_vec())
 }

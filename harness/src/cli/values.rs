@@ -1,12 +1,18 @@
 //! Parsers of options.
 
 use crate::records::Shard;
+use aftermath_core::check::{Isolation, Model};
+use aftermath_core::claims::Claims;
 use aftermath_record::measure::{Measure, SHORT_NAMES};
+use aftermath_runner::dataflow::sweep::FAULTS;
 use aftermath_scenario::SEEDS_MAX;
+use aftermath_scenario::config::Worlds;
+use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::{parse_duration, parse_size};
 use aftermath_systems::protocol::Nanos;
+use aftermath_tables::Quotes;
 use aftermath_tables::diagnostic::nearest;
-use clap::builder::RangedU64ValueParser;
+use clap::builder::{PossibleValuesParser, RangedU64ValueParser, TypedValueParser};
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::time::Duration;
@@ -94,4 +100,51 @@ pub fn time_limit(text: &str) -> Result<Duration, String> {
 /// A number of MiB, or a size that is rounded up to them.
 pub fn mebibytes(text: &str) -> Result<u64, String> {
     text.parse().or_else(|_| parse_size(text).map(|bytes| bytes.div_ceil(1 << 20)))
+}
+
+/// The kinds of faults that a sweep of strategies or of a service can inject.
+pub fn swept_faults() -> impl TypedValueParser<Value = FaultKind> {
+    let kinds = FAULTS.into_iter().chain([FaultKind::PowerLoss]);
+    one_of(kinds.map(|kind| (aftermath_core::faults::of(kind).name, kind)).collect())
+}
+
+/// Accepts the names of these values, and lists them in `--help`.
+pub fn one_of<T: Copy + Send + Sync + 'static>(
+    named: Vec<(&'static str, T)>,
+) -> impl TypedValueParser<Value = T> {
+    PossibleValuesParser::new(named.iter().map(|(name, _)| *name)).map(move |given| {
+        named.iter().find(|(name, _)| *name == given).expect("clap checked the name").1
+    })
+}
+
+/// The name of a guarantee.
+pub fn guarantees() -> impl TypedValueParser<Value = Claims> {
+    one_of(Claims::ALL.map(|claims| (claims.name(), claims)).to_vec())
+}
+
+/// The name of a data type whose histories can be checked.
+pub fn models() -> impl TypedValueParser<Value = Model> {
+    one_of(Model::ALL.map(|model| (model.name(), model)).to_vec())
+}
+
+/// How the expected and the observed file are quoted: one style for both, or `a=b`.
+pub fn quotes(text: &str) -> Result<[Quotes; 2], String> {
+    let style = |name: &str| match name {
+        "standard" => Ok(Quotes::Standard),
+        "backslash" => Ok(Quotes::Backslash),
+        "none" => Ok(Quotes::None),
+        _ => Err("write standard, backslash or none, or two of them: standard=none".to_string()),
+    };
+    let (expected, observed) = text.split_once('=').unwrap_or((text, text));
+    Ok([style(expected)?, style(observed)?])
+}
+
+/// The name of an isolation level.
+pub fn levels() -> impl TypedValueParser<Value = Isolation> {
+    one_of(Isolation::ALL.iter().map(|level| (level.name(), *level)).collect())
+}
+
+/// The name of a choice of simulators.
+pub fn worlds() -> impl TypedValueParser<Value = Worlds> {
+    one_of(Worlds::ALL.to_vec())
 }
