@@ -12,7 +12,6 @@ mod engines;
 mod exit;
 mod failures;
 mod folder;
-mod help;
 mod help_layout;
 mod history;
 mod init;
@@ -37,7 +36,7 @@ pub use exit::Exit;
 pub use init::{Template, Templates};
 
 use aftermath_core::Registry;
-use args::{Args, Command, SchemaArgs};
+use args::{Args, Command, INIT_AFTER_HELP, SchemaArgs};
 use clap::{CommandFactory, FromArgMatches};
 use output::{UsageError, complain};
 use std::process::ExitCode;
@@ -111,7 +110,7 @@ pub fn main_with_commit(
 /// terminal, so they are the same on every machine.
 pub fn command(templates: &Templates) -> clap::Command {
     Args::command().mut_subcommand("init", |init| {
-        let after_help = format!("Templates:{}\n\n{}", templates.table(), help::INIT);
+        let after_help = format!("Templates:{}\n\n{}", templates.table(), INIT_AFTER_HELP);
         init.hide(templates.all.is_empty()).after_help(after_help)
     })
 }

@@ -1,0 +1,66 @@
+//! The options and the help of `aftermath campaign`.
+
+use super::shared::Selection;
+use crate::cli::values::{shard, time_limit};
+use crate::records::Shard;
+use std::path::PathBuf;
+use std::time::Duration;
+
+#[derive(clap::Args, Debug)]
+#[command(after_help = AFTER_HELP)]
+pub struct CampaignArgs {
+    /// Scenario files (TOML)
+    #[arg(required = true, value_name = "SCENARIO")]
+    pub scenarios: Vec<PathBuf>,
+    /// Only this case, or all cases of its matrix; repeatable
+    #[arg(long, value_name = "NAME")]
+    pub case: Vec<String>,
+    #[command(flatten)]
+    pub selection: Selection,
+    /// Only shard I of N, counted from 1; each shard gets some seeds of every case
+    #[arg(long, value_name = "I/N", value_parser = shard)]
+    pub shard: Option<Shard>,
+    /// Start no run after this time: 90s, 10m, 2h; the same command resumes later
+    #[arg(long, value_name = "TIME", value_parser = time_limit)]
+    pub time_limit: Option<Duration>,
+    /// Stop after the first broken run
+    #[arg(long)]
+    pub fail_fast: bool,
+    /// Continue after a broken run; this is the default
+    #[arg(long, conflicts_with = "fail_fast")]
+    pub keep_going: bool,
+    /// Runs to spend on shrinking each of the first five kinds of failure; 0 disables shrinking
+    #[arg(long, value_name = "N", default_value_t = 200)]
+    pub shrink: u32,
+    /// Folder of the campaign; if it exists, the campaign resumes
+    #[arg(long, value_name = "DIR")]
+    pub out: PathBuf,
+}
+
+/// Below `aftermath campaign --help`.
+const AFTER_HELP: &str = "\
+Finished runs are written to disk at once and are not kept in memory. After a kill, a time limit
+or Ctrl-C, the same command resumes in the same folder; simulations then produce the same bytes. A
+folder is rejected if it belongs to another campaign or another build, if a program that the
+scenario names has changed, or if another process is using it.
+
+Files in the folder:
+  records.jsonl    the plan, and one line per finished run; next to it, everything that `run`
+                   writes: cases.jsonl, report.html, summary.csv, junit.xml and so on
+  campaign.lock    locked by the running process; names the shard, the build and the programs
+  failures/        the first three runs of each kind of failure with their traces, and a shrunk
+                   scenario for each of the first five kinds; clusters have no traces, and runs in
+                   real time are not shrunk
+  runs/            the record, history and logs of each run of a cluster
+
+`aftermath report` merges shards, in any order, into the records and numbers of the whole
+campaign; its figures may show other runs. A shard judges its runs, but no case as a whole. A
+shard without a run exits with 4.
+
+Examples:
+  aftermath campaign scenarios/campaign.toml --seeds 0..10000 --out big
+  aftermath campaign scenarios/campaign.toml --shard 2/8 --time-limit 30m --out part-2
+  aftermath report part-*/records.jsonl --out whole
+
+Exit codes: 0 no finished run is broken, 1 broken, 2 wrong usage, invalid scenario or write error,
+3 inconclusive, 4 nothing ran, 101 a bug in aftermath, 130 interrupted.";

@@ -1,0 +1,93 @@
+//! The options and the help of `aftermath history`.
+
+use super::shared::Format;
+use crate::cli::values::{guarantees, levels, mebibytes, models, time_limit};
+use aftermath_core::check::{Budget, Isolation, Model};
+use aftermath_core::claims::Claims;
+use std::path::PathBuf;
+use std::time::Duration;
+
+#[derive(clap::Args, Debug)]
+#[command(after_help = AFTER_HELP)]
+pub struct HistoryArgs {
+    /// The history: JSON lines or one array, Jepsen's EDN, or Jepsen's log
+    #[arg(value_name = "FILE")]
+    pub file: PathBuf,
+    /// What the system claims to be
+    #[arg(long, value_name = "MODEL", value_parser = models())]
+    pub model: Model,
+    /// The guarantee of a set, queue, log or counter; default: exactly-once
+    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
+    pub claims: Option<Claims>,
+    /// Allow a queue to deliver values out of order
+    #[arg(long)]
+    pub unordered: bool,
+    /// Allow a set or counter to be read stale, as under eventual consistency
+    #[arg(long)]
+    pub allow_stale: bool,
+    /// Reject a read of a whole set that lacks an acknowledged value which comes later
+    #[arg(long, conflicts_with = "allow_stale")]
+    pub deny_stale: bool,
+    /// The level of list-append or rw-register; default: strict-serializable
+    #[arg(long, value_name = "LEVEL", value_parser = levels(), hide_possible_values = true)]
+    pub isolation: Option<Isolation>,
+    /// What each register, string or counter holds at first, or a bank in total: JSON, or a word
+    #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
+    pub initial: Option<String>,
+    /// Allow the balances of a bank to be negative
+    #[arg(long)]
+    pub allow_negative: bool,
+    /// The most steps of the search for an order of the operations
+    #[arg(long, value_name = "N", default_value_t = Budget::default().steps)]
+    pub steps: u64,
+    /// The most memory for the states that the search has visited, in MiB or as a size; above
+    /// 1024 MiB, it also raises the limits of the file
+    #[arg(long, value_name = "MIB", value_parser = mebibytes,
+          default_value_t = Budget::default().memory_bytes >> 20)]
+    pub memory: u64,
+    /// Give up after this time: 90s, 10m; default: only the steps and the memory are limited
+    #[arg(long, value_name = "TIME", value_parser = time_limit)]
+    pub timeout: Option<Duration>,
+    /// Print text, or one JSON object
+    #[arg(long, value_enum, default_value_t = Format::Human)]
+    pub format: Format,
+}
+
+/// Below `aftermath history --help`.
+const AFTER_HELP: &str = "\
+A history has one event for the invocation of each operation, and one for its completion: ok,
+fail (certainly no effect) or unknown. The format is recognised by the content:
+  {\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"key\":7,\"value\":1,\"time\":1500}
+  {:process 0, :type :invoke, :f :write, :value [7 1]}
+  INFO  jepsen.util - 0 :invoke :write 1
+
+Models and their functions:
+  set            add, has, read, final
+  queue          enqueue, dequeue, final
+  log            send, poll, final; a record is [partition, offset, value]
+  counter        add, read, final
+  unique-ids     generate
+  cas-register   read, write, cas; must be linearizable
+  kv             get, put, append; must be linearizable
+  ping           ping
+  mutex          acquire, release; must be linearizable
+  list-append    txn: a list of [\"append\", key, value] and [\"r\", key, list]
+  rw-register    txn: a list of [\"w\", key, value] and [\"r\", key, value]
+  bank           transfer, read; the total stays, and no balance is negative
+
+Levels of --isolation:
+  read-uncommitted, read-committed, repeatable-read, snapshot-isolation, serializable
+In the order of each process:
+  strong-session-read-uncommitted, strong-session-read-committed,
+  strong-session-snapshot-isolation, strong-session-serializable
+In the order of real time:
+  strong-read-committed, strong-snapshot-isolation, strict-serializable
+What PostgreSQL calls repeatable read is snapshot-isolation.
+
+Examples:
+  aftermath history history.edn --model cas-register
+  aftermath history history.jsonl --model queue --claims at-least-once --unordered
+  aftermath history history.edn --model list-append --isolation serializable
+
+Exit codes: 0 valid; 1 invalid; 2 wrong usage, an error in the file, or a write error;
+3 undecided: evidence such as the final read is missing, or the budget is spent.";

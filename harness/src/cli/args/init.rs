@@ -1,0 +1,35 @@
+//! The options and the help of `aftermath init`.
+
+use std::path::PathBuf;
+
+#[derive(clap::Args, Debug)]
+pub struct InitArgs {
+    /// One of the templates below
+    #[arg(value_name = "TEMPLATE")]
+    pub template: Option<String>,
+    /// Folder to write into, created if missing; default: the current folder
+    #[arg(long, value_name = "DIR")]
+    pub out: Option<PathBuf>,
+    /// Checkout or git URL of aftermath for the dependencies of a crate; default: the checkout that
+    /// this program was built from
+    #[arg(long, value_name = "PATH_OR_GIT_URL")]
+    pub source: Option<String>,
+    /// Configuration file of the engine, for the templates flink and kafka-streams; default: the
+    /// engine's defaults
+    #[arg(long, value_name = "FILE")]
+    pub from: Option<PathBuf>,
+}
+
+/// Below `aftermath init --help`, after the list of templates.
+pub const INIT_AFTER_HELP: &str = "\
+If one of the files exists, nothing is written.
+
+Examples:
+  aftermath init
+  aftermath init data --out orders
+  aftermath init dataflow
+  aftermath init flink --from conf/config.yaml
+  aftermath init kafka-streams --from streams.properties
+  aftermath init service --out relay --source ../aftermath
+
+Exit codes: 0 written, 2 wrong usage, or a file that exists or cannot be written.";

@@ -1,0 +1,69 @@
+//! The options and the help of `aftermath replay`.
+
+use super::shared::{Format, OneRun, WORLD};
+use crate::cli::values::{guarantees, instants, worlds};
+use aftermath_core::claims::Claims;
+use aftermath_scenario::config::Worlds;
+use aftermath_systems::protocol::Nanos;
+use std::ops::Range;
+use std::path::PathBuf;
+
+#[derive(clap::Args, Debug)]
+#[command(after_help = AFTER_HELP)]
+pub struct ReplayArgs {
+    #[command(flatten)]
+    pub run: OneRun,
+    /// Fail the run if it shows a weaker guarantee, whatever its strategy or service claims
+    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
+    pub guarantee: Option<Claims>,
+    /// Use this engine instead of the scenario's
+    #[arg(long, value_name = "NAME")]
+    pub engine: Option<String>,
+    #[arg(long, value_name = "WORLD", value_parser = worlds(), help = WORLD)]
+    pub world: Option<Worlds>,
+    /// Also print every event and its effects; --trace=1.5s..2s limits this to a time range
+    #[arg(long, value_name = "FROM..UNTIL", num_args = 0..=1, require_equals = true,
+        default_missing_value = "..", value_parser = instants)]
+    pub trace: Option<Range<Nanos>>,
+    /// Also print the logs of a deterministic cluster, merged in the order of virtual time
+    #[arg(long)]
+    pub log: bool,
+    /// Write a message sequence diagram to this file: SVG, or PNG if the name ends in .png
+    #[arg(long, value_name = "FILE")]
+    pub diagram: Option<PathBuf>,
+    /// The time range of the diagram and the listed steps; default: around the last fault
+    #[arg(long, value_name = "FROM..UNTIL", value_parser = instants)]
+    pub stretch: Option<Range<Nanos>>,
+    /// Folder for the record, history and logs of a run of a cluster
+    #[arg(long, value_name = "DIR", default_value = "aftermath-replay")]
+    pub out: PathBuf,
+    /// Print the timeline, or the record as JSON
+    #[arg(long, value_enum, default_value_t = Format::Human)]
+    pub format: Format,
+}
+
+/// Below `aftermath replay --help`.
+const AFTER_HELP: &str = "\
+Every broken run is printed with the command that replays it. A simulated run is executed twice,
+and both executions must match event by event. Real processes get the same inputs and fault
+schedule again, but their timing and outcome may differ. A cluster with --deterministic repeats its
+run, prints its hash, and writes the logs of all hosts to cluster.log in the order of virtual time.
+
+A trace identifies each effect by node, #incarnation.handler and index, and a fault can be
+injected there: at = { node = \"delays/0/0\", incarnation = 1, handler = 57, effect = 2 } is just
+before effect 2 of `delays/0/0 #1.57`. An index equal to the number of effects means after the
+last. Strategies also name their protocol points (`aftermath list points`):
+at = { point = \"took-over\", nth = 2 }.
+
+Examples:
+  aftermath replay scenarios/flights.toml --strategy upstream-backup --seed 3
+  aftermath replay scenarios/flights.toml --strategy passive-standby --diagram failover.svg
+  aftermath replay scenarios/flights.toml --strategy amnesia --trace | less
+  aftermath replay scenarios/flights.toml --strategy amnesia --trace=1.5s..2s
+  RUST_LOG=info aftermath replay scenarios/flights.toml --strategy amnesia
+
+RUST_LOG=info logs faults, restarts and activations to stderr, in virtual time; debug adds
+protocol points, and trace adds every handler.
+
+Exit codes: 0 held or not covered, 1 broken, 2 wrong usage or invalid scenario, 3 inconclusive,
+101 a bug in aftermath.";

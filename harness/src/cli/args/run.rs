@@ -1,0 +1,82 @@
+//! The options and the help of `aftermath run`.
+
+use super::shared::{AxesArgs, Format, Selection};
+use crate::cli::values::guarantees;
+use aftermath_core::claims::Claims;
+use std::path::PathBuf;
+
+#[derive(clap::Args, Debug)]
+#[command(after_help = AFTER_HELP)]
+pub struct RunArgs {
+    /// Scenario files (TOML)
+    #[arg(required = true, value_name = "SCENARIO")]
+    pub scenarios: Vec<PathBuf>,
+    /// Only this case, or all cases of its matrix; repeatable
+    #[arg(long, value_name = "NAME")]
+    pub case: Vec<String>,
+    #[command(flatten)]
+    pub selection: Selection,
+    /// Fail every run that shows a weaker guarantee, whatever its strategy or service claims
+    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
+    pub guarantee: Option<Claims>,
+    /// Use this engine instead of the scenario's; several with commas: redis,nats
+    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    pub engine: Vec<String>,
+    /// Folder for records.jsonl, cases.jsonl, summary.csv, summary.md, junit.xml, report.html,
+    /// plots, and the history and logs of each run of a cluster
+    #[arg(long, value_name = "DIR", default_value = "aftermath-out")]
+    pub out: PathBuf,
+    /// Also print the fault schedule that a swarm generated for the first seed of each case
+    #[arg(long)]
+    pub schedules: bool,
+    /// Instead of the cases, test whether the recipe of a cluster would notice an outage, a lost
+    /// disk and a duplicate
+    #[arg(long, conflicts_with_all = ["guarantee", "engine", "schedules", "format"])]
+    pub self_test: bool,
+    #[command(flatten)]
+    pub axes: AxesArgs,
+    /// Print tables, or one JSON line per run
+    #[arg(long, value_enum, default_value_t = Format::Human)]
+    pub format: Format,
+}
+
+/// Below `aftermath run --help`.
+const AFTER_HELP: &str = "\
+Columns of the table:
+  outcome           the outputs, compared with the reference run; the worst run decides:
+                    = exactly once, + at least once, − at most once, ≠ wrong values, ○ no effect.
+                    Two or three cases are shown side by side, under their names
+  downtime          the longest time for which an instance or key owed outputs and delivered none;
+                    below it the share of outputs affected until recovery, if it is under 95 %
+  recovery time     from the fault to the last output that is later than in the reference run
+  network overhead  bytes that fault tolerance adds while nothing fails, as a share of the data
+  CPU per output    of the engine and the consumer; replaces network overhead for real processes
+  mean latency      from input to output while nothing fails; shown if a sink commits
+  > x or *          some runs ended before the time was known; means are over the others
+Simulated rows are sorted by network overhead: the first is the cheapest, not the best.
+Lines with ! below the table name what a result depends on, and why outputs were lost.
+
+Under a [workload], runs are judged by their history instead. Each run of a cluster is written at
+once to runs/SCENARIO/CASE/SEED/ in --out, with its history and logs. If the first run of a case
+cannot be set up, the case gets no verdict and the exit code is 2.
+
+With --deterministic, a cluster runs in virtual time, and a seed gives the same run on one machine
+with the same files. A broken run is made twice, and the result says whether it repeated. A run that
+cannot be set up or simulated is inconclusive.
+
+Examples:
+  aftermath run scenarios/flights.toml --strategy passive-standby --seeds 0..200
+  aftermath run scenarios/flights.toml --guarantee at-least-once
+                                              amnesia fails; exit code 1
+  aftermath run scenarios/split-brain.toml    with and without fencing
+  aftermath run scenarios/planted/*.toml --out planted
+                                              finds planted bugs; exit code 1
+  aftermath run scenarios/flights.toml --format json | jq .counts
+  aftermath run scenarios/real/engines.toml --engine redis,nats
+  aftermath run scenarios/clusters/embedded.toml --case asynchronous --seeds 0
+
+Ctrl-C finishes the runs in progress and writes their records and report. A second Ctrl-C exits
+at once.
+
+Exit codes: 0 held, 1 broken, 2 wrong usage, invalid scenario or write error, 3 inconclusive,
+4 nothing ran, 101 a bug in aftermath, 130 interrupted.";

@@ -1,0 +1,99 @@
+//! The options and the help of `aftermath sweep`.
+
+use crate::cli::values::{at_least_one, jobs, seed, swept_faults};
+use aftermath_systems::claim::FaultKind;
+use aftermath_systems::options::{parse_duration, parse_percent};
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+
+#[derive(clap::Args, Debug)]
+#[command(after_help = AFTER_HELP)]
+pub struct SweepArgs {
+    /// The scenario file
+    #[arg(value_name = "SCENARIO")]
+    pub scenario: PathBuf,
+    /// The case; default: all
+    #[arg(long, value_name = "NAME")]
+    pub case: Option<String>,
+    /// Only this strategy; repeatable
+    #[arg(long, value_name = "NAME")]
+    pub strategy: Vec<String>,
+    /// The seed; default: the scenario's first
+    #[arg(long, value_name = "N", value_parser = seed)]
+    pub seed: Option<u64>,
+    /// The kinds of failures, with commas; default: process-crash and machine-loss, or
+    /// process-crash and power-loss for a service
+    #[arg(long, value_name = "KIND", value_delimiter = ',', value_parser = swept_faults())]
+    pub faults: Vec<FaultKind>,
+    /// The kinds of the first of two failures; default: those of --faults, or without it
+    /// process-crash, machine-loss and pause
+    #[arg(long = "first-faults", value_name = "KIND", value_delimiter = ',',
+        value_parser = swept_faults())]
+    pub first_faults: Vec<FaultKind>,
+    /// Let sources fail too
+    #[arg(long)]
+    pub sources: bool,
+    /// Duration of a failure; default: the detection time plus two redirects, or 300ms for a
+    /// service
+    #[arg(long = "for", value_name = "SPAN", value_parser = parse_duration)]
+    pub for_ns: Option<u64>,
+    /// Duration of the first of two failures; default: that of the second. Long ones find bugs in
+    /// nodes that rejoin late
+    #[arg(long = "first-for", value_name = "SPAN", value_parser = parse_duration,
+        requires = "second", conflicts_with = "limit")]
+    pub first_for_ns: Option<u64>,
+    /// Inject two failures per run: the first at one point of each kind, the second at every point
+    /// from there until recovery
+    #[arg(long)]
+    pub second: bool,
+    /// Maximum number of failure pairs, over all cases and strategies; default: 200000
+    #[arg(long, value_name = "N", requires = "second", value_parser = at_least_one)]
+    pub pairs: Option<NonZeroUsize>,
+    /// Maximum number of points per case, strategy and kind of failure, every kind first; default: all
+    #[arg(long, value_name = "N", conflicts_with = "second", value_parser = at_least_one)]
+    pub limit: Option<NonZeroUsize>,
+    /// Share of a strategy's runs that are rerun from start to end to confirm their verdict
+    #[arg(long, value_name = "SHARE", default_value = "1%", value_parser = parse_percent)]
+    pub audit: u32,
+    /// Parallel runs; default: the number of cores
+    #[arg(long, value_name = "N", value_parser = jobs)]
+    pub jobs: Option<u16>,
+    /// Folder for the results, the report, and scenarios that reproduce violations
+    #[arg(long, value_name = "DIR", default_value = "aftermath-out")]
+    pub out: PathBuf,
+    /// Print every row of the table
+    #[arg(long)]
+    pub all: bool,
+}
+
+/// Below `aftermath sweep --help`.
+const AFTER_HELP: &str = "\
+A protocol point lies between any two effects of a handler on a machine that may fail: a replica
+of a protected operator, or a coordinator. At each point, one run crashes the process and another
+loses the machine, which later returns. A run ends early once it has converged with the reference
+run. Each cell of the table shows the worst outcome and its number of runs:
+  held, duplicated, lost, wrong (a value or a final state), stuck
+  ?        some of these runs are outside the strategy's fault model
+  BROKEN   this many runs broke the claimed guarantee; a scenario for the first one is written
+
+--faults chooses other kinds of failures, and --sources adds the sources to the machines:
+  pause            the process stands still after each handler in turn
+  storage-refuse   the machine's saves fail, from each save on
+  redelivery       its messages, sent or received from each handler on, arrive a second time
+A run in which one of these has no effect is not counted.
+
+For a service, the points are the sends, file operations and marks of its hosts. At each, one run
+crashes the process and another cuts the power, in addition to the written faults. All runs go
+from start to end, the report is that of `run`, and each broken run gets a scenario in points/.
+
+Examples:
+  aftermath sweep scenarios/sweep.toml
+  aftermath sweep scenarios/sweep.toml --strategy passive-standby --all
+  aftermath sweep scenarios/sweep.toml --second --pairs 20000
+  aftermath sweep scenarios/sweep.toml --second --first-for 1s --pairs 20000
+  aftermath sweep scenarios/sweep.toml --faults pause,storage-refuse,redelivery --limit 200
+  aftermath sweep scenarios/sweep.toml --second --first-faults machine-loss --faults redelivery
+
+Exit codes: 0 no guarantee broken, 1 a guarantee broken, 2 wrong usage or invalid scenario,
+3 inconclusive, 4 nothing ran, 130 interrupted (finished runs are written), 101 a bug in
+aftermath: a run that ended early gets another verdict when it is run from start to end.";
