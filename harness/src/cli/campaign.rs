@@ -34,11 +34,11 @@ const RUNS_MAX: u64 = 50_000_000;
 
 /// Makes the runs of a campaign that its folder does not have yet, and writes the report of all.
 pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageError> {
-    let mut scenarios = load(&args.scenarios, &args.case, registry)?;
+    let mut scenarios = load(&args.scenarios, &args.cases.names, registry)?;
     set_mode(&mut scenarios, args.selection.deterministic)?;
-    keep_cases(&mut scenarios, &args.case)?;
+    keep_cases(&mut scenarios, &args.cases.names)?;
     require(&scenarios, Feature::Campaign)?;
-    known(&args.selection.strategy, &scenarios, registry)?;
+    known(&args.selection.strategies.names, &scenarios, registry)?;
     let campaign = args.selection.campaign(&scenarios);
     let runs = campaign.runs();
     if runs > RUNS_MAX {

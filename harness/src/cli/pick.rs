@@ -31,10 +31,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Runs a scenario, and prints the cheapest case and strategy that meets the requirements.
 pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
-    let mut scenarios = load(std::slice::from_ref(&args.scenario), &args.case, registry)?;
+    let mut scenarios = load(std::slice::from_ref(&args.scenario), &args.cases.names, registry)?;
     set_mode(&mut scenarios, args.selection.deterministic)?;
-    keep_cases(&mut scenarios, &args.case)?;
-    known(&args.selection.strategy, &scenarios, registry)?;
+    keep_cases(&mut scenarios, &args.cases.names)?;
+    known(&args.selection.strategies.names, &scenarios, registry)?;
     let scenario = &scenarios[0];
     let campaign = args.selection.campaign(&scenarios);
     let blocks = campaign.blocks();

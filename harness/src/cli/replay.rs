@@ -47,7 +47,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     let mut scenarios =
         engines::load(path, args.run.case.as_slice(), args.engine.as_slice(), registry)?;
     set_mode(&mut scenarios, args.run.deterministic)?;
-    scenarios[0].demanded = args.guarantee;
+    scenarios[0].demanded = args.demand.guarantee;
     let scenario = &scenarios[0];
     let (case, id) = choose(scenario, &args.run).map_err(wrong)?;
     if let Some(missing) = engines::missing([case].into_iter(), registry) {

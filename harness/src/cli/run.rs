@@ -25,11 +25,11 @@ const REPEATED_MAX: u64 = 1_000_000;
 
 /// Runs scenarios, prints the tables and writes the report.
 pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
-    let mut scenarios = engines::load(&args.scenarios, &args.case, &args.engine, registry)?;
+    let mut scenarios = engines::load(&args.scenarios, &args.cases.names, &args.engine, registry)?;
     set_mode(&mut scenarios, args.selection.deterministic)?;
-    keep_cases(&mut scenarios, &args.case)?;
-    scenarios.iter_mut().for_each(|scenario| scenario.demanded = args.guarantee);
-    known(&args.selection.strategy, &scenarios, registry)?;
+    keep_cases(&mut scenarios, &args.cases.names)?;
+    scenarios.iter_mut().for_each(|scenario| scenario.demanded = args.demand.guarantee);
+    known(&args.selection.strategies.names, &scenarios, registry)?;
     if args.self_test {
         return self_test::run(&scenarios);
     }

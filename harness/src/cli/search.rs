@@ -21,7 +21,7 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
     let mut scenario =
         aftermath_scenario::load_cases(&args.scenario, registry, None, args.case.as_slice()).ok();
     set_mode(scenario.as_mut_slice(), selection.deterministic)?;
-    known(&selection.strategy, scenario.as_slice(), registry)?;
+    known(&selection.strategies.names, scenario.as_slice(), registry)?;
     if discriminant(&args.from) != discriminant(&args.to) || args.from.units() >= args.to.units() {
         return Err(wrong(format!(
             "--from {} and --to {} must be of the same kind, and --to must be larger",
@@ -43,7 +43,7 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         parts: args.steps,
         until: until.map_err(|error| wrong(harmless(&format!("--until: {error}"))))?,
         seeds: selection.seeds.clone(),
-        strategies: selection.strategy.clone(),
+        strategies: selection.strategies.names.clone(),
         case: args.case.as_ref().map(|name| full_name(scenario.as_slice(), name)),
         jobs: selection.campaign(scenario.as_slice()).jobs,
         worlds: selection.world,

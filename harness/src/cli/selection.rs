@@ -17,12 +17,12 @@ impl Command {
     /// The values of `--strategy`.
     pub fn strategies(&self) -> &[String] {
         match self {
-            Command::Run(args) => &args.selection.strategy,
-            Command::Check(args) => &args.selection.strategy,
-            Command::Campaign(args) => &args.selection.strategy,
-            Command::Search(args) => &args.selection.strategy,
-            Command::Pick(args) => &args.selection.strategy,
-            Command::Sweep(args) => &args.strategy,
+            Command::Run(args) => &args.selection.strategies.names,
+            Command::Check(args) => &args.selection.strategies.names,
+            Command::Campaign(args) => &args.selection.strategies.names,
+            Command::Search(args) => &args.selection.strategies.names,
+            Command::Pick(args) => &args.selection.strategies.names,
+            Command::Sweep(args) => &args.strategies.names,
             Command::Replay(args) => args.run.strategy.as_slice(),
             Command::Shrink(args) => args.run.strategy.as_slice(),
             Command::Init(_)
@@ -41,7 +41,7 @@ impl Selection {
         Campaign {
             scenarios,
             seeds: self.seeds.clone(),
-            strategies: self.strategy.clone(),
+            strategies: self.strategies.names.clone(),
             jobs: self.jobs.map_or_else(|| Campaign::of(scenarios).jobs, usize::from),
             worlds: self.world,
         }

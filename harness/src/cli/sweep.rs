@@ -55,7 +55,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
         complain("warning: --pairs has no effect without --second\n");
     }
     let scenarios = load(std::slice::from_ref(&args.scenario), args.case.as_slice(), registry)?;
-    known(&args.strategy, &scenarios, registry)?;
+    known(&args.strategies.names, &scenarios, registry)?;
     require(&scenarios, Feature::Sweep)?;
     let scenario = &scenarios[0];
     if !scenario.services.is_empty() {
@@ -140,7 +140,8 @@ fn chosen<'a>(scenario: &'a Scenario, args: &SweepArgs) -> Result<Vec<&'a Case>,
         }
     }
     cases.retain(|case| {
-        args.strategy.is_empty() || args.strategy.iter().any(|name| case.config.uses(name))
+        args.strategies.names.is_empty()
+            || args.strategies.names.iter().any(|name| case.config.uses(name))
     });
     let longest = args.for_ns.max(args.first_for_ns).unwrap_or(0);
     for Case { name, config, .. } in &cases {

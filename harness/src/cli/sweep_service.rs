@@ -116,8 +116,9 @@ fn chosen<'a>(args: &SweepArgs, scenario: &'a Scenario) -> Result<Vec<&'a Servic
             return Err(format!("{path} has no case `{name}`; there are: {names}"));
         }
     }
-    let is_named = |case: &ServiceCase| args.strategy.iter().any(|n| AnyCase::from(case).uses(n));
-    cases.retain(|case| args.strategy.is_empty() || is_named(case));
+    let is_named =
+        |case: &ServiceCase| args.strategies.names.iter().any(|n| AnyCase::from(case).uses(n));
+    cases.retain(|case| args.strategies.names.is_empty() || is_named(case));
     match cases.iter().find(|case| case.config.swarm.is_some()) {
         Some(case) => Err(format!(
             "the faults of case `{}` are drawn by a swarm; remove it, or write them as [[fault]], \

@@ -1,6 +1,6 @@
 //! The options and the help of `aftermath campaign`.
 
-use super::shared::Selection;
+use super::shared::{Cases, Selection};
 use crate::cli::values::{shard, time_limit};
 use crate::records::Shard;
 use std::path::PathBuf;
@@ -12,9 +12,8 @@ pub struct CampaignArgs {
     /// Scenario files (TOML)
     #[arg(required = true, value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
-    /// Only this case, or all cases of its matrix; repeatable
-    #[arg(long, value_name = "NAME")]
-    pub case: Vec<String>,
+    #[command(flatten)]
+    pub cases: Cases,
     #[command(flatten)]
     pub selection: Selection,
     /// Only shard I of N, counted from 1; each shard gets some seeds of every case

@@ -1,9 +1,8 @@
 //! The options and the help of `aftermath check`.
 
-use super::shared::Selection;
+use super::shared::{Demand, Selection};
 use crate::baseline::{FailOn, Tolerance};
-use crate::cli::values::{guarantees, one_of};
-use aftermath_core::claims::Claims;
+use crate::cli::values::one_of;
 use std::path::PathBuf;
 
 #[derive(clap::Args, Debug)]
@@ -14,9 +13,8 @@ pub struct CheckArgs {
     pub scenarios: Vec<PathBuf>,
     #[command(flatten)]
     pub selection: Selection,
-    /// Fail every run that shows a weaker guarantee, whatever its strategy or service claims
-    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
-    pub guarantee: Option<Claims>,
+    #[command(flatten)]
+    pub demand: Demand,
     /// The baseline file (TOML)
     #[arg(long, value_name = "FILE")]
     pub baseline: PathBuf,

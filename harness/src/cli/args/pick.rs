@@ -1,6 +1,6 @@
 //! The options and the help of `aftermath pick`.
 
-use super::shared::{Format, Selection};
+use super::shared::{Cases, Format, Selection};
 use crate::cli::values::{at_least_one, guarantees, measure};
 use aftermath_core::claims::Claims;
 use aftermath_record::measure::Measure;
@@ -26,9 +26,8 @@ pub struct PickArgs {
     /// Fresh seeds for each confirmation; default: as many as the choice used
     #[arg(long, value_name = "N", value_parser = at_least_one)]
     pub confirm: Option<NonZeroUsize>,
-    /// Only this case, or all cases of its matrix; repeatable
-    #[arg(long, value_name = "NAME")]
-    pub case: Vec<String>,
+    #[command(flatten)]
+    pub cases: Cases,
     #[command(flatten)]
     pub selection: Selection,
     /// Folder for the report, as `run` writes it, and confirmation.jsonl

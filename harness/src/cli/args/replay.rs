@@ -1,8 +1,7 @@
 //! The options and the help of `aftermath replay`.
 
-use super::shared::{Format, OneRun, WORLD};
-use crate::cli::values::{guarantees, instants, worlds};
-use aftermath_core::claims::Claims;
+use super::shared::{Demand, Format, OneRun, WORLD};
+use crate::cli::values::{instants, worlds};
 use aftermath_scenario::config::Worlds;
 use aftermath_systems::protocol::Nanos;
 use std::ops::Range;
@@ -13,9 +12,8 @@ use std::path::PathBuf;
 pub struct ReplayArgs {
     #[command(flatten)]
     pub run: OneRun,
-    /// Fail the run if it shows a weaker guarantee, whatever its strategy or service claims
-    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
-    pub guarantee: Option<Claims>,
+    #[command(flatten)]
+    pub demand: Demand,
     /// Use this engine instead of the scenario's
     #[arg(long, value_name = "NAME")]
     pub engine: Option<String>,

@@ -1,8 +1,6 @@
 //! The options and the help of `aftermath run`.
 
-use super::shared::{AxesArgs, Format, Selection};
-use crate::cli::values::guarantees;
-use aftermath_core::claims::Claims;
+use super::shared::{AxesArgs, Cases, Demand, Format, Selection};
 use std::path::PathBuf;
 
 #[derive(clap::Args, Debug)]
@@ -11,14 +9,12 @@ pub struct RunArgs {
     /// Scenario files (TOML)
     #[arg(required = true, value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
-    /// Only this case, or all cases of its matrix; repeatable
-    #[arg(long, value_name = "NAME")]
-    pub case: Vec<String>,
+    #[command(flatten)]
+    pub cases: Cases,
     #[command(flatten)]
     pub selection: Selection,
-    /// Fail every run that shows a weaker guarantee, whatever its strategy or service claims
-    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
-    pub guarantee: Option<Claims>,
+    #[command(flatten)]
+    pub demand: Demand,
     /// Use this engine instead of the scenario's; several with commas: redis,nats
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub engine: Vec<String>,

@@ -3,18 +3,43 @@
 //! The groups have plain comments, because clap would show a doc comment as the description of every
 //! command that includes the group.
 
-use crate::cli::values::{jobs, measure, seed, seeds, worlds};
+use crate::cli::values::{guarantees, jobs, measure, seed, seeds, worlds};
+use aftermath_core::claims::Claims;
 use aftermath_record::measure::Measure;
 use aftermath_scenario::config::Worlds;
 use clap::ValueEnum;
 use std::ops::Range;
 use std::path::PathBuf;
 
+// The cases that a command runs; all of them if it names none.
+#[derive(clap::Args, Debug)]
+pub struct Cases {
+    /// Only this case, or all cases of its matrix; repeatable
+    #[arg(id = "case", long, value_name = "NAME")]
+    pub names: Vec<String>,
+}
+
+// The strategies under which a command runs each case; those of the scenario if it names none.
+#[derive(clap::Args, Debug)]
+pub struct Strategies {
+    /// Only this strategy, service variant or claimed guarantee of an engine; repeatable
+    #[arg(id = "strategy", long, value_name = "NAME")]
+    pub names: Vec<String>,
+}
+
+// A guarantee that the user requires in addition to what the system claims.
+#[derive(clap::Args, Debug)]
+pub struct Demand {
+    /// Fail every run that shows a weaker guarantee, whatever its strategy or service claims
+    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
+    pub guarantee: Option<Claims>,
+}
+
+// The runs of a command that runs each case with many seeds, and how it executes them.
 #[derive(clap::Args, Debug)]
 pub struct Selection {
-    /// Only this strategy, service variant or claimed guarantee of an engine; repeatable
-    #[arg(long, value_name = "NAME")]
-    pub strategy: Vec<String>,
+    #[command(flatten)]
+    pub strategies: Strategies,
     /// Seeds from A up to but not including B; default: the scenario's
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     pub seeds: Option<Range<u64>>,
@@ -23,11 +48,11 @@ pub struct Selection {
     pub jobs: Option<u16>,
     #[arg(long, value_name = "WORLD", value_parser = worlds(), help = WORLD)]
     pub world: Option<Worlds>,
-    /// Run a cluster in virtual time, where a seed gives the same run every time
-    #[arg(long)]
+    #[arg(long, help = DETERMINISTIC)]
     pub deterministic: bool,
 }
 
+// The axes of the trade-off figure in a report.
 #[derive(clap::Args, Debug)]
 pub struct AxesArgs {
     /// Horizontal axis of the trade-off figure: recovery, downtime, network, storage, memory,
@@ -39,6 +64,7 @@ pub struct AxesArgs {
     pub y: Option<Measure>,
 }
 
+// The single run that `replay` and `shrink` work on.
 #[derive(clap::Args, Debug)]
 pub struct OneRun {
     /// The scenario file
@@ -56,8 +82,7 @@ pub struct OneRun {
     /// The stratum of a stratified case
     #[arg(long, value_name = "N")]
     pub stratum: Option<u32>,
-    /// Run a cluster in virtual time, where a seed gives the same run every time
-    #[arg(long)]
+    #[arg(long, help = DETERMINISTIC)]
     pub deterministic: bool,
 }
 
@@ -66,6 +91,10 @@ pub enum Format {
     Human,
     Json,
 }
+
+/// The description of `--deterministic`.
+const DETERMINISTIC: &str =
+    "Run a cluster in virtual time, where a seed gives the same run every time";
 
 /// The description of `--world`.
 pub const WORLD: &str = "\

@@ -1,5 +1,6 @@
 //! The options and the help of `aftermath sweep`.
 
+use super::shared::Strategies;
 use crate::cli::values::{at_least_one, jobs, seed, swept_faults};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::{parse_duration, parse_percent};
@@ -15,9 +16,8 @@ pub struct SweepArgs {
     /// The case; default: all
     #[arg(long, value_name = "NAME")]
     pub case: Option<String>,
-    /// Only this strategy; repeatable
-    #[arg(long, value_name = "NAME")]
-    pub strategy: Vec<String>,
+    #[command(flatten)]
+    pub strategies: Strategies,
     /// The seed; default: the scenario's first
     #[arg(long, value_name = "N", value_parser = seed)]
     pub seed: Option<u64>,

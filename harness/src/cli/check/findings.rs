@@ -140,7 +140,7 @@ impl Findings {
     /// Adds the inconclusive cases that no baseline makes up for: a demanded guarantee must be
     /// shown, and a run that tested nothing keeps any budget. Returns their count in words.
     fn add_inconclusive(&mut self, args: &CheckArgs, outcome: &Outcome) -> Option<String> {
-        let why = match args.guarantee {
+        let why = match args.demand.guarantee {
             Some(demanded) => format!("{} was demanded and not shown", demanded.name()),
             None if args.fail_on == FailOn::Budget => "`aftermath run` says why".to_string(),
             None => return self.add_unobserved(outcome),

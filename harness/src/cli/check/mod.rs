@@ -39,10 +39,10 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
         ));
     }
     let mut scenarios = load(&args.scenarios, &[], registry)?;
-    scenarios.iter_mut().for_each(|scenario| scenario.demanded = args.guarantee);
+    scenarios.iter_mut().for_each(|scenario| scenario.demanded = args.demand.guarantee);
     set_mode(&mut scenarios, args.selection.deterministic)?;
     require(&scenarios, Feature::Check)?;
-    known(&args.selection.strategy, &scenarios, registry)?;
+    known(&args.selection.strategies.names, &scenarios, registry)?;
     let campaign = args.selection.campaign(&scenarios);
     // Before hours of work, not after.
     let baseline = baseline(args, &scenarios);
