@@ -90,36 +90,80 @@ pub fn full_name(scenarios: &[Scenario], name: &str) -> String {
     found.or_else(|| cases().find(|case| shown_case(case) == name)).unwrap_or(name).to_owned()
 }
 
-/// Keeps only the cases with these names, or all if there are none. A name that no case has as a
-/// whole selects the cases of the matrix with that name.
+/// Keeps only the cases that these values of `--case` select.
 pub fn keep_cases(scenarios: &mut Vec<Scenario>, names: &[String]) -> Result<(), UsageError> {
-    if names.is_empty() {
-        return Ok(());
-    }
-    let cases = scenarios.iter().flat_map(Scenario::every_case);
-    let all = distinct(cases.map(|case| case.name().to_string()));
-    let mut kept = BTreeSet::new();
-    for name in names {
-        let name = &full_name(scenarios, name);
-        let matrix = format!("{name}, ");
-        let mut found: Vec<&String> = all.iter().filter(|case| *case == name).collect();
-        if found.is_empty() {
-            found.extend(all.iter().filter(|case| case.starts_with(&matrix)));
-        }
-        if found.is_empty() {
-            let choices: String =
-                all.iter().map(|case| format!("\n  --case {}", quote(case))).collect();
-            let name = name.escape_debug();
-            return Err(wrong(format!("there is no case `{name}`; choose from:{choices}")));
-        }
-        kept.extend(found);
-    }
-    for scenario in scenarios.iter_mut() {
-        scenario.cases.retain(|case| kept.contains(&case.name));
-        scenario.services.retain(|case| kept.contains(&case.name));
-    }
-    scenarios.retain(|scenario| scenario.every_case().next().is_some());
+    CaseFilter::new(scenarios, names)?.apply(scenarios);
     Ok(())
+}
+
+/// The cases that `--case` selects; all of them without that option.
+///
+/// A filter tests names, so it can also tell whether it would select a case that no scenario has any
+/// more, such as one in a baseline.
+pub struct CaseFilter(Vec<CasePattern>);
+
+/// What one value of `--case` stands for.
+enum CasePattern {
+    /// The case with this full name.
+    Case(String),
+    /// Every case of a matrix. The names of its cases start with this text: `interval, ` for
+    /// `interval, timing.interval=2s`.
+    Matrix(String),
+}
+
+impl CaseFilter {
+    /// Resolves the values of `--case`. A name that no case has as a whole stands for the matrix with
+    /// that name.
+    ///
+    /// # Errors
+    /// If a name selects no case of these scenarios.
+    pub fn new(scenarios: &[Scenario], names: &[String]) -> Result<CaseFilter, UsageError> {
+        let cases = scenarios.iter().flat_map(Scenario::every_case);
+        let all = distinct(cases.map(|case| case.name().to_string()));
+        let mut patterns = Vec::new();
+        for name in names {
+            let name = full_name(scenarios, name);
+            let pattern = if all.contains(&name) {
+                CasePattern::Case(name.clone())
+            } else {
+                CasePattern::Matrix(format!("{name}, "))
+            };
+            if !all.iter().any(|case| pattern.matches(case)) {
+                let choices: String =
+                    all.iter().map(|case| format!("\n  --case {}", quote(case))).collect();
+                let name = name.escape_debug();
+                return Err(wrong(format!("there is no case `{name}`; choose from:{choices}")));
+            }
+            patterns.push(pattern);
+        }
+        Ok(CaseFilter(patterns))
+    }
+
+    /// Whether the case with this full name is selected.
+    pub fn selects(&self, case: &str) -> bool {
+        self.0.is_empty() || self.0.iter().any(|pattern| pattern.matches(case))
+    }
+
+    /// Removes the other cases, and the scenarios that have no case left.
+    pub fn apply(&self, scenarios: &mut Vec<Scenario>) {
+        if self.0.is_empty() {
+            return;
+        }
+        for scenario in scenarios.iter_mut() {
+            scenario.cases.retain(|case| self.selects(&case.name));
+            scenario.services.retain(|case| self.selects(&case.name));
+        }
+        scenarios.retain(|scenario| scenario.every_case().next().is_some());
+    }
+}
+
+impl CasePattern {
+    fn matches(&self, case: &str) -> bool {
+        match self {
+            CasePattern::Case(name) => case == name,
+            CasePattern::Matrix(start) => case.starts_with(start),
+        }
+    }
 }
 
 /// Rejects a command that the backend of some case does not support.
