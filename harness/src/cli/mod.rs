@@ -29,7 +29,6 @@ mod selection;
 mod self_test;
 mod shrink;
 mod sweep;
-mod sweep_service;
 mod values;
 
 pub use exit::Exit;

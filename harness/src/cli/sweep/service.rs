@@ -1,12 +1,12 @@
 //! `aftermath sweep` for a service.
 
-use super::args::SweepArgs;
-use super::exit::Exit;
-use super::folder::Folder;
-use super::output::{Output, UsageError, complain, harmless, screen, wrong};
-use super::run::verdict;
-use super::selection::{full_name, jobs};
-use super::{interrupt, progress};
+use crate::cli::args::SweepArgs;
+use crate::cli::exit::Exit;
+use crate::cli::folder::Folder;
+use crate::cli::output::{Output, UsageError, complain, harmless, screen, wrong};
+use crate::cli::run::verdict;
+use crate::cli::selection::{full_name, jobs};
+use crate::cli::{interrupt, progress};
 use crate::sweep::service::{Crashes, ServiceSweep};
 use aftermath_core::faults::{self, FaultEntry};
 use aftermath_record::files::{records_jsonl, write_whole};

@@ -1,5 +1,7 @@
 //! `aftermath sweep`.
 
+mod service;
+
 use super::args::SweepArgs;
 use super::exit::Exit;
 use super::folder::Folder;
@@ -59,7 +61,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
     require(&scenarios, Feature::Sweep)?;
     let scenario = &scenarios[0];
     if !scenario.services.is_empty() {
-        return super::sweep_service::sweep(args, scenario);
+        return service::sweep(args, scenario);
     }
     let faults = &faults(args).map_err(wrong)?;
     let chosen = chosen(scenario, args).map_err(wrong)?;
