@@ -84,6 +84,21 @@ fn an_error_in_another_case_does_not_stop_the_selected_one() {
 }
 
 #[test]
+fn a_sweep_selects_cases_as_run_does() {
+    let scratch = Scratch::new("sweep-cases");
+    let cases = "[[case]]\nname = 'one'\n[[case]]\nname = 'other'\n\
+                 [[case]]\nname = 'half'\nmatrix = { 'timing.misses' = [2, 4] }\n";
+    let path = file(&scratch, "cases", &format!("strategies = ['amnesia']\n{SMALL}{cases}"));
+    let sweep = ["sweep", &path, "--limit", "2", "--out", &scratch.at("out")];
+    let ran = aftermath(&[&sweep[..], &["--case", "one", "--case", "half"]].concat()).exits(0);
+    let swept: Vec<&str> =
+        ran.stdout.lines().filter_map(|line| line.strip_prefix("cases, case ")).collect();
+    assert_eq!(swept, ["one", "half, timing.misses=2", "half, timing.misses=4"]);
+    let unknown = aftermath(&[&sweep[..], &["--case", "one", "--case", "none"]].concat());
+    unknown.exits(2).complains("there is no case `none`");
+}
+
+#[test]
 fn an_error_under_several_strategies_is_printed_once() {
     let strategies = "strategies = ['amnesia', 'upstream-backup', 'checkpoint-rollback']\n";
     let both = SMALL.replace("protect = [\"count\"]\n", "");

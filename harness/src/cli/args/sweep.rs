@@ -1,6 +1,6 @@
 //! The options and the help of `aftermath sweep`.
 
-use super::shared::Strategies;
+use super::shared::{Cases, Strategies};
 use crate::cli::values::{at_least_one, jobs, seed, swept_faults};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::{parse_duration, parse_percent};
@@ -13,9 +13,8 @@ pub struct SweepArgs {
     /// The scenario file
     #[arg(value_name = "SCENARIO")]
     pub scenario: PathBuf,
-    /// The case; default: all
-    #[arg(long, value_name = "NAME")]
-    pub case: Option<String>,
+    #[command(flatten)]
+    pub cases: Cases,
     #[command(flatten)]
     pub strategies: Strategies,
     /// The seed; default: the scenario's first

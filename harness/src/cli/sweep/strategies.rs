@@ -1,0 +1,346 @@
+//! The sweep of strategies: a failure at every protocol point, summed up in a table and a heat map.
+
+use super::{Request, Session, Sweeper, write_scenario};
+use crate::cli::args::SweepArgs;
+use crate::cli::exit::Exit;
+use crate::cli::folder::Folder;
+use crate::cli::output::{Output, UsageError, complain, screen, wrong};
+use crate::cli::progress;
+use crate::sweep::cells_of;
+use aftermath_core::faults;
+use aftermath_core::seed::Seed;
+use aftermath_record::words::{distinct, plural};
+use aftermath_reports::sweep::{SweepCell, rows_max, table};
+use aftermath_reports::write::write_sweep;
+use aftermath_runner::dataflow::drawn::drawn_case;
+use aftermath_runner::dataflow::plan::RunPlan;
+use aftermath_runner::dataflow::sweep::{Faults, Lengths, Sweep, Swept, SweptRun, part, written};
+use aftermath_runner::judge::record::path_word;
+use aftermath_runner::plan::settled;
+use aftermath_scenario::config::{AnyCase, Case, Expect, FaultConfig};
+use aftermath_scenario::{Heading, write_faults};
+use aftermath_systems::claim::FaultKind;
+use aftermath_systems::options::format_duration;
+use indicatif::ProgressBar;
+use std::fmt::Write;
+use std::num::NonZeroUsize;
+use std::path::Path;
+
+/// Disagreements that are printed.
+const SHOWN: usize = 5;
+/// The default of `--pairs`.
+const PAIRS: usize = 200_000;
+
+/// The selected cases, and their results so far.
+pub struct StrategySweeper<'a> {
+    request: &'a Request<'a>,
+    faults: Faults,
+    cases: Vec<&'a Case>,
+    cells: Vec<SweepCell>,
+    runs: u64,
+    /// Failures that never happened.
+    unreached: u64,
+    /// Runs whose two verdicts differ.
+    disagreements: Vec<String>,
+    is_inconclusive: bool,
+}
+
+impl Sweeper for StrategySweeper<'_> {
+    fn case_count(&self) -> usize {
+        self.cases.len()
+    }
+
+    fn make_folders(&self) -> Result<Vec<Folder>, UsageError> {
+        let out = &self.request.args.out;
+        Ok(vec![Folder::make(&out.join("points"))?, Folder::make(out)?])
+    }
+
+    fn progress_bar(&self) -> ProgressBar {
+        progress::count()
+    }
+
+    fn sweep_case(&mut self, index: usize, session: &mut Session) -> Result<bool, UsageError> {
+        let Request { args, seed, .. } = *self.request;
+        let case = &drawn_case(self.cases[index], seed);
+        let pairs = args.pairs.map_or(PAIRS, NonZeroUsize::get);
+        let sweep = Sweep {
+            case,
+            seed,
+            lengths: lengths(args, case),
+            audit_millionths: args.audit,
+            limit: args.limit.map(NonZeroUsize::get),
+            pairs: args.second.then(|| part(pairs, index, self.cases.len())),
+            jobs: session.jobs,
+        };
+        sweep.check_size().map_err(wrong)?;
+        let swept = sweep.run_with(&self.faults, session.stop, &|| session.bar.inc(1));
+        session.print(&account(&sweep, &self.faults, &swept));
+        self.add(&sweep, &swept)?;
+        Ok(!swept.interrupted)
+    }
+
+    fn finish(&self, session: &mut Session, is_interrupted: bool) -> Result<Exit, UsageError> {
+        let Request { args, scenario, .. } = *self.request;
+        let Session { bar, output, .. } = session;
+        // The speed goes to stderr, because results contain no wall time.
+        let seconds = bar.elapsed().as_secs_f64();
+        complain(&format!(
+            "{seconds:.1} s, {:.0} runs per second\n",
+            bar.position() as f64 / seconds
+        ));
+        self.print_tables(output);
+        write_sweep(&args.out, &scenario.name, &self.cells).map_err(wrong)?;
+        output.print(&format!("\nheat map: {}\n", args.out.join("sweep.svg").display()));
+        if self.unreached > 0 || !self.disagreements.is_empty() {
+            complain(&format!(
+                "{} of the audited runs have a different verdict when run in full, and the sweep \
+                 did not inject {}, which is a bug in aftermath\n{}",
+                self.disagreements.len(),
+                plural(self.unreached, "failure"),
+                self.disagreements.iter().take(SHOWN).cloned().collect::<String>()
+            ));
+            return Ok(Exit::Bug);
+        }
+        if is_interrupted {
+            let runs = self.runs;
+            let out = args.out.display();
+            complain(&format!("interrupted: {} done and written to {out}\n", plural(runs, "run")));
+            return Ok(Exit::Interrupted);
+        }
+        if self.cells.is_empty() && !self.is_inconclusive {
+            let why = if args.second && self.runs == 0 {
+                "no pair of failures was injected"
+            } else {
+                "no failure had an effect at any protocol point"
+            };
+            let raise = match args.limit {
+                Some(_) => "raise --limit, or ",
+                None if args.second => "raise --pairs, or ",
+                None => "",
+            };
+            complain(&format!("nothing ran: {why}; {raise}choose other --faults\n"));
+            return Ok(Exit::NothingRan);
+        }
+        let broken = self.cells.iter().any(|cell| cell.tally.broken > 0);
+        let unbroken = if self.is_inconclusive { Exit::Inconclusive } else { Exit::Held };
+        Ok(output.exit(if broken { Exit::Broken } else { unbroken }))
+    }
+}
+
+impl<'a> StrategySweeper<'a> {
+    /// # Errors
+    /// If the options do not fit each other or the selected cases.
+    pub fn new(request: &'a Request<'a>) -> Result<Self, String> {
+        Ok(StrategySweeper {
+            request,
+            faults: faults(request.args)?,
+            cases: selected_cases(request)?,
+            cells: Vec::new(),
+            runs: 0,
+            unreached: 0,
+            disagreements: Vec::new(),
+            is_inconclusive: false,
+        })
+    }
+
+    /// Adds the results of a case. For the first broken run of each cell it writes a scenario.
+    fn add(&mut self, sweep: &Sweep, swept: &Swept) -> Result<(), UsageError> {
+        let Request { args, scenario, .. } = *self.request;
+        self.runs += swept.found.len() as u64;
+        self.unreached += swept.found.iter().filter(|found| never_came(found)).count() as u64;
+        self.is_inconclusive |= swept.inconclusive().is_some();
+        let label = sweep.case.strategy.clone();
+        let systems = RunPlan::reference(&sweep.case.config, Seed(sweep.seed)).systems;
+        let faults = |found: &SweptRun| written(&systems, &found.failures, sweep.lengths);
+        for found in &swept.found {
+            if let Some(Some(difference)) = &found.audit {
+                let faults = write_faults(&faults(found));
+                self.disagreements.push(format!("{label}:\n{faults}{difference}\n"));
+            }
+        }
+        let names = (scenario.name.as_str(), sweep.case.name.as_str(), label.as_str());
+        for gathered in cells_of(swept, &self.faults, names) {
+            let mut cell = gathered.cell;
+            if let Some(nth) = gathered.broken {
+                let number = self.cells.len() + 1;
+                let path = args.out.join("points").join(format!("{label}-{number}.toml"));
+                write_replay(sweep, swept, faults(&swept.found[nth]), &path)?;
+                let path = path_word(&path.to_string_lossy());
+                cell.replay = Some(format!("{} run {path}", scenario.registry.program()));
+            }
+            self.cells.push(cell);
+        }
+        Ok(())
+    }
+
+    /// Prints the table of each case, and the commands that repeat broken runs.
+    fn print_tables(&self, output: &mut Output) {
+        let Request { args, scenario, .. } = *self.request;
+        let rows = rows_max(args.all);
+        for case in distinct(self.cells.iter().map(|cell| cell.case.clone())) {
+            let cells: Vec<_> =
+                self.cells.iter().filter(|cell| cell.case == case).cloned().collect();
+            output.print(&format!("\n{}, case {case}\n", scenario.name));
+            output.print(&table(&cells, rows, screen()));
+        }
+        for cell in &self.cells {
+            if let Some(replay) = &cell.replay {
+                let SweepCell { strategy, fault, .. } = cell;
+                output.print(&format!("broken: {strategy}, {fault}: {}\n  {replay}\n", cell.row()));
+            }
+        }
+    }
+}
+
+/// The kinds of failures to inject.
+fn faults(args: &SweepArgs) -> Result<Faults, String> {
+    let first = if args.first_faults.is_empty() { &args.faults } else { &args.first_faults };
+    let first = if args.second { first.as_slice() } else { &[] };
+    let faults = Faults::new(first, &args.faults, args.sources)?;
+    check_length(&args.faults, "--for", args.for_ns)?;
+    let flag = if args.first_for_ns.is_some() { "--first-for" } else { "--for" };
+    let first_ns = args.first_for_ns.or(args.for_ns);
+    check_length(first, flag, first_ns)?;
+    if args.second && first.is_empty() && first_ns == Some(0) {
+        complain(&format!("warning: with a {flag} of zero, the pauses test nothing\n"));
+    }
+    Ok(faults)
+}
+
+/// Only a failure that kills has an effect without lasting.
+fn check_length(kinds: &[FaultKind], flag: &str, length_ns: Option<u64>) -> Result<(), String> {
+    match kinds.iter().find(|kind| !kind.kills() && length_ns == Some(0)) {
+        Some(kind) => Err(format!(
+            "a {} of length zero tests nothing; raise {flag}, or leave it out",
+            faults::of(*kind).name
+        )),
+        None => Ok(()),
+    }
+}
+
+/// The cases to sweep.
+fn selected_cases<'a>(request: &Request<'a>) -> Result<Vec<&'a Case>, String> {
+    let args = request.args;
+    let all = request.scenario.cases.iter();
+    let cases: Vec<&Case> = all.filter(|case| request.selects(AnyCase::Strategy(case))).collect();
+    let longest = args.for_ns.max(args.first_for_ns).unwrap_or(0);
+    for Case { name, config, .. } in &cases {
+        if longest > config.longest_ns() {
+            return Err(format!(
+                "case `{name}` can be run for at most {}, so no machine can fail for {}; shorten \
+                 --for",
+                format_duration(config.longest_ns()),
+                format_duration(longest)
+            ));
+        }
+        if config.swarm.is_some() {
+            return Err(format!(
+                "the faults of case `{name}` are drawn by a swarm, and a sweep injects its own; \
+                 remove [faults.swarm] ([draw] can stay), or write them as [[fault]], see \
+                 `run --schedules`"
+            ));
+        }
+    }
+    Ok(cases)
+}
+
+/// How long machines fail. By default a spare has taken over by then.
+fn lengths(args: &SweepArgs, case: &Case) -> Lengths {
+    let plan = RunPlan::reference(&case.config, Seed(0));
+    let settings = &plan.systems.settings;
+    let last_ns = args.for_ns.unwrap_or(settings.suspect_after() + 2 * settings.redirect);
+    Lengths { first_ns: args.first_for_ns.unwrap_or(last_ns), last_ns }
+}
+
+/// The numbers of a case's sweep.
+fn account(sweep: &Sweep, faults: &Faults, swept: &Swept) -> String {
+    let runs = swept.found.len();
+    let count = |is: &dyn Fn(&SweptRun) -> bool| swept.found.iter().filter(|run| is(run)).count();
+    let share = |is: &dyn Fn(&SweptRun) -> bool| {
+        format!("{} ({:.1} %)", count(is), 100.0 * count(is) as f64 / runs.max(1) as f64)
+    };
+    let Lengths { first_ns, last_ns } = sweep.lengths;
+    let first = format_duration(first_ns);
+    let last = format_duration(last_ns);
+    let (unit, away) = match sweep.pairs {
+        Some(_) if first_ns != last_ns => ("pairs of failures", format!("{first} and then {last}")),
+        Some(_) => ("pairs of failures", last),
+        None => ("runs", last),
+    };
+    let lasting = if faults.is_default() { "machines down" } else { "failures last" };
+    let mut text = format!(
+        "{}, case {}, seed {}: {} protocol points of {} kinds, {} of them the same as the one \
+         before\n  {runs} {unit}, {lasting} for {away}; ended early {}, audited {}, \
+         disagreements {}, covered by a guarantee {}\n",
+        sweep.case.strategy,
+        sweep.case.name,
+        sweep.seed,
+        swept.points.list.len(),
+        swept.points.kinds.len(),
+        swept.merged,
+        share(&|found| found.early),
+        share(&|found| found.audit.is_some()),
+        count(&|found| matches!(found.audit, Some(Some(_)))),
+        share(&|found| {
+            let counts = faults.is_default() || !found.is_void();
+            counts && found.verdict.as_ref().is_some_and(|verdict| verdict.covered)
+        }),
+    );
+    if let Some(limit) = sweep.limit {
+        let [all, tested] =
+            [None, Some(limit)].map(|limit| faults.kinds_tested(&swept.points, limit));
+        if tested < all {
+            let left_out = all - tested;
+            let all = plural(all as u64, "kind");
+            let _ = writeln!(text, "  --limit {limit} left out {left_out} of {all} of points");
+        }
+    }
+    let late = count(&|found| found.late);
+    if late > 0 {
+        let _ = writeln!(
+            text,
+            "  {late} of them too late: the run had finished, so no fault was injected"
+        );
+    }
+    let void = count(&SweptRun::is_void);
+    if void > 0 && !faults.is_default() {
+        let _ = writeln!(text, "  {void} of them not counted: a failure had no effect");
+    }
+    let never = count(&never_came);
+    if never > 0 {
+        let _ = writeln!(
+            text,
+            "  {} never injected: no machine reached the trigger point",
+            plural(never as u64, "failure")
+        );
+    }
+    if let Some(why) = swept.inconclusive() {
+        let _ = writeln!(text, "  inconclusive: {why}");
+    }
+    text
+}
+
+fn never_came(found: &SweptRun) -> bool {
+    found.verdict.is_none() && !found.late
+}
+
+/// Writes a scenario that repeats one run of a sweep.
+fn write_replay(
+    sweep: &Sweep,
+    swept: &Swept,
+    failures: Vec<FaultConfig>,
+    path: &Path,
+) -> Result<(), UsageError> {
+    let mut config = sweep.case.config.clone();
+    // Sweeps take the first stratum of a stratified case.
+    config.faults = settled(&config.faults, &config, Seed(sweep.seed), 0);
+    config.faults.extend(failures);
+    config.drain_within_ns = swept.drain_within_ns.or(config.drain_within_ns);
+    let heading = Heading {
+        about: "",
+        seeds: sweep.seed..sweep.seed.saturating_add(1),
+        expect: &Expect::default(),
+        directory: path.parent().unwrap_or(Path::new("")),
+    };
+    write_scenario(path, &aftermath_scenario::write(&heading, &config))
+}
