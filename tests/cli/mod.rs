@@ -3,6 +3,7 @@
 
 #[cfg(unix)]
 mod action;
+mod aliases;
 mod campaign;
 mod check;
 mod conditions;

@@ -17,7 +17,8 @@ pub struct CompareArgs {
     #[arg(value_name = "OBSERVED")]
     pub observed: PathBuf,
     /// The guarantee that must hold; without it the outcome is printed, and nothing fails
-    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
+    #[arg(long = "guarantee", visible_alias = "claims", value_name = "GUARANTEE",
+        value_parser = guarantees())]
     pub claims: Option<Claims>,
     /// The column that identifies an output; several with commas
     #[arg(long, value_name = "COLUMN", default_value = "id", value_delimiter = ',')]
@@ -72,8 +73,8 @@ compare.csv lists each with its file and line; for a lost output, those of EXPEC
 
 Examples:
   aftermath compare expected.csv observed.csv
-  aftermath compare expected.csv observed.csv --claims exactly-once
-  aftermath compare orders.csv topic.jsonl --id order,line --value amount --claims at-least-once
+  aftermath compare expected.csv observed.csv --guarantee exactly-once
+  aftermath compare orders.csv topic.jsonl --id order,line --value amount --guarantee at-least-once
 
 Exit codes: 0 the guarantee held, or none was claimed; 1 broken; 2 wrong usage, an error in a
 file, or a write error.";

@@ -17,7 +17,8 @@ pub struct HistoryArgs {
     #[arg(long, value_name = "MODEL", value_parser = models())]
     pub model: Model,
     /// The guarantee of a set, queue, log or counter; default: exactly-once
-    #[arg(long, value_name = "GUARANTEE", value_parser = guarantees())]
+    #[arg(long = "guarantee", visible_alias = "claims", value_name = "GUARANTEE",
+        value_parser = guarantees())]
     pub claims: Option<Claims>,
     /// Allow a queue to deliver values out of order
     #[arg(long)]
@@ -46,7 +47,7 @@ pub struct HistoryArgs {
           default_value_t = Budget::default().memory_bytes >> 20)]
     pub memory: u64,
     /// Give up after this time: 90s, 10m; default: only the steps and the memory are limited
-    #[arg(long, value_name = "TIME", value_parser = time_limit)]
+    #[arg(long, visible_alias = "time-limit", value_name = "TIME", value_parser = time_limit)]
     pub timeout: Option<Duration>,
     /// Print text, or one JSON object
     #[arg(long, value_enum, default_value_t = Format::Human)]
@@ -86,7 +87,7 @@ What PostgreSQL calls repeatable read is snapshot-isolation.
 
 Examples:
   aftermath history history.edn --model cas-register
-  aftermath history history.jsonl --model queue --claims at-least-once --unordered
+  aftermath history history.jsonl --model queue --guarantee at-least-once --unordered
   aftermath history history.edn --model list-append --isolation serializable
 
 Exit codes: 0 valid; 1 invalid; 2 wrong usage, an error in the file, or a write error;

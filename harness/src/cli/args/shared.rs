@@ -23,7 +23,7 @@ pub struct Cases {
 #[derive(clap::Args, Debug)]
 pub struct Strategies {
     /// Only this strategy, service variant or claimed guarantee of an engine; repeatable
-    #[arg(id = "strategy", long, value_name = "NAME")]
+    #[arg(id = "strategy", long, visible_alias = "variant", value_name = "NAME")]
     pub names: Vec<String>,
 }
 
@@ -40,8 +40,8 @@ pub struct Demand {
 pub struct Selection {
     #[command(flatten)]
     pub strategies: Strategies,
-    /// Seeds from A up to but not including B; default: the scenario's
-    #[arg(long, value_name = "A..B", value_parser = seeds)]
+    /// Seeds from A up to but not including B, or one seed; default: the scenario's
+    #[arg(long, visible_alias = "seed", value_name = "A..B", value_parser = seeds)]
     pub seeds: Option<Range<u64>>,
     /// Parallel runs; default: the number of cores, or 1 for clusters in real time
     #[arg(long, value_name = "N", value_parser = jobs)]
@@ -73,8 +73,9 @@ pub struct OneRun {
     /// The case; default: the first
     #[arg(long, value_name = "NAME")]
     pub case: Option<String>,
-    /// The strategy; default: the only one of the case
-    #[arg(long, value_name = "NAME")]
+    /// The strategy, service variant or claimed guarantee of an engine; default: the only one of
+    /// the case
+    #[arg(long, visible_alias = "variant", value_name = "NAME")]
     pub strategy: Option<String>,
     /// The seed; default: the first of the scenario
     #[arg(long, value_name = "N", value_parser = seed)]
