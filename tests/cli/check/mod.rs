@@ -2,6 +2,7 @@
 //! every difference by name, however small. The differences here come from changed strategies and
 //! scenarios; only `formats` edits a baseline.
 
+mod cases;
 mod effects;
 mod formats;
 mod modes;

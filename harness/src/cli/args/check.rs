@@ -1,6 +1,6 @@
 //! The options and the help of `aftermath check`.
 
-use super::shared::{Demand, Selection};
+use super::shared::{Cases, Demand, Selection};
 use crate::baseline::{FailOn, Tolerance};
 use crate::cli::values::one_of;
 use std::path::PathBuf;
@@ -11,6 +11,8 @@ pub struct CheckArgs {
     /// Scenario files (TOML)
     #[arg(required = true, value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
+    #[command(flatten)]
+    pub cases: Cases,
     #[command(flatten)]
     pub selection: Selection,
     #[command(flatten)]
@@ -32,7 +34,7 @@ pub struct CheckArgs {
     #[arg(long)]
     pub bless: bool,
     /// Report other scenarios and strategies of the baseline as gone; with --bless, remove them
-    #[arg(long)]
+    #[arg(long, conflicts_with = "case")]
     pub all: bool,
     /// Folder for a report, as `run` writes it; default: none is written
     #[arg(long, value_name = "DIR")]
@@ -52,6 +54,9 @@ alone never fails.
 improvements; it fails if a run is worse or cannot be compared, and if a case is
 new or gone. --fail-on budget checks only budgets, and needs no measurements.
 A broken case and an exceeded budget always fail, also with --bless.
+
+With --case, only the named cases are run and compared, and the output says how
+many ran. --bless then leaves the other cases in the baseline as they are.
 
 A tolerance is a share of the baseline's value (5%), or an amount: a time
 (20ms), a size (1MB), a count (3), or percentage points (2pp). Without a name it

@@ -1,12 +1,13 @@
 //! `aftermath check`: runs held against a baseline. Silent if nothing has changed.
 
 mod findings;
+mod scope;
 
 use super::args::CheckArgs;
 use super::exit::Exit;
 use super::folder::{Folder, folder_of};
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, harmless, wrong};
-use super::selection::{NO_CASE, known, load, require, set_mode};
+use super::selection::{CaseFilter, NO_CASE, known, load, require, set_mode};
 use super::{interrupt, progress};
 use crate::baseline::{Baseline, FailOn, RUNS_MAX, Rows, rows};
 use aftermath_core::Registry;
@@ -20,9 +21,10 @@ use aftermath_reports::write::is_file_of_report;
 use aftermath_runner::explore::campaign::{Campaign, Outcome};
 use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::explore::timelines::add_timelines;
-use aftermath_scenario::config::{AnyCase, Scenario};
+use aftermath_scenario::config::Scenario;
 use aftermath_tables::diagnostic::nearest;
 use findings::Findings;
+use scope::Scope;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -38,14 +40,21 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
             "--tolerance does not apply to budgets; remove it, or use --fail-on regression",
         ));
     }
-    let mut scenarios = load(&args.scenarios, &[], registry)?;
-    scenarios.iter_mut().for_each(|scenario| scenario.demanded = args.demand.guarantee);
-    set_mode(&mut scenarios, args.selection.deterministic)?;
+    // Budgets may name any case, so all cases are read, and must be valid, whatever `--case` says.
+    let mut whole = load(&args.scenarios, &[], registry)?;
+    for scenario in &mut whole {
+        scenario.demanded = args.demand.guarantee;
+    }
+    set_mode(&mut whole, args.selection.deterministic)?;
+    let cases = CaseFilter::new(&whole, &args.cases.names)?;
+    let scope = Scope { args, scenarios: &whole, cases: &cases };
+    let mut scenarios = whole.clone();
+    cases.apply(&mut scenarios);
     require(&scenarios, Feature::Check)?;
     known(&args.selection.strategies.names, &scenarios, registry)?;
     let campaign = args.selection.campaign(&scenarios);
     // Before hours of work, not after.
-    let baseline = baseline(args, &scenarios);
+    let baseline = baseline(args, &whole);
     let mut baseline = baseline.map_err(|message| wrong(harmless(&message)))?;
     if campaign.blocks().iter().any(|block| !block.case.has_workload()) {
         let warnings = baseline.budgets.iter().filter_map(|it| bare_share_warning(&it.text));
@@ -95,10 +104,12 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
         return Ok(disagree(first, outcome.disagreements.len() as u64));
     }
     let now = rows(&campaign.blocks(), &outcome.records);
-    let asked = |name: &CaseName| args.all || asked(&campaign, name);
-    let findings = Findings::of(args, &outcome, &baseline, &now, &asked);
+    let findings = Findings::of(args, &outcome, &baseline, &now, &|name| scope.covers(name));
     let mut output = Output::default();
     output.print(&findings.text);
+    if let Some(note) = scope.partial_note(&now) {
+        output.print(&note);
+    }
     let mut both = now.iter().filter_map(|(name, row)| Some((baseline.rows.get(name)?, row)));
     if !args.bless
         && args.fail_on != FailOn::Budget
@@ -109,7 +120,7 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
             "the baseline has seeds {seeds}: run with `--seeds {seeds}`, or `--bless`\n"
         ));
     }
-    finish(args, &campaign, &outcome, &mut baseline, now, findings.check)?;
+    finish(&scope, &campaign, &outcome, &mut baseline, now, findings.check)?;
     if args.bless {
         output.print(&format!("baseline: {}\n", args.baseline.display()));
     }
@@ -128,13 +139,14 @@ fn require_budget(path: &Path, baseline: &Baseline, campaign: &Campaign) -> Resu
 
 /// Writes the report and the baseline, as far as they are wanted.
 fn finish(
-    args: &CheckArgs,
+    scope: &Scope,
     campaign: &Campaign,
     outcome: &Outcome,
     baseline: &mut Baseline,
     now: Rows,
     told: BaselineCheck,
 ) -> Result<(), UsageError> {
+    let args = scope.args;
     if let Some(out) = &args.out {
         let records = &outcome.records;
         let lines = |file: &mut dyn Write| file.write_all(files::records_jsonl(records).as_bytes());
@@ -148,8 +160,7 @@ fn finish(
         if let Some(there) = Baseline::read(&args.baseline).map_err(wrong)? {
             *baseline = there;
         }
-        // Cases that were not run keep their values.
-        baseline.rows.retain(|name, _| !args.all && !asked(campaign, name));
+        baseline.rows.retain(|name, _| !scope.covers(name));
         baseline.rows.extend(now);
         let shown = args.baseline.display();
         let written = baseline.write(&followed(&args.baseline));
@@ -225,19 +236,4 @@ fn budgets(path: &Path, baseline: &Baseline, scenarios: &[Scenario]) -> Result<(
         budget.text,
         budget.pattern
     ))
-}
-
-/// Whether a case of a baseline is to be run, or would be if it were still there:
-/// its scenario is, and no choice of strategies leaves it out.
-fn asked(campaign: &Campaign, name: &CaseName) -> bool {
-    let Some(scenario) = campaign.scenarios.iter().find(|s| s.name == name.scenario) else {
-        return false;
-    };
-    let same = |case: &AnyCase| case.name() == name.case && case.label() == name.strategy;
-    let wanted = &campaign.strategies;
-    wanted.is_empty()
-        || match scenario.every_case().find(same) {
-            Some(case) => wanted.iter().any(|strategy| case.uses(strategy)),
-            None => name.strategy.split(" + ").any(|part| wanted.iter().any(|w| w == part)),
-        }
 }
