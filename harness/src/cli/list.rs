@@ -4,7 +4,8 @@ use super::args::{ListArgs, What};
 use super::exit::Exit;
 use super::output::{UsageError, print_all, wrong};
 use crate::baseline;
-use aftermath_core::{Registry, faults};
+use aftermath_core::Registry;
+use aftermath_core::faults::{self, FaultEntry};
 use aftermath_record::measure::{SHORT_NAMES, ShortName, title};
 use aftermath_scenario::config::Quantity;
 use aftermath_scenario::formulas;
@@ -14,6 +15,7 @@ use aftermath_systems::options::{OptionDoc, OptionKind};
 use aftermath_systems::points::{By, Point};
 use aftermath_systems::strategies::StrategyEntry;
 use aftermath_systems::{pipelines, planted_bugs};
+use clap::ValueEnum;
 
 /// Prints the lists.
 pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
@@ -28,75 +30,111 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
         })?;
         return Ok(print_all(&found.iter().map(|key| format!("{key}\n")).collect::<String>()));
     }
-    let mut text = String::new();
-    let mut section = |what: What, title: &str, lines: Vec<String>| {
-        if args.what.is_none_or(|wanted| wanted == what) {
-            text += &format!("{title}\n{}\n\n", lines.join("\n"));
-        }
+    let text: String = match args.what {
+        Some(what) => listed(what, registry),
+        None => What::value_variants().iter().map(|what| listed(*what, registry)).collect(),
     };
-    let strategies =
-        registry.iter().flat_map(|entry| described(entry.name, entry.summary, entry.options));
-    section(What::Strategies, "Strategies", strategies.collect());
-    let services = registry.services().iter().flat_map(|service| {
+    Ok(print_all(&format!("{}\n", text.trim_end())))
+}
+
+/// The text of one list: one or more sections.
+fn listed(what: What, registry: &Registry) -> String {
+    match what {
+        What::Strategies => {
+            let strategies = registry.iter();
+            let lines =
+                strategies.flat_map(|entry| described(entry.name, entry.summary, entry.options));
+            section("Strategies", lines.collect())
+        }
+        What::Services => section("Services", services(registry)),
+        What::Engines => {
+            section("Engines: message queues, as real processes or simulated", engines(registry))
+        }
+        What::Pipelines => {
+            let pipelines = pipelines::ALL.iter();
+            let lines =
+                pipelines.flat_map(|entry| described(entry.name, entry.summary, entry.options));
+            section("Pipelines", lines.collect())
+        }
+        What::Operators => {
+            let kinds = registry.operators().iter();
+            let lines = kinds.flat_map(|kind| described(kind.name, kind.summary, kind.options));
+            section("Operator kinds for [pipeline.operators]", lines.collect())
+        }
+        What::Faults => section("Faults", faults::ALL.iter().flat_map(fault).collect()),
+        What::Quantities => quantities(),
+        What::Formulas => {
+            let formulas = formulas::ALL.iter().map(|formula| line(formula.name, formula.doc));
+            let symbols = formulas::SYMBOLS.iter().map(|(symbol, doc)| line(symbol, doc));
+            section("Formulas that expectations can compare with", formulas.collect())
+                + &section("Symbols in formulas", symbols.collect())
+        }
+        What::PlantedBugs => {
+            let bugs = planted_bugs::ALL.iter().map(|bug| line(bug.name, bug.summary));
+            section("Planted bugs: deliberately incorrect variants", bugs.collect())
+        }
+        What::Points => {
+            let lines = registry.iter().flat_map(points);
+            section("Protocol points at which a fault can be injected", lines.collect())
+        }
+        What::Keys => {
+            let keys = Schema::new(registry).help();
+            let lines = keys.iter().map(KeyHelp::to_string);
+            section("Keys of a scenario: N is a number, NAME a name", lines.collect())
+        }
+    }
+}
+
+/// A title with its lines, and an empty line after them.
+fn section(title: &str, lines: Vec<String>) -> String {
+    format!("{title}\n{}\n\n", lines.join("\n"))
+}
+
+fn services(registry: &Registry) -> Vec<String> {
+    let mut lines = Vec::new();
+    for service in registry.services() {
         let summary = match service.variants {
             [] => service.summary.to_string(),
             variants => format!("{} (variants: {})", service.summary, variants.join(", ")),
         };
-        described(service.name, &summary, service.hosts.options())
-    });
-    let mut services: Vec<String> = services.collect();
-    if services.is_empty() {
-        services.push(
+        lines.extend(described(service.name, &summary, service.hosts.options()));
+    }
+    if lines.is_empty() {
+        lines.push(
             "  none: register services in your own program; see docs/service-reference.md".into(),
         );
     }
-    section(What::Services, "Services", services);
-    let engines = registry.engines().iter();
-    let engines = engines.flat_map(|engine| described(engine.name, engine.summary, engine.options));
-    let mut engines: Vec<String> = engines.collect();
-    if engines.is_empty() {
-        engines.push("  none: this build has no engine support, or is not for Linux".into());
+    lines
+}
+
+fn engines(registry: &Registry) -> Vec<String> {
+    let mut lines = Vec::new();
+    for engine in registry.engines() {
+        lines.extend(described(engine.name, engine.summary, engine.options));
     }
-    section(What::Engines, "Engines: message queues, as real processes or simulated", engines);
-    let pipelines = pipelines::ALL.iter();
-    let pipelines = pipelines.flat_map(|entry| described(entry.name, entry.summary, entry.options));
-    section(What::Pipelines, "Pipelines", pipelines.collect());
-    let kinds = registry.operators().iter();
-    let kinds = kinds.flat_map(|kind| described(kind.name, kind.summary, kind.options));
-    section(What::Operators, "Operator kinds for [pipeline.operators]", kinds.collect());
-    let faults = faults::ALL.iter().flat_map(|fault| {
-        let (summary, settings) = help::described(fault);
-        let setting = |key: &KeyHelp| {
-            format!("      {} = {}{}: {}", key.path, key.takes, key.default, key.doc)
-        };
-        [line(fault.name, &summary)]
-            .into_iter()
-            .chain(settings.iter().map(setting))
-            .collect::<Vec<_>>()
-    });
-    section(What::Faults, "Faults", faults.collect());
-    let short = SHORT_NAMES.iter().map(short_name).collect();
-    section(What::Quantities, "Short names, accepted wherever a quantity is", short);
-    let quantities = Quantity::ALL.iter().map(|known| line(known.name(), known.meaning()));
-    section(
-        What::Quantities,
-        "Quantities that expectations and budgets can use",
-        quantities.collect(),
-    );
-    let more = baseline::of_causes().map(|name| format!("  {name}")).collect();
-    section(What::Quantities, "More quantities that budgets can use", more);
-    let formulas = formulas::ALL.iter().map(|formula| line(formula.name, formula.doc));
-    section(What::Formulas, "Formulas that expectations can compare with", formulas.collect());
-    let symbols = formulas::SYMBOLS.iter().map(|(symbol, doc)| line(symbol, doc));
-    section(What::Formulas, "Symbols in formulas", symbols.collect());
-    let bugs = planted_bugs::ALL.iter().map(|bug| line(bug.name, bug.summary));
-    section(What::PlantedBugs, "Planted bugs: deliberately incorrect variants", bugs.collect());
-    let points = registry.iter().flat_map(points);
-    section(What::Points, "Protocol points at which a fault can be injected", points.collect());
-    let keys = Schema::new(registry).help();
-    let heading = "Keys of a scenario: N is a number, NAME a name";
-    section(What::Keys, heading, keys.iter().map(KeyHelp::to_string).collect());
-    Ok(print_all(&format!("{}\n", text.trim_end())))
+    if lines.is_empty() {
+        lines.push("  none: this build has no engine support, or is not for Linux".into());
+    }
+    lines
+}
+
+/// A kind of fault with its settings.
+fn fault(fault: &'static FaultEntry) -> Vec<String> {
+    let (summary, settings) = help::described(fault);
+    let mut lines = vec![line(fault.name, &summary)];
+    for key in &settings {
+        lines.push(format!("      {} = {}{}: {}", key.path, key.takes, key.default, key.doc));
+    }
+    lines
+}
+
+fn quantities() -> String {
+    let short = SHORT_NAMES.iter().map(short_name);
+    let measured = Quantity::ALL.iter().map(|known| line(known.name(), known.meaning()));
+    let of_budgets = baseline::of_causes().map(|name| format!("  {name}"));
+    section("Short names, accepted wherever a quantity is", short.collect())
+        + &section("Quantities that expectations and budgets can use", measured.collect())
+        + &section("More quantities that budgets can use", of_budgets.collect())
 }
 
 fn short_name(short: &ShortName) -> String {

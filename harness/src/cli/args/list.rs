@@ -16,15 +16,15 @@ pub struct ListArgs {
 #[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
 pub enum What {
     Strategies,
+    Services,
+    Engines,
     Pipelines,
     Operators,
     Faults,
-    Formulas,
     Quantities,
+    Formulas,
     PlantedBugs,
     Points,
-    Services,
-    Engines,
     Keys,
 }
 
