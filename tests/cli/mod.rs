@@ -232,6 +232,7 @@ fn list_names_everything_that_a_scenario_can_name() {
         let listed = |line: &str| line.split_whitespace().next() == Some(name);
         assert!(ran.stdout.lines().any(listed), "{name} is not listed:\n{}", ran.stdout);
     }
+    assert!(aftermath(&["list", "all"]).exits(0).stdout == ran.stdout, "a pipe gets `list all`");
     assert_eq!(ran.stderr, "");
 }
 

@@ -16,6 +16,7 @@ use aftermath_systems::points::{By, Point};
 use aftermath_systems::strategies::StrategyEntry;
 use aftermath_systems::{pipelines, planted_bugs};
 use clap::ValueEnum;
+use std::io::IsTerminal;
 
 /// Prints the lists.
 pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
@@ -30,11 +31,28 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
         })?;
         return Ok(print_all(&found.iter().map(|key| format!("{key}\n")).collect::<String>()));
     }
-    let text: String = match args.what {
-        Some(what) => listed(what, registry),
-        None => What::value_variants().iter().map(|what| listed(*what, registry)).collect(),
-    };
+    let text = text(args.what, std::io::stdout().is_terminal(), registry);
     Ok(print_all(&format!("{}\n", text.trim_end())))
+}
+
+/// The list that was asked for. Without a choice, a person at a terminal gets the index, because all
+/// lists together are too long to read. A pipe gets all of them, because scripts search it for names.
+fn text(what: Option<What>, is_terminal: bool, registry: &Registry) -> String {
+    match what {
+        None if is_terminal => index(),
+        _ => listed(what.unwrap_or(What::All), registry),
+    }
+}
+
+/// The names of the lists, with one line about each.
+fn index() -> String {
+    let mut lines = Vec::new();
+    for list in What::value_variants().iter().filter_map(What::to_possible_value) {
+        let summary = list.get_help().expect("every list has a doc comment");
+        lines.push(format!("  {:<12}  {summary}", list.get_name()));
+    }
+    section("`aftermath list NAME` prints one of these lists:", lines)
+        + "`aftermath list keys timing` prints one table of keys, or one key."
 }
 
 /// The text of one list: one or more sections.
@@ -81,6 +99,10 @@ fn listed(what: What, registry: &Registry) -> String {
             let keys = Schema::new(registry).help();
             let lines = keys.iter().map(KeyHelp::to_string);
             section("Keys of a scenario: N is a number, NAME a name", lines.collect())
+        }
+        What::All => {
+            let lists = What::value_variants().iter().filter(|list| **list != What::All);
+            lists.map(|list| listed(*list, registry)).collect()
         }
     }
 }
@@ -173,4 +195,23 @@ fn described(name: &str, summary: &str, options: &[OptionDoc]) -> Vec<String> {
         format!("      {} = {values} (default {default}): {}", doc.name, doc.doc)
     };
     [line(name, summary)].into_iter().chain(options.iter().map(option)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_terminal_gets_an_index_of_one_screen_unless_it_names_a_list() {
+        let registry = Registry::built_in();
+        let index = text(None, true, &registry);
+        assert!(
+            index.lines().count() < 24 && index.lines().all(|line| line.len() <= 80),
+            "{index}"
+        );
+        for name in ["strategies", "planted-bugs", "keys", "all"] {
+            assert!(index.contains(&format!("\n  {name} ")), "{index}");
+        }
+        assert!(text(Some(What::Strategies), true, &registry).contains("passive-standby"));
+    }
 }

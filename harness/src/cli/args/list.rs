@@ -5,7 +5,7 @@ use clap::ValueEnum;
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER_HELP)]
 pub struct ListArgs {
-    /// The list to print; default: all
+    /// The list to print; default: an index on a terminal, and all lists in a pipe or a file
     #[arg(value_enum)]
     pub what: Option<What>,
     /// Only this key and the keys below it: timing.interval, fault.0.at, faults
@@ -13,27 +13,39 @@ pub struct ListArgs {
     pub key: Option<String>,
 }
 
+/// The lists. Their doc comments are the descriptions in `--help` and in the index.
 #[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
 pub enum What {
+    /// Recovery strategies, with their options
     Strategies,
+    /// The services of this program, with their variants and options
     Services,
+    /// Message queues, with their options
     Engines,
+    /// Built-in dataflows, with their options
     Pipelines,
+    /// Kinds of operators for your own dataflow
     Operators,
+    /// Kinds of faults, with their settings
     Faults,
+    /// The metrics for [expect], budgets, searches and axes
     Quantities,
+    /// Predictions that [expect] can compare with
     Formulas,
+    /// Deliberately incorrect variants of the strategies
     PlantedBugs,
+    /// Protocol points at which a fault can be injected
     Points,
+    /// Every scenario key, with its limits and its default
     Keys,
+    /// All of these lists
+    All,
 }
 
 /// Below `aftermath list --help`.
 const AFTER_HELP: &str = "\
 Examples:
-  aftermath list               everything
-  aftermath list strategies    with their options
-  aftermath list points        where a fault can be injected
-  aftermath list quantities    the metrics for [expect] and for budgets
-  aftermath list keys          every scenario key, its limits and its default
-  aftermath list keys timing   the keys of one table, or one: timing.interval";
+  aftermath list strategies    the strategies, with their options
+  aftermath list keys timing   the keys of one table
+  aftermath list keys timing.interval
+  aftermath list all | grep heartbeat";
