@@ -27,6 +27,13 @@ fn entries(help: &str, heading: &str) -> Vec<(String, String)> {
     entries
 }
 
+/// The headings of the groups of commands in the help of the program.
+fn groups(help: &str) -> impl Iterator<Item = &str> {
+    let below_usage = help.lines().skip_while(|line| !line.starts_with("Usage: ")).skip(1);
+    let commands = below_usage.take_while(|line| *line != "Options:");
+    commands.filter(|line| !line.is_empty() && !line.starts_with(' '))
+}
+
 /// The table row of a command: its usage line, its summary and its flags.
 fn row(command: &str, summary: &str) -> String {
     let help = aftermath(&[command, "--help"]).exits(0).stdout;
@@ -46,12 +53,19 @@ fn row(command: &str, summary: &str) -> String {
 
 #[test]
 fn the_page_lists_every_command_and_flag() {
-    let commands = entries(&aftermath(&["--help"]).exits(0).stdout, "Commands:");
-    assert!(commands.len() > 12, "{commands:?}");
-    let mut table = "| Command | Purpose | Options |\n|---|---|---|\n".to_string();
-    for (command, summary) in commands.iter().filter(|(command, _)| command != "help") {
-        table += &row(command, summary);
+    let help = aftermath(&["--help"]).exits(0).stdout;
+    let mut table = "| Task | Command | Purpose | Options |\n|---|---|---|---|\n".to_string();
+    for heading in groups(&help) {
+        // Only the first row of a group names its task.
+        let mut task = heading.trim_end_matches(':');
+        for (command, summary) in entries(&help, heading) {
+            if command != "help" {
+                table += &format!("| {task} {}", row(&command, &summary));
+                task = "";
+            }
+        }
     }
+    assert!(table.lines().count() > 14, "commands are missing:\n{table}");
     assert!(table.contains("`--shard I/N`"), "no flags were found:\n{table}");
 
     let page = text_of(PAGE);

@@ -1,6 +1,7 @@
 //! Fits the help to the terminal. clap wraps the options; it would tear the examples and lists below
 //! them, so those are wrapped here and hidden from it.
 
+use super::help_groups::grouped;
 use aftermath_record::screen::{Screen, is_to_copy};
 use clap::Command;
 
@@ -26,7 +27,7 @@ pub fn fitted(command: Command, width: usize) -> Command {
         }
         None => command,
     };
-    fit(command).mut_subcommands(fit).term_width(screen.width)
+    grouped(fit(command), screen).mut_subcommands(fit).term_width(screen.width)
 }
 
 /// A rendered help with its spaces.

@@ -12,6 +12,7 @@ mod engines;
 mod exit;
 mod failures;
 mod folder;
+mod help_groups;
 mod help_layout;
 mod history;
 mod init;
@@ -140,7 +141,8 @@ mod tests {
         const ONE: Template =
             Template { name: "one", summary: "", files: &[], command: "", next_step: "" };
         let lists_init = |all| {
-            let help = command(&Templates { all, checkout: None }).render_help().to_string();
+            let program = command(&Templates { all, checkout: None });
+            let help = help_layout::fitted(program, 80).render_help().to_string();
             help.lines().any(|line| line.starts_with("  init "))
         };
         assert!(lists_init(&[ONE]));

@@ -55,34 +55,34 @@ pub struct Args {
     pub command: Command,
 }
 
+// A new command also needs a place in `help_groups.rs`.
 #[derive(Subcommand, Debug)]
 pub enum Command {
     /// Write a runnable example to start from; never overwrites a file
     Init(InitArgs),
     /// Run scenarios and check their guarantees
     Run(RunArgs),
-    /// Run scenarios and compare them with a baseline; silent if nothing changed
-    Check(CheckArgs),
     /// Run scenarios over many seeds, resumably and in shards
     Campaign(CampaignArgs),
-    /// Find the threshold at which a setting breaks a guarantee or a limit
-    Search(SearchArgs),
-    /// Name the cheapest strategy and setting that meets requirements, confirmed on fresh seeds
-    Pick(PickArgs),
+    /// Inject a fault at every protocol point, or every send and file operation, and check each run
+    Sweep(SweepArgs),
     /// Reproduce one run and print its timeline
     Replay(ReplayArgs),
     /// Reduce a broken run to a minimal scenario with the same violation
     Shrink(ShrinkArgs),
-    /// Inject a fault at every protocol point, or every send and file operation, and check each run
-    Sweep(SweepArgs),
+    /// Find the threshold at which a setting breaks a guarantee or a limit
+    Search(SearchArgs),
+    /// Name the cheapest strategy and setting that meets requirements, confirmed on fresh seeds
+    Pick(PickArgs),
+    /// Run scenarios and compare them with a baseline; silent if nothing changed
+    Check(CheckArgs),
+    /// Regenerate a report from stored records
+    Report(ReportArgs),
     /// Compare the output file of any system with the expected outputs
     Compare(CompareArgs),
     /// Check a history of client operations, such as one from Jepsen, against a model
     History(HistoryArgs),
-    /// Regenerate a report from stored records
-    Report(ReportArgs),
-    /// List strategies, services, engines, pipelines, operators, faults, points, quantities,
-    /// formulas, planted bugs and keys
+    /// List the strategies, faults, quantities, keys and other names that a scenario can use
     List(ListArgs),
     /// Print the JSON schema of scenario files, for editors
     Schema(SchemaArgs),
