@@ -52,9 +52,9 @@ Files in the folder:
                    real time are not shrunk
   runs/            the record, history and logs of each run of a cluster
 
-`aftermath report` merges shards, in any order, into the records and numbers of the whole
-campaign; its figures may show other runs. A shard judges its runs, but no case as a whole. A
-shard without a run exits with 4.
+`aftermath report` merges shards, in any order, into the report of the whole campaign, byte for
+byte. For the figures it needs the stories.jsonl of each shard next to its records. A shard judges
+its runs, but no case as a whole. A shard without a run exits with 4.
 
 Examples:
   aftermath campaign scenarios/campaign.toml --seeds 0..10000 --out big

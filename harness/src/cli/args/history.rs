@@ -26,7 +26,7 @@ pub struct HistoryArgs {
     /// Allow a set or counter to be read stale, as under eventual consistency
     #[arg(long)]
     pub allow_stale: bool,
-    /// Reject a read of a whole set that lacks an acknowledged value which comes later
+    /// Fail if a read of the whole set misses an acknowledged value, even if a later read returns it
     #[arg(long, conflicts_with = "allow_stale")]
     pub deny_stale: bool,
     /// The level of list-append or rw-register; default: strict-serializable

@@ -42,10 +42,13 @@ pub struct ReplayArgs {
 
 /// Below `aftermath replay --help`.
 const AFTER_HELP: &str = "\
-Every broken run is printed with the command that replays it. A simulated run is executed twice,
-and both executions must match event by event. Real processes get the same inputs and fault
-schedule again, but their timing and outcome may differ. A cluster with --deterministic repeats its
-run, prints its hash, and writes the logs of all hosts to cluster.log in the order of virtual time.
+When `run` reports a broken case, it prints the command that replays one of its broken runs. Each
+record in records.jsonl has the command for its own run, in the field `replay`.
+
+A simulated run is executed twice, and both executions must match event by event. Real processes
+get the same inputs and fault schedule again, but their timing and outcome may differ. A cluster
+with --deterministic repeats its run, prints its hash, and writes the logs of all hosts to
+cluster.log in the order of virtual time.
 
 A trace identifies each effect by node, #incarnation.handler and index, and a fault can be
 injected there: at = { node = \"delays/0/0\", incarnation = 1, handler = 57, effect = 2 } is just

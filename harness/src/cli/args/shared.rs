@@ -70,7 +70,7 @@ pub struct OneRun {
     /// The scenario file
     #[arg(value_name = "SCENARIO")]
     pub scenario: PathBuf,
-    /// The case; default: the first
+    /// The case; default: the first that has the strategy
     #[arg(long, value_name = "NAME")]
     pub case: Option<String>,
     /// The strategy, service variant or claimed guarantee of an engine; default: the only one of

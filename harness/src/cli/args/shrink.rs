@@ -25,7 +25,6 @@ resulting scenario has the timeline in a comment and fails when it is run. Once 
 keep it as a regression test. A cluster needs --deterministic, and only its faults are removed.
 
 Examples:
-  aftermath shrink scenarios/swarm.toml --case window --strategy upstream-backup --seed 17
   aftermath shrink scenarios/planted/static-role.toml --seed 3 --out small.toml
   aftermath run small.toml                       exit code 1
 
