@@ -9,6 +9,8 @@ mod check;
 mod conditions;
 mod demand;
 mod engine_config;
+#[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
+mod help_examples;
 mod init;
 mod late_fault;
 mod library;

@@ -57,9 +57,10 @@ byte. For the figures it needs the stories.jsonl of each shard next to its recor
 its runs, but no case as a whole. A shard without a run exits with 4.
 
 Examples:
-  aftermath campaign scenarios/campaign.toml --seeds 0..10000 --out big
-  aftermath campaign scenarios/campaign.toml --shard 2/8 --time-limit 30m --out part-2
-  aftermath report part-*/records.jsonl --out whole
+  aftermath campaign scenarios/campaign.toml --seeds 0..20 --time-limit 30m \\
+      --out all
+  aftermath campaign scenarios/campaign.toml --shard 2/100 --out part-2
+  aftermath report part-*/records.jsonl --out merged
 
 Exit codes: 0 no finished run is broken, 1 broken, 2 wrong usage, invalid scenario or write error,
 3 inconclusive, 4 nothing ran, 101 a bug in aftermath, 130 interrupted.";

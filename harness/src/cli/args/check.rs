@@ -73,6 +73,7 @@ over the runs. Operators are <=, <, >=, > and =.
 Examples:
   aftermath check s.toml --baseline b.toml --bless
   aftermath check s.toml --baseline b.toml --out out
+  aftermath check s.toml --baseline b.toml --case crash
   aftermath check s.toml --baseline b.toml --fail-on regression --tolerance 5%
   aftermath check s.toml --baseline budgets.toml --fail-on budget
 

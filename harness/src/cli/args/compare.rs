@@ -74,7 +74,8 @@ compare.csv lists each with its file and line; for a lost output, those of EXPEC
 Examples:
   aftermath compare expected.csv observed.csv
   aftermath compare expected.csv observed.csv --guarantee exactly-once
-  aftermath compare orders.csv topic.jsonl --id order,line --value amount --guarantee at-least-once
+  aftermath compare orders.csv topic.jsonl --id order,line --value amount \\
+      --guarantee at-least-once
 
 Exit codes: 0 the guarantee held, or none was named; 1 broken; 2 wrong usage, an error in a
 file, or a write error; 3 inconclusive: an empty OBSERVED is no evidence of at-most-once.";

@@ -86,9 +86,9 @@ In the order of real time:
 What PostgreSQL calls repeatable read is snapshot-isolation.
 
 Examples:
-  aftermath history history.edn --model cas-register
-  aftermath history history.jsonl --model queue --guarantee at-least-once --unordered
-  aftermath history history.edn --model list-append --isolation serializable
+  aftermath history register.edn --model cas-register
+  aftermath history jobs.edn --model queue --guarantee at-least-once --unordered
+  aftermath history lists.edn --model list-append --isolation serializable
 
 Exit codes: 0 valid; 1 invalid; 2 wrong usage, an error in the file, or a write error;
 3 undecided: evidence such as the final read is missing, or the budget is spent.";

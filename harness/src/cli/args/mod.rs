@@ -94,19 +94,17 @@ pub enum Command {
 const AFTER_HELP: &str = "\
 Examples:
   aftermath init                          write flights.toml and its data here
-  aftermath run flights.toml              every strategy, 20 seeds
-  aftermath run flights.toml --seeds 7    one seed
+  aftermath run flights.toml --seed 7     every strategy, on one of the 20 seeds
   aftermath replay flights.toml --strategy amnesia --seed 7
                                           the timeline of one run
-  aftermath check flights.toml --baseline baseline.toml --bless
+  aftermath shrink broken.toml --seed 7   a minimal scenario that still fails
+  aftermath check job.toml --baseline baseline.toml --bless
                                           record a baseline for CI
   aftermath init service --out relay      a tokio service with its `cargo test`
   aftermath init consumer                 a queue consumer, as a real process
-  aftermath shrink broken.toml --seed 7   a minimal scenario that still fails
   aftermath compare expected.csv observed.csv
                                           check the outputs of any system
-  aftermath history history.edn --model kv
-                                          check a history, such as Jepsen's
+  aftermath history kv.edn --model kv     check a history, such as Jepsen's
   aftermath list faults                   the faults that a scenario can inject
   aftermath list keys timing              scenario keys, limits and defaults
 

@@ -53,9 +53,10 @@ Limits are written as the budgets of `check`. `aftermath list quantities` lists 
 and their short names.
 
 Examples:
-  aftermath pick scenarios/tradeoff.toml --guarantee exactly-once --require 'recovery < 1s'
-  aftermath pick scenarios/tradeoff.toml --require 'network <= 10%' --least recovery
-  aftermath pick scenarios/flights.toml --guarantee at-least-once --case 'plain sink'
+  aftermath pick scenarios/tradeoff.toml --seeds 0..2 \\
+      --guarantee exactly-once --require 'recovery < 1s'
+  aftermath pick scenarios/tradeoff.toml --seeds 0..2 \\
+      --case timing.interval=1s --require 'network <= 10%' --least recovery
 
 Exit codes: 0 a pick was confirmed; 1 every candidate misses, and the nearest is named; 2 wrong
 usage, invalid scenario or write error; 3 no pick, and evidence is missing for some candidates;

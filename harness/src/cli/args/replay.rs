@@ -58,10 +58,11 @@ at = { point = \"took-over\", nth = 2 }.
 
 Examples:
   aftermath replay scenarios/flights.toml --strategy upstream-backup --seed 3
-  aftermath replay scenarios/flights.toml --strategy passive-standby --diagram failover.svg
-  aftermath replay scenarios/flights.toml --strategy amnesia --trace | less
-  aftermath replay scenarios/flights.toml --strategy amnesia --trace=1.5s..2s
-  RUST_LOG=info aftermath replay scenarios/flights.toml --strategy amnesia
+  aftermath replay scenarios/tradeoff.toml --strategy passive-standby \\
+      --diagram failover.svg
+  aftermath replay scenarios/tradeoff.toml --strategy amnesia --trace | less
+  aftermath replay scenarios/tradeoff.toml --strategy amnesia --trace=3s..3.5s
+  RUST_LOG=info aftermath replay scenarios/tradeoff.toml --strategy amnesia
 
 RUST_LOG=info logs faults, restarts and activations to stderr, in virtual time; debug adds
 protocol points, and trace adds every handler.

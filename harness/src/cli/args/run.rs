@@ -61,15 +61,17 @@ with the same files. A broken run is made twice, and the result says whether it 
 cannot be set up or simulated is inconclusive.
 
 Examples:
-  aftermath run scenarios/flights.toml --strategy passive-standby --seeds 0..200
-  aftermath run scenarios/flights.toml --guarantee at-least-once
+  aftermath run scenarios/tradeoff.toml --strategy passive-standby --seeds 0..3
+  aftermath run scenarios/tradeoff.toml --seed 7 --guarantee at-least-once
                                               amnesia fails; exit code 1
-  aftermath run scenarios/split-brain.toml    with and without fencing
-  aftermath run scenarios/planted/*.toml --out planted
+  aftermath run scenarios/split-brain.toml --seed 7
+                                              with and without fencing
+  aftermath run scenarios/planted/trim-before-*.toml --seed 0 --out planted
                                               finds planted bugs; exit code 1
-  aftermath run scenarios/flights.toml --format json | jq .counts
-  aftermath run scenarios/real/engines.toml --engine redis,nats
-  aftermath run scenarios/clusters/embedded.toml --case asynchronous --seeds 0
+  aftermath run scenarios/campaign.toml --seed 7 --format json | jq .counts
+  aftermath run scenarios/real/queue.toml --engine simulated --seed 0
+  aftermath run scenarios/clusters/embedded.toml --case fenced --seed 0 \\
+      --deterministic
 
 Ctrl-C finishes the runs in progress and writes their records and report. A second Ctrl-C exits
 at once.

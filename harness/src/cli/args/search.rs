@@ -52,10 +52,12 @@ The table shows the last value at which no run meets the condition, and the firs
 does.
 
 Examples:
-  aftermath search scenarios/faults/pause.toml --parameter fault.0.for --from 10ms --to 2s \\
-      --until 'recovery.silence > 50ms'
-  aftermath search scenarios/flights.toml --parameter timing.interval --from 100ms --to 2s \\
-      --until 'recovery > 900ms' --strategy passive-standby
+  aftermath search scenarios/faults/pause.toml --parameter fault.0.for \\
+      --from 10ms --to 2s --until 'downtime > 30ms' \\
+      --case 'longer than detection' --strategy passive-standby --seeds 0..2
+  aftermath search scenarios/faults/pause.toml --parameter timing.misses \\
+      --from 2 --to 10 --until 'downtime > 80ms' --strategy passive-standby \\
+      --seed 0
 
 Exit codes: 0 a threshold was found, or the range has none; 2 wrong usage, scenario or parameter;
 3 a value is inconclusive; 4 nothing ran; 101 a bug in aftermath; 130 interrupted (finished runs

@@ -26,7 +26,7 @@ keep it as a regression test. A cluster needs --deterministic, and only its faul
 
 Examples:
   aftermath shrink scenarios/planted/static-role.toml --seed 3 --out small.toml
-  aftermath run small.toml                       exit code 1
+  aftermath run small.toml    the shrunk scenario still fails; exit code 1
 
 Ctrl-C stops the search and writes the smallest scenario so far. A second Ctrl-C exits at once.
 

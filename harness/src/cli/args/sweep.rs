@@ -86,12 +86,13 @@ crashes the process and another cuts the power, in addition to the written fault
 from start to end, the report is that of `run`, and each broken run gets a scenario in points/.
 
 Examples:
-  aftermath sweep scenarios/sweep.toml
-  aftermath sweep scenarios/sweep.toml --strategy passive-standby --all
-  aftermath sweep scenarios/sweep.toml --second --pairs 20000
-  aftermath sweep scenarios/sweep.toml --second --first-for 1s --pairs 20000
-  aftermath sweep scenarios/sweep.toml --faults pause,storage-refuse,redelivery --limit 200
-  aftermath sweep scenarios/sweep.toml --second --first-faults machine-loss --faults redelivery
+  aftermath sweep scenarios/sweep.toml --case window --limit 20
+  aftermath sweep scenarios/sweep.toml --case window --limit 20 \\
+      --strategy passive-standby --faults pause,storage-refuse,redelivery --all
+  aftermath sweep scenarios/sweep.toml --case window --second --pairs 50 \\
+      --first-for 1s
+  aftermath sweep scenarios/sweep.toml --case window --second --pairs 50 \\
+      --first-faults machine-loss --faults redelivery
 
 Exit codes: 0 no guarantee broken, 1 a guarantee broken, 2 wrong usage or invalid scenario,
 3 inconclusive, 4 nothing ran, 130 interrupted (finished runs are written), 101 a bug in
