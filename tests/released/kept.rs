@@ -1,7 +1,11 @@
 //! Compares what a release wrote with what this version writes, which may have more fields.
 
-use super::Release;
+use super::{Release, files_below};
+use aftermath_record::load;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
 
 /// Asserts that every value of `old` is unchanged in `new`. Objects may have gained fields.
 pub fn assert_kept(old: &Value, new: &Value, path: &str) {
@@ -48,4 +52,58 @@ pub fn assert_report_keeps(release: &Release, folder: &str) {
     let [old, new] =
         [folder, "new"].map(|at| csv_rows(&release.read(&format!("{at}/summary.csv"))));
     assert_kept(&old, &new, &format!("{folder}/summary.csv"));
+}
+
+/// Asserts that the readers keep every value of every stored run, case and story. Returns the number
+/// of files that have them.
+pub fn read_every_file_whole(release: &Release) -> usize {
+    let mut count = 0;
+    for path in files_below(release.0.path()) {
+        let read = match path.file_name().unwrap().to_str().unwrap() {
+            "records.jsonl" | "confirmation.jsonl" | "compare.jsonl" => {
+                json!(load::read_records(&path).unwrap())
+            }
+            "cases.jsonl" => json!(load::read_cases(&path).unwrap()),
+            "stories.jsonl" => json!(load::read_timelines(&path).unwrap()),
+            _ => continue,
+        };
+        let file = path.to_str().unwrap();
+        let mut stored = release.json_lines(file);
+        stored.retain(|line| line.get("campaign").is_none());
+        if file.ends_with("stories.jsonl") {
+            // The version of a story belongs to its line.
+            for line in &mut stored {
+                line.as_object_mut().unwrap().remove("format_version");
+            }
+        }
+        assert_kept(&json!(stored), &read, file);
+        count += 1;
+    }
+    count
+}
+
+/// Asserts that `report` finds all runs of a folder in its `runs/` alone, which is what a killed
+/// command leaves.
+pub fn assert_run_folders_are_reported(release: &Release, folder: &str) {
+    fs::create_dir(release.0.at("killed")).unwrap();
+    fs::rename(release.0.at(&format!("{folder}/runs")), release.0.at("killed/runs")).unwrap();
+    release.run("report killed --out new").exits(0);
+    let [old, new] = [folder, "new"].map(|folder| {
+        let mut runs = release.json_lines(&format!("{folder}/records.jsonl"));
+        runs.sort_by_key(|run| run["case"].to_string());
+        json!(runs)
+    });
+    assert_kept(&old, &new, "runs");
+}
+
+/// Asserts that this build does not resume the release's `campaign/`, and changes no file in it.
+pub fn assert_campaign_is_refused_and_kept(release: &Release, resume: &str) {
+    let folder = release.0.path().join("campaign");
+    let before = contents_below(&folder);
+    release.run(resume).exits(2).complains("another build");
+    assert!(contents_below(&folder) == before);
+}
+
+fn contents_below(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    files_below(folder).into_iter().map(|file| (file.clone(), fs::read(file).unwrap())).collect()
 }

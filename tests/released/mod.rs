@@ -7,6 +7,7 @@ mod files_ab02119;
 mod files_f5b96282;
 mod kept;
 mod programs;
+mod reruns;
 mod versions;
 
 use crate::support::{PROGRAM, Ran, Scratch, command, finish, root, text_of};
@@ -77,6 +78,35 @@ impl Release {
         let ran = self.run(&format!("run {} --strategy none", files.join(" ")));
         ran.exits(2).complains("there is no strategy `none`");
         files.len()
+    }
+
+    /// Asserts that each scenario below these folders loads on its own, and returns their number.
+    #[cfg(all(feature = "real", feature = "models", target_os = "linux"))]
+    fn load_every_scenario(&self, folders: &[&str]) -> usize {
+        let mut files: Vec<_> =
+            folders.iter().flat_map(|folder| files_below(&self.0.path().join(folder))).collect();
+        files.retain(|file| file.extension().is_some_and(|extension| extension == "toml"));
+        for file in &files {
+            // Exit code 4 says that the file is valid, and that no run was selected.
+            self.run(&format!("run '{}' --seeds 0..0", file.display())).exits(4);
+        }
+        files.len()
+    }
+
+    /// Asserts that `list` prints every name of `names.txt`, and returns the number of lists.
+    #[cfg(all(feature = "real", feature = "models", target_os = "linux"))]
+    fn find_names_in_lists(&self) -> usize {
+        let lists = self.read("names.txt");
+        for (list, names) in lists.lines().map(|line| line.split_once(' ').unwrap()) {
+            let printed = self.run(&format!("list {list}")).exits(0).stdout;
+            let listed: Vec<_> = printed
+                .lines()
+                .filter_map(|line| line.strip_prefix("  ")?.split(' ').next())
+                .collect();
+            let missing: Vec<_> = names.split(' ').filter(|name| !listed.contains(name)).collect();
+            assert!(missing.is_empty(), "{list}: {missing:?}");
+        }
+        lists.lines().count()
     }
 }
 
