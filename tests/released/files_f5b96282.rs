@@ -101,12 +101,7 @@ fn the_python_consumer_still_runs() {
 #[cfg(all(feature = "real", target_os = "linux"))]
 #[ignore = "gate"]
 fn the_python_client_of_a_cluster_still_runs() {
-    let release = release();
-    let ran = release.run("run init/cluster/cluster.toml --case fenced --seeds 0..1 --out new");
-    if crate::clusters::recipes::is_permitted(&ran) {
-        ran.exits(0);
-        assert_eq!(release.json_lines("new/records.jsonl")[0]["status"], "held");
-    }
+    release().assert_cluster_template_holds();
 }
 
 #[test]

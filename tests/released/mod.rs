@@ -108,6 +108,14 @@ impl Release {
         }
         lists.lines().count()
     }
+
+    /// Runs the cluster of `init/cluster` with the release's Python client. Without user namespaces
+    /// this fails, and shows the error with which aftermath says how to allow them.
+    #[cfg(all(feature = "real", target_os = "linux"))]
+    fn assert_cluster_template_holds(&self) {
+        self.run("run init/cluster/cluster.toml --case fenced --seeds 0..1 --out new").exits(0);
+        assert_eq!(self.json_lines("new/records.jsonl")[0]["status"], "held");
+    }
 }
 
 fn files_below(path: &Path) -> Vec<PathBuf> {
