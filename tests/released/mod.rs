@@ -3,6 +3,7 @@
 //! test program, and are exempt from rustfmt, lints and `tidy`.
 
 mod files_26e94f0;
+mod files_7a4027f5;
 mod files_ab02119;
 mod files_f5b96282;
 mod kept;
@@ -127,7 +128,8 @@ fn files_below(path: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn every_released_command_has_its_flags() {
-    for (commit, commands) in [("ab02119", 11), ("26e94f0", 12), ("f5b96282", 15)] {
+    for (commit, commands) in [("ab02119", 11), ("26e94f0", 12), ("f5b96282", 15), ("7a4027f5", 11)]
+    {
         let release = Release::copy(commit);
         let list = release.read("commands.txt");
         assert_eq!(list.lines().count(), commands);
