@@ -46,6 +46,11 @@ mod service {
 #[path = "f5b96282/programs/mod.rs"]
 mod f5b96282;
 
+#[rustfmt::skip]
+#[allow(deprecated, unused, clippy::all)]
+#[path = "7a4027f5/programs/mod.rs"]
+mod of_7a4027f5;
+
 fn after_machine_loss(strategy: StrategyEntry) -> Status {
     let scratch = Scratch::new("released-strategy");
     let fault = "[[fault]]\nmachine-loss = { node = 'count' }\nat = '150ms'\n";
