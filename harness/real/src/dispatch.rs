@@ -2,9 +2,9 @@
 //! part.
 
 use crate::cluster::{agent, controller, fence, protocol, sandbox};
-use crate::consumer;
-use crate::engines::{consume_from, embedded};
 use crate::os::{guard, process};
+use crate::queues::consumer;
+use crate::queues::engines::{consume_from, embedded};
 use crate::{pair, tracer};
 
 /// If this process was started as a part of a run, runs that part and exits.

@@ -2,8 +2,8 @@
 //! `tests/fuzz` and a seeded test check it.
 
 use crate::cluster::answer::{Answers, is_greeting};
-use crate::engines::embedded::request::Requests;
 use crate::os::text::{Lines, TooLong};
+use crate::queues::engines::embedded::request::Requests;
 use aftermath_core::check::{Outcome, Value};
 use serde_json::Value as Json;
 use std::io::ErrorKind;

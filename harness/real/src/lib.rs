@@ -1,55 +1,41 @@
 //! Runs message queues and clusters as real processes on this machine, and injects faults.
 //!
-//! ```text
-//!  source ──▶ proxy ──▶ engine ──▶ proxy ──▶ consumer ──▶ sink
-//! ```
+//! The two backends do not use each other. Their runs are judged like those of a service: see
+//! [`aftermath_core::hosts`].
 //!
-//! The engine and the consumer are subprocesses, which faults kill or pause. The sink is an SQLite
-//! file. The source runs in the harness process, as do the proxies that reset and partition
-//! connections. A run is judged like that of a service: see [`aftermath_core::hosts`].
-//!
-//! | file | contents |
+//! | module | contents |
 //! |---|---|
-//! | `cluster/` | clusters, which share only `os/`, `disk/` and `tracer.rs` with the engines |
-//! | `engine.rs` | the contract of an engine; `engines/` has a folder for each |
-//! | `left_out.rs` | stands in for the clients that need the feature `engines` |
-//! | `consumer.rs` | the built-in consumer, with one mode for each guarantee |
-//! | `source.rs`, `sink.rs`, `proxy.rs` | the other parts |
-//! | `run/` | one run: its processes, its faults and its end |
+//! | `queues/` | the backend for message queues: one engine and one consumer, behind proxies |
+//! | `cluster/` | the backend for clusters: any servers and clients, each in its own namespaces |
 //! | `pair/` | a primary and its backup, for the cluster that needs no installation |
-//! | `values.rs` | output values that differ from run to run |
-//! | `throughput.rs` | peak throughput |
-//! | `disk/` | the durable copies of a server's files, and what a power loss leaves of them |
-//! | `tracer.rs` | runs an engine under the tracer, and tries whether this machine allows that |
-//! | `dispatch.rs` | the entry point of this program as a subprocess |
-//! | `fuzz.rs` | properties of the protocols of clients and consumers |
+//! | `dispatch` | the entry point of this program as a subprocess |
+//! | `fuzz` | properties of the protocols of clients and consumers |
+//!
+//! Both backends build on these modules:
+//!
+//! | module | contents |
+//! |---|---|
 //! | `os/` | process supervision, and cleanup that touches only the run's own processes |
+//! | `disk/` | the durable copies of a server's files, and what a power loss leaves of them |
+//! | `tracer` | runs an engine under the tracer, and tries whether this machine allows tracing |
+//! | `throughput` | peak throughput |
 
 #![cfg(target_os = "linux")]
 #![warn(missing_docs)]
 
 mod cluster;
-mod consumer;
 mod disk;
 mod dispatch;
-mod engine;
-mod engines;
 #[cfg(any(test, feature = "fuzz"))]
 pub mod fuzz;
-mod hosts;
-#[cfg(not(feature = "engines"))]
-mod left_out;
 mod os;
 mod pair;
-mod proxy;
-mod run;
-mod sink;
-mod source;
+mod queues;
 mod throughput;
 mod tracer;
-mod values;
 
 use aftermath_core::Registry;
+use queues::engines;
 
 /// Adds all engines and the backend for clusters to a registry.
 ///

@@ -1,0 +1,32 @@
+//! Message queues as real processes. Such a queue is called an engine.
+//!
+//! ```text
+//!  source ──▶ proxy ──▶ engine ──▶ proxy ──▶ consumer ──▶ sink
+//! ```
+//!
+//! The engine and the consumer are subprocesses, which faults kill or pause. The sink is an SQLite
+//! file. The source runs in the harness process, as do the proxies that reset and partition
+//! connections. A run is judged like that of a service: see [`aftermath_core::hosts`].
+//!
+//! | module | contents |
+//! |---|---|
+//! | `hosts` | the backend: it checks a plan, and makes a run and its reference run |
+//! | `run/` | one run: its processes, its faults and its end |
+//! | `engine` | the contract of an engine |
+//! | `engines/` | a folder for each engine |
+//! | `left_out` | stands in for the clients that need the feature `engines` |
+//! | `consumer` | the built-in consumer, with one mode for each guarantee |
+//! | `source`, `sink`, `proxy` | the other parts of the diagram |
+//! | `values` | finds output values that differ from run to run |
+
+pub mod consumer;
+mod engine;
+pub mod engines;
+mod hosts;
+#[cfg(not(feature = "engines"))]
+mod left_out;
+mod proxy;
+mod run;
+mod sink;
+mod source;
+mod values;
