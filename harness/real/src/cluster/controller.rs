@@ -16,8 +16,8 @@ use super::switch::Switch;
 use super::sync::{Lock, exit_on_panic, in_parallel};
 use super::topology::{Topology, client_name, node_address};
 use super::{
-    controls, doubts, faults, fence, finish, load, mounts, reads, schedule, simulator, startup,
-    supervisor,
+    controls, doubts, faults, fence, finish, load, mounts, reads, schedule, setup, simulator,
+    startup, supervisor,
 };
 use crate::os::delays::Delays;
 use crate::os::spawn::subprocess;
@@ -218,7 +218,7 @@ fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<(), St
     startup::start_clients(run)?;
     reads::check_empty(run)?;
     startup::warm_up(run)?;
-    in_parallel(&run.nodes, startup::flush).into_iter().collect::<Result<(), String>>()?;
+    in_parallel(&run.nodes, setup::flush).into_iter().collect::<Result<(), String>>()?;
     doubts::note_files_outside(run);
     run.recorded.lock().startup_ns = begun.elapsed().as_nanos() as u64;
     run.cpu_before_load_ns.get_or_init(|| cpu_ns(run));

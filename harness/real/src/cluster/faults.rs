@@ -9,7 +9,7 @@ use super::run::Run;
 use super::switch::Rule;
 use super::sync::{in_parallel, poll_until};
 use super::targets::{self, Hosts};
-use super::{doubts, shapes, startup};
+use super::{doubts, setup, shapes};
 use crate::disk::Model;
 use crate::os::identity::Identity;
 use aftermath_core::faults::{ClockEffect, ClusterEffect, Effect, Left, LinkEffect, StorageEffect};
@@ -339,8 +339,8 @@ impl<'r> Active<'r> {
             struck.until = self.run.now_ns();
         }
         let started = in_parallel(&self.nodes, |Target { node, .. }| match self.effect {
-            Effect::Cluster(ClusterEffect::LateStart) => startup::join(node),
-            Effect::Crash { leaves: Left::Nothing, .. } => startup::flush_when_ready(node),
+            Effect::Cluster(ClusterEffect::LateStart) => setup::join(node),
+            Effect::Crash { leaves: Left::Nothing, .. } => setup::flush_when_ready(node),
             _ => Ok(()),
         });
         started.into_iter().collect()

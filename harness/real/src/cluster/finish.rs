@@ -2,7 +2,7 @@
 //! again and reads what it has, and then all others read.
 
 use super::run::Run;
-use super::startup::wait_until_ready;
+use super::setup::wait_until_ready;
 use super::sync::{in_parallel, poll_until, sleep_until};
 use super::{load, reads, replicas};
 use aftermath_core::cluster::FinalRead;

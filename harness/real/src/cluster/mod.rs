@@ -52,6 +52,7 @@ mod replicas;
 mod run;
 pub mod sandbox;
 mod schedule;
+mod setup;
 mod shapes;
 #[cfg_attr(not(all(target_arch = "x86_64", target_env = "gnu")), path = "no_simulator.rs")]
 mod simulator;
