@@ -4,7 +4,7 @@
 use super::log::Log;
 use super::orders::Order;
 use super::protocol::{self, Config, End, Exit, Reply, Request, ScriptResult, reply};
-use super::sync::{Lock, exit_on_panic};
+use super::threads::{Lock, exit_on_panic};
 use super::traced::Traced;
 use super::{layout, mounts, syncs, user};
 use crate::os::identity::Identity;

@@ -4,7 +4,7 @@
 use super::answer::{Answers, GREETING, LOG_HINT, is_greeting};
 use super::host::{AgentProcess, Host};
 use super::protocol::{self, Exit};
-use super::sync::{Lock, poll_until};
+use super::threads::{Lock, poll_until};
 use crate::os::identity::Identity;
 use crate::os::text::{LINE_MAX_MIB, Lines, TooLong, printable};
 use aftermath_core::check::{Call, Outcome};

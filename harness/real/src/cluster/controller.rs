@@ -13,11 +13,11 @@ use super::orders::Order;
 use super::protocol::Trace;
 use super::run::{ClientSlot, Progress, Run};
 use super::switch::Switch;
-use super::sync::{Lock, exit_on_panic, in_parallel};
+use super::threads::{Lock, exit_on_panic, in_parallel};
 use super::topology::{Topology, client_name, node_address};
 use super::{
-    controls, doubts, faults, fence, finish, load, mounts, reads, schedule, setup, simulator,
-    startup, supervisor,
+    faults, fence, finish, load, mounts, reads, schedule, self_test, setup, simulator, startup,
+    supervisor, validity,
 };
 use crate::os::delays::Delays;
 use crate::os::spawn::subprocess;
@@ -96,7 +96,7 @@ fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Resu
     });
     thread::spawn(move || run.ending.set(execute(run, purpose, begun).err()));
     let ending = run.ending.wait().clone();
-    let impossible = doubts::check_tracers(run).err().or(ending);
+    let impossible = validity::check_tracers(run).err().or(ending);
     let busy = begun.elapsed();
     let mut recorded = collect(run, &delays);
     // Records name no path of the machine.
@@ -219,13 +219,13 @@ fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<(), St
     reads::check_empty(run)?;
     startup::warm_up(run)?;
     in_parallel(&run.nodes, setup::flush).into_iter().collect::<Result<(), String>>()?;
-    doubts::note_files_outside(run);
+    validity::note_files_outside(run);
     run.recorded.lock().startup_ns = begun.elapsed().as_nanos() as u64;
     run.cpu_before_load_ns.get_or_init(|| cpu_ns(run));
     run.sample_peer_bytes();
     load::start_clock(run);
     if purpose == Purpose::SelfTest {
-        return controls::self_test(run);
+        return self_test::self_test(run);
     }
     thread::scope(|scope| {
         for client in 0..run.clients.len() {
@@ -234,8 +234,8 @@ fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<(), St
         schedule::inject_all(run)
     })?;
     finish::finish(run)?;
-    doubts::check_successes_while_down(run);
-    doubts::check_isolated_targets(run);
+    validity::check_successes_while_down(run);
+    validity::check_isolated_targets(run);
     Ok(())
 }
 

@@ -7,9 +7,9 @@ use super::orders::Order;
 use super::protocol::Exit;
 use super::run::Run;
 use super::switch::Rule;
-use super::sync::{in_parallel, poll_until};
 use super::targets::{self, Hosts};
-use super::{doubts, setup, shapes};
+use super::threads::{in_parallel, poll_until};
+use super::{setup, shapes, validity};
 use crate::disk::Model;
 use crate::os::identity::Identity;
 use aftermath_core::faults::{ClockEffect, ClusterEffect, Effect, Left, LinkEffect, StorageEffect};
@@ -146,7 +146,7 @@ impl<'r> Active<'r> {
         for target in &mut self.nodes {
             let node = target.node;
             if needs_all_files(self.effect) {
-                doubts::rely_on_disk(self.run, node);
+                validity::rely_on_disk(self.run, node);
             }
             target.syncs_before = syncs_hit(node, self.effect);
             target.instance = if keeps_down(self.effect) { node.hold() } else { node.running() };

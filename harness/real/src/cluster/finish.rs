@@ -3,7 +3,7 @@
 
 use super::run::Run;
 use super::setup::wait_until_ready;
-use super::sync::{in_parallel, poll_until, sleep_until};
+use super::threads::{in_parallel, poll_until, sleep_until};
 use super::{load, reads, replicas};
 use aftermath_core::cluster::FinalRead;
 use aftermath_core::faults::{Effect, LinkEffect};

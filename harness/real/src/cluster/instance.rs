@@ -2,7 +2,7 @@
 
 use super::host::{AgentProcess, Host};
 use super::protocol::{self, End, Exit, Reply, Request, ScriptResult, Trace};
-use super::sync::Lock;
+use super::threads::Lock;
 use crate::os::identity::Identity;
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -4,7 +4,7 @@
 use super::instance::Instance;
 use super::node::Node;
 use super::protocol::{Exit, ScriptResult};
-use super::sync::{Lock, poll_until, sleep_until};
+use super::threads::{Lock, poll_until, sleep_until};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Condvar};
 use std::time::{Duration, Instant};

@@ -1,7 +1,7 @@
 //! The load: each client issues one operation after the other, and all go into one history.
 
 use super::run::Run;
-use super::sync::sleep_until;
+use super::threads::sleep_until;
 use aftermath_core::check::{Call, Operation};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};

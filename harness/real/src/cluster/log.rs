@@ -1,6 +1,6 @@
 //! The output of a host. It is kept in memory, and cut in the middle if it is long.
 
-use super::sync::Lock;
+use super::threads::Lock;
 use crate::os::text::printable;
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, Write};

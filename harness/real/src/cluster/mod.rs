@@ -9,10 +9,10 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `validate`, `sandbox`, `exchange` | aftermath's side of a run |
+//! | `preflight`, `sandbox`, `exchange` | aftermath's side of a run |
 //! | `controller`, `run`, `topology` | the controller and its state |
 //! | `startup`, `load`, `schedule`, `finish` | the phases of a run |
-//! | `reads`, `replicas`, `doubts`, `controls` | the evidence that a run needs, and the self-test |
+//! | `reads`, `replicas`, `validity`, `self_test` | the evidence that a run needs, and the self-test |
 //! | `faults`, `targets`, `shapes` | injecting and healing |
 //! | `disk`, `traced`, `syncs` | the disk and the clock of a node, from outside and from inside |
 //! | `simulator`, `orders` | virtual time, with a tracer around the controller |
@@ -26,9 +26,7 @@ pub mod agent;
 pub mod answer;
 mod client;
 pub mod controller;
-mod controls;
 mod disk;
-mod doubts;
 mod environment;
 mod exchange;
 mod faults;
@@ -46,12 +44,14 @@ mod netlink;
 mod network;
 mod node;
 mod orders;
+mod preflight;
 pub mod protocol;
 mod reads;
 mod replicas;
 mod run;
 pub mod sandbox;
 mod schedule;
+mod self_test;
 mod setup;
 mod shapes;
 #[cfg_attr(not(all(target_arch = "x86_64", target_env = "gnu")), path = "no_simulator.rs")]
@@ -59,13 +59,13 @@ mod simulator;
 mod startup;
 mod supervisor;
 mod switch;
-mod sync;
 mod syncs;
 mod targets;
+mod threads;
 mod topology;
 mod traced;
 mod user;
-mod validate;
+mod validity;
 
 use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
@@ -98,12 +98,12 @@ impl Hosts for Cluster {
 
     fn check(&self, request: &Request) -> Result<(), RunError> {
         static PROBE: OnceLock<Result<(), String>> = OnceLock::new();
-        validate::validate(&self.0, workload(request)?)?;
+        preflight::check_scenario(&self.0, workload(request)?)?;
         if self.0.deterministic {
             simulator::check()?;
         }
         PROBE.get_or_init(sandbox::probe).clone()?;
-        Ok(validate::check_machine(workload(request)?)?)
+        Ok(preflight::check_machine(workload(request)?)?)
     }
 
     fn self_test(&self, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {

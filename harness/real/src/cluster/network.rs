@@ -8,7 +8,7 @@ use super::frame;
 use super::netlink::{Netlink, Peer};
 use super::orders::Order;
 use super::switch::{Rule, Switch};
-use super::sync::Lock;
+use super::threads::Lock;
 use nix::errno::Errno;
 use nix::ifaddrs::getifaddrs;
 use nix::libc::PACKET_OUTGOING;

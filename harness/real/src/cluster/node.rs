@@ -6,7 +6,7 @@ use super::instance::{Instance, Life};
 use super::layout;
 use super::network::Network;
 use super::protocol::{End, Exit, ScriptResult, Trace};
-use super::sync::Lock;
+use super::threads::Lock;
 use crate::os::guard::remove_folder;
 use aftermath_core::cluster::Role;
 use aftermath_core::faults::{ClockEffect, Effect, StorageEffect};

@@ -3,7 +3,7 @@
 
 use super::load::perform_aside;
 use super::run::Run;
-use super::sync::in_parallel;
+use super::threads::in_parallel;
 use aftermath_core::check::{Call, Model, Operation, Outcome, Value};
 use aftermath_core::cluster::FinalRead;
 use std::thread::sleep;

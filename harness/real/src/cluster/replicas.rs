@@ -4,7 +4,7 @@
 use super::load::{self, perform_aside};
 use super::reads::{self, final_call, values};
 use super::run::Run;
-use super::sync::in_parallel;
+use super::threads::in_parallel;
 use aftermath_core::check::{Call, Model, Operation, Value, is_complete};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};

@@ -6,7 +6,7 @@ use super::leaders::{Interest, Leaders};
 use super::log::Log;
 use super::network::Network;
 use super::node::Node;
-use super::sync::{Lock, poll_until};
+use super::threads::{Lock, poll_until};
 use aftermath_core::check::{Generator, Operation};
 use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::workload::{Event, Recorded, WorkloadPlan};

@@ -3,8 +3,8 @@
 use super::faults::{self, Active};
 use super::leaders::WARM_UP;
 use super::run::Run;
-use super::sync::{in_parallel, sleep_until};
 use super::targets::needs_leader;
+use super::threads::{in_parallel, sleep_until};
 use aftermath_core::hosts::{HostAt, HostFault};
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering;

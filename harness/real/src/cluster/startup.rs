@@ -4,7 +4,7 @@ use super::node::Node;
 use super::protocol::ScriptResult;
 use super::run::Run;
 use super::setup::{MISSING_FOR, run_once, set_up, wait_until_ready};
-use super::sync::{in_parallel, poll_until, sleep_until};
+use super::threads::{in_parallel, poll_until, sleep_until};
 use super::{layout, load};
 use aftermath_core::check::Outcome;
 use std::fs::{self, File};

@@ -1,7 +1,7 @@
 //! Resolves the names in a fault to hosts, at the time when the fault starts.
 
 use super::run::Run;
-use super::sync::poll_until;
+use super::threads::poll_until;
 use super::topology::client_name;
 use aftermath_core::cluster::TARGET_WAIT_NS;
 use aftermath_core::cluster::{CLIENTS, FOLLOWER, LEADER, MAJORITY, MINORITY, OTHERS, RANDOM};

@@ -2,8 +2,8 @@
 
 use super::layout;
 use super::protocol::{self, Config, Reply, Trace};
-use super::sync::Lock;
 use super::syncs::{Syncs, folders};
+use super::threads::Lock;
 use aftermath_interpose::trace::{Observer, SyncCall, Tracer};
 use std::io;
 use std::path::Path;

@@ -4,8 +4,8 @@ use super::load::{self, perform_aside};
 use super::node::Node;
 use super::reads::{self, final_call};
 use super::run::Run;
-use super::sync::in_parallel;
-use super::{doubts, finish, startup};
+use super::threads::in_parallel;
+use super::{finish, startup, validity};
 use aftermath_core::check::{self, Budget, Model, Rules, Verdict};
 use aftermath_core::cluster::{Blindness, Control};
 use std::time::{Duration, Instant};
@@ -48,7 +48,7 @@ pub fn self_test(run: &Run) -> Result<(), String> {
             pending == 0 && !read.is_ok() || kept(run, read) == acknowledged(run)
         })?;
     }
-    let outside = run.nodes.iter().find_map(|node| doubts::file_outside(run, node));
+    let outside = run.nodes.iter().find_map(|node| validity::file_outside(run, node));
     in_parallel(&run.nodes, |node| (node.hold(), node.power_off()));
     match successes_while_dead(run)? {
         0 => report(None, "with all nodes dead, no operation succeeded"),

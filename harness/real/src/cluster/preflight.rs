@@ -13,7 +13,7 @@ use aftermath_interpose::trace::REWRITES;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-pub fn validate(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<(), String> {
+pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<(), String> {
     check_hosts(spec)?;
     plan.faults.iter().try_for_each(|fault| check_fault(spec, fault))?;
     check_needs(spec)?;
