@@ -1,7 +1,10 @@
 //! The entry point of the subprocesses that `os/spawn.rs` starts. The first argument names the
 //! part.
 
-use crate::cluster::{agent, controller, fence, protocol, sandbox};
+use crate::cluster::agent;
+use crate::cluster::controller::{self, fence};
+use crate::cluster::host::protocol;
+use crate::cluster::sandbox::{self, exchange};
 use crate::os::{guard, process};
 use crate::queues::consumer;
 use crate::queues::engines::{consume_from, embedded};
@@ -19,7 +22,7 @@ pub fn run_part() {
         Some(pair::PART) => pair::main(arguments),
         Some(tracer::PART) => tracer::main(arguments),
         Some(sandbox::PART) => sandbox::main(),
-        Some(controller::PART) => controller::main(),
+        Some(exchange::CONTROLLER) => controller::main(),
         Some(controller::SIMULATED) => controller::simulated(),
         Some(protocol::AGENT) => agent::main(),
         Some(fence::PART) => fence::main(arguments),

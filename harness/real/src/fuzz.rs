@@ -1,7 +1,7 @@
 //! What must hold for any bytes from a cluster's client or from a consumer of the embedded engine.
 //! `tests/fuzz` and a seeded test check it.
 
-use crate::cluster::answer::{Answers, is_greeting};
+use crate::cluster::client::answer::{Answers, is_greeting};
 use crate::os::text::{Lines, TooLong};
 use crate::queues::engines::embedded::request::Requests;
 use aftermath_core::check::{Outcome, Value};

@@ -7,70 +7,44 @@
 //!                             └─ agent ── sh  process 1 of a client
 //! ```
 //!
-//! | files | contents |
+//! Each module uses only those below it in this table.
+//!
+//! | module | contents |
 //! |---|---|
-//! | `preflight`, `sandbox`, `exchange` | aftermath's side of a run |
-//! | `controller`, `run`, `topology` | the controller and its state |
-//! | `startup`, `load`, `schedule`, `finish` | the phases of a run |
-//! | `reads`, `replicas`, `validity`, `self_test` | the evidence that a run needs, and the self-test |
-//! | `faults`, `targets`, `shapes` | injecting and healing |
-//! | `disk`, `traced`, `syncs` | the disk and the clock of a node, from outside and from inside |
-//! | `simulator`, `orders` | virtual time, with a tracer around the controller |
-//! | `leaders`, `supervisor`, `fence` | threads that watch the nodes |
-//! | `node`, `instance`, `client`, `answer`, `host`, `log` | the controller's side of the hosts |
-//! | `agent`, `protocol` | the inside of a host |
-//! | `mounts`, `layout`, `environment`, `user` | what commands see |
-//! | `network`, `switch`, `frame`, `netlink` | the network |
+//! | `preflight` | checks a scenario and this machine before any run |
+//! | `controller/` | builds the cluster, watches its nodes, and writes the result |
+//! | `phases/` | the course of a run, from the start of the nodes to the final reads |
+//! | `faults/` | injects and heals faults |
+//! | `validity` | finds signs that a run has tested less than it seems to |
+//! | `run` | the state that the threads of the controller share |
+//! | `node/`, `client/` | the controller's side of a node and of a client |
+//! | `network/` | the links between the hosts, and the switch |
+//! | `agent/` | the inside of a host |
+//! | `virtual_time/` | the simulator around the controller of a deterministic run |
+//! | `host/` | what nodes and clients have in common |
+//! | `sandbox/` | the namespaces, files and variables of a run |
+//! | `threads` | locks, waiting and parallel work |
 
 pub mod agent;
-pub mod answer;
-mod client;
+pub mod client;
 pub mod controller;
-mod disk;
-mod environment;
-mod exchange;
 mod faults;
-pub mod fence;
-mod finish;
-mod frame;
-mod host;
-mod instance;
-mod layout;
-mod leaders;
-mod load;
-mod log;
-mod mounts;
-mod netlink;
+pub mod host;
 mod network;
 mod node;
-mod orders;
+mod phases;
 mod preflight;
-pub mod protocol;
-mod reads;
-mod replicas;
 mod run;
 pub mod sandbox;
-mod schedule;
-mod self_test;
-mod setup;
-mod shapes;
-#[cfg_attr(not(all(target_arch = "x86_64", target_env = "gnu")), path = "no_simulator.rs")]
-mod simulator;
-mod startup;
-mod supervisor;
-mod switch;
-mod syncs;
-mod targets;
 mod threads;
-mod topology;
-mod traced;
-mod user;
 mod validity;
+mod virtual_time;
 
 use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
 use aftermath_core::workload::WorkloadPlan;
 use std::sync::{Arc, OnceLock};
+use virtual_time::simulator;
 
 /// The backend for one cluster.
 pub fn backend(mut spec: ClusterSpec) -> Arc<dyn Hosts> {

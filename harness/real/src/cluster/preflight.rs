@@ -1,6 +1,7 @@
 //! What can be checked about a cluster and its plan without a run.
 
-use super::{environment, layout, topology};
+use super::host::topology;
+use super::sandbox::{environment, layout};
 use crate::os::installed::find_in;
 use crate::tracer;
 use aftermath_core::cluster::{

@@ -1,11 +1,11 @@
 //! The state that the threads of a run share.
 
 use super::client::{Client, Handle};
-use super::instance::PROBE_TIMEOUT;
-use super::leaders::{Interest, Leaders};
-use super::log::Log;
+use super::host::log::Log;
 use super::network::Network;
 use super::node::Node;
+use super::node::instance::PROBE_TIMEOUT;
+use super::node::leaders::{Interest, Leaders};
 use super::threads::{Lock, poll_until};
 use aftermath_core::check::{Generator, Operation};
 use aftermath_core::cluster::{ClusterSpec, Control};

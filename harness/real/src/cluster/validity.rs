@@ -1,9 +1,9 @@
 //! Signs that a run has tested less than it seems to: data outside the disk, successes while no node
 //! ran, and faults on a node that nobody talked to.
 
-use super::layout;
 use super::node::Node;
 use super::run::Run;
+use super::sandbox::layout;
 use crate::os::identity::Identity;
 use crate::os::text::printable;
 use aftermath_core::faults::Effect;

@@ -1,0 +1,279 @@
+//! The agent is process 1 of a host. It builds the host's file system, starts its script, and runs
+//! probes for the controller. When it exits, the kernel kills all processes of the host.
+//!
+//! If a fault of the node's disk or clock needs a tracer, `traced` runs one as a thread of the agent.
+
+mod traced;
+
+use super::host::log::Log;
+use super::host::protocol::{self, Config, End, Exit, Reply, Request, ScriptResult, reply};
+use super::host::syncs;
+use super::sandbox::{layout, mounts, user};
+use super::threads::{Lock, exit_on_panic};
+use super::virtual_time::orders::Order;
+use crate::os::identity::Identity;
+use nix::errno::Errno;
+use nix::sched::{CloneFlags, unshare};
+use nix::sys::signal::{Signal, kill, killpg};
+use nix::sys::wait::{WaitPidFlag, WaitStatus, wait, waitpid};
+use nix::unistd::{Pid, getpgid, sethostname};
+use std::collections::BTreeMap;
+use std::io;
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::process::{Command, ExitStatus, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Sender, channel};
+use std::sync::{Arc, OnceLock};
+use std::thread::{self, sleep};
+use std::time::Duration;
+use traced::Traced;
+
+/// As the target of a signal: all processes of the host but the agent.
+const ALL: Pid = Pid::from_raw(-1);
+
+const POLL: Duration = Duration::from_millis(5);
+
+/// How long a failed probe's stderr is waited for, which a background process may keep open.
+const STDERR_WITHIN: Duration = Duration::from_millis(50);
+
+struct Agent {
+    config: Config,
+    /// The probes and other scripts that are running, each with where its exit is awaited.
+    scripts: Lock<BTreeMap<Pid, Sender<Exit>>>,
+    is_terminating: AtomicBool,
+    /// Set once `prepare` is over, if a fault needs it.
+    traced: OnceLock<Traced>,
+}
+
+pub fn main() -> io::Result<()> {
+    // Anywhere else, its signals and mounts would hit the machine.
+    if std::process::id() != 1 {
+        return Err(io::Error::other("only aftermath itself can start an agent"));
+    }
+    exit_on_panic();
+    let config = std::env::var(protocol::CONFIG).map_err(io::Error::other)?;
+    let agent = Arc::new(Agent {
+        config: serde_json::from_str(&config)?,
+        scripts: Lock::default(),
+        is_terminating: AtomicBool::new(false),
+        traced: OnceLock::new(),
+    });
+    if agent.config.is_simulated {
+        Order::Enter(agent.config.name.clone()).give();
+    }
+    if agent.config.is_client {
+        unshare(CloneFlags::CLONE_NEWIPC)?;
+        agent.enter()?;
+        let client = agent.spawn(&mut agent.shell(&agent.config.start))?;
+        std::process::exit(match agent.reap_until(client) {
+            Exit::Status(status) => status,
+            Exit::Signal(signal) => 128 + signal,
+            Exit::TimedOut | Exit::NodeDown => 1,
+        });
+    }
+    reply(&Reply::Ended(agent.run_node().unwrap_or_else(|error| End::Broken(error.to_string()))));
+    Ok(())
+}
+
+impl Agent {
+    fn enter(&self) -> io::Result<()> {
+        unshare(CloneFlags::CLONE_NEWNS | CloneFlags::CLONE_NEWUTS)?;
+        sethostname(&self.config.name)?;
+        mounts::prepare_host(&self.config.name, &self.config.mounts)?;
+        std::env::set_current_dir(layout::inside(&self.config.name))
+    }
+
+    fn run_node(self: &Arc<Self>) -> io::Result<End> {
+        self.enter()?;
+        if let Some(prepare) = &self.config.prepare {
+            let exit = self.reap_until(self.spawn(&mut self.logged_shell(prepare))?);
+            if exit != Exit::SUCCESS {
+                return Ok(End::Prepare(exit));
+            }
+        }
+        if let Some(uid) = self.config.uid {
+            user::enter_namespace(uid, CloneFlags::empty())?;
+        }
+        match self.config.trace {
+            Some(trace) if self.config.is_simulated => {
+                _ = Order::Watch(syncs::folders(&self.config)?, trace).give()
+            }
+            Some(trace) => _ = self.traced.set(Traced::start(&self.config, trace)?),
+            None => {}
+        }
+        let start = self.spawn(&mut self.logged_shell(&self.config.start))?;
+        reply(&Reply::Started);
+        let agent = Arc::clone(self);
+        thread::spawn(move || agent.serve());
+        let exit = self.reap_until(start);
+        // The shell dies of SIGTERM at once, while the servers that it started shut down.
+        while self.is_terminating.load(Ordering::SeqCst) && self.has_servers() {
+            sleep(POLL);
+            self.reap_finished();
+        }
+        Ok(End::Start(exit))
+    }
+
+    fn shell(&self, script: &str) -> Command {
+        let mut command = Command::new("/bin/sh");
+        command.args(["-ec", script]).env_clear().envs(&self.config.variables).process_group(0);
+        command
+    }
+
+    fn logged_shell(&self, script: &str) -> Command {
+        let mut command = self.shell(script);
+        command.stdin(Stdio::null()).stdout(io::stderr());
+        command
+    }
+
+    fn spawn(&self, command: &mut Command) -> io::Result<Pid> {
+        let id = match self.traced.get() {
+            Some(traced) => traced.spawn(command)?,
+            None => command.spawn()?.id(),
+        };
+        Ok(Pid::from_raw(id as i32))
+    }
+
+    /// Collects the exits of all children, orphans included, until this one has exited.
+    fn reap_until(&self, awaited: Pid) -> Exit {
+        loop {
+            let exit = self.traced.get().and_then(|traced| traced.exits.lock().recv().ok());
+            match exit.map_or_else(wait, wait_status) {
+                Ok(status) => match self.reaped(status) {
+                    Some((pid, exit)) if pid == awaited => return exit,
+                    _ => {}
+                },
+                Err(Errno::ECHILD) => return Exit::NodeDown,
+                Err(_) => {}
+            }
+        }
+    }
+
+    fn reap_finished(&self) {
+        if let Some(traced) = self.traced.get() {
+            let exits = Vec::from_iter(traced.exits.lock().try_iter().flat_map(wait_status));
+            return exits.into_iter().for_each(|status| _ = self.reaped(status));
+        }
+        let flags = Some(WaitPidFlag::WNOHANG);
+        while waitpid(ALL, flags).ok().and_then(|s| self.reaped(s)).is_some() {}
+    }
+
+    fn reaped(&self, status: WaitStatus) -> Option<(Pid, Exit)> {
+        let (pid, exit) = match status {
+            WaitStatus::Exited(pid, status) => (pid, Exit::Status(status)),
+            WaitStatus::Signaled(pid, signal, _) => (pid, Exit::Signal(signal as i32)),
+            _ => return None,
+        };
+        if let Some(waiting) = self.scripts.lock().remove(&pid) {
+            let _ = waiting.send(exit);
+        }
+        Some((pid, exit))
+    }
+
+    fn serve(self: Arc<Self>) {
+        let lines = io::stdin().lines().map_while(Result::ok);
+        for request in lines.filter_map(|line| serde_json::from_str(&line).ok()) {
+            match request {
+                Request::Run { id, script, timeout, is_probe } => {
+                    let agent = Arc::clone(&self);
+                    thread::spawn(move || {
+                        let result = agent.run_script(&script, timeout, is_probe);
+                        let result = result.unwrap_or_else(|error| ScriptResult {
+                            exit: Exit::Status(1),
+                            errors: format!("\n    cannot start sh: {error}"),
+                        });
+                        reply(&Reply::Finished { id, result });
+                    });
+                }
+                Request::Retrace(trace) if self.config.is_simulated => {
+                    _ = Order::Retrace(trace).give()
+                }
+                Request::Retrace(trace) => {
+                    self.traced.get().into_iter().for_each(|it| it.change(trace))
+                }
+                Request::Flush { id } => {
+                    if self.config.is_simulated {
+                        Order::Flush.give();
+                    } else if let Some(Err(error)) = self.traced.get().map(Traced::flush) {
+                        reply(&Reply::Untraced(error.to_string()));
+                    }
+                    let result = ScriptResult { exit: Exit::SUCCESS, errors: String::new() };
+                    reply(&Reply::Finished { id, result });
+                }
+                Request::Pause => self.pause(),
+                Request::Resume => _ = kill(ALL, Signal::SIGCONT),
+                Request::Terminate => {
+                    self.is_terminating.store(true, Ordering::SeqCst);
+                    let _ = kill(ALL, Signal::SIGTERM);
+                }
+            }
+        }
+    }
+
+    fn run_script(
+        &self,
+        script: &str,
+        timeout: Duration,
+        is_probe: bool,
+    ) -> io::Result<ScriptResult> {
+        let mut command = self.logged_shell(script);
+        let errors = Log::default();
+        let (copied, all_copied) = channel::<()>();
+        if is_probe {
+            let (mut reader, writer) = io::pipe()?;
+            command.stdout(Stdio::null()).stderr(writer);
+            let mut errors = errors.clone();
+            thread::spawn(move || {
+                let _ = io::copy(&mut reader, &mut errors);
+                drop(copied);
+            });
+        }
+        let (exited, exit) = channel();
+        // With the lock held, the exit cannot be collected before it is awaited.
+        let mut scripts = self.scripts.lock();
+        let pid = self.spawn(&mut command)?;
+        scripts.insert(pid, exited);
+        drop((scripts, command));
+        let exit = exit.recv_timeout(timeout).unwrap_or_else(|_| {
+            identity(pid).into_iter().for_each(Identity::kill_family);
+            let _ = killpg(pid, Signal::SIGKILL);
+            Exit::TimedOut
+        });
+        if is_probe && exit != Exit::SUCCESS {
+            let _ = all_copied.recv_timeout(STDERR_WITHIN);
+        }
+        Ok(ScriptResult { exit, errors: errors.excerpt() })
+    }
+
+    /// Stops all processes at once, and lets the running scripts continue.
+    fn pause(&self) {
+        let scripts = self.scripts.lock();
+        let _ = kill(ALL, Signal::SIGSTOP);
+        for pid in scripts.keys() {
+            let _ = killpg(*pid, Signal::SIGCONT);
+            if let Some(script) = identity(*pid) {
+                script.signal_family(rustix::process::Signal::CONT);
+            }
+        }
+    }
+
+    /// Whether any process is alive that is no part of a running script.
+    fn has_servers(&self) -> bool {
+        let scripts = self.scripts.lock();
+        let is_script = |process: &Identity| {
+            let group = getpgid(Some(Pid::from_raw(process.number as i32)));
+            group.is_ok_and(|group| scripts.contains_key(&group))
+        };
+        let all = Identity::of(1).map(Identity::family).unwrap_or_default();
+        // A zombie counts: its other threads may still run.
+        all.iter().any(|process| process.number != 1 && !is_script(process))
+    }
+}
+
+fn wait_status((id, status): (u32, ExitStatus)) -> nix::Result<WaitStatus> {
+    WaitStatus::from_raw(Pid::from_raw(id as i32), status.into_raw())
+}
+
+fn identity(pid: Pid) -> Option<Identity> {
+    Identity::of(pid.as_raw() as u32)
+}

@@ -1,0 +1,132 @@
+//! The hosts of a run: their names, addresses and variables, and the files that they share.
+
+use super::Host;
+use super::log::Log;
+use super::protocol::Config;
+use crate::cluster::sandbox::environment::{self, Variables};
+use crate::cluster::sandbox::layout::{self, outside};
+use crate::cluster::sandbox::mounts::{Mounts, bind, mount_memory};
+use aftermath_core::cluster::{ClusterSpec, Role};
+use std::fs::{self, Permissions};
+use std::io;
+use std::net::Ipv4Addr;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
+
+const FIRST_NODE: u8 = 1;
+const FIRST_CLIENT: u8 = 101;
+
+pub struct Topology {
+    pub nodes: Vec<(Host, Role)>,
+    /// Each with the number of its node.
+    pub clients: Vec<(Host, usize)>,
+}
+
+pub fn client_name(client: usize) -> String {
+    format!("c{}", client + 1)
+}
+
+pub fn node_address(node: usize) -> Ipv4Addr {
+    Ipv4Addr::new(10, 77, 0, FIRST_NODE + node as u8)
+}
+
+impl Topology {
+    pub fn new(spec: &ClusterSpec, seed: u64) -> Topology {
+        let template = Config {
+            name: String::new(),
+            variables: environment::common(spec, seed),
+            mounts: Mounts { kept: environment::kept_paths(spec), ..Mounts::default() },
+            prepare: None,
+            uid: None,
+            start: spec.client.run.clone(),
+            is_client: true,
+            is_simulated: spec.deterministic,
+            trace: None,
+        };
+        let mut nodes = Vec::new();
+        for (number, (name, role)) in spec.nodes().enumerate() {
+            let mut config = Config {
+                prepare: role.prepare.clone(),
+                uid: role.uid,
+                start: role.start.clone(),
+                is_client: false,
+                name: name.clone(),
+                ..template.clone()
+            };
+            config.mounts.private.clone_from(&role.private);
+            config.mounts.has_memory = true;
+            set(&mut config.variables, [("ROLE", &role.name), ("I", &name[role.name.len()..])]);
+            nodes.push((host(number, node_address(number), config), role.clone()));
+        }
+        let mut clients = Vec::new();
+        for client in 0..spec.client.count as usize {
+            let node = client % spec.roles[0].count as usize;
+            let (own, _) = &nodes[node];
+            let mut config = Config { name: client_name(client), ..template.clone() };
+            let i = (client + 1).to_string();
+            let node_ip = own.address.to_string();
+            let variables =
+                [("ROLE", "client"), ("I", &i), ("NODE", own.name()), ("NODE_IP", &node_ip)];
+            set(&mut config.variables, variables);
+            let address = Ipv4Addr::new(10, 77, 0, FIRST_CLIENT + client as u8);
+            clients.push((host(nodes.len() + client, address, config), node));
+        }
+        Topology { nodes, clients }
+    }
+
+    /// For each host, the node on whose side of a link fault it is, and its address.
+    pub fn sides(&self) -> Vec<(usize, Ipv4Addr)> {
+        let nodes = self.nodes.iter().map(|(host, _)| (host.number, host.address));
+        nodes.chain(self.clients.iter().map(|(host, node)| (*node, host.address))).collect()
+    }
+
+    /// Creates the folders of the hosts, and the files that they all see.
+    pub fn create_files(&self, spec: &ClusterSpec, fence_part: &str) -> io::Result<()> {
+        fs::create_dir(layout::SOURCE)?;
+        fs::set_permissions(layout::SOURCE, Permissions::from_mode(0o700))?;
+        let mut names = "127.0.0.1 localhost\n::1 ip6-localhost\n".to_string();
+        let nodes = self.nodes.iter().map(|(host, _)| host);
+        for host in nodes.chain(self.clients.iter().map(|(host, _)| host)) {
+            fs::create_dir(outside(host.name()))?;
+            names += &format!("{} {}\n", host.address, host.name());
+        }
+        fs::write(outside(layout::HOSTS_FILE), names)?;
+        for folder in [layout::SHARED, layout::BIN, layout::MEMORY] {
+            fs::create_dir(outside(folder))?;
+        }
+        mount_memory(&outside(layout::MEMORY))?;
+        if environment::needs_alias(spec) {
+            fs::create_dir(outside(layout::HERE))?;
+            bind(&spec.folder, outside(layout::HERE))?;
+        }
+        // Cluster managers clear the environment of their fence agents, so this uses none.
+        let fence =
+            format!("#!/bin/sh\nexec {} {fence_part} \"$@\"\n", layout::inside(layout::PROGRAM));
+        fs::write(outside(layout::FENCE_PROGRAM), fence)?;
+        fs::set_permissions(outside(layout::FENCE_PROGRAM), Permissions::from_mode(0o755))?;
+        provide_program(&outside(layout::PROGRAM))
+    }
+}
+
+fn host(number: usize, address: Ipv4Addr, mut config: Config) -> Host {
+    let ip = address.to_string();
+    let folder = layout::inside(&config.name);
+    set(&mut config.variables, [("NAME", &config.name), ("IP", &ip), ("DIR", &folder)]);
+    Host { number, address, config, log: Log::default() }
+}
+
+fn set<const N: usize>(variables: &mut Variables, values: [(&str, &str); N]) {
+    variables.extend(values.map(|(name, value)| (name.to_string(), value.to_string())));
+}
+
+/// Makes this program available under a path. It is copied only if its file has been replaced.
+fn provide_program(path: &str) -> io::Result<()> {
+    const RUNNING: &str = "/proc/self/exe";
+    let file_id = |file: fs::Metadata| (file.dev(), file.ino());
+    let program = fs::read_link(RUNNING)?;
+    if fs::metadata(&program).map(file_id).ok() == Some(file_id(fs::metadata(RUNNING)?)) {
+        fs::write(path, "")?;
+        bind(program, path)
+    } else {
+        fs::copy(RUNNING, path).map(drop)
+    }
+}

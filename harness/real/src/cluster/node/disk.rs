@@ -1,0 +1,147 @@
+//! The disk of a node, from the controller: its folders, and what faults do to them.
+
+use crate::cluster::sandbox::{layout, mounts};
+use crate::disk::{self, Durable, Model};
+use crate::os::guard::empty_folder;
+use aftermath_core::faults::ClusterEffect;
+use aftermath_core::seed::Draw;
+use nix::sys::statvfs::statvfs;
+use std::path::PathBuf;
+use std::{fs, io};
+
+/// A folder that is not full may take this much of the memory, as by default.
+const UNLIMITED: &str = "50%";
+
+/// A server may write between measuring and resizing, so that is tried so often.
+const RESIZES_MAX: u32 = 1_000;
+
+/// The most files that an error lists.
+const LISTED_MAX: usize = 8;
+
+pub struct Disk {
+    roots: [String; 2],
+    store: String,
+    /// Whether it can lose power, so that durable copies are kept.
+    pub has_copies: bool,
+    /// The number of faults that keep it full.
+    fillings: u32,
+}
+
+impl Disk {
+    /// A disk that can fill up lies in memory, where its size can be set.
+    pub fn new(node: &str, has_copies: bool, can_fill: bool) -> io::Result<Disk> {
+        let roots = layout::disk(node).map(|folder| layout::outside(&folder));
+        let store = layout::outside(&layout::durable(node));
+        roots.iter().chain([&store]).try_for_each(fs::create_dir_all)?;
+        roots.iter().filter(|_| can_fill).try_for_each(|root| mounts::mount_memory(root))?;
+        Ok(Disk { roots, store, has_copies, fillings: 0 })
+    }
+
+    /// A script may have replaced a folder with a link, whose target a fault must not touch.
+    fn roots(&self) -> io::Result<&[String; 2]> {
+        let is_folder = |path: &String| fs::symlink_metadata(path).is_ok_and(|it| it.is_dir());
+        if self.roots.iter().chain([&self.store]).all(is_folder) {
+            return Ok(&self.roots);
+        }
+        Err(io::Error::other(
+            "a script has removed $DIR or replaced it with a link, which faults do not follow; keep \
+             the data in $DIR itself, or list its folder in `private`",
+        ))
+    }
+
+    fn durable(&self) -> io::Result<Durable> {
+        Durable::open(self.roots()?.iter().map(PathBuf::from).collect(), (&self.store).into())
+    }
+
+    /// Makes everything durable. The node must be down.
+    pub fn flush(&self) -> io::Result<()> {
+        if self.has_copies { self.durable()?.flush() } else { Ok(()) }
+    }
+
+    /// Returns the paths that have changed. The node must be down.
+    pub fn lose_power(&self, model: Model, draw: &mut Draw) -> io::Result<Vec<PathBuf>> {
+        self.with_room(|| disk::lose_power(&mut self.durable()?, model, draw))
+    }
+
+    /// Empties it. Returns whether there were any files.
+    pub fn wipe(&self) -> io::Result<bool> {
+        let had_files =
+            !self.files("*")?.is_empty() || fs::read_dir(&self.roots[0])?.next().is_some();
+        for folder in self.roots()?.iter().chain([&self.store]) {
+            empty_folder(folder.as_ref())?;
+        }
+        self.flush().map(|()| had_files)
+    }
+
+    /// Starts or heals a fault that keeps it full.
+    pub fn fill(&mut self, is_on: bool) -> io::Result<()> {
+        self.fillings = if is_on { self.fillings + 1 } else { self.fillings - 1 };
+        self.resize(self.fillings > 0)
+    }
+
+    fn resize(&self, is_full: bool) -> io::Result<()> {
+        let resize = |root: &str| {
+            let about = statvfs(root)?;
+            let used =
+                (about.blocks() - about.blocks_free()) as u128 * about.fragment_size() as u128;
+            // A size of 0 is no limit.
+            let size = if is_full { used.max(1).to_string() } else { UNLIMITED.to_string() };
+            mounts::resize_memory(root, &size)
+        };
+        self.roots()?.iter().try_for_each(|root| {
+            (1..RESIZES_MAX).fold(resize(root), |done, _| done.or_else(|_| resize(root)))
+        })
+    }
+
+    fn with_room<T>(&self, work: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+        if self.fillings == 0 {
+            return work();
+        }
+        let done = self.resize(false).and_then(|()| work())?;
+        self.resize(true).map(|()| done)
+    }
+
+    /// The files with data that match, each with its name for the node.
+    fn files(&self, pattern: &str) -> io::Result<Vec<(PathBuf, String)>> {
+        let mut files = Vec::new();
+        for (root, start) in self.roots()?.iter().zip(["", "/"]) {
+            let found = disk::data_files(root.as_ref(), pattern)?.into_iter();
+            files.extend(found.map(|file| {
+                (PathBuf::from(root).join(&file), format!("{start}{}", file.display()))
+            }));
+        }
+        Ok(files)
+    }
+
+    /// Damages a file, and says how. The node must be down.
+    pub fn damage(&self, how: ClusterEffect, pattern: &str, draw: &mut Draw) -> io::Result<String> {
+        let files = self.files(pattern)?;
+        let Some((path, name)) = files.get(draw.below(files.len().max(1) as u64) as usize) else {
+            let all: Vec<String> = self.files("*")?.into_iter().map(|(_, name)| name).collect();
+            let known = match all.len() {
+                0 => "the node has none in $DIR or `private`".to_string(),
+                1..=LISTED_MAX => format!("the node has {}", all.join(", ")),
+                _ => format!("the node has {}, …", all[..LISTED_MAX].join(", ")),
+            };
+            return Err(io::Error::other(format!(
+                "no file with data matches `{pattern}`; {known}"
+            )));
+        };
+        let bytes =
+            |count: u64| if count == 1 { "1 byte".into() } else { format!("{count} bytes") };
+        let text = self.with_room(|| match how {
+            ClusterEffect::Corrupt { bytes: count } => {
+                disk::corrupt(path, count, draw).map(|(count, at)| {
+                    format!("had {} of {name} changed at offset {at}", bytes(count))
+                })
+            }
+            ClusterEffect::Truncate { bytes: count } => disk::truncate(path, count)
+                .map(|(count, _)| format!("lost the last {} of {name}", bytes(count))),
+            _ => unreachable!("it damages no file"),
+        })?;
+        if self.has_copies {
+            self.durable()?.overwrite(path)?;
+        }
+        Ok(text)
+    }
+}

@@ -1,0 +1,291 @@
+//! A node over a whole run. Faults take it down and release it; it runs while none holds it.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `instance` | the processes of a node from one start to their end |
+//! | `setup` | takes a node from its start until it can serve |
+//! | `disk` | the folders of a node, and how they are damaged |
+//! | `leaders` | probes which node leads when |
+
+pub mod disk;
+pub mod instance;
+pub mod leaders;
+pub mod setup;
+
+use super::host::Host;
+use super::host::protocol::{End, Exit, ScriptResult, Trace};
+use super::network::Network;
+use super::sandbox::layout;
+use super::threads::Lock;
+use crate::os::guard::remove_folder;
+use aftermath_core::cluster::Role;
+use aftermath_core::faults::{ClockEffect, Effect, StorageEffect};
+use disk::Disk;
+use instance::{Instance, Life};
+use nix::sched::{CloneFlags, unshare};
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// A server may take this long to exit after an error of its disk.
+const EXITS_WITHIN: Duration = Duration::from_secs(10);
+
+pub struct Node {
+    pub host: Host,
+    pub role: Role,
+    pub disk: Lock<Disk>,
+    network: Arc<Network>,
+    state: Lock<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// Its network and IPC namespaces; `None` while the power is off.
+    namespaces: Option<[File; 2]>,
+    instance: Option<Arc<Instance>>,
+    /// The number of faults that keep it down.
+    holds: u32,
+    is_fenced: bool,
+    /// When its supervisor starts it again.
+    restart_at: Option<Instant>,
+    lives: Vec<Arc<Life>>,
+    /// Set if a fault needs the tracer.
+    trace: Option<Trace>,
+    /// The faults of its clock and its syncs that are on, by number.
+    traced_faults: BTreeMap<usize, Effect>,
+    /// The faults that give it a good reason to exit.
+    reasons_to_exit: Vec<usize>,
+    /// A healed fault because of which the present instance may still exit, and until when.
+    late_reason: Option<(usize, Instant)>,
+    /// The CPU time of earlier instances, ns.
+    cpu_ns: u64,
+}
+
+impl State {
+    fn running(&self) -> Option<&Arc<Instance>> {
+        self.instance.as_ref().filter(|instance| instance.end().is_none())
+    }
+
+    /// Returns whether the node was running.
+    fn kill(&mut self) -> bool {
+        let was_running = self.running().is_some();
+        self.restart_at = None;
+        if let Some(instance) = self.instance.take() {
+            self.cpu_ns += instance.cpu_ns();
+            instance.kill();
+        }
+        was_running
+    }
+}
+
+impl Node {
+    pub fn new(
+        host: Host,
+        role: Role,
+        network: Arc<Network>,
+        (disk, trace): (Disk, Option<Trace>),
+    ) -> io::Result<Node> {
+        let state = Lock::new(State { trace, ..State::default() });
+        let node = Node { host, role, disk: Lock::new(disk), network, state };
+        node.state.lock().namespaces = Some(node.power_on()?);
+        Ok(node)
+    }
+
+    fn power_on(&self) -> io::Result<[File; 2]> {
+        let new_ipc = || {
+            unshare(CloneFlags::CLONE_NEWIPC)?;
+            File::open("/proc/thread-self/ns/ipc")
+        };
+        // A namespace belongs to a thread, so this one stays where it is.
+        let ipc = std::thread::scope(|scope| scope.spawn(new_ipc).join().expect("no panic"))?;
+        let memory = layout::outside(&layout::memory(self.name()));
+        remove_folder(memory.as_ref())?;
+        Ok([self.network.plug(self.host.number, self.host.address)?, ipc])
+    }
+
+    pub fn name(&self) -> &str {
+        self.host.name()
+    }
+
+    pub fn ready_within(&self) -> Duration {
+        Duration::from_nanos(self.role.ready_within_ns)
+    }
+
+    /// Its processes, unless it is down.
+    pub fn running(&self) -> Option<Arc<Instance>> {
+        self.state.lock().running().cloned()
+    }
+
+    /// Whether it is running, or its supervisor will restart it.
+    pub fn is_expected_up(&self) -> bool {
+        let state = self.state.lock();
+        state.instance.is_some() || state.restart_at.is_some()
+    }
+
+    /// One for each of its starts.
+    pub fn lives(&self) -> Vec<Arc<Life>> {
+        self.state.lock().lives.clone()
+    }
+
+    /// Whether a fault keeps it down.
+    pub fn is_held(&self) -> bool {
+        self.state.lock().holds > 0
+    }
+
+    pub fn cpu_ns(&self) -> u64 {
+        let state = self.state.lock();
+        state.cpu_ns + state.running().map_or(0, |instance| instance.cpu_ns())
+    }
+
+    pub fn start(&self) -> io::Result<()> {
+        self.start_locked(&mut self.state.lock())
+    }
+
+    fn start_locked(&self, state: &mut State) -> io::Result<()> {
+        let namespaces = state.namespaces.take().map_or_else(|| self.power_on(), Ok)?;
+        if !state.lives.is_empty() {
+            self.host.log.note("restarted");
+        }
+        let instance = Instance::start(&self.host, &namespaces, state.trace)?;
+        state.late_reason = None;
+        state.lives.push(Arc::clone(&instance.life));
+        state.instance = Some(instance);
+        state.namespaces = Some(namespaces);
+        state.restart_at = None;
+        Ok(())
+    }
+
+    /// Starts or heals a fault of its clock or its syncs. It lasts across restarts.
+    pub fn set_traced_fault(&self, fault: usize, effect: Option<Effect>) {
+        let state = &mut *self.state.lock();
+        state.traced_faults.remove(&fault);
+        state.traced_faults.extend(effect.map(|effect| (fault, effect)));
+        let Some(trace) = &mut state.trace else { return };
+        *trace = with_faults(*trace, state.traced_faults.values().copied());
+        state.instance.iter().for_each(|instance| instance.retrace(*trace));
+    }
+
+    /// The faults under which any crash is a harsh loss of power.
+    pub fn tearing_faults(&self) -> Vec<usize> {
+        let state = self.state.lock();
+        let tears = state
+            .traced_faults
+            .iter()
+            .filter(|(_, it)| **it == Effect::Storage(StorageEffect::Tear));
+        tears.map(|(fault, _)| *fault).collect()
+    }
+
+    /// From now on an exit counts as an effect of this fault, and not as a failure.
+    pub fn add_reason_to_exit(&self, fault: usize) {
+        self.state.lock().reasons_to_exit.push(fault);
+    }
+
+    /// Ends that. If it has exited or is about to, it is started again, as an operator would do.
+    pub fn revive(&self, fault: usize) -> io::Result<()> {
+        let mut state = self.state.lock();
+        state.reasons_to_exit.retain(|other| *other != fault);
+        state.late_reason = Some((fault, Instant::now() + EXITS_WITHIN));
+        let is_idle = state.instance.is_none() && state.holds == 0 && !state.is_fenced;
+        if is_idle { self.start_locked(&mut state) } else { Ok(()) }
+    }
+
+    /// Keeps it from being restarted until [`Node::release`]. Returns its processes.
+    pub fn hold(&self) -> Option<Arc<Instance>> {
+        let mut state = self.state.lock();
+        state.holds += 1;
+        state.running().cloned()
+    }
+
+    /// Ends one hold, and restarts the node after the last.
+    pub fn release(&self) -> io::Result<()> {
+        let mut state = self.state.lock();
+        state.holds -= 1;
+        if state.holds > 0 || state.is_fenced { Ok(()) } else { self.start_locked(&mut state) }
+    }
+
+    /// Kills its processes, whose peers get resets. Returns whether it was running.
+    pub fn kill(&self) -> bool {
+        self.state.lock().kill()
+    }
+
+    /// Lets no further packet leave. [`Node::power_off`] must follow.
+    pub fn unplug(&self) {
+        self.network.unplug(self.host.number);
+    }
+
+    /// Kills it without a packet leaving. Its connections and floating addresses go with its
+    /// network namespace. Returns whether it was running.
+    pub fn power_off(&self) -> bool {
+        let mut state = self.state.lock();
+        self.unplug();
+        state.namespaces = None;
+        state.kill()
+    }
+
+    /// Powers it off for the rest of the run. Returns whether it was not fenced before.
+    pub fn fence(&self) -> bool {
+        let was_fenced = std::mem::replace(&mut self.state.lock().is_fenced, true);
+        self.power_off();
+        !was_fenced
+    }
+
+    /// Restarts it if that is due. If it has just exited, returns how, and the number of the fault
+    /// that caused that.
+    pub fn supervise(&self) -> io::Result<Option<(End, Option<usize>)>> {
+        let mut state = self.state.lock();
+        if state.holds > 0 || state.is_fenced {
+            return Ok(None);
+        }
+        if state.restart_at.is_some_and(|due| due <= Instant::now()) {
+            self.start_locked(&mut state)?;
+        }
+        let late = state.late_reason.filter(|(_, until)| Instant::now() < *until);
+        let reason = state.reasons_to_exit.last().copied().or(late.map(|(fault, _)| fault));
+        let end = (state.instance.as_ref())
+            .and_then(|last| Some((last.end()?.clone(), last.ended_by().or(reason))));
+        if end.is_some() {
+            state.instance = None;
+            let delay = self.role.restart_ns.or(late.map(|_| 0)).map(Duration::from_nanos);
+            state.restart_at = delay.map(|delay| Instant::now() + delay);
+        }
+        Ok(end)
+    }
+
+    /// Runs its readiness probe once.
+    ///
+    /// # Errors
+    /// Returns the probe's result if the node is not ready; `None` if it could not be asked.
+    pub fn check_ready(&self) -> Result<(), Option<ScriptResult>> {
+        let instance = self.running().filter(|instance| instance.has_started()).ok_or(None)?;
+        match self.role.ready.as_ref().map(|ready| instance.probe(ready)) {
+            Some(result) if result.exit != Exit::SUCCESS => Err(Some(result)),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The orders for a tracer while these faults are on.
+fn with_faults(trace: Trace, faults: impl Iterator<Item = Effect>) -> Trace {
+    let mut trace = Trace { sync_delay_ns: 0, failing_ppm: 0, is_harsh: false, ..trace };
+    let mut step_ns = 0i64;
+    let mut ppm = 0;
+    for effect in faults {
+        match effect {
+            Effect::Clock(ClockEffect::Offset { by_ns } | ClockEffect::Jump { by_ns }) => {
+                step_ns = step_ns.saturating_add(by_ns);
+            }
+            Effect::Clock(ClockEffect::Drift { ppm: faster }) => ppm += i64::from(faster),
+            Effect::Storage(StorageEffect::Slow { by_ns }) => trace.sync_delay_ns += by_ns,
+            Effect::Storage(StorageEffect::Refuse { millionths }) => {
+                trace.failing_ppm = trace.failing_ppm.max(millionths);
+            }
+            Effect::Storage(StorageEffect::Tear) => trace.is_harsh = true,
+            _ => {}
+        }
+    }
+    trace.clock = trace.clock.with_rate(ppm);
+    trace.clock.step_ns = step_ns;
+    trace
+}

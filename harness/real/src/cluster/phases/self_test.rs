@@ -1,0 +1,142 @@
+//! The self-test: failures on purpose, which the recipe's client must notice.
+
+use super::load::{self, perform_aside};
+use super::reads::{self, final_call};
+use super::{finish, startup};
+use crate::cluster::node::Node;
+use crate::cluster::run::Run;
+use crate::cluster::threads::in_parallel;
+use crate::cluster::validity;
+use aftermath_core::check::{self, Budget, Model, Rules, Verdict};
+use aftermath_core::cluster::{Blindness, Control};
+use std::time::{Duration, Instant};
+
+/// The writes that are made before all machines are lost.
+const WRITES: usize = 10;
+
+/// The operations of each client while all nodes are dead.
+const ATTEMPTS: usize = 2;
+
+pub fn self_test(run: &Run) -> Result<(), String> {
+    let report =
+        |blindness, text: &str| run.controls.lock().push(Control { blindness, text: text.into() });
+    let model = run.plan.workload.model;
+    let client = run.workload.lock().history.last().map_or(0, |write| write.client as usize);
+    if model.stores_values() {
+        match reads::shows_duplicates(run, client)? {
+            Some(true) => report(None, "a value that was written twice was read twice"),
+            Some(false) => report(
+                Some(Blindness::Reported),
+                "a value that was written twice was read once, so duplicates are not measured; to \
+                 count them, append each value, or give it a key of its own",
+            ),
+            None => report(
+                Some(Blindness::Reported),
+                "a value could not be written twice and read, so duplicates are not measured",
+            ),
+        }
+        startup::start_clients(run)?;
+    }
+    run.workload.lock().history.clear();
+    for _ in 0..WRITES {
+        let call = run.workload.lock().generator.next_write(client as u64);
+        load::perform(run, client, call)?;
+    }
+    // A job queue needs time to run them. Reading a queue would consume them.
+    if matches!(model, Model::Set | Model::Log) {
+        let deadline = Instant::now() + Duration::from_nanos(run.plan.drain_ns);
+        reads::repeat(run, (client, &final_call()), deadline, |read, pending| {
+            pending == 0 && !read.is_ok() || kept(run, read) == acknowledged(run)
+        })?;
+    }
+    let outside = run.nodes.iter().find_map(|node| validity::file_outside(run, node));
+    in_parallel(&run.nodes, |node| (node.hold(), node.power_off()));
+    match successes_while_dead(run)? {
+        0 => report(None, "with all nodes dead, no operation succeeded"),
+        count => report(
+            Some(Blindness::Misleading),
+            &format!(
+                "with all nodes dead, {count} operations succeeded, so downtime and errors cannot \
+                 show; let the client answer `ok` only when a server has"
+            ),
+        ),
+    }
+    // None of these promises that an earlier write can be read.
+    if matches!(model, Model::Ping | Model::UniqueIds | Model::Mutex | Model::Bank) {
+        return Ok(());
+    }
+    match keeps_writes(run)? {
+        Ok(false) => report(None, "with all machines lost, the writes were missing"),
+        Ok(true) => {
+            let place =
+                outside.unwrap_or_else(|| "$RUN, the client, or a folder of this machine".into());
+            let text = format!(
+                "with all machines lost, writes were still read, so the loss of a disk cannot show; \
+                 they may be in {place}; keep them in $DIR or a `private` folder"
+            );
+            report(Some(Blindness::Misleading), &text);
+        }
+        Err(why) => {
+            let text =
+                format!("with all machines lost and set up again, the final read failed: {why}");
+            report(Some(Blindness::Misleading), &text);
+        }
+    }
+    Ok(())
+}
+
+fn acknowledged(run: &Run) -> usize {
+    run.workload.lock().history.iter().filter(|write| write.is_ok()).count()
+}
+
+/// The number of acknowledged writes that a final read has.
+fn kept(run: &Run, read: &check::Operation) -> usize {
+    let values = reads::written(run, read);
+    let history = &run.workload.lock().history;
+    history.iter().filter(|write| write.is_ok() && values.contains(&&write.call.value)).count()
+}
+
+fn successes_while_dead(run: &Run) -> Result<usize, String> {
+    let of_client = in_parallel(0..run.clients.len(), |client| {
+        let attempt = |_| {
+            let call = run.workload.lock().generator.recovery_write(client as u64);
+            Ok(usize::from(perform_aside(run, client, call)?.0.is_ok()))
+        };
+        (0..ATTEMPTS).map(attempt).sum::<Result<usize, String>>()
+    });
+    of_client.into_iter().sum()
+}
+
+/// Replaces all machines, sets them up, and reads. Returns whether an earlier write is still there,
+/// or the error of the read.
+fn keeps_writes(run: &Run) -> Result<Result<bool, String>, String> {
+    for node in &run.nodes {
+        let replaced = node.disk.lock().wipe().and_then(|_| node.release());
+        replaced.map_err(|error| format!("cannot replace {}: {error}", node.name()))?;
+    }
+    startup::await_nodes(run, &Vec::<&Node>::from_iter(&run.nodes))?;
+    startup::wait_for_leader(run)?;
+    let model = run.plan.workload.model;
+    let deadline = Instant::now() + run.ready_within();
+    // A table or a topic may exist only after a write.
+    let client = finish::choose_client(run, 0);
+    let write = run.workload.lock().generator.recovery_write(client as u64);
+    reads::repeat(run, (client, &write), deadline, |write, _| write.is_ok())?;
+    let (mut history, calls) = {
+        let workload = run.workload.lock();
+        (workload.history.clone(), workload.generator.final_calls())
+    };
+    for call in calls {
+        let read = reads::repeat(run, (client, &call), deadline, |read, _| read.is_ok())?;
+        if !read.is_ok() {
+            return Ok(Err(reads::error(&read).to_string()));
+        }
+        if model.stores_values() {
+            return Ok(Ok(kept(run, &read) > 0));
+        }
+        history.push(read);
+    }
+    let rules = Rules { may_duplicate: true, ..Rules::default() };
+    let verdict = check::check(model, rules, Budget::default(), &history).verdict;
+    Ok(Ok(!matches!(verdict, Verdict::Invalid(_))))
+}

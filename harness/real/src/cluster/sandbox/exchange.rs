@@ -1,0 +1,64 @@
+//! The files through which aftermath and the controller of a run talk. They are in the folder of
+//! the run, which is the controller's working directory.
+
+use aftermath_core::cluster::{ClusterSpec, Control};
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use serde::{Deserialize, Serialize};
+use std::io::{BufWriter, Write};
+use std::path::Path;
+use std::time::Duration;
+use std::{fs, io};
+
+/// The first argument of a controller.
+pub const CONTROLLER: &str = "cluster-controller";
+
+const REQUEST: &str = "request.json";
+const RESPONSE: &str = "response.json";
+
+#[derive(Serialize, Deserialize)]
+pub enum Request {
+    /// Only try whether this machine allows the namespaces.
+    Probe,
+    Run(Box<ClusterSpec>, Box<WorkloadPlan>, Purpose),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Purpose {
+    Workload,
+    SelfTest,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct Response {
+    pub recorded: Recorded,
+    /// The results of a self-test.
+    pub controls: Vec<Control>,
+    /// The time from the start of the nodes until the end of the run.
+    pub busy: Duration,
+}
+
+pub fn write_request(folder: &Path, request: &Request) -> io::Result<()> {
+    fs::write(folder.join(REQUEST), serde_json::to_vec(request)?)
+}
+
+pub fn read_request() -> io::Result<Request> {
+    Ok(serde_json::from_slice(&fs::read(REQUEST)?)?)
+}
+
+/// Logs get files of their own, because JSON is slow for bytes.
+pub fn write_response(mut response: Response) -> io::Result<()> {
+    for (name, contents) in &mut response.recorded.logs {
+        fs::write(name, std::mem::take(contents))?;
+    }
+    let mut file = BufWriter::new(fs::File::create(RESPONSE)?);
+    serde_json::to_writer(&mut file, &response)?;
+    file.flush()
+}
+
+pub fn read_response(folder: &Path) -> io::Result<Response> {
+    let mut response: Response = serde_json::from_slice(&fs::read(folder.join(RESPONSE))?)?;
+    for (name, contents) in &mut response.recorded.logs {
+        *contents = fs::read(folder.join(name))?;
+    }
+    Ok(response)
+}

@@ -1,0 +1,135 @@
+//! The sandbox of a run: new user, network, PID and mount namespaces, with no link to the outside.
+//! The guard removes it, with its folder, however aftermath ends.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `exchange` | the request that goes into the sandbox, and the response that comes out |
+//! | `user` | enters a user namespace |
+//! | `layout` | the paths of the files of a run |
+//! | `mounts` | the file system that a host sees |
+//! | `environment` | the variables that its commands get |
+
+pub mod environment;
+pub mod exchange;
+pub mod layout;
+pub mod mounts;
+pub mod user;
+
+use crate::os::guard::Guard;
+use crate::os::process::Process;
+use crate::os::spawn::subprocess;
+use aftermath_core::cluster::{Blindness, ClusterSpec, Control};
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use exchange::{Purpose, Request, Response};
+use nix::sched::CloneFlags;
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use std::io;
+use std::os::fd::RawFd;
+use std::process::Stdio;
+use std::time::Instant;
+
+pub const PART: &str = "cluster-sandbox";
+
+const LOG: &str = "sandbox.txt";
+
+/// The soft limit on open files, if the hard limit allows it.
+const OPEN_FILES: u64 = 65_536;
+
+/// Starts the errors of a sandbox that the machine does not allow.
+const CANNOT: &str = "cannot ";
+
+const REMEDIES: &str = "
+  Ubuntu 24.04 and later: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+  other systems: user.max_user_namespaces and user.max_net_namespaces must be above 0, and \
+kernel.unprivileged_userns_clone must be 1 where it exists
+  in a container: allow `unshare` and `mount`, such as with `docker run --security-opt \
+seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined`";
+
+/// Tries whether this machine allows sandboxes.
+///
+/// # Errors
+/// Returns why it does not, with the remedies.
+pub fn probe() -> Result<(), String> {
+    launch(&Request::Probe).map(drop)
+}
+
+/// Makes one run.
+pub fn run(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Recorded, String> {
+    let begun = Instant::now();
+    let Response { recorded, busy, .. } = respond(spec, plan, Purpose::Workload)?;
+    if spec.deterministic {
+        return Ok(recorded);
+    }
+    Ok(Recorded { harness_ns: begun.elapsed().saturating_sub(busy).as_nanos() as u64, ..recorded })
+}
+
+/// Starts the cluster, and runs the controls on it.
+pub fn self_test(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Vec<Control>, String> {
+    let Response { recorded, controls, .. } = respond(spec, plan, Purpose::SelfTest)?;
+    match recorded.impossible {
+        Some(why) if controls.is_empty() => Err(why),
+        Some(why) => {
+            let text = format!("the remaining controls could not be made: {why}");
+            Ok([controls, vec![Control { blindness: Some(Blindness::Misleading), text }]].concat())
+        }
+        None => Ok(controls),
+    }
+}
+
+fn respond(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> Result<Response, String> {
+    let guard = launch(&Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), purpose))?;
+    let response = exchange::read_response(guard.folder());
+    response.map_err(|error| format!("cannot read the result of the run: {error}"))
+}
+
+/// Runs a sandbox to its end, and returns the guard of its folder.
+fn launch(request: &Request) -> Result<Guard, String> {
+    let cannot_start = |error| format!("cannot start the sandbox of the run: {error}");
+    let mut guard = Guard::start(&std::env::temp_dir()).map_err(cannot_start)?;
+    exchange::write_request(guard.folder(), request).map_err(cannot_start)?;
+    let mut command = subprocess(PART);
+    command.current_dir(guard.folder());
+    let log = guard.folder().join(LOG);
+    let Err(end) = Process::start(&command, &log, &mut guard).map_err(cannot_start)?.wait() else {
+        return Ok(guard);
+    };
+    let output = std::fs::read_to_string(log).unwrap_or_default();
+    match output.lines().next() {
+        Some(why) if matches!(request, Request::Probe) && why.starts_with(CANNOT) => Err(format!(
+            "clusters need user namespaces, which are restricted on this machine ({why}). To \
+             allow them:{REMEDIES}"
+        )),
+        _ => Err(format!("the sandbox of the run failed ({end})")),
+    }
+}
+
+/// Creates the namespaces, and starts the controller as their first process.
+pub fn main() -> io::Result<()> {
+    close_inherited()?;
+    // Each host costs the controller some files, and servers want many.
+    let (_, most_files) = getrlimit(Resource::RLIMIT_NOFILE)?;
+    setrlimit(Resource::RLIMIT_NOFILE, most_files.min(OPEN_FILES), most_files)?;
+    let others = CloneFlags::CLONE_NEWNET | CloneFlags::CLONE_NEWPID | CloneFlags::CLONE_NEWNS;
+    user::enter_namespace(0, others)?;
+    let mut controller = subprocess(exchange::CONTROLLER).stdin(Stdio::piped()).spawn()?;
+    // `wait` would close it, which tells the controller that this process has died.
+    let _lifeline = controller.stdin.take();
+    match controller.wait()?.code() {
+        Some(code) => std::process::exit(code),
+        None => Err(io::Error::other("the controller was killed")),
+    }
+}
+
+/// Closes what the caller of aftermath has left open, as `time -o` and `flock` do. Such a file would
+/// count as data of each node, and a socket would lead out of the sandbox.
+fn close_inherited() -> io::Result<()> {
+    let listed = std::fs::read_dir("/proc/self/fd")?.collect::<io::Result<Vec<_>>>()?;
+    let numbers = listed.into_iter().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    // One of them is that of the listing, which is closed by now.
+    for descriptor in Vec::<RawFd>::from_iter(numbers) {
+        if descriptor > nix::libc::STDERR_FILENO {
+            let _ = nix::unistd::close(descriptor);
+        }
+    }
+    Ok(())
+}

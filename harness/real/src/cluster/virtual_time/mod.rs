@@ -1,0 +1,16 @@
+//! Deterministic runs. The usual controller runs under a simulator, which answers the system calls
+//! of the controller and of all hosts in virtual time.
+//!
+//! The controller's own calls take virtual time and count for the hash of a run. So a change that
+//! adds, removes or reorders a reading of the clock, a thread or a message in the controller changes
+//! what a seed replays.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `simulator` | starts the controller, and takes the place of the switch and the tracers |
+//! | `no_simulator` | stands in for it on platforms other than x86_64 with glibc |
+//! | `orders` | what the controller and the agents ask of the simulator |
+
+pub mod orders;
+#[cfg_attr(not(all(target_arch = "x86_64", target_env = "gnu")), path = "no_simulator.rs")]
+pub mod simulator;

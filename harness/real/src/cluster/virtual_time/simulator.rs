@@ -1,0 +1,138 @@
+//! Process 1 of a deterministic run. It starts the controller under `aftermath-lockstep`, so the
+//! same code drives a cluster in real and in virtual time. It takes the place of the switch and of
+//! the nodes' tracers.
+
+pub use aftermath_lockstep::join;
+
+use super::orders::Order;
+use crate::cluster::host::syncs::Syncs;
+use crate::cluster::host::topology::Topology;
+use crate::cluster::sandbox::exchange::{self, Response};
+use crate::cluster::sandbox::layout;
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::faults::{Effect, LinkEffect};
+use aftermath_core::workload::WorkloadPlan;
+use aftermath_interpose::trace::SyncCall;
+use aftermath_lockstep::{Answer, Ending, Host, Network, Supervisor};
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::process::Command;
+
+const HINT: &str =
+    "run the cluster in real time, without `--deterministic` or `deterministic = true`";
+
+pub fn check() -> Result<(), String> {
+    Ok(())
+}
+
+/// Runs the controller, and adds to its response the hash and what could not be simulated.
+pub fn run(controller: &mut Command, spec: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<()> {
+    let Topology { nodes, clients } = Topology::new(spec, plan.seed);
+    let hosts = nodes.iter().map(|(host, _)| host).chain(clients.iter().map(|(host, _)| host));
+    let hosts =
+        Vec::from_iter(hosts.map(|it| Host { name: it.name().into(), address: it.address }));
+    let faults = Faults {
+        effects: plan.faults.iter().map(|fault| fault.settings.effect()).collect(),
+        nodes: nodes.len(),
+        disks: hosts.iter().map(|it| Disk { host: it.name.clone(), ..Disk::default() }).collect(),
+    };
+    let ending = aftermath_lockstep::run(controller, hosts, plan.seed, Box::new(faults));
+    let Ending { hash, refusal, has_succeeded } = ending.unwrap_or_else(|error| {
+        let why = format!(
+            "aftermath cannot trace its own children ({error}): it needs Linux 5.11 with seccomp and \
+             ptrace, and no debugger around it"
+        );
+        Ending { hash: 0, refusal: Some(why), has_succeeded: false }
+    });
+    let mut response = match refusal {
+        _ if has_succeeded => exchange::read_response(Path::new("."))?,
+        Some(_) => Response::default(),
+        // Its last line is the reason.
+        None => std::process::exit(1),
+    };
+    match refusal {
+        Some(why) => response.recorded.impossible = Some(format!("{why}; {HINT}")),
+        None => response.recorded.hash = Some(hash),
+    }
+    exchange::write_response(response)
+}
+
+struct Faults {
+    /// Those of the plan's faults.
+    effects: Vec<Effect>,
+    /// The number of hosts that are nodes.
+    nodes: usize,
+    disks: Vec<Disk>,
+}
+
+#[derive(Default)]
+struct Disk {
+    host: String,
+    /// Set if a fault needs it.
+    syncs: Option<Syncs>,
+    delayed: u64,
+    failed: u64,
+}
+
+impl Supervisor for Faults {
+    fn answer(
+        &mut self,
+        host: Option<usize>,
+        message: &[u8],
+        network: &mut Network,
+    ) -> io::Result<Answer> {
+        let own = host.map(|host| &mut self.disks[host]).ok_or(ErrorKind::InvalidInput);
+        let bytes = |counts: &dyn Fn(usize, usize) -> bool| {
+            let links = network.traffic.iter().filter(|((from, to), _)| counts(*from, *to));
+            Answer::Number(links.map(|(_, bytes)| bytes).sum())
+        };
+        match postcard::from_bytes(message).map_err(io::Error::other)? {
+            Order::Enter(name) => {
+                let host = self.disks.iter().position(|disk| disk.host == name);
+                return Ok(Answer::Enter(host.ok_or(ErrorKind::NotFound)?));
+            }
+            Order::Watch(folders, trace) => {
+                let disk = own?;
+                let syncs = Syncs::open(&disk.host, folders, trace, layout::outside)?;
+                disk.syncs.insert(syncs).disk.has_exact_dates = true;
+                return Ok(Answer::SetClock(trace.clock));
+            }
+            Order::Retrace(trace) => {
+                own?.syncs.iter_mut().for_each(|syncs| syncs.trace = trace);
+                return Ok(Answer::SetClock(trace.clock));
+            }
+            Order::Flush => own?.syncs.iter_mut().try_for_each(|syncs| syncs.disk.flush())?,
+            Order::Plug(host) => network.plug(host),
+            Order::Unplug(host) => network.unplug(host),
+            Order::AddRule(fault, links) => match self.effects[fault] {
+                Effect::Link(effect) => network.add_rule(fault, links, effect),
+                _ => network.add_rule(fault, links, LinkEffect::Cut),
+            },
+            Order::RemoveRule(fault) => return Ok(Answer::Number(network.remove_rule(fault))),
+            Order::HostBytes(host) => return Ok(bytes(&|from, to| from == host || to == host)),
+            Order::PeerBytes => return Ok(bytes(&|from, to| from.max(to) < self.nodes)),
+            Order::DelayedSyncs(host) => return Ok(Answer::Number(self.disks[host].delayed)),
+            Order::FailedSyncs(host) => return Ok(Answer::Number(self.disks[host].failed)),
+            Order::AwaitRefusal => return Ok(Answer::AwaitRefusal),
+        }
+        Ok(Answer::Number(0))
+    }
+
+    fn delay(&mut self, host: usize, sync: &SyncCall) -> u64 {
+        let disk = &mut self.disks[host];
+        let ns = disk.syncs.as_ref().map_or(0, |syncs| syncs.delay(sync));
+        disk.delayed += u64::from(ns > 0);
+        ns
+    }
+
+    fn sync(&mut self, host: usize, root: &Path, sync: &SyncCall) -> io::Result<bool> {
+        let disk = &mut self.disks[host];
+        let succeeds = match disk.syncs.as_mut().map_or(Ok(true), |syncs| syncs.make(sync, root)) {
+            // A mapped file may have been removed.
+            Err(error) if error.kind() == ErrorKind::NotFound => true,
+            made => made?,
+        };
+        disk.failed += u64::from(!succeeds);
+        Ok(succeeds)
+    }
+}
