@@ -2,11 +2,11 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | `targets` | resolves names such as `leader` to hosts |
+//! | `names` | resolves names such as `leader` to hosts |
 //! | `shapes` | the links that a bridge or a ring cuts |
 
+pub mod names;
 mod shapes;
-pub mod targets;
 
 use super::client::Handle;
 use super::host::protocol::Exit;
@@ -23,12 +23,12 @@ use crate::os::identity::Identity;
 use aftermath_core::faults::{ClockEffect, ClusterEffect, Effect, Left, LinkEffect, StorageEffect};
 use aftermath_core::hosts::{HostFault, HostPlace};
 use aftermath_core::seed::{Draw, Seed};
+use names::Hosts;
 use rustix::process::Signal;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
-use targets::Hosts;
 
 /// A fault that has found its target.
 pub struct Active<'r> {
@@ -110,20 +110,20 @@ impl<'r> Active<'r> {
     fn aim(run: &'r Run, number: usize) -> Option<Active<'r>> {
         let fault = &run.plan.faults[number];
         let effect = fault.settings.effect();
-        let describe = |hosts: &Hosts| targets::describe(run, hosts);
+        let describe = |hosts: &Hosts| names::describe(run, hosts);
         let mut rules = Vec::new();
         let mut hosts = Hosts::new();
         let affected = match (&fault.place, effect) {
             (HostPlace::Link { from, to, both_ways }, Effect::Link(effect)) => {
-                let ends = targets::resolve(run, number, [from, to])?;
-                let affected = ends[targets::affected_end(run, from, &ends)].clone();
+                let ends = names::resolve(run, number, [from, to])?;
+                let affected = ends[names::affected_end(run, from, &ends)].clone();
                 let [from, to] = ends;
                 rules.push(Rule { from, to, both_ways: *both_ways, effect });
                 affected
             }
             (HostPlace::Link { from, .. }, Effect::Cluster(shape)) => {
-                let [nodes] = targets::resolve(run, number, [from])?;
-                let order = targets::shuffled(run, &format!("fault {number}"), nodes);
+                let [nodes] = names::resolve(run, number, [from])?;
+                let order = names::shuffled(run, &format!("fault {number}"), nodes);
                 rules.extend(shapes::cuts(shape, &order).into_iter().map(|ends| {
                     let [from, to] = ends.map(Hosts::from_iter);
                     Rule { from, to, both_ways: true, effect: LinkEffect::Cut }
@@ -131,7 +131,7 @@ impl<'r> Active<'r> {
                 Hosts::new()
             }
             (HostPlace::Host(name) | HostPlace::Marked(name), _) => {
-                [hosts] = targets::resolve(run, number, [std::slice::from_ref(name)])?;
+                [hosts] = names::resolve(run, number, [std::slice::from_ref(name)])?;
                 // An operator's command usually repairs, so its node's clients count as usual.
                 if effect == Effect::Command { Hosts::new() } else { hosts.clone() }
             }
@@ -284,7 +284,7 @@ impl<'r> Active<'r> {
         self.handles()
             .for_each(|client| client.hold(if is_pause { Signal::STOP } else { Signal::KILL }));
         if !self.clients.is_empty() {
-            let names = targets::describe(self.run, &self.clients);
+            let names = names::describe(self.run, &self.clients);
             let effect = format!("{} {names}", if is_pause { "paused" } else { "killed" });
             self.run.recorded.lock().faults[self.number].effects.push(effect);
         }

@@ -1,6 +1,6 @@
 //! When faults start and heal, and when the load ends. Each group of faults has a thread.
 
-use crate::cluster::faults::targets::needs_leader;
+use crate::cluster::faults::names::needs_leader;
 use crate::cluster::faults::{self, Active};
 use crate::cluster::node::leaders::WARM_UP;
 use crate::cluster::run::Run;
