@@ -1,5 +1,6 @@
 //! What can be checked about a cluster and its plan without a run.
 
+use super::faults::{Family, Needs};
 use super::host::topology;
 use super::sandbox::{environment, layout};
 use crate::os::installed::find_in;
@@ -7,7 +8,6 @@ use crate::tracer;
 use aftermath_core::cluster::{
     ClusterSpec, FOLLOWER, HOSTS_MAX, LEADER, MAJORITY, MINORITY, OTHERS, RANDOM,
 };
-use aftermath_core::faults::{Effect, Left, StorageEffect};
 use aftermath_core::hosts::{Capabilities, Feature, HostFault, HostPlace};
 use aftermath_core::workload::WorkloadPlan;
 use aftermath_interpose::trace::REWRITES;
@@ -23,19 +23,25 @@ pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<(), Str
 
 /// Rejects the faults that this kernel or architecture cannot do.
 pub fn check_machine(plan: &WorkloadPlan) -> Result<(), String> {
-    plan.faults.iter().try_for_each(|fault| {
-        let probed = match fault.settings.effect() {
-            Effect::Storage(StorageEffect::Refuse { .. }) if !REWRITES => {
-                Err("it needs x86_64".into())
-            }
-            Effect::Storage(_) | Effect::Crash { leaves: Left::Synced, .. } => tracer::probe(false),
-            Effect::Clock(_) => tracer::probe(true),
-            _ => Ok(()),
-        };
-        probed.map_err(|why| {
+    for fault in &plan.faults {
+        check_tracer(Family::of(fault).needs()).map_err(|why| {
             format!("`{}` cannot be injected here: {why}", fault.settings.entry().name)
-        })
-    })
+        })?;
+    }
+    Ok(())
+}
+
+fn check_tracer(needs: Needs) -> Result<(), String> {
+    if needs.failing_syncs && !REWRITES {
+        return Err("it needs x86_64".into());
+    }
+    if needs.traced_syncs {
+        tracer::probe(false)?;
+    }
+    if needs.traced_clocks {
+        tracer::probe(true)?;
+    }
+    Ok(())
 }
 
 fn check_hosts(spec: &ClusterSpec) -> Result<(), String> {
@@ -63,8 +69,7 @@ fn check_fault(spec: &ClusterSpec, fault: &HostFault) -> Result<(), String> {
     for feature in [feature].into_iter().chain(fault.at.feature()) {
         Capabilities::CLUSTERS.require(feature).map_err(|error| error.to_string())?;
     }
-    let effect = fault.settings.effect();
-    let is_link = matches!(effect, Effect::Link(_)) || effect.splits_nodes();
+    let is_link = Family::of(fault).link().is_some();
     let names: Vec<&String> = match &fault.place {
         HostPlace::Host(name) | HostPlace::Marked(name) if !is_link => vec![name],
         HostPlace::Link { from, to, .. } if is_link => from.iter().chain(to).collect(),

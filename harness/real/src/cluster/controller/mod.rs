@@ -11,6 +11,7 @@ mod supervisor;
 
 use super::client::Client;
 use super::client::answer::Answers;
+use super::faults::{Family, Needs};
 use super::host::log;
 use super::host::protocol::Trace;
 use super::host::topology::{Topology, client_name, node_address};
@@ -33,8 +34,7 @@ use crate::os::spawn::subprocess;
 use crate::throughput::most_per_s;
 use aftermath_core::check::{Generator, Operation, Tenure};
 use aftermath_core::cluster::{ClusterSpec, MERGED_LOG};
-use aftermath_core::faults::{ClockEffect, ClusterEffect, Effect, Left, StorageEffect};
-use aftermath_core::hosts::{Computer, HostFault, HostPlace, InjectedFault};
+use aftermath_core::hosts::{Computer, InjectedFault};
 use aftermath_core::workload::{self, Recorded, WorkloadPlan};
 use aftermath_interpose::trace::Watch;
 use std::io;
@@ -63,7 +63,9 @@ pub fn main() -> io::Result<()> {
         return network.plug(0, node_address(0)).map(drop).map_err(no_network);
     };
     if spec.deterministic {
-        return simulator::run(subprocess(SIMULATED).stdin(Stdio::null()), &spec, &plan);
+        let links = plan.faults.iter().map(|fault| Some(Family::of(fault).link()?.effect()));
+        let mut controller = subprocess(SIMULATED);
+        return simulator::run(controller.stdin(Stdio::null()), &spec, &plan, links.collect());
     }
     control(&spec, *plan, purpose)
 }
@@ -127,8 +129,9 @@ fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     let network = Network::start(Switch::new(topology.sides(), plan.seed), spec.deterministic);
     // Most of the time is spent waiting for the kernel.
     let nodes = in_parallel(topology.nodes, |(host, role)| {
-        let equipment = equip(spec, &plan, host.name())?;
-        Node::new(host, role, Arc::clone(&network), equipment)
+        let needs = faults::needs_of_node(spec, &plan, host.name());
+        let disk = Disk::new(host.name(), needs.durable_copies, needs.resizable_disk)?;
+        Node::new(host, role, Arc::clone(&network), disk, trace_for(needs, plan.seed))
     });
     let answers = Answers::default();
     let clients = in_parallel(topology.clients, |(host, node)| {
@@ -177,34 +180,11 @@ fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     })
 }
 
-/// The disk and the tracer that the faults of a node need. A node without such faults pays nothing.
-fn equip(spec: &ClusterSpec, plan: &WorkloadPlan, node: &str) -> io::Result<(Disk, Option<Trace>)> {
-    let may_hit = |fault: &&HostFault| match &fault.place {
-        HostPlace::Host(name) | HostPlace::Marked(name) => {
-            !spec.has_name(name) || spec.expand(name).iter().any(|named| named == node)
-        }
-        HostPlace::Link { .. } => false,
-    };
-    let effects: Vec<Effect> =
-        plan.faults.iter().filter(may_hit).map(|it| it.settings.effect()).collect();
-    let has = |is: fn(&Effect) -> bool| effects.iter().any(is);
-    let loses_power = has(|it| {
-        matches!(
-            it,
-            Effect::Crash { leaves: Left::Synced, .. } | Effect::Storage(StorageEffect::Tear)
-        )
-    });
-    let watch = Watch {
-        syncs: loses_power || has(|it| matches!(it, Effect::Storage(_))),
-        clocks: has(|it| matches!(it, Effect::Clock(_))),
-        waits: has(|it| matches!(it, Effect::Clock(ClockEffect::Drift { .. }))),
-    };
-    let trace =
-        (watch != Watch::default()).then(|| Trace { watch, seed: plan.seed, ..Trace::default() });
-    Ok((
-        Disk::new(node, loses_power, has(|it| *it == Effect::Cluster(ClusterEffect::Full)))?,
-        trace,
-    ))
+/// The first orders for the tracer of a node; `None` if its faults need no tracer.
+fn trace_for(needs: Needs, seed: u64) -> Option<Trace> {
+    let watch =
+        Watch { syncs: needs.traced_syncs, clocks: needs.traced_clocks, waits: needs.traced_waits };
+    (watch != Watch::default()).then(|| Trace { watch, seed, ..Trace::default() })
 }
 
 fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<(), String> {

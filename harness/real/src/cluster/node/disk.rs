@@ -3,7 +3,6 @@
 use crate::cluster::sandbox::{layout, mounts};
 use crate::disk::{self, Durable, Model};
 use crate::os::guard::empty_folder;
-use aftermath_core::faults::ClusterEffect;
 use aftermath_core::seed::Draw;
 use nix::sys::statvfs::statvfs;
 use std::path::PathBuf;
@@ -17,6 +16,15 @@ const RESIZES_MAX: u32 = 1_000;
 
 /// The most files that an error lists.
 const LISTED_MAX: usize = 8;
+
+/// How a file is damaged.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Damage {
+    /// This many bytes change.
+    Corrupt { bytes: u64 },
+    /// This many bytes are cut off the end.
+    Truncate { bytes: u64 },
+}
 
 pub struct Disk {
     roots: [String; 2],
@@ -114,7 +122,7 @@ impl Disk {
     }
 
     /// Damages a file, and says how. The node must be down.
-    pub fn damage(&self, how: ClusterEffect, pattern: &str, draw: &mut Draw) -> io::Result<String> {
+    pub fn damage(&self, how: Damage, pattern: &str, draw: &mut Draw) -> io::Result<String> {
         let files = self.files(pattern)?;
         let Some((path, name)) = files.get(draw.below(files.len().max(1) as u64) as usize) else {
             let all: Vec<String> = self.files("*")?.into_iter().map(|(_, name)| name).collect();
@@ -130,14 +138,13 @@ impl Disk {
         let bytes =
             |count: u64| if count == 1 { "1 byte".into() } else { format!("{count} bytes") };
         let text = self.with_room(|| match how {
-            ClusterEffect::Corrupt { bytes: count } => {
+            Damage::Corrupt { bytes: count } => {
                 disk::corrupt(path, count, draw).map(|(count, at)| {
                     format!("had {} of {name} changed at offset {at}", bytes(count))
                 })
             }
-            ClusterEffect::Truncate { bytes: count } => disk::truncate(path, count)
+            Damage::Truncate { bytes: count } => disk::truncate(path, count)
                 .map(|(count, _)| format!("lost the last {} of {name}", bytes(count))),
-            _ => unreachable!("it damages no file"),
         })?;
         if self.has_copies {
             self.durable()?.overwrite(path)?;

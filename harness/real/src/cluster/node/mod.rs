@@ -5,21 +5,23 @@
 //! | `instance` | the processes of a node from one start to their end |
 //! | `setup` | takes a node from its start until it can serve |
 //! | `disk` | the folders of a node, and how they are damaged |
+//! | `traced_fault` | the faults of its clock and its syncs, which its tracer carries out |
 //! | `leaders` | probes which node leads when |
 
 pub mod disk;
 pub mod instance;
 pub mod leaders;
 pub mod setup;
+pub mod traced_fault;
 
 use super::host::Host;
 use super::host::protocol::{End, Exit, ScriptResult, Trace};
 use super::network::Network;
 use super::sandbox::layout;
 use super::threads::Lock;
+use super::virtual_time::orders::Order;
 use crate::os::guard::remove_folder;
 use aftermath_core::cluster::Role;
-use aftermath_core::faults::{ClockEffect, Effect, StorageEffect};
 use disk::Disk;
 use instance::{Instance, Life};
 use nix::sched::{CloneFlags, unshare};
@@ -27,7 +29,9 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
+use traced_fault::TracedFault;
 
 /// A server may take this long to exit after an error of its disk.
 const EXITS_WITHIN: Duration = Duration::from_secs(10);
@@ -54,7 +58,7 @@ struct State {
     /// Set if a fault needs the tracer.
     trace: Option<Trace>,
     /// The faults of its clock and its syncs that are on, by number.
-    traced_faults: BTreeMap<usize, Effect>,
+    traced_faults: BTreeMap<usize, TracedFault>,
     /// The faults that give it a good reason to exit.
     reasons_to_exit: Vec<usize>,
     /// A healed fault because of which the present instance may still exit, and until when.
@@ -66,6 +70,15 @@ struct State {
 impl State {
     fn running(&self) -> Option<&Arc<Instance>> {
         self.instance.as_ref().filter(|instance| instance.end().is_none())
+    }
+
+    /// Tells the tracer which faults are on. A later instance gets the same orders at its start.
+    fn retrace(&mut self) {
+        let Some(trace) = &mut self.trace else { return };
+        *trace = traced_fault::combine(*trace, self.traced_faults.values().copied());
+        if let Some(instance) = &self.instance {
+            instance.retrace(*trace);
+        }
     }
 
     /// Returns whether the node was running.
@@ -85,7 +98,8 @@ impl Node {
         host: Host,
         role: Role,
         network: Arc<Network>,
-        (disk, trace): (Disk, Option<Trace>),
+        disk: Disk,
+        trace: Option<Trace>,
     ) -> io::Result<Node> {
         let state = Lock::new(State { trace, ..State::default() });
         let node = Node { host, role, disk: Lock::new(disk), network, state };
@@ -157,24 +171,41 @@ impl Node {
         Ok(())
     }
 
-    /// Starts or heals a fault of its clock or its syncs. It lasts across restarts.
-    pub fn set_traced_fault(&self, fault: usize, effect: Option<Effect>) {
-        let state = &mut *self.state.lock();
-        state.traced_faults.remove(&fault);
-        state.traced_faults.extend(effect.map(|effect| (fault, effect)));
-        let Some(trace) = &mut state.trace else { return };
-        *trace = with_faults(*trace, state.traced_faults.values().copied());
-        state.instance.iter().for_each(|instance| instance.retrace(*trace));
+    /// Starts a fault of the node's clock or syncs. The fault lasts across restarts.
+    pub fn add_traced_fault(&self, number: usize, fault: TracedFault) {
+        let mut state = self.state.lock();
+        state.traced_faults.insert(number, fault);
+        state.retrace();
+    }
+
+    /// Heals a fault of the node's clock or syncs.
+    pub fn remove_traced_fault(&self, number: usize) {
+        let mut state = self.state.lock();
+        state.traced_faults.remove(&number);
+        state.retrace();
     }
 
     /// The faults under which any crash is a harsh loss of power.
     pub fn tearing_faults(&self) -> Vec<usize> {
         let state = self.state.lock();
-        let tears = state
-            .traced_faults
-            .iter()
-            .filter(|(_, it)| **it == Effect::Storage(StorageEffect::Tear));
-        tears.map(|(fault, _)| *fault).collect()
+        let tears = state.traced_faults.iter().filter(|(_, fault)| **fault == TracedFault::Tear);
+        tears.map(|(number, _)| *number).collect()
+    }
+
+    /// The number of syncs that faults have delayed since the run began.
+    pub fn delayed_syncs(&self) -> u64 {
+        if self.host.config.is_simulated {
+            return Order::DelayedSyncs(self.host.number).give();
+        }
+        self.lives().iter().map(|life| life.delayed_syncs.load(Ordering::SeqCst)).sum()
+    }
+
+    /// The number of syncs that faults have failed since the run began.
+    pub fn failed_syncs(&self) -> u64 {
+        if self.host.config.is_simulated {
+            return Order::FailedSyncs(self.host.number).give();
+        }
+        self.lives().iter().map(|life| life.failed_syncs.load(Ordering::SeqCst)).sum()
     }
 
     /// From now on an exit counts as an effect of this fault, and not as a failure.
@@ -264,28 +295,4 @@ impl Node {
             _ => Ok(()),
         }
     }
-}
-
-/// The orders for a tracer while these faults are on.
-fn with_faults(trace: Trace, faults: impl Iterator<Item = Effect>) -> Trace {
-    let mut trace = Trace { sync_delay_ns: 0, failing_ppm: 0, is_harsh: false, ..trace };
-    let mut step_ns = 0i64;
-    let mut ppm = 0;
-    for effect in faults {
-        match effect {
-            Effect::Clock(ClockEffect::Offset { by_ns } | ClockEffect::Jump { by_ns }) => {
-                step_ns = step_ns.saturating_add(by_ns);
-            }
-            Effect::Clock(ClockEffect::Drift { ppm: faster }) => ppm += i64::from(faster),
-            Effect::Storage(StorageEffect::Slow { by_ns }) => trace.sync_delay_ns += by_ns,
-            Effect::Storage(StorageEffect::Refuse { millionths }) => {
-                trace.failing_ppm = trace.failing_ppm.max(millionths);
-            }
-            Effect::Storage(StorageEffect::Tear) => trace.is_harsh = true,
-            _ => {}
-        }
-    }
-    trace.clock = trace.clock.with_rate(ppm);
-    trace.clock.step_ns = step_ns;
-    trace
 }

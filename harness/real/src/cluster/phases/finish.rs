@@ -2,11 +2,11 @@
 //! again and reads what it has, and then all others read.
 
 use super::{load, reads, replicas};
+use crate::cluster::faults::Family;
 use crate::cluster::node::setup::wait_until_ready;
 use crate::cluster::run::Run;
 use crate::cluster::threads::{in_parallel, poll_until, sleep_until};
 use aftermath_core::cluster::FinalRead;
-use aftermath_core::faults::{Effect, LinkEffect};
 use aftermath_core::final_phase::{FinalPhase, Step};
 use std::time::Instant;
 
@@ -46,11 +46,8 @@ pub fn finish(run: &Run) -> Result<(), String> {
 /// to as long again, and only then does a system discard the writes of one side.
 fn settled_ns(run: &Run) -> u64 {
     let recorded = run.recorded.lock();
-    let outages = run.plan.faults.iter().zip(&recorded.faults).filter(|(fault, _)| {
-        match fault.settings.effect() {
-            Effect::Link(LinkEffect::Cut | LinkEffect::Lose { millionths: 500_000.. }) => true,
-            effect => effect.splits_nodes(),
-        }
+    let outages = (run.plan.faults.iter().zip(&recorded.faults)).filter(|(planned, _)| {
+        Family::of(planned).link().is_some_and(|link| link.takes_links_down())
     });
     let ends =
         outages.filter_map(|(_, hit)| Some(hit.until + (hit.until - hit.at?).min(BACKOFF_MAX_NS)));

@@ -1,7 +1,6 @@
 //! When faults start and heal, and when the load ends. Each group of faults has a thread.
 
-use crate::cluster::faults::names::needs_leader;
-use crate::cluster::faults::{self, Active};
+use crate::cluster::faults::{self, Active, needs_leader};
 use crate::cluster::node::leaders::WARM_UP;
 use crate::cluster::run::Run;
 use crate::cluster::threads::{in_parallel, sleep_until};
@@ -66,7 +65,7 @@ fn inject<'r>(
     let is_aimed = group.iter().any(|number| needs_leader(&run.plan.faults[*number].place));
     let interest = is_aimed.then(|| run.watch_leaders());
     sleep_until(due);
-    let all = faults::start(run, group)?;
+    let all = faults::inject(run, group)?;
     drop(interest);
     let started = all.first().map_or_else(Instant::now, |active| active.started);
     group.iter().for_each(|number| _ = starts[*number].set(started));

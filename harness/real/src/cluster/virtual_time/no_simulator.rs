@@ -1,6 +1,7 @@
 //! Stands in for `simulator.rs` on the platforms that have none.
 
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::faults::LinkEffect;
 use aftermath_core::workload::WorkloadPlan;
 use std::io;
 use std::process::Command;
@@ -15,6 +16,11 @@ pub fn join() -> io::Result<()> {
     check().map_err(io::Error::other)
 }
 
-pub fn run(_: &mut Command, _: &ClusterSpec, _: &WorkloadPlan) -> io::Result<()> {
+pub fn run(
+    _: &mut Command,
+    _: &ClusterSpec,
+    _: &WorkloadPlan,
+    _: Vec<Option<LinkEffect>>,
+) -> io::Result<()> {
     join()
 }

@@ -10,7 +10,7 @@ use crate::cluster::host::topology::Topology;
 use crate::cluster::sandbox::exchange::{self, Response};
 use crate::cluster::sandbox::layout;
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::faults::{Effect, LinkEffect};
+use aftermath_core::faults::LinkEffect;
 use aftermath_core::workload::WorkloadPlan;
 use aftermath_interpose::trace::SyncCall;
 use aftermath_lockstep::{Answer, Ending, Host, Network, Supervisor};
@@ -26,13 +26,19 @@ pub fn check() -> Result<(), String> {
 }
 
 /// Runs the controller, and adds to its response the hash and what could not be simulated.
-pub fn run(controller: &mut Command, spec: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<()> {
+/// `link_effects` has, for each fault of the plan, what it does to packets.
+pub fn run(
+    controller: &mut Command,
+    spec: &ClusterSpec,
+    plan: &WorkloadPlan,
+    link_effects: Vec<Option<LinkEffect>>,
+) -> io::Result<()> {
     let Topology { nodes, clients } = Topology::new(spec, plan.seed);
     let hosts = nodes.iter().map(|(host, _)| host).chain(clients.iter().map(|(host, _)| host));
     let hosts =
         Vec::from_iter(hosts.map(|it| Host { name: it.name().into(), address: it.address }));
     let faults = Faults {
-        effects: plan.faults.iter().map(|fault| fault.settings.effect()).collect(),
+        link_effects,
         nodes: nodes.len(),
         disks: hosts.iter().map(|it| Disk { host: it.name.clone(), ..Disk::default() }).collect(),
     };
@@ -58,8 +64,8 @@ pub fn run(controller: &mut Command, spec: &ClusterSpec, plan: &WorkloadPlan) ->
 }
 
 struct Faults {
-    /// Those of the plan's faults.
-    effects: Vec<Effect>,
+    /// For each fault of the plan, what it does to packets; `None` if it hits no links.
+    link_effects: Vec<Option<LinkEffect>>,
     /// The number of hosts that are nodes.
     nodes: usize,
     disks: Vec<Disk>,
@@ -104,10 +110,10 @@ impl Supervisor for Faults {
             Order::Flush => own?.syncs.iter_mut().try_for_each(|syncs| syncs.disk.flush())?,
             Order::Plug(host) => network.plug(host),
             Order::Unplug(host) => network.unplug(host),
-            Order::AddRule(fault, links) => match self.effects[fault] {
-                Effect::Link(effect) => network.add_rule(fault, links, effect),
-                _ => network.add_rule(fault, links, LinkEffect::Cut),
-            },
+            Order::AddRule(fault, links) => {
+                let effect = self.link_effects[fault].ok_or(ErrorKind::InvalidInput)?;
+                network.add_rule(fault, links, effect);
+            }
             Order::RemoveRule(fault) => return Ok(Answer::Number(network.remove_rule(fault))),
             Order::HostBytes(host) => return Ok(bytes(&|from, to| from == host || to == host)),
             Order::PeerBytes => return Ok(bytes(&|from, to| from.max(to) < self.nodes)),
