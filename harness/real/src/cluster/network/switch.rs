@@ -149,16 +149,25 @@ impl Switch {
             }
             match rule.effect {
                 LinkEffect::Cut => is_dropped = true,
-                _ if only_cuts => continue,
-                LinkEffect::Lose { millionths }
-                    if self.draw.below(1_000_000) < millionths.into() =>
-                {
+                LinkEffect::Lose { millionths } => {
+                    if only_cuts || self.draw.below(1_000_000) >= millionths.into() {
+                        continue;
+                    }
                     is_dropped = true;
                 }
-                LinkEffect::Slow { by_ns, jitter_ns } if by_ns > 0 || jitter_ns > 0 => {
+                LinkEffect::Slow { by_ns, jitter_ns } => {
+                    if only_cuts || by_ns == 0 && jitter_ns == 0 {
+                        continue;
+                    }
                     delay_ns += by_ns + self.draw.below(jitter_ns + 1);
                 }
-                _ => continue,
+                // Clusters reject these faults before a run.
+                LinkEffect::Hold
+                | LinkEffect::LoseHeartbeats { .. }
+                | LinkEffect::Copy { .. }
+                | LinkEffect::Delay { .. }
+                | LinkEffect::Again { .. }
+                | LinkEffect::Reset { .. } => continue,
             }
             *frames += u64::from(!is_ignored);
         }

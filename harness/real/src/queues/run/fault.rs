@@ -62,7 +62,7 @@ impl Action {
     pub fn kills(self) -> Option<Part> {
         match self {
             Action::Kill(_) | Action::CutPower => self.part(),
-            _ => None,
+            Action::Pause(_) | Action::Reset(_) | Action::Hold(..) => None,
         }
     }
 }
@@ -91,7 +91,24 @@ pub fn action(fault: &HostFault) -> Result<Action, String> {
         Effect::Link(LinkEffect::Cut | LinkEffect::Hold) => {
             link(&fault.place).map(|(link, ways)| Action::Hold(link, ways))
         }
-        effect => unreachable!("{effect:?} is declared for real engines and has no action"),
+        effect @ (Effect::Crash { leaves: Left::SizeOrData | Left::Nothing, .. }
+        | Effect::Link(
+            LinkEffect::Reset { told: false }
+            | LinkEffect::Slow { .. }
+            | LinkEffect::Lose { .. }
+            | LinkEffect::LoseHeartbeats { .. }
+            | LinkEffect::Copy { .. }
+            | LinkEffect::Delay { .. }
+            | LinkEffect::Again { .. },
+        )
+        | Effect::SlowServices { .. }
+        | Effect::Storage(_)
+        | Effect::Terminate { .. }
+        | Effect::Command
+        | Effect::Clock(_)
+        | Effect::Cluster(_)) => {
+            unreachable!("{effect:?} is declared for real engines and has no action")
+        }
     }
 }
 

@@ -72,7 +72,7 @@ impl<E: Engine> World<'_, E> {
         // Bytes that were held back matter if there is a message among them.
         let held = match action {
             Action::Hold(..) => self.under_way(action, source).await?,
-            _ => Vec::new(),
+            Action::Kill(_) | Action::CutPower | Action::Pause(_) | Action::Reset(_) => Vec::new(),
         };
         let now = self.now();
         let fault = &mut self.faults[number];
@@ -96,9 +96,10 @@ impl<E: Engine> World<'_, E> {
             Action::Hold(link, _) | Action::Reset(link) => {
                 let hits = self.processes.proxy(link).hits() - fault.hits;
                 let is_hit = hits > 0 && !(held.is_empty() && fault.struck.effects.is_empty());
-                let what = match action {
-                    Action::Reset(_) => "connections broken",
-                    _ => "requests and answers held back",
+                let what = if action == Action::Reset(link) {
+                    "connections broken"
+                } else {
+                    "requests and answers held back"
                 };
                 fault.struck.effects.extend(is_hit.then(|| format!("{what}: {hits}")));
             }
@@ -114,8 +115,8 @@ impl<E: Engine> World<'_, E> {
         let open = links.map(|link| is_ready && !on().any(|action| action == Action::Reset(link)));
         for link in links {
             let ways = on().filter_map(|action| match action {
-                Action::Hold(own, ways) if own == link => Some(ways),
-                _ => None,
+                Action::Hold(own, ways) => (own == link).then_some(ways),
+                Action::Kill(_) | Action::CutPower | Action::Pause(_) | Action::Reset(_) => None,
             });
             let held = ways.fold([false; 2], |a, b| [a[0] || b[0], a[1] || b[1]]);
             self.processes.proxy(link).hold(held);
