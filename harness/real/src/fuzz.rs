@@ -48,11 +48,11 @@ fn is_answer(line: &[u8]) -> bool {
     let parsed = Answers::default().parse(line, 7);
     // A limit never changes an answer.
     let limited = Answers::new(500).parse(line, 7);
-    assert!(limited == parsed || limited.is_err_and(|why| why.contains("MiB")));
+    assert!(limited == parsed || limited.is_err_and(|why| why.to_string().contains("MiB")));
     let (outcome, pending) = match parsed {
         Ok(answer) => answer,
         Err(why) => {
-            is_printable(&why);
+            is_printable(&why.to_string());
             return false;
         }
     };

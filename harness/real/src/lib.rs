@@ -18,6 +18,7 @@
 //! | `os/` | process supervision, and cleanup that touches only the run's own processes |
 //! | `disk/` | the durable copies of a server's files, and what a power loss leaves of them |
 //! | `tracer` | runs an engine under the tracer, and tries whether this machine allows tracing |
+//! | `error` | why a run could not be made: a failed set-up, or a failed harness |
 //! | `throughput` | peak throughput |
 
 #![cfg(target_os = "linux")]
@@ -26,6 +27,7 @@
 mod cluster;
 mod disk;
 mod dispatch;
+mod error;
 #[cfg(any(test, feature = "fuzz"))]
 pub mod fuzz;
 mod os;

@@ -2,6 +2,7 @@
 //! whether this machine allows tracing.
 
 use crate::disk::{Durable, Model};
+use crate::error::{Error, Result};
 use crate::os::identity::Identity;
 use crate::os::spawn::subprocess;
 use aftermath_interpose::trace::{Clock, Observer, SyncCall, Tracer, Watch};
@@ -31,15 +32,15 @@ pub const FAILURE: &str = "failure";
 ///
 /// # Errors
 /// Returns why it cannot, to follow "cannot be injected here: ".
-pub fn probe(clocks: bool) -> Result<(), String> {
-    static RESULTS: [OnceLock<Result<(), String>>; 2] = [OnceLock::new(), OnceLock::new()];
+pub fn probe(clocks: bool) -> Result<()> {
+    static RESULTS: [OnceLock<Result<()>>; 2] = [OnceLock::new(), OnceLock::new()];
     let attempt = || {
         if !clocks && fs::metadata(std::env::temp_dir()).is_ok_and(|it| it.created().is_err()) {
-            return Err(
+            return Err(Error::Setup(
                 "the file system of `TMPDIR` does not record when a file was created; set \
                         `TMPDIR` to a folder on ext4, XFS or btrfs"
                     .to_string(),
-            );
+            ));
         }
         let trial = subprocess(PART).arg(if clocks { TRY_CLOCKS } else { TRY_SYNCS }).output();
         let why = match trial {
@@ -48,10 +49,10 @@ pub fn probe(clocks: bool) -> Result<(), String> {
             Err(error) => error.to_string(),
         };
         let machine = if clocks { "x86_64" } else { "x86_64 or aarch64" };
-        Err(format!(
+        Err(Error::Setup(format!(
             "aftermath cannot trace its own children ({why}); it needs Linux 5.3 on {machine} with \
              seccomp and ptrace, `kernel.yama.ptrace_scope` of at most 1, and no debugger around it"
-        ))
+        )))
     };
     RESULTS[usize::from(clocks)].get_or_init(attempt).clone()
 }

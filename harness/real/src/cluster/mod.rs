@@ -40,6 +40,7 @@ mod threads;
 mod validity;
 mod virtual_time;
 
+use crate::error::Result;
 use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
 use aftermath_core::workload::WorkloadPlan;
@@ -71,7 +72,7 @@ impl Hosts for Cluster {
     }
 
     fn check(&self, request: &Request) -> Result<(), RunError> {
-        static PROBE: OnceLock<Result<(), String>> = OnceLock::new();
+        static PROBE: OnceLock<Result<()>> = OnceLock::new();
         preflight::check_scenario(&self.0, workload(request)?)?;
         if self.0.deterministic {
             simulator::check()?;
@@ -83,7 +84,7 @@ impl Hosts for Cluster {
     fn self_test(&self, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
         let plan = WorkloadPlan { faults: Vec::new(), ..plan.clone() };
         self.check(&Request::Workload(plan.clone()))?;
-        Ok(sandbox::self_test(&self.0, &plan)?)
+        sandbox::self_test(&self.0, &plan)
     }
 
     fn capabilities(&self) -> Capabilities {

@@ -3,6 +3,7 @@
 use super::faults::{Family, Needs};
 use super::host::topology;
 use super::sandbox::{environment, layout};
+use crate::error::{Error, Result};
 use crate::os::installed::find_in;
 use crate::tracer;
 use aftermath_core::cluster::{
@@ -14,7 +15,7 @@ use aftermath_interpose::trace::REWRITES;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<(), String> {
+pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
     check_hosts(spec)?;
     plan.faults.iter().try_for_each(|fault| check_fault(spec, fault))?;
     check_needs(spec)?;
@@ -22,18 +23,18 @@ pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<(), Str
 }
 
 /// Rejects the faults that this kernel or architecture cannot do.
-pub fn check_machine(plan: &WorkloadPlan) -> Result<(), String> {
+pub fn check_machine(plan: &WorkloadPlan) -> Result<()> {
     for fault in &plan.faults {
-        check_tracer(Family::of(fault).needs()).map_err(|why| {
-            format!("`{}` cannot be injected here: {why}", fault.settings.entry().name)
+        check_tracer(Family::of(fault).needs()).map_err(|error| {
+            error.context(format!("`{}` cannot be injected here", fault.settings.entry().name))
         })?;
     }
     Ok(())
 }
 
-fn check_tracer(needs: Needs) -> Result<(), String> {
+fn check_tracer(needs: Needs) -> Result<()> {
     if needs.failing_syncs && !REWRITES {
-        return Err("it needs x86_64".into());
+        return Err(Error::Setup("it needs x86_64".into()));
     }
     if needs.traced_syncs {
         tracer::probe(false)?;
@@ -44,62 +45,65 @@ fn check_tracer(needs: Needs) -> Result<(), String> {
     Ok(())
 }
 
-fn check_hosts(spec: &ClusterSpec) -> Result<(), String> {
+fn check_hosts(spec: &ClusterSpec) -> Result<()> {
     let nodes: u64 = spec.roles.iter().map(|role| u64::from(role.count)).sum();
     let counts =
         [spec.roles.first().map_or(0, |role| role.count.into()), nodes, spec.client.count.into()];
     if counts.iter().any(|count| !(1..=HOSTS_MAX.into()).contains(count)) {
-        return Err(format!(
+        return Err(Error::Setup(format!(
             "a cluster has 1 to {HOSTS_MAX} nodes and as many clients; change `count`"
-        ));
+        )));
     }
     let clients = (0..spec.client.count as usize).map(topology::client_name);
     let mut names = BTreeSet::new();
     match spec.nodes().map(|(name, _)| name).chain(clients).find(|name| !names.insert(name.clone()))
     {
-        Some(name) => Err(format!(
+        Some(name) => Err(Error::Setup(format!(
             "two hosts are called {name}; rename the role (clients are called c1, c2, ...)"
-        )),
+        ))),
         None => Ok(()),
     }
 }
 
-fn check_fault(spec: &ClusterSpec, fault: &HostFault) -> Result<(), String> {
+fn check_fault(spec: &ClusterSpec, fault: &HostFault) -> Result<()> {
     let feature = Feature::fault(&fault.settings);
     for feature in [feature].into_iter().chain(fault.at.feature()) {
-        Capabilities::CLUSTERS.require(feature).map_err(|error| error.to_string())?;
+        Capabilities::CLUSTERS.require(feature).map_err(|error| Error::Setup(error.to_string()))?;
     }
     let is_link = Family::of(fault).link().is_some();
     let names: Vec<&String> = match &fault.place {
         HostPlace::Host(name) | HostPlace::Marked(name) if !is_link => vec![name],
         HostPlace::Link { from, to, .. } if is_link => from.iter().chain(to).collect(),
         _ if is_link => {
-            return Err(format!("`{}` needs `between`, or `from` and `to`", feature.name()));
+            return Err(Error::Setup(format!(
+                "`{}` needs `between`, or `from` and `to`",
+                feature.name()
+            )));
         }
-        _ => return Err(format!("`{}` needs `node`", feature.name())),
+        _ => return Err(Error::Setup(format!("`{}` needs `node`", feature.name()))),
     };
     names.into_iter().try_for_each(|name| check_name(spec, name, is_link))
 }
 
-fn check_name(spec: &ClusterSpec, name: &str, is_link: bool) -> Result<(), String> {
+fn check_name(spec: &ClusterSpec, name: &str, is_link: bool) -> Result<()> {
     if [LEADER, FOLLOWER].contains(&name) {
         let has_probe = spec.roles.iter().any(|role| role.leads.is_some());
         let error =
             format!("a fault targets `{name}`, but no role has a leader probe; add `leads`");
-        return if has_probe { Ok(()) } else { Err(error) };
+        return if has_probe { Ok(()) } else { Err(Error::Setup(error)) };
     }
     let is_drawn = [RANDOM, MAJORITY, MINORITY].contains(&name);
     if is_link && name == OTHERS || is_drawn || spec.has_name(name) || spec.is_client(name) {
         return Ok(());
     }
     let nodes: Vec<String> = spec.nodes().map(|(node, _)| node).collect();
-    Err(format!(
+    Err(Error::Setup(format!(
         "a fault targets `{name}`, which is no node or role; the nodes are {}",
         nodes.join(", ")
-    ))
+    )))
 }
 
-fn check_needs(spec: &ClusterSpec) -> Result<(), String> {
+fn check_needs(spec: &ClusterSpec) -> Result<()> {
     let path = environment::path(spec, &spec.folder);
     let is_installed = |name: &str| {
         if name.contains('/') {
@@ -112,24 +116,24 @@ fn check_needs(spec: &ClusterSpec) -> Result<(), String> {
         .filter(|(name, _)| !is_installed(name))
         .map(|(name, remedy)| format!("`{name}` is not installed: {remedy}"))
         .collect();
-    if missing.is_empty() { Ok(()) } else { Err(missing.join("\n")) }
+    if missing.is_empty() { Ok(()) } else { Err(Error::Setup(missing.join("\n"))) }
 }
 
-fn check_private(spec: &ClusterSpec) -> Result<(), String> {
+fn check_private(spec: &ClusterSpec) -> Result<()> {
     for folder in spec.roles.iter().flat_map(|role| &role.private) {
         let path = Path::new(folder);
         let is_plain = path.is_absolute() && !path.iter().any(|part| part == "..");
         if !is_plain || Path::new(layout::ROOT).starts_with(path) || path.starts_with(layout::ROOT)
         {
-            return Err(format!(
+            return Err(Error::Setup(format!(
                 "`private` cannot have {folder}; name the absolute path of a data folder"
-            ));
+            )));
         }
         if !path.is_dir() && !layout::FRESH.iter().any(|fresh| path.starts_with(fresh)) {
-            return Err(format!(
+            return Err(Error::Setup(format!(
                 "the `private` folder {folder} does not exist on this machine; create it, or name \
                  a parent that exists"
-            ));
+            )));
         }
     }
     Ok(())

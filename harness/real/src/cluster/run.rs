@@ -7,6 +7,7 @@ use super::node::Node;
 use super::node::instance::PROBE_TIMEOUT;
 use super::node::leaders::{Interest, Leaders};
 use super::threads::{Lock, poll_until};
+use crate::error::{Error, Result};
 use aftermath_core::check::{Generator, Operation};
 use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::workload::{Event, Recorded, WorkloadPlan};
@@ -33,8 +34,8 @@ pub struct Run {
     pub controls: Lock<Vec<Control>>,
     pub is_load_over: AtomicBool,
     pub cpu_before_load_ns: OnceLock<u64>,
-    /// The first reason why the run cannot go on; `None` if it has finished.
-    pub ending: OnceLock<Option<String>>,
+    /// Set when the run has finished, or at the first error in any thread.
+    pub ending: OnceLock<Result<()>>,
 }
 
 pub struct ClientSlot {
@@ -98,8 +99,8 @@ impl Run {
     }
 
     /// Ends the run without a verdict.
-    pub fn abort(&self, why: String) {
-        let _ = self.ending.set(Some(why));
+    pub fn abort(&self, error: Error) {
+        let _ = self.ending.set(Err(error));
     }
 
     /// The longest time that a node may take to get ready.

@@ -4,6 +4,7 @@
 use super::node::Node;
 use super::run::Run;
 use super::sandbox::layout;
+use crate::error::{Error, Result};
 use crate::os::identity::Identity;
 use crate::os::text::printable;
 use aftermath_core::faults::Effect;
@@ -117,12 +118,12 @@ pub fn check_isolated_targets(run: &Run) {
 
 /// # Errors
 /// If a tracer has missed a call: a loss might then be aftermath's own.
-pub fn check_tracers(run: &Run) -> Result<(), String> {
+pub fn check_tracers(run: &Run) -> Result<()> {
     let missed = |node: &Node| node.lives().iter().find_map(|life| life.untraced.get().cloned());
     match run.nodes.iter().find_map(|node| Some((node.name(), missed(node)?))) {
-        Some((node, why)) => {
-            Err(format!("aftermath could not follow the system calls of {node}: {why}"))
-        }
+        Some((node, why)) => Err(Error::Harness(format!(
+            "aftermath could not follow the system calls of {node}: {why}"
+        ))),
         None => Ok(()),
     }
 }

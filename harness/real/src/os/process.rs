@@ -1,6 +1,7 @@
 //! A process of a run. It does not start before the guard knows it: until then it is this program,
 //! which waits for a line and ends if the command is dead.
 
+use crate::error::{Error, Result};
 use crate::os::guard::Guard;
 use crate::os::identity::Identity;
 use crate::os::spawn::subprocess;
@@ -61,10 +62,10 @@ impl Process {
     ///
     /// # Errors
     /// How it has ended, if it has failed.
-    pub fn wait(mut self) -> Result<(), String> {
+    pub fn wait(mut self) -> Result<()> {
         match self.child.wait() {
             Ok(status) if status.success() => Ok(()),
-            _ => Err(self.end()),
+            _ => Err(Error::Harness(self.end())),
         }
     }
 

@@ -5,6 +5,7 @@
 //! fail or never return: callers use [`in_time`], and connect again.
 
 use super::sink::Row;
+use crate::error::Result;
 use aftermath_core::{OptionDoc, Options};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -112,7 +113,7 @@ pub trait Engine: 'static {
     }
 
     /// Rejects options that the installed version does not support.
-    fn check(_options: &Options) -> Result<(), String> {
+    fn check(_options: &Options) -> Result<()> {
         Ok(())
     }
 

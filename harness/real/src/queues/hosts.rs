@@ -110,8 +110,9 @@ impl<E: Engine> Hosts for Runs<E> {
     fn check(&self, request: &Request) -> Result<(), RunError> {
         for fault in &request.inputs()?.faults {
             if action(fault)? == Action::CutPower {
-                tracer::probe(false)
-                    .map_err(|why| format!("`power-loss` cannot be injected here: {why}"))?;
+                tracer::probe(false).map_err(|error| {
+                    error.context("`power-loss` cannot be injected here".into())
+                })?;
             }
         }
         E::check(&self.options)?;

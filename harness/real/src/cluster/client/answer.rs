@@ -1,5 +1,6 @@
 //! Parses what a client writes: its greeting, and the answer to each request.
 
+use crate::error::{Error, Result};
 use crate::os::text::printable;
 use aftermath_core::check::{JsonError, Outcome, Value, json_fields};
 use serde::Deserialize;
@@ -37,12 +38,14 @@ impl Answers {
     }
 
     /// The outcome and the pending work in the answer to request `id`, or what is wrong with it.
-    pub fn parse(&self, line: &[u8], id: u64) -> Result<(Outcome, u64), String> {
+    pub fn parse(&self, line: &[u8], id: u64) -> Result<(Outcome, u64)> {
         let names = ["id", "type", "value", "error", "pending"];
         let fields = json_fields(line, names, LEVELS_MAX, self.0.load(SeqCst)).map_err(explain)?;
         let [answered, kind, value, error, pending] = fields.map(Option::unwrap_or_default);
         if !answered.is_null() && answered != id.into() {
-            return Err(format!("`id` must be {id}; answer each request exactly once"));
+            return Err(Error::Setup(format!(
+                "`id` must be {id}; answer each request exactly once"
+            )));
         }
         // Escapes make a text longer when the history is written.
         let bytes = value.memory_bytes().max(line.len()) as u64;
@@ -52,18 +55,20 @@ impl Answers {
             Some("ok") => Outcome::Ok(value),
             Some("fail") => Outcome::Fail(error_text(&error, line)),
             Some("unknown") => Outcome::Unknown(error_text(&error, line)),
-            _ => return Err(r#"`type` must be "ok", "fail" or "unknown""#.to_string()),
+            _ => {
+                return Err(Error::Setup(r#"`type` must be "ok", "fail" or "unknown""#.to_string()));
+            }
         };
         match pending {
             Value::Null => Ok((outcome, 0)),
             Value::Int(count @ 0..) => Ok((outcome, count.unsigned_abs())),
-            _ => Err("`pending` must be a count".to_string()),
+            _ => Err(Error::Setup("`pending` must be a count".to_string())),
         }
     }
 }
 
-fn explain(error: JsonError) -> String {
-    match error {
+fn explain(error: JsonError) -> Error {
+    Error::Setup(match error {
         JsonError::Syntax(_) | JsonError::NoObject => format!("that is no JSON object; {LOG_HINT}"),
         JsonError::TooDeep => {
             format!("that is nested more than {LEVELS_MAX} deep; return a flat value")
@@ -72,7 +77,7 @@ fn explain(error: JsonError) -> String {
             "the answers of this run take more than {TOTAL_MAX_MIB} MiB; return smaller values, or \
              lower `workload.rate_per_s` or `workload.length`"
         ),
-    }
+    })
 }
 
 /// The field `error` of `line`. One that is no string stays JSON, as the client wrote it.
@@ -96,7 +101,7 @@ fn error_text(error: &Value, line: &[u8]) -> String {
 mod tests {
     use super::*;
 
-    fn parse(line: &str) -> Result<(Outcome, u64), String> {
+    fn parse(line: &str) -> Result<(Outcome, u64)> {
         Answers::default().parse(line.as_bytes(), 7)
     }
 
@@ -113,7 +118,7 @@ mod tests {
             (r#"{"type":"OK"}"#, "`type` must be"),
             (r#"{"type":"ok","pending":-1}"#, "`pending` must be"),
         ] {
-            assert!(parse(line).is_err_and(|why| why.contains(error)), "{line}");
+            assert!(parse(line).is_err_and(|why| why.to_string().contains(error)), "{line}");
         }
     }
 
@@ -129,7 +134,9 @@ mod tests {
         let sent = [[[[outcome]]]];
         let json = serde_json::to_string(&sent).unwrap();
         assert_eq!(serde_json::from_str::<[[[[Outcome; 1]; 1]; 1]; 1]>(&json).unwrap(), sent);
-        assert!(nested(LEVELS_MAX + 1).unwrap_err().contains("nested more than 25 deep"));
+        assert!(
+            nested(LEVELS_MAX + 1).unwrap_err().to_string().contains("nested more than 25 deep")
+        );
     }
 
     #[test]
@@ -137,6 +144,12 @@ mod tests {
         let line = br#"{"type":"ok","value":[1,2,3,4,5,6]}"#;
         let answers = Answers::new(3 * 256 - 1);
         assert!(answers.clone().parse(line, 1).is_ok() && answers.clone().parse(line, 2).is_ok());
-        assert!(answers.parse(line, 3).unwrap_err().contains("answers of this run take more"));
+        assert!(
+            answers
+                .parse(line, 3)
+                .unwrap_err()
+                .to_string()
+                .contains("answers of this run take more")
+        );
     }
 }

@@ -8,6 +8,7 @@ pub mod answer;
 use super::host::protocol::{self, Exit};
 use super::host::{AgentProcess, Host};
 use super::threads::{Lock, poll_until};
+use crate::error::{Error, Result};
 use crate::os::identity::Identity;
 use crate::os::text::{LINE_MAX_MIB, Lines, TooLong, printable};
 use aftermath_core::check::{Call, Outcome};
@@ -81,7 +82,7 @@ impl Client {
     }
 
     /// Starts the program unless it is running, and waits for its greeting.
-    pub fn connect(&mut self, within: Duration) -> Result<(), String> {
+    pub fn connect(&mut self, within: Duration) -> Result<()> {
         if self.handle.was_killed.swap(false, SeqCst) {
             self.stop();
         }
@@ -89,8 +90,9 @@ impl Client {
             return Ok(());
         }
         let started = Session::start(&self.host, &self.namespace);
-        let session =
-            self.session.insert(started.map_err(|e| format!("cannot start a client: {e}"))?);
+        let session = self.session.insert(
+            started.map_err(|error| Error::Harness(format!("cannot start a client: {error}")))?,
+        );
         *self.handle.process.lock() = Identity::of(session.process.child.id());
         match session.read_greeting(within) {
             Err(Problem::Closed) if self.handle.was_killed.load(SeqCst) => self.connect(within),
@@ -104,7 +106,7 @@ impl Client {
     }
 
     /// Performs a call on a connected client. After a timeout, the client must connect again.
-    pub fn call(&mut self, call: &Call, timeout: Duration) -> Result<Answer, String> {
+    pub fn call(&mut self, call: &Call, timeout: Duration) -> Result<Answer> {
         self.last_id += 1;
         let mut request = json!({ "id": self.last_id, "f": call.f });
         if !call.key.is_null() {
@@ -149,7 +151,7 @@ impl Client {
         }
     }
 
-    fn explain(&mut self, problem: Problem) -> String {
+    fn explain(&mut self, problem: Problem) -> Error {
         let what = match problem {
             Problem::Protocol(what) => what,
             Problem::Closed => {
@@ -164,7 +166,7 @@ impl Client {
             }
         };
         self.stop();
-        format!("the client {} {what}; {}", self.host.name(), self.host.log_ending())
+        Error::Setup(format!("the client {} {what}; {}", self.host.name(), self.host.log_ending()))
     }
 }
 

@@ -29,6 +29,7 @@ use super::threads::{Lock, exit_on_panic, in_parallel};
 use super::virtual_time::orders::Order;
 use super::virtual_time::simulator;
 use super::{faults, validity};
+use crate::error::{Error, Result};
 use crate::os::delays::Delays;
 use crate::os::spawn::subprocess;
 use crate::throughput::most_per_s;
@@ -97,21 +98,21 @@ fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Resu
         if run.spec.deterministic {
             Order::AwaitRefusal.give();
             // The simulator fills the reason in.
-            return run.abort(String::new());
+            return run.abort(Error::Setup(String::new()));
         }
         runtime.block_on(async {
             run.load_start.wait();
             timer.measure().await
         });
     });
-    thread::spawn(move || run.ending.set(execute(run, purpose, begun).err()));
+    thread::spawn(move || run.ending.set(execute(run, purpose, begun)));
     let ending = run.ending.wait().clone();
-    let impossible = validity::check_tracers(run).err().or(ending);
+    let impossible = validity::check_tracers(run).and(ending).err();
     let busy = begun.elapsed();
     let mut recorded = collect(run, &delays);
     // Records name no path of the machine.
     let here = format!("{}/", spec.folder.display());
-    recorded.impossible = impossible.map(|why| why.replace(&here, "$HERE/"));
+    recorded.impossible = impossible.map(|error| error.to_string().replace(&here, "$HERE/"));
     exchange::write_response(Response { recorded, busy, controls: run.controls.lock().clone() })
 }
 
@@ -187,7 +188,7 @@ fn trace_for(needs: Needs, seed: u64) -> Option<Trace> {
     (watch != Watch::default()).then(|| Trace { watch, seed, ..Trace::default() })
 }
 
-fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<(), String> {
+fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<()> {
     faults::prepare(run);
     startup::start_nodes(run)?;
     let first = run.nodes.iter().find(|node| !node.is_held()).unwrap_or(&run.nodes[0]);
@@ -206,7 +207,7 @@ fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<(), St
     startup::start_clients(run)?;
     reads::check_empty(run)?;
     startup::warm_up(run)?;
-    in_parallel(&run.nodes, setup::flush).into_iter().collect::<Result<(), String>>()?;
+    in_parallel(&run.nodes, setup::flush).into_iter().collect::<Result<()>>()?;
     validity::note_files_outside(run);
     run.recorded.lock().startup_ns = begun.elapsed().as_nanos() as u64;
     run.cpu_before_load_ns.get_or_init(|| cpu_ns(run));

@@ -3,6 +3,7 @@
 use crate::cluster::host::protocol::{End, Exit};
 use crate::cluster::node::Node;
 use crate::cluster::run::Run;
+use crate::error::Error;
 use aftermath_core::hosts::{self, HostEnd};
 use std::time::Duration;
 
@@ -14,7 +15,9 @@ pub fn supervise(run: &Run) -> ! {
             match node.supervise() {
                 Ok(Some((end, command))) => report(run, node, &end, command),
                 Ok(None) => {}
-                Err(error) => run.abort(format!("cannot restart {}: {error}", node.name())),
+                Err(error) => {
+                    run.abort(Error::Harness(format!("cannot restart {}: {error}", node.name())))
+                }
             }
         }
         std::thread::sleep(PERIOD);
@@ -45,7 +48,11 @@ fn report(run: &Run, node: &Node, end: &End, command: Option<usize>) {
             End::Start(Exit::SUCCESS) => "; `start` must stay in the foreground",
             _ => "",
         };
-        run.abort(format!("the node {name} {end}{hint}; {}", node.host.log_ending()));
+        let why = format!("the node {name} {end}{hint}; {}", node.host.log_ending());
+        run.abort(match end {
+            End::Start(_) | End::Prepare(_) => Error::Setup(why),
+            End::Broken(_) => Error::Harness(why),
+        });
     } else if has_load && restarts {
         run.report(node, &format!("{end} and was restarted"));
     } else if has_load && command.is_none() {

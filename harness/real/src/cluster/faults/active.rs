@@ -12,10 +12,10 @@ use crate::cluster::network::switch::Rule;
 use crate::cluster::run::Run;
 use crate::cluster::threads::in_parallel;
 use crate::cluster::validity;
+use crate::error::{Error, Result};
 use crate::os::identity::Identity;
 use aftermath_core::hosts::HostPlace;
 use rustix::process::Signal;
-use std::io;
 use std::time::Instant;
 
 /// A fault whose names have been resolved to hosts, until it is healed.
@@ -49,7 +49,7 @@ pub struct Active<'r> {
 ///  fast: record the start, add the rules, unplug the nodes, send SIGKILL to all processes
 ///  slow: for all nodes in parallel, wait for the exits and change the disk
 /// ```
-pub fn inject<'r>(run: &'r Run, numbers: &[usize]) -> Result<Vec<Active<'r>>, String> {
+pub fn inject<'r>(run: &'r Run, numbers: &[usize]) -> Result<Vec<Active<'r>>> {
     let mut faults: Vec<Active> =
         numbers.iter().filter_map(|number| Active::resolve(run, *number)).collect();
     let mut doomed = Vec::new();
@@ -72,9 +72,9 @@ pub fn inject<'r>(run: &'r Run, numbers: &[usize]) -> Result<Vec<Active<'r>>, St
     let targets =
         faults.iter().flat_map(|fault| fault.targets.iter().map(|target| (fault.family, target)));
     let results = in_parallel(targets, |(family, target)| {
-        family.inject(target).map_err(|error| cannot("inject", target, &error))
+        family.inject(target).map_err(|error| cannot("inject", target, error))
     });
-    results.into_iter().collect::<Result<(), String>>()?;
+    results.into_iter().collect::<Result<()>>()?;
     for fault in &faults {
         fault.sort_effects();
     }
@@ -189,7 +189,7 @@ impl<'r> Active<'r> {
     }
 
     /// Does the part of the fault that takes time: a graceful stop, or an operator's command.
-    pub fn complete(&self) -> Result<(), String> {
+    pub fn complete(&self) -> Result<()> {
         let results =
             in_parallel(&self.targets, |target| self.family.complete(target, self.started));
         results.into_iter().collect()
@@ -202,14 +202,14 @@ impl<'r> Active<'r> {
 
     /// Ends the fault and records its end. Then waits until the nodes that start on an empty disk
     /// are set up, which does not count for the duration of the fault.
-    pub fn heal(self) -> Result<(), String> {
+    pub fn heal(self) -> Result<()> {
         let packets = self.run.network.remove_rules(self.number);
         self.log_links("heals");
         for client in self.client_handles() {
             client.release();
         }
         for target in &self.targets {
-            self.family.heal(target).map_err(|error| cannot("heal", target, &error))?;
+            self.family.heal(target).map_err(|error| cannot("heal", target, error))?;
         }
         self.record_end(packets);
         in_parallel(&self.targets, |target| self.family.recover(target)).into_iter().collect()
@@ -242,7 +242,7 @@ fn is_command(family: Family) -> bool {
 }
 
 /// The error of a step that has failed on a node.
-fn cannot(step: &str, target: &Target, error: &io::Error) -> String {
+fn cannot(step: &str, target: &Target, error: Error) -> Error {
     let fault = target.settings().entry().name;
-    format!("cannot {step} `{fault}` on {}: {error}", target.node.name())
+    error.context(format!("cannot {step} `{fault}` on {}", target.node.name()))
 }

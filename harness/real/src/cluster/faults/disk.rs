@@ -7,7 +7,7 @@ use crate::cluster::node::Node;
 use crate::cluster::node::disk::Damage;
 use crate::cluster::node::traced_fault::TracedFault;
 use crate::disk::Model;
-use std::io;
+use crate::error::Result;
 use std::path::PathBuf;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -68,7 +68,7 @@ pub fn outage(fault: DiskFault) -> Outage {
 
 /// A correct server may exit when its disk fails, so such faults become a reason to exit before the
 /// server can notice them.
-pub fn inject(fault: DiskFault, target: &Target) -> io::Result<()> {
+pub fn inject(fault: DiskFault, target: &Target) -> Result<()> {
     let node = target.node;
     match fault {
         DiskFault::SlowSyncs { by_ns } => {
@@ -96,7 +96,7 @@ pub fn inject(fault: DiskFault, target: &Target) -> io::Result<()> {
     Ok(())
 }
 
-pub fn heal(fault: DiskFault, target: &Target) -> io::Result<()> {
+pub fn heal(fault: DiskFault, target: &Target) -> Result<()> {
     let node = target.node;
     match fault {
         DiskFault::SlowSyncs { .. } => {
@@ -136,7 +136,7 @@ fn report_syncs(fault: DiskFault, target: &Target, verb: &str) {
 }
 
 /// Takes from the disk of a node that has just been killed what the crash loses.
-pub fn after_crash(loss: Loss, target: &Target) -> io::Result<()> {
+pub fn after_crash(loss: Loss, target: &Target) -> Result<()> {
     let tearing_faults = target.node.tearing_faults();
     let disk = target.node.disk.lock();
     match loss {

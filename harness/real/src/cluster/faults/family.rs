@@ -12,9 +12,9 @@ use super::shapes::Shape;
 use super::target::Target;
 use crate::cluster::node::Node;
 use crate::cluster::node::disk::Damage;
+use crate::error::Result;
 use aftermath_core::faults::{ClockEffect, ClusterEffect, Effect, Left, LinkEffect, StorageEffect};
 use aftermath_core::hosts::HostFault;
-use std::io;
 use std::time::Instant;
 
 /// A fault of a cluster, by the part that it hits.
@@ -68,7 +68,7 @@ impl Family {
     }
 
     /// Injects the fault into one node. A fault of links has no targets, only rules for the switch.
-    pub(super) fn inject(self, target: &Target) -> io::Result<()> {
+    pub(super) fn inject(self, target: &Target) -> Result<()> {
         match self {
             Family::Process(fault) => process::inject(fault, target)?,
             Family::Disk(fault) => disk::inject(fault, target)?,
@@ -79,14 +79,14 @@ impl Family {
     }
 
     /// Does the part of the injection that takes time.
-    pub(super) fn complete(self, target: &Target, started: Instant) -> Result<(), String> {
+    pub(super) fn complete(self, target: &Target, started: Instant) -> Result<()> {
         match self {
             Family::Process(fault) => process::complete(fault, target, started),
             Family::Disk(_) | Family::Clock(_) | Family::Link(_) => Ok(()),
         }
     }
 
-    pub(super) fn heal(self, target: &Target) -> io::Result<()> {
+    pub(super) fn heal(self, target: &Target) -> Result<()> {
         match self {
             Family::Process(fault) => process::heal(fault, target)?,
             Family::Disk(fault) => disk::heal(fault, target)?,
@@ -97,7 +97,7 @@ impl Family {
     }
 
     /// Does the part of the healing that takes time.
-    pub(super) fn recover(self, target: &Target) -> Result<(), String> {
+    pub(super) fn recover(self, target: &Target) -> Result<()> {
         match self {
             Family::Process(fault) => process::recover(fault, target.node),
             Family::Disk(_) | Family::Clock(_) | Family::Link(_) => Ok(()),

@@ -6,7 +6,7 @@ use super::target::Target;
 use crate::cluster::host::protocol::Exit;
 use crate::cluster::node::{Node, setup};
 use crate::cluster::threads::poll_until;
-use std::io;
+use crate::error::{Error, Result};
 use std::time::{Duration, Instant};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -54,7 +54,7 @@ pub fn prepare(fault: ProcessFault, node: &Node) {
     }
 }
 
-pub fn inject(fault: ProcessFault, target: &Target) -> io::Result<()> {
+pub fn inject(fault: ProcessFault, target: &Target) -> Result<()> {
     match fault {
         ProcessFault::Crash { closes_connections, loss } => {
             if closes_connections {
@@ -84,7 +84,7 @@ pub fn inject(fault: ProcessFault, target: &Target) -> io::Result<()> {
     Ok(())
 }
 
-pub fn complete(fault: ProcessFault, target: &Target, started: Instant) -> Result<(), String> {
+pub fn complete(fault: ProcessFault, target: &Target, started: Instant) -> Result<()> {
     match fault {
         ProcessFault::Stop { grace_ns } => {
             wait_for_exit(target, started, Duration::from_nanos(grace_ns));
@@ -95,7 +95,7 @@ pub fn complete(fault: ProcessFault, target: &Target, started: Instant) -> Resul
     }
 }
 
-pub fn heal(fault: ProcessFault, target: &Target) -> io::Result<()> {
+pub fn heal(fault: ProcessFault, target: &Target) -> Result<()> {
     match fault {
         ProcessFault::Crash { .. } | ProcessFault::Stop { .. } | ProcessFault::LateStart => {
             target.node.release()?;
@@ -111,7 +111,7 @@ pub fn heal(fault: ProcessFault, target: &Target) -> io::Result<()> {
 }
 
 /// Sets up a node that the healing has started on an empty disk.
-pub fn recover(fault: ProcessFault, node: &Node) -> Result<(), String> {
+pub fn recover(fault: ProcessFault, node: &Node) -> Result<()> {
     match fault {
         ProcessFault::LateStart => setup::join(node),
         ProcessFault::Crash { loss: Loss::Everything, .. } => setup::flush_when_ready(node),
@@ -135,7 +135,7 @@ fn wait_for_exit(target: &Target, started: Instant, grace: Duration) {
 }
 
 /// Runs the script of a `command` fault, unless the node is down. The script must succeed.
-fn run_command(target: &Target) -> Result<(), String> {
+fn run_command(target: &Target) -> Result<()> {
     let Some(instance) = &target.instance else { return Ok(()) };
     let node = target.node;
     let script = target.settings().command().unwrap_or_default();
@@ -146,7 +146,10 @@ fn run_command(target: &Target) -> Result<(), String> {
         exit @ (Exit::Status(_) | Exit::Signal(_) | Exit::TimedOut) => {
             let number = target.fault + 1;
             let log = node.host.settled_log_ending();
-            return Err(format!("the command of fault {number} {exit} on {}; {log}", node.name()));
+            return Err(Error::Setup(format!(
+                "the command of fault {number} {exit} on {}; {log}",
+                node.name()
+            )));
         }
     }
     Ok(())

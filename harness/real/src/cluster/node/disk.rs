@@ -2,6 +2,7 @@
 
 use crate::cluster::sandbox::{layout, mounts};
 use crate::disk::{self, Durable, Model};
+use crate::error::{Error, Result};
 use crate::os::guard::empty_folder;
 use aftermath_core::seed::Draw;
 use nix::sys::statvfs::statvfs;
@@ -46,33 +47,37 @@ impl Disk {
     }
 
     /// A script may have replaced a folder with a link, whose target a fault must not touch.
-    fn roots(&self) -> io::Result<&[String; 2]> {
+    fn roots(&self) -> Result<&[String; 2]> {
         let is_folder = |path: &String| fs::symlink_metadata(path).is_ok_and(|it| it.is_dir());
         if self.roots.iter().chain([&self.store]).all(is_folder) {
             return Ok(&self.roots);
         }
-        Err(io::Error::other(
+        Err(Error::Setup(
             "a script has removed $DIR or replaced it with a link, which faults do not follow; keep \
-             the data in $DIR itself, or list its folder in `private`",
+             the data in $DIR itself, or list its folder in `private`".into(),
         ))
     }
 
-    fn durable(&self) -> io::Result<Durable> {
-        Durable::open(self.roots()?.iter().map(PathBuf::from).collect(), (&self.store).into())
+    fn durable(&self) -> Result<Durable> {
+        let roots = self.roots()?.iter().map(PathBuf::from).collect();
+        Ok(Durable::open(roots, (&self.store).into())?)
     }
 
     /// Makes everything durable. The node must be down.
-    pub fn flush(&self) -> io::Result<()> {
-        if self.has_copies { self.durable()?.flush() } else { Ok(()) }
+    pub fn flush(&self) -> Result<()> {
+        if self.has_copies {
+            self.durable()?.flush()?;
+        }
+        Ok(())
     }
 
     /// Returns the paths that have changed. The node must be down.
-    pub fn lose_power(&self, model: Model, draw: &mut Draw) -> io::Result<Vec<PathBuf>> {
-        self.with_room(|| disk::lose_power(&mut self.durable()?, model, draw))
+    pub fn lose_power(&self, model: Model, draw: &mut Draw) -> Result<Vec<PathBuf>> {
+        self.with_room(|| Ok(disk::lose_power(&mut self.durable()?, model, draw)?))
     }
 
     /// Empties it. Returns whether there were any files.
-    pub fn wipe(&self) -> io::Result<bool> {
+    pub fn wipe(&self) -> Result<bool> {
         let had_files =
             !self.files("*")?.is_empty() || fs::read_dir(&self.roots[0])?.next().is_some();
         for folder in self.roots()?.iter().chain([&self.store]) {
@@ -82,12 +87,12 @@ impl Disk {
     }
 
     /// Starts or heals a fault that keeps it full.
-    pub fn fill(&mut self, is_on: bool) -> io::Result<()> {
+    pub fn fill(&mut self, is_on: bool) -> Result<()> {
         self.fillings = if is_on { self.fillings + 1 } else { self.fillings - 1 };
         self.resize(self.fillings > 0)
     }
 
-    fn resize(&self, is_full: bool) -> io::Result<()> {
+    fn resize(&self, is_full: bool) -> Result<()> {
         let resize = |root: &str| {
             let about = statvfs(root)?;
             let used =
@@ -96,12 +101,13 @@ impl Disk {
             let size = if is_full { used.max(1).to_string() } else { UNLIMITED.to_string() };
             mounts::resize_memory(root, &size)
         };
-        self.roots()?.iter().try_for_each(|root| {
-            (1..RESIZES_MAX).fold(resize(root), |done, _| done.or_else(|_| resize(root)))
-        })
+        for root in self.roots()? {
+            (1..RESIZES_MAX).fold(resize(root), |done, _| done.or_else(|_| resize(root)))?;
+        }
+        Ok(())
     }
 
-    fn with_room<T>(&self, work: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+    fn with_room<T>(&self, work: impl FnOnce() -> Result<T>) -> Result<T> {
         if self.fillings == 0 {
             return work();
         }
@@ -110,7 +116,7 @@ impl Disk {
     }
 
     /// The files with data that match, each with its name for the node.
-    fn files(&self, pattern: &str) -> io::Result<Vec<(PathBuf, String)>> {
+    fn files(&self, pattern: &str) -> Result<Vec<(PathBuf, String)>> {
         let mut files = Vec::new();
         for (root, start) in self.roots()?.iter().zip(["", "/"]) {
             let found = disk::data_files(root.as_ref(), pattern)?.into_iter();
@@ -122,7 +128,7 @@ impl Disk {
     }
 
     /// Damages a file, and says how. The node must be down.
-    pub fn damage(&self, how: Damage, pattern: &str, draw: &mut Draw) -> io::Result<String> {
+    pub fn damage(&self, how: Damage, pattern: &str, draw: &mut Draw) -> Result<String> {
         let files = self.files(pattern)?;
         let Some((path, name)) = files.get(draw.below(files.len().max(1) as u64) as usize) else {
             let all: Vec<String> = self.files("*")?.into_iter().map(|(_, name)| name).collect();
@@ -131,24 +137,25 @@ impl Disk {
                 1..=LISTED_MAX => format!("the node has {}", all.join(", ")),
                 _ => format!("the node has {}, …", all[..LISTED_MAX].join(", ")),
             };
-            return Err(io::Error::other(format!(
-                "no file with data matches `{pattern}`; {known}"
-            )));
+            return Err(Error::Setup(format!("no file with data matches `{pattern}`; {known}")));
         };
-        let bytes =
-            |count: u64| if count == 1 { "1 byte".into() } else { format!("{count} bytes") };
         let text = self.with_room(|| match how {
-            Damage::Corrupt { bytes: count } => {
-                disk::corrupt(path, count, draw).map(|(count, at)| {
-                    format!("had {} of {name} changed at offset {at}", bytes(count))
-                })
+            Damage::Corrupt { bytes } => {
+                let (changed, at) = disk::corrupt(path, bytes, draw)?;
+                Ok(format!("had {} of {name} changed at offset {at}", describe_bytes(changed)))
             }
-            Damage::Truncate { bytes: count } => disk::truncate(path, count)
-                .map(|(count, _)| format!("lost the last {} of {name}", bytes(count))),
+            Damage::Truncate { bytes } => {
+                let (lost, _) = disk::truncate(path, bytes)?;
+                Ok(format!("lost the last {} of {name}", describe_bytes(lost)))
+            }
         })?;
         if self.has_copies {
             self.durable()?.overwrite(path)?;
         }
         Ok(text)
     }
+}
+
+fn describe_bytes(count: u64) -> String {
+    if count == 1 { "1 byte".into() } else { format!("{count} bytes") }
 }

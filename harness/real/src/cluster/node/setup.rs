@@ -3,6 +3,7 @@
 
 use super::Node;
 use crate::cluster::host::protocol::{Exit, ScriptResult};
+use crate::error::{Error, Result};
 use std::time::{Duration, Instant};
 
 const RETRY: Duration = Duration::from_millis(50);
@@ -12,12 +13,12 @@ pub const MISSING_FOR: Duration = Duration::from_secs(2);
 
 /// Runs `setup` on a node that has started late, once it is ready. The end of the run reports a
 /// node that never is.
-pub fn join(node: &Node) -> Result<(), String> {
+pub fn join(node: &Node) -> Result<()> {
     if gets_ready(node) { set_up(node).and_then(|()| flush(node)) } else { Ok(()) }
 }
 
 /// Flushes a node that has started on an empty disk, and so has set itself up again.
-pub fn flush_when_ready(node: &Node) -> Result<(), String> {
+pub fn flush_when_ready(node: &Node) -> Result<()> {
     let has_copies = node.disk.lock().has_copies;
     let flushed = if has_copies && gets_ready(node) { flush(node) } else { Ok(()) };
     // The next fault may have come first.
@@ -29,16 +30,16 @@ fn gets_ready(node: &Node) -> bool {
 }
 
 /// Makes the files of a node durable. A loss of power must not take what setting it up has written.
-pub fn flush(node: &Node) -> Result<(), String> {
+pub fn flush(node: &Node) -> Result<()> {
     let disk = node.disk.lock();
     let flushed = match node.running().filter(|_| disk.has_copies) {
         Some(instance) => match instance.flush(node.ready_within()) {
             Exit::SUCCESS => Ok(()),
-            exit => Err(exit.to_string()),
+            exit => Err(Error::Harness(exit.to_string())),
         },
-        None => disk.flush().map_err(|error| error.to_string()),
+        None => disk.flush(),
     };
-    flushed.map_err(|why| format!("cannot copy the files of {}: {why}", node.name()))
+    flushed.map_err(|error| error.context(format!("cannot copy the files of {}", node.name())))
 }
 
 /// Waits until a node is ready, or is down for good.
@@ -63,21 +64,21 @@ pub fn wait_until_ready(node: &Node, deadline: Instant) -> Result<(), Option<Scr
     Ok(())
 }
 
-pub fn set_up(node: &Node) -> Result<(), String> {
+pub fn set_up(node: &Node) -> Result<()> {
     node.role.setup.as_ref().map_or(Ok(()), |setup| run_once(node, "setup", setup))
 }
 
 /// Runs the script of the scenario's `key`, which must succeed.
-pub fn run_once(node: &Node, key: &str, script: &str) -> Result<(), String> {
+pub fn run_once(node: &Node, key: &str, script: &str) -> Result<()> {
     let exit = node.running().map_or(Exit::NodeDown, |up| up.run(script, node.ready_within()));
     if exit == Exit::SUCCESS {
         return Ok(());
     }
     let limit = format!(" after {:?} (`ready_within`)", node.ready_within());
     let limit = if exit == Exit::TimedOut { limit.as_str() } else { "" };
-    Err(format!(
+    Err(Error::Setup(format!(
         "`{key}` of the node {} {exit}{limit}; {}",
         node.name(),
         node.host.settled_log_ending()
-    ))
+    )))
 }

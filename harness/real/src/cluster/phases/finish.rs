@@ -6,6 +6,7 @@ use crate::cluster::faults::Family;
 use crate::cluster::node::setup::wait_until_ready;
 use crate::cluster::run::Run;
 use crate::cluster::threads::{in_parallel, poll_until, sleep_until};
+use crate::error::Result;
 use aftermath_core::cluster::FinalRead;
 use aftermath_core::final_phase::{FinalPhase, Step};
 use std::time::Instant;
@@ -13,7 +14,7 @@ use std::time::Instant;
 /// TCP waits at most this long between two retransmissions, ns.
 const BACKOFF_MAX_NS: u64 = 120_000_000_000;
 
-pub fn finish(run: &Run) -> Result<(), String> {
+pub fn finish(run: &Run) -> Result<()> {
     let start_ns = settled_ns(run);
     let drain_ns = run.plan.drain_ns;
     sleep_until(run.instant(start_ns));
@@ -62,7 +63,7 @@ fn await_nodes(run: &Run, deadline: Instant) {
 }
 
 /// Returns the client that has made the last read, if one succeeded.
-fn write_and_read(run: &Run, start_ns: u64) -> Result<Option<usize>, String> {
+fn write_and_read(run: &Run, start_ns: u64) -> Result<Option<usize>> {
     let mut phase = FinalPhase::new(&run.plan, start_ns);
     let mut client = choose_client(run, 0);
     let mut errors = 0;

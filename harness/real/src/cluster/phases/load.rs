@@ -2,12 +2,13 @@
 
 use crate::cluster::run::Run;
 use crate::cluster::threads::sleep_until;
+use crate::error::Result;
 use aftermath_core::check::{Call, Operation};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 /// Issues operations until the load is over.
-pub fn drive(run: &Run, client: usize) -> Result<(), String> {
+pub fn drive(run: &Run, client: usize) -> Result<()> {
     let period = Duration::from_secs(1) / run.plan.workload.rate_per_s.max(1);
     // Clients take turns, so that downtime is measured more finely than by one of them.
     let mut next = run.instant(0) + period * client as u32 / run.clients.len() as u32;
@@ -27,7 +28,7 @@ pub fn drive(run: &Run, client: usize) -> Result<(), String> {
 }
 
 /// Performs a call, and adds it to the history. Also returns the work that is pending.
-pub fn perform(run: &Run, client: usize, call: Call) -> Result<(Operation, u64), String> {
+pub fn perform(run: &Run, client: usize, call: Call) -> Result<(Operation, u64)> {
     let (mut operation, pending) = perform_aside(run, client, call)?;
     if run.load_start.get().is_none() {
         // The warm-up is sequential, so it keeps its order in the first nanoseconds.
@@ -39,7 +40,7 @@ pub fn perform(run: &Run, client: usize, call: Call) -> Result<(Operation, u64),
 }
 
 /// The same for a call that stays out of the history.
-pub fn perform_aside(run: &Run, client: usize, call: Call) -> Result<(Operation, u64), String> {
+pub fn perform_aside(run: &Run, client: usize, call: Call) -> Result<(Operation, u64)> {
     let mut process = run.clients[client].client.lock();
     process.connect(run.ready_within())?;
     let timeout = Duration::from_nanos(run.plan.timeout_ns);

@@ -4,6 +4,7 @@
 use super::load::perform_aside;
 use crate::cluster::run::Run;
 use crate::cluster::threads::in_parallel;
+use crate::error::{Error, Result};
 use aftermath_core::check::{Call, Model, Operation, Outcome, Value};
 use aftermath_core::cluster::FinalRead;
 use std::thread::sleep;
@@ -50,7 +51,7 @@ pub fn repeat(
     (client, call): (usize, &Call),
     deadline: Instant,
     mut is_done: impl FnMut(&Operation, u64) -> bool,
-) -> Result<Operation, String> {
+) -> Result<Operation> {
     loop {
         let (operation, pending) = perform_aside(run, client, call.clone())?;
         if is_done(&operation, pending) || Instant::now() >= deadline {
@@ -62,7 +63,7 @@ pub fn repeat(
 
 /// Reads with all clients before the first write. Each run writes the same values, so those of an
 /// earlier one would hide a loss.
-pub fn check_empty(run: &Run) -> Result<(), String> {
+pub fn check_empty(run: &Run) -> Result<()> {
     if !run.plan.workload.model.has_final() || run.spec.client.final_read == FinalRead::One {
         return Ok(());
     }
@@ -81,11 +82,11 @@ pub fn check_empty(run: &Run) -> Result<(), String> {
             || read.result().and_then(Value::as_int).is_some_and(|sum| sum != 0)
     };
     if let Some(read) = served.iter().find(is_used) {
-        return Err(format!(
+        return Err(Error::Setup(format!(
             "the store had values before the load, which would hide a loss: {} got {read}; keep the \
              data in $DIR or a `private` folder, which are empty in each run",
             run.describe_client(read.client as usize) + ","
-        ));
+        )));
     }
     if let Some(read) = failed.first().filter(|_| served.is_empty()) {
         run.note(format!(
@@ -102,7 +103,7 @@ fn shows_within(run: &Run) -> Duration {
 
 /// Writes a new value so many times. Returns it, and whether each write was acknowledged. A value
 /// that is turned down is replaced, since a client may abort some on purpose.
-fn write_new(run: &Run, client: usize, times: usize) -> Result<(Value, bool), String> {
+fn write_new(run: &Run, client: usize, times: usize) -> Result<(Value, bool)> {
     let mut values_left = VALUES_TRIED;
     let (call, mut is_acknowledged) = loop {
         let call = run.workload.lock().generator.next_write(client as u64);
@@ -120,7 +121,7 @@ fn write_new(run: &Run, client: usize, times: usize) -> Result<(Value, bool), St
 
 /// Whether a value that is written twice is read twice; `None` if the writes or the reads failed.
 /// It leaves only this client running.
-pub fn shows_duplicates(run: &Run, client: usize) -> Result<Option<bool>, String> {
+pub fn shows_duplicates(run: &Run, client: usize) -> Result<Option<bool>> {
     let is_queue = run.plan.workload.model == Model::Queue;
     let others = run.clients.iter().enumerate().filter(|(other, _)| *other != client);
     in_parallel(others, |(_, slot)| slot.client.lock().stop());
@@ -143,10 +144,10 @@ pub fn shows_duplicates(run: &Run, client: usize) -> Result<Option<bool>, String
 
 /// Whether a final read takes values away from the other clients: `first` writes some, and never
 /// sees one that another has read. Also returns the values that were written.
-pub fn consumes(run: &Run, first: usize, others: &[usize]) -> Result<(bool, Vec<Value>), String> {
+pub fn consumes(run: &Run, first: usize, others: &[usize]) -> Result<(bool, Vec<Value>)> {
     // A broker may deal them out to all subscribers in turn.
     let written = (0..2 * run.clients.len()).map(|_| Ok(write_new(run, first, 1)?.0));
-    let written = written.collect::<Result<Vec<_>, String>>()?;
+    let written = written.collect::<Result<Vec<_>>>()?;
     let deadline = Instant::now() + DEALT_WITHIN;
     let is_new = |value: &&Value| written.contains(value);
     let mut taken = Vec::new();

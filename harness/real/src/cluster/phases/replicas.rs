@@ -5,6 +5,7 @@ use super::load::{self, perform_aside};
 use super::reads::{self, final_call, values};
 use crate::cluster::run::Run;
 use crate::cluster::threads::in_parallel;
+use crate::error::Result;
 use aftermath_core::check::{Call, Model, Operation, Value, is_complete};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -15,7 +16,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 const LAST_ROUNDS: usize = 3;
 
 /// `first` is the client that has read, and `others` are the rest.
-pub fn compare(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Result<(), String> {
+pub fn compare(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Result<()> {
     let deadline = deadline.max(Instant::now() + Duration::from_nanos(run.plan.drain_ns / 3));
     match run.plan.workload.model {
         _ if others.is_empty() => Ok(()),
@@ -68,7 +69,7 @@ fn report_failure(run: &Run, read: &Operation) {
     }
 }
 
-fn read_all(run: &Run, client: usize, calls: &[Call], deadline: Instant) -> Result<(), String> {
+fn read_all(run: &Run, client: usize, calls: &[Call], deadline: Instant) -> Result<()> {
     let may_fail = is_turned_away(run, client);
     for call in calls {
         let read = reads::repeat(run, (client, call), deadline, |read, _| {
@@ -86,7 +87,7 @@ fn read_all(run: &Run, client: usize, calls: &[Call], deadline: Instant) -> Resu
 
 /// Lets one client after the other read until it has all writes. One that lacks some stays the last,
 /// because the checker judges by that one.
-fn catch_up(run: &Run, others: &[usize], deadline: Instant) -> Result<(), String> {
+fn catch_up(run: &Run, others: &[usize], deadline: Instant) -> Result<()> {
     let calls = run.workload.lock().generator.final_calls();
     let is_complete = || is_complete(run.plan.workload.model, &run.workload.lock().history);
     for client in others {
@@ -119,7 +120,7 @@ struct Readers<'r> {
 
 impl Readers<'_> {
     /// Returns whether a client has reported pending work.
-    fn read(&mut self, clients: &[usize]) -> Result<bool, String> {
+    fn read(&mut self, clients: &[usize]) -> Result<bool> {
         let mut has_pending = false;
         let begun_ns = self.run.now_ns();
         for read in in_parallel(clients, |client| perform_aside(self.run, *client, final_call())) {
@@ -190,7 +191,7 @@ impl Readers<'_> {
 }
 
 /// Reads until all clients have the same writes, or nothing changes any more.
-fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Result<(), String> {
+fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Result<()> {
     let last =
         run.workload.lock().history.iter().rfind(|op| op.is_ok() && op.call.f == "final").cloned();
     let Some(last) = last else { return Ok(()) };

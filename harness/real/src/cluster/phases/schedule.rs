@@ -4,13 +4,14 @@ use crate::cluster::faults::{self, Active, needs_leader};
 use crate::cluster::node::leaders::WARM_UP;
 use crate::cluster::run::Run;
 use crate::cluster::threads::{in_parallel, sleep_until};
+use crate::error::Result;
 use aftermath_core::hosts::{HostAt, HostFault};
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 /// Injects all faults, ends the load, and heals the faults that have no duration.
-pub fn inject_all(run: &Run) -> Result<(), String> {
+pub fn inject_all(run: &Run) -> Result<()> {
     let faults = &run.plan.faults;
     let workload = &run.plan.workload;
     let starts: Vec<OnceLock<Instant>> = faults.iter().map(|_| OnceLock::new()).collect();
@@ -36,7 +37,7 @@ fn are_one_fault(a: &HostFault, b: &HostFault) -> bool {
         && (&a.at, &a.settings, a.for_ns) == (&b.at, &b.settings, b.for_ns)
 }
 
-fn heal(group: Vec<Active>) -> Result<(), String> {
+fn heal(group: Vec<Active>) -> Result<()> {
     in_parallel(group, Active::heal).into_iter().collect()
 }
 
@@ -45,7 +46,7 @@ fn inject<'r>(
     run: &'r Run,
     group: &[usize],
     starts: &[OnceLock<Instant>],
-) -> Result<Vec<Active<'r>>, String> {
+) -> Result<Vec<Active<'r>>> {
     let number = group[0];
     let fault = &run.plan.faults[group[0]];
     let due = match fault.at {
@@ -69,7 +70,7 @@ fn inject<'r>(
     drop(interest);
     let started = all.first().map_or_else(Instant::now, |active| active.started);
     group.iter().for_each(|number| _ = starts[*number].set(started));
-    in_parallel(&all, Active::complete).into_iter().collect::<Result<(), String>>()?;
+    in_parallel(&all, Active::complete).into_iter().collect::<Result<()>>()?;
     match fault.for_ns {
         _ if all.iter().all(Active::is_momentary) => {}
         Some(ns) => sleep_until(started + Duration::from_nanos(ns)),

@@ -7,6 +7,7 @@ use crate::cluster::node::Node;
 use crate::cluster::run::Run;
 use crate::cluster::threads::in_parallel;
 use crate::cluster::validity;
+use crate::error::Result;
 use aftermath_core::check::{self, Budget, Model, Rules, Verdict};
 use aftermath_core::cluster::{Blindness, Control};
 use std::time::{Duration, Instant};
@@ -17,7 +18,15 @@ const WRITES: usize = 10;
 /// The operations of each client while all nodes are dead.
 const ATTEMPTS: usize = 2;
 
-pub fn self_test(run: &Run) -> Result<(), String> {
+/// What a read shows of the writes that were made before all machines were lost.
+enum EarlierWrites {
+    Missing,
+    Kept,
+    /// The read failed with this error.
+    Unreadable(String),
+}
+
+pub fn self_test(run: &Run) -> Result<()> {
     let report =
         |blindness, text: &str| run.controls.lock().push(Control { blindness, text: text.into() });
     let model = run.plan.workload.model;
@@ -65,9 +74,9 @@ pub fn self_test(run: &Run) -> Result<(), String> {
     if matches!(model, Model::Ping | Model::UniqueIds | Model::Mutex | Model::Bank) {
         return Ok(());
     }
-    match keeps_writes(run)? {
-        Ok(false) => report(None, "with all machines lost, the writes were missing"),
-        Ok(true) => {
+    match read_after_loss(run)? {
+        EarlierWrites::Missing => report(None, "with all machines lost, the writes were missing"),
+        EarlierWrites::Kept => {
             let place =
                 outside.unwrap_or_else(|| "$RUN, the client, or a folder of this machine".into());
             let text = format!(
@@ -76,7 +85,7 @@ pub fn self_test(run: &Run) -> Result<(), String> {
             );
             report(Some(Blindness::Misleading), &text);
         }
-        Err(why) => {
+        EarlierWrites::Unreadable(why) => {
             let text =
                 format!("with all machines lost and set up again, the final read failed: {why}");
             report(Some(Blindness::Misleading), &text);
@@ -96,23 +105,22 @@ fn kept(run: &Run, read: &check::Operation) -> usize {
     history.iter().filter(|write| write.is_ok() && values.contains(&&write.call.value)).count()
 }
 
-fn successes_while_dead(run: &Run) -> Result<usize, String> {
+fn successes_while_dead(run: &Run) -> Result<usize> {
     let of_client = in_parallel(0..run.clients.len(), |client| {
         let attempt = |_| {
             let call = run.workload.lock().generator.recovery_write(client as u64);
             Ok(usize::from(perform_aside(run, client, call)?.0.is_ok()))
         };
-        (0..ATTEMPTS).map(attempt).sum::<Result<usize, String>>()
+        (0..ATTEMPTS).map(attempt).sum::<Result<usize>>()
     });
     of_client.into_iter().sum()
 }
 
-/// Replaces all machines, sets them up, and reads. Returns whether an earlier write is still there,
-/// or the error of the read.
-fn keeps_writes(run: &Run) -> Result<Result<bool, String>, String> {
+/// Replaces all machines, sets them up, and reads. Returns what became of the earlier writes.
+fn read_after_loss(run: &Run) -> Result<EarlierWrites> {
     for node in &run.nodes {
-        let replaced = node.disk.lock().wipe().and_then(|_| node.release());
-        replaced.map_err(|error| format!("cannot replace {}: {error}", node.name()))?;
+        let replaced = node.disk.lock().wipe().and_then(|_| Ok(node.release()?));
+        replaced.map_err(|error| error.context(format!("cannot replace {}", node.name())))?;
     }
     startup::await_nodes(run, &Vec::<&Node>::from_iter(&run.nodes))?;
     startup::wait_for_leader(run)?;
@@ -129,14 +137,16 @@ fn keeps_writes(run: &Run) -> Result<Result<bool, String>, String> {
     for call in calls {
         let read = reads::repeat(run, (client, &call), deadline, |read, _| read.is_ok())?;
         if !read.is_ok() {
-            return Ok(Err(reads::error(&read).to_string()));
+            return Ok(EarlierWrites::Unreadable(reads::error(&read).to_string()));
         }
         if model.stores_values() {
-            return Ok(Ok(kept(run, &read) > 0));
+            let is_kept = kept(run, &read) > 0;
+            return Ok(if is_kept { EarlierWrites::Kept } else { EarlierWrites::Missing });
         }
         history.push(read);
     }
     let rules = Rules { may_duplicate: true, ..Rules::default() };
     let verdict = check::check(model, rules, Budget::default(), &history).verdict;
-    Ok(Ok(!matches!(verdict, Verdict::Invalid(_))))
+    let is_lost = matches!(verdict, Verdict::Invalid(_));
+    Ok(if is_lost { EarlierWrites::Missing } else { EarlierWrites::Kept })
 }

@@ -7,6 +7,7 @@ use crate::cluster::node::setup::{MISSING_FOR, run_once, set_up, wait_until_read
 use crate::cluster::run::Run;
 use crate::cluster::sandbox::layout;
 use crate::cluster::threads::{in_parallel, poll_until, sleep_until};
+use crate::error::{Error, Result};
 use aftermath_core::check::Outcome;
 use std::fs::{self, File};
 use std::io::Read;
@@ -24,20 +25,21 @@ const TIMEOUTS_MAX: u32 = 3;
 const VERSION_MAX: usize = 100;
 
 /// Starts the nodes, waits until they are ready, and runs `setup`.
-pub fn start_nodes(run: &Run) -> Result<(), String> {
+pub fn start_nodes(run: &Run) -> Result<()> {
     let nodes: Vec<&Node> = run.nodes.iter().filter(|node| !node.is_held()).collect();
     for node in &nodes {
-        node.start().map_err(|error| format!("cannot start {}: {error}", node.name()))?;
+        node.start()
+            .map_err(|error| Error::Harness(format!("cannot start {}: {error}", node.name())))?;
     }
     await_nodes(run, &nodes)
 }
 
 /// Waits until nodes that have just started are ready, and runs `setup`.
-pub fn await_nodes(run: &Run, nodes: &[&Node]) -> Result<(), String> {
+pub fn await_nodes(run: &Run, nodes: &[&Node]) -> Result<()> {
     in_parallel(nodes, |node| {
         if let Err(probe) = wait_until_ready(node, Instant::now() + node.ready_within()) {
             // The other nodes may be waiting for this one.
-            run.abort(not_ready(node, probe));
+            run.abort(Error::Setup(not_ready(node, probe)));
         }
     });
     nodes.iter().copied().try_for_each(set_up)
@@ -60,7 +62,7 @@ fn not_ready(node: &Node, probe: Option<ScriptResult>) -> String {
 }
 
 /// Runs `system.version_from`, and returns the first line that it prints.
-pub fn version(node: &Node, script: &str) -> Result<String, String> {
+pub fn version(node: &Node, script: &str) -> Result<String> {
     let file = format!("{}/.version", layout::SHARED);
     run_once(node, "system.version_from", &format!("exec >'{}'; {script}", layout::inside(&file)))?;
     let file = layout::outside(&file);
@@ -72,18 +74,18 @@ pub fn version(node: &Node, script: &str) -> Result<String, String> {
     let words = line.split(|c: char| c.is_whitespace() || c.is_control());
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
     if words.is_empty() {
-        return Err(format!(
+        return Err(Error::Setup(format!(
             "`system.version_from` of the node {} printed nothing; let it write the version to \
              stdout, with `2>&1` if the program uses stderr; {}",
             node.name(),
             node.host.settled_log_ending()
-        ));
+        )));
     }
     Ok(words.join(" ").chars().take(VERSION_MAX).collect())
 }
 
 /// Waits until exactly one node leads, if any has a leader probe.
-pub fn wait_for_leader(run: &Run) -> Result<(), String> {
+pub fn wait_for_leader(run: &Run) -> Result<()> {
     let Some(first) = run.candidates().next() else { return Ok(()) };
     let begun = Instant::now();
     let _interest = run.watch_leaders();
@@ -105,34 +107,34 @@ pub fn wait_for_leader(run: &Run) -> Result<(), String> {
     match (leaders.as_slice(), missing().or_else(|| results().next())) {
         ([_], _) => Ok(()),
         ([], Some((node, ScriptResult { exit, errors }))) if exit.is_missing_program() => {
-            Err(format!("`leads` of the node {} {exit}{errors}", node.name()))
+            Err(Error::Setup(format!("`leads` of the node {} {exit}{errors}", node.name())))
         }
         ([], probe) => {
             let probe = probe.map(|(node, ScriptResult { exit, errors })| {
                 format!("\n  `leads` of {} {exit}{errors}", node.name())
             });
-            Err(format!(
+            Err(Error::Setup(format!(
                 "no node became the leader within {within:?} (`ready_within`), or `leads` is \
                  wrong{}\n  {}",
                 probe.unwrap_or_default(),
                 first.host.log_ending()
-            ))
+            )))
         }
-        _ => Err(format!(
+        _ => Err(Error::Setup(format!(
             "`leads` still succeeded on several nodes ({}) after {within:?}, before any fault; it \
              must fail on followers",
             leaders.join(", ")
-        )),
+        ))),
     }
 }
 
-pub fn start_clients(run: &Run) -> Result<(), String> {
+pub fn start_clients(run: &Run) -> Result<()> {
     let within = run.ready_within().min(GREETS_WITHIN);
     in_parallel(&run.clients, |slot| slot.client.lock().connect(within)).into_iter().collect()
 }
 
 /// Writes with one client after the other until a write is acknowledged.
-pub fn warm_up(run: &Run) -> Result<(), String> {
+pub fn warm_up(run: &Run) -> Result<()> {
     let within = run.ready_within();
     start_clients(run)?;
     let deadline = Instant::now() + within;
@@ -151,23 +153,23 @@ pub fn warm_up(run: &Run) -> Result<(), String> {
         let client = run.clients[client].client.lock();
         timeouts = if client.is_connected() { 0 } else { timeouts + 1 };
         if timeouts == TIMEOUTS_MAX {
-            return Err(format!(
+            return Err(Error::Setup(format!(
                 "the client did not answer `{}` within {:?} (`client.timeout`), {TIMEOUTS_MAX} \
                  times in a row and before any fault; end each response with a newline and flush \
                  stdout, give the client's requests a shorter timeout, or raise `client.timeout`; {}",
                 operation.call.f,
                 Duration::from_nanos(run.plan.timeout_ns),
                 client.host.settled_log_ending()
-            ));
+            )));
         }
         if Instant::now() >= deadline {
-            return Err(format!(
+            return Err(Error::Setup(format!(
                 "no write was acknowledged within {within:?} (`ready_within`), before any fault; \
                  the last `{}` {what}: {error}; clients run on hosts of their own, so they must \
                  connect to $NODE and not to localhost, and servers must listen on $IP; {}",
                 operation.call.f,
                 client.host.settled_log_ending()
-            ));
+            )));
         }
         drop(client);
         sleep_until(begun + WARM_UP_RETRY);

@@ -15,10 +15,12 @@ pub mod layout;
 pub mod mounts;
 pub mod user;
 
+use crate::error::{Error, Result};
 use crate::os::guard::Guard;
 use crate::os::process::Process;
 use crate::os::spawn::subprocess;
 use aftermath_core::cluster::{Blindness, ClusterSpec, Control};
+use aftermath_core::hosts::RunError;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use exchange::{Purpose, Request, Response};
 use nix::sched::CloneFlags;
@@ -49,12 +51,12 @@ seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths
 ///
 /// # Errors
 /// Returns why it does not, with the remedies.
-pub fn probe() -> Result<(), String> {
+pub fn probe() -> Result<()> {
     launch(&Request::Probe).map(drop)
 }
 
 /// Makes one run.
-pub fn run(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Recorded, String> {
+pub fn run(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Recorded> {
     let begun = Instant::now();
     let Response { recorded, busy, .. } = respond(spec, plan, Purpose::Workload)?;
     if spec.deterministic {
@@ -64,10 +66,10 @@ pub fn run(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Recorded, String> 
 }
 
 /// Starts the cluster, and runs the controls on it.
-pub fn self_test(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Vec<Control>, String> {
+pub fn self_test(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
     let Response { recorded, controls, .. } = respond(spec, plan, Purpose::SelfTest)?;
     match recorded.impossible {
-        Some(why) if controls.is_empty() => Err(why),
+        Some(why) if controls.is_empty() => Err(why.into()),
         Some(why) => {
             let text = format!("the remaining controls could not be made: {why}");
             Ok([controls, vec![Control { blindness: Some(Blindness::Misleading), text }]].concat())
@@ -76,15 +78,16 @@ pub fn self_test(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Vec<Control>
     }
 }
 
-fn respond(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> Result<Response, String> {
+fn respond(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> Result<Response> {
     let guard = launch(&Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), purpose))?;
     let response = exchange::read_response(guard.folder());
-    response.map_err(|error| format!("cannot read the result of the run: {error}"))
+    response.map_err(|error| Error::Harness(format!("cannot read the result of the run: {error}")))
 }
 
 /// Runs a sandbox to its end, and returns the guard of its folder.
-fn launch(request: &Request) -> Result<Guard, String> {
-    let cannot_start = |error| format!("cannot start the sandbox of the run: {error}");
+fn launch(request: &Request) -> Result<Guard> {
+    let cannot_start =
+        |error| Error::Harness(format!("cannot start the sandbox of the run: {error}"));
     let mut guard = Guard::start(&std::env::temp_dir()).map_err(cannot_start)?;
     exchange::write_request(guard.folder(), request).map_err(cannot_start)?;
     let mut command = subprocess(PART);
@@ -95,11 +98,13 @@ fn launch(request: &Request) -> Result<Guard, String> {
     };
     let output = std::fs::read_to_string(log).unwrap_or_default();
     match output.lines().next() {
-        Some(why) if matches!(request, Request::Probe) && why.starts_with(CANNOT) => Err(format!(
-            "clusters need user namespaces, which are restricted on this machine ({why}). To \
+        Some(why) if matches!(request, Request::Probe) && why.starts_with(CANNOT) => {
+            Err(Error::Setup(format!(
+                "clusters need user namespaces, which are restricted on this machine ({why}). To \
              allow them:{REMEDIES}"
-        )),
-        _ => Err(format!("the sandbox of the run failed ({end})")),
+            )))
+        }
+        _ => Err(Error::Harness(format!("the sandbox of the run failed ({end})"))),
     }
 }
 

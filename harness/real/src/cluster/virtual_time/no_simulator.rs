@@ -1,15 +1,18 @@
 //! Stands in for `simulator.rs` on the platforms that have none.
 
+use crate::error::{Error, Result};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::workload::WorkloadPlan;
 use std::io;
 use std::process::Command;
 
-pub fn check() -> Result<(), String> {
-    Err("deterministic clusters need Linux with glibc on x86_64; run the cluster in real time, \
+pub fn check() -> Result<()> {
+    Err(Error::Setup(
+        "deterministic clusters need Linux with glibc on x86_64; run the cluster in real time, \
          without `--deterministic` or `deterministic = true`"
-        .into())
+            .into(),
+    ))
 }
 
 pub fn join() -> io::Result<()> {

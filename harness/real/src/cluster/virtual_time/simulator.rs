@@ -9,6 +9,7 @@ use crate::cluster::host::syncs::Syncs;
 use crate::cluster::host::topology::Topology;
 use crate::cluster::sandbox::exchange::{self, Response};
 use crate::cluster::sandbox::layout;
+use crate::error::Result;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::workload::WorkloadPlan;
@@ -21,7 +22,7 @@ use std::process::Command;
 const HINT: &str =
     "run the cluster in real time, without `--deterministic` or `deterministic = true`";
 
-pub fn check() -> Result<(), String> {
+pub fn check() -> Result<()> {
     Ok(())
 }
 

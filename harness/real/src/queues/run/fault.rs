@@ -1,5 +1,6 @@
 //! Faults of real processes: the action and the target of each.
 
+use crate::error::{Error, Result};
 use crate::os::identity::Identity;
 use crate::queues::proxy::{ANSWERS, REQUESTS};
 use aftermath_core::faults::{Effect, Left, LinkEffect};
@@ -71,18 +72,18 @@ impl Action {
 ///
 /// # Errors
 /// Returns an error if real engines do not support the fault or its target.
-pub fn action(fault: &HostFault) -> Result<Action, String> {
+pub fn action(fault: &HostFault) -> Result<Action> {
     let feature = Feature::fault(&fault.settings);
-    Capabilities::REAL_ENGINES.require(feature).map_err(|error| error.to_string())?;
+    Capabilities::REAL_ENGINES.require(feature).map_err(|error| Error::Setup(error.to_string()))?;
     match fault.settings.effect() {
         Effect::Crash { leaves: Left::Written, .. } => part(&fault.place).map(Action::Kill),
         Effect::Crash { leaves: Left::Synced, .. } => match part(&fault.place)? {
             Part::Engine => Ok(Action::CutPower),
-            Part::Consumer => Err(format!(
+            Part::Consumer => Err(Error::Setup(format!(
                 "`{}` targets the engine only, because the consumer keeps nothing on a disk; use \
                  `process-crash` for the consumer",
                 feature.name()
-            )),
+            ))),
         },
         Effect::Pause { .. } => part(&fault.place).map(Action::Pause),
         Effect::Link(LinkEffect::Reset { told: true }) => {
@@ -112,21 +113,25 @@ pub fn action(fault: &HostFault) -> Result<Action, String> {
     }
 }
 
-fn part(place: &HostPlace) -> Result<Part, String> {
+fn part(place: &HostPlace) -> Result<Part> {
     match place {
         HostPlace::Host(host) if host == "engine" => Ok(Part::Engine),
         HostPlace::Host(host) if host == "consumer" => Ok(Part::Consumer),
-        _ => Err("only the engine and the consumer are separate processes: write \
+        _ => Err(Error::Setup(
+            "only the engine and the consumer are separate processes: write \
                   node = \"engine\" or \"consumer\""
-            .to_string()),
+                .to_string(),
+        )),
     }
 }
 
 /// The connection of a fault, and the ways of it that are hit.
-fn link(place: &HostPlace) -> Result<(Link, [bool; 2]), String> {
+fn link(place: &HostPlace) -> Result<(Link, [bool; 2])> {
     let wrong = "the only links are those of the source and of the consumer to the engine: \
                  write between = [\"engine\", \"consumer\"]";
-    let HostPlace::Link { from, to, both_ways } = place else { return Err(wrong.to_string()) };
+    let HostPlace::Link { from, to, both_ways } = place else {
+        return Err(Error::Setup(wrong.to_string()));
+    };
     let ends = (from.first().map(String::as_str), to.first().map(String::as_str));
     let (client, way) = match ends {
         (Some("engine"), client) => (client, ANSWERS),
@@ -138,7 +143,7 @@ fn link(place: &HostPlace) -> Result<(Link, [bool; 2]), String> {
     match client {
         Some("source") => Ok((Link::Source, ways)),
         Some("consumer") => Ok((Link::Consumer, ways)),
-        _ => Err(wrong.to_string()),
+        _ => Err(Error::Setup(wrong.to_string())),
     }
 }
 
@@ -172,7 +177,7 @@ pub struct Fault {
 }
 
 impl Fault {
-    pub fn new(fault: &HostFault) -> Result<Fault, String> {
+    pub fn new(fault: &HostFault) -> Result<Fault> {
         let place = match &fault.place {
             HostPlace::Host(name) | HostPlace::Marked(name) => name.clone(),
             HostPlace::Link { from, to, both_ways } => {
@@ -246,7 +251,8 @@ mod tests {
             let at = HostAt::Instant(0);
             let done = action(&HostFault { settings, place, at, for_ns: None });
             refused += usize::from(done.is_err());
-            if let Err(why) = done {
+            if let Err(error) = done {
+                let why = error.to_string();
                 let start = format!("`{}` is not supported for real engines: ", entry.name);
                 assert!(why.starts_with(&start), "{why}");
             }
@@ -257,6 +263,7 @@ mod tests {
             Ok((Link::Source, [false, true]))
         );
         let wrong = super::link(&link("source", "sink", true)).expect_err("there is no such link");
+        let Error::Setup(wrong) = wrong else { panic!("the scenario is at fault: {wrong:?}") };
         assert!(wrong.contains("between = [\"engine\", \"consumer\"]"), "{wrong}");
     }
 }

@@ -6,6 +6,7 @@ mod client;
 use crate::queues::left_out as client;
 
 use crate::queues::engine::{Engine, Site};
+use crate::error::{Error, Result};
 use crate::os::installed::{find, version};
 use aftermath_core::{OptionDoc, OptionKind, Options};
 use std::io;
@@ -34,13 +35,13 @@ impl Engine for Nats {
         version(PROGRAM, "--version")
     }
 
-    fn check(options: &Options) -> Result<(), String> {
+    fn check(options: &Options) -> Result<()> {
         let version = Self::version();
         if options.choice("sync_interval") != "2m" && is_before_2_10(&version) {
-            return Err(format!(
+            return Err(Error::Setup(format!(
                 "`engine.options.sync_interval` needs NATS 2.10 or later, and this is \
                  `{version}`: remove the option, or put a newer `{PROGRAM}` on the PATH"
-            ));
+            )));
         }
         Ok(())
     }
