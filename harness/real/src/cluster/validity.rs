@@ -108,9 +108,9 @@ pub fn check_isolated_targets(run: &Run) {
     for node in unused.filter(|_| run.nodes.iter().any(has_talked)) {
         run.note(format!("{} never exchanged a packet with another node or a client", node.name()));
         let mut recorded = run.recorded.lock();
-        for (planned, struck) in run.plan.faults.iter().zip(&mut recorded.faults) {
-            if struck.place == node.name() && planned.settings.effect() != Effect::Command {
-                struck.effects.clear();
+        for (planned, injected) in run.plan.faults.iter().zip(&mut recorded.faults) {
+            if injected.place == node.name() && planned.settings.effect() != Effect::Command {
+                injected.effects.clear();
             }
         }
     }

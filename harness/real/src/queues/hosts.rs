@@ -65,13 +65,13 @@ impl<E: Engine> Hosts for Runs<E> {
             return Ok(Response::Inputs(self.run_once(plan, Some(Baseline::default()))?.0));
         }
         let (reference, baseline) = self.reference(plan)?;
-        let (mut seen, _) = self.run_once(plan, Some(baseline))?;
-        if !values::differing(&reference.outputs, &seen.outputs).is_empty() {
+        let (mut result, _) = self.run_once(plan, Some(baseline))?;
+        if !values::differing(&reference.outputs, &result.outputs).is_empty() {
             let (second, _) = self.run_once(&fault_free(plan), None)?;
-            seen.unstable_values =
-                values::unstable(&reference.outputs, &seen.outputs, &second.outputs);
+            result.unstable_values =
+                values::unstable(&reference.outputs, &result.outputs, &second.outputs);
         }
-        Ok(Response::Inputs(seen))
+        Ok(Response::Inputs(result))
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -84,7 +84,7 @@ impl<E: Engine> Hosts for Runs<E> {
         if self.consumer.is_some() {
             // A failed set-up makes the runs of this case inconclusive, and lets other cases run.
             return Ok(match self.reference(plan) {
-                Ok((seen, _)) => seen,
+                Ok((result, _)) => result,
                 Err(why) => {
                     RunResult { impossible: Some(why.to_string()), hosts, ..RunResult::default() }
                 }

@@ -56,7 +56,9 @@ impl Answers {
             Some("fail") => Outcome::Fail(error_text(&error, line)),
             Some("unknown") => Outcome::Unknown(error_text(&error, line)),
             _ => {
-                return Err(Error::Setup(r#"`type` must be "ok", "fail" or "unknown""#.to_string()));
+                return Err(Error::Setup(
+                    r#"`type` must be "ok", "fail" or "unknown""#.to_string(),
+                ));
             }
         };
         match pending {

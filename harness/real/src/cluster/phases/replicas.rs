@@ -163,9 +163,9 @@ impl Readers<'_> {
         let workload = self.run.workload.lock();
         let writes = workload.history.iter().filter(|op| op.call.f == "add" && !op.is_fail());
         let written: BTreeSet<&Value> = writes.map(|write| &write.call.value).collect();
-        let seen = |read| &BTreeSet::from_iter(values(read)) & &written;
-        let all: BTreeSet<&Value> = self.served.values().flat_map(seen).collect();
-        let lacks = |read| (all.len() - seen(read).len()) as u64 + highest.abs_diff(sum(read));
+        let shown = |read| &BTreeSet::from_iter(values(read)) & &written;
+        let all: BTreeSet<&Value> = self.served.values().flat_map(shown).collect();
+        let lacks = |read| (all.len() - shown(read).len()) as u64 + highest.abs_diff(sum(read));
         self.served.iter().map(|(client, read)| (*client, lacks(read))).collect()
     }
 

@@ -161,7 +161,7 @@ pub enum State {
 pub struct Fault {
     pub action: Action,
     pub state: State,
-    pub struck: InjectedFault,
+    pub injected: InjectedFault,
     /// Messages that were sent and never confirmed, when it began.
     pub unconfirmed: u64,
     /// Connections broken, or requests and answers held back, when it began.
@@ -188,7 +188,7 @@ impl Fault {
         Ok(Fault {
             action: action(fault)?,
             state: State::Waiting,
-            struck: InjectedFault { place, ..InjectedFault::default() },
+            injected: InjectedFault { place, ..InjectedFault::default() },
             unconfirmed: 0,
             hits: 0,
             process: None,
@@ -214,7 +214,7 @@ impl Fault {
     pub fn begin(&mut self, now: u64, last_due: u64) {
         let until = self.length.map_or(last_due.max(now), |length| now + length);
         self.state = State::On(until);
-        self.struck.at = Some(now);
+        self.injected.at = Some(now);
     }
 
     pub fn is_on(&self) -> bool {
@@ -223,7 +223,7 @@ impl Fault {
 
     /// Whether a consumer has been paused for so long that it is replaced now.
     pub fn replaces(&self, now: u64, after: u64) -> bool {
-        let is_late = self.struck.at.is_some_and(|at| at + after <= now);
+        let is_late = self.injected.at.is_some_and(|at| at + after <= now);
         self.action == Action::Pause(Part::Consumer) && is_late && !self.is_replaced
     }
 }

@@ -15,7 +15,7 @@ impl<E: Engine> World<'_, E> {
     /// Lets a fault begin or end, if it is time.
     pub(super) async fn turn(&mut self, number: usize, source: &Source<'_>) -> io::Result<()> {
         let now = self.now();
-        let before = number.checked_sub(1).and_then(|before| self.faults[before].struck.at);
+        let before = number.checked_sub(1).and_then(|before| self.faults[before].injected.at);
         let fault = &mut self.faults[number];
         match fault.state {
             State::Waiting if fault.begins(now, before) => self.begin(number, source).await,
@@ -26,7 +26,7 @@ impl<E: Engine> World<'_, E> {
             }
             State::Returning if self.processes.is_ready => {
                 fault.state = State::Over;
-                fault.struck.until = now;
+                fault.injected.until = now;
                 Ok(())
             }
             _ => Ok(()),
@@ -35,8 +35,8 @@ impl<E: Engine> World<'_, E> {
 
     async fn begin(&mut self, number: usize, source: &Source<'_>) -> io::Result<()> {
         let action = self.faults[number].action;
-        let struck = action.part().and_then(|part| self.processes.struck(part));
-        let stop = || struck.into_iter().for_each(|process| process.signal_family(Signal::STOP));
+        let target = action.part().and_then(|part| self.processes.process_of(part));
+        let stop = || target.into_iter().for_each(|process| process.signal_family(Signal::STOP));
         if action.part() == Some(Part::Consumer) {
             // At once, so that the messages in its hands can be counted. First, the engine answers
             // to its last request.
@@ -49,8 +49,8 @@ impl<E: Engine> World<'_, E> {
         let hits = action.link().map_or(0, |link| self.processes.proxy(link).hits());
         let fault = &mut self.faults[number];
         fault.begin(now, last_due);
-        fault.struck.effects = effects;
-        fault.process = struck;
+        fault.injected.effects = effects;
+        fault.process = target;
         fault.unconfirmed = source.failed();
         fault.hits = hits;
         match action {
@@ -77,7 +77,7 @@ impl<E: Engine> World<'_, E> {
         let now = self.now();
         let fault = &mut self.faults[number];
         fault.state = State::Over;
-        fault.struck.until = now;
+        fault.injected.until = now;
         // Another kill may still be on. Then the process starts at its end.
         let is_down = self.faults.iter().any(|fault| {
             fault.is_on() && action.kills().is_some() && fault.action.kills() == action.kills()
@@ -95,13 +95,13 @@ impl<E: Engine> World<'_, E> {
             }
             Action::Hold(link, _) | Action::Reset(link) => {
                 let hits = self.processes.proxy(link).hits() - fault.hits;
-                let is_hit = hits > 0 && !(held.is_empty() && fault.struck.effects.is_empty());
+                let is_hit = hits > 0 && !(held.is_empty() && fault.injected.effects.is_empty());
                 let what = if action == Action::Reset(link) {
                     "connections broken"
                 } else {
                     "requests and answers held back"
                 };
-                fault.struck.effects.extend(is_hit.then(|| format!("{what}: {hits}")));
+                fault.injected.effects.extend(is_hit.then(|| format!("{what}: {hits}")));
             }
         }
         Ok(())

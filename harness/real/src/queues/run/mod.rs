@@ -240,20 +240,20 @@ impl<E: Engine> World<'_, E> {
     fn finish(mut self, source: &Source) -> RunResult {
         // Until the next fault begins, messages have not been confirmed because of this one.
         let begun =
-            self.faults.iter().filter_map(|begun| Some((begun.struck.at?, begun.unconfirmed)));
+            self.faults.iter().filter_map(|begun| Some((begun.injected.at?, begun.unconfirmed)));
         let mut counts: Vec<(u64, u64)> = begun.chain([(u64::MAX, source.failed())]).collect();
         counts.sort_unstable();
         for fault in &mut self.faults {
             let next =
-                counts.iter().find(|(at, _)| fault.struck.at.is_some_and(|start| *at > start));
+                counts.iter().find(|(at, _)| fault.injected.at.is_some_and(|start| *at > start));
             let number = next.map_or(0, |(_, failed)| failed - fault.unconfirmed);
             let what = match self.claim {
                 Claims::AtMostOnce => "sent once and not retried",
                 _ => "resent",
             };
-            fault.struck.effects.extend((number > 0).then(|| format!("{number} {what}")));
+            fault.injected.effects.extend((number > 0).then(|| format!("{number} {what}")));
             let exits = fault.consumer_exits;
-            fault.struck.effects.extend((exits > 0).then(|| format!("consumer exits: {exits}")));
+            fault.injected.effects.extend((exits > 0).then(|| format!("consumer exits: {exits}")));
         }
         let mut sent = source.sent();
         sent.resize(self.plan.inputs.len(), Sent::Unanswered);
@@ -263,7 +263,7 @@ impl<E: Engine> World<'_, E> {
             drained: source.is_done(),
             length_ns: self.now(),
             outputs: self.outputs,
-            faults: self.faults.into_iter().map(|fault| fault.struck).collect(),
+            faults: self.faults.into_iter().map(|fault| fault.injected).collect(),
             ended: self.ended,
             ..RunResult::default()
         }

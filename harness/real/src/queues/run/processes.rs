@@ -268,7 +268,7 @@ impl<'p, E: Engine> Processes<'p, E> {
     }
 
     /// The process that a fault on this part strikes.
-    pub fn struck(&self, part: Part) -> Option<Identity> {
+    pub fn process_of(&self, part: Part) -> Option<Identity> {
         let process = match part {
             Part::Engine => self.engine.as_ref(),
             Part::Consumer => self.consumers.last().map(|consumer| &consumer.process),

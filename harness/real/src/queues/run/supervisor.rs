@@ -89,7 +89,7 @@ impl<E: Engine> World<'_, E> {
                 Supervisor { is_finished: true, restart_at: u64::MAX, ..Supervisor::default() };
             return Ok(());
         }
-        let is_after_fault = self.faults.iter().any(|fault| fault.struck.at.is_some());
+        let is_after_fault = self.faults.iter().any(|fault| fault.injected.at.is_some());
         if !is_after_fault || !self.processes.has_custom_consumer() {
             return self.fail(Part::Consumer, exit, how.to_string());
         }
@@ -101,7 +101,7 @@ impl<E: Engine> World<'_, E> {
         supervisor.exits += 1;
         let exits = supervisor.exits;
         let length = now - supervisor.first_exit;
-        if let Some(fault) = self.faults.iter_mut().max_by_key(|fault| fault.struck.at) {
+        if let Some(fault) = self.faults.iter_mut().max_by_key(|fault| fault.injected.at) {
             fault.consumer_exits += 1;
         }
         if exits >= CRASH_LOOP_EXITS && length >= self.timeouts.crash_loop {
