@@ -108,6 +108,11 @@ impl Run {
         self.nodes.iter().map(Node::ready_within).max().unwrap_or_default()
     }
 
+    /// The CPU time that all nodes have used so far, ns.
+    pub fn cpu_ns(&self) -> u64 {
+        self.nodes.iter().map(Node::cpu_ns).sum()
+    }
+
     /// The nodes that have a leader probe.
     pub fn candidates(&self) -> impl Iterator<Item = &Node> {
         self.nodes.iter().filter(|node| node.role.leads.is_some())

@@ -1,0 +1,95 @@
+//! Builds the cluster of a run: its files, its network, and its nodes and clients. None of their
+//! processes is started yet.
+
+use super::fence;
+use crate::cluster::client::Client;
+use crate::cluster::client::answer::Answers;
+use crate::cluster::faults::{self, Needs};
+use crate::cluster::host::protocol::Trace;
+use crate::cluster::host::topology::{Topology, client_name};
+use crate::cluster::network::Network;
+use crate::cluster::network::switch::Switch;
+use crate::cluster::node::Node;
+use crate::cluster::node::disk::Disk;
+use crate::cluster::node::leaders::Leaders;
+use crate::cluster::run::{ClientSlot, Progress, Run};
+use crate::cluster::threads::{Lock, in_parallel};
+use aftermath_core::check::Generator;
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::hosts::InjectedFault;
+use aftermath_core::workload::{self, Recorded, WorkloadPlan};
+use aftermath_interpose::trace::Watch;
+use std::io;
+use std::sync::Arc;
+
+pub fn no_network(error: io::Error) -> io::Error {
+    io::Error::other(if error.kind() == io::ErrorKind::Unsupported {
+        "the kernel has no veth links; run `sudo modprobe veth`".to_string()
+    } else {
+        format!("cannot create a network namespace with a veth pair: {error}")
+    })
+}
+
+pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
+    let topology = Topology::new(spec, plan.seed);
+    topology.create_files(spec, fence::PART)?;
+    let network = Network::start(Switch::new(topology.sides(), plan.seed), spec.deterministic);
+    // Most of the time is spent waiting for the kernel.
+    let nodes = in_parallel(topology.nodes, |(host, role)| {
+        let needs = faults::needs_of_node(spec, &plan, host.name());
+        let disk = Disk::new(host.name(), needs.durable_copies, needs.resizable_disk)?;
+        Node::new(host, role, Arc::clone(&network), disk, trace_for(needs, plan.seed))
+    });
+    let answers = Answers::default();
+    let clients = in_parallel(topology.clients, |(host, node)| {
+        let namespace = network.plug(host.number, host.address)?;
+        let log = host.log.clone();
+        let client = Client::new(host, namespace, answers.clone());
+        Ok(ClientSlot { handle: Arc::clone(&client.handle), client: Lock::new(client), node, log })
+    });
+    let nodes: Vec<Node> = nodes.into_iter().collect::<io::Result<_>>().map_err(no_network)?;
+    let clients: Vec<_> = clients.into_iter().collect::<io::Result<_>>().map_err(no_network)?;
+    let recorded = Recorded {
+        nodes: nodes.iter().map(|node| node.name().to_string()).collect(),
+        clients: (clients.iter().enumerate())
+            .map(|(client, slot)| workload::Client {
+                name: client_name(client),
+                node: Some(nodes[slot.node].name().to_string()),
+                is_affected: false,
+            })
+            .collect(),
+        faults: (plan.faults.iter())
+            .map(|fault| InjectedFault {
+                place: faults::planned_place(&fault.place),
+                ..InjectedFault::default()
+            })
+            .collect(),
+        ..Recorded::default()
+    };
+    let workload = &plan.workload;
+    let generator = Generator::new(workload.model, plan.seed, workload.reads, workload.keys);
+    let leaders = Leaders::new(!spec.deterministic || spec.needs_leaders || workload.single_leader);
+    Ok(Run {
+        spec: spec.clone(),
+        plan,
+        network,
+        nodes,
+        clients,
+        leaders,
+        workload: Lock::new(Progress { generator, history: Vec::new() }),
+        recorded: Lock::new(recorded),
+        load_start: Default::default(),
+        first_reads: Lock::new(Default::default()),
+        controls: Default::default(),
+        is_load_over: Default::default(),
+        cpu_before_load_ns: Default::default(),
+        ending: Default::default(),
+    })
+}
+
+/// The first orders for the tracer of a node; `None` if its faults need no tracer.
+fn trace_for(needs: Needs, seed: u64) -> Option<Trace> {
+    let watch =
+        Watch { syncs: needs.traced_syncs, clocks: needs.traced_clocks, waits: needs.traced_waits };
+    (watch != Watch::default()).then(|| Trace { watch, seed, ..Trace::default() })
+}
