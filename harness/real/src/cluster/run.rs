@@ -1,4 +1,7 @@
-//! The state that the threads of a run share.
+//! The state that the threads of the controller share.
+//!
+//! Hosts are numbered from 0, first the nodes and then the clients. Where only clients are meant,
+//! they are numbered from 0 as well. Faults have the numbers of their positions in the plan.
 
 use super::client::{Client, Handle};
 use super::host::log::Log;
@@ -38,6 +41,7 @@ pub struct Run {
     pub ending: OnceLock<Result<()>>,
 }
 
+/// A client, with the parts that other threads need while its lock is held for a call.
 pub struct ClientSlot {
     pub client: Lock<Client>,
     pub handle: Arc<Handle>,
@@ -46,6 +50,7 @@ pub struct ClientSlot {
     pub log: Log,
 }
 
+/// The workload so far.
 pub struct Progress {
     pub generator: Generator,
     /// In the order of invocation.
@@ -78,13 +83,17 @@ impl Run {
     /// Records something that a reader of the result should know, once.
     pub fn note(&self, text: String) {
         let notes = &mut self.recorded.lock().notes;
-        notes.extend((!notes.contains(&text)).then_some(text));
+        if !notes.contains(&text) {
+            notes.push(text);
+        }
     }
 
     /// Records why the run cannot hold, once.
     pub fn doubt(&self, why: String) {
         let doubts = &mut self.recorded.lock().doubts;
-        doubts.extend((!doubts.contains(&why)).then_some(why));
+        if !doubts.contains(&why) {
+            doubts.push(why);
+        }
     }
 
     /// "c2, the client of n2".
@@ -120,7 +129,8 @@ impl Run {
 
     /// Has the leader probes run for as long as the result is kept.
     pub fn watch_leaders(&self) -> Interest<'_> {
-        self.leaders.demand(&Vec::from_iter(self.candidates()))
+        let candidates: Vec<&Node> = self.candidates().collect();
+        self.leaders.demand(&candidates)
     }
 
     /// The node that began to lead last, of those that lead now.
@@ -134,6 +144,7 @@ impl Run {
         })?
     }
 
+    /// Records how many bytes the nodes have sent to each other until now.
     pub fn sample_peer_bytes(&self) {
         let mut recorded = self.recorded.lock();
         let bytes = self.network.peer_bytes();

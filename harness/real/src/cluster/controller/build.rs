@@ -5,6 +5,7 @@ use super::fence;
 use crate::cluster::client::Client;
 use crate::cluster::client::answer::Answers;
 use crate::cluster::faults::{self, Needs};
+use crate::cluster::host::Host;
 use crate::cluster::host::protocol::Trace;
 use crate::cluster::host::topology::{Topology, client_name};
 use crate::cluster::network::Network;
@@ -22,6 +23,47 @@ use aftermath_interpose::trace::Watch;
 use std::io;
 use std::sync::Arc;
 
+pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
+    let topology = Topology::new(spec, plan.seed);
+    topology.create_files(spec, fence::PART)?;
+    let network = Network::start(Switch::new(topology.sides(), plan.seed), spec.deterministic);
+
+    // Hosts are built in parallel, because most of the time is spent waiting for the kernel.
+    let nodes = in_parallel(topology.nodes, |(host, role)| {
+        let needs = faults::needs_of_node(spec, &plan, host.name());
+        let disk = Disk::new(host.name(), needs.durable_copies, needs.resizable_disk)?;
+        Node::new(host, role, Arc::clone(&network), disk, trace_for(needs, plan.seed))
+    });
+    let answers = Answers::default();
+    let clients =
+        in_parallel(topology.clients, |(host, node)| build_client(host, node, &network, &answers));
+    let nodes: Vec<_> = nodes.into_iter().collect::<io::Result<_>>().map_err(no_network)?;
+    let clients: Vec<_> = clients.into_iter().collect::<io::Result<_>>().map_err(no_network)?;
+
+    let recorded = empty_result(&plan, &nodes, &clients);
+    let workload = &plan.workload;
+    let generator = Generator::new(workload.model, plan.seed, workload.reads, workload.keys);
+    let always_watches_leaders =
+        !spec.deterministic || spec.needs_leaders || workload.single_leader;
+    Ok(Run {
+        spec: spec.clone(),
+        plan,
+        network,
+        nodes,
+        clients,
+        leaders: Leaders::new(always_watches_leaders),
+        workload: Lock::new(Progress { generator, history: Vec::new() }),
+        recorded: Lock::new(recorded),
+        load_start: Default::default(),
+        first_reads: Default::default(),
+        controls: Default::default(),
+        is_load_over: Default::default(),
+        cpu_before_load_ns: Default::default(),
+        ending: Default::default(),
+    })
+}
+
+/// Explains why a host could not be connected to the switch.
 pub fn no_network(error: io::Error) -> io::Error {
     io::Error::other(if error.kind() == io::ErrorKind::Unsupported {
         "the kernel has no veth links; run `sudo modprobe veth`".to_string()
@@ -30,66 +72,43 @@ pub fn no_network(error: io::Error) -> io::Error {
     })
 }
 
-pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
-    let topology = Topology::new(spec, plan.seed);
-    topology.create_files(spec, fence::PART)?;
-    let network = Network::start(Switch::new(topology.sides(), plan.seed), spec.deterministic);
-    // Most of the time is spent waiting for the kernel.
-    let nodes = in_parallel(topology.nodes, |(host, role)| {
-        let needs = faults::needs_of_node(spec, &plan, host.name());
-        let disk = Disk::new(host.name(), needs.durable_copies, needs.resizable_disk)?;
-        Node::new(host, role, Arc::clone(&network), disk, trace_for(needs, plan.seed))
-    });
-    let answers = Answers::default();
-    let clients = in_parallel(topology.clients, |(host, node)| {
-        let namespace = network.plug(host.number, host.address)?;
-        let log = host.log.clone();
-        let client = Client::new(host, namespace, answers.clone());
-        Ok(ClientSlot { handle: Arc::clone(&client.handle), client: Lock::new(client), node, log })
-    });
-    let nodes: Vec<Node> = nodes.into_iter().collect::<io::Result<_>>().map_err(no_network)?;
-    let clients: Vec<_> = clients.into_iter().collect::<io::Result<_>>().map_err(no_network)?;
-    let recorded = Recorded {
-        nodes: nodes.iter().map(|node| node.name().to_string()).collect(),
-        clients: (clients.iter().enumerate())
-            .map(|(client, slot)| workload::Client {
-                name: client_name(client),
-                node: Some(nodes[slot.node].name().to_string()),
-                is_affected: false,
-            })
-            .collect(),
-        faults: (plan.faults.iter())
-            .map(|fault| InjectedFault {
-                place: faults::planned_place(&fault.place),
-                ..InjectedFault::default()
-            })
-            .collect(),
-        ..Recorded::default()
-    };
-    let workload = &plan.workload;
-    let generator = Generator::new(workload.model, plan.seed, workload.reads, workload.keys);
-    let leaders = Leaders::new(!spec.deterministic || spec.needs_leaders || workload.single_leader);
-    Ok(Run {
-        spec: spec.clone(),
-        plan,
-        network,
-        nodes,
-        clients,
-        leaders,
-        workload: Lock::new(Progress { generator, history: Vec::new() }),
-        recorded: Lock::new(recorded),
-        load_start: Default::default(),
-        first_reads: Lock::new(Default::default()),
-        controls: Default::default(),
-        is_load_over: Default::default(),
-        cpu_before_load_ns: Default::default(),
-        ending: Default::default(),
-    })
-}
-
 /// The first orders for the tracer of a node; `None` if its faults need no tracer.
 fn trace_for(needs: Needs, seed: u64) -> Option<Trace> {
     let watch =
         Watch { syncs: needs.traced_syncs, clocks: needs.traced_clocks, waits: needs.traced_waits };
     (watch != Watch::default()).then(|| Trace { watch, seed, ..Trace::default() })
+}
+
+/// Builds the client of the node with this number.
+fn build_client(
+    host: Host,
+    node: usize,
+    network: &Arc<Network>,
+    answers: &Answers,
+) -> io::Result<ClientSlot> {
+    let namespace = network.plug(host.number, host.address)?;
+    let log = host.log.clone();
+    let client = Client::new(host, namespace, answers.clone());
+    Ok(ClientSlot { handle: Arc::clone(&client.handle), client: Lock::new(client), node, log })
+}
+
+/// The result before anything has happened. It has an entry for each host and each planned fault,
+/// so a fault that never starts is still listed.
+fn empty_result(plan: &WorkloadPlan, nodes: &[Node], clients: &[ClientSlot]) -> Recorded {
+    let mut recorded = Recorded::default();
+    for node in nodes {
+        recorded.nodes.push(node.name().to_string());
+    }
+    for (client, slot) in clients.iter().enumerate() {
+        recorded.clients.push(workload::Client {
+            name: client_name(client),
+            node: Some(nodes[slot.node].name().to_string()),
+            is_affected: false,
+        });
+    }
+    for fault in &plan.faults {
+        let place = faults::planned_place(&fault.place);
+        recorded.faults.push(InjectedFault { place, ..InjectedFault::default() });
+    }
+    recorded
 }

@@ -1,12 +1,16 @@
 //! The controller is process 1 of the sandbox. It builds the cluster, takes it through the phases
 //! of a run, and writes the result. When it exits, the kernel kills all nodes and clients.
 //!
+//! One thread runs the [`phases`], and others watch the nodes. They all share one [`Run`], and the
+//! main thread only waits for its ending. Any thread can end the run with an error, and no thread
+//! has to be told: the main thread writes the result and exits, which ends them all.
+//!
 //! | module | contents |
 //! |---|---|
 //! | `build` | creates the files, the network, the nodes and the clients |
-//! | `collect` | puts the result together |
 //! | `supervisor` | the thread that notices exits and restarts nodes |
 //! | `fence` | the thread that powers a node off at another node's request |
+//! | `collect` | puts the result together |
 
 mod build;
 mod collect;
@@ -37,33 +41,27 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Instant;
 
-/// The controller as a child of the simulator.
+/// The first argument of a controller that runs as a child of the simulator.
 pub const SIMULATED: &str = "cluster-simulated";
 
+/// The entry point of process 1. In a deterministic run this process becomes the simulator, and
+/// starts the controller again as its child.
 pub fn main() -> io::Result<()> {
     // Anywhere else, it would change the machine's mounts and network.
     if std::process::id() != 1 {
         return Err(io::Error::other("only aftermath itself can start a controller"));
     }
     exit_on_panic();
-    thread::spawn(|| {
-        // The pipe closes when the parent dies.
-        let _ = io::copy(&mut io::stdin(), &mut io::sink());
-        std::process::exit(1);
-    });
+    thread::spawn(exit_with_parent);
     mounts::prepare_sandbox()?;
-    let Request::Run(spec, plan, purpose) = exchange::read_request()? else {
-        let network = Network::start(Switch::new(vec![(0, node_address(0))], 0), false);
-        return network.plug(0, node_address(0)).map(drop).map_err(no_network);
-    };
-    if spec.deterministic {
-        let links = plan.faults.iter().map(|fault| Some(Family::of(fault).link()?.effect()));
-        let mut controller = subprocess(SIMULATED);
-        return simulator::run(controller.stdin(Stdio::null()), &spec, &plan, links.collect());
+    match exchange::read_request()? {
+        Request::Probe => probe_network(),
+        Request::Run(spec, plan, _) if spec.deterministic => simulate(&spec, &plan),
+        Request::Run(spec, plan, purpose) => control(&spec, *plan, purpose),
     }
-    control(&spec, *plan, purpose)
 }
 
+/// The entry point of the controller under the simulator.
 pub fn simulated() -> io::Result<()> {
     if std::os::unix::process::parent_id() != 1 {
         return Err(io::Error::other("only aftermath itself can start a controller"));
@@ -77,34 +75,65 @@ pub fn simulated() -> io::Result<()> {
     }
 }
 
+/// Keeps a run from outliving aftermath. Stdin is a pipe, which closes when the parent dies.
+fn exit_with_parent() {
+    let _ = io::copy(&mut io::stdin(), &mut io::sink());
+    std::process::exit(1);
+}
+
+/// Tries whether this machine lets the sandbox connect a host to a switch.
+fn probe_network() -> io::Result<()> {
+    let address = node_address(0);
+    let network = Network::start(Switch::new(vec![(0, address)], 0), false);
+    network.plug(0, address).map_err(no_network)?;
+    Ok(())
+}
+
+fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<()> {
+    let links = plan.faults.iter().map(|fault| Family::of(fault).link());
+    let link_effects = links.map(|link| link.map(|link| link.effect())).collect();
+    simulator::run(subprocess(SIMULATED).stdin(Stdio::null()), spec, plan, link_effects)
+}
+
+/// Makes one run, in real or in virtual time, and writes its result.
 fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Result<()> {
     // The threads of a run are never joined: they end with the process.
     let run: &'static Run = Box::leak(Box::new(build(spec, plan)?));
-    let listener = fence::listen()?;
+    let fence_requests = fence::listen()?;
     let delays = Arc::new(Delays::default());
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
-    let timer = Arc::clone(&delays);
     let begun = Instant::now();
-    thread::spawn(move || fence::serve(run, &listener));
+
+    thread::spawn(move || fence::serve(run, &fence_requests));
     thread::spawn(|| supervisor::supervise(run));
+    let measured = Arc::clone(&delays);
+    // This thread owns the runtime in both cases. Dropping it here would make system calls, which
+    // count for the hash of a deterministic run.
     thread::spawn(move || {
         if run.spec.deterministic {
-            Order::AwaitRefusal.give();
-            // The simulator fills the reason in.
-            return run.abort(Error::Setup(String::new()));
-        }
-        runtime.block_on(async {
+            abort_at_refusal(run);
+        } else {
+            // A busy machine distorts the times of the load, so the result says how busy it was.
             run.load_start.wait();
-            timer.measure().await
-        });
+            runtime.block_on(measured.measure());
+        }
     });
     thread::spawn(move || run.ending.set(phases::execute(run, purpose, begun)));
+
     let ending = run.ending.wait().clone();
-    let impossible = validity::check_tracers(run).and(ending).err();
+    // A call that a tracer has missed may have caused any other error, so it is reported first.
+    let error = validity::check_tracers(run).and(ending).err();
     let busy = begun.elapsed();
     let mut recorded = collect(run, &delays);
     // Records name no path of the machine.
     let here = format!("{}/", spec.folder.display());
-    recorded.impossible = impossible.map(|error| error.to_string().replace(&here, "$HERE/"));
+    recorded.impossible = error.map(|error| error.to_string().replace(&here, "$HERE/"));
     exchange::write_response(Response { recorded, busy, controls: run.controls.lock().clone() })
+}
+
+/// Ends a deterministic run as soon as a process does something that is not simulated.
+fn abort_at_refusal(run: &Run) {
+    Order::AwaitRefusal.give();
+    // Only the simulator knows the reason, and puts it into the response.
+    run.abort(Error::Setup(String::new()));
 }

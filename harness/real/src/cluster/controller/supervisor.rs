@@ -13,7 +13,7 @@ pub fn supervise(run: &Run) -> ! {
     loop {
         for node in &run.nodes {
             match node.supervise() {
-                Ok(Some((end, command))) => report(run, node, &end, command),
+                Ok(Some((end, cause))) => report(run, node, &end, cause),
                 Ok(None) => {}
                 Err(error) => {
                     run.abort(Error::Harness(format!("cannot restart {}: {error}", node.name())))
@@ -24,41 +24,52 @@ pub fn supervise(run: &Run) -> ! {
     }
 }
 
-fn report(run: &Run, node: &Node, end: &End, command: Option<usize>) {
+/// Records that a node has exited. `cause` is the number of the fault that made it exit or gave it
+/// a good reason to. An exit without a cause or a restart counts against the system.
+fn report(run: &Run, node: &Node, end: &End, cause: Option<usize>) {
     let name = node.name().to_string();
     node.host.log.note(&end.to_string());
     let has_load = run.load_start.get().is_some();
     let restarts = node.role.restart_ns.is_some();
-    let is_bad_setup = match end {
+    if has_load {
+        record_exit(run, &name, end, cause);
+    }
+    let is_failed_start = match end {
         End::Start(exit) => exit.is_missing_program() || !(has_load || restarts),
         End::Prepare(_) | End::Broken(_) => true,
     };
-    if has_load {
-        let mut recorded = run.recorded.lock();
-        let effect = format!("{name} {end}");
-        recorded.exits.push(name.clone());
-        let effects = command.map(|fault| &mut recorded.faults[fault].effects);
-        effects
-            .filter(|known| !known.contains(&effect))
-            .into_iter()
-            .for_each(|it| it.push(effect.clone()));
-    }
-    if is_bad_setup {
-        let hint = match end {
-            End::Start(Exit::SUCCESS) => "; `start` must stay in the foreground",
-            _ => "",
-        };
-        let why = format!("the node {name} {end}{hint}; {}", node.host.log_ending());
-        run.abort(match end {
-            End::Start(_) | End::Prepare(_) => Error::Setup(why),
-            End::Broken(_) => Error::Harness(why),
-        });
+    if is_failed_start {
+        run.abort(failed_start(node, end));
     } else if has_load && restarts {
         run.report(node, &format!("{end} and was restarted"));
-    } else if has_load && command.is_none() {
+    } else if has_load && cause.is_none() {
         let has_succeeded = matches!(end, End::Start(Exit::SUCCESS));
         let exit = if has_succeeded { hosts::Exit::Success } else { hosts::Exit::Error };
         let ended = HostEnd { at: run.now_ns(), host: name, exit, why: end.to_string() };
         run.recorded.lock().ended.push(ended);
+    }
+}
+
+/// Counts an exit, and lists it once among the effects of the fault that caused it.
+fn record_exit(run: &Run, node: &str, end: &End, cause: Option<usize>) {
+    let mut recorded = run.recorded.lock();
+    recorded.exits.push(node.to_string());
+    if let Some(fault) = cause {
+        let effect = format!("{node} {end}");
+        let effects = &mut recorded.faults[fault].effects;
+        if !effects.contains(&effect) {
+            effects.push(effect);
+        }
+    }
+}
+
+/// The error for a node whose server never got to run.
+fn failed_start(node: &Node, end: &End) -> Error {
+    let has_succeeded = matches!(end, End::Start(Exit::SUCCESS));
+    let hint = if has_succeeded { "; `start` must stay in the foreground" } else { "" };
+    let why = format!("the node {} {end}{hint}; {}", node.name(), node.host.log_ending());
+    match end {
+        End::Start(_) | End::Prepare(_) => Error::Setup(why),
+        End::Broken(_) => Error::Harness(why),
     }
 }
