@@ -82,7 +82,7 @@ pub fn prepare(run: &Run) {
             continue;
         }
         let name = planned_place(&fault.place);
-        for node in run.nodes.iter().filter(|node| node.name() == name || node.role.name == name) {
+        for node in run.nodes.iter().filter(|node| names::is_called(node, &name)) {
             Family::of(fault).prepare(number, node);
         }
     }

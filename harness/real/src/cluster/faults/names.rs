@@ -1,19 +1,30 @@
 //! Resolves the names in a fault to hosts, at the time when the fault starts.
+//!
+//! Names take turns from the most specific to the least, and each gets only hosts that no earlier
+//! name of the fault has taken. For example, if n2 leads the role `n`:
+//!
+//! ```text
+//!  between = ["n", "leader"]         leader takes n2, and then n takes n1 and n3
+//!  between = ["others", "random"]    random takes one node, and then others takes the rest
+//! ```
 
 use crate::cluster::host::topology::client_name;
+use crate::cluster::node::Node;
 use crate::cluster::run::Run;
 use crate::cluster::threads::poll_until;
 use aftermath_core::cluster::TARGET_WAIT_NS;
 use aftermath_core::cluster::{CLIENTS, FOLLOWER, LEADER, MAJORITY, MINORITY, OTHERS, RANDOM};
 use aftermath_core::hosts::HostPlace;
 use aftermath_core::seed::Seed;
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 /// Numbers of hosts: first the nodes, then the clients.
 pub type Hosts = BTreeSet<usize>;
 
-/// The hosts that some lists of names stand for in a fault; `None` if one has none in time.
+/// The hosts that each list of names stands for in a fault. A cluster may be between two leaders, so
+/// this waits for a while if a list has no host, and only then returns `None`.
 pub fn resolve<const N: usize>(
     run: &Run,
     fault: usize,
@@ -33,12 +44,20 @@ pub fn needs_leader(place: &HostPlace) -> bool {
     }
 }
 
-/// The end of a link that the fault cuts off or slows down, as opposed to the rest of the cluster.
+/// The index of the end of a link that the fault cuts off or slows down, as opposed to the rest of
+/// the cluster. That is the end that has only clients, or else the smaller one. `from` has the names
+/// of the first end, which decide between two ends of one size.
 pub fn affected_end(run: &Run, from: &[String], ends: &[Hosts; 2]) -> usize {
     let of_clients = ends.iter().position(|end| end.iter().all(|host| *host >= run.nodes.len()));
-    let is_rest = from.iter().any(|name| name == OTHERS || name == FOLLOWER);
-    let [one, other] = ends.each_ref().map(Hosts::len);
-    of_clients.unwrap_or(usize::from(one > other || one == other && is_rest))
+    if let Some(end) = of_clients {
+        return end;
+    }
+    let is_first_the_rest = match ends[0].len().cmp(&ends[1].len()) {
+        Ordering::Less => false,
+        Ordering::Equal => from.iter().any(|name| name == OTHERS || name == FOLLOWER),
+        Ordering::Greater => true,
+    };
+    if is_first_the_rest { 1 } else { 0 }
 }
 
 fn name_of(run: &Run, host: usize) -> String {
@@ -53,74 +72,135 @@ pub fn describe(run: &Run, hosts: &Hosts) -> String {
 
 /// The hosts in an order that depends only on the seed and on `stream`.
 pub fn shuffled(run: &Run, stream: &str, hosts: impl IntoIterator<Item = usize>) -> Vec<usize> {
-    let mut hosts = Vec::from_iter(hosts);
+    let mut hosts: Vec<usize> = hosts.into_iter().collect();
     hosts.sort_by_cached_key(|host| {
         Seed(run.plan.seed).stream(&format!("{stream}/{}", name_of(run, *host))).below(u64::MAX)
     });
     hosts
 }
 
-/// Names are resolved from the most specific to the least, and each gets only hosts that are still
-/// free. So `["leader", "n"]` separates the leader from the rest of its role.
 fn resolve_now<const N: usize>(
     run: &Run,
     fault: usize,
     lists: [&[String]; N],
 ) -> Option<[Hosts; N]> {
-    let nodes = run.nodes.len();
-    let members = run.spec.members();
-    let mut free: Hosts = (0..nodes + run.clients.len()).collect();
-    let mut names: Vec<(usize, &str)> =
-        (0..N).flat_map(|end| lists[end].iter().map(move |name| (end, name.as_str()))).collect();
-    names.sort_by_key(|(_, name)| match *name {
-        LEADER => 0,
-        name if free.iter().any(|host| name_of(run, *host) == name) => 1,
-        name if run.spec.has_name(name) => 4,
-        FOLLOWER | RANDOM => 2,
-        OTHERS => 5,
-        _ => 3,
-    });
-    let leaders = run.leaders.current();
+    let mut names = Vec::new();
+    for (end, list) in lists.iter().enumerate() {
+        names.extend(list.iter().map(|name| (end, name.as_str())));
+    }
+    names.sort_by_key(|(_, name)| turn(run, name));
+    let free = all_hosts(run).collect();
+    let mut pool = Pool { run, fault, leaders: run.leaders.current(), free };
     let mut ends: [Hosts; N] = std::array::from_fn(|_| Hosts::new());
     for (end, name) in names {
-        let free_nodes = || free.range(..nodes).copied();
-        let awake = || free_nodes().filter(|node| is_awake(run, *node));
-        let drawn = |hosts: Vec<usize>, count: usize| {
-            shuffled(run, &format!("fault {fault}"), hosts).get(..count).map(<[usize]>::to_vec)
-        };
-        let of_members =
-            || free_nodes().filter(|node| members.contains(&name_of(run, *node))).collect();
-        let found: Vec<usize> = match name {
-            LEADER => vec![*leaders.iter().rfind(|node| is_awake(run, **node))?],
-            FOLLOWER => {
-                let is_follower = |node: &usize| {
-                    run.nodes[*node].role.leads.is_some()
-                        && run.leaders.is_known(*node)
-                        && !leaders.contains(node)
-                };
-                vec![*shuffled(run, FOLLOWER, awake().filter(is_follower)).first()?]
+        for host in pool.find(name)? {
+            if pool.free.remove(&host) {
+                ends[end].insert(host);
             }
-            _ if run.spec.has_name(name) => {
-                let is_named = |node: &usize| {
-                    [run.nodes[*node].name(), &run.nodes[*node].role.name].contains(&name)
-                };
-                free_nodes().filter(is_named).collect()
-            }
-            OTHERS => free_nodes().collect(),
-            RANDOM => drawn(awake().collect(), 1)?,
-            MAJORITY => drawn(of_members(), members.len() / 2 + 1)?,
-            MINORITY => drawn(of_members(), (members.len() - 1) / 2)?,
-            _ => free
-                .range(nodes..)
-                .copied()
-                .filter(|host| name == CLIENTS || name_of(run, *host) == name)
-                .collect(),
-        };
-        ends[end].extend(found.into_iter().filter(|host| free.remove(host)));
+        }
     }
     ends.iter().all(|end| !end.is_empty()).then_some(ends)
 }
 
+fn all_hosts(run: &Run) -> impl Iterator<Item = usize> {
+    0..run.nodes.len() + run.clients.len()
+}
+
+/// The order in which names choose their hosts.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Turn {
+    Leader,
+    NamedHost,
+    /// `follower` and `random`.
+    DrawnNode,
+    /// `majority`, `minority` and `clients`.
+    Group,
+    Role,
+    Others,
+}
+
+fn turn(run: &Run, name: &str) -> Turn {
+    match name {
+        LEADER => Turn::Leader,
+        _ if all_hosts(run).any(|host| name_of(run, host) == name) => Turn::NamedHost,
+        _ if run.spec.has_name(name) => Turn::Role,
+        FOLLOWER | RANDOM => Turn::DrawnNode,
+        OTHERS => Turn::Others,
+        _ => Turn::Group,
+    }
+}
+
+/// The hosts from which the names of one fault choose.
+struct Pool<'r> {
+    run: &'r Run,
+    /// The number of the fault in the plan.
+    fault: usize,
+    /// The nodes that lead. The one that began to lead last comes last.
+    leaders: Vec<usize>,
+    /// The hosts that no name has taken yet.
+    free: Hosts,
+}
+
+impl Pool<'_> {
+    /// The hosts that a name stands for; `None` if the cluster has too few such hosts right now.
+    fn find(&self, name: &str) -> Option<Vec<usize>> {
+        let run = self.run;
+        match name {
+            LEADER => Some(vec![*self.leaders.iter().rfind(|node| is_awake(run, **node))?]),
+            FOLLOWER => {
+                let followers = self.awake_nodes().filter(|node| self.is_follower(*node));
+                Some(vec![*shuffled(run, FOLLOWER, followers).first()?])
+            }
+            _ if run.spec.has_name(name) => {
+                Some(self.nodes().filter(|node| is_called(&run.nodes[*node], name)).collect())
+            }
+            OTHERS => Some(self.nodes().collect()),
+            RANDOM => self.draw(self.awake_nodes().collect(), 1),
+            MAJORITY => self.draw(self.members(), run.spec.members().len() / 2 + 1),
+            MINORITY => self.draw(self.members(), (run.spec.members().len() - 1) / 2),
+            CLIENTS => Some(self.clients().collect()),
+            _ => Some(self.clients().filter(|client| name_of(run, *client) == name).collect()),
+        }
+    }
+
+    fn nodes(&self) -> impl Iterator<Item = usize> {
+        self.free.range(..self.run.nodes.len()).copied()
+    }
+
+    fn clients(&self) -> impl Iterator<Item = usize> {
+        self.free.range(self.run.nodes.len()..).copied()
+    }
+
+    fn awake_nodes(&self) -> impl Iterator<Item = usize> {
+        self.nodes().filter(|node| is_awake(self.run, *node))
+    }
+
+    /// The free nodes among those of which a majority is counted.
+    fn members(&self) -> Vec<usize> {
+        let members = self.run.spec.members();
+        self.nodes().filter(|node| members.contains(&name_of(self.run, *node))).collect()
+    }
+
+    /// Whether a node could lead, and its probe has said that it does not.
+    fn is_follower(&self, node: usize) -> bool {
+        self.run.nodes[node].role.leads.is_some()
+            && self.run.leaders.is_known(node)
+            && !self.leaders.contains(&node)
+    }
+
+    /// Draws `count` of these hosts; `None` if there are fewer.
+    fn draw(&self, hosts: Vec<usize>, count: usize) -> Option<Vec<usize>> {
+        let order = shuffled(self.run, &format!("fault {}", self.fault), hosts);
+        Some(order.get(..count)?.to_vec())
+    }
+}
+
+/// Whether this is the name of the node or of its role.
+pub fn is_called(node: &Node, name: &str) -> bool {
+    node.name() == name || node.role.name == name
+}
+
+/// Whether a node is running and not paused.
 fn is_awake(run: &Run, node: usize) -> bool {
     run.nodes[node].running().is_some_and(|instance| !instance.is_paused())
 }
