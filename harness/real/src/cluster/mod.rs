@@ -7,7 +7,8 @@
 //!                             └─ agent ── sh  process 1 of a client
 //! ```
 //!
-//! Each module uses only those below it in this table.
+//! To follow a run from its start to its end, read [`phases`] first. Each module uses only
+//! those below it in this table.
 //!
 //! | module | contents |
 //! |---|---|

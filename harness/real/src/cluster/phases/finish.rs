@@ -1,5 +1,7 @@
-//! After the load: all nodes are ready, one leader remains, one client shows that the cluster serves
-//! again and reads what it has, and then all others read.
+//! After the load: lets the cluster recover, and reads what it has kept.
+//!
+//! The cluster gets the drain time of the plan for this. Once its nodes are ready and one leader
+//! remains, one client shows that it serves again and makes the final read. Then all others read.
 
 use super::{load, reads, replicas};
 use crate::cluster::faults::Family;
@@ -15,46 +17,61 @@ use std::time::Instant;
 const BACKOFF_MAX_NS: u64 = 120_000_000_000;
 
 pub fn finish(run: &Run) -> Result<()> {
-    let start_ns = settled_ns(run);
+    let settled_ns = settled_ns(run);
     let drain_ns = run.plan.drain_ns;
-    sleep_until(run.instant(start_ns));
-    let deadline = run.instant(start_ns + drain_ns);
+    sleep_until(run.instant(settled_ns));
+    let deadline = run.instant(settled_ns + drain_ns);
     await_nodes(run, deadline);
     wait_for_one_leader(run, deadline);
+
     // If the waiting has used up the time, the reads still get a third of it.
-    let start_ns = start_ns.max(run.now_ns().saturating_sub(drain_ns - drain_ns / 3));
+    let start_ns = settled_ns.max(run.now_ns().saturating_sub(drain_ns - drain_ns / 3));
     let Some(first) = write_and_read(run, start_ns)? else { return Ok(()) };
     if run.spec.client.final_read == FinalRead::Every {
-        let not_ready = run.recorded.lock().not_ready.clone();
-        let is_ready = |client: &usize| {
-            !not_ready.iter().any(|name| name == run.nodes[run.clients[*client].node].name())
-        };
-        let others: Vec<usize> =
-            run.clients_up().filter(|client| *client != first).filter(is_ready).collect();
-        replicas::compare(run, first, &others, deadline)?;
+        replicas::compare(run, first, &other_readers(run, first), deadline)?;
     }
+    // That no duplicate was read means something only if the client could have shown one.
     if run.plan.workload.model.stores_values() && !run.plan.workload.idempotent {
         let shows = reads::shows_duplicates(run, first)?;
         run.recorded.lock().hides_duplicates = shows != Some(true);
     }
+    // A node that was ready before the reads may have failed since.
     if run.recorded.lock().not_ready.is_empty() {
         await_nodes(run, deadline.max(run.instant(run.now_ns() + drain_ns / 6)));
     }
     Ok(())
 }
 
-/// When the final phase may start. After a link was down, retransmissions and reconnections take up
-/// to as long again, and only then does a system discard the writes of one side.
-fn settled_ns(run: &Run) -> u64 {
-    let recorded = run.recorded.lock();
-    let outages = (run.plan.faults.iter().zip(&recorded.faults)).filter(|(planned, _)| {
-        Family::of(planned).link().is_some_and(|link| link.takes_links_down())
-    });
-    let ends =
-        outages.filter_map(|(_, hit)| Some(hit.until + (hit.until - hit.at?).min(BACKOFF_MAX_NS)));
-    ends.fold(recorded.load_end_ns, u64::max)
+/// The clients other than `first` whose nodes are running and ready.
+fn other_readers(run: &Run, first: usize) -> Vec<usize> {
+    let not_ready = run.recorded.lock().not_ready.clone();
+    let mut readers = Vec::new();
+    for client in run.clients_up() {
+        let node = run.nodes[run.clients[client].node].name();
+        if client != first && !not_ready.iter().any(|name| name == node) {
+            readers.push(client);
+        }
+    }
+    readers
 }
 
+/// When the final phase may start. After a link was down, retransmissions and reconnections take up
+/// to as long again, and only then does a system discard the writes of one side.
+/// For example, a partition from 2 s to 5 s has settled at 8 s.
+fn settled_ns(run: &Run) -> u64 {
+    let recorded = run.recorded.lock();
+    let mut settled_ns = recorded.load_end_ns;
+    for (planned, injected) in run.plan.faults.iter().zip(&recorded.faults) {
+        let Some(at) = injected.at else { continue };
+        if Family::of(planned).link().is_some_and(|link| link.takes_links_down()) {
+            let backoff_ns = (injected.until - at).min(BACKOFF_MAX_NS);
+            settled_ns = settled_ns.max(injected.until + backoff_ns);
+        }
+    }
+    settled_ns
+}
+
+/// Waits until all nodes are ready, and records those that are not by the deadline.
 fn await_nodes(run: &Run, deadline: Instant) {
     let not_ready = in_parallel(&run.nodes, |node| {
         wait_until_ready(node, deadline).is_err().then(|| node.name().to_string())
@@ -62,6 +79,7 @@ fn await_nodes(run: &Run, deadline: Instant) {
     run.recorded.lock().not_ready = not_ready.into_iter().flatten().collect();
 }
 
+/// Makes the calls that [`FinalPhase`] asks for, and changes the client after each error.
 /// Returns the client that has made the last read, if one succeeded.
 fn write_and_read(run: &Run, start_ns: u64) -> Result<Option<usize>> {
     let mut phase = FinalPhase::new(&run.plan, start_ns);
@@ -95,27 +113,33 @@ fn write_and_read(run: &Run, start_ns: u64) -> Result<Option<usize>> {
 fn wait_for_one_leader(run: &Run, deadline: Instant) {
     let begun = Instant::now();
     let _interest = run.watch_leaders();
-    poll_until(deadline, || {
-        let mut up = run.candidates().filter(|node| node.is_expected_up()).peekable();
-        let is_over = up.peek().is_none()
-            || up.all(|node| {
-                node.running().is_none() || run.leaders.is_probed_since(node.host.number, begun)
-            }) && run.leaders.current().len() == 1;
-        is_over.then_some(())
-    });
+    poll_until(deadline, || is_election_over(run, begun).then_some(()));
 }
 
-/// The leader's client. If there is none, the clients of running nodes take turns after errors.
+/// Whether probes since this time show exactly one leader, or no node is left that could lead.
+fn is_election_over(run: &Run, since: Instant) -> bool {
+    let mut candidates = run.candidates().filter(|node| node.is_expected_up()).peekable();
+    if candidates.peek().is_none() {
+        return true;
+    }
+    let are_all_probed = candidates.all(|node| {
+        node.running().is_none() || run.leaders.is_probed_since(node.host.number, since)
+    });
+    are_all_probed && run.leaders.current().len() == 1
+}
+
+/// The client for the next call after this many errors. It is the leader's client, if there is one.
+/// Otherwise the clients of running nodes take turns, first those that no fault has affected.
 pub fn choose_client(run: &Run, errors: usize) -> usize {
     let leader = run.leader();
-    let of_leader = run.clients.iter().position(|slot| Some(slot.node) == leader);
-    of_leader.unwrap_or_else(|| {
-        let mut clients: Vec<usize> = run.clients_up().collect();
-        if clients.is_empty() {
-            clients.extend(0..run.clients.len());
-        }
-        let recorded = run.recorded.lock();
-        clients.sort_by_key(|client| recorded.clients[*client].is_affected);
-        clients[errors % clients.len()]
-    })
+    if let Some(client) = run.clients.iter().position(|slot| Some(slot.node) == leader) {
+        return client;
+    }
+    let mut clients: Vec<usize> = run.clients_up().collect();
+    if clients.is_empty() {
+        clients.extend(0..run.clients.len());
+    }
+    let recorded = run.recorded.lock();
+    clients.sort_by_key(|client| recorded.clients[*client].is_affected);
+    clients[errors % clients.len()]
 }

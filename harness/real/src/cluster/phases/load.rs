@@ -7,7 +7,7 @@ use aftermath_core::check::{Call, Operation};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-/// Issues operations until the load is over.
+/// Issues one client's operations, at the rate of the workload, until the load is over.
 pub fn drive(run: &Run, client: usize) -> Result<()> {
     let period = Duration::from_secs(1) / run.plan.workload.rate_per_s.max(1);
     // Clients take turns, so that downtime is measured more finely than by one of them.
@@ -17,6 +17,7 @@ pub fn drive(run: &Run, client: usize) -> Result<()> {
         if run.is_load_over.load(Ordering::SeqCst) {
             return Ok(());
         }
+        // A client that has fallen behind does not catch up in a burst.
         next = (next + period).max(Instant::now() + period / 2);
         if run.clients[client].handle.is_held() {
             continue;
@@ -39,21 +40,23 @@ pub fn perform(run: &Run, client: usize, call: Call) -> Result<(Operation, u64)>
     Ok((operation, pending))
 }
 
-/// The same for a call that stays out of the history.
+/// Performs a call that stays out of the history. Also returns the work that is pending.
 pub fn perform_aside(run: &Run, client: usize, call: Call) -> Result<(Operation, u64)> {
     let mut process = run.clients[client].client.lock();
     process.connect(run.ready_within())?;
     let timeout = Duration::from_nanos(run.plan.timeout_ns);
     let answer = process.call(&call, timeout)?;
-    let invoked_ns = run.ns(answer.invoked);
-    let completed_ns = run.ns(answer.completed);
-    let outcome = answer.outcome;
-    Ok((
-        Operation { client: client as u64, call, invoked_ns, completed_ns, outcome },
-        answer.pending,
-    ))
+    let operation = Operation {
+        client: client as u64,
+        call,
+        invoked_ns: run.ns(answer.invoked),
+        completed_ns: run.ns(answer.completed),
+        outcome: answer.outcome,
+    };
+    Ok((operation, answer.pending))
 }
 
+/// Adds an operation to the history, which is kept in the order of invocation.
 pub fn record(run: &Run, operation: Operation) {
     let mut workload = run.workload.lock();
     workload.generator.observe(&operation);

@@ -1,14 +1,31 @@
-//! The phases of a run.
+//! The course of a run. It is the same in real and in virtual time.
+//!
+//! ```text
+//!                             time 0                  end of the load
+//!  ────────── startup ──────────┼───────── load ──────────┼─────────── finish ───────────▶
+//!  start the nodes              │ each client performs    │ let the links settle
+//!  wait for one leader          │ one operation after     │ wait for the nodes and a leader
+//!  read: is the store empty?    │ the other               │ write: does the cluster serve?
+//!  write until one succeeds     │                         │ read with one client
+//!  make the files durable       │  ├─ fault ─┤  ├─ fault ─┤ read with all the others
+//! ```
+//!
+//! Startup shows that the cluster works without faults, so whatever goes wrong in it is a failed
+//! set-up. The load lasts for `workload.length`, and for at least `workload.after` beyond the last
+//! fault. A fault without a duration heals when the load ends. Finish gathers the evidence: a write
+//! is lost only if the final reads lack it after the cluster has had time to recover.
+//!
+//! No phase gives a verdict. They fill the history and the result, which the judge reads later.
 //!
 //! | module | contents |
 //! |---|---|
-//! | `startup` | starts the nodes and the clients |
-//! | `load` | performs the operations of the clients |
-//! | `schedule` | decides when faults start and heal |
-//! | `finish` | lets the cluster recover, and makes the final reads |
-//! | `replicas` | compares the final reads of all nodes |
+//! | `startup` | takes the cluster from nothing to its first acknowledged write |
+//! | `load` | performs the operations of the clients, and keeps the history |
+//! | `schedule` | decides when faults start and heal, and when the load ends |
+//! | `finish` | lets the cluster recover, and makes the first of the final reads |
+//! | `replicas` | makes the final reads of the other clients, and compares them |
 //! | `reads` | makes the reads that stay out of the history |
-//! | `self_test` | checks that the client notices failures |
+//! | `self_test` | takes the place of the load and of finish, to test the recipe's client |
 
 mod finish;
 mod load;
@@ -18,51 +35,46 @@ mod schedule;
 mod self_test;
 mod startup;
 
-use super::node::setup;
 use super::run::Run;
 use super::sandbox::exchange::Purpose;
-use super::threads::in_parallel;
 use super::{faults, validity};
 use crate::error::Result;
 use std::thread;
 use std::time::Instant;
 
+/// Takes a cluster that was built at `begun` through all phases.
 pub fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<()> {
     faults::prepare(run);
-    startup::start_nodes(run)?;
-    let first = run.nodes.iter().find(|node| !node.is_held()).unwrap_or(&run.nodes[0]);
-    let version_from = run.spec.version_from.as_ref();
-    let version = version_from.map(|script| startup::version(first, script)).transpose()?;
-    run.recorded.lock().version = version;
-    for node in &run.nodes {
-        if let Some(probe) = &node.role.leads {
-            thread::spawn(move || {
-                run.leaders
-                    .watch(node, probe, || run.report(node, "did not answer its leader probe"))
-            });
-        }
-    }
-    startup::wait_for_leader(run)?;
-    startup::start_clients(run)?;
-    reads::check_empty(run)?;
-    startup::warm_up(run)?;
-    in_parallel(&run.nodes, setup::flush).into_iter().collect::<Result<()>>()?;
+    startup::start_cluster(run)?;
     validity::note_files_outside(run);
     run.recorded.lock().startup_ns = begun.elapsed().as_nanos() as u64;
+
+    // The costs of the startup do not count, so these are the values from which they are measured.
     run.cpu_before_load_ns.get_or_init(|| run.cpu_ns());
     run.sample_peer_bytes();
     load::start_clock(run);
     if purpose == Purpose::SelfTest {
         return self_test::self_test(run);
     }
-    thread::scope(|scope| {
-        for client in 0..run.clients.len() {
-            scope.spawn(move || load::drive(run, client).map_err(|why| run.abort(why)));
-        }
-        schedule::inject_all(run)
-    })?;
+    load_with_faults(run)?;
+
     finish::finish(run)?;
     validity::check_successes_while_down(run);
     validity::check_isolated_targets(run);
     Ok(())
+}
+
+/// Runs each client in a thread, and the faults beside them. Returns when all faults have healed
+/// and all clients have completed their last operation.
+fn load_with_faults(run: &Run) -> Result<()> {
+    thread::scope(|scope| {
+        for client in 0..run.clients.len() {
+            scope.spawn(move || {
+                if let Err(error) = load::drive(run, client) {
+                    run.abort(error);
+                }
+            });
+        }
+        schedule::inject_all(run)
+    })
 }

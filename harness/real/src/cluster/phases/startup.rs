@@ -1,9 +1,10 @@
-//! From the start of the nodes until the load can start.
+//! Takes the cluster from nothing to its first acknowledged write. No fault has started yet, so each
+//! error says what the scenario must change.
 
-use super::load;
+use super::{load, reads};
 use crate::cluster::host::protocol::ScriptResult;
 use crate::cluster::node::Node;
-use crate::cluster::node::setup::{MISSING_FOR, run_once, set_up, wait_until_ready};
+use crate::cluster::node::setup::{MISSING_FOR, flush, run_once, set_up, wait_until_ready};
 use crate::cluster::run::Run;
 use crate::cluster::sandbox::layout;
 use crate::cluster::threads::{in_parallel, poll_until, sleep_until};
@@ -11,6 +12,7 @@ use crate::error::{Error, Result};
 use aftermath_core::check::Outcome;
 use std::fs::{self, File};
 use std::io::Read;
+use std::thread;
 use std::time::{Duration, Instant};
 
 const WARM_UP_RETRY: Duration = Duration::from_millis(100);
@@ -24,8 +26,22 @@ const TIMEOUTS_MAX: u32 = 3;
 /// The most characters of a version.
 const VERSION_MAX: usize = 100;
 
-/// Starts the nodes, waits until they are ready, and runs `setup`.
-pub fn start_nodes(run: &Run) -> Result<()> {
+pub fn start_cluster(run: &'static Run) -> Result<()> {
+    start_nodes(run)?;
+    if let Some(script) = &run.spec.version_from {
+        let first = run.nodes.iter().find(|node| !node.is_held()).unwrap_or(&run.nodes[0]);
+        run.recorded.lock().version = Some(version(first, script)?);
+    }
+    start_leader_probes(run);
+    wait_for_leader(run)?;
+    start_clients(run)?;
+    reads::check_empty(run)?;
+    warm_up(run)?;
+    in_parallel(&run.nodes, flush).into_iter().collect()
+}
+
+/// Starts the nodes, waits until they are ready, and runs `setup`. A node that starts late is held.
+fn start_nodes(run: &Run) -> Result<()> {
     let nodes: Vec<&Node> = run.nodes.iter().filter(|node| !node.is_held()).collect();
     for node in &nodes {
         node.start()
@@ -62,7 +78,7 @@ fn not_ready(node: &Node, probe: Option<ScriptResult>) -> String {
 }
 
 /// Runs `system.version_from`, and returns the first line that it prints.
-pub fn version(node: &Node, script: &str) -> Result<String> {
+fn version(node: &Node, script: &str) -> Result<String> {
     let file = format!("{}/.version", layout::SHARED);
     run_once(node, "system.version_from", &format!("exec >'{}'; {script}", layout::inside(&file)))?;
     let file = layout::outside(&file);
@@ -84,57 +100,85 @@ pub fn version(node: &Node, script: &str) -> Result<String> {
     Ok(words.join(" ").chars().take(VERSION_MAX).collect())
 }
 
+/// Gives each node that has a leader probe a thread, which probes it for the rest of the run.
+fn start_leader_probes(run: &'static Run) {
+    for node in &run.nodes {
+        if let Some(probe) = &node.role.leads {
+            thread::spawn(move || {
+                run.leaders
+                    .watch(node, probe, || run.report(node, "did not answer its leader probe"))
+            });
+        }
+    }
+}
+
 /// Waits until exactly one node leads, if any has a leader probe.
 pub fn wait_for_leader(run: &Run) -> Result<()> {
     let Some(first) = run.candidates().next() else { return Ok(()) };
     let begun = Instant::now();
     let _interest = run.watch_leaders();
-    let results = || {
-        run.candidates().filter_map(|node| Some((node, run.leaders.last_result(node.host.number)?)))
-    };
-    let missing = || results().find(|(_, result)| result.exit.is_missing_program());
     // The next probe may change the answer, so what ended the wait is what counts.
     let mut leaders = Vec::new();
     poll_until(begun + run.ready_within(), || {
-        let is_known = results().count() == run.candidates().filter(|node| !node.is_held()).count();
+        let started = run.candidates().filter(|node| !node.is_held()).count();
+        let have_all_answered = last_probes(run).count() == started;
         leaders = run.leaders.current();
-        let is_hopeless = begun.elapsed() > MISSING_FOR && missing().is_some();
-        (is_known && leaders.len() == 1 || is_hopeless).then_some(())
+        let is_hopeless = begun.elapsed() > MISSING_FOR && probe_without_program(run).is_some();
+        (have_all_answered && leaders.len() == 1 || is_hopeless).then_some(())
     });
-    let mut leaders: Vec<&str> = leaders.iter().map(|n| run.nodes[*n].name()).collect();
-    leaders.sort_unstable();
-    let within = run.ready_within();
-    match (leaders.as_slice(), missing().or_else(|| results().next())) {
-        ([_], _) => Ok(()),
-        ([], Some((node, ScriptResult { exit, errors }))) if exit.is_missing_program() => {
-            Err(Error::Setup(format!("`leads` of the node {} {exit}{errors}", node.name())))
-        }
-        ([], probe) => {
-            let probe = probe.map(|(node, ScriptResult { exit, errors })| {
-                format!("\n  `leads` of {} {exit}{errors}", node.name())
-            });
-            Err(Error::Setup(format!(
-                "no node became the leader within {within:?} (`ready_within`), or `leads` is \
-                 wrong{}\n  {}",
-                probe.unwrap_or_default(),
-                first.host.log_ending()
-            )))
-        }
-        _ => Err(Error::Setup(format!(
-            "`leads` still succeeded on several nodes ({}) after {within:?}, before any fault; it \
-             must fail on followers",
-            leaders.join(", ")
-        ))),
+    match leaders.len() {
+        0 => Err(Error::Setup(no_leader(run, first))),
+        1 => Ok(()),
+        _ => Err(Error::Setup(several_leaders(run, &leaders))),
     }
 }
 
+/// The result of the last leader probe of each node that has had one.
+fn last_probes(run: &Run) -> impl Iterator<Item = (&Node, ScriptResult)> {
+    run.candidates().filter_map(|node| Some((node, run.leaders.last_result(node.host.number)?)))
+}
+
+/// A leader probe that has failed because its program does not exist.
+fn probe_without_program(run: &Run) -> Option<(&Node, ScriptResult)> {
+    last_probes(run).find(|(_, result)| result.exit.is_missing_program())
+}
+
+/// Explains why no node leads, with the log of `first`.
+fn no_leader(run: &Run, first: &Node) -> String {
+    if let Some((node, ScriptResult { exit, errors })) = probe_without_program(run) {
+        return format!("`leads` of the node {} {exit}{errors}", node.name());
+    }
+    let probe = last_probes(run).next().map(|(node, ScriptResult { exit, errors })| {
+        format!("\n  `leads` of {} {exit}{errors}", node.name())
+    });
+    format!(
+        "no node became the leader within {:?} (`ready_within`), or `leads` is wrong{}\n  {}",
+        run.ready_within(),
+        probe.unwrap_or_default(),
+        first.host.log_ending()
+    )
+}
+
+fn several_leaders(run: &Run, leaders: &[usize]) -> String {
+    let mut names: Vec<&str> = leaders.iter().map(|node| run.nodes[*node].name()).collect();
+    names.sort_unstable();
+    format!(
+        "`leads` still succeeded on several nodes ({}) after {:?}, before any fault; it must fail \
+         on followers",
+        names.join(", "),
+        run.ready_within()
+    )
+}
+
+/// Starts the clients that are not running, and waits for their greetings.
 pub fn start_clients(run: &Run) -> Result<()> {
     let within = run.ready_within().min(GREETS_WITHIN);
     in_parallel(&run.clients, |slot| slot.client.lock().connect(within)).into_iter().collect()
 }
 
-/// Writes with one client after the other until a write is acknowledged.
-pub fn warm_up(run: &Run) -> Result<()> {
+/// Writes with one client after the other until a write is acknowledged. The leader's client is the
+/// most likely to succeed, so it goes first.
+fn warm_up(run: &Run) -> Result<()> {
     let within = run.ready_within();
     start_clients(run)?;
     let deadline = Instant::now() + within;
@@ -151,6 +195,7 @@ pub fn warm_up(run: &Run) -> Result<()> {
             Outcome::Unknown(error) => ("had an unknown outcome", error),
         };
         let client = run.clients[client].client.lock();
+        // A client that has not answered in time has been killed.
         timeouts = if client.is_connected() { 0 } else { timeouts + 1 };
         if timeouts == TIMEOUTS_MAX {
             return Err(Error::Setup(format!(
