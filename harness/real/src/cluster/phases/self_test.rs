@@ -1,4 +1,11 @@
-//! The self-test: failures on purpose, which the recipe's client must notice.
+//! The self-test causes failures on purpose, which the recipe's client must notice. A client that
+//! misses one of them would let a broken system hold.
+//!
+//! | control | what the client must show |
+//! |---|---|
+//! | one value is written twice | the final read has it twice |
+//! | all nodes are powered off | no operation succeeds |
+//! | all nodes start again on empty disks | the earlier writes are missing |
 
 use super::load::{self, perform_aside};
 use super::reads::{self, final_call};
@@ -27,25 +34,50 @@ enum EarlierWrites {
 }
 
 pub fn self_test(run: &Run) -> Result<()> {
-    let report =
-        |blindness, text: &str| run.controls.lock().push(Control { blindness, text: text.into() });
     let model = run.plan.workload.model;
+    // This client has made the write that ended the warm-up, so it is known to work.
     let client = run.workload.lock().history.last().map_or(0, |write| write.client as usize);
     if model.stores_values() {
-        match reads::shows_duplicates(run, client)? {
-            Some(true) => report(None, "a value that was written twice was read twice"),
-            Some(false) => report(
-                Some(Blindness::Reported),
-                "a value that was written twice was read once, so duplicates are not measured; to \
-                 count them, append each value, or give it a key of its own",
-            ),
-            None => report(
-                Some(Blindness::Reported),
-                "a value could not be written twice and read, so duplicates are not measured",
-            ),
-        }
+        check_duplicates_show(run, client)?;
         startup::start_clients(run)?;
     }
+    write_values(run, client)?;
+    // The files of a node can be listed only while it runs.
+    let outside = run.nodes.iter().find_map(|node| validity::file_outside(run, node));
+    check_downtime_shows(run)?;
+    // None of these promises that an earlier write can be read.
+    if matches!(model, Model::Ping | Model::UniqueIds | Model::Mutex | Model::Bank) {
+        return Ok(());
+    }
+    check_loss_shows(run, outside)
+}
+
+/// Records the result of one control. `blindness` is `None` if the client has noticed the failure.
+fn report(run: &Run, blindness: Option<Blindness>, text: &str) {
+    run.controls.lock().push(Control { blindness, text: text.into() });
+}
+
+fn check_duplicates_show(run: &Run, client: usize) -> Result<()> {
+    match reads::shows_duplicates(run, client)? {
+        Some(true) => report(run, None, "a value that was written twice was read twice"),
+        Some(false) => report(
+            run,
+            Some(Blindness::Reported),
+            "a value that was written twice was read once, so duplicates are not measured; to \
+             count them, append each value, or give it a key of its own",
+        ),
+        None => report(
+            run,
+            Some(Blindness::Reported),
+            "a value could not be written twice and read, so duplicates are not measured",
+        ),
+    }
+    Ok(())
+}
+
+/// Starts a new history with the writes that the cluster is about to lose.
+fn write_values(run: &Run, client: usize) -> Result<()> {
+    let model = run.plan.workload.model;
     run.workload.lock().history.clear();
     for _ in 0..WRITES {
         let call = run.workload.lock().generator.next_write(client as u64);
@@ -58,24 +90,32 @@ pub fn self_test(run: &Run) -> Result<()> {
             pending == 0 && !read.is_ok() || kept(run, read) == acknowledged(run)
         })?;
     }
-    let outside = run.nodes.iter().find_map(|node| validity::file_outside(run, node));
+    Ok(())
+}
+
+/// Powers all nodes off, and leaves them off.
+fn check_downtime_shows(run: &Run) -> Result<()> {
     in_parallel(&run.nodes, |node| (node.hold(), node.power_off()));
-    match successes_while_dead(run)? {
-        0 => report(None, "with all nodes dead, no operation succeeded"),
-        count => report(
-            Some(Blindness::Misleading),
-            &format!(
+    let of_clients = in_parallel(0..run.clients.len(), |client| count_successes(run, client));
+    match of_clients.into_iter().sum::<Result<usize>>()? {
+        0 => report(run, None, "with all nodes dead, no operation succeeded"),
+        count => {
+            let text = format!(
                 "with all nodes dead, {count} operations succeeded, so downtime and errors cannot \
                  show; let the client answer `ok` only when a server has"
-            ),
-        ),
+            );
+            report(run, Some(Blindness::Misleading), &text);
+        }
     }
-    // None of these promises that an earlier write can be read.
-    if matches!(model, Model::Ping | Model::UniqueIds | Model::Mutex | Model::Bank) {
-        return Ok(());
-    }
+    Ok(())
+}
+
+/// `outside` is a file outside its disk that a node was writing, if there was one.
+fn check_loss_shows(run: &Run, outside: Option<String>) -> Result<()> {
     match read_after_loss(run)? {
-        EarlierWrites::Missing => report(None, "with all machines lost, the writes were missing"),
+        EarlierWrites::Missing => {
+            report(run, None, "with all machines lost, the writes were missing");
+        }
         EarlierWrites::Kept => {
             let place =
                 outside.unwrap_or_else(|| "$RUN, the client, or a folder of this machine".into());
@@ -83,12 +123,12 @@ pub fn self_test(run: &Run) -> Result<()> {
                 "with all machines lost, writes were still read, so the loss of a disk cannot show; \
                  they may be in {place}; keep them in $DIR or a `private` folder"
             );
-            report(Some(Blindness::Misleading), &text);
+            report(run, Some(Blindness::Misleading), &text);
         }
         EarlierWrites::Unreadable(why) => {
             let text =
                 format!("with all machines lost and set up again, the final read failed: {why}");
-            report(Some(Blindness::Misleading), &text);
+            report(run, Some(Blindness::Misleading), &text);
         }
     }
     Ok(())
@@ -105,15 +145,15 @@ fn kept(run: &Run, read: &check::Operation) -> usize {
     history.iter().filter(|write| write.is_ok() && values.contains(&&write.call.value)).count()
 }
 
-fn successes_while_dead(run: &Run) -> Result<usize> {
-    let of_client = in_parallel(0..run.clients.len(), |client| {
-        let attempt = |_| {
-            let call = run.workload.lock().generator.recovery_write(client as u64);
-            Ok(usize::from(perform_aside(run, client, call)?.0.is_ok()))
-        };
-        (0..ATTEMPTS).map(attempt).sum::<Result<usize>>()
-    });
-    of_client.into_iter().sum()
+/// Makes [`ATTEMPTS`] writes with one client, and returns how many of them succeeded.
+fn count_successes(run: &Run, client: usize) -> Result<usize> {
+    let mut successes = 0;
+    for _ in 0..ATTEMPTS {
+        let call = run.workload.lock().generator.recovery_write(client as u64);
+        let (write, _) = perform_aside(run, client, call)?;
+        successes += usize::from(write.is_ok());
+    }
+    Ok(successes)
 }
 
 /// Replaces all machines, sets them up, and reads. Returns what became of the earlier writes.
@@ -122,7 +162,8 @@ fn read_after_loss(run: &Run) -> Result<EarlierWrites> {
         let replaced = node.disk.lock().wipe().and_then(|_| Ok(node.release()?));
         replaced.map_err(|error| error.context(format!("cannot replace {}", node.name())))?;
     }
-    startup::await_nodes(run, &Vec::<&Node>::from_iter(&run.nodes))?;
+    let nodes: Vec<&Node> = run.nodes.iter().collect();
+    startup::await_nodes(run, &nodes)?;
     startup::wait_for_leader(run)?;
     let model = run.plan.workload.model;
     let deadline = Instant::now() + run.ready_within();
