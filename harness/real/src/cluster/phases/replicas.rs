@@ -1,21 +1,30 @@
-//! The final read of every client whose node is up. One client has read before, so that a read which
-//! consumes has returned everything.
+//! The final read of every client whose node is up, so that a write which one replica lacks shows.
+//! One client has read before, so that a read which consumes has returned everything.
+//!
+//! A replica that lags has lost nothing. So a client that lacks writes reads again until it has
+//! them or the time is over, and only its last reads go into the history:
+//!
+//! ```text
+//!  c1  {1, 2, 3}
+//!  c2  {1}        {1, 2}   {1, 2, 3}            caught up
+//!  c3  {1, 3}     {1, 3}   {1, 3}     {1, 3}    stays behind, so the checker finds 2 lost
+//! ```
 
 use super::load::{self, perform_aside};
 use super::reads::{self, final_call, values};
 use crate::cluster::run::Run;
 use crate::cluster::threads::in_parallel;
 use crate::error::Result;
-use aftermath_core::check::{Call, Model, Operation, Value, is_complete};
+use aftermath_core::check::{Call, Model, Operation, Outcome, Value, is_complete};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
-/// The last round of reads is made up to so often, until none of them fails.
+/// The most attempts at a last round of reads in which none fails.
 const LAST_ROUNDS: usize = 3;
 
-/// `first` is the client that has read, and `others` are the rest.
+/// Makes the final reads of `others`. `first` is the client that has already made its own.
 pub fn compare(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Result<()> {
     let deadline = deadline.max(Instant::now() + Duration::from_nanos(run.plan.drain_ns / 3));
     match run.plan.workload.model {
@@ -42,15 +51,21 @@ fn is_turned_away(run: &Run, client: usize) -> bool {
     }
     // A replica may refuse writes and serve reads, so reads are the better evidence.
     let first_reads = run.first_reads.lock();
-    let served = if first_reads.values().any(|is_ok| *is_ok) { &first_reads } else { &in_load };
-    let nodes = |is_served: bool| -> BTreeSet<usize> {
-        let clients = served.iter().filter(|(_, is_ok)| **is_ok == is_served);
-        clients.map(|(client, _)| run.clients[*client].node).collect()
-    };
-    nodes(true).len() == 1 && !nodes(false).is_subset(&nodes(true))
-        || served.get(&client) == Some(&false) && in_load.get(&client) != Some(&true)
+    let served: &BTreeMap<usize, bool> =
+        if first_reads.values().any(|is_ok| *is_ok) { &first_reads } else { &in_load };
+    let mut serving = BTreeSet::new();
+    let mut refusing = BTreeSet::new();
+    for (reader, is_served) in served {
+        let nodes = if *is_served { &mut serving } else { &mut refusing };
+        nodes.insert(run.clients[*reader].node);
+    }
+    let has_one_server = serving.len() == 1 && !refusing.is_subset(&serving);
+    let was_never_served =
+        served.get(&client) == Some(&false) && in_load.get(&client) != Some(&true);
+    has_one_server || was_never_served
 }
 
+/// Records a final read that has failed. It casts doubt on the run, unless it was to be expected.
 fn report_failure(run: &Run, read: &Operation) {
     let client = run.describe_client(read.client as usize);
     let error = reads::error(read);
@@ -69,6 +84,7 @@ fn report_failure(run: &Run, read: &Operation) {
     }
 }
 
+/// Makes the final calls with one client, and repeats each until it succeeds.
 fn read_all(run: &Run, client: usize, calls: &[Call], deadline: Instant) -> Result<()> {
     let may_fail = is_turned_away(run, client);
     for call in calls {
@@ -115,11 +131,12 @@ struct Readers<'r> {
     hidden: Vec<Value>,
     /// The reads that are in the history.
     recorded: Vec<Operation>,
+    /// When it last changed which client lacks how many writes.
     changed: Instant,
 }
 
 impl Readers<'_> {
-    /// Returns whether a client has reported pending work.
+    /// Makes one round of reads. Returns whether a client has reported pending work.
     fn read(&mut self, clients: &[usize]) -> Result<bool> {
         let mut has_pending = false;
         let begun_ns = self.run.now_ns();
@@ -129,7 +146,7 @@ impl Readers<'_> {
             read.invoked_ns = begun_ns;
             let client = read.client as usize;
             has_pending |= pending > 0;
-            if let aftermath_core::check::Outcome::Ok(Value::List(values)) = &mut read.outcome {
+            if let Outcome::Ok(Value::List(values)) = &mut read.outcome {
                 values.retain(|value| !self.hidden.contains(value));
             }
             if !read.is_ok() {
@@ -169,6 +186,7 @@ impl Readers<'_> {
         self.served.iter().map(|(client, read)| (*client, lacks(read))).collect()
     }
 
+    /// The clients that lack a write.
     fn behind(&self) -> Vec<usize> {
         self.lacks().into_iter().filter(|(_, lacks)| *lacks > 0).map(|(client, _)| client).collect()
     }
@@ -204,52 +222,88 @@ fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Res
         changed: Instant::now(),
     };
     let mut has_pending = readers.read(others)?;
-    if let disjoint @ [_, ..] = &readers.disjoint_from(first)[..] {
-        let consumes;
-        (consumes, readers.hidden) = reads::consumes(run, first, disjoint)?;
+    // Reads that share no value suggest that the first one has taken the values away.
+    let disjoint = readers.disjoint_from(first);
+    if !disjoint.is_empty() {
+        let (consumes, written) = reads::consumes(run, first, &disjoint)?;
+        readers.hidden = written;
         if consumes {
             run.note("`final` consumes what it reads, so only one client's result counts".into());
             return Ok(());
         }
     }
+    has_pending = wait_for_agreement(&mut readers, has_pending, deadline)?;
+    readers.record();
+    has_pending |= read_last_rounds(&mut readers)?;
+    record_differences(&readers, has_pending);
+    for read in readers.failed.values() {
+        report_failure(run, read);
+    }
+    Ok(())
+}
+
+/// Repeats the reads that have failed or lack writes. With the default drain time, it gives up on
+/// missing writes once nothing has changed for a third of that time. Returns whether work was
+/// pending in the last round.
+fn wait_for_agreement(
+    readers: &mut Readers,
+    mut has_pending: bool,
+    deadline: Instant,
+) -> Result<bool> {
+    let run = readers.run;
     let drain = Duration::from_nanos(run.plan.drain_ns);
     let mut pause = FIRST_PAUSE;
     loop {
-        let mut open = BTreeSet::from_iter(readers.behind());
         let is_stable =
             run.plan.default_drain && readers.changed.elapsed() >= drain / 3 && !has_pending;
-        open.retain(|_| !is_stable);
-        open.extend(readers.failed.keys().filter(|client| !is_turned_away(run, **client)));
-        if open.is_empty() || Instant::now() >= deadline {
-            break;
+        let mut again = BTreeSet::new();
+        if !is_stable {
+            again.extend(readers.behind());
+        }
+        again.extend(readers.failed.keys().filter(|client| !is_turned_away(run, **client)));
+        if again.is_empty() || Instant::now() >= deadline {
+            return Ok(has_pending);
         }
         std::thread::sleep(pause);
         pause = (2 * pause).min(LONGEST_PAUSE);
-        has_pending = readers.read(&Vec::from_iter(open))?;
+        let clients: Vec<usize> = again.into_iter().collect();
+        has_pending = readers.read(&clients)?;
     }
-    readers.record();
-    // The checker judges by the last reads of the history, so those must be the incomplete ones. A
-    // write of unknown outcome is lost only if a read has seen it before they began.
+}
+
+/// Lets the clients that are still behind read once more. The checker judges by the last reads of
+/// the history, so those must be the incomplete ones. A write of unknown outcome is lost only if a
+/// read has seen it before they began. Returns whether work was pending.
+fn read_last_rounds(readers: &mut Readers) -> Result<bool> {
+    let mut has_pending = false;
     for _ in 0..LAST_ROUNDS {
-        let behind @ [_, ..] = &readers.behind()[..] else { break };
+        let behind = readers.behind();
+        if behind.is_empty() {
+            break;
+        }
         std::thread::sleep(FIRST_PAUSE);
-        has_pending |= readers.read(behind)?;
+        has_pending |= readers.read(&behind)?;
         readers.record();
-        if !readers.has_failed(behind) {
+        if !readers.has_failed(&behind) {
             break;
         }
     }
-    if let behind @ [_, ..] = &readers.behind()[..] {
-        let is_unsettled =
-            has_pending || readers.changed.elapsed() < drain / 6 || readers.has_failed(behind);
-        let lacks = readers.lacks();
-        let mut recorded = run.recorded.lock();
-        recorded.replicas = lacks.into_iter().collect();
-        if is_unsettled {
-            let client = run.describe_client(behind[0]);
-            recorded.pending = Some(format!("the final read of {client}, was still catching up"));
-        }
+    Ok(has_pending)
+}
+
+/// Records how many writes each client lacks, and whether they might still have arrived.
+fn record_differences(readers: &Readers, has_pending: bool) {
+    let run = readers.run;
+    let behind = readers.behind();
+    let Some(first_behind) = behind.first() else { return };
+    let drain = Duration::from_nanos(run.plan.drain_ns);
+    let is_unsettled =
+        has_pending || readers.changed.elapsed() < drain / 6 || readers.has_failed(&behind);
+    let lacks = readers.lacks();
+    let mut recorded = run.recorded.lock();
+    recorded.replicas = lacks.into_iter().collect();
+    if is_unsettled {
+        let client = run.describe_client(*first_behind);
+        recorded.pending = Some(format!("the final read of {client}, was still catching up"));
     }
-    readers.failed.values().for_each(|read| report_failure(run, read));
-    Ok(())
 }
