@@ -1,17 +1,27 @@
-//! Signs that a run has tested less than it seems to: data outside the disk, successes while no node
-//! ran, and faults on a node that nobody talked to.
+//! Finds signs that a run has tested less than it seems to. Such a run must not hold, although its
+//! history may be flawless.
+//!
+//! | sign | consequence |
+//! |---|---|
+//! | a node writes outside its disk | a note, and a doubt once a fault relies on that disk |
+//! | an operation succeeds while no node runs | a doubt |
+//! | a fault hits a node that nobody talks to | the fault counts as without effect |
+//! | a tracer misses a call | an error |
 
 use super::node::Node;
+use super::node::instance::Life;
 use super::run::Run;
 use super::sandbox::layout;
 use crate::error::{Error, Result};
 use crate::os::identity::Identity;
 use crate::os::text::printable;
+use aftermath_core::check::Operation;
 use aftermath_core::faults::Effect;
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// Folders whose files are no data on a disk.
 const NO_DISKS: [&str; 3] = ["/dev", "/proc", "/sys"];
@@ -37,8 +47,9 @@ fn written_files(process: Identity) -> Vec<PathBuf> {
 pub fn file_outside(run: &Run, node: &Node) -> Option<String> {
     let mounts = &node.host.config.mounts;
     let here = PathBuf::from(layout::inside(layout::HERE));
-    let private =
-        Vec::from_iter(mounts.private.iter().map(|it| fs::canonicalize(it).unwrap_or(it.into())));
+    let private: Vec<PathBuf> = (mounts.private.iter())
+        .map(|folder| fs::canonicalize(folder).unwrap_or(folder.into()))
+        .collect();
     let is_outside = |file: &PathBuf| {
         let is_kept = mounts.kept.iter().chain([&here]).any(|folder| file.starts_with(folder));
         let is_own = layout::FRESH.iter().chain(&NO_DISKS).any(|folder| file.starts_with(folder));
@@ -64,7 +75,7 @@ pub fn note_files_outside(run: &Run) {
     }
 }
 
-/// A fault of the disk is about to hit this node.
+/// Casts doubt on the run if this node, whose disk a fault is about to hit, keeps data elsewhere.
 pub fn rely_on_disk(run: &Run, node: &Node) {
     if let Some(file) = file_outside(run, node) {
         run.doubt(format!(
@@ -78,16 +89,10 @@ pub fn rely_on_disk(run: &Run, node: &Node) {
 /// Operations that began and succeeded while all nodes were down show that the client does not
 /// report on the cluster.
 pub fn check_successes_while_down(run: &Run) {
-    let lives = run.nodes.iter().flat_map(Node::lives);
-    let up: Vec<_> =
-        lives.map(|life| (run.ns(life.from), life.until.get().map(|at| run.ns(*at)))).collect();
+    let lives: Vec<Arc<Life>> = run.nodes.iter().flat_map(Node::lives).collect();
     let count = (run.workload.lock().history.iter())
         .filter(|operation| operation.is_ok())
-        .filter(|op| {
-            !up.iter().any(|(from, until)| {
-                *from <= op.completed_ns && until.is_none_or(|until| until >= op.invoked_ns)
-            })
-        })
+        .filter(|operation| !lives.iter().any(|life| overlaps(run, life, operation)))
         .count();
     if count > 0 {
         let operations =
@@ -97,6 +102,12 @@ pub fn check_successes_while_down(run: &Run) {
              cluster; let it answer `ok` only when a server has"
         ));
     }
+}
+
+/// Whether an instance of a node was alive at any time during an operation.
+fn overlaps(run: &Run, life: &Life, operation: &Operation) -> bool {
+    run.ns(life.from) <= operation.completed_ns
+        && life.until.get().is_none_or(|until| run.ns(*until) >= operation.invoked_ns)
 }
 
 /// Takes back the effects of faults on a node that never exchanged a packet, while others did.
@@ -116,14 +127,18 @@ pub fn check_isolated_targets(run: &Run) {
     }
 }
 
+/// Checks that the tracers have followed their nodes all the time.
+///
 /// # Errors
 /// If a tracer has missed a call: a loss might then be aftermath's own.
 pub fn check_tracers(run: &Run) -> Result<()> {
-    let missed = |node: &Node| node.lives().iter().find_map(|life| life.untraced.get().cloned());
-    match run.nodes.iter().find_map(|node| Some((node.name(), missed(node)?))) {
-        Some((node, why)) => Err(Error::Harness(format!(
-            "aftermath could not follow the system calls of {node}: {why}"
-        ))),
-        None => Ok(()),
+    for node in &run.nodes {
+        if let Some(why) = node.lives().iter().find_map(|life| life.untraced.get()) {
+            return Err(Error::Harness(format!(
+                "aftermath could not follow the system calls of {}: {why}",
+                node.name()
+            )));
+        }
     }
+    Ok(())
 }
