@@ -7,9 +7,9 @@ pub mod request;
 
 pub use broker::main;
 
-use crate::queues::engine::{Client, Count, Delivery, Engine, Message, Site};
 use crate::os::spawn::subprocess;
 use crate::os::text::printable;
+use crate::queues::engine::{Client, Count, Delivery, Engine, Message, Site};
 use aftermath_core::Options;
 use request::Request;
 use serde::de::DeserializeOwned;

@@ -1,7 +1,7 @@
 //! The requests that clients send to the embedded engine, one a line.
 
-use crate::queues::engine::Message;
 use crate::os::text::{LINE_MAX_MIB, Lines, TooLong, printable};
+use crate::queues::engine::Message;
 use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind, Read};
 use std::mem::take;

@@ -7,8 +7,8 @@ mod session;
 #[cfg(not(feature = "engines"))]
 use crate::queues::left_out as client;
 
-use crate::queues::engine::{Engine, Site};
 use crate::os::installed::{find, version};
+use crate::queues::engine::{Engine, Site};
 use aftermath_core::{OptionDoc, OptionKind};
 use std::io;
 use std::process::Command;

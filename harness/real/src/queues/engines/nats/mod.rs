@@ -5,9 +5,9 @@ mod client;
 #[cfg(not(feature = "engines"))]
 use crate::queues::left_out as client;
 
-use crate::queues::engine::{Engine, Site};
 use crate::error::{Error, Result};
 use crate::os::installed::{find, version};
+use crate::queues::engine::{Engine, Site};
 use aftermath_core::{OptionDoc, OptionKind, Options};
 use std::io;
 use std::process::Command;

@@ -5,8 +5,8 @@ mod client;
 #[cfg(not(feature = "engines"))]
 use crate::queues::left_out as client;
 
-use crate::queues::engine::{Engine, Site};
 use crate::os::installed::{find, version};
+use crate::queues::engine::{Engine, Site};
 use aftermath_core::{OptionDoc, OptionKind};
 use std::io;
 use std::process::Command;
