@@ -77,19 +77,19 @@ fn versions(system: &mut System, buggy: bool) {
 }
 
 #[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
 fn timestamps_as_versions_lose_writes_when_the_clock_jumps_back() {
-    if aftermath_interpose::REPLACES {
-        let jump = Fault::clock_jump("a", ms(5_000)).backwards();
-        check(
-            pair(jump, versions).may_duplicate().survives(&["clock-jump"]),
-            Broken,
-            "8 outputs are missing",
-        );
-    }
+    let jump = Fault::clock_jump("a", ms(5_000)).backwards();
+    check(
+        pair(jump, versions).may_duplicate().survives(&["clock-jump"]),
+        Broken,
+        "8 outputs are missing",
+    );
 }
 
 /// The bug: a message expires after 1 s, by comparing the sender's clock with the receiver's.
 #[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
 fn expiry_by_the_clock_of_another_host_drops_messages_under_skew() {
     let entry = service("expiry", |system| {
         let buggy = system.variant() == "buggy";
@@ -103,28 +103,26 @@ fn expiry_by_the_clock_of_another_host_drops_messages_under_skew() {
         system.source("client", |input| retry("a", format!("{} {}", input.id, unix_ms())));
         system.sink("out", out);
     });
-    if aftermath_interpose::REPLACES {
-        let pair = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
-        let skew = Fault::clock_offset("client", ms(2_000)).backwards().lasting(ms(1_010));
-        let pair = pair.inputs(50, 25).seeds(0..1);
-        check_written(&pair.clone().inject(skew, Duration::ZERO), Broken, "13 outputs are missing");
-        let pair = pair.claims(AtLeastOnce);
-        assert_found(&pair, &["clock-offset"], Broken);
-        assert_not_accused(&pair, &["clock-offset"]);
-    }
+    let pair = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
+    let skew = Fault::clock_offset("client", ms(2_000)).backwards().lasting(ms(1_010));
+    let pair = pair.inputs(50, 25).seeds(0..1);
+    check_written(&pair.clone().inject(skew, Duration::ZERO), Broken, "13 outputs are missing");
+    let pair = pair.claims(AtLeastOnce);
+    assert_found(&pair, &["clock-offset"], Broken);
+    assert_not_accused(&pair, &["clock-offset"]);
 }
 
 #[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
 fn a_jump_of_a_clock_that_nobody_reads_shows_nothing() {
     let relay = Scenario::service("relay", |system| retrying(system.host("a", |_| relay())));
-    if aftermath_interpose::REPLACES {
-        let results = under(Fault::clock_jump("a", ms(5_000)), relay).run();
-        assert_verdict(&results.records()[0], Inconclusive, "effect");
-    }
+    let results = under(Fault::clock_jump("a", ms(5_000)), relay).run();
+    assert_verdict(&results.records()[0], Inconclusive, "effect");
 }
 
 /// Ids from the wall clock. The bug: they repeat when a clock that was ahead is corrected.
 #[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
 fn ids_from_the_time_repeat_when_an_offset_heals() {
     let entry = service("ids", |system| {
         let buggy = system.variant() == "buggy";
@@ -142,16 +140,14 @@ fn ids_from_the_time_repeat_when_an_offset_heals() {
             async |_| Ok(Value::from(call("a", "id").await?.parse::<i64>().expect("an id")))
         });
     });
-    if aftermath_interpose::REPLACES {
-        let pair = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
-        let workload = Workload::of(Model::UniqueIds).length(ms(1_500)).after(ms(500));
-        let offset = Fault::clock_offset("a", ms(400)).lasting(ms(1_200));
-        let pair = pair.workload(workload).seeds(0..1);
-        let written = pair.clone().inject(offset, Duration::ZERO);
-        check_written(&written, Broken, "got an id that another call got too");
-        assert_found(&pair, &["clock-jump", "clock-offset"], Broken);
-        assert_not_accused(&pair, &["clock-jump", "clock-offset"]);
-    }
+    let pair = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
+    let workload = Workload::of(Model::UniqueIds).length(ms(1_500)).after(ms(500));
+    let offset = Fault::clock_offset("a", ms(400)).lasting(ms(1_200));
+    let pair = pair.workload(workload).seeds(0..1);
+    let written = pair.clone().inject(offset, Duration::ZERO);
+    check_written(&written, Broken, "got an id that another call got too");
+    assert_found(&pair, &["clock-jump", "clock-offset"], Broken);
+    assert_not_accused(&pair, &["clock-jump", "clock-offset"]);
 }
 
 #[test]

@@ -177,6 +177,7 @@ fn a_host_that_exits_the_test_process_on_a_disk_error_is_not_accused() {
 }
 
 #[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
 fn a_recovery_that_cannot_be_simulated_is_not_accused() {
     let repairs = Scenario::service("repairs", |system| {
         retrying(system.host("a", |_| async {
@@ -187,9 +188,7 @@ fn a_recovery_that_cannot_be_simulated_is_not_accused() {
             relay().await
         }));
     });
-    if aftermath_interpose::REPLACES {
-        let results = under(Fault::process_crash("a"), repairs).run();
-        assert_verdict(&results.records()[0], Inconclusive, "host `a` used a child process");
-        assert!(results.records()[0].casts_doubt());
-    }
+    let results = under(Fault::process_crash("a"), repairs).run();
+    assert_verdict(&results.records()[0], Inconclusive, "host `a` used a child process");
+    assert!(results.records()[0].casts_doubt());
 }

@@ -37,6 +37,7 @@ async fn buffer(shutdown: impl Future) -> io::Result<()> {
 }
 
 #[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
 fn a_server_that_also_waits_for_ctrl_c_holds() {
     let server = Scenario::service("server", |system| {
         retrying(system.host("a", |_| async {
@@ -46,26 +47,23 @@ fn a_server_that_also_waits_for_ctrl_c_holds() {
             }
         }));
     });
-    if aftermath_interpose::REPLACES {
-        under(Fault::process_crash("a"), server).run().assert_held();
-    }
+    under(Fault::process_crash("a"), server).run().assert_held();
 }
 
 #[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
 fn a_buffer_that_is_flushed_only_on_ctrl_c_is_lost_on_sigterm() {
-    if aftermath_interpose::REPLACES {
-        let pair = pair(Fault::process_stop("a", ms(1_000)), |system, buggy| {
-            retrying(system.host("a", move |_| async move {
-                if buggy {
-                    return buffer(ctrl_c()).await;
-                }
-                buffer(signal(SignalKind::terminate())?.recv()).await
-            }));
-        });
-        let pair = pair.claims(AtLeastOnce);
-        check_written(&pair.written(), Broken, "2 outputs are missing");
-        assert_told_apart(&pair.unwritten(), &["process-stop"]);
-    }
+    let pair = pair(Fault::process_stop("a", ms(1_000)), |system, buggy| {
+        retrying(system.host("a", move |_| async move {
+            if buggy {
+                return buffer(ctrl_c()).await;
+            }
+            buffer(signal(SignalKind::terminate())?.recv()).await
+        }));
+    });
+    let pair = pair.claims(AtLeastOnce);
+    check_written(&pair.written(), Broken, "2 outputs are missing");
+    assert_told_apart(&pair.unwritten(), &["process-stop"]);
 }
 
 #[test]

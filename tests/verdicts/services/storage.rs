@@ -88,14 +88,13 @@ pub(super) fn blocking_log(system: &mut System, buggy: bool) {
 }
 
 #[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
 fn a_log_on_std_fs_is_never_synced() {
-    if aftermath_interpose::REPLACES {
-        let outage = Fault::power_loss("a").lasting(ms(300));
-        let stores = stores(blocking_log);
-        let results = stores.clone().seeds(0..4).inject(outage, ms(1_010)).run();
-        assert!(runs_with_losses(&results) > 0);
-        explore(&stores);
-    }
+    let outage = Fault::power_loss("a").lasting(ms(300));
+    let stores = stores(blocking_log);
+    let results = stores.clone().seeds(0..4).inject(outage, ms(1_010)).run();
+    assert!(runs_with_losses(&results) > 0);
+    explore(&stores);
 }
 
 /// Each save writes the whole file. The bug: in place, so the file is empty for a moment.
