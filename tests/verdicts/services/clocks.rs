@@ -1,6 +1,8 @@
 //! Services that trust their clocks too much, beside their corrected versions.
 
-use super::pair::{assert_found, assert_not_accused, check, check_written, pair};
+use super::pair::{
+    Check, assert_found, assert_not_accused, check_written, pair, written_and_explored,
+};
 use super::{assert_verdict, call, ms, out, relay, retry, retrying, serve, under};
 use aftermath::Guarantee::AtLeastOnce;
 use aftermath::Status::{Broken, Inconclusive};
@@ -41,11 +43,11 @@ pub(super) fn lease(system: &mut System, buggy: bool) {
     }));
 }
 
-#[test]
-fn a_lease_without_a_margin_expires_early_for_a_slow_clock() {
+fn a_lease_without_a_margin_expires_early_for_a_slow_clock(check: Check) {
     let pair = pair(Fault::clock_drift("a", -0.3), lease).survives(&["clock-drift"]);
-    check(pair.claims(AtLeastOnce), Broken, "missing");
+    check.assert(pair.claims(AtLeastOnce), Broken, "missing");
 }
+written_and_explored!(a_lease_without_a_margin_expires_early_for_a_slow_clock, wide);
 
 #[expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "the clock is simulated")]
 fn unix_ms() -> u128 {
@@ -76,21 +78,22 @@ fn versions(system: &mut System, buggy: bool) {
     });
 }
 
-#[test]
-#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
-fn timestamps_as_versions_lose_writes_when_the_clock_jumps_back() {
+fn timestamps_as_versions_lose_writes_when_the_clock_jumps_back(check: Check) {
     let jump = Fault::clock_jump("a", ms(5_000)).backwards();
-    check(
+    check.assert(
         pair(jump, versions).may_duplicate().survives(&["clock-jump"]),
         Broken,
         "8 outputs are missing",
     );
 }
+written_and_explored!(
+    #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
+    timestamps_as_versions_lose_writes_when_the_clock_jumps_back,
+    wide
+);
 
 /// The bug: a message expires after 1 s, by comparing the sender's clock with the receiver's.
-#[test]
-#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
-fn expiry_by_the_clock_of_another_host_drops_messages_under_skew() {
+fn expiry_by_the_clock_of_another_host_drops_messages_under_skew(check: Check) {
     let entry = service("expiry", |system| {
         let buggy = system.variant() == "buggy";
         system.host("a", move |_| {
@@ -104,13 +107,24 @@ fn expiry_by_the_clock_of_another_host_drops_messages_under_skew() {
         system.sink("out", out);
     });
     let pair = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
-    let skew = Fault::clock_offset("client", ms(2_000)).backwards().lasting(ms(1_010));
     let pair = pair.inputs(50, 25).seeds(0..1);
-    check_written(&pair.clone().inject(skew, Duration::ZERO), Broken, "13 outputs are missing");
-    let pair = pair.claims(AtLeastOnce);
-    assert_found(&pair, &["clock-offset"], Broken);
-    assert_not_accused(&pair, &["clock-offset"]);
+    match check {
+        Check::Written => {
+            let skew = Fault::clock_offset("client", ms(2_000)).backwards().lasting(ms(1_010));
+            check_written(&pair.inject(skew, Duration::ZERO), Broken, "13 outputs are missing");
+        }
+        Check::Explored => {
+            let pair = pair.claims(AtLeastOnce);
+            assert_found(&pair, &["clock-offset"], Broken);
+            assert_not_accused(&pair, &["clock-offset"]);
+        }
+    }
 }
+written_and_explored!(
+    #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
+    expiry_by_the_clock_of_another_host_drops_messages_under_skew,
+    wide
+);
 
 #[test]
 #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
@@ -121,9 +135,7 @@ fn a_jump_of_a_clock_that_nobody_reads_shows_nothing() {
 }
 
 /// Ids from the wall clock. The bug: they repeat when a clock that was ahead is corrected.
-#[test]
-#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
-fn ids_from_the_time_repeat_when_an_offset_heals() {
+fn ids_from_the_time_repeat_when_an_offset_heals(check: Check) {
     let entry = service("ids", |system| {
         let buggy = system.variant() == "buggy";
         system.host("a", move |host| {
@@ -142,13 +154,24 @@ fn ids_from_the_time_repeat_when_an_offset_heals() {
     });
     let pair = Scenario::of(ServiceEntry { variants: &["buggy", "corrected"], ..entry });
     let workload = Workload::of(Model::UniqueIds).length(ms(1_500)).after(ms(500));
-    let offset = Fault::clock_offset("a", ms(400)).lasting(ms(1_200));
     let pair = pair.workload(workload).seeds(0..1);
-    let written = pair.clone().inject(offset, Duration::ZERO);
-    check_written(&written, Broken, "got an id that another call got too");
-    assert_found(&pair, &["clock-jump", "clock-offset"], Broken);
-    assert_not_accused(&pair, &["clock-jump", "clock-offset"]);
+    match check {
+        Check::Written => {
+            let offset = Fault::clock_offset("a", ms(400)).lasting(ms(1_200));
+            let written = pair.inject(offset, Duration::ZERO);
+            check_written(&written, Broken, "got an id that another call got too");
+        }
+        Check::Explored => {
+            assert_found(&pair, &["clock-jump", "clock-offset"], Broken);
+            assert_not_accused(&pair, &["clock-jump", "clock-offset"]);
+        }
+    }
 }
+written_and_explored!(
+    #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
+    ids_from_the_time_repeat_when_an_offset_heals,
+    wide
+);
 
 #[test]
 #[should_panic(expected = "`clock-offset` starts with the run, before any host is `leads`")]

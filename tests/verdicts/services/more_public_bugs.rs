@@ -1,6 +1,6 @@
 //! More pairs that model recovery bugs from public reports.
 
-use super::pair::{check, pair};
+use super::pair::{Check, pair, written_and_explored};
 use super::queue::{Queue, Requests, detach, enqueue};
 use super::{backoff, call, deduplicate, impatient, ms, out, relay, retry, retrying, serve};
 use aftermath::Guarantee::AtLeastOnce;
@@ -22,8 +22,7 @@ fn idempotent(system: &mut System) {
 }
 
 /// <https://github.com/JasperFx/wolverine/pull/2177>
-#[test]
-fn retrying_all_of_a_partly_sent_batch_duplicates_messages() {
+fn retrying_all_of_a_partly_sent_batch_duplicates_messages(check: Check) {
     async fn send(mut queue: Requests, buggy: bool) -> io::Result<()> {
         let mut sequence = 0;
         loop {
@@ -49,12 +48,12 @@ fn retrying_all_of_a_partly_sent_batch_duplicates_messages() {
         system.host("b", |_| relay()).host("c", |_| relay());
         idempotent(system.host("a", move |host| enqueue(host, move |queue| send(queue, buggy))));
     });
-    check(pair, Broken, "1 output is duplicated");
+    check.assert(pair, Broken, "1 output is duplicated");
 }
+written_and_explored!(retrying_all_of_a_partly_sent_batch_duplicates_messages, wide);
 
 /// <https://github.com/kafka-rust/kafka-rust/pull/161>
-#[test]
-fn committing_the_last_offset_instead_of_the_next_duplicates_a_message() {
+fn committing_the_last_offset_instead_of_the_next_duplicates_a_message(check: Check) {
     async fn broker(log: Arc<Mutex<Vec<String>>>) -> io::Result<()> {
         serve(async |request| {
             let mut log = log.lock().unwrap();
@@ -86,12 +85,12 @@ fn committing_the_last_offset_instead_of_the_next_duplicates_a_message() {
         system.host("a", |host| broker(host.kept()));
         idempotent(system.host("consumer", move |host| consume(host.kept(), buggy)));
     });
-    check(pair, Broken, "1 output is duplicated");
+    check.assert(pair, Broken, "1 output is duplicated");
 }
+written_and_explored!(committing_the_last_offset_instead_of_the_next_duplicates_a_message, wide);
 
 /// <https://github.com/openark/orchestrator/issues/88>
-#[test]
-fn promoting_a_replica_discards_its_relay_log() {
+fn promoting_a_replica_discards_its_relay_log(check: Check) {
     async fn replica(host: Host, buggy: bool) -> io::Result<()> {
         let (log, mut entries) = Queue::open(&host);
         let promoted: Arc<AtomicBool> = host.kept();
@@ -129,12 +128,12 @@ fn promoting_a_replica_discards_its_relay_log() {
             .source("client", |input| write(input.id))
             .sink("out", out);
     });
-    check(pair.claims(AtLeastOnce), Broken, "6 outputs are missing");
+    check.assert(pair.claims(AtLeastOnce), Broken, "6 outputs are missing");
 }
+written_and_explored!(promoting_a_replica_discards_its_relay_log, wide);
 
 /// <https://github.com/nats-io/nats-server/issues/7302>
-#[test]
-fn retries_outlast_a_deduplication_window() {
+fn retries_outlast_a_deduplication_window(check: Check) {
     async fn publish(id: String) -> io::Result<()> {
         let socket = UdpSocket::bind("0.0.0.0:0").await?;
         for attempts in 0.. {
@@ -172,12 +171,12 @@ fn retries_outlast_a_deduplication_window() {
         system.host("a", |host| detach(host, publish));
         idempotent(system.host("b", move |host| stream(host.kept(), buggy)));
     });
-    check(pair, Broken, "3 outputs are duplicated");
+    check.assert(pair, Broken, "3 outputs are duplicated");
 }
+written_and_explored!(retries_outlast_a_deduplication_window, wide);
 
 /// <https://github.com/hazelcast/hazelcast/pull/2425>
-#[test]
-fn a_cache_that_missed_an_invalidation_gives_stale_values() {
+fn a_cache_that_missed_an_invalidation_gives_stale_values(check: Check) {
     /// The price only rises.
     async fn database(price: Arc<AtomicU64>) -> io::Result<()> {
         serve(async |request| {
@@ -242,12 +241,12 @@ fn a_cache_that_missed_an_invalidation_gives_stale_values() {
         system.source("client", move |input| order(input.id, Arc::clone(&published)));
         system.sink("out", out);
     });
-    check(pair.may_duplicate(), Broken, "16 outputs are wrong");
+    check.assert(pair.may_duplicate(), Broken, "16 outputs are wrong");
 }
+written_and_explored!(a_cache_that_missed_an_invalidation_gives_stale_values, wide);
 
 /// <https://github.com/eclipse-paho/paho.mqtt.python/issues/24>
-#[test]
-fn an_in_flight_window_that_is_not_reset_stops_publishing() {
+fn an_in_flight_window_that_is_not_reset_stops_publishing(check: Check) {
     async fn publish(mut queue: Requests, buggy: bool) -> io::Result<()> {
         let mut in_flight = 0;
         while let Some(id) = queue.recv().await {
@@ -269,12 +268,12 @@ fn an_in_flight_window_that_is_not_reset_stops_publishing() {
         system.host("broker", |_| relay());
         retrying(system.host("a", move |host| enqueue(host, move |queue| publish(queue, buggy))));
     });
-    check(pair.claims(AtLeastOnce), Broken, "37 outputs are missing");
+    check.assert(pair.claims(AtLeastOnce), Broken, "37 outputs are missing");
 }
+written_and_explored!(an_in_flight_window_that_is_not_reset_stops_publishing, wide);
 
 /// <https://github.com/CorfuDB/CorfuDB/issues/433>
-#[test]
-fn a_new_segment_without_a_directory_fsync_loses_writes() {
+fn a_new_segment_without_a_directory_fsync_loses_writes(check: Check) {
     async fn deliver(id: String) -> io::Result<String> {
         sleep(ms(200)).await;
         retry("out", id).await
@@ -303,12 +302,12 @@ fn a_new_segment_without_a_directory_fsync_loses_writes() {
     let pair = pair(Fault::power_loss("a"), |system, buggy| {
         retrying(system.host("a", move |_| spool(buggy)));
     });
-    check(pair.claims(AtLeastOnce), Broken, "2 outputs are missing");
+    check.assert(pair.claims(AtLeastOnce), Broken, "2 outputs are missing");
 }
+written_and_explored!(a_new_segment_without_a_directory_fsync_loses_writes, wide);
 
 /// <https://github.com/maxcountryman/underway/pull/111>
-#[test]
-fn a_resumed_worker_without_fencing_completes_tasks_twice() {
+fn a_resumed_worker_without_fencing_completes_tasks_twice(check: Check) {
     /// The current token of each task; `None` once it is complete.
     type Leases = Arc<Mutex<BTreeMap<String, Option<u64>>>>;
     async fn dispatch(id: String, leases: Leases) -> Option<()> {
@@ -352,12 +351,12 @@ fn a_resumed_worker_without_fencing_completes_tasks_twice() {
         system.host("worker", |_| serve(async |task| call("a", task).await));
         idempotent(system.host("a", move |host| queue(host, buggy)));
     });
-    check(pair, Broken, "3 outputs are duplicated");
+    check.assert(pair, Broken, "3 outputs are duplicated");
 }
+written_and_explored!(a_resumed_worker_without_fencing_completes_tasks_twice, wide);
 
 /// <https://github.com/apache/shenyu/issues/6413>
-#[test]
-fn retrying_with_a_consumed_body_gives_empty_values() {
+fn retrying_with_a_consumed_body_gives_empty_values(check: Check) {
     async fn forward(id: String, buggy: bool) -> io::Result<()> {
         let mut body = format!("body of {id}");
         let mut attempts = 0;
@@ -374,12 +373,12 @@ fn retrying_with_a_consumed_body_gives_empty_values() {
         system.host("b", |_| relay());
         retrying(system.host("a", move |host| detach(host, move |id| forward(id, buggy))));
     });
-    check(pair.claims(AtLeastOnce), Broken, "8 outputs are wrong");
+    check.assert(pair.claims(AtLeastOnce), Broken, "8 outputs are wrong");
 }
+written_and_explored!(retrying_with_a_consumed_body_gives_empty_values, wide);
 
 /// <https://github.com/google/trillian/issues/420>
-#[test]
-fn a_cached_statement_fails_forever_after_a_database_restart() {
+fn a_cached_statement_fails_forever_after_a_database_restart(check: Check) {
     async fn database() -> io::Result<()> {
         let mut is_prepared = false;
         serve(async |request| {
@@ -409,5 +408,6 @@ fn a_cached_statement_fails_forever_after_a_database_restart() {
     let pair = pair(Fault::process_crash("database"), |system, buggy| {
         impatient(system.host("database", |_| database()).host("a", move |_| server(buggy)));
     });
-    check(pair.may_duplicate(), Broken, "never recovered");
+    check.assert(pair.may_duplicate(), Broken, "never recovered");
 }
+written_and_explored!(a_cached_statement_fails_forever_after_a_database_restart, wide);

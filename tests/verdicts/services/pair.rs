@@ -1,6 +1,13 @@
-//! The two checks of a buggy service and its corrected version: under the fault that shows the bug,
-//! and under an exploration that is given no fault. The second is a long search, which runs if
-//! `AFTERMATH_EXPLORE_RUNS` is set: for some pairs in the gate, and for all in `.ci/wide explore`.
+//! The two tests of a buggy service and its corrected version.
+//!
+//! One injects the fault that shows the bug. The other is given no fault and must find one, which
+//! is a long search, so it is ignored. [`written_and_explored`] makes both from one function:
+//!
+//! ```text
+//! NAME::written          cargo test
+//! NAME::gate::explored   the gate with 100 runs, and `.ci/wide explore` with 1,000
+//! NAME::wide::explored   only `.ci/wide explore`
+//! ```
 
 use super::{assert_verdict, inject, with_inputs};
 use crate::support::effort::number;
@@ -15,10 +22,62 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 const BUDGET: usize = 1_000;
 /// The budget of a buggy service that stays inconclusive, so that its exploration never stops early.
 const QUICK: usize = 10;
+/// The budget of a corrected service, unless `AFTERMATH_EXPLORE_RUNS` gives another.
+const CORRECTED_BUDGET: u64 = 100;
 
-/// The budget of a corrected service; `None` if no pair is explored.
-fn requested_runs() -> Option<usize> {
-    number("AFTERMATH_EXPLORE_RUNS").map(|runs| runs as usize)
+/// Makes both tests of a function that takes a [`Check`]. The layer that explores is `gate` or
+/// `wide`. Attributes apply to the test under the written fault.
+macro_rules! written_and_explored {
+    ($(#[$attribute:meta])* $name:ident, $layer:ident) => {
+        mod $name {
+            use $crate::verdicts::services::pair::Check;
+
+            #[test]
+            $(#[$attribute])*
+            fn written() {
+                super::$name(Check::Written);
+            }
+
+            mod $layer {
+                #[test]
+                #[ignore = "a long search"]
+                fn explored() {
+                    super::super::$name(super::Check::Explored);
+                }
+            }
+        }
+    };
+}
+pub(super) use written_and_explored;
+
+/// Which of the two tests of a pair is running.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Check {
+    /// Runs both variants under the fault that shows the bug.
+    Written,
+    /// Explores both variants without a written fault.
+    Explored,
+}
+
+impl Check {
+    /// Asserts that the corrected variant holds, and that the buggy one gets this status. Under
+    /// the written fault, it must also get this reason.
+    #[track_caller]
+    pub fn assert(self, pair: Pair, status: Status, reason: &str) {
+        self.assert_with(pair, status, reason, |_| ());
+    }
+
+    /// Like [`Check::assert`]. `assert_more` gets the buggy variant's run under the written fault.
+    #[track_caller]
+    pub fn assert_with(self, pair: Pair, status: Status, reason: &str, assert_more: fn(&Record)) {
+        match self {
+            Check::Written => assert_more(&check_written(&pair.written(), status, reason)),
+            Check::Explored => {
+                assert_found(&pair.unwritten(), pair.more_kinds, status);
+                assert_not_accused(&pair.unwritten(), pair.more_kinds);
+            }
+        }
+    }
 }
 
 pub(super) struct Pair {
@@ -71,15 +130,6 @@ impl Pair {
     }
 }
 
-/// Makes both checks. Returns the record of the buggy variant under the written fault.
-#[track_caller]
-pub(super) fn check(pair: Pair, status: Status, reason: &str) -> Record {
-    let buggy = check_written(&pair.written(), status, reason);
-    assert_found(&pair.unwritten(), pair.more_kinds, status);
-    assert_not_accused(&pair.unwritten(), pair.more_kinds);
-    buggy
-}
-
 /// Checks that the corrected variant holds, and that the buggy one has this status and reason.
 /// Returns the record of the buggy one.
 #[track_caller]
@@ -113,9 +163,6 @@ pub(super) fn assert_told_apart(pair: &ServiceScenario, kinds: &[&str]) {
 
 #[track_caller]
 fn explore_buggy(pair: &ServiceScenario, kinds: impl Fn(Exploration) -> Exploration, to: Status) {
-    if requested_runs().is_none() {
-        return;
-    }
     let runs = if to == Status::Broken { BUDGET } else { QUICK };
     for (order, exploration) in orders(kinds(Exploration::runs(runs)).shrink_runs(0)) {
         let explored = pair.clone().variants(&["buggy"]).seeds(0..10).explore(exploration);
@@ -134,7 +181,7 @@ fn orders(exploration: Exploration) -> [(&'static str, Exploration); 2] {
 
 #[track_caller]
 fn explore_corrected(pair: &ServiceScenario, kinds: impl Fn(Exploration) -> Exploration) {
-    let Some(runs) = requested_runs() else { return };
+    let runs = number("AFTERMATH_EXPLORE_RUNS").unwrap_or(CORRECTED_BUDGET) as usize;
     for (_, exploration) in orders(kinds(Exploration::runs(runs)).shrink_runs(40)) {
         pair.clone().variants(&["corrected"]).seeds(0..10).explore(exploration).assert_held();
     }

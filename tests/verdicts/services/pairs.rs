@@ -1,6 +1,6 @@
 //! Services with one bug each, beside their corrected versions.
 
-use super::pair::{assert_found, assert_not_accused, check, pair};
+use super::pair::{Check, assert_found, assert_not_accused, pair, written_and_explored};
 use super::queue::detach;
 use super::{assert_verdict, call, deduplicate, impatient, ms, relay, retry, retrying, serve};
 use aftermath::Guarantee::{AtLeastOnce, AtMostOnce};
@@ -24,8 +24,7 @@ fn crash() -> Fault {
     Fault::process_crash("a")
 }
 
-#[test]
-fn restart_waits_for_a_stale_lock() {
+fn restart_waits_for_a_stale_lock(check: Check) {
     let pair = pair(crash(), |system, buggy| {
         retrying(system.host("a", move |_| async move {
             while is_restart().await? && buggy {
@@ -34,13 +33,14 @@ fn restart_waits_for_a_stale_lock() {
             relay().await
         }));
     });
-    let buggy = check(pair.may_duplicate(), Broken, "the service never recovered");
-    assert_eq!((buggy.refused, buggy.inputs), (Some(37), Some(50)));
+    check.assert_with(pair.may_duplicate(), Broken, "the service never recovered", |buggy| {
+        assert_eq!((buggy.refused, buggy.inputs), (Some(37), Some(50)));
+    });
 }
+written_and_explored!(restart_waits_for_a_stale_lock, wide);
 
 /// <https://github.com/rethinkdb/rethinkdb/issues/36>
-#[test]
-fn restart_exits_because_of_its_pid_file() {
+fn restart_exits_because_of_its_pid_file(check: Check) {
     let pair = pair(crash(), |system, buggy| {
         impatient(system.host("a", move |_| async move {
             if is_restart().await? && buggy {
@@ -49,12 +49,12 @@ fn restart_exits_because_of_its_pid_file() {
             relay().await
         }));
     });
-    check(pair.may_duplicate(), Broken, "host a failed to recover");
+    check.assert(pair.may_duplicate(), Broken, "host a failed to recover");
 }
+written_and_explored!(restart_exits_because_of_its_pid_file, wide);
 
 /// <https://github.com/prometheus/prometheus/issues/4058>, on a host that clients do not need.
-#[test]
-fn standby_panics_on_metadata_that_was_not_synced() {
+fn standby_panics_on_metadata_that_was_not_synced(check: Check) {
     let pair = pair(Fault::power_loss("b"), |system, buggy| {
         retrying(system.host("a", |_| relay()).host("b", move |_| async move {
             if !fs::try_exists("meta").await? {
@@ -69,19 +69,26 @@ fn standby_panics_on_metadata_that_was_not_synced() {
             relay().await
         }));
     });
-    // Under some seeds the unsynced data survives.
-    let results = pair.written().seeds(0..6).run();
-    let (buggy, corrected) = results.records().split_at(6);
-    corrected.iter().for_each(|run| assert_verdict(run, Held, ""));
-    let failure = buggy.iter().find(|run| run.status != Held).expect("one seed loses the data");
-    assert_verdict(failure, Broken, "corrupt metadata");
-    let pair = pair.may_duplicate().unwritten();
-    assert_found(&pair, &[], Broken);
-    assert_not_accused(&pair, &[]);
+    match check {
+        Check::Written => {
+            // Under some seeds the unsynced data survives.
+            let results = pair.written().seeds(0..6).run();
+            let (buggy, corrected) = results.records().split_at(6);
+            corrected.iter().for_each(|run| assert_verdict(run, Held, ""));
+            let failure =
+                buggy.iter().find(|run| run.status != Held).expect("one seed loses the data");
+            assert_verdict(failure, Broken, "corrupt metadata");
+        }
+        Check::Explored => {
+            let pair = pair.may_duplicate().unwritten();
+            assert_found(&pair, &[], Broken);
+            assert_not_accused(&pair, &[]);
+        }
+    }
 }
+written_and_explored!(standby_panics_on_metadata_that_was_not_synced, wide);
 
-#[test]
-fn restart_hangs_or_outlasts_the_inputs() {
+fn restart_hangs_or_outlasts_the_inputs(check: Check) {
     let pair = pair(crash(), |system, buggy| {
         impatient(system.host("a", move |_| async move {
             if is_restart().await? {
@@ -90,11 +97,11 @@ fn restart_hangs_or_outlasts_the_inputs() {
             relay().await
         }));
     });
-    check(pair.may_duplicate(), Broken, "were rejected");
+    check.assert(pair.may_duplicate(), Broken, "were rejected");
 }
+written_and_explored!(restart_hangs_or_outlasts_the_inputs, wide);
 
-#[test]
-fn restart_serves_a_few_requests_and_stops() {
+fn restart_serves_a_few_requests_and_stops(check: Check) {
     let pair = pair(crash(), |system, buggy| {
         impatient(system.host("a", move |_| async move {
             let mut permits = 0..if is_restart().await? && buggy { 5 } else { u32::MAX };
@@ -105,12 +112,12 @@ fn restart_serves_a_few_requests_and_stops() {
             .await
         }));
     });
-    check(pair.may_duplicate(), Broken, "never recovered");
+    check.assert(pair.may_duplicate(), Broken, "never recovered");
 }
+written_and_explored!(restart_serves_a_few_requests_and_stops, wide);
 
 /// At most once allows losses, but not the loss of everything that follows a fault.
-#[test]
-fn circuit_breaker_never_closes() {
+fn circuit_breaker_never_closes(check: Check) {
     let pair = pair(Fault::partition(Link::between("a", "out")), |system, buggy| {
         impatient(system.host("a", move |_| {
             let mut is_open = false;
@@ -120,11 +127,11 @@ fn circuit_breaker_never_closes() {
             })
         }));
     });
-    check(pair.claims(AtMostOnce), Broken, "accepted and had no output");
+    check.assert(pair.claims(AtMostOnce), Broken, "accepted and had no output");
 }
+written_and_explored!(circuit_breaker_never_closes, wide);
 
-#[test]
-fn drops_inputs_without_a_fault() {
+fn drops_inputs_without_a_fault(check: Check) {
     let pair = pair(crash(), |system, buggy| {
         retrying(system.host("a", move |_| {
             serve(
@@ -136,11 +143,11 @@ fn drops_inputs_without_a_fault() {
     });
     let reason = "5 accepted inputs had no output even without a fault (7, 17, 27, …); if that is \
                   intended, set `filters = true`";
-    check(pair.may_duplicate(), Inconclusive, reason);
+    check.assert(pair.may_duplicate(), Inconclusive, reason);
 }
+written_and_explored!(drops_inputs_without_a_fault, wide);
 
-#[test]
-fn filter_is_forgotten_after_a_restart() {
+fn filter_is_forgotten_after_a_restart(check: Check) {
     let pair = pair(crash(), |system, buggy| {
         retrying(system.host("a", move |_| async move {
             let filters = !(is_restart().await? && buggy);
@@ -152,11 +159,11 @@ fn filter_is_forgotten_after_a_restart() {
             .await
         }));
     });
-    check(pair.may_duplicate().filters(), Broken, "4 outputs are unexpected");
+    check.assert(pair.may_duplicate().filters(), Broken, "4 outputs are unexpected");
 }
+written_and_explored!(filter_is_forgotten_after_a_restart, wide);
 
-#[test]
-fn invents_ids_with_and_without_a_fault() {
+fn invents_ids_with_and_without_a_fault(check: Check) {
     let pair = pair(crash(), |system, buggy| {
         retrying(system.host("a", move |_| {
             serve(async move |id| {
@@ -167,12 +174,13 @@ fn invents_ids_with_and_without_a_fault() {
             })
         }));
     });
-    let counts = check(pair.may_duplicate(), Broken, "ids that had not been sent").counts;
-    assert_eq!((counts.expected, counts.unexpected), (50, 5));
+    check.assert_with(pair.may_duplicate(), Broken, "ids that had not been sent", |buggy| {
+        assert_eq!((buggy.counts.expected, buggy.counts.unexpected), (50, 5));
+    });
 }
+written_and_explored!(invents_ids_with_and_without_a_fault, wide);
 
-#[test]
-fn outbox_gives_up_or_retries_after_a_long_backoff() {
+fn outbox_gives_up_or_retries_after_a_long_backoff(check: Check) {
     let pair = pair(Fault::partition(Link::between("a", "out")), |system, buggy| {
         retrying(system.host("a", move |host| {
             detach(host, move |id| async move {
@@ -183,12 +191,12 @@ fn outbox_gives_up_or_retries_after_a_long_backoff() {
             })
         }));
     });
-    check(pair.claims(AtLeastOnce), Broken, "outputs are missing");
+    check.assert(pair.claims(AtLeastOnce), Broken, "outputs are missing");
 }
+written_and_explored!(outbox_gives_up_or_retries_after_a_long_backoff, wide);
 
 /// Every output has arrived long before the retry repeats one.
-#[test]
-fn retry_after_a_minute_is_not_deduplicated() {
+fn retry_after_a_minute_is_not_deduplicated(check: Check) {
     let pair = pair(Fault::pause("b"), |system, buggy| {
         system.host("a", |host| {
             detach(host, |id| async move {
@@ -214,12 +222,12 @@ fn retry_after_a_minute_is_not_deduplicated() {
         });
         system.source("client", |input| retry("a", input.id)).sink("out", deduplicate);
     });
-    check(pair, Broken, " duplicated");
+    check.assert(pair, Broken, " duplicated");
 }
+written_and_explored!(retry_after_a_minute_is_not_deduplicated, wide);
 
 /// Both exit on a disk error, which is correct. Only one can start afterwards.
-#[test]
-fn fail_stop_leaves_a_lock_behind() {
+fn fail_stop_leaves_a_lock_behind(check: Check) {
     let pair = pair(Fault::storage_refuse("a", 1.0), |system, buggy| {
         retrying(system.host("a", move |_| async move {
             assert!(!(is_restart().await? && buggy), "locked");
@@ -231,11 +239,11 @@ fn fail_stop_leaves_a_lock_behind() {
             .await
         }));
     });
-    check(pair.may_duplicate(), Broken, "locked");
+    check.assert(pair.may_duplicate(), Broken, "locked");
 }
+written_and_explored!(fail_stop_leaves_a_lock_behind, wide);
 
-#[test]
-fn batch_sums_are_kept_in_memory() {
+fn batch_sums_are_kept_in_memory(check: Check) {
     let pair = pair(crash(), |system, buggy| {
         retrying(system.host("a", move |host| {
             let ids: Arc<Mutex<BTreeSet<u64>>> = if buggy { Arc::default() } else { host.kept() };
@@ -251,11 +259,11 @@ fn batch_sums_are_kept_in_memory() {
             })
         }));
     });
-    check(pair.may_duplicate().aggregates(), Broken, "1 output is missing");
+    check.assert(pair.may_duplicate().aggregates(), Broken, "1 output is missing");
 }
+written_and_explored!(batch_sums_are_kept_in_memory, wide);
 
-#[test]
-fn one_of_two_shards_hangs_on_restart() {
+fn one_of_two_shards_hangs_on_restart(check: Check) {
     let pair = pair(crash(), |system, buggy| {
         system.host("b", |_| relay()).host("a", move |_| async move {
             if is_restart().await? && buggy {
@@ -266,12 +274,12 @@ fn one_of_two_shards_hangs_on_restart() {
         system.source("client", |input| call(["a", "b"][input.id as usize % 2], input.id));
         system.sink("out", super::out);
     });
-    check(pair.may_duplicate(), Inconclusive, "served only in part (of 10, 5 accepted");
+    check.assert(pair.may_duplicate(), Inconclusive, "served only in part (of 10, 5 accepted");
 }
+written_and_explored!(one_of_two_shards_hangs_on_restart, wide);
 
 /// Both hosts restart in the same millisecond, and both variants exit when they are idle.
-#[test]
-fn recovery_task_panics_long_after_the_last_output() {
+fn recovery_task_panics_long_after_the_last_output(check: Check) {
     let pair = pair(Fault::process_crash(["a", "b"]), |system, buggy| {
         retrying(system.host("b", |_| relay()).host("a", move |_| async move {
             let fails = is_restart().await? && buggy;
@@ -282,12 +290,14 @@ fn recovery_task_panics_long_after_the_last_output() {
             tokio::time::timeout(ms(30_000), relay()).await?
         }));
     });
-    assert_eq!(check(pair.may_duplicate(), Broken, "index out of date").reasons.len(), 1);
+    check.assert_with(pair.may_duplicate(), Broken, "index out of date", |buggy| {
+        assert_eq!(buggy.reasons.len(), 1);
+    });
 }
+written_and_explored!(recovery_task_panics_long_after_the_last_output, wide);
 
 /// Host `b` exits whenever `a` is unreachable, and `a` is slow to start.
-#[test]
-fn dependent_host_is_restarted_by_its_supervisor() {
+fn dependent_host_is_restarted_by_its_supervisor(check: Check) {
     let pair = pair(crash(), |system, buggy| {
         system.host("a", |_| async {
             sleep(ms(400)).await;
@@ -306,5 +316,6 @@ fn dependent_host_is_restarted_by_its_supervisor() {
             }
         }));
     });
-    check(pair.may_duplicate(), Broken, "already running");
+    check.assert(pair.may_duplicate(), Broken, "already running");
 }
+written_and_explored!(dependent_host_is_restarted_by_its_supervisor, wide);

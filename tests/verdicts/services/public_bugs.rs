@@ -1,6 +1,6 @@
 //! Pairs that model recovery bugs from public reports.
 
-use super::pair::{check, pair};
+use super::pair::{Check, pair, written_and_explored};
 use super::{call, deduplicate, ms, relay, retry, retrying, serve};
 use aftermath::builder::{Fault, Link};
 use aftermath::net::{TcpListener, TcpStream};
@@ -62,8 +62,7 @@ async fn next(peer: &mut TcpStream) -> io::Result<u64> {
 }
 
 /// <https://github.com/bytebeamio/rumqtt/issues/250>
-#[test]
-fn reconnecting_without_resubscribing_loses_messages() {
+fn reconnecting_without_resubscribing_loses_messages(check: Check) {
     async fn consume(buggy: bool) -> io::Result<()> {
         let mut offset = 0;
         let mut subscribed = false;
@@ -81,12 +80,12 @@ fn reconnecting_without_resubscribing_loses_messages() {
     let pair = pair(Fault::process_crash("a"), |system, buggy| {
         retrying(system.host("a", broker).host("consumer", move |_| consume(buggy)));
     });
-    check(pair.claims(Guarantee::AtLeastOnce), Status::Broken, "37 outputs are missing");
+    check.assert(pair.claims(Guarantee::AtLeastOnce), Status::Broken, "37 outputs are missing");
 }
+written_and_explored!(reconnecting_without_resubscribing_loses_messages, wide);
 
 /// <https://github.com/dehora/nakadi-java/issues/21>
-#[test]
-fn reading_a_half_open_connection_without_a_timeout_loses_messages() {
+fn reading_a_half_open_connection_without_a_timeout_loses_messages(check: Check) {
     async fn next(broker: &mut TcpStream, buggy: bool) -> io::Result<u64> {
         if buggy { broker.read_u64().await } else { timeout(ms(60_000), broker.read_u64()).await? }
     }
@@ -105,12 +104,12 @@ fn reading_a_half_open_connection_without_a_timeout_loses_messages() {
     let pair = pair(reset, |system, buggy| {
         retrying(system.host("a", broker).host("consumer", move |_| consume(buggy)));
     });
-    check(pair.claims(Guarantee::AtLeastOnce), Status::Broken, "37 outputs are missing");
+    check.assert(pair.claims(Guarantee::AtLeastOnce), Status::Broken, "37 outputs are missing");
 }
+written_and_explored!(reading_a_half_open_connection_without_a_timeout_loses_messages, wide);
 
 /// <https://github.com/confluentinc/librdkafka/issues/1122>
-#[test]
-fn committing_an_offset_before_processing_loses_a_message() {
+fn committing_an_offset_before_processing_loses_a_message(check: Check) {
     async fn consume(offset: Arc<AtomicU64>, buggy: bool) -> io::Result<()> {
         loop {
             let mut broker = connect("a").await;
@@ -132,12 +131,12 @@ fn committing_an_offset_before_processing_loses_a_message() {
             system.host("a", broker).host("consumer", move |host| consume(host.kept(), buggy)),
         );
     });
-    check(pair.claims(Guarantee::AtLeastOnce), Status::Broken, "1 output is missing");
+    check.assert(pair.claims(Guarantee::AtLeastOnce), Status::Broken, "1 output is missing");
 }
+written_and_explored!(committing_an_offset_before_processing_loses_a_message, wide);
 
 /// <https://github.com/redis/redis-py/issues/2624>
-#[test]
-fn reusing_a_connection_after_a_cancelled_request_gives_wrong_values() {
+fn reusing_a_connection_after_a_cancelled_request_gives_wrong_values(check: Check) {
     async fn cache(mut peer: TcpStream) -> io::Result<()> {
         loop {
             let key = peer.read_u64().await?;
@@ -171,12 +170,14 @@ fn reusing_a_connection_after_a_cancelled_request_gives_wrong_values() {
         system.host("a", broker).host("cache", |_| listen(cache));
         retrying(system.host("consumer", move |_| consume(buggy)));
     });
-    assert_eq!(check(pair.may_duplicate(), Status::Broken, "36 outputs").counts.wrong, 36);
+    check.assert_with(pair.may_duplicate(), Status::Broken, "36 outputs", |buggy| {
+        assert_eq!(buggy.counts.wrong, 36);
+    });
 }
+written_and_explored!(reusing_a_connection_after_a_cancelled_request_gives_wrong_values, wide);
 
 /// <https://github.com/square/square-mcp-server/issues/31>
-#[test]
-fn a_new_idempotency_key_for_each_retry_duplicates_payments() {
+fn a_new_idempotency_key_for_each_retry_duplicates_payments(check: Check) {
     async fn pay(id: u64, buggy: bool) -> io::Result<()> {
         for attempt in 0..10 {
             let key = id * 10 + if buggy { attempt } else { 0 };
@@ -192,12 +193,12 @@ fn a_new_idempotency_key_for_each_retry_duplicates_payments() {
             .source("client", move |input| pay(input.id, buggy))
             .sink("out", deduplicate);
     });
-    check(pair, Status::Broken, "3 outputs are duplicated");
+    check.assert(pair, Status::Broken, "3 outputs are duplicated");
 }
+written_and_explored!(a_new_idempotency_key_for_each_retry_duplicates_payments, wide);
 
 /// <https://github.com/pathosDev/actor-ts/issues/726>
-#[test]
-fn reusing_sequence_numbers_after_a_restart_loses_messages() {
+fn reusing_sequence_numbers_after_a_restart_loses_messages(check: Check) {
     async fn produce(host: Host, buggy: bool) -> io::Result<()> {
         let next: Arc<AtomicU64> = if buggy { Arc::default() } else { host.kept() };
         serve(async |id| retry("out", format!("{id} {}", next.fetch_add(1, Relaxed))).await).await
@@ -208,12 +209,12 @@ fn reusing_sequence_numbers_after_a_restart_loses_messages() {
             .source("client", |input| retry("a", input.id))
             .sink("out", deduplicate);
     });
-    check(pair.claims(Guarantee::AtLeastOnce), Status::Broken, "13 outputs are missing");
+    check.assert(pair.claims(Guarantee::AtLeastOnce), Status::Broken, "13 outputs are missing");
 }
+written_and_explored!(reusing_sequence_numbers_after_a_restart_loses_messages, wide);
 
 /// <https://github.com/nats-io/nats-server/issues/7564>
-#[test]
-fn acknowledging_before_fsync_loses_writes() {
+fn acknowledging_before_fsync_loses_writes(check: Check) {
     async fn store(buggy: bool) -> io::Result<()> {
         let mut log = fs::OpenOptions::new().create(true).append(true).open("log").await?;
         fs::File::open(".").await?.sync_all().await?;
@@ -248,17 +249,19 @@ fn acknowledging_before_fsync_loses_writes() {
             .sink("reader", read_back);
     });
     let pair = pair.claims(Guarantee::AtLeastOnce);
-    // A crash right after the only read tests nothing, and casts no doubt.
-    let late = pair.unwritten().variants(&["corrected"]);
-    let late = late.fault("process-crash", "a", "{ send = 51 }", "300ms").run();
-    assert_eq!(late.records()[0].status, Status::Inconclusive);
-    assert!(!late.records()[0].casts_doubt(), "{:?}", late.records()[0].reasons);
-    check(pair, Status::Broken, "13 outputs are missing");
+    if check == Check::Written {
+        // A crash right after the only read tests nothing, and casts no doubt.
+        let late = pair.unwritten().variants(&["corrected"]);
+        let late = late.fault("process-crash", "a", "{ send = 51 }", "300ms").run();
+        assert_eq!(late.records()[0].status, Status::Inconclusive);
+        assert!(!late.records()[0].casts_doubt(), "{:?}", late.records()[0].reasons);
+    }
+    check.assert(pair, Status::Broken, "13 outputs are missing");
 }
+written_and_explored!(acknowledging_before_fsync_loses_writes, wide);
 
 /// <https://github.com/mikaku/Monitorix/issues/68>
-#[test]
-fn a_stale_lock_file_prevents_recovery() {
+fn a_stale_lock_file_prevents_recovery(check: Check) {
     async fn daemon(buggy: bool) -> io::Result<()> {
         if !buggy && fs::try_exists("lock").await? && TcpStream::connect("a:7000").await.is_err() {
             fs::remove_file("lock").await?;
@@ -269,5 +272,6 @@ fn a_stale_lock_file_prevents_recovery() {
     let pair = pair(Fault::process_crash("a"), |system, buggy| {
         retrying(system.host("a", move |_| daemon(buggy)));
     });
-    check(pair.claims(Guarantee::AtLeastOnce), Status::Broken, "host a failed to recover");
+    check.assert(pair.claims(Guarantee::AtLeastOnce), Status::Broken, "host a failed to recover");
 }
+written_and_explored!(a_stale_lock_file_prevents_recovery, wide);

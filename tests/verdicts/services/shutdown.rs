@@ -2,7 +2,7 @@
 //! acknowledged inputs in memory and survive nothing but a grace period, so they are explored
 //! under `process-stop` alone.
 
-use super::pair::{assert_told_apart, check_written, pair};
+use super::pair::{Check, Pair, assert_told_apart, check_written, pair, written_and_explored};
 use super::{ms, relay, retry, retrying, serve, under};
 use aftermath::Guarantee::AtLeastOnce;
 use aftermath::Scenario;
@@ -36,6 +36,16 @@ async fn buffer(shutdown: impl Future) -> io::Result<()> {
     sender.await?
 }
 
+/// Asserts that the buggy variant loses its buffer when it is stopped, and the corrected one not.
+#[track_caller]
+fn assert_only_the_bug_loses(check: Check, pair: Pair) {
+    let pair = pair.claims(AtLeastOnce);
+    match check {
+        Check::Written => _ = check_written(&pair.written(), Broken, "2 outputs are missing"),
+        Check::Explored => assert_told_apart(&pair.unwritten(), &["process-stop"]),
+    }
+}
+
 #[test]
 #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
 fn a_server_that_also_waits_for_ctrl_c_holds() {
@@ -50,9 +60,7 @@ fn a_server_that_also_waits_for_ctrl_c_holds() {
     under(Fault::process_crash("a"), server).run().assert_held();
 }
 
-#[test]
-#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
-fn a_buffer_that_is_flushed_only_on_ctrl_c_is_lost_on_sigterm() {
+fn a_buffer_that_is_flushed_only_on_ctrl_c_is_lost_on_sigterm(check: Check) {
     let pair = pair(Fault::process_stop("a", ms(1_000)), |system, buggy| {
         retrying(system.host("a", move |_| async move {
             if buggy {
@@ -61,13 +69,15 @@ fn a_buffer_that_is_flushed_only_on_ctrl_c_is_lost_on_sigterm() {
             buffer(signal(SignalKind::terminate())?.recv()).await
         }));
     });
-    let pair = pair.claims(AtLeastOnce);
-    check_written(&pair.written(), Broken, "2 outputs are missing");
-    assert_told_apart(&pair.unwritten(), &["process-stop"]);
+    assert_only_the_bug_loses(check, pair);
 }
+written_and_explored!(
+    #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
+    a_buffer_that_is_flushed_only_on_ctrl_c_is_lost_on_sigterm,
+    wide
+);
 
-#[test]
-fn a_shutdown_that_outlasts_the_grace_period_is_killed() {
+fn a_shutdown_that_outlasts_the_grace_period_is_killed(check: Check) {
     let pair = pair(Fault::process_stop("a", ms(1_000)), |system, buggy| {
         retrying(system.host("a", move |host| async move {
             let stopped = host.terminated();
@@ -79,7 +89,6 @@ fn a_shutdown_that_outlasts_the_grace_period_is_killed() {
             .await
         }));
     });
-    let pair = pair.claims(AtLeastOnce);
-    check_written(&pair.written(), Broken, "2 outputs are missing");
-    assert_told_apart(&pair.unwritten(), &["process-stop"]);
+    assert_only_the_bug_loses(check, pair);
 }
+written_and_explored!(a_shutdown_that_outlasts_the_grace_period_is_killed, wide);

@@ -1,6 +1,6 @@
 //! Stores of numbers that lose acknowledged writes in a crash, beside their corrected versions.
 
-use super::pair::{assert_found, assert_not_accused};
+use super::pair::{Check, assert_found, assert_not_accused, written_and_explored};
 use super::{call, ms, serve};
 use aftermath::Status::{Broken, Held};
 use aftermath::builder::{At, Fault, Workload};
@@ -87,15 +87,22 @@ pub(super) fn blocking_log(system: &mut System, buggy: bool) {
     });
 }
 
-#[test]
-#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
-fn a_log_on_std_fs_is_never_synced() {
-    let outage = Fault::power_loss("a").lasting(ms(300));
+fn a_log_on_std_fs_is_never_synced(check: Check) {
     let stores = stores(blocking_log);
-    let results = stores.clone().seeds(0..4).inject(outage, ms(1_010)).run();
-    assert!(runs_with_losses(&results) > 0);
-    explore(&stores);
+    match check {
+        Check::Written => {
+            let outage = Fault::power_loss("a").lasting(ms(300));
+            let results = stores.seeds(0..4).inject(outage, ms(1_010)).run();
+            assert!(runs_with_losses(&results) > 0);
+        }
+        Check::Explored => explore(&stores),
+    }
 }
+written_and_explored!(
+    #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs interposition")]
+    a_log_on_std_fs_is_never_synced,
+    gate
+);
 
 /// Each save writes the whole file. The bug: in place, so the file is empty for a moment.
 pub(super) fn rewritten_file(system: &mut System, buggy: bool) {
@@ -116,16 +123,20 @@ pub(super) fn rewritten_file(system: &mut System, buggy: bool) {
     });
 }
 
-#[test]
-fn a_file_is_truncated_and_then_rewritten() {
+fn a_file_is_truncated_and_then_rewritten(check: Check) {
     let stores = stores(rewritten_file);
-    let crash = Fault::process_crash("a").lasting(ms(300));
-    // Twenty operations are four saves of the corrected store and five of the buggy one, in which
-    // only the truncation is followed by an empty file.
-    let after = |nth| stores.clone().inject(crash.clone(), At::file_operation(nth)).run();
-    assert_eq!((21..=40).map(|nth| runs_with_losses(&after(nth))).sum::<usize>(), 5);
-    explore(&stores);
+    match check {
+        Check::Written => {
+            let crash = Fault::process_crash("a").lasting(ms(300));
+            // Twenty operations are four saves of the corrected store and five of the buggy one, in which
+            // only the truncation is followed by an empty file.
+            let after = |nth| stores.clone().inject(crash.clone(), At::file_operation(nth)).run();
+            assert_eq!((21..=40).map(|nth| runs_with_losses(&after(nth))).sum::<usize>(), 5);
+        }
+        Check::Explored => explore(&stores),
+    }
 }
+written_and_explored!(a_file_is_truncated_and_then_rewritten, gate);
 
 const RECORD_BYTES: usize = 10_000;
 
@@ -156,15 +167,20 @@ pub(super) fn large_records(system: &mut System, buggy: bool) {
     });
 }
 
-#[test]
-fn recovery_discards_the_log_because_of_a_torn_record() {
+fn recovery_discards_the_log_because_of_a_torn_record(check: Check) {
     let stores = stores(large_records);
-    let outage = Fault::power_loss("a").lasting(ms(300));
-    // One of two consecutive operations is the write before an fsync.
-    let after = |nth| stores.clone().seeds(0..6).inject(outage.clone(), At::file_operation(nth));
-    assert!((20..=21).map(|nth| runs_with_losses(&after(nth).run())).sum::<usize>() > 0);
-    explore(&stores);
+    match check {
+        Check::Written => {
+            let outage = Fault::power_loss("a").lasting(ms(300));
+            // One of two consecutive operations is the write before an fsync.
+            let after =
+                |nth| stores.clone().seeds(0..6).inject(outage.clone(), At::file_operation(nth));
+            assert!((20..=21).map(|nth| runs_with_losses(&after(nth).run())).sum::<usize>() > 0);
+        }
+        Check::Explored => explore(&stores),
+    }
 }
+written_and_explored!(recovery_discards_the_log_because_of_a_torn_record, gate);
 
 /// All hosts of a run share one address space, so a `static` survives every fault. The quick start
 /// states this limit. The same data in the process's own memory is found to be lost.
