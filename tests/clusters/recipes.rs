@@ -1,5 +1,8 @@
 //! The cluster recipes. All are read, and the embedded pair is run; `.ci/run` and `.ci/wide` run
 //! those that need a server.
+//!
+//! The tests that start a cluster belong to the gate, which requires user namespaces. Where those
+//! are restricted, the tests fail with the program's own error, which lists the remedies.
 
 use crate::support::records_in;
 use crate::support::{PROGRAM, Ran, Scratch, aftermath, command, finish, root, text_of};
@@ -80,11 +83,7 @@ fn the_pair_loses_acknowledged_writes_only_if_it_is_asynchronous() {
     let scratch = Scratch::new("clusters-pair");
     let recipe = format!("{FOLDER}/embedded.toml");
     let out = scratch.at("out");
-    let ran = aftermath(&["run", &recipe, "--seeds", "0..1", "--jobs", "4", "--out", &out]);
-    if !is_permitted(&ran) {
-        return;
-    }
-    ran.exits(0);
+    aftermath(&["run", &recipe, "--seeds", "0..1", "--jobs", "4", "--out", &out]).exits(0);
     let records = records_in(&out);
     assert_eq!(records.len(), 4);
     for record in records {
@@ -117,11 +116,7 @@ fn the_template_runs_and_adds_only_its_results_to_the_folder() {
     };
     let printed = run(&["init", "cluster"]).exits(0).stdout;
     assert!(printed.contains("  aftermath run cluster.toml\n"), "{printed}");
-    let ran = run(&["run", "cluster.toml", "--seeds", "0..1", "--jobs", "2"]);
-    if !is_permitted(&ran) {
-        return;
-    }
-    ran.exits(0);
+    run(&["run", "cluster.toml", "--seeds", "0..1", "--jobs", "2"]).exits(0);
     let records = records_in(&scratch.at("aftermath-out"));
     let statuses: Vec<_> = records.iter().map(|r| (r.run.case.as_str(), r.status)).collect();
     assert_eq!(statuses, [("fenced", Status::Held), ("asynchronous", Status::Broken)]);
@@ -165,6 +160,7 @@ serve(add=add, read=lambda key, _: key, final=lambda _: Final([1], 4), reset=lam
 }
 
 #[test]
+#[ignore = "gate"]
 fn the_version_is_the_first_line_of_a_script_in_the_first_node() {
     const CLUSTER: &str = r#"
 nodes = [{ count = 2, start = "exec sleep 600", setup = "echo 7 > release" }]
@@ -185,9 +181,6 @@ workload = { kind = "ping", length = "200ms" }
     let ran = run(
         r#"echo noise >&2; printf '/opt/bin/echo \t%s on %s\nmore\n' "$(cat release)" "$NAME" "#,
     );
-    if !is_permitted(&ran) {
-        return;
-    }
     ran.exits(0);
     let system = records_in(&out).remove(0).system.unwrap();
     assert_eq!(system.version.as_deref(), Some("echo 7 on n1"));
