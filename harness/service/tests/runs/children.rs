@@ -105,19 +105,19 @@ fn a_thread_feeds_more_than_the_pipes_hold() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_child_cannot_have_a_simulated_socket() {
     let program = || {
         let socket = std::os::fd::OwnedFd::from(std::os::unix::net::UnixStream::pair()?.0);
         shell("true").stdin(socket).status().map(drop)
     };
     let service = Service::new("socket", move |system| in_sink(system, program));
-    if REPLACES {
-        let error = service.run(&plan(1)).unwrap_err().to_string();
-        assert!(error.contains("a child process with a simulated descriptor"), "{error}");
-    }
+    let error = service.run(&plan(1)).unwrap_err().to_string();
+    assert!(error.contains("a child process with a simulated descriptor"), "{error}");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_child_cannot_read_what_a_node_has_logged() {
     const LOG: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/read-by-a-child.log");
     let service = Service::new("log", |system| {
@@ -125,8 +125,6 @@ fn a_child_cannot_read_what_a_node_has_logged() {
         in_sink(system, || Command::new("cat").arg(LOG).status().map(drop));
         system.host("b", move |_| std::future::ready(writeln!(&log, "data")));
     });
-    if REPLACES {
-        let error = service.run(&plan(1)).unwrap_err().to_string();
-        assert!(error.contains("the real machine to keep data"), "{error}");
-    }
+    let error = service.run(&plan(1)).unwrap_err().to_string();
+    assert!(error.contains("the real machine to keep data"), "{error}");
 }

@@ -56,12 +56,10 @@ fn ticks(seen: &RunResult, host: &str) -> (Vec<i64>, Vec<i64>) {
 const ON_TIME: [i64; 6] = [0, 100, 200, 300, 400, 500];
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_jump_moves_only_the_wall_clock_of_its_host_until_it_heals() {
     let wall = ticking(wall);
     let monotonic = ticking(monotonic);
-    if !REPLACES {
-        return;
-    }
     let jump = [fault(r#"{"clock-jump": {"by": "-2s"}}"#, on("a"), 150, 200)];
     let seen = run(&wall, &jump);
     assert_eq!(ticks(&seen, "a"), (ON_TIME.into(), vec![0, 100, -1800, -1700, 400, 500]));
@@ -112,6 +110,7 @@ fn a_drift_of_less_than_a_millisecond_has_no_effect() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_thread_sleeps_by_the_clock_of_its_host() {
     let service = Service::new("sleeper", |system: &mut System| {
         system.host("a", |host| async move {
@@ -126,9 +125,7 @@ fn a_thread_sleeps_by_the_clock_of_its_host() {
         system.source("client", |_| async { io::Result::Ok(()) });
         system.sink("sink", |_| std::future::pending::<io::Result<()>>());
     });
-    if REPLACES {
-        let offset = fault(r#"{"clock-offset": {"by": "7s"}}"#, on("a"), 0, 2_000);
-        let drift = fault(r#"{"clock-drift": {"rate": "-50%"}}"#, on("a"), 100, 2_000);
-        assert_eq!(ticks(&run(&service, &[offset, drift]), "a"), (vec![300], vec![7_000]));
-    }
+    let offset = fault(r#"{"clock-offset": {"by": "7s"}}"#, on("a"), 0, 2_000);
+    let drift = fault(r#"{"clock-drift": {"rate": "-50%"}}"#, on("a"), 100, 2_000);
+    assert_eq!(ticks(&run(&service, &[offset, drift]), "a"), (vec![300], vec![7_000]));
 }

@@ -3,7 +3,6 @@
 use super::probe::{marks, probe, run, with};
 use super::{fault, on};
 use aftermath_core::hosts::{HostAt, HostFault, HostPlace, Hosts, PointKind};
-use aftermath_interpose::REPLACES;
 use aftermath_service::Host;
 use aftermath_service::net::UdpSocket;
 use std::fs::{self, File};
@@ -54,12 +53,10 @@ async fn acknowledge(host: Host, syncs_first: bool) -> io::Result<()> {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_power_loss_at_a_mark_precedes_the_next_fsync() {
     let buggy = probe(&["a"], |host| acknowledge(host, false));
     let correct = probe(&["a"], |host| acknowledge(host, true));
-    if !REPLACES {
-        return;
-    }
     for place in [on("a"), HostPlace::Marked("acked".into())] {
         let at = HostAt::Mark { name: "acked".into(), host: None, nth: 2 };
         let plan = with([HostFault { at, ..fault(r#"{"power-loss": {}}"#, place, 0, 10) }]);
@@ -95,6 +92,7 @@ async fn shut_down(host: Host, flush: Flush, fsyncs: u32) -> io::Result<()> {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn sigkill_interrupts_blocking_calls() {
     let services = [
         (probe(&["a"], |host| shut_down(host, Flush::InHandler, 200)), "lost"),
@@ -103,9 +101,6 @@ fn sigkill_interrupts_blocking_calls() {
         (probe(&["a"], |host| shut_down(host, Flush::InHandler, 20)), "stored"),
         (probe(&["a"], |host| shut_down(host, Flush::InBlockingTask, 20)), "stored"),
     ];
-    if !REPLACES {
-        return;
-    }
     let plan = with([fault(r#"{"process-stop": {"grace": "50ms"}}"#, on("a"), 20, 100)]);
     for (service, found) in services {
         let seen = run(&service, &plan);
@@ -125,6 +120,7 @@ impl Drop for Unsupported {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn an_unsupported_call_fails_the_run_unless_the_process_is_dead() {
     let on_exit = probe(&["a"], |_| async {
         let unsupported = Unsupported;
@@ -145,9 +141,6 @@ fn an_unsupported_call_fails_the_run_unless_the_process_is_dead() {
         let _held = Unsupported;
         pending().await
     });
-    if !REPLACES {
-        return;
-    }
     for result in [on_exit.run(&with([])), before_crash.run(&with([crash_at_first_send()]))] {
         let error = result.unwrap_err().to_string();
         assert!(error.starts_with("host `a` used"), "{error}");

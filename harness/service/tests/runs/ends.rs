@@ -77,6 +77,7 @@ fn a_socket_of_tokio_is_simulated_or_named() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn calls_that_block_the_runtime_are_named() {
     let accept = alone(|| async { std::net::TcpListener::bind("0.0.0.0:1")?.accept().map(drop) });
     let sleep = alone(|| async {
@@ -84,10 +85,6 @@ fn calls_that_block_the_runtime_are_named() {
             std::thread::sleep(Duration::from_secs(1));
         }
     });
-    if !aftermath_interpose::REPLACES {
-        // Nothing can notice these calls: they are real.
-        return;
-    }
     let accept = refused(&accept);
     let sleep = refused(&sleep);
     assert!(accept.starts_with("host `a` used a blocking socket call"), "{accept}");

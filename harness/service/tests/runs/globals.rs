@@ -121,6 +121,7 @@ fn a_lock_in_a_static_ends_with_its_process() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn exit_and_abort_end_only_their_host() {
     let service = fresh(|system| {
         hosts(system, &["main", "thread", "abort", "hook", "stays"], |host| async move {
@@ -137,17 +138,15 @@ fn exit_and_abort_end_only_their_host() {
             host.mark(host.name());
         });
     });
-    if REPLACES {
-        let seen = service.run(&with([])).unwrap();
-        let ends = Vec::from_iter(seen.ended.iter().map(|end| (&*end.host, end.exit, &*end.why)));
-        let expected = [
-            ("main", Exit::Success, "exited with status 0"),
-            ("thread", Exit::Error, "exited with status 3"),
-            ("abort", Exit::Error, "aborted"),
-            ("hook", Exit::Error, "exited with status 4"),
-        ];
-        assert_eq!((ends, marks(&seen)), (expected.to_vec(), vec!["stays"]));
-    }
+    let seen = service.run(&with([])).unwrap();
+    let ends = Vec::from_iter(seen.ended.iter().map(|end| (&*end.host, end.exit, &*end.why)));
+    let expected = [
+        ("main", Exit::Success, "exited with status 0"),
+        ("thread", Exit::Error, "exited with status 3"),
+        ("abort", Exit::Error, "aborted"),
+        ("hook", Exit::Error, "exited with status 4"),
+    ];
+    assert_eq!((ends, marks(&seen)), (expected.to_vec(), vec!["stays"]));
 }
 
 #[test]
@@ -270,6 +269,7 @@ fn a_signalfd_is_refused_only_with_fresh_globals() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_panic_hook_of_the_service_hides_no_panic_and_invents_none() {
     async fn main(host: Host) {
         std::panic::set_hook(Box::new(|_| {}));
@@ -280,7 +280,7 @@ fn a_panic_hook_of_the_service_hides_no_panic_and_invents_none() {
     }
     let isolated = fresh(|system| hosts(system, &["panics", "unwinds"], main));
     let shared = fresh(|system| hosts(system.shared_globals(), &["panics", "unwinds"], main));
-    for service in [isolated, shared].into_iter().filter(|_| REPLACES) {
+    for service in [isolated, shared] {
         let ends = service.run(&with([])).unwrap().ended;
         let ends = Vec::from_iter(ends.iter().map(|end| (&*end.host, end.exit)));
         assert!(matches!(ends[..], [("panics", Exit::TaskPanic { .. })]), "{ends:?}");

@@ -5,7 +5,6 @@
 use super::probe::{marks, probe, run, with};
 use super::{fault, on};
 use aftermath_core::hosts::{HostFault, Hosts};
-use aftermath_interpose::REPLACES;
 use aftermath_service::net::{TcpListener, TcpStream};
 use aftermath_service::{Host, Service, Sink, System};
 use std::future::pending;
@@ -47,13 +46,11 @@ async fn buffered(host: Host, flushes: bool, exits: bool) -> io::Result<()> {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_buffer_is_flushed_by_an_exit_but_not_by_a_crash() {
     let buggy = probe(&["a"], |host| buffered(host, false, false));
     let correct = probe(&["a"], |host| buffered(host, true, false));
     let exiting = probe(&["a"], |host| buffered(host, false, true));
-    if !REPLACES {
-        return;
-    }
     assert_eq!(marks(&run(&buggy, &with([crash(20)]))), [r#"found """#]);
     assert_eq!(marks(&run(&correct, &with([crash(20)]))), [r#"found "entry""#]);
     // The pause excuses the exit, so the host is restarted.
@@ -104,6 +101,7 @@ fn a_destructor_reaches_network_marks_and_sink_only_on_exit() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn an_exit_waits_for_blocking_tasks() {
     let service = probe(&["a"], |host| async move {
         if fs::exists("started")? {
@@ -118,13 +116,12 @@ fn an_exit_waits_for_blocking_tasks() {
         sleep(30 * MS).await;
         Err(io::Error::other("gives up"))
     });
-    if REPLACES {
-        let pause = fault(r#"{"pause": {}}"#, on("a"), 10, 5);
-        assert_eq!(marks(&run(&service, &with([pause]))), ["written"]);
-    }
+    let pause = fault(r#"{"pause": {}}"#, on("a"), 10, 5);
+    assert_eq!(marks(&run(&service, &with([pause]))), ["written"]);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn the_threads_of_a_crashed_process_stop() {
     static TICKS: AtomicU64 = AtomicU64::new(0);
     let service = probe(&["a"], |host| async move {
@@ -141,12 +138,11 @@ fn the_threads_of_a_crashed_process_stop() {
         });
         Ok(())
     });
-    if REPLACES {
-        assert_eq!(marks(&run(&service, &with([crash(25)]))), ["3"]);
-    }
+    assert_eq!(marks(&run(&service, &with([crash(25)]))), ["3"]);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_destructor_may_join_a_thread_whose_last_write_is_lost() {
     let service = probe(&["a"], |host| async move {
         if fs::exists("started")? {
@@ -165,12 +161,11 @@ fn a_destructor_may_join_a_thread_whose_last_write_is_lost() {
         });
         pending().await
     });
-    if REPLACES {
-        assert_eq!(marks(&run(&service, &with([crash(20)]))), ["flushed: false"]);
-    }
+    assert_eq!(marks(&run(&service, &with([crash(20)]))), ["flushed: false"]);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_global_lock_held_across_a_system_call_is_released_by_a_crash() {
     static LOGGER: Mutex<()> = Mutex::new(());
     let service = probe(&["a", "b"], |host| async move {
@@ -190,12 +185,11 @@ fn a_global_lock_held_across_a_system_call_is_released_by_a_crash() {
         }
         Ok(())
     });
-    if REPLACES {
-        assert_eq!(marks(&run(&service, &with([crash(20)]))), ["a", "b", "a"]);
-    }
+    assert_eq!(marks(&run(&service, &with([crash(20)]))), ["a", "b", "a"]);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_kept_lock_that_a_dead_thread_holds_is_named() {
     let service = probe(&["a"], |host| async move {
         let store: Arc<Mutex<()>> = host.kept();
@@ -207,16 +201,15 @@ fn a_kept_lock_that_a_dead_thread_holds_is_named() {
         });
         Ok(())
     });
-    if REPLACES {
-        let error = service.run(&with([crash(20)])).unwrap_err();
-        assert!(error.is_unsupported());
-        let error = error.to_string();
-        assert!(error.starts_with("host `a` deadlocked at 30 ms"), "{error}");
-        assert!(error.contains("a crashed process may hold it"), "{error}");
-    }
+    let error = service.run(&with([crash(20)])).unwrap_err();
+    assert!(error.is_unsupported());
+    let error = error.to_string();
+    assert!(error.starts_with("host `a` deadlocked at 30 ms"), "{error}");
+    assert!(error.contains("a crashed process may hold it"), "{error}");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_kept_value_cannot_record_an_fsync_that_a_crash_has_cut_short() {
     let service = probe(&["a"], |host| async move {
         let synced: Arc<AtomicU64> = host.kept();
@@ -227,10 +220,8 @@ fn a_kept_value_cannot_record_an_fsync_that_a_crash_has_cut_short() {
         }
         pending().await
     });
-    if REPLACES {
-        let error = service.run(&with([crash(5)])).unwrap_err();
-        assert!(error.is_unsupported(), "{error}");
-        assert!(error.to_string().starts_with("host `a` used both `Host::kept` and"), "{error}");
-        assert_eq!(run(&service, &with([crash(400)])).impossible, None);
-    }
+    let error = service.run(&with([crash(5)])).unwrap_err();
+    assert!(error.is_unsupported(), "{error}");
+    assert!(error.to_string().starts_with("host `a` used both `Host::kept` and"), "{error}");
+    assert_eq!(run(&service, &with([crash(400)])).impossible, None);
 }

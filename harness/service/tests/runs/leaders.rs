@@ -4,7 +4,6 @@ use super::{MS, fault, on};
 use aftermath_core::check::{Model, Rules, Value, check_leaders};
 use aftermath_core::hosts::Hosts;
 use aftermath_core::workload::{Workload, WorkloadPlan};
-use aftermath_interpose::REPLACES;
 use aftermath_service::{Host, Service, System};
 use std::fs::File;
 use std::future::pending;
@@ -36,12 +35,10 @@ fn pair(waits: bool) -> Service {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn leadership_gained_after_a_blocking_call_starts_after_it() {
     let buggy = pair(false);
     let correct = pair(true);
-    if !REPLACES {
-        return;
-    }
     let workload = Workload {
         model: Model::UniqueIds,
         rules: Rules::default(),

@@ -27,6 +27,11 @@ use aftermath_core::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, RunR
 use aftermath_service::{Service, System};
 use std::io;
 
+const _: () = assert!(
+    cfg!(interposed) == aftermath_interpose::REPLACES,
+    "build.rs must set `interposed` on the condition of aftermath-interpose"
+);
+
 const MS: u64 = 1_000_000;
 
 /// So many inputs, one every 5 ms from 100 ms on.

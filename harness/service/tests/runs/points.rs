@@ -3,7 +3,6 @@
 use super::probe::{marks, probe, run, with};
 use super::{MS, accepted, between, fault, on};
 use aftermath_core::hosts::{HostAt, HostFault, Hosts, PointKind, Request, RunResult, Sent};
-use aftermath_interpose::REPLACES;
 use aftermath_service::net::{TcpListener, TcpStream};
 use aftermath_service::{Host, Service, System};
 use std::collections::BTreeSet;
@@ -50,12 +49,10 @@ fn recovered(service: &Service, crashes: impl Iterator<Item = HostFault>) -> Vec
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_crash_falls_between_two_calls_of_one_turn() {
     let buggy = probe(&["a"], |host| save(host, false));
     let correct = probe(&["a"], |host| save(host, true));
-    if !REPLACES {
-        return;
-    }
     let timed = || (12..17).map(|ms| fault(CRASH, on("a"), ms, 10));
     assert_eq!(recovered(&buggy, timed()), ["", "whole"]);
     assert_eq!(recovered(&correct, timed()), ["whole"]);
@@ -105,12 +102,10 @@ fn outcome(seen: &RunResult) -> (bool, &str) {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn an_answer_leaves_although_its_fsync_never_happens() {
     let buggy = stores(true);
     let correct = stores(false);
-    if !REPLACES {
-        return;
-    }
     let request_ms = run(&buggy, &with([])).marks[0].at / MS;
     for settings in [CRASH, POWER_LOSS] {
         let at_send = with([after(settings, PointKind::Send, 1)]);
@@ -123,12 +118,10 @@ fn an_answer_leaves_although_its_fsync_never_happens() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_slow_fsync_delays_only_the_answer_that_follows_it() {
     let early = stores(true);
     let late = stores(false);
-    if !REPLACES {
-        return;
-    }
     let slow = with([fault(r#"{"storage-slow": {"by": "40ms"}}"#, on("a"), 50, 300)]);
     let [early, late] = [early, late].map(|service| match run(&service, &slow).sent[0] {
         Sent::Accepted { at } => at / MS,
@@ -138,6 +131,7 @@ fn a_slow_fsync_delays_only_the_answer_that_follows_it() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn clocks_show_the_time_of_a_blocking_call() {
     let service = probe(&["a"], |host| async move {
         let file = File::create("file")?;
@@ -148,10 +142,8 @@ fn clocks_show_the_time_of_a_blocking_call() {
         host.mark(&format!("{:?}", start.elapsed()));
         Ok(())
     });
-    if REPLACES {
-        let seen = run(&service, &with([]));
-        assert_eq!((marks(&seen), seen.marks[1].at / MS), (vec!["5ms", "15ms"], 15));
-    }
+    let seen = run(&service, &with([]));
+    assert_eq!((marks(&seen), seen.marks[1].at / MS), (vec!["5ms", "15ms"], 15));
 }
 
 /// Sends three datagrams in one turn, with a mark after each.

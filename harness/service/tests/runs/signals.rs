@@ -2,7 +2,6 @@
 
 use super::{MS, fault, on, plan};
 use aftermath_core::hosts::{HostFault, Hosts, RunResult};
-use aftermath_interpose::REPLACES;
 use aftermath_service::{Host, Service, System};
 use std::io;
 use std::time::Duration;
@@ -69,32 +68,30 @@ fn sigkill_follows_the_grace_period_even_if_the_fault_is_shorter() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn tokio_signals_reach_only_their_host_and_each_of_its_incarnations() {
     let service = two(|host| async move {
         shut_down(host, signal(SignalKind::terminate())?.recv(), 20).await
     });
-    if REPLACES {
-        let seen = run(&service, &[stop("b", 150, 50), stop("b", 300, 50), stop("a", 400, 50)]);
-        let expected = [(150, "b"), (300, "b"), (400, "a")].map(|(at, host)| {
-            [(at, "term"), (at + 20, "exit"), (at + 50, "start")]
-                .map(|(at, what)| format!("{at} {host} {what}"))
-        });
-        assert_eq!(marks(&seen), expected.as_flattened());
-    }
+    let seen = run(&service, &[stop("b", 150, 50), stop("b", 300, 50), stop("a", 400, 50)]);
+    let expected = [(150, "b"), (300, "b"), (400, "a")].map(|(at, host)| {
+        [(at, "term"), (at + 20, "exit"), (at + 50, "start")]
+            .map(|(at, what)| format!("{at} {host} {what}"))
+    });
+    assert_eq!(marks(&seen), expected.as_flattened());
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_process_without_a_handler_dies_at_once_although_another_has_one() {
     let service = two(|host| async move {
         let kind =
             if host.name() == "a" { SignalKind::terminate() } else { SignalKind::interrupt() };
         shut_down(host, signal(kind)?.recv(), 20).await
     });
-    if REPLACES {
-        let seen = run(&service, &[stop("b", 150, 10)]);
-        assert_eq!(marks(&seen), ["160 b start"]);
-        assert!(seen.faults[0].effects[0].contains("no handler"), "{:?}", seen.faults);
-    }
+    let seen = run(&service, &[stop("b", 150, 10)]);
+    assert_eq!(marks(&seen), ["160 b start"]);
+    assert!(seen.faults[0].effects[0].contains("no handler"), "{:?}", seen.faults);
 }
 
 #[test]
@@ -126,6 +123,7 @@ fn source_and_sink_cannot_be_stopped() {
 
 #[test]
 #[cfg(target_os = "linux")]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_pid_file_is_stale_after_a_crash() {
     use rustix::process::{Pid, getpid, test_kill_process};
     let service = two(|host| async move {
@@ -139,11 +137,9 @@ fn a_pid_file_is_stale_after_a_crash() {
         std::fs::write("pid", std::process::id().to_string())?;
         std::future::pending().await
     });
-    if REPLACES {
-        let seen = run(&service, &[fault(r#"{"process-crash": {}}"#, on("b"), 200, 100)]);
-        assert_eq!(seen.ended, []);
-        assert_eq!(marks(&seen), ["300 b start", "300 b 5000001 is stale, now 5000004"]);
-    }
+    let seen = run(&service, &[fault(r#"{"process-crash": {}}"#, on("b"), 200, 100)]);
+    assert_eq!(seen.ended, []);
+    assert_eq!(marks(&seen), ["300 b start", "300 b 5000001 is stale, now 5000004"]);
 }
 
 #[test]

@@ -5,7 +5,6 @@
 use super::probe::{marked_at, marks, probe, run, with};
 use super::{fault, on};
 use aftermath_core::hosts::{Hosts, HostsPlan};
-use aftermath_interpose::REPLACES;
 use aftermath_service::Service;
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -24,6 +23,7 @@ fn error(service: &Service, plan: &HostsPlan) -> String {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_sleeping_thread_takes_virtual_time_while_tasks_go_on() {
     let service = probe(&["a"], |host| async move {
         let start = Instant::now();
@@ -36,15 +36,14 @@ fn a_sleeping_thread_takes_virtual_time_while_tasks_go_on() {
         host.mark(&format!("slept {}", slept.await?));
         Ok(())
     });
-    if REPLACES {
-        let seen = run(&service, &with([]));
-        assert_eq!((marked_at(&seen, "task"), marked_at(&seen, "slept 300")), (100, 300));
-        let paused = run(&service, &with([fault(r#"{"pause": {}}"#, on("a"), 200, 150)]));
-        assert_eq!(marked_at(&paused, "slept 350"), 350);
-    }
+    let seen = run(&service, &with([]));
+    assert_eq!((marked_at(&seen, "task"), marked_at(&seen, "slept 300")), (100, 300));
+    let paused = run(&service, &with([fault(r#"{"pause": {}}"#, on("a"), 200, 150)]));
+    assert_eq!(marked_at(&paused, "slept 350"), 350);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn the_seed_decides_the_order_and_the_random_numbers_of_threads() {
     let service = probe(&["a", "b"], |host| async move {
         let workers = (0..4).map(|number| {
@@ -63,9 +62,6 @@ fn the_seed_decides_the_order_and_the_random_numbers_of_threads() {
         }
         Ok(())
     });
-    if !REPLACES {
-        return;
-    }
     let mut orders = BTreeSet::new();
     for seed in 0..5 {
         let plan = HostsPlan { seed, ..with([]) };
@@ -94,16 +90,16 @@ async fn count(host: aftermath_service::Host, locks: bool) -> std::io::Result<()
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn threads_interleave_at_system_calls_unless_they_lock() {
     let racy = probe(&["a"], |host| count(host, false));
     let correct = probe(&["a"], |host| count(host, true));
-    if REPLACES {
-        assert_eq!(marks(&run(&racy, &with([]))), ["1"]);
-        assert_eq!(marks(&run(&correct, &with([]))), ["2"]);
-    }
+    assert_eq!(marks(&run(&racy, &with([]))), ["1"]);
+    assert_eq!(marks(&run(&correct, &with([]))), ["2"]);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn the_runtime_may_block_on_a_thread_and_then_misses_turns() {
     let service = probe(&["a"], |host| async move {
         let (send, receive) = mpsc::channel();
@@ -127,13 +123,12 @@ fn the_runtime_may_block_on_a_thread_and_then_misses_turns() {
         host.mark("done");
         Ok(())
     });
-    if REPLACES {
-        let done = marked_at(&run(&service, &with([])), "done");
-        assert!((55..=56).contains(&done), "{done}");
-    }
+    let done = marked_at(&run(&service, &with([])), "done");
+    assert!((55..=56).contains(&done), "{done}");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_multi_thread_runtime_runs_on_a_thread_of_the_host() {
     let service = probe(&["a"], |host| async move {
         thread::spawn(move || {
@@ -151,14 +146,13 @@ fn a_multi_thread_runtime_runs_on_a_thread_of_the_host() {
         });
         Ok(())
     });
-    if REPLACES {
-        let seen = run(&service, &with([]));
-        assert!((20..30).contains(&marked_at(&seen, "got 7")), "{:?}", seen.marks);
-        assert_eq!(seen, run(&service, &with([])));
-    }
+    let seen = run(&service, &with([]));
+    assert!((20..30).contains(&marked_at(&seen, "got 7")), "{:?}", seen.marks);
+    assert_eq!(seen, run(&service, &with([])));
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_wait_that_cannot_end_names_the_host() {
     let deadlock = probe(&["a"], |_| async {
         let lock = Arc::new(Mutex::new(()));
@@ -171,13 +165,11 @@ fn a_wait_that_cannot_end_names_the_host() {
         let listener = std::net::TcpListener::bind("0.0.0.0:1")?;
         thread::spawn(move || listener.accept()?.0.read(&mut [0])).join().unwrap().map(drop)
     });
-    if REPLACES {
-        let deadlock = error(&deadlock, &with([]));
-        let network = error(&network, &with([]));
-        assert!(deadlock.starts_with("host `a` deadlocked at 0 ms"), "{deadlock}");
-        let start = "host `a` blocked its runtime on a thread that waits for the network";
-        assert!(network.starts_with(start), "{network}");
-    }
+    let deadlock = error(&deadlock, &with([]));
+    let network = error(&network, &with([]));
+    assert!(deadlock.starts_with("host `a` deadlocked at 0 ms"), "{deadlock}");
+    let start = "host `a` blocked its runtime on a thread that waits for the network";
+    assert!(network.starts_with(start), "{network}");
 }
 
 /// Runs a job on a global thread that is started on first use.
@@ -194,6 +186,7 @@ async fn on_pool(job: fn() -> String) -> String {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_global_pool_computes_for_every_process_but_cannot_use_files() {
     let computes = probe(&["a", "b"], |host| async move {
         sleep(if host.name() == "a" { MS } else { 10 * MS }).await;
@@ -204,11 +197,9 @@ fn a_global_pool_computes_for_every_process_but_cannot_use_files() {
         host.mark(&on_pool(|| format!("{:?}", std::fs::write("file", ""))).await);
         Ok(())
     });
-    if REPLACES {
-        let crash = with([fault(r#"{"process-crash": {}}"#, on("a"), 30, 10)]);
-        assert_eq!(marks(&run(&computes, &crash)), ["sum"; 3]);
-        assert_eq!(marks(&run(&writes, &with([]))), ["Ok(())"]);
-        let error = error(&writes, &crash);
-        assert!(error.contains("a thread that several processes share"), "{error}");
-    }
+    let crash = with([fault(r#"{"process-crash": {}}"#, on("a"), 30, 10)]);
+    assert_eq!(marks(&run(&computes, &crash)), ["sum"; 3]);
+    assert_eq!(marks(&run(&writes, &with([]))), ["Ok(())"]);
+    let error = error(&writes, &crash);
+    assert!(error.contains("a thread that several processes share"), "{error}");
 }

@@ -73,17 +73,17 @@ fn one_subscriber_serves_all_hosts() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn each_process_can_install_its_own_subscriber() {
     async fn main(host: Host) -> io::Result<()> {
         install_subscriber();
         log(host).await
     }
-    if REPLACES {
-        assert_lines(&with_a_crash(|system| _ = system.host("a", main).host("b", main)));
-    }
+    assert_lines(&with_a_crash(|system| _ = system.host("a", main).host("b", main)));
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn each_process_can_install_its_own_logger_beside_a_shared_subscriber() {
     struct Marks(Host);
     impl log::Log for Marks {
@@ -103,13 +103,11 @@ fn each_process_can_install_its_own_logger_beside_a_shared_subscriber() {
         log::info!("{}", host.name());
         std::future::pending().await
     }
-    if REPLACES {
-        let seen = with_a_crash(|system| {
-            let subscriber = tracing_subscriber::fmt().finish();
-            tracing::subscriber::set_global_default(subscriber).unwrap();
-            system.host("a", main).host("b", main);
-        });
-        assert_eq!(seen.ended, []);
-        assert_eq!(super::probe::marks(&seen), ["a logs a", "b logs b", "a logs a"]);
-    }
+    let seen = with_a_crash(|system| {
+        let subscriber = tracing_subscriber::fmt().finish();
+        tracing::subscriber::set_global_default(subscriber).unwrap();
+        system.host("a", main).host("b", main);
+    });
+    assert_eq!(seen.ended, []);
+    assert_eq!(super::probe::marks(&seen), ["a logs a", "b logs b", "a logs a"]);
 }

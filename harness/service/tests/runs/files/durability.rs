@@ -2,7 +2,6 @@
 
 use crate::{MS, alone, fault, on, plan};
 use aftermath_core::hosts::{HostAt, HostFault, Hosts, HostsPlan, PointKind};
-use aftermath_interpose::REPLACES;
 use rustix::fs::OFlags;
 use std::fs::{self, File};
 use std::io::{Error, Result, Write};
@@ -40,43 +39,39 @@ fn append(flags: OFlags, record: &[u8]) -> Result<File> {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_power_loss_can_take_an_unsynced_write() {
-    if REPLACES {
-        assert!(losses(POWER_LOSS, |record| append(OFlags::empty(), record).map(drop)) > 0);
-    }
+    assert!(losses(POWER_LOSS, |record| append(OFlags::empty(), record).map(drop)) > 0);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_process_crash_keeps_an_unsynced_write() {
-    if REPLACES {
-        let crash = r#"{"process-crash": {}}"#;
-        assert_eq!(losses(crash, |record| append(OFlags::empty(), record).map(drop)), 0);
-    }
+    let crash = r#"{"process-crash": {}}"#;
+    assert_eq!(losses(crash, |record| append(OFlags::empty(), record).map(drop)), 0);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn fdatasync_makes_a_write_durable() {
-    if REPLACES {
-        assert_eq!(losses(POWER_LOSS, |record| append(OFlags::empty(), record)?.sync_data()), 0);
-    }
+    assert_eq!(losses(POWER_LOSS, |record| append(OFlags::empty(), record)?.sync_data()), 0);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn o_dsync_makes_a_write_durable() {
-    if REPLACES {
-        assert_eq!(losses(POWER_LOSS, |record| append(OFlags::DSYNC, record).map(drop)), 0);
-    }
+    assert_eq!(losses(POWER_LOSS, |record| append(OFlags::DSYNC, record).map(drop)), 0);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn syncfs_makes_a_write_durable() {
-    if REPLACES {
-        let write = |record: &[u8]| Ok(rustix::fs::syncfs(append(OFlags::empty(), record)?)?);
-        assert_eq!(losses(POWER_LOSS, write), 0);
-    }
+    let write = |record: &[u8]| Ok(rustix::fs::syncfs(append(OFlags::empty(), record)?)?);
+    assert_eq!(losses(POWER_LOSS, write), 0);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_crash_releases_the_lock_of_a_leaked_file() {
     let service = alone(|| async {
         let is_restarted = fs::exists("lock")?;
@@ -85,14 +80,13 @@ fn a_crash_releases_the_lock_of_a_leaked_file() {
         std::mem::forget(lock);
         if is_restarted { Ok(()) } else { std::future::pending().await }
     });
-    if REPLACES {
-        let faults = vec![fault(r#"{"process-crash": {}}"#, on("a"), 50, 10)];
-        let seen = service.run(&HostsPlan { faults, longest_ns: 300 * MS, ..plan(1) }).unwrap();
-        assert_eq!(seen.ended[0].why, "returned");
-    }
+    let faults = vec![fault(r#"{"process-crash": {}}"#, on("a"), 50, 10)];
+    let seen = service.run(&HostsPlan { faults, longest_ns: 300 * MS, ..plan(1) }).unwrap();
+    assert_eq!(seen.ended[0].why, "returned");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_fault_with_options_fails_the_call_after_its_point_and_excuses_the_exit() {
     let service = alone(|| async {
         if let Ok(found) = fs::read("log") {
@@ -100,11 +94,8 @@ fn a_fault_with_options_fails_the_call_after_its_point_and_excuses_the_exit() {
         }
         fs::write("log", [1; 600])
     });
-    if REPLACES {
-        let refuse = fault(r#"{"storage-refuse": {"partial_writes": true}}"#, on("a"), 0, 1);
-        let faults =
-            vec![HostFault { at: HostAt::Point { kind: PointKind::File, nth: 1 }, ..refuse }];
-        let seen = service.run(&HostsPlan { faults, longest_ns: 300 * MS, ..plan(1) }).unwrap();
-        assert!(seen.ended[0].why.contains("found 512 bytes"), "{:?}", seen.ended);
-    }
+    let refuse = fault(r#"{"storage-refuse": {"partial_writes": true}}"#, on("a"), 0, 1);
+    let faults = vec![HostFault { at: HostAt::Point { kind: PointKind::File, nth: 1 }, ..refuse }];
+    let seen = service.run(&HostsPlan { faults, longest_ns: 300 * MS, ..plan(1) }).unwrap();
+    assert!(seen.ended[0].why.contains("found 512 bytes"), "{:?}", seen.ended);
 }

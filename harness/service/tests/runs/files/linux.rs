@@ -2,7 +2,6 @@
 
 use super::{program, real_dir, result};
 use aftermath_core::seed::{Draw, Seed};
-use aftermath_interpose::REPLACES;
 use rustix::fs::{AtFlags, CWD, FallocateFlags, FlockOperation, Mode, OFlags, RenameFlags};
 use std::fmt::Debug;
 use std::fs::{self, File, FileTimes, Metadata, Permissions};
@@ -23,9 +22,6 @@ where
         Ok(main(real_dir(test)).await?.join(";;"))
     };
     let service = program(run);
-    if !REPLACES {
-        return;
-    }
     let simulated = result(&service);
     assert!(!real_dir(test).exists(), "the run has written to the real disk");
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
@@ -124,6 +120,7 @@ fn file_call(draw: &mut Draw, open: &mut Vec<File>) -> String {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn random_calls_through_std_fs() {
     compare("random-calls", |top| async move {
         let mut lines = Vec::new();
@@ -146,6 +143,7 @@ fn random_calls_through_std_fs() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_program_on_tokio_fs() {
     compare("tokio-fs", |dir| async move {
         use tokio::fs;
@@ -176,6 +174,7 @@ fn a_program_on_tokio_fs() {
 
 /// rustix makes system calls itself, so only the seccomp filter sees them.
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_program_that_bypasses_libc() {
     compare("rustix", |path| async move {
         let dir = rustix::fs::open(&path, OFlags::DIRECTORY, Mode::empty())?;
@@ -206,6 +205,7 @@ fn a_program_that_bypasses_libc() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_directory_that_takes_several_reads() {
     compare("large-directory", |dir| async move {
         for number in 0..400 {

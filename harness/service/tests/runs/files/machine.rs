@@ -3,12 +3,12 @@
 use super::{program, real_dir, result};
 use crate::plan;
 use aftermath_core::hosts::Hosts;
-use aftermath_interpose::REPLACES;
 use aftermath_service::{Service, System};
 use std::fs::{self, File};
 use std::io::{Read, Result, Write};
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn real_files_are_read_and_changes_to_them_stay_in_the_run() {
     let service = program(|| async {
         let dir = real_dir("overlay");
@@ -24,9 +24,6 @@ fn real_files_are_read_and_changes_to_them_stay_in_the_run() {
         let changed = fs::read_to_string(dir.join("config"))?;
         Ok(format!("{config}, {changed}, {names}, {full}, {}", dir.join("sub/f").exists()))
     });
-    if !REPLACES {
-        return;
-    }
     let dir = real_dir("overlay");
     fs::create_dir_all(dir.join("sub")).unwrap();
     let files = ["config", "removed", "sub/f"].map(|name| dir.join(name));
@@ -38,6 +35,7 @@ fn real_files_are_read_and_changes_to_them_stay_in_the_run() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn the_working_directory_is_the_root_and_falls_back_to_the_real_one() {
     let service = program(|| async {
         let here = std::env::current_dir()?;
@@ -47,24 +45,22 @@ fn the_working_directory_is_the_root_and_falls_back_to_the_real_one() {
         let above = fs::exists("../../interpose/Cargo.toml")?;
         Ok(format!("{} {before} {} {same} {above}", here.display(), &manifest[..9]))
     });
-    if REPLACES {
-        assert_eq!(result(&service), "/ 0 [package] true true");
-    }
+    assert_eq!(result(&service), "/ 0 [package] true true");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn the_facade_and_std_fs_see_the_same_files() {
     let service = program(|| async {
         aftermath_service::fs::write("first", "facade").await?;
         fs::write("/second", fs::read_to_string("first")? + " std")?;
         aftermath_service::fs::read_to_string("second").await
     });
-    if REPLACES {
-        assert_eq!(result(&service), "facade std");
-    }
+    assert_eq!(result(&service), "facade std");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn devices_work_and_random_bytes_come_from_the_seed() {
     let service = program(|| async {
         fs::write("/dev/null", "nothing")?;
@@ -73,11 +69,9 @@ fn devices_work_and_random_bytes_come_from_the_seed() {
         File::open("/dev/urandom")?.read_exact(&mut bytes)?;
         Ok(format!("{:x}", u128::from_le_bytes(bytes)))
     });
-    if REPLACES {
-        let first = result(&service);
-        assert!(first.len() > 20, "{first}");
-        assert_eq!(first, result(&service));
-    }
+    let first = result(&service);
+    assert!(first.len() > 20, "{first}");
+    assert_eq!(first, result(&service));
 }
 
 #[test]

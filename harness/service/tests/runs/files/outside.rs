@@ -3,7 +3,6 @@
 use super::real_dir;
 use crate::{alone, plan};
 use aftermath_core::hosts::{Hosts, RunError, RunResult};
-use aftermath_interpose::REPLACES;
 use std::fs::{self, File};
 use std::io::{Result, Write};
 use std::sync::mpsc::channel;
@@ -25,19 +24,19 @@ fn run(work: impl Fn() -> Result<()> + Send + 'static) -> std::result::Result<Ru
 }
 
 fn assert_refused(work: impl Fn() -> Result<()> + Send + 'static) {
-    if REPLACES {
-        let error = run(work).unwrap_err().to_string();
-        assert!(error.starts_with("a thread outside the simulation"), "{error}");
-    }
+    let error = run(work).unwrap_err().to_string();
+    assert!(error.starts_with("a thread outside the simulation"), "{error}");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn it_cannot_create_a_file() {
     assert_refused(|| fs::write(real_dir("outside-create"), "x"));
     assert!(!real_dir("outside-create").exists());
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn it_cannot_write_to_a_file_that_it_has_read() {
     let path = real_dir("outside-write");
     let file = File::options().create(true).append(true).open(&path).unwrap();

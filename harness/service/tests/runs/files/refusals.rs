@@ -3,7 +3,6 @@
 use super::real_dir;
 use crate::{alone, fault, on, plan};
 use aftermath_core::hosts::{Hosts, HostsPlan};
-use aftermath_interpose::REPLACES;
 use rustix::fs::{CWD, FileType, Mode, RenameFlags};
 use std::fs::{self, File};
 use std::io::{Read, Result, Write};
@@ -23,23 +22,24 @@ fn assert_refused(what: &str, call: impl Fn() -> Result<()> + Clone + Send + Syn
         }
     });
     let faults = vec![fault(r#"{"process-crash": {}}"#, on("a"), 50, 10)];
-    if REPLACES {
-        let error = service.run(&HostsPlan { faults, ..plan(1) }).unwrap_err().to_string();
-        assert!(error.starts_with(&format!("host `a` used {what}")), "{error}");
-    }
+    let error = service.run(&HostsPlan { faults, ..plan(1) }).unwrap_err().to_string();
+    assert!(error.starts_with(&format!("host `a` used {what}")), "{error}");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_change_of_the_working_directory() {
     assert_refused("chdir", || std::env::set_current_dir("."));
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_child_process() {
     assert_refused("a child process", || std::process::Command::new("true").status().map(drop));
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_child_process_with_pipes() {
     assert_refused("a child process", || std::process::Command::new("true").output().map(drop));
 }
@@ -48,6 +48,7 @@ fn a_child_process_with_pipes() {
 macro_rules! data_files {
     ($($name:ident: $call:expr,)*) => {$(
         #[test]
+        #[cfg_attr(not(interposed), ignore = "needs interposition")]
         fn $name() {
             assert_refused_as_data(stringify!($name), $call);
         }
@@ -62,7 +63,7 @@ fn assert_refused_as_data(name: &str, call: fn(&File, &Path) -> Result<()>) {
         writeln!(&*file, "line")?;
         call(&file, &same)
     });
-    assert_eq!(fs::read_to_string(&path).unwrap(), if REPLACES { "line\n" } else { "" });
+    assert_eq!(fs::read_to_string(&path).unwrap(), "line\n");
     fs::remove_file(path).unwrap();
 }
 
@@ -79,6 +80,7 @@ data_files! {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_write_in_a_directory_that_was_opened_before_the_run() {
     let path = real_dir("directory-before");
     fs::create_dir_all(&path).unwrap();
@@ -88,11 +90,13 @@ fn a_write_in_a_directory_that_was_opened_before_the_run() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_write_to_proc() {
     assert_refused("a write under /dev, /proc or /sys", || fs::write("/proc/self/comm", "a"));
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_file_that_a_static_keeps_across_a_crash() {
     static LOG: OnceLock<File> = OnceLock::new();
     assert_refused("a file that another process of host `a` opened", || {
@@ -101,6 +105,7 @@ fn a_file_that_a_static_keeps_across_a_crash() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_rename_of_a_real_directory() {
     let path = real_dir("renamed");
     fs::create_dir_all(path.join("old/content")).unwrap();
@@ -113,6 +118,7 @@ fn a_rename_of_a_real_directory() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn an_exchange_of_two_names() {
     assert_refused("RENAME_EXCHANGE", || {
         Ok(rustix::fs::renameat_with(CWD, "a", CWD, "b", RenameFlags::EXCHANGE)?)
@@ -120,11 +126,13 @@ fn an_exchange_of_two_names() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_fifo() {
     assert_refused("mknod", || Ok(rustix::fs::mknodat(CWD, "f", FileType::Fifo, Mode::RWXU, 0)?));
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn an_unknown_call_on_a_file() {
     assert_refused("`fcntl` on a simulated descriptor", || {
         Ok(rustix::fs::fcntl_get_seals(File::create("f")?).map(drop)?)
@@ -132,6 +140,7 @@ fn an_unknown_call_on_a_file() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_unix_socket_of_the_real_machine() {
     let path = real_dir("real-socket");
     // The process of the run finds the test's socket there.
@@ -151,11 +160,13 @@ fn assert_refused_on_real_socket(call: fn(&UdpSocket) -> Result<()>) {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_send_on_a_socket_that_was_opened_before_the_run() {
     assert_refused_on_real_socket(|socket| socket.send(b"x").map(drop));
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_raw_sendmsg_on_a_socket_that_was_opened_before_the_run() {
     assert_refused_on_real_socket(|socket| {
         let bytes = [std::io::IoSlice::new(b"x")];
@@ -165,6 +176,7 @@ fn a_raw_sendmsg_on_a_socket_that_was_opened_before_the_run() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_connect_of_a_socket_that_was_opened_before_the_run() {
     assert_refused_on_real_socket(|socket| socket.connect(socket.local_addr()?));
 }

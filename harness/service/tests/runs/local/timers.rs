@@ -112,25 +112,26 @@ fn ticking(way: &'static str, flags: TimerfdTimerFlags) -> Service {
 #[track_caller]
 fn assert_ticks(flags: TimerfdTimerFlags, faults: &[HostFault], counts: &str, times: [u64; 4]) {
     for (way, service) in WAYS.map(|way| (way, ticking(way, flags))) {
-        if REPLACES {
-            let seen = marks(&service, faults);
-            assert_eq!((&*seen.0.concat(), &*seen.1), (counts, &times[..]), "{way}");
-        }
+        let seen = marks(&service, faults);
+        assert_eq!((&*seen.0.concat(), &*seen.1), (counts, &times[..]), "{way}");
     }
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn ticks_come_on_time_in_an_idle_host() {
     assert_ticks(RELATIVE, &[], "1111", [100, 200, 300, 400]);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn ticks_add_up_during_a_pause() {
     let pause = fault(r#"{"pause": {}}"#, on("a"), 150, 200);
     assert_ticks(RELATIVE, &[pause], "1211", [100, 350, 400, 500]);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn ticks_follow_a_drifting_clock() {
     let drift = fault(r#"{"clock-drift": {"rate": "100%"}}"#, on("a"), 150, 100);
     assert_ticks(RELATIVE, &[drift], "1111", [100, 175, 225, 300]);
@@ -141,11 +142,13 @@ fn jump() -> HostFault {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_jump_moves_an_absolute_timer() {
     assert_ticks(ABSOLUTE, &[jump()], "1111", [100, 170, 270, 400]);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_jump_does_not_move_a_relative_timer() {
     assert_ticks(RELATIVE, &[jump()], "1111", [100, 200, 300, 400]);
 }

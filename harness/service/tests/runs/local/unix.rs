@@ -175,6 +175,7 @@ fn a_slow_receiver_holds_datagrams_back_and_loses_none() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_crash_leaves_a_stale_file_and_frees_abstract_names() {
     let service = hosts(|host| async move {
         if let Err(error) = UnixListener::bind("admin.sock") {
@@ -189,8 +190,6 @@ fn a_crash_leaves_a_stale_file_and_frees_abstract_names() {
         UnixStream::connect("/admin.sock").map(|_| host.mark("up"))
     });
     for kind in [r#"{"process-crash": {}}"#, r#"{"power-loss": {}}"#] {
-        if REPLACES {
-            assert_eq!(marks(&service, &[fault(kind, on("a"), 50, 10)]).0, ["up", "stale", "up"]);
-        }
+        assert_eq!(marks(&service, &[fault(kind, on("a"), 50, 10)]).0, ["up", "stale", "up"]);
     }
 }

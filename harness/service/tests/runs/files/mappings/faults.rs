@@ -3,7 +3,6 @@
 use super::mapped;
 use crate::{MS, alone, fault, on, plan};
 use aftermath_core::hosts::{HostAt, HostFault, Hosts, HostsPlan, PointKind};
-use aftermath_interpose::REPLACES;
 use aftermath_interpose::files::probe::Mapping;
 use libc::{MS_ASYNC, MS_SYNC, PROT_READ, PROT_WRITE};
 use std::collections::BTreeSet;
@@ -46,17 +45,17 @@ fn assert_found(
         let why = service.run(&plan).unwrap().ended.remove(0).why;
         why.split(['<', '>']).nth(1).unwrap_or(&why).to_string()
     });
-    if REPLACES {
-        assert_eq!(Vec::from_iter(found.collect::<BTreeSet<_>>()), expected);
-    }
+    assert_eq!(Vec::from_iter(found.collect::<BTreeSet<_>>()), expected);
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_process_crash_keeps_every_store() {
     assert_found(&[crash()], &["11"], |_, _| Ok(()));
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_power_loss_keeps_any_of_the_stores_that_no_msync_covers() {
     assert_found(&[power_loss()], &["00", "01", "10", "11"], |file, mapping| {
         mapping.sync(0..2 * HALF, MS_ASYNC)?;
@@ -66,6 +65,7 @@ fn a_power_loss_keeps_any_of_the_stores_that_no_msync_covers() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn msync_covers_only_its_pages() {
     assert_found(&[power_loss()], &["01", "11"], |file, _| {
         fs::read("/f")?;
@@ -74,6 +74,7 @@ fn msync_covers_only_its_pages() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn msync_works_after_close_and_mremap() {
     assert_found(&[power_loss()], &["11"], |file, mapping| {
         drop(file);
@@ -83,6 +84,7 @@ fn msync_works_after_close_and_mremap() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn fsync_covers_stores_also_after_munmap() {
     assert_found(&[power_loss()], &["21"], |file, _| {
         Mapping::new(&file, 0..1, PROT_WRITE, true)?.store(0, &[2]);
@@ -91,6 +93,7 @@ fn fsync_covers_stores_also_after_munmap() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn syncfs_covers_stores() {
     assert_found(&[power_loss()], &["11"], |file, _| Ok(rustix::fs::syncfs(file)?));
 }
@@ -101,6 +104,7 @@ fn spend_ms(file: &File, ms: u64) -> Result<()> {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_dead_process_stores_in_vain() {
     assert_found(&[crash()], &["11"], |file, mapping| {
         spend_ms(&file, 60)?;
@@ -114,6 +118,7 @@ fn a_dead_process_stores_in_vain() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_retried_msync_outlasts_the_fault_and_succeeds_without_the_stores() {
     let refuse = fault(r#"{"storage-refuse": {"drops_pages": true}}"#, on("a"), 10, 20);
     // The file is created, resized and synced, and so is its directory.
@@ -126,6 +131,7 @@ fn a_retried_msync_outlasts_the_fault_and_succeeds_without_the_stores() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn msync_on_the_mapping_of_an_earlier_process_is_refused() {
     static KEPT: Mutex<Option<Mapping>> = Mutex::new(None);
     let service = alone(|| async {
@@ -133,8 +139,6 @@ fn msync_on_the_mapping_of_an_earlier_process_is_refused() {
         KEPT.lock().unwrap().get_or_insert_with(create).sync(0..1, MS_SYNC)?;
         std::future::pending().await
     });
-    if REPLACES {
-        let error = service.run(&HostsPlan { faults: vec![crash()], ..plan(1) }).unwrap_err();
-        assert!(error.to_string().contains("msync on a mapping that another process"), "{error}");
-    }
+    let error = service.run(&HostsPlan { faults: vec![crash()], ..plan(1) }).unwrap_err();
+    assert!(error.to_string().contains("msync on a mapping that another process"), "{error}");
 }

@@ -6,7 +6,7 @@ use crate::{MS, plan};
 use aftermath_core::hosts::{Hosts, HostsPlan};
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_interpose::files::probe::Mapping;
-use aftermath_interpose::{REPLACES, unsimulated};
+use aftermath_interpose::unsimulated;
 use libc::{MADV_DONTNEED, MS_ASYNC, MS_INVALIDATE, MS_SYNC, PROT_READ, PROT_WRITE};
 use std::fs::{self, File};
 use std::io::Result;
@@ -124,6 +124,7 @@ fn sequence(path: &Path, seed: u64) -> Result<Vec<Outcome>> {
 
 #[test]
 #[allow(clippy::disallowed_methods, reason = "within a run, randomness comes from its seed")]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn random_calls_on_mappings_behave_as_on_linux() {
     let path = real_dir("mapped");
     let service = program(move || {
@@ -143,7 +144,7 @@ fn random_calls_on_mappings_behave_as_on_linux() {
         }
     });
     let cases = std::env::var("PROPTEST_CASES").map_or(500, |cases| cases.parse::<u64>().unwrap());
-    for seed in (0..cases.div_ceil(SEQUENCES_PER_RUN)).filter(|_| REPLACES) {
+    for seed in 0..cases.div_ceil(SEQUENCES_PER_RUN) {
         let seen = service.run(&HostsPlan { seed, quiet_ns: 3_000 * MS, ..plan(1) }).unwrap();
         assert!(seen.ended[0].why.contains("<same>"), "seed {seed}: {}", seen.ended[0].why);
     }

@@ -5,7 +5,7 @@ mod linux;
 
 use super::{program, result};
 use aftermath_interpose::files::probe::Mapping;
-use aftermath_interpose::{REPLACES, unsimulated};
+use aftermath_interpose::unsimulated;
 use libc::{MS_SYNC, PROT_READ, PROT_WRITE};
 use std::fs::{self, File};
 use std::io::Result;
@@ -21,6 +21,7 @@ fn mapped(path: &str, len: usize) -> Result<(File, Mapping)> {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn the_holes_of_a_large_mapping_cost_nothing() {
     const LEN: usize = 1 << 37;
     let service = program(|| async {
@@ -32,12 +33,11 @@ fn the_holes_of_a_large_mapping_cost_nothing() {
         file.read_at(&mut stored, LEN as u64 / 2)?;
         Ok(format!("{stored:?} {:?}", mapping.load(LEN - 1..LEN)))
     });
-    if REPLACES {
-        assert_eq!(result(&service), "[1] [2]");
-    }
+    assert_eq!(result(&service), "[1] [2]");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn unmapped_files_keep_their_stores_and_free_their_memory() {
     let service = program(|| async {
         let (_, mut kept) = mapped("/kept", 1)?;
@@ -50,7 +50,5 @@ fn unmapped_files_keep_their_stores_and_free_their_memory() {
         kept.store(0, &[7]);
         Ok(format!("{:?}", [fs::read("/f1")?, fs::read("/f100")?, fs::read("/kept")?]))
     });
-    if REPLACES {
-        assert_eq!(result(&service), "[[1], [100], [7]]");
-    }
+    assert_eq!(result(&service), "[[1], [100], [7]]");
 }
