@@ -1,6 +1,5 @@
 //! System calls beyond those of the facade give the same results in a run and on Linux.
 
-use super::IS_SIMULATED;
 use super::pair::*;
 use socket2::{Domain, SockRef, Socket, Type};
 use std::io::{IoSlice, IoSliceMut, Read, Write};
@@ -162,6 +161,7 @@ fn a_thread_can_have_its_own_runtime() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn names_resolve_to_simulated_hosts_only() {
     let client = |_| async {
         let mut found = Vec::new();
@@ -175,6 +175,7 @@ fn names_resolve_to_simulated_hosts_only() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn the_ipv6_wildcard_is_dual_stack_unless_that_is_turned_off() {
     let client = |_| async {
         let both = TcpListener::bind("[::]:1").await?;
@@ -195,11 +196,9 @@ fn the_ipv6_wildcard_is_dual_stack_unless_that_is_turned_off() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_real_listener_is_out_of_reach() {
     static ADDRESS: std::sync::OnceLock<SocketAddr> = std::sync::OnceLock::new();
-    if !IS_SIMULATED {
-        return;
-    }
     // The process of the run repeats these lines, and so has a listener too.
     let listener = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
     listener.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();

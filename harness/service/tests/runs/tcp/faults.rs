@@ -1,6 +1,5 @@
 //! Connections under faults of links and hosts.
 
-use super::IS_SIMULATED;
 use super::pair::*;
 use crate::{between, fault, on};
 use aftermath_core::hosts::Hosts;
@@ -92,7 +91,6 @@ fn a_client_gives_a_silent_machine_up_after_two_minutes() {
     let loss = fault(r#"{"machine-loss": {}}"#, on("server"), 0, 121_000);
     let seen = simulate(echo, ask, &[loss]);
     assert_result(&seen, "TimedOut");
-    let Some(seen) = seen else { return };
     assert_eq!(seen.outputs[0].at / (1_000 * MS), 120);
 }
 
@@ -179,7 +177,6 @@ fn a_repetition_can_be_lost_too() {
     let loss = fault(always, between("client", "server"), 100, 700);
     let seen = simulate(send_two, first_byte, &[loss]);
     assert_result(&seen, "1");
-    let Some(seen) = seen else { return };
     assert!(seen.outputs[0].at > 800 * MS, "{:?}", seen.outputs);
 }
 
@@ -224,7 +221,6 @@ fn a_killed_process_says_no_goodbye() {
     let crash = fault(r#"{"process-crash": {}}"#, on("server"), 100, 100);
     let seen = simulate(server, first_byte, &[crash]);
     assert_result(&seen, "UnexpectedEof");
-    let Some(seen) = seen else { return };
     assert_eq!(seen.ended, []);
 }
 
@@ -243,7 +239,7 @@ fn a_run_waits_for_late_packets_and_for_the_first_probe_after_a_fault() {
         let mut plan = plan(1);
         plan.faults = vec![fault];
         plan.quiet_ns = 100 * MS;
-        assert_result(&IS_SIMULATED.then(|| service.run(&plan).unwrap()), "hello");
+        assert_result(&service.run(&plan).unwrap(), "hello");
     }
 }
 

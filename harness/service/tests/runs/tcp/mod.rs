@@ -1,7 +1,10 @@
 //! Servers and clients on the simulated TCP. The same programs run on the facade and, through
 //! simulated system calls, on `tokio::net`.
 
-#![expect(clippy::duplicate_mod, reason = "each program runs on both kinds of sockets")]
+#![cfg_attr(
+    target_os = "linux",
+    expect(clippy::duplicate_mod, reason = "each program runs on both kinds of sockets")
+)]
 
 #[path = "."]
 mod facade {
@@ -14,22 +17,20 @@ mod facade {
     mod pair;
 }
 
+#[cfg(target_os = "linux")]
 #[path = "."]
 mod unmodified {
     use tokio::net;
     const IS_SIMULATED: bool = aftermath_interpose::REPLACES;
 
-    #[cfg(target_os = "linux")]
     mod calls;
+    // The facade shares this file and runs it in every build, so its tests cannot be ignored here.
+    #[cfg(interposed)]
     mod faults;
     mod linux;
-    #[cfg(target_os = "linux")]
     mod options;
     mod pair;
-    #[cfg(target_os = "linux")]
     mod probes;
-    #[cfg(target_os = "linux")]
     mod raw;
-    #[cfg(target_os = "linux")]
     mod unsupported;
 }

@@ -45,6 +45,7 @@ async fn failure(mut server: TcpStream) -> io::Result<String> {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn keep_alive_lets_a_reader_notice_a_lost_machine() {
     let client = |address| async {
         let server = TcpStream::connect(address).await?;
@@ -61,6 +62,7 @@ fn keep_alive_lets_a_reader_notice_a_lost_machine() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_user_timeout_limits_the_wait_for_an_acknowledgement() {
     let client = |address| async {
         let mut server = TcpStream::connect(address).await?;
@@ -74,6 +76,7 @@ fn a_user_timeout_limits_the_wait_for_an_acknowledgement() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_user_timeout_of_under_a_second_spares_a_busy_connection_and_expires_on_time() {
     let client = |address| async {
         let mut server = TcpStream::connect(address).await?;

@@ -38,7 +38,7 @@ pub(super) fn simulate<S, C>(
     server: fn(TcpListener) -> S,
     client: fn(String) -> C,
     faults: &[HostFault],
-) -> Option<RunResult>
+) -> RunResult
 where
     S: Future<Output = io::Result<()>> + 'static,
     C: Future<Output = io::Result<String>> + 'static,
@@ -46,13 +46,12 @@ where
     run(&pair(server, client), faults)
 }
 
-/// `None` in a build that does not simulate these sockets.
-pub(super) fn run(service: &Service, faults: &[HostFault]) -> Option<RunResult> {
+pub(super) fn run(service: &Service, faults: &[HostFault]) -> RunResult {
     let mut plan = plan(1);
     plan.faults = faults.to_vec();
     plan.quiet_ns = 3_000 * MS;
     plan.longest_ns = 130_000 * MS;
-    IS_SIMULATED.then(|| service.run(&plan).unwrap())
+    service.run(&plan).unwrap()
 }
 
 pub(super) fn text(result: io::Result<String>) -> String {
@@ -60,8 +59,7 @@ pub(super) fn text(result: io::Result<String>) -> String {
 }
 
 #[track_caller]
-pub(super) fn assert_result(seen: &Option<RunResult>, expected: &str) {
-    let Some(seen) = seen else { return };
+pub(super) fn assert_result(seen: &RunResult, expected: &str) {
     let result = seen.outputs.first().map(|output| &*output.value);
     assert_eq!(result, Some(expected), "{:?} {:?}", seen.ended, seen.faults);
 }
@@ -95,7 +93,8 @@ pub(super) async fn write_on(address: String) -> io::Result<String> {
     Ok("all written".into())
 }
 
-/// The client has this result in a simulated run, and on the loopback of Linux.
+/// The client has this result in a simulated run, and on the loopback of Linux. A build
+/// that has only one of the two checks that one.
 #[track_caller]
 pub(super) fn assert_on_both<S, C>(
     server: fn(TcpListener) -> S,
@@ -105,7 +104,7 @@ pub(super) fn assert_on_both<S, C>(
     S: Future<Output = io::Result<()>> + Send + 'static,
     C: Future<Output = io::Result<String>> + 'static,
 {
-    let seen = simulate(server, client, &[]);
+    let simulated = IS_SIMULATED.then(|| simulate(server, client, &[]));
     if cfg!(target_os = "linux") {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let result = runtime.block_on(async {
@@ -116,5 +115,7 @@ pub(super) fn assert_on_both<S, C>(
         });
         assert_eq!(text(result), expected, "on Linux");
     }
-    assert_result(&seen, expected);
+    if let Some(seen) = simulated {
+        assert_result(&seen, expected);
+    }
 }

@@ -73,12 +73,14 @@ fn sendmmsg_sends_datagrams_until_one_fails() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_host_knows_its_name() {
     let client = |_| async { Ok(rustix::system::uname().nodename().to_string_lossy().into()) };
     assert_result(&simulate(echo, client, &[]), "client");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn nothing_leaves_after_the_send_at_which_a_process_dies() {
     let server = |listener: TcpListener| async move {
         let (client, _) = listener.accept().await?;

@@ -1,6 +1,5 @@
 //! A call that is not simulated fails the run with its name.
 
-use super::IS_SIMULATED;
 use super::pair::*;
 use crate::{alone, fault, on};
 use aftermath_core::hosts::Hosts;
@@ -13,9 +12,6 @@ use std::sync::OnceLock;
 
 #[track_caller]
 fn assert_refused(call: fn() -> io::Result<()>, named: &str) {
-    if !IS_SIMULATED {
-        return;
-    }
     let service = alone(move || async move {
         // The run must fail even if the service carries on.
         let _ = call();
@@ -28,6 +24,7 @@ fn assert_refused(call: fn() -> io::Result<()>, named: &str) {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn passing_a_descriptor() {
     use rustix::net::{SendAncillaryBuffer, SendAncillaryMessage, SendFlags, sendmsg};
     let send = || {
@@ -42,12 +39,14 @@ fn passing_a_descriptor() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn sequenced_packets() {
     let send = || Socket::pair(Domain::UNIX, Type::SEQPACKET, None)?.0.send(b"x").map(drop);
     assert_refused(send, "`SOCK_SEQPACKET`");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_thread_that_waits_for_signals() {
     let start = || {
         let wait = || while SigSet::from(Signal::SIGTERM).wait().is_err() {};
@@ -57,6 +56,7 @@ fn a_thread_that_waits_for_signals() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_posix_timer_that_expires() {
     use nix::sys::timer::{Expiration, Timer, TimerSetTimeFlags};
     let arm = || {
@@ -69,6 +69,7 @@ fn a_posix_timer_that_expires() {
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn an_alarm_only_once_it_expires() {
     let service = alone(|| async {
         nix::unistd::alarm::set(1);
@@ -76,34 +77,37 @@ fn an_alarm_only_once_it_expires() {
         assert_eq!(nix::unistd::alarm::set(1), Some(1));
         pending().await
     });
-    if IS_SIMULATED {
-        let error = service.run(&plan(300)).unwrap_err().to_string();
-        assert!(error.contains("`alarm` or `setitimer`, which expired at 1300 ms"), "{error}");
-    }
+    let error = service.run(&plan(300)).unwrap_err().to_string();
+    assert!(error.contains("`alarm` or `setitimer`, which expired at 1300 ms"), "{error}");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_raw_socket() {
     assert_refused(|| Socket::new(Domain::IPV4, Type::RAW, None).map(drop), "a raw socket");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn an_ipv6_address() {
     assert_refused(|| UdpSocket::bind("[2001:db8::1]:1").map(drop), "IPv6 address [2001:db8::1]:1");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn an_unknown_option() {
     let set = || Socket::new(Domain::IPV4, Type::STREAM, None)?.set_out_of_band_inline(true);
     assert_refused(set, "the socket option SO_OOBINLINE of level SOL_SOCKET");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn waiting_on_the_thread_of_the_runtime() {
     assert_refused(|| UdpSocket::bind("127.0.0.1:1")?.recv(&mut [0]).map(drop), "block");
 }
 
 #[test]
+#[cfg_attr(not(interposed), ignore = "needs interposition")]
 fn a_socket_that_has_outlived_its_process() {
     static SOCKET: OnceLock<UdpSocket> = OnceLock::new();
     let send = || {

@@ -5,7 +5,6 @@ mod cluster;
 mod script;
 mod table;
 
-use super::IS_SIMULATED;
 use crate::{MS, between, fault, on, plan};
 use aftermath_core::hosts::{HostPlace, Hosts};
 use aftermath_service::{Service, Sink, System};
@@ -76,9 +75,6 @@ impl Fault {
 
 fn assert_simulated(probe: &'static Probe) {
     static HAS_STARTED: AtomicBool = AtomicBool::new(false);
-    if !IS_SIMULATED {
-        return;
-    }
     let seconds = probe.simulated_seconds();
     let service = Service::new("probe", move |system: &mut System| {
         system.host("far1", move |_| async move {

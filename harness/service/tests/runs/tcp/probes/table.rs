@@ -21,7 +21,8 @@ macro_rules! probes {
         })),*];
 
         $(#[test]
-        $(#[$slow])?
+        #[cfg_attr(not(interposed), ignore = "needs interposition")]
+        $(#[cfg_attr(interposed, $slow)])?
         fn $name() {
             assert_simulated(find(stringify!($name)));
         })*
