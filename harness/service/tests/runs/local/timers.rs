@@ -168,13 +168,8 @@ fn a_blocking_read_on_the_runtime_and_a_raw_sleep_take_time() {
 }
 
 #[test]
+#[cfg_attr(kernel_before_6_4, ignore = "needs `PR_GET_AUXV`, which came with Linux 6.4")]
 fn rustix_reads_the_clock_of_its_timers() {
-    let release = rustix::system::uname().release().to_string_lossy().into_owned();
-    let version: Vec<u32> = release.split('.').map_while(|part| part.parse().ok()).collect();
-    // Older kernels have no `PR_GET_AUXV`.
-    if version < vec![6, 4] {
-        return;
-    }
     blocking_on_both(|_| {
         let now = || rustix::time::clock_gettime(rustix::time::ClockId::Monotonic);
         let due = Duration::try_from(now()).unwrap() + ms(50);
