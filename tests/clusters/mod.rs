@@ -3,5 +3,5 @@
 mod deterministic;
 mod reader;
 #[cfg(all(feature = "real", target_os = "linux"))]
-pub mod recipes;
+mod recipes;
 mod scenarios;

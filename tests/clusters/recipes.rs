@@ -5,7 +5,7 @@
 //! are restricted, the tests fail with the program's own error, which lists the remedies.
 
 use crate::support::records_in;
-use crate::support::{PROGRAM, Ran, Scratch, aftermath, command, finish, root, text_of};
+use crate::support::{PROGRAM, Scratch, aftermath, command, finish, root, text_of};
 use aftermath_core::Registry;
 use aftermath_record::record::Status;
 use aftermath_scenario as scenario;
@@ -23,23 +23,6 @@ fn recipes() -> Vec<String> {
     names.sort();
     assert!(names.len() >= 11, "{names:?}");
     names
-}
-
-/// Whether this machine lets the user make a cluster. If not, asserts that the run was rejected
-/// with a remedy. The question goes to util-linux, so that a bug of ours cannot skip a test.
-pub fn is_permitted(ran: &Ran) -> bool {
-    let mut unshare = command("unshare");
-    unshare.args(["--user", "--map-root-user", "--net", "--mount", "--pid", "--fork"]);
-    unshare.args(["--mount-proc", "true"]);
-    let probe = finish(unshare);
-    if probe.code == Some(0) {
-        return true;
-    }
-    eprintln!("no cluster can run here, so only the error is checked: {}", probe.stderr);
-    let printed = format!("{}{}", ran.stdout, ran.stderr);
-    assert!(matches!(ran.code, Some(2 | 3)), "{printed}");
-    assert!(printed.contains("sysctl"), "{printed}");
-    false
 }
 
 #[test]
