@@ -1,5 +1,7 @@
 //! The function of an operator, apart from how it survives a failure.
 
+pub use aftermath_units::mix;
+
 use crate::protocol::{DeliveryId, Nanos, Payload, Positions, SemanticId, StreamId, Tuple};
 
 mod state;
@@ -299,11 +301,4 @@ impl<T: StatelessOperator> Operator for T {
     fn digest(&self) -> u64 {
         0
     }
-}
-
-/// Mixes words into a digest: stable across platforms, versions and builds.
-#[inline]
-pub fn mix(hash: u64, word: u64) -> u64 {
-    let x = (hash.rotate_left(5) ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    x ^ (x >> 29)
 }

@@ -597,7 +597,7 @@ fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use aftermath_systems::claim::FaultKind;
+    use aftermath_units::FaultKind;
 
     fn error(backend: Capabilities, feature: Feature) -> String {
         backend.require(feature).expect_err("it is not supported").to_string()

@@ -1,7 +1,7 @@
 //! A cluster of real processes as a scenario describes it. Commands are scripts for `sh -e`, and
 //! get every value through their environment.
 
-use aftermath_systems::protocol::Nanos;
+use aftermath_units::Nanos;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

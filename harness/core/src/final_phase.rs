@@ -6,7 +6,7 @@
 
 use crate::workload::WorkloadPlan;
 use aftermath_check::{Call, DataType, Generator, Model, Operation, Outcome, Value, is_complete};
-use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use aftermath_units::{MILLISECOND, Nanos};
 
 const FIRST_PAUSE_NS: Nanos = 50 * MILLISECOND;
 /// The pause between attempts doubles until it is this fraction of the whole time.

@@ -1,7 +1,7 @@
 //! A hash that is the same on every platform and in every build. Two runs are equal if the hashes
 //! of their events and effects are.
 
-use aftermath_systems::operator::mix;
+use aftermath_units::mix;
 use std::hash::Hasher;
 
 /// A 64-bit hasher for `derive(Hash)`; not for hash tables.

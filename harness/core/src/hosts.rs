@@ -10,8 +10,8 @@ pub use crate::injection::{
 use crate::workload::{Recorded, WorkloadPlan};
 use aftermath_check::Checker;
 pub use aftermath_record::record::Computer;
-use aftermath_systems::options::{OptionDoc, Options};
-use aftermath_systems::protocol::Nanos;
+use aftermath_units::Nanos;
+use aftermath_units::options::{OptionDoc, Options};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -2,7 +2,7 @@
 
 use crate::capabilities::Feature;
 use crate::faults::FaultSettings;
-use aftermath_systems::protocol::Nanos;
+use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -1,7 +1,7 @@
 //! The strategies, services and engines that a program knows: the built-in strategies and those of
 //! other crates. Scenarios name them.
 
-pub use aftermath_systems::options::{OptionDoc, OptionKind, Options};
+pub use aftermath_units::options::{OptionDoc, OptionKind, Options};
 
 use crate::cluster::ClusterSpec;
 use crate::hosts::Hosts;

@@ -15,8 +15,8 @@
 //! | `swarm`, `swarm/aimed`, `swarm/spare` | a whole schedule of faults |
 //! | `swarm/pairs` | the order in which a round of seeds aims at protocol points |
 
-use aftermath_systems::operator::mix;
-use aftermath_systems::protocol::Nanos;
+use aftermath_units::Nanos;
+use aftermath_units::mix;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 

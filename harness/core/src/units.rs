@@ -1,7 +1,7 @@
 //! Durations and percentages, as scenarios write them: `"250ms"`, `"2.5%"`.
 
-use aftermath_systems::options::{format_duration, parse_duration, parse_percent};
-use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use aftermath_units::options::{format_duration, parse_duration, parse_percent};
+use aftermath_units::{MILLISECOND, Nanos};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;

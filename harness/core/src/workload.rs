@@ -4,7 +4,7 @@
 use crate::injection::{HostEnd, HostFault, InjectedFault};
 use aftermath_check::{Isolation, Model, Operation, Rules, Tenure};
 use aftermath_record::record::Computer;
-use aftermath_systems::protocol::Nanos;
+use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -3,7 +3,7 @@
 use crate::process::{HostState, Process};
 use aftermath_core::hosts::{HostMark, HostsPlan, Output, Sent};
 use aftermath_core::seed::Draw;
-use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use aftermath_units::{MILLISECOND, Nanos};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;

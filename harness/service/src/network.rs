@@ -8,7 +8,7 @@ use crate::linux::sockets::Owner;
 use crate::run::wire::{LinkFault, Wire};
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::seed::Draw;
-use aftermath_systems::operator::mix;
+use aftermath_units::mix;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::sync::Arc;

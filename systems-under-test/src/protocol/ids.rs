@@ -1,15 +1,9 @@
 //! Names of things in a plan. All are small indexes into the plan's tables.
 
+pub use aftermath_units::{MILLISECOND, Nanos, SECOND};
+
 use serde::{Deserialize, Serialize};
 use std::fmt;
-
-/// Virtual time in nanoseconds since the start of the run. Also used for durations.
-pub type Nanos = u64;
-
-/// Nanoseconds in one second.
-pub const SECOND: Nanos = 1_000_000_000;
-/// Nanoseconds in one millisecond.
-pub const MILLISECOND: Nanos = 1_000_000;
 
 /// The leadership epoch of an instance, which increases with each failover. Every item carries its
 /// sender's term as a fencing token, so a receiver can reject items from a replaced primary (a

@@ -272,7 +272,7 @@ fn strategies_operators_and_pipelines_can_do_nothing_but_compute() {
     let words =
         ["std::thread", "std::fs", "std::net", "std::time", "std::env", "std::process", "std::io"];
     let mut found = Vec::new();
-    for source in sources(&["systems-under-test/src"]) {
+    for source in sources(&["systems-under-test/units/src", "systems-under-test/src"]) {
         for (number, line) in source.code() {
             let used = words.iter().find(|word| line.contains(**word));
             found.extend(used.map(|word| format!("{}:{number}: {word}", source.path)));
@@ -285,8 +285,14 @@ fn strategies_operators_and_pipelines_can_do_nothing_but_compute() {
 }
 
 #[test]
-fn the_pure_crate_depends_on_serde_and_postcard_only() {
-    let manifest = text_of("systems-under-test/Cargo.toml");
+fn the_pure_crates_depend_on_serde_and_postcard_only() {
+    assert_eq!(dependencies("systems-under-test"), ["aftermath-units", "postcard", "serde"]);
+    assert_eq!(dependencies("systems-under-test/units"), [""; 0]);
+}
+
+/// The names of the dependencies of the package in a folder, in alphabetical order.
+fn dependencies(folder: &str) -> Vec<String> {
+    let manifest = text_of(&format!("{folder}/Cargo.toml"));
     let mut section = "";
     let mut dependencies = Vec::new();
     for line in manifest.lines().map(str::trim) {
@@ -301,7 +307,7 @@ fn the_pure_crate_depends_on_serde_and_postcard_only() {
         }
     }
     dependencies.sort();
-    assert_eq!(dependencies, ["postcard", "serde"]);
+    dependencies
 }
 
 #[test]

@@ -3,8 +3,8 @@
 
 use crate::seed::Draw;
 use crate::units::Share;
-use aftermath_systems::claim::FaultKind;
-use aftermath_systems::protocol::Nanos;
+use aftermath_units::FaultKind;
+use aftermath_units::Nanos;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize, Serializer};

@@ -1,7 +1,7 @@
 //! The packets that kernels exchange.
 
 use aftermath_core::hosts::PacketKind;
-use aftermath_systems::operator::mix;
+use aftermath_units::mix;
 use bytes::Bytes;
 use std::net::SocketAddrV4;
 

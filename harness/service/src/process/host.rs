@@ -4,7 +4,7 @@ use super::{Point, lock};
 use crate::clock::Clock;
 use crate::kernel::{Kernel, Packet};
 use aftermath_core::hosts::HostPoint;
-use aftermath_systems::protocol::MILLISECOND;
+use aftermath_units::MILLISECOND;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};

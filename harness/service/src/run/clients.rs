@@ -4,7 +4,7 @@ use super::machine::Role;
 use super::{HostSpec, once};
 use crate::client::{Calls, Group};
 use aftermath_core::check::{Call, Operation, Outcome};
-use aftermath_systems::protocol::Nanos;
+use aftermath_units::Nanos;
 use std::rc::Rc;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;

@@ -15,7 +15,7 @@ use super::fault::Fault;
 use super::machine::Machine;
 use super::{World, inject, ms};
 use aftermath_core::hosts::{Packet, Pending, PendingInputs, RunResult, Sent};
-use aftermath_systems::protocol::MILLISECOND;
+use aftermath_units::MILLISECOND;
 use std::collections::BTreeSet;
 use std::ops::Range;
 

@@ -10,7 +10,7 @@ use aftermath_core::faults::{Effect, LinkEffect, Place};
 use aftermath_core::hosts::{
     Capabilities, Feature, HostAt, HostFault, HostMark, HostPlace, InjectedFault, PointKind,
 };
-use aftermath_systems::protocol::MILLISECOND;
+use aftermath_units::MILLISECOND;
 use std::sync::Arc;
 
 pub(crate) struct Fault {

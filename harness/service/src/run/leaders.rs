@@ -5,7 +5,7 @@
 
 use crate::system::Leadership;
 use aftermath_core::check::Tenure;
-use aftermath_systems::protocol::MILLISECOND;
+use aftermath_units::MILLISECOND;
 use std::collections::BTreeMap;
 
 #[derive(Default)]

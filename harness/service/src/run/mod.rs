@@ -32,7 +32,7 @@ use crate::{Sink, System, panics};
 use aftermath_core::hosts::{Exit, HostEnd, HostsPlan, Packet, RunResult, Sent, Survey};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::Event;
-use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use aftermath_units::{MILLISECOND, Nanos};
 use drain::Drain;
 use executor::End;
 use fault::Fault;

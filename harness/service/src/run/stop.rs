@@ -7,7 +7,7 @@ use super::{World, ms};
 use aftermath_core::faults::Effect;
 use aftermath_interpose::globals::{Statics, isolate};
 use aftermath_interpose::signals::Disposition;
-use aftermath_systems::protocol::Nanos;
+use aftermath_units::Nanos;
 
 const SENT_SIGKILL: &str = "sent SIGKILL after the grace period";
 

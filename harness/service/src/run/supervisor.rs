@@ -10,7 +10,7 @@ use super::machine::Role;
 use crate::exit;
 use aftermath_core::hosts::{Exit, HostEnd, RunResult};
 use aftermath_core::workload::Event;
-use aftermath_systems::protocol::MILLISECOND;
+use aftermath_units::MILLISECOND;
 
 const RESTART_DELAY_MS: u64 = 100;
 /// Restarts of a host after a fault elsewhere. The delay doubles each time, so they span 51 s.

@@ -12,7 +12,7 @@ use aftermath_core::final_phase::{FinalPhase, Step};
 use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, Survey};
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_core::workload::{Client, Recorded, WorkloadPlan};
-use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use aftermath_units::{MILLISECOND, Nanos};
 use std::mem::{ManuallyDrop, take};
 use std::time::Duration;
 

@@ -1,7 +1,8 @@
-//! Options of strategies and pipelines. Each is described once. The schema of scenarios,
-//! `aftermath list` and the error messages are made from the description.
+//! Options of strategies, pipelines, services and engines, and the notation of their values. Each
+//! option is described once. The schema of scenarios, `aftermath list` and the error messages are
+//! made from the description.
 
-use crate::protocol::{MILLISECOND, Nanos, SECOND};
+use crate::{MILLISECOND, Nanos, SECOND};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt::{Display, Formatter};
