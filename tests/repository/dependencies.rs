@@ -37,6 +37,16 @@ fn the_slim_test_package_has_no_command_line_and_no_rendering() {
 }
 
 #[test]
+fn the_slim_test_package_compiles_no_recovery_strategy() {
+    let has_strategies = |package| {
+        let crates_and_features = crates_with(package, &["--format", "{lib} {f}"]);
+        crates_and_features.contains("aftermath_systems strategies")
+    };
+    assert!(has_strategies("aftermath-harness"));
+    assert!(!has_strategies("aftermath-sim"));
+}
+
+#[test]
 fn the_library_has_neither_models_nor_real_processes() {
     let crates = crates_with("aftermath-test", &["--no-default-features"]);
     assert!(!ours(&crates).iter().any(|name| ["models", "real"].contains(name)), "{crates:?}");

@@ -6,10 +6,18 @@ pub use aftermath_units::options::{OptionDoc, OptionKind, Options};
 use crate::cluster::ClusterSpec;
 use crate::hosts::Hosts;
 use aftermath_systems::kinds::{self, OperatorKind};
-use aftermath_systems::strategies::{ALL, DEFAULT, StrategyEntry};
+#[cfg(feature = "dataflows")]
+use aftermath_systems::strategies::{ALL, DEFAULT};
+use aftermath_systems::strategy::StrategyEntry;
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
+
+/// A build for services alone has no built-in strategies.
+#[cfg(not(feature = "dataflows"))]
+const ALL: &[StrategyEntry] = &[];
+#[cfg(not(feature = "dataflows"))]
+const DEFAULT: &[StrategyEntry] = &[];
 
 /// The promises under which engines run: their names in tables and on the command line.
 pub const PROMISES: &[&str] = &["at-most-once", "at-least-once", "exactly-once"];

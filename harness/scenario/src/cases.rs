@@ -10,7 +10,7 @@ use crate::sections::Header;
 use crate::selected::Selected;
 use crate::settings::{Override, Settings};
 use crate::{expect, formulas, service, sink};
-use aftermath_systems::strategies::StrategyEntry;
+use aftermath_systems::strategy::StrategyEntry;
 use aftermath_tables::diagnostic::Problem;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
@@ -61,6 +61,15 @@ pub struct Contents {
 pub fn read(reader: &Reader, document: &Document, selected: Selected) -> Contents {
     let Value::Object(table) = &document.value else { return Contents::default() };
     let is_service = ["service", "engine", "nodes"].iter().any(|key| table.contains_key(*key));
+    // Only a build without the feature `dataflows` of `aftermath-core` knows no strategy.
+    if !is_service && reader.registry.iter().next().is_none() {
+        let wrong = Problem::new(
+            "this scenario runs recovery strategies, and `aftermath-sim` runs services only",
+        );
+        let help = "add a `[service]` section, or depend on the package `aftermath-test`";
+        reader.errors.note(&(0..0), wrong.help(help));
+        return Contents::default();
+    }
     let of_file = reader.schema.header_keys();
     let mut header = Map::new();
     let mut run = Map::new();

@@ -14,7 +14,7 @@ use crate::{cluster, input, length, misplaced, rescale, sample, sink, sources, s
 use aftermath_core::Registry;
 use aftermath_systems::options::Options;
 use aftermath_systems::planted_bugs;
-use aftermath_systems::strategies::StrategyEntry;
+use aftermath_systems::strategy::StrategyEntry;
 use aftermath_tables::diagnostic::Problem;
 use std::collections::BTreeMap;
 use std::sync::Arc;

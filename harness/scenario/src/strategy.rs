@@ -6,7 +6,7 @@ use crate::settings::Settings;
 use crate::write::plain;
 use aftermath_core::Registry;
 use aftermath_systems::options::Options;
-use aftermath_systems::strategies::StrategyEntry;
+use aftermath_systems::strategy::StrategyEntry;
 use aftermath_tables::diagnostic::Problem;
 use std::collections::BTreeMap;
 

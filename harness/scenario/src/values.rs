@@ -1,12 +1,14 @@
 //! Values that scenarios write as text, such as `"250ms"`. The schema refers to each by its name,
 //! and by that name [`problem`] checks a text.
 
+use aftermath_core::Registry;
 use aftermath_core::hosts::Capabilities;
 pub use aftermath_core::units::{Milliseconds, Positive, Share, Span, TIMES, Ticks, Time};
 use aftermath_core::units::{SignedShare, SignedSpan};
 use aftermath_systems::options::{format_duration, parse_duration, parse_percent};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
-use aftermath_systems::{pipelines, planted_bugs, strategies};
+use aftermath_systems::strategy::StrategyEntry;
+use aftermath_systems::{pipelines, planted_bugs};
 use aftermath_tables::diagnostic::Problem;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
@@ -64,13 +66,13 @@ macro_rules! names { ($($Name:ident $what:literal $list:expr;)*) => { $(
     }
 )* } }
 names! {
-    StrategyName "a strategy" strategies::ALL;
+    StrategyName "a strategy" Registry::built_in();
     PipelineName "a pipeline" pipelines::ALL;
     FaultName "a fault" aftermath_core::faults::ALL.iter().filter(|fault| {
         fault.name != "command" && Capabilities::BUILT_IN.iter().any(|backend| backend.injects(fault))
     }).collect::<Vec<_>>();
     BugName "a planted bug" planted_bugs::ALL;
-    PointName "a protocol point" strategies::amnesia::ENTRY.points().collect::<Vec<_>>();
+    PointName "a protocol point" Registry::built_in().find("amnesia").into_iter().flat_map(StrategyEntry::points).collect::<Vec<_>>();
 }
 
 /// One value, or a list of them.

@@ -357,7 +357,7 @@ fn options_given(config: &RunConfig) -> StrategyOptions {
         .map(|(entry, given)| (entry.name, (entry, given)))
         .collect();
     let table = |(name, (entry, given)): (&str, (_, &BTreeMap<String, String>))| {
-        let entry: aftermath_systems::strategies::StrategyEntry = entry;
+        let entry: aftermath_systems::strategy::StrategyEntry = entry;
         let known = entry.options.iter().filter_map(|doc| Some((doc.name, given.get(doc.name)?)));
         let known = known.map(|(key, value)| (key.to_string(), option(entry.options, key, value)));
         (name.to_string(), Value::Object(known.collect()))

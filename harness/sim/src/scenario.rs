@@ -125,13 +125,7 @@ impl Scenario {
     /// there is nothing to run.
     #[track_caller]
     pub fn run(&self) -> Results {
-        let name = self.path.display();
         let scenario = self.read();
-        assert!(
-            cfg!(feature = "full") || scenario.cases.is_empty(),
-            "{name} runs recovery strategies, and `aftermath-sim` runs services only; \
-             add a `[service]` section, or depend on the package `aftermath-test`"
-        );
         eprint!("{}", scenario.warning_lines());
         let one_seed = one_seed();
         let campaign = Campaign {

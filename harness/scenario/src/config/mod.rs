@@ -25,7 +25,7 @@ use aftermath_systems::dataflow::Graph;
 use aftermath_systems::options::Options;
 use aftermath_systems::planted_bugs::Bug;
 use aftermath_systems::protocol::{Field, Nanos};
-use aftermath_systems::strategies::StrategyEntry;
+use aftermath_systems::strategy::StrategyEntry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};

@@ -11,7 +11,7 @@ use crate::overrides::ALL;
 use crate::run::Reader;
 use crate::settings::Settings;
 use aftermath_core::seed::Draw;
-use aftermath_systems::strategies::StrategyEntry;
+use aftermath_systems::strategy::StrategyEntry;
 use aftermath_tables::diagnostic::Problem;
 
 /// The key `all` of a table, if the table has it.

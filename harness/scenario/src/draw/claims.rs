@@ -4,7 +4,7 @@
 use aftermath_systems::claim::{Answer, Claim, Downstream, FaultKind, Situation, UnderRepair};
 use aftermath_systems::dataflow::{Graph, VertexRole};
 use aftermath_systems::plan::Dedup;
-use aftermath_systems::strategies::Strategy;
+use aftermath_systems::strategy::Strategy;
 
 /// The weakest claim for the loss of one operator's machine, in an otherwise calm run.
 pub fn weakest(strategy: &dyn Strategy, graph: &Graph) -> Answer {

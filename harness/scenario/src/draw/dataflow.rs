@@ -9,7 +9,7 @@ use crate::pipeline::Dataflow;
 use aftermath_systems::claim::Answer;
 use aftermath_systems::dataflow::{Graph, Partitioning, VertexRole};
 use aftermath_systems::pipelines::{self, Pipeline};
-use aftermath_systems::strategies::Strategy;
+use aftermath_systems::strategy::Strategy;
 use aftermath_tables::diagnostic::Problem;
 use serde_json::{Map, Value, json};
 

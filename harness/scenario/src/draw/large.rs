@@ -11,7 +11,7 @@ use crate::pipeline::Dataflow;
 use crate::sections::Sizes;
 use aftermath_systems::dataflow::Graph;
 use aftermath_systems::protocol::SECOND;
-use aftermath_systems::strategies::StrategyEntry;
+use aftermath_systems::strategy::StrategyEntry;
 use serde_json::{Map, Value};
 
 pub fn fill(

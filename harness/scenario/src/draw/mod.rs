@@ -30,7 +30,7 @@ use crate::settings::{Override, Settings};
 use crate::write::lines;
 use aftermath_core::Registry;
 use aftermath_core::seed::{Draw, Seed};
-use aftermath_systems::strategies::StrategyEntry;
+use aftermath_systems::strategy::StrategyEntry;
 use aftermath_tables::diagnostic::Source;
 use gaps::Values;
 use serde_json::{Map, Value, json};

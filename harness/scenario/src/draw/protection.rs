@@ -9,7 +9,7 @@ use crate::pipeline::Dataflow;
 use crate::strategy;
 use crate::write::plain;
 use aftermath_systems::options::Options;
-use aftermath_systems::strategies::{Strategy, StrategyEntry};
+use aftermath_systems::strategy::{Strategy, StrategyEntry};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 

@@ -11,7 +11,7 @@ use aftermath_systems::options::Options;
 use aftermath_systems::pipelines::VertexRole;
 use aftermath_systems::points::{By, Point};
 use aftermath_systems::protocol::Nanos;
-use aftermath_systems::strategies::{StrategyEntry, amnesia};
+use aftermath_systems::strategy::StrategyEntry;
 use std::collections::BTreeMap;
 
 pub struct FaultContext<'a> {
@@ -54,8 +54,10 @@ impl FaultContext<'_> {
         let region: Vec<bool> = vertices.iter().map(|v| coordinated(v.name)).collect();
         self.coordinators = regions(&flow.topology, &region).len();
         for operator in flow.tasks() {
-            let entry = used(operator).map_or(amnesia::ENTRY, |(entry, _)| entry);
-            let own = entry.points().filter(|point| point.by == By::Replicas);
+            let unprotected = self.registry.find("amnesia").copied();
+            let entry = used(operator).map(|(entry, _)| entry).or(unprotected);
+            let points = entry.iter().flat_map(StrategyEntry::points);
+            let own = points.filter(|point| point.by == By::Replicas);
             self.points.extend(own.map(|point| (operator.to_string(), point)));
         }
         for edge in &flow.topology.connections {

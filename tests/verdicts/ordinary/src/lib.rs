@@ -8,4 +8,5 @@ mod calls;
 mod disk;
 mod globals;
 mod limits;
+mod services_only;
 mod store;
