@@ -17,8 +17,8 @@
 
 use aftermath_units::Nanos;
 use aftermath_units::mix;
+use chacha20::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
-use rand_chacha::ChaCha8Rng;
 
 /// The root seed of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
