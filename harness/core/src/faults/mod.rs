@@ -239,12 +239,17 @@ impl Effect {
                 | StorageEffect::FailMidway { millionths, .. }
                 | StorageEffect::Lose { millionths },
             ) => millionths < CERTAIN,
-            Effect::Storage(_) | Effect::Crash { .. } => false,
+            Effect::Storage(StorageEffect::Slow { .. } | StorageEffect::Tear) => false,
+            Effect::Crash { .. } => false,
             Effect::Pause { .. } | Effect::SlowServices { .. } => false,
             Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) => false,
-            Effect::Cluster(effect) => {
-                !matches!(effect, ClusterEffect::Full | ClusterEffect::LateStart)
-            }
+            Effect::Cluster(ClusterEffect::Full | ClusterEffect::LateStart) => false,
+            Effect::Cluster(
+                ClusterEffect::Corrupt { .. }
+                | ClusterEffect::Truncate { .. }
+                | ClusterEffect::Bridge
+                | ClusterEffect::Ring,
+            ) => true,
         }
     }
 
@@ -269,7 +274,20 @@ impl Effect {
             Effect::Link(LinkEffect::Copy { after_ns, .. }) => after_ns,
             Effect::Link(LinkEffect::Again { within_ns, .. }) => within_ns,
             Effect::Pause { reads_late_ns } => reads_late_ns,
-            _ => 0,
+            Effect::Link(
+                LinkEffect::Cut
+                | LinkEffect::Hold
+                | LinkEffect::Lose { .. }
+                | LinkEffect::LoseHeartbeats { .. }
+                | LinkEffect::Reset { .. },
+            )
+            | Effect::Crash { .. }
+            | Effect::SlowServices { .. }
+            | Effect::Storage(_)
+            | Effect::Terminate { .. }
+            | Effect::Command
+            | Effect::Clock(_)
+            | Effect::Cluster(_) => 0,
         }
     }
 }
@@ -393,7 +411,10 @@ impl ClusterEffect {
         match self {
             ClusterEffect::Bridge => 3,
             ClusterEffect::Ring => 4,
-            _ => 1,
+            ClusterEffect::Full
+            | ClusterEffect::Corrupt { .. }
+            | ClusterEffect::Truncate { .. }
+            | ClusterEffect::LateStart => 1,
         }
     }
 }

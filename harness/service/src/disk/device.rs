@@ -143,7 +143,10 @@ impl Device {
                     is_skipped = true;
                     self.count(fault, "fsyncs acknowledged and skipped", 1);
                 }
-                _ => {}
+                StorageEffect::Lose { .. }
+                | StorageEffect::Refuse { .. }
+                | StorageEffect::FailMidway { .. }
+                | StorageEffect::Tear => {}
             }
         }
         self.has_skipped |= is_skipped;
