@@ -1,8 +1,9 @@
 //! Futexes, on which all locks and condition variables wait.
 //!
-//! A futex is a 32-bit word in the memory of a process. A thread sleeps on its address for as long
-//! as the word has an expected value, until another thread wakes the sleepers of that address. The
-//! sleepers are kept here and not in the kernel, so they are woken in the same order in every run.
+//! A futex is a 32-bit word in the memory of a process. If the word has an expected value, a thread
+//! sleeps on its address until another thread wakes the sleepers of that address. The sleepers are
+//! kept here and not in the kernel, so they are woken in the same order in every run. A blocked
+//! call is attempted again whenever its thread is woken, as `mod.rs` explains.
 
 use crate::call::{Call, NANOSECOND, OnSignal, Outcome, Result, fail, refuse};
 use crate::procfs;
@@ -206,7 +207,9 @@ impl World {
     }
 
     /// Wakes the waiters whose word the kernel has changed because a thread ended: those that join
-    /// the thread, and those that wait for one of its robust locks. No system call announces that.
+    /// the thread, and those that wait for one of its robust locks. No system call announces that,
+    /// so every waiter on a shared futex whose word has changed is woken. Linux also allows such
+    /// spurious wake-ups.
     pub fn wake_changed_futexes(&mut self) {
         for (id, thread) in &mut self.threads {
             let mut word = [0; 4];

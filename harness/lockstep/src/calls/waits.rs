@@ -89,6 +89,7 @@ impl World {
         let operation = call.int(OPERATION);
 
         let may_wait = operation & LOCK_NB == 0;
+        // Other processes sometimes get to run first, so that they can win the race for the lock.
         if may_wait && self.yields_first(call) {
             return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
         }

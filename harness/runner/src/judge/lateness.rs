@@ -22,12 +22,12 @@
 //!
 //! | Deadline | Allows the lag of | Applies to |
 //! |---|---|---|
-//! | own | the output itself | an output that was caught in a fault or its failover |
+//! | own | the output itself, plus the wait for a buffer or commit | an output that was caught in a fault or its failover |
 //! | route | its slowest neighbours | an output that queued behind a late one of its route |
 //! | global | the slowest output of all routes | every output |
 //!
-//! An output is **late** if it arrives after it was due, after the first fault began, and after any
-//! deadline that applies to it.
+//! An output is **late** if it arrives after it was due, after the first fault began, and after at
+//! least one of the deadlines that apply to it.
 //!
 //! No single deadline would do. With only the route deadline, a checkpoint that stalls some
 //! neighbours for 500 ms would hide an outage of 400 ms. Nor can the route deadline apply to every

@@ -32,7 +32,7 @@
 //!
 //! Claims: for every deterministic operator, exactly once if the receivers deduplicate or the sink
 //! is transactional, and otherwise duplicates with the same values. Nothing is claimed for
-//! arbitrary (nondeterministic) operators, which may recompute other values.
+//! the failover of an arbitrary (nondeterministic) operator, which may recompute other values.
 //!
 //! Costs: in every interval, the state entries that have changed and one confirmation, and on each
 //! edge an acknowledgement and a trim. Shipping the output log adds its bytes.

@@ -11,7 +11,8 @@
 //! ```
 //!
 //! One checkpoint is in progress at a time. If the next is due meanwhile, it is taken after the
-//! confirmation.
+//! confirmation, or skipped if the sink is transactional. Nothing here resends a checkpoint or a
+//! confirmation, because the session below retransmits what a link loses.
 //!
 //! A checkpoint normally holds only the changes since the previous one, its *base*. It is *full*
 //! if the standby may lack that base: after a restart, a failover or a failed write. A checkpoint
@@ -378,8 +379,8 @@ impl CheckpointedPair {
     /// Whether this checkpoint is new, and the standby has the state that it is relative to.
     fn can_apply(&self, replica: &Replica, checkpoint: &Checkpoint) -> bool {
         let is_new = (checkpoint.term, checkpoint.number) > self.last_received;
-        // A restarted standby has forgotten `last_received`. It must not start from a redelivered
-        // checkpoint that its primary took in an earlier term.
+        // A restarted standby is a new process, which knows no `last_received`. It must not start
+        // from a redelivered checkpoint that its primary took in an earlier term.
         let is_new_base = checkpoint.full && checkpoint.term >= replica.joined_in();
         is_new && (self.has_base || is_new_base)
     }
