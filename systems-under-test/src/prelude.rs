@@ -3,6 +3,7 @@
 
 pub use crate::blocks::Membership;
 pub use crate::claim::{Answer, Claim, Delivery, Downstream, FaultKind, Situation, Value};
+pub use crate::context::Cx;
 pub use crate::node::Node;
 pub use crate::operator::{OperatorClass, Span};
 pub use crate::options::{OptionDoc, OptionKind, Options};
@@ -13,6 +14,6 @@ pub use crate::protocol::{
     RestartFrom, Scope, Stored, Term, TimerId,
 };
 pub use crate::replica::{
-    Received, Replica, ReplicaMessage, ReplicaNode, ReplicaProtocol, Snapshot,
+    Admission, Received, Replica, ReplicaMessage, ReplicaNode, ReplicaProtocol, Snapshot,
 };
 pub use crate::strategy::{Demand, Strategy, StrategyEntry};
