@@ -137,8 +137,11 @@ fn every_released_command_has_its_flags() {
             let (name, flags) = line.split_once(' ').unwrap_or((line, ""));
             let help = release.run(&format!("{name} --help")).exits(0).stdout;
             let options = help.lines().map(|line| line.trim().trim_start_matches("-h, "));
-            let options: Vec<_> =
+            let mut options: Vec<_> =
                 options.filter_map(|line| line.split([' ', '[']).next()).collect();
+            // A flag that was renamed is listed in the description: `[alias: --claims]`.
+            let aliases = help.split("[alias:").skip(1);
+            options.extend(aliases.filter_map(|rest| rest.split(']').next()).map(str::trim));
             for flag in flags.split_whitespace() {
                 assert!(options.contains(&flag), "{name} {flag} of {commit}:\n{help}");
             }
