@@ -7,6 +7,7 @@ use super::downtime::{Gaps, longest, window_end};
 use super::load::{Load, percentile};
 use super::parts::{Outage, Parts};
 use super::recovery::{REAL_STALL, longest_recovery};
+use super::stalls::stalls;
 use aftermath_record::history::Availability;
 use aftermath_record::record::{Fault, Time};
 use aftermath_systems::protocol::Nanos;
@@ -40,7 +41,7 @@ pub fn availability(load: &Load, gaps: &Gaps, faults: &[Fault], is_exact: bool) 
         recovery = longest(&times.collect::<Vec<_>>());
     }
     let waits = first.map_or_else(Vec::new, |first| {
-        let waits = parts.waits().filter(|wait| wait.until > first.at_ns);
+        let waits = parts.waits().chain(stalls(load)).filter(|wait| wait.until > first.at_ns);
         // A last write that fails at once is no sign of an outage.
         let is_normal = |wait: &Outage| wait.until.saturating_sub(wait.from) <= normal_ns;
         let waits = waits.map(|wait| Outage { is_open: wait.is_open && !is_normal(&wait), ..wait });

@@ -19,6 +19,7 @@ mod evidence;
 mod load;
 mod parts;
 mod recovery;
+mod stalls;
 mod tally;
 #[cfg(test)]
 mod tests;

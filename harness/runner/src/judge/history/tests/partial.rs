@@ -118,6 +118,32 @@ fn the_slowest_client_counts_unless_its_node_failed() {
     assert_ms(times(&simulated, out_until([2_000, 2_500, 4_000])).downtime, 2_002..=2_002);
 }
 
+/// A run in which the first client's calls at these times, in ms, are reads that take `read_ms`.
+fn with_slow_reads(times_ms: &[u64], read_ms: u64) -> Recorded {
+    let mut recorded = run(|_, _| true);
+    for at in times_ms {
+        let during = at * MS + 1..(at + read_ms) * MS;
+        let history = &mut recorded.history;
+        history.retain(|call| call.client != 0 || !during.contains(&call.invoked_ns));
+        let mut calls = history.iter_mut().filter(|call| call.client == 0);
+        let read = calls.find(|call| call.invoked_ns == at * MS).unwrap();
+        read.call = Call::new("has", 0);
+        read.outcome = Outcome::Ok(true.into());
+        read.completed_ns = during.end;
+    }
+    recorded
+}
+
+#[test]
+fn a_client_that_waits_in_a_read_is_down() {
+    assert_eq!(of_set(with_slow_reads(&[2_000], 400)).worst_client, Time::Ns(400 * MS));
+}
+
+#[test]
+fn reads_that_are_always_slow_are_no_outage() {
+    assert_eq!(of_set(with_slow_reads(&[500, 2_000], 400)).worst_client, Time::Ns(2 * MS));
+}
+
 #[test]
 fn clients_of_followers_that_reject_writes_are_not_down() {
     let found =
