@@ -5,7 +5,7 @@ use super::load::perform_aside;
 use crate::cluster::run::Run;
 use crate::cluster::threads::in_parallel;
 use crate::error::{Error, Result};
-use aftermath_core::check::{Call, Model, Operation, Outcome, Value};
+use aftermath_core::check::{Call, DataType, Operation, Outcome, Value};
 use aftermath_core::cluster::FinalRead;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -77,11 +77,8 @@ pub fn check_empty(run: &Run) -> Result<()> {
     let reads = reads.into_iter().collect::<Result<Vec<_>, _>>()?;
     let (served, failed): (Vec<_>, Vec<_>) = reads.iter().partition(|read| read.is_ok());
     run.first_reads.lock().extend(reads.iter().map(|read| (read.client as usize, read.is_ok())));
-    let is_used = |read: &&&Operation| {
-        !values(read).is_empty()
-            || read.result().and_then(Value::as_int).is_some_and(|sum| sum != 0)
-    };
-    if let Some(read) = served.iter().find(is_used) {
+    let data_type = DataType::of(run.plan.workload.model);
+    if let Some(read) = served.iter().find(|read| data_type.finds_a_write(read)) {
         return Err(Error::Setup(format!(
             "the store had values before the load, which would hide a loss: {} got {read}; keep the \
              data in $DIR or a `private` folder, which are empty in each run",
@@ -122,7 +119,7 @@ fn write_new(run: &Run, client: usize, times: usize) -> Result<(Value, bool)> {
 /// Whether a value that is written twice is read twice; `None` if the writes or the reads failed.
 /// It leaves only this client running.
 pub fn shows_duplicates(run: &Run, client: usize) -> Result<Option<bool>> {
-    let is_queue = run.plan.workload.model == Model::Queue;
+    let consumes = DataType::of(run.plan.workload.model).final_read_consumes();
     let others = run.clients.iter().enumerate().filter(|(other, _)| *other != client);
     in_parallel(others, |(_, slot)| slot.client.lock().stop());
     // A third write shows when the first two have arrived.
@@ -135,7 +132,7 @@ pub fn shows_duplicates(run: &Run, client: usize) -> Result<Option<bool>> {
     repeat(run, (client, &final_call()), Instant::now() + shows_within(run), |read, pending| {
         let values = written(run, read);
         let found = values.iter().filter(|value| ***value == twice).count();
-        copies = if is_queue { copies + found } else { copies.max(found) };
+        copies = if consumes { copies + found } else { copies.max(found) };
         rounds_after += u32::from(rounds_after > 0 || values.contains(&&marker));
         copies > 1 || rounds_after > 1 && pending == 0
     })?;

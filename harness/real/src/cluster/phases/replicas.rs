@@ -15,7 +15,7 @@ use super::reads::{self, final_call, values};
 use crate::cluster::run::Run;
 use crate::cluster::threads::in_parallel;
 use crate::error::Result;
-use aftermath_core::check::{Call, Model, Operation, Outcome, Value, is_complete};
+use aftermath_core::check::{Call, DataType, Operation, Outcome, Replicas, Value, is_complete};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
@@ -27,12 +27,11 @@ const LAST_ROUNDS: usize = 3;
 /// Makes the final reads of `others`. `first` is the client that has already made its own.
 pub fn compare(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Result<()> {
     let deadline = deadline.max(Instant::now() + Duration::from_nanos(run.plan.drain_ns / 3));
-    match run.plan.workload.model {
+    match DataType::of(run.plan.workload.model).replicas {
         _ if others.is_empty() => Ok(()),
-        Model::Set | Model::Counter => converge(run, first, others, deadline),
-        Model::ListAppend | Model::RwRegister | Model::Log => catch_up(run, others, deadline),
-        // The checker takes all these reads together.
-        _ => {
+        Replicas::Converge => converge(run, first, others, deadline),
+        Replicas::CatchUp => catch_up(run, others, deadline),
+        Replicas::ReadOnce => {
             let calls = run.workload.lock().generator.final_calls();
             others.iter().try_for_each(|client| read_all(run, *client, &calls, deadline))
         }
@@ -178,7 +177,10 @@ impl Readers<'_> {
         let sum = |read: &Operation| read.result().and_then(Value::as_int).unwrap_or(0);
         let highest = self.served.values().map(sum).max().unwrap_or(0);
         let workload = self.run.workload.lock();
-        let writes = workload.history.iter().filter(|op| op.call.f == "add" && !op.is_fail());
+        let model = self.run.plan.workload.model;
+        let operations = workload.history.iter();
+        let writes = operations
+            .filter(|operation| model.is_write(&operation.call.f) && !operation.is_fail());
         let written: BTreeSet<&Value> = writes.map(|write| &write.call.value).collect();
         let shown = |read| &BTreeSet::from_iter(values(read)) & &written;
         let all: BTreeSet<&Value> = self.served.values().flat_map(shown).collect();

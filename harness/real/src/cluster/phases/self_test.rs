@@ -15,7 +15,7 @@ use crate::cluster::run::Run;
 use crate::cluster::threads::in_parallel;
 use crate::cluster::validity;
 use crate::error::Result;
-use aftermath_core::check::{self, Budget, Model, Rules, Verdict};
+use aftermath_core::check::{self, Budget, DataType, Rules, Verdict};
 use aftermath_core::cluster::{Blindness, Control};
 use std::time::{Duration, Instant};
 
@@ -45,8 +45,7 @@ pub fn self_test(run: &Run) -> Result<()> {
     // The files of a node can be listed only while it runs.
     let outside = run.nodes.iter().find_map(|node| validity::file_outside(run, node));
     check_downtime_shows(run)?;
-    // None of these promises that an earlier write can be read.
-    if matches!(model, Model::Ping | Model::UniqueIds | Model::Mutex | Model::Bank) {
+    if !DataType::of(model).shows_total_loss {
         return Ok(());
     }
     check_loss_shows(run, outside)
@@ -84,7 +83,7 @@ fn write_values(run: &Run, client: usize) -> Result<()> {
         load::perform(run, client, call)?;
     }
     // A job queue needs time to run them. Reading a queue would consume them.
-    if matches!(model, Model::Set | Model::Log) {
+    if model.stores_values() && !DataType::of(model).final_read_consumes() {
         let deadline = Instant::now() + Duration::from_nanos(run.plan.drain_ns);
         reads::repeat(run, (client, &final_call()), deadline, |read, pending| {
             pending == 0 && !read.is_ok() || kept(run, read) == acknowledged(run)
