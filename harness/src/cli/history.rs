@@ -4,8 +4,8 @@ use super::args::{Format, HistoryArgs};
 use super::exit::Exit;
 use super::output::{Output, UsageError, wrong};
 use aftermath_core::check::{
-    Anomaly, Budget, CheckOptions, Dependency, Explained, HistoryFile, Model, Operation, ReadError,
-    Report, Rules, StaleReads, Value, Verdict, check_with, read_history_within,
+    Anomaly, Budget, CheckOptions, DataType, Dependency, Explained, HistoryFile, Model, Operation,
+    ReadError, Report, Rules, StaleReads, Verdict, check_with, read_history_within,
 };
 use aftermath_core::claims::Claims;
 use aftermath_record::words::{list, plural};
@@ -46,22 +46,21 @@ pub fn history(args: &HistoryArgs) -> Result<Exit, UsageError> {
 }
 
 fn options(args: &HistoryArgs) -> Result<CheckOptions, UsageError> {
-    use Model::{Bank, CasRegister, Counter, Kv, ListAppend, Log, Queue, RwRegister, Set};
-    let flags: [(&str, bool, &[Model]); 7] = [
-        ("--claims", args.claims.is_some(), &[Set, Queue, Counter, Log]),
-        ("--unordered", args.unordered, &[Queue, Log]),
-        ("--allow-stale", args.allow_stale, &[Set, Counter]),
-        ("--deny-stale", args.deny_stale, &[Set, Counter]),
-        ("--isolation", args.isolation.is_some(), &[ListAppend, RwRegister]),
-        ("--initial", args.initial.is_some(), &[Counter, CasRegister, Kv, RwRegister, Bank]),
-        ("--allow-negative", args.allow_negative, &[Bank]),
-    ];
-    for (flag, is_given, models) in flags {
-        if is_given && !models.contains(&args.model) {
-            let names = list(Vec::from_iter(models.iter().map(|model| model.name().to_owned())));
-            return Err(wrong(format!("{flag} applies to {names}, not to {}", args.model.name())));
+    let data_type = DataType::of(args.model);
+    let check = |flag: &str, is_given: bool, applies: fn(&DataType) -> bool| {
+        if !is_given || applies(data_type) {
+            return Ok(());
         }
-    }
+        let names = list(DataType::names_with(applies).into_iter().map(str::to_owned).collect());
+        Err(wrong(format!("{flag} applies to {names}, not to {}", args.model.name())))
+    };
+    check("--guarantee", args.claims.is_some(), |data_type| data_type.settings.claims)?;
+    check("--unordered", args.unordered, |data_type| data_type.settings.ordered)?;
+    check("--allow-stale", args.allow_stale, |data_type| data_type.settings.stale)?;
+    check("--deny-stale", args.deny_stale, |data_type| data_type.settings.stale)?;
+    check("--isolation", args.isolation.is_some(), DataType::has_transactions)?;
+    check("--initial", args.initial.is_some(), |data_type| data_type.initial.is_some())?;
+    check("--allow-negative", args.allow_negative, |data_type| data_type.settings.negative)?;
     let mut options = CheckOptions::from(Rules {
         may_lose: args.claims == Some(Claims::AtMostOnce),
         may_duplicate: args.claims == Some(Claims::AtLeastOnce),
@@ -74,22 +73,12 @@ fn options(args: &HistoryArgs) -> Result<CheckOptions, UsageError> {
     };
     options.isolation = args.isolation.unwrap_or_default();
     options.may_overdraw = args.allow_negative;
-    options.initial =
-        args.initial.as_deref().map_or(Ok(Value::Null), |it| initial(args.model, it))?;
-    Ok(options)
-}
-
-fn initial(model: Model, text: &str) -> Result<Value, UsageError> {
-    let json = serde_json::from_str(text).ok().map(|json| Value::from_json(&json));
-    match (model, json) {
-        (Model::Counter | Model::Bank, Some(amount @ Value::Int(_))) => Ok(amount),
-        (Model::Counter | Model::Bank, _) => {
-            Err(wrong(format!("--initial of a {} must be an integer, such as 100", model.name())))
-        }
-        (Model::Kv, json) => Ok(json.filter(|it| it.as_text().is_some()).unwrap_or(text.into())),
-        _ if text == "nil" => Ok(Value::Null),
-        (_, json) => Ok(json.unwrap_or(text.trim_start_matches(':').into())),
+    if let Some((initial, text)) = data_type.initial.zip(args.initial.as_deref()) {
+        options.initial = initial.parse(text).map_err(|expected| {
+            wrong(format!("--initial of a {} must be {expected}", args.model.name()))
+        })?;
     }
+    Ok(options)
 }
 
 /// A limit in bytes. It grows in proportion to a `--memory` above the default.

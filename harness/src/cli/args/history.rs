@@ -2,13 +2,13 @@
 
 use super::shared::Format;
 use crate::cli::values::{guarantees, levels, mebibytes, models, time_limit};
-use aftermath_core::check::{Budget, Isolation, Model};
+use aftermath_core::check::{Budget, DataType, Isolation, Model};
 use aftermath_core::claims::Claims;
 use std::path::PathBuf;
 use std::time::Duration;
 
 #[derive(clap::Args, Debug)]
-#[command(after_help = AFTER_HELP)]
+#[command(after_help = after_help())]
 pub struct HistoryArgs {
     /// The history: JSON lines or one array, Jepsen's EDN, or Jepsen's log
     #[arg(value_name = "FILE")]
@@ -55,6 +55,12 @@ pub struct HistoryArgs {
 }
 
 /// Below `aftermath history --help`.
+fn after_help() -> String {
+    let row = |model: Model| format!("  {:14} {}", model.name(), DataType::of(model).summary);
+    AFTER_HELP.replace("MODELS", &Model::ALL.map(row).join("\n"))
+}
+
+/// `MODELS` stands for the table of the data types.
 const AFTER_HELP: &str = "\
 A history has one event for the invocation of each operation, and one for its completion: ok,
 fail (certainly no effect) or unknown. The format is recognised by the content:
@@ -63,18 +69,7 @@ fail (certainly no effect) or unknown. The format is recognised by the content:
   INFO  jepsen.util - 0 :invoke :write 1
 
 Models and their functions:
-  set            add, has, read, final
-  queue          enqueue, dequeue, final
-  log            send, poll, final; a record is [partition, offset, value]
-  counter        add, read, final
-  unique-ids     generate
-  cas-register   read, write, cas; must be linearizable
-  kv             get, put, append; must be linearizable
-  ping           ping
-  mutex          acquire, release; must be linearizable
-  list-append    txn: a list of [\"append\", key, value] and [\"r\", key, list]
-  rw-register    txn: a list of [\"w\", key, value] and [\"r\", key, value]
-  bank           transfer, read; the total stays, and no balance is negative
+MODELS
 
 Levels of --isolation:
   read-uncommitted, read-committed, repeatable-read, snapshot-isolation, serializable
