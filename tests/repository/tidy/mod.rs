@@ -113,6 +113,14 @@ fn every_strategy_pipeline_and_fault_is_on_its_list() {
 }
 
 #[test]
+fn every_data_type_is_on_its_list() {
+    let of = ("pub fn of(", "\n    }\n");
+    listed("harness/check/src/data_types", &["declaration"], of, |name| {
+        format!("&{name}::DATA_TYPE")
+    });
+}
+
+#[test]
 fn every_checker_is_asked_by_the_judge() {
     let folder = "harness/runner/src/dataflow/judge/checkers";
     // `judge` receives a `Comparison`, and the findings of the checker `reference`.
