@@ -229,11 +229,8 @@ const TOP: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "gate: needs a Git checkout"]
 fn nothing_strays_into_the_repository() {
-    // An unpacked archive has no list of its files.
-    if !root().join(".git").exists() {
-        return;
-    }
     let mut git = command("git");
     git.args(["ls-files", "-z"]);
     let files = finish(git).exits(0).stdout;

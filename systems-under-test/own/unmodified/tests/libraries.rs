@@ -10,10 +10,6 @@ use std::time::Duration;
 
 const SEEDS: u64 = 2;
 
-fn is_simulated() -> bool {
-    option_env!("AFTERMATH_NO_STILL").is_none()
-}
-
 fn scenario(service: &ServiceEntry) -> ServiceScenario {
     Scenario::of(service.clone())
         .inputs(50, 25)
@@ -32,9 +28,6 @@ fn partition(scenario: ServiceScenario) -> ServiceScenario {
 /// Every run keeps this guarantee, and no stronger one.
 #[track_caller]
 fn assert_delivers(scenario: ServiceScenario, guarantee: Guarantee) {
-    if !is_simulated() {
-        return;
-    }
     scenario.clone().claims(guarantee).run().assert_held();
     if guarantee != ExactlyOnce {
         let results = scenario.claims(ExactlyOnce).run();
@@ -75,9 +68,6 @@ fn mini_redis_loses_messages_in_a_crash_and_none_in_a_partition() {
 
 #[test]
 fn same_seed_gives_the_same_run_in_another_process() {
-    if !is_simulated() {
-        return;
-    }
     let given = std::env::var("AFTERMATH_SEEDS");
     let seeds = given.map_or(SEEDS, |text| text.parse().expect("AFTERMATH_SEEDS is a number"));
     for service in [
