@@ -1,8 +1,8 @@
 //! Tests a tokio service under crashes, partitions and disk faults, in a deterministic simulation.
 //!
-//! The service takes its sockets and files from `aftermath-net`. A test declares its hosts, the
-//! client that sends inputs and the sink that observes outputs. Each run is compared with a
-//! reference run without faults.
+//! On Linux, the service runs unmodified. On macOS, it takes its sockets and files from
+//! `aftermath-net`. A test declares its hosts, the client that sends inputs and the sink that
+//! observes outputs. Each run is compared with a reference run without faults.
 //!
 //! ```no_run
 //! # use aftermath_sim as aftermath;
@@ -14,6 +14,7 @@
 //!
 //! let system = |system: &mut System| {
 //!     system
+//!         .fresh_globals()
 //!         .host("a", |_| serve("b"))
 //!         .host("b", |_| serve("a"))
 //!         .source("client", |input| publish(input.id))
