@@ -33,6 +33,8 @@ pub(crate) enum Role {
     Probe,
     /// It returns some of the state, and changes nothing.
     Read,
+    /// It is a read that may wait for new values, however healthy the system is.
+    Poll,
     /// It removes what it returns. That is no write, because it also succeeds if nothing is there.
     Take,
     /// It is the function `final`, which is repeated at the end while acknowledged writes are late.
@@ -86,7 +88,7 @@ impl Function {
             | Role::CompareAndSet
             | Role::Transaction
             | Role::Probe => true,
-            Role::Read | Role::Take | Role::Final => false,
+            Role::Read | Role::Poll | Role::Take | Role::Final => false,
         }
     }
 

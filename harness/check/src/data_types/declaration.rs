@@ -246,12 +246,18 @@ impl DataType {
 
     /// The function with which the clients read during the load, if there is one.
     pub fn read_function(&self) -> Option<&'static str> {
-        self.functions.with_role(Role::Read)
+        self.functions.with_role(Role::Read).or_else(|| self.functions.with_role(Role::Poll))
     }
 
     /// Whether `operation` is a successful read that could have been stale.
     pub fn is_successful_read(&self, operation: &Operation) -> bool {
-        operation.is_ok() && self.functions.role(&operation.call.f) == Some(Role::Read)
+        let role = self.functions.role(&operation.call.f);
+        operation.is_ok() && matches!(role, Some(Role::Read | Role::Poll))
+    }
+
+    /// Whether `operation` may wait for new values, so that its duration shows no outage.
+    pub fn may_wait_for_values(&self, operation: &Operation) -> bool {
+        matches!(self.functions.role(&operation.call.f), Some(Role::Poll | Role::Take))
     }
 
     /// Whether `operation` is a failure that a healthy system gives too: a `cas` may have found

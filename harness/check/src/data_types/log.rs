@@ -26,7 +26,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
             argument: Argument::Custom(needed_to_send),
             shape: Shape::AsWritten,
         },
-        Function { name: "poll", role: Role::Read, argument: Argument::Any, shape: Shape::Query },
+        Function { name: "poll", role: Role::Poll, argument: Argument::Any, shape: Shape::Query },
         Function { name: "final", role: Role::Final, argument: Argument::Any, shape: Shape::Query },
     ]),
     keys: Keys::Partitions,

@@ -57,6 +57,14 @@ impl<'a> Load<'a> {
         self.recorded.history.iter().filter(move |operation| model.is_acknowledged_write(operation))
     }
 
+    /// A client as a part of the service, such as "client c2".
+    pub fn client_name(&self, client: u64) -> String {
+        match self.recorded.clients.get(client as usize) {
+            Some(known) => format!("client {}", known.name),
+            None => format!("client {client}"),
+        }
+    }
+
     /// The least time between two operations of a client.
     pub fn period_ns(&self) -> Nanos {
         SECOND / u64::from(self.plan.workload.rate_per_s.max(1))

@@ -147,9 +147,8 @@ impl<'a> Parts<'a> {
                 failed.last().map_or(0, |write| last.invoked.saturating_sub(write.completed));
             let until = last.completed - pause.saturating_sub(self.load.period_ns());
             let from = attempts[0].invoked;
-            let name = self.load.recorded.clients.get(client as usize).map(|client| &client.name);
             (until.saturating_sub(from) > least_ns).then(|| Outage {
-                part: format!("client {}", name.cloned().unwrap_or_else(|| client.to_string())),
+                part: self.load.client_name(client),
                 from,
                 until,
                 is_open: !last.is_acknowledged,

@@ -7,19 +7,18 @@
 //! server   ------|######## paused ########|------
 //! client   write  read ...................> write      each write takes 2 ms
 //! ```
+//!
+//! A `poll` or a `dequeue` is left out, because it may also wait for values in a healthy system.
 
 use super::load::Load;
 use super::parts::Outage;
 use aftermath_core::check::Operation;
 use aftermath_core::sorting::sort_by_key;
+use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeMap;
 
-/// A read stalled only if it took more than so many times the slowest one before the first fault.
-/// Some reads are slow by design, such as a poll that waits for records.
-const SLOWDOWN_MIN: u64 = 3;
-
-/// The waits of all clients that include a read and are unusually long. Each lasts from a call
-/// until that call or a later one is served.
+/// The waits of all clients that include a read. Each lasts from a call until that call or a later
+/// one is served.
 pub fn stalls(load: &Load) -> Vec<Outage> {
     let mut by_client: BTreeMap<u64, Vec<&Operation>> = BTreeMap::new();
     for operation in load.operations() {
@@ -27,13 +26,11 @@ pub fn stalls(load: &Load) -> Vec<Outage> {
     }
     let mut waits = Vec::new();
     for operations in by_client.values_mut() {
+        operations.retain(|operation| !load.data_type().may_wait_for_values(operation));
         sort_by_key(operations, |operation| operation.invoked_ns);
         let attempts = operations.split_inclusive(|operation| is_served(load, operation));
         waits.extend(attempts.filter_map(|attempts| wait_with_a_read(load, attempts)));
     }
-    let steady = waits.iter().filter(|wait| wait.until < load.steady.end);
-    let usual_ns = steady.map(|wait| wait.until - wait.from).max().unwrap_or(0);
-    waits.retain(|wait| wait.until - wait.from > SLOWDOWN_MIN * usual_ns);
     waits
 }
 
@@ -49,9 +46,16 @@ fn wait_with_a_read(load: &Load, attempts: &[&Operation]) -> Option<Outage> {
     let from = attempts.first()?.invoked_ns;
     let last = attempts.last()?;
     Some(Outage {
-        part: format!("client {}", read.client),
+        part: load.client_name(read.client),
         from,
-        until: last.completed_ns.max(from),
+        until: last.completed_ns.saturating_sub(idle_before_last(load, attempts)).max(from),
         is_open: !is_served(load, last),
     })
+}
+
+/// For how long the client did not try before its last attempt, beyond its usual pause. It may have
+/// been killed, and the service may have been back all that time.
+fn idle_before_last(load: &Load, attempts: &[&Operation]) -> Nanos {
+    let [.., failed, last] = attempts else { return 0 };
+    last.invoked_ns.saturating_sub(failed.completed_ns).saturating_sub(load.period_ns())
 }

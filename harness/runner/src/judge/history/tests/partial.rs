@@ -140,8 +140,36 @@ fn a_client_that_waits_in_a_read_is_down() {
 }
 
 #[test]
-fn reads_that_are_always_slow_are_no_outage() {
-    assert_eq!(of_set(with_slow_reads(&[500, 2_000], 400)).worst_client, Time::Ns(2 * MS));
+fn a_slow_read_before_the_fault_neither_counts_nor_hides_a_later_one() {
+    assert_eq!(of_set(with_slow_reads(&[500], 400)).worst_client, Time::Ns(2 * MS));
+    assert_eq!(of_set(with_slow_reads(&[500, 2_000], 400)).worst_client, Time::Ns(400 * MS));
+}
+
+/// The slow read of [`with_slow_reads`].
+fn slow_read(recorded: &mut Recorded) -> &mut Operation {
+    recorded.history.iter_mut().find(|operation| operation.call.f == "has").unwrap()
+}
+
+#[test]
+fn a_client_that_is_killed_in_a_read_does_not_wait_while_it_is_dead() {
+    let mut recorded = with_slow_reads(&[2_000], 3_000);
+    let read = slow_read(&mut recorded);
+    read.completed_ns = 2_001 * MS;
+    read.outcome = Outcome::Unknown("killed".into());
+    assert_eq!(of_set(recorded).worst_client, Time::Ns(53 * MS));
+}
+
+#[test]
+fn waiting_for_the_next_value_of_a_queue_is_no_outage() {
+    let mut recorded = with_slow_reads(&[2_000], 400);
+    let read = slow_read(&mut recorded);
+    read.call = Call::new("dequeue", ());
+    read.outcome = Outcome::Ok(Value::Null);
+    for write in recorded.history.iter_mut().filter(|operation| operation.call.f == "add") {
+        write.call = Call::new("enqueue", write.call.value.clone());
+    }
+    let queue = Test::new("kind = 'queue'", "");
+    assert_eq!(times(&queue, recorded).worst_client, Time::Ns(2 * MS));
 }
 
 #[test]
