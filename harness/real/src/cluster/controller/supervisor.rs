@@ -63,7 +63,7 @@ fn record_exit(run: &Run, node: &str, end: &End, cause: Option<usize>) {
     }
 }
 
-/// The error for a node whose server never got to run.
+/// The error for a node whose server could not start, or exited before the load.
 fn failed_start(node: &Node, end: &End) -> Error {
     let has_succeeded = matches!(end, End::Start(Exit::SUCCESS));
     let hint = if has_succeeded { "; `start` must stay in the foreground" } else { "" };

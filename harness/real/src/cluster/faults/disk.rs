@@ -27,8 +27,11 @@ pub enum DiskFault {
 /// What a crash takes from the disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Loss {
+    /// The operating system keeps running, so all that was written stays.
     Nothing,
+    /// The power fails, so only what was synced is certain to stay.
     Unsynced,
+    /// The machine is replaced, and comes back with an empty disk.
     Everything,
 }
 
@@ -141,6 +144,7 @@ pub fn after_crash(loss: Loss, target: &Target) -> Result<()> {
     let disk = target.node.disk.lock();
     match loss {
         Loss::Nothing if tearing_faults.is_empty() => {}
+        // Under `storage-tear`, even the crash of a process tears what was not synced.
         Loss::Nothing | Loss::Unsynced => {
             let model = if tearing_faults.is_empty() { Model::Ext4 } else { Model::Harsh };
             let changed = disk.lose_power(model, &mut target.disk_draw())?;

@@ -11,7 +11,7 @@
 //! | [`Active::complete`] | right after that | `process-stop` waits for the exit |
 //! | [`Active::heal`] | the fault's time is over | `machine-loss` starts the node on an empty disk |
 //!
-//! No `match` in this folder has a wildcard arm. After a new `Effect` is added, the compiler names
+//! No `match` on a fault has a wildcard arm here. After a new `Effect` is added, the compiler names
 //! the translation in `family`, and then each step in the file of the family that it was given to.
 //!
 //! | module | contents |
