@@ -66,6 +66,9 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
             test.set_classname("baseline");
             suite.add_test_case(test);
         }
+        if !report.warnings.is_empty() {
+            suite.set_system_out(plain(&report.warnings.join("\n")));
+        }
         xml.add_test_suite(suite);
     }
     xml.to_string().map_err(|error| RenderError(error.to_string()))

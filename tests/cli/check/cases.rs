@@ -26,7 +26,13 @@ fn only_the_selected_case_is_compared_and_blessed() {
     let scratch = Scratch::new("check-case");
     let (path, baseline) = blessed(&scratch, &format!("{FIRST}{SECOND}"));
     let partial = "partial check (--case): 1 of 2 cases ran\n";
-    assert_eq!(check(&path, &baseline, &["--case", "first"]).exits(0).stdout, partial);
+    let out = scratch.at("out");
+    let passed = check(&path, &baseline, &["--case", "first", "--out", &out]).exits(0).stdout;
+    assert_eq!(passed, partial);
+    for file in ["summary.md", "junit.xml", "report.html"] {
+        let report = read(&format!("{out}/{file}"));
+        assert!(report.contains("1 of 2 cases ran"), "{file}: {report}");
+    }
 
     let slower = "set = { 'timing.redirect' = '6ms' }\n";
     scenario(&scratch, "small", &format!("{FIRST}{slower}{SECOND}{slower}"));

@@ -108,7 +108,7 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     let mut output = Output::default();
     output.print(&findings.text);
     if let Some(note) = scope.partial_note(&now) {
-        output.print(&note);
+        output.print(&format!("{note}\n"));
     }
     let mut both = now.iter().filter_map(|(name, row)| Some((baseline.rows.get(name)?, row)));
     if !args.bless
@@ -152,6 +152,7 @@ fn finish(
         let lines = |file: &mut dyn Write| file.write_all(files::records_jsonl(records).as_bytes());
         let baseline = Some(told);
         let mut report = Report { baseline, ..Report::of(records, &outcome.cases) };
+        report.warnings.extend(scope.partial_note(&now));
         add_timelines(&mut report, &campaign.blocks(), campaign.jobs);
         write::write_report(out, &report, lines).map_err(wrong)?;
     }

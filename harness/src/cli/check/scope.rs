@@ -58,6 +58,6 @@ impl Scope<'_> {
             all.extend(scenario.every_case().map(|case| (&scenario.name, case.name())));
         }
         let all = plural(all.len() as u64, "case");
-        Some(format!("partial check (--case): {} of {all} ran\n", checked.len()))
+        Some(format!("partial check (--case): {} of {all} ran", checked.len()))
     }
 }
