@@ -97,9 +97,6 @@ pub fn keep_cases(scenarios: &mut Vec<Scenario>, names: &[String]) -> Result<(),
 }
 
 /// The cases that `--case` selects; all of them without that option.
-///
-/// A filter tests names, so it can also tell whether it would select a case that no scenario has any
-/// more, such as one in a baseline.
 pub struct CaseFilter(Vec<CasePattern>);
 
 /// What one value of `--case` stands for.
@@ -142,6 +139,16 @@ impl CaseFilter {
     /// Whether the case with this full name is selected.
     pub fn selects(&self, case: &str) -> bool {
         self.0.is_empty() || self.0.iter().any(|pattern| pattern.matches(case))
+    }
+
+    /// As [`CaseFilter::selects`], for a case that no scenario has any more. It may have had a
+    /// matrix that it has lost since, or the reverse, so each name stands for both.
+    pub fn selects_former(&self, case: &str) -> bool {
+        let is_named = |pattern: &CasePattern| match pattern {
+            CasePattern::Case(name) => case.starts_with(&format!("{name}, ")),
+            CasePattern::Matrix(start) => start.strip_suffix(", ") == Some(case),
+        };
+        self.selects(case) || self.0.iter().any(is_named)
     }
 
     /// Removes the other cases, and the scenarios that have no case left.

@@ -103,3 +103,17 @@ fn the_budget_of_another_case_is_neither_checked_nor_unknown() {
     let over = check(&path, &baseline, &["--fail-on", "budget", "--case", "second"]).exits(1);
     assert!(over.stdout.contains("1 case over budget"), "{}", over.stdout);
 }
+
+#[test]
+fn a_case_that_gains_or_loses_its_matrix_leaves_no_rows_behind() {
+    const PLAIN: &str = "[[case]]\nname = 'grid'\n";
+    let scratch = Scratch::new("check-reshaped");
+    let (path, baseline) = blessed(&scratch, MATRIX);
+    for cases in [PLAIN, MATRIX] {
+        scenario(&scratch, "small", cases);
+        let ran = check(&path, &baseline, &["--case", "grid"]).exits(1).unwrapped();
+        assert!(ran.contains("passive-standby: gone"), "{ran}");
+        check(&path, &baseline, &["--case", "grid", "--bless"]).exits(0);
+        silent(check(&path, &baseline, &[]));
+    }
+}

@@ -27,9 +27,13 @@ impl Scope<'_> {
             return true;
         }
         let scenario = self.scenarios.iter().find(|scenario| scenario.name == name.scenario);
-        scenario.is_some_and(|scenario| {
-            self.cases.selects(&name.case) && self.selects_strategy(scenario, name)
-        })
+        let Some(scenario) = scenario else { return false };
+        let is_selected = if scenario.every_case().any(|case| case.name() == name.case) {
+            self.cases.selects(&name.case)
+        } else {
+            self.cases.selects_former(&name.case)
+        };
+        is_selected && self.selects_strategy(scenario, name)
     }
 
     /// Whether `--strategy` selects the case.
