@@ -19,6 +19,22 @@ const ALL: &[StrategyEntry] = &[];
 #[cfg(not(feature = "dataflows"))]
 const DEFAULT: &[StrategyEntry] = &[];
 
+/// The built-in strategies that this build lacks. A service's `[expect]` may still name them, as it
+/// can in a full build.
+const LEFT_OUT: &[&str] = if cfg!(feature = "dataflows") {
+    &[]
+} else {
+    &[
+        "amnesia",
+        "active-standby",
+        "passive-standby",
+        "upstream-backup",
+        "checkpoint-rollback",
+        "uncoordinated",
+        "communication-induced",
+    ]
+};
+
 /// The promises under which engines run: their names in tables and on the command line.
 pub const PROMISES: &[&str] = &["at-most-once", "at-least-once", "exactly-once"];
 
@@ -229,6 +245,6 @@ impl Registry {
     pub fn labels(&self) -> impl Iterator<Item = &'static str> {
         let strategies = self.strategies.iter().map(|entry| entry.name);
         let services = self.services.iter().flat_map(|entry| entry.labels());
-        strategies.chain(services.chain(PROMISES).copied())
+        strategies.chain(services.chain(PROMISES).chain(LEFT_OUT).copied())
     }
 }
