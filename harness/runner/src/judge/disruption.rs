@@ -32,6 +32,12 @@
 //! of a dataflow are its instances. Those of a service are its keys, and the service as a whole. An
 //! output counts for every part on its route.
 //!
+//! # Zombies
+//!
+//! A leader that was declared dead may wake up and deliver outputs before its successor takes over.
+//! Those do not end the outage, because the job is still being restarted: the waits before and
+//! after them add up. So a pause of 55 s in a restart of 110 s has the downtime of a kill.
+//!
 //! # Lower bounds and several faults
 //!
 //! If the run ends before an outage or a recovery does, the time is reported as a lower bound. Each
@@ -56,6 +62,8 @@ pub struct Account<'a> {
     pub others: Vec<(usize, Nanos)>,
     /// For each route, the numbers of the parts on it.
     pub parts: Vec<Vec<usize>>,
+    /// The times in which parts were being replaced while their leaders were alive.
+    pub replacements: Vec<Replacement>,
     /// The time between two inputs, ns; 0 if the inputs are not evenly spaced.
     pub period: Nanos,
     /// Whether the inputs are requests with which a client samples a service. The service may then
@@ -63,6 +71,15 @@ pub struct Account<'a> {
     pub is_probed: bool,
     /// When the run ended, ns.
     pub length: Nanos,
+}
+
+/// The time from when a part's leader was declared dead until its successor took over. Both ends
+/// are instants, ns.
+#[derive(Clone, Copy, Debug)]
+pub struct Replacement {
+    pub part: usize,
+    pub from: Nanos,
+    pub until: Nanos,
 }
 
 impl Account<'_> {
@@ -101,10 +118,20 @@ impl Account<'_> {
         let part_count = self.parts.iter().flatten().max().map_or(0, |last| last + 1);
         let mut parts = vec![Part::default(); part_count];
         let mut not_yet_due = affected.iter().peekable();
+        let mut replacements = self.replacements.clone();
+        replacements.sort_by_key(|replacement| replacement.from);
+        let mut not_yet_replaced = replacements.iter().peekable();
         for (at, route) in self.arrivals() {
             self.mark_overdue_before(at, &mut not_yet_due, &mut parts);
+            while let Some(replacement) = not_yet_replaced.next_if(|next| next.from < at) {
+                // An instance that no output passes is no part.
+                if let Some(part) = parts.get_mut(replacement.part) {
+                    part.zombie_until = replacement.until;
+                }
+            }
+            let is_of_zombie = self.parts[route].iter().any(|part| at <= parts[*part].zombie_until);
             for &part in &self.parts[route] {
-                if let Some(outage) = parts[part].deliver(at) {
+                if let Some(outage) = parts[part].deliver(at, is_of_zombie) {
                     visit(outage);
                 }
             }
@@ -167,7 +194,7 @@ impl Account<'_> {
     /// of at least one period counts from the last delivery, as it does under a workload. This adds
     /// at most one period, and nothing beyond the recovery time.
     fn downtime_of(&self, outage: &Outage, recovery_time: Nanos) -> Nanos {
-        let noticed = outage.until - outage.from;
+        let noticed = outage.length();
         match outage.previous_delivery {
             Some(previous) if self.is_probed && noticed >= self.period => {
                 let unnoticed = self.period.min(outage.from - previous);
@@ -259,10 +286,18 @@ impl FaultWindow {
 struct Outage {
     from: Nanos,
     until: Nanos,
+    /// For how long the outage had lasted before a zombie's delivery interrupted it, ns.
+    earlier_ns: Nanos,
     /// The part's last delivery before the outage, ns.
     previous_delivery: Option<Nanos>,
     /// Whether the outage may have gone on if the run had.
     is_open: bool,
+}
+
+impl Outage {
+    fn length(&self) -> Nanos {
+        self.earlier_ns + (self.until - self.from)
+    }
 }
 
 /// The state of one part while the run is read in the order of time. A part has at most one outage
@@ -280,6 +315,10 @@ struct Part {
     lost_until: Nanos,
     /// Whether an output of this part was still pending when the run ended.
     has_pending: bool,
+    /// Until when the part's leader is one that is being replaced, ns.
+    zombie_until: Nanos,
+    /// The length of the outages that only deliveries of zombies have ended since, ns.
+    interrupted_ns: Nanos,
 }
 
 impl Part {
@@ -294,12 +333,17 @@ impl Part {
         }
     }
 
-    /// Notes a delivery, and returns the outage that it ends.
-    fn deliver(&mut self, at: Nanos) -> Option<Outage> {
+    /// Notes a delivery, and returns the outage that it ends or, if it is a zombie's, interrupts.
+    fn deliver(&mut self, at: Nanos, is_of_zombie: bool) -> Option<Outage> {
         if self.last_delivery == Some(at) {
             return None;
         }
         let outage = self.outage_until(at);
+        if !is_of_zombie {
+            self.interrupted_ns = 0;
+        } else if let Some(outage) = &outage {
+            self.interrupted_ns = outage.length();
+        }
         self.last_delivery = Some(at);
         // If other outputs are still overdue, the next outage starts at once.
         self.down_since = (self.late_until > at).then_some(at);
@@ -319,6 +363,7 @@ impl Part {
         Some(Outage {
             from: self.down_since?,
             until: self.late_until.max(self.lost_until).min(end),
+            earlier_ns: self.interrupted_ns,
             previous_delivery: self.last_delivery,
             is_open: false,
         })
@@ -356,6 +401,7 @@ mod tests {
             nth: Box::new(nth),
             others: Vec::new(),
             parts: (0..routes.len()).map(|route| vec![route]).collect(),
+            replacements: Vec::new(),
             period: 100,
             is_probed: false,
             length: 1_100,
@@ -393,6 +439,24 @@ mod tests {
         let routes = [EXAMPLE.map(Fate::Arrived)];
         let probed = Account { is_probed: true, ..account(&routes) };
         assert_eq!(probed.disruptions(&[fault(250)])[0].downtime, Time::Ns(400));
+    }
+
+    #[test]
+    fn the_waits_before_and_after_the_outputs_of_a_zombie_add_up() {
+        let routes = [[100, 200, 550, 550, 550, 850, 850, 850, 900, 1000].map(Fate::Arrived)];
+        let downtime = |replacements| {
+            Account { replacements, ..account(&routes) }.disruptions(&[fault(250)])[0].downtime
+        };
+        assert_eq!(downtime(Vec::new()), Time::Ns(250));
+        assert_eq!(downtime(vec![Replacement { part: 0, from: 400, until: 840 }]), Time::Ns(500));
+    }
+
+    #[test]
+    fn a_zombie_that_delivers_on_time_is_no_outage() {
+        let routes = [[100, 200, 450, 450, 500, 600, 700, 820, 900, 1000].map(Fate::Arrived)];
+        let replacements = vec![Replacement { part: 0, from: 400, until: 810 }];
+        let measured = Account { replacements, ..account(&routes) }.disruptions(&[fault(250)]);
+        assert_eq!(measured[0].downtime, Time::Ns(150 + 20));
     }
 
     #[test]

@@ -74,6 +74,7 @@ pub fn account(
         others,
         parts: (0..keys.count).map(|key| vec![key, whole_service]).collect(),
         period: judged.case.config.pace.spacing().unwrap_or(0),
+        replacements: Vec::new(),
         is_probed: true,
         length: run.length_ns,
     }

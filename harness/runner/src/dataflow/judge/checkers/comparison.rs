@@ -87,7 +87,8 @@ impl<'a> Comparison<'a> {
     pub fn measured_recoveries(&self) -> BTreeMap<usize, Recovery> {
         let normal = &self.reference_facts.normal_lag;
         let mut measured =
-            disruptions(self.run, &self.ledger, normal, &self.recoveries).into_iter();
+            disruptions(self.run, &self.ledger, normal, &self.recoveries, &self.failovers)
+                .into_iter();
         let of_fault = |of: &FaultRecovery| {
             (of.fault, Recovery { disruption: measured.next(), ..of.recovery })
         };

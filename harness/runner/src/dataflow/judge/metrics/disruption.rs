@@ -5,10 +5,11 @@
 //! [`ExpectedOutput`] is built only when it is asked for.
 
 use super::recovery::FaultRecovery;
+use crate::dataflow::judge::failovers::Failover;
 use crate::dataflow::plan::RunPlan;
 use crate::dataflow::plan::reach::longest_buffer_ns;
 use crate::dataflow::world::run::RunLog;
-use crate::judge::disruption::Account;
+use crate::judge::disruption::{Account, Replacement};
 use crate::judge::lag::{NormalLag, lag};
 use crate::judge::lateness::{ExpectedOutput, Fate, FaultSpan, LagSample, lags_of_neighbours};
 use crate::judge::ledger::Ledger;
@@ -30,6 +31,7 @@ pub fn disruptions(
     ledger: &Ledger,
     normal: &NormalLag,
     recoveries: &[FaultRecovery],
+    failovers: &[Failover],
 ) -> Vec<Disruption> {
     if recoveries.is_empty() || ledger.fates().next().is_none() {
         return Vec::new();
@@ -74,11 +76,31 @@ pub fn disruptions(
         others,
         parts: instances_on(&plan.systems, &routes),
         period: period(plan),
+        replacements: replacements(run, failovers),
         is_probed: false,
         length: run.length_ns,
     };
     let spans: Vec<FaultSpan> = recoveries.iter().map(|recovery| recovery.span).collect();
     account.disruptions(&spans)
+}
+
+/// The times in which a leader was still alive while it was being replaced.
+fn replacements(run: &RunLog, failovers: &[Failover]) -> Vec<Replacement> {
+    let mut replacements = Vec::new();
+    // A suspicion before the previous take-over of an instance has been answered already.
+    let mut last_take_overs = vec![0; run.plan.systems.instances.len()];
+    let hits = run.hits();
+    for failover in failovers.iter().filter(|failover| !failover.killed) {
+        let part = failover.instance.index();
+        let previous = std::mem::replace(&mut last_take_overs[part], failover.at);
+        let hit = hits.iter().find(|(_, hit)| hit.fault == failover.fault);
+        let Some((_, hit)) = hit else { continue };
+        let suspected = run.mark_after(failover.instance, "suspected", previous.max(hit.at));
+        if let Some(from) = suspected.filter(|at| *at < failover.at) {
+            replacements.push(Replacement { part, from, until: failover.at });
+        }
+    }
+    replacements
 }
 
 /// Numbers routes from 0, in the order in which they first occur.
