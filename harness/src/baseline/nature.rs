@@ -44,7 +44,9 @@ impl Nature {
             | Q::WriteSkew
             | Q::SplitBrain => Nature::Harm,
             Q::Expected | Q::FaultsStruck | Q::FaultsMet | Q::FaultsUnreached => Nature::Scope,
-            Q::Delivered | Q::Handlers | Q::Length | Q::RetainedUnpaired => Nature::Derived,
+            Q::Delivered | Q::Handlers | Q::Length | Q::RetainedUnpaired | Q::TuplesNeeded => {
+                Nature::Derived
+            }
             Q::Restarts
             | Q::RescaleMoved
             | Q::Affected
@@ -57,6 +59,10 @@ impl Nature {
             | Q::ThroughputDrop
             | Q::BytesPerWrite
             | Q::Queue
+            | Q::Machines
+            | Q::OverheadBytesPerS
+            | Q::SavedBytesPerS
+            | Q::PeakSourceBacklog
             | Q::CheckpointBytes => Nature::Cost,
             _ if quantity.is_benefit() => Nature::Benefit,
             _ if quantity.is_time() => Nature::Cost,

@@ -28,8 +28,8 @@ const TEXTS: [&str; 3] = ["status", "claimed", "observed"];
 pub const HASHES: [&str; 2] = ["hash.run", "hash.twin"];
 
 /// Parts of a recovery that no baseline holds. R1, R2, detection and the two times of the output
-/// are enough to see a change.
-const LEFT_OUT: [Quantity; 8] = [
+/// are enough to see a change. The last entry is advice, and no result.
+const LEFT_OUT: [Quantity; 9] = [
     Quantity::R3,
     Quantity::Silence,
     Quantity::PeakLag,
@@ -38,6 +38,7 @@ const LEFT_OUT: [Quantity; 8] = [
     Quantity::Restore,
     Quantity::Replay,
     Quantity::CatchUp,
+    Quantity::TuplesNeeded,
 ];
 
 /// The quantity with this name, also that of an earlier recovery (`fault.0.recovery.r2`).
@@ -162,7 +163,10 @@ impl Value {
                 Some(bound) => Some(Value::Number(Number::MoreThan(time(bound)?))),
                 None => exactly(time(text)?),
             },
-            (toml::Value::String(text), _) => exactly(text.parse().ok()?),
+            (toml::Value::String(text), _) => match text.strip_prefix("> ") {
+                Some(bound) => Some(Value::Number(Number::MoreThan(bound.parse().ok()?))),
+                None => exactly(text.parse().ok()?),
+            },
             _ => None,
         }
     }
@@ -240,6 +244,7 @@ mod tests {
             ("recovery.r2", exactly(7)),
             ("fault.0.recovery.r2", exactly(1_000)),
             ("recovery.r3", Value::Number(Number::MoreThan(9_000_000_000))),
+            ("source.peak_backlog", Value::Number(Number::MoreThan(9_000))),
             ("recovery.r1", Value::Nothing),
             ("output.normal_again", Value::Unknown),
             ("observed", Value::Text("unknown".into())),

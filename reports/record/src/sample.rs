@@ -67,7 +67,10 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
         history: None,
         restarts: None,
         rescaling: None,
+        planned_stop: None,
         back_pressure: None,
+        source_lag: None,
+        tuples_needed: None,
         rows_left_out: 0,
         warnings: Vec::new(),
         trace_hash: "00ff".to_owned(),
@@ -118,6 +121,7 @@ pub fn crash(r2_ms: u64, r3_ms: Option<u64>) -> Fault {
                 Time::Ns(ms * MS - r2)
             }),
             disruption: None,
+            running_again: None,
         }),
         noun: "a crashed process".to_owned(),
         point: None,

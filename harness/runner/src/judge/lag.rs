@@ -4,7 +4,11 @@
 //! arrival. It includes any time for which the source was held up.
 
 use crate::judge::outputs::Delivery;
-use aftermath_systems::protocol::Nanos;
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
+
+/// A commit may take longer than in the reference run by the interval divided by this, because a
+/// checkpoint at another instant has another size.
+pub const COMMIT_TOLERANCE: u64 = 100;
 
 /// The largest lag that is normal at each time of a run: the worst lag of the reference run around
 /// that time, plus a margin.
@@ -53,6 +57,12 @@ impl NormalLag {
 /// The lag of an output, ns.
 pub fn lag(delivery: &Delivery) -> Nanos {
     delivery.at.saturating_sub(delivery.scheduled)
+}
+
+/// The lag that an output would have had as the first of its transaction, which waits longest for
+/// the commit, ns. A failover shifts the commits, so any output can end up in that place.
+pub fn lag_with_longest_commit(output: &Delivery, interval: Nanos) -> Nanos {
+    lag(output) + interval.min(Nanos::from(output.transaction_age_ms) * MILLISECOND)
 }
 
 /// The largest lag of these outputs, ns; 0 without outputs.

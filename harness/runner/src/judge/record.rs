@@ -8,8 +8,8 @@ use aftermath_record::conditions::Conditions;
 use aftermath_record::coverage::RunCoverage;
 use aftermath_record::history::History;
 use aftermath_record::record::{
-    BackPressure, Check, Checker, Computer, Counts, FORMAT_VERSION, Fault, Overhead, Record,
-    Rescaling, RunIdentity, Status, Unreached, Witness,
+    BackPressure, Check, Checker, Computer, Counts, FORMAT_VERSION, Fault, Overhead, PlannedStop,
+    Record, Rescaling, RunIdentity, SourceLag, Status, Unreached, Witness,
 };
 use aftermath_scenario::config::{AnyCase, Scenario};
 use aftermath_scenario::without_folders;
@@ -79,7 +79,10 @@ pub(crate) struct Measurements {
     pub refused: Option<u64>,
     pub restarts: Option<u64>,
     pub rescaling: Option<Rescaling>,
+    pub planned_stop: Option<PlannedStop>,
     pub back_pressure: Option<BackPressure>,
+    pub source_lag: Option<SourceLag>,
+    pub tuples_needed: Option<u64>,
     pub computer: Option<Computer>,
     pub history: Option<Box<History>>,
     pub overhead: Overhead,
@@ -130,7 +133,10 @@ pub(crate) fn build(run: RunDescription, measured: Measurements, mut findings: F
         refused: measured.refused,
         restarts: measured.restarts,
         rescaling: measured.rescaling,
+        planned_stop: measured.planned_stop,
         back_pressure: measured.back_pressure,
+        source_lag: measured.source_lag,
+        tuples_needed: measured.tuples_needed,
         computer: measured.computer,
         history: measured.history,
         overhead: measured.overhead,

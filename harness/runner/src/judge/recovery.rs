@@ -99,6 +99,7 @@ impl Window<'_> {
             replay: Time::None,
             catch_up: since(r2_at, r3_at),
             disruption: None,
+            running_again: None,
         }
     }
 

@@ -10,13 +10,18 @@
 //! fault B             ├───────────────────┤   2 s
 //! the run   ├─────────────────────────────┤   3 s
 //! ```
+//!
+//! The stop for a rescaling counts like a fault.
 
 use crate::format::record::{Disruption, LAG_MARGIN, Record, Recovery, SERVICE, Time, ValueClass};
 
-/// A fault that caused lost or late outputs.
-struct DisruptiveFault {
+/// A fault or a planned stop that caused lost or late outputs.
+struct Incident {
     start_ns: u64,
-    recovery: Recovery,
+    downtime: Time,
+    recovery_time: Time,
+    /// `None` in old records.
+    disruption: Option<Disruption>,
 }
 
 /// A recovery whose end was not observed.
@@ -47,14 +52,14 @@ impl Record {
         }
     }
 
-    /// The faults that count for the run's times, in the order of their start.
-    fn disruptive_faults(&self) -> Vec<DisruptiveFault> {
+    /// The start, ns, and the recovery of each fault that counts for the run's times, in order.
+    fn disruptive_faults(&self) -> Vec<(u64, Recovery)> {
         let mut disruptive = Vec::new();
         for fault in &self.faults {
             if let Some(recovery) = fault.recovery
                 && self.is_disruptive(&recovery)
             {
-                disruptive.push(DisruptiveFault { start_ns: fault.at_ns, recovery });
+                disruptive.push((fault.at_ns, recovery));
             }
         }
         if self.has_merged_times() {
@@ -64,10 +69,34 @@ impl Record {
         disruptive
     }
 
+    /// Those faults and the planned stop, in the order of their start.
+    fn incidents(&self) -> Vec<Incident> {
+        let mut incidents = Vec::new();
+        for (start_ns, recovery) in self.disruptive_faults() {
+            incidents.push(Incident {
+                start_ns,
+                downtime: recovery.downtime(),
+                recovery_time: recovery.recovery_time(),
+                disruption: recovery.disruption,
+            });
+        }
+        if let Some(stop) = self.planned_stop.filter(|stop| stop.disruption != Disruption::NONE) {
+            let place = incidents.partition_point(|incident| incident.start_ns < stop.at_ns);
+            let incident = Incident {
+                start_ns: stop.at_ns,
+                downtime: stop.disruption.downtime,
+                recovery_time: stop.disruption.recovery_time,
+                disruption: Some(stop.disruption),
+            };
+            incidents.insert(place, incident);
+        }
+        incidents
+    }
+
     /// Recovery from the fault with the longest downtime, among those that caused lost or late
     /// outputs.
     pub fn felt_recovery(&self) -> Option<Recovery> {
-        let recoveries = self.disruptive_faults().into_iter().map(|fault| fault.recovery);
+        let recoveries = self.disruptive_faults().into_iter().map(|(_, recovery)| recovery);
         recoveries.max_by_key(|recovery| recovery.downtime().at_least_ns())
     }
 
@@ -79,28 +108,39 @@ impl Record {
     /// The longest downtime of any fault. It is a lower bound if the end of any outage is unknown,
     /// because that outage may have been the longest.
     pub(crate) fn downtime(&self) -> Time {
-        let longest = self.felt_recovery().map_or(Time::None, |recovery| recovery.downtime());
-        let has_unfinished =
-            self.disruptive_faults().iter().any(|fault| fault.recovery.downtime().ns().is_none());
-        match longest.at_least_ns() {
-            Some(ns) if has_unfinished => Time::MoreThanNs(ns),
-            _ => longest,
+        longest(self.incidents().iter().map(|incident| incident.downtime))
+    }
+
+    /// The longest time from a fault or a planned stop until the job processed input again.
+    pub(crate) fn running_again(&self) -> Time {
+        let of_faults = self.faults.iter().filter_map(|fault| fault.recovery?.running_again);
+        longest(of_faults.chain(self.planned_stop.map(|stop| stop.running_again)))
+    }
+
+    /// The time until the job has caught up. If values stay wrong, the job never recovers, and
+    /// this time is only a lower bound, so that it meets no limit.
+    pub(crate) fn recovery_time(&self) -> Time {
+        let caught_up = self.caught_up();
+        if self.stays_wrong() {
+            Time::MoreThanNs(caught_up.at_least_ns().unwrap_or(0))
+        } else {
+            caught_up
         }
     }
 
-    /// The longest recovery time of any fault. It is a lower bound if the end of any recovery is
-    /// unknown, or if values stay wrong.
-    pub(crate) fn recovery_time(&self) -> Time {
+    /// The longest time from a fault to its last late output, whatever the values are. It is a
+    /// lower bound if the end of any recovery is unknown.
+    pub(crate) fn caught_up(&self) -> Time {
         let mut longest = None;
         let mut unfinished: Option<UnfinishedRecovery> = None;
-        let mut is_lower_bound = self.stays_wrong();
-        for fault in self.disruptive_faults() {
-            let time = fault.recovery.recovery_time();
+        let mut is_lower_bound = false;
+        for incident in self.incidents() {
+            let time = incident.recovery_time;
             let Some(length_ns) = time.at_least_ns() else { continue };
-            let until_ns = fault.start_ns + length_ns;
-            let mut start_ns = fault.start_ns;
+            let until_ns = incident.start_ns + length_ns;
+            let mut start_ns = incident.start_ns;
             if let Some(earlier) = unfinished.take() {
-                if fault.start_ns <= earlier.until_ns {
+                if incident.start_ns <= earlier.until_ns {
                     // This fault interrupted the earlier recovery, so both end together.
                     start_ns = earlier.start_ns;
                 } else {
@@ -131,7 +171,19 @@ impl Record {
     /// The share of late or missing outputs among those due during the recovery from the fault with
     /// the longest downtime, ppm.
     pub(crate) fn affected_ppm(&self) -> Option<u64> {
-        let Disruption { affected, due, .. } = self.felt_recovery()?.disruption?;
+        let incidents = self.incidents();
+        let worst = incidents.iter().max_by_key(|incident| incident.downtime.at_least_ns())?;
+        let Disruption { affected, due, .. } = worst.disruption?;
         (affected > 0).then(|| affected.saturating_mul(1_000_000).div_ceil(due.max(1)))
+    }
+}
+
+/// The longest of several times. It is a lower bound if any of them is unknown.
+fn longest(times: impl Iterator<Item = Time> + Clone) -> Time {
+    let is_lower_bound = times.clone().any(|time| time.ns().is_none());
+    match times.filter_map(Time::at_least_ns).max() {
+        Some(ns) if is_lower_bound => Time::MoreThanNs(ns),
+        Some(ns) => Time::Ns(ns),
+        None => Time::None,
     }
 }

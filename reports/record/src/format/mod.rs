@@ -34,6 +34,7 @@ pub mod load;
 pub mod quantity;
 pub mod reading;
 pub mod record;
+mod source_lag;
 pub mod swept;
 pub mod system;
 mod time;

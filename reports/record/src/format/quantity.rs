@@ -186,7 +186,7 @@ quantities! {
     Stopped "output.stopped", Nanoseconds, All("output_stopped"),
         Both r => r.downtime(), h => h.times().downtime;
     /// Recovery time: the longest time from a fault to its last late output; none if no output was
-    /// lost or late.
+    /// lost or late, and never over if values stay wrong.
     NormalAgain "output.normal_again", Nanoseconds, All("normal_again"),
         Both r => r.recovery_time(), h => h.times().recovery;
     /// The share of late or missing outputs among those that were due during the recovery; none if
@@ -328,6 +328,30 @@ quantities! {
     BarrierDelay "checkpoint.barrier_delay", Nanoseconds, No, BackPressure b => b.barrier_delay_ns;
     /// Mean size of a checkpoint of all tasks, with its in-flight tuples; needs `network.credits`.
     CheckpointBytes "checkpoint.bytes", Count, No, BackPressure b => b.checkpoint_bytes;
+
+    /// The longest time from a fault or rescaling until a simulated job processes input again,
+    /// whether or not a commit shows it.
+    RunningAgain "running_again", Nanoseconds, All("running_again"), Run r => r.running_again();
+    /// The longest time from a fault to its last late output, even if values stay wrong.
+    CaughtUp "output.caught_up", Nanoseconds, No,
+        Both r => r.caught_up(), h => h.times().recovery;
+    /// Machines of operators, standbys and coordinators, and one pool of empty spares.
+    Machines "overhead.machines", Count, Mean("machines_mean"), Run r => r.overhead.machines;
+    /// Bytes per second that the whole job sends beside its tuples, in the steady state.
+    OverheadBytesPerS "overhead.bytes_per_s", Count, Mean("overhead_bytes_per_s_mean"),
+        Run r => r.overhead.bytes_per_s;
+    /// Bytes per second that the whole job writes to disks and the shared store, in the steady
+    /// state.
+    SavedBytesPerS "overhead.saved_bytes_per_s", Count, Mean("saved_bytes_per_s_mean"),
+        Run r => r.overhead.saved_bytes_per_s;
+    /// Peak consumer lag as a time: the longest that an input waited to be processed or replayed.
+    PeakSourceLag "source.peak_lag", Nanoseconds, All("source_peak_lag"),
+        Run r => r.source_lag.map_or(Time::None, |lag| lag.peak);
+    /// Peak consumer lag in tuples: the most inputs that waited to be processed or replayed.
+    PeakSourceBacklog "source.peak_backlog", Count, Max("source_peak_backlog_max_tuples"),
+        Run r => peak_backlog(r);
+    /// About how many `tuples` the input needs, if it ends before the job has caught up.
+    TuplesNeeded "input.tuples_needed", Count, No, Run r => r.tuples_needed;
 }
 
 /// The outputs or writes that were still pending. A history shows that none was pending only if it
@@ -337,6 +361,15 @@ fn pending(record: &Record) -> Option<u64> {
     let counts_losses =
         record.history.as_ref().is_none_or(|history| history.count(kind::LOST).is_some());
     (pending > 0 || counts_losses).then_some(pending)
+}
+
+/// The peak backlog, which is only a lower bound if the peak lag is one.
+fn peak_backlog(record: &Record) -> Option<Number> {
+    let lag = record.source_lag?;
+    Some(match lag.peak {
+        Time::MoreThanNs(_) => Number::MoreThan(lag.peak_backlog),
+        Time::Ns(_) | Time::None => Number::Exactly(lag.peak_backlog),
+    })
 }
 
 impl Quantity {
@@ -450,6 +483,12 @@ impl Measured for u64 {
 impl Measured for Option<u64> {
     fn number(self) -> Option<Number> {
         self.map(Number::Exactly)
+    }
+}
+
+impl Measured for Option<Number> {
+    fn number(self) -> Option<Number> {
+        self
     }
 }
 

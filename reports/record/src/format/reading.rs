@@ -19,21 +19,26 @@ pub enum Reading {
 
 impl Reading {
     pub fn of(quantity: Quantity, record: &Record) -> Reading {
-        use Quantity::{Affected, NormalAgain, R1, R2, R3, Stopped, ThroughputRecovery};
+        use Quantity::{Affected, CaughtUp, NormalAgain, R1, R2, R3, Stopped, ThroughputRecovery};
         if let Some(number) = quantity.read(record) {
             return Reading::Measured(number);
         }
         let has_history = record.history.is_some();
         match quantity {
-            Stopped | NormalAgain | ThroughputRecovery if has_history => {
+            Stopped | NormalAgain | CaughtUp | ThroughputRecovery if has_history => {
                 if record.faults.is_empty() { Reading::Absent } else { Reading::Unknown }
             }
             Affected if has_history => Reading::Absent,
-            Stopped | NormalAgain | Affected => match record.last_recovery() {
-                None if record.faults.is_empty() || record.counts.lost == 0 => Reading::Absent,
-                _ if lacks_outputs(record) || record.felt_recovery().is_some() => Reading::Unknown,
-                _ => Reading::Undisturbed,
-            },
+            Stopped | NormalAgain | CaughtUp | Affected => {
+                let was_tested = record.last_recovery().is_some() || record.planned_stop.is_some();
+                if !was_tested && (record.faults.is_empty() || record.counts.lost == 0) {
+                    Reading::Absent
+                } else if lacks_outputs(record) || record.felt_recovery().is_some() {
+                    Reading::Unknown
+                } else {
+                    Reading::Undisturbed
+                }
+            }
             // R1 and R2 are also missing if the outputs went on without a failover.
             R1 | R2 | R3 => match record.last_recovery() {
                 Some(last) if last.r3.ns().is_none() && lacks_outputs(record) => Reading::Unknown,

@@ -8,6 +8,7 @@ use crate::format::coverage::RunCoverage;
 use crate::format::evidence::Unproven;
 use crate::format::grounds::Grounds;
 use crate::format::history::History;
+pub use crate::format::source_lag::SourceLag;
 use crate::format::system::System;
 pub use crate::format::time::Time;
 use serde::{Deserialize, Serialize};
@@ -166,6 +167,10 @@ pub struct Recovery {
     /// to compare with.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disruption: Option<Disruption>,
+    /// Time until the job processed input again, whether or not an output showed it; 0 if the job
+    /// never stopped. `None` for services, and in records of earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub running_again: Option<Time>,
 }
 
 impl Recovery {
@@ -308,6 +313,17 @@ pub struct Overhead {
     pub lag_max_ns: u64,
     /// Largest number of retained tuples, all nodes together.
     pub retained_max: u64,
+    /// The machines of operators, standbys, spares and coordinators. `None` for services, and in
+    /// records of earlier releases, as are the two rates below.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub machines: Option<u64>,
+    /// The steady rate of all traffic but tuples, bytes per second. Both rates are also `None` if
+    /// the stream ends before the first checkpoint.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bytes_per_s: Option<u64>,
+    /// The steady rate of saves to storage, bytes per second.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub saved_bytes_per_s: Option<u64>,
 }
 
 impl Overhead {
@@ -467,9 +483,21 @@ pub struct Record {
     /// The cost of rescaling; `None`: the parallelism did not change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rescaling: Option<Rescaling>,
+    /// The stop for that rescaling, measured like a fault; `None` also in records of earlier
+    /// releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub planned_stop: Option<PlannedStop>,
     /// The effects of bounded buffers; `None`: `network.credits` is not set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub back_pressure: Option<BackPressure>,
+    /// How far the job fell behind its input; `None`: the run tests no strategy, or is of an
+    /// earlier release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source_lag: Option<SourceLag>,
+    /// About how many input tuples the scenario needs for the job to catch up before the stream
+    /// ends; `None`: it has enough, or more would not help.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tuples_needed: Option<u64>,
     /// The test environment of real processes; `None`: the run was simulated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub computer: Option<Computer>,
@@ -516,6 +544,18 @@ pub struct Rescaling {
     pub catch_up: Time,
     /// State that the new instances read, bytes.
     pub moved_bytes: u64,
+}
+
+/// The stop of a job for a rescaling. The reference run stops too, so outputs are compared with the
+/// lag that they had before.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct PlannedStop {
+    /// When the savepoint was triggered, ns. Both times below count from then.
+    pub at_ns: u64,
+    /// Time until the job processed input again.
+    pub running_again: Time,
+    /// Downtime and recovery time.
+    pub disruption: Disruption,
 }
 
 /// The effects of bounded buffers, measured in the run with its faults.

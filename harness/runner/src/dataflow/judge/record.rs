@@ -6,14 +6,18 @@ use crate::dataflow::judge::coverage::coverage;
 use crate::dataflow::judge::impact::{FaultFacts, rate};
 use crate::dataflow::judge::metrics::back_pressure::back_pressure;
 use crate::dataflow::judge::metrics::overhead::overhead;
+use crate::dataflow::judge::metrics::planned_stop::planned_stop;
 use crate::dataflow::judge::metrics::rescaling::rescaling;
+use crate::dataflow::judge::metrics::source_lag::{Standstill, source_lag};
+use crate::dataflow::judge::metrics::stream_length::tuples_needed;
 use crate::dataflow::judge::sample::scale_counts;
 use crate::dataflow::world::run::RunLog;
 use crate::judge::record::{Measurements, RunDescription, RunId, build, option};
 use aftermath_record::record::{Counts, Disruption, Fault, Record, Recovery};
-use aftermath_scenario::config::{Case, Scenario, Worlds};
+use aftermath_scenario::config::{Case, InputConfig, Scenario, Worlds};
 use aftermath_scenario::{case_setting, write_faults};
 use aftermath_systems::planted_bugs;
+use std::collections::BTreeMap;
 
 /// The case of a run, and the worlds in which it ran.
 pub struct Context<'a> {
@@ -54,6 +58,7 @@ pub fn record_with(
     }
     let recoveries = comparison.measured_recoveries();
     let fault = |facts: &FaultFacts| fault(run, facts, recoveries.get(&facts.hit.fault).copied());
+    let standstills = standstills(&comparison, &recoveries);
     let mut measured = Measurements {
         counts: Counts { outdated_ns: run.outdated_ns, ..verdict.counts },
         faults: comparison.faults.iter().map(fault).collect(),
@@ -61,7 +66,9 @@ pub fn record_with(
         coverage: coverage(config, &comparison).map(Box::new),
         restarts: run.restarts(),
         rescaling: rescaling(run),
+        planned_stop: planned_stop(run, reference, &comparison.ledger),
         back_pressure: back_pressure(run),
+        source_lag: Some(source_lag(run, reference, &standstills, reference_facts.overloaded)),
         overhead: overhead(reference),
         witnesses: verdict.witnesses,
         excuses: verdict.excuses.iter().map(|excuse| excuse.name().to_string()).collect(),
@@ -77,9 +84,27 @@ pub fn record_with(
         // The outages of the reference run hide a part of those that faults cause.
         let recoveries = measured.faults.iter_mut().filter_map(|fault| fault.recovery.as_mut());
         recoveries.for_each(|it| it.disruption = it.disruption.map(Disruption::as_lower_bound));
+    } else if matches!(config.input, InputConfig::Generated { .. }) && !reference_facts.overloaded {
+        measured.tuples_needed = tuples_needed(run, reference, &measured);
     }
     scale_counts(&mut measured, config.scale);
     build(description, measured, verdict.findings)
+}
+
+/// For each fault that had an effect, how long its instance stood still.
+fn standstills(comparison: &Comparison, recoveries: &BTreeMap<usize, Recovery>) -> Vec<Standstill> {
+    let mut standstills = Vec::new();
+    for fault in comparison.faults.iter().filter(|fault| !fault.is_too_late) {
+        let recovery = recoveries.get(&fault.hit.fault);
+        // Under any other fault the machines live, and log the waits of their inputs themselves.
+        if fault.kind.kills()
+            && let Some(length) = recovery.and_then(|recovery| recovery.running_again)
+        {
+            let instance = comparison.run.plan.systems.node(fault.node).instance;
+            standstills.push(Standstill { instance, from: fault.hit.at, length });
+        }
+    }
+    standstills
 }
 
 /// The settings and faults that the seed drew, as a scenario would write them.

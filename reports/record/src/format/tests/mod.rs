@@ -24,11 +24,15 @@ fn full() -> Vec<Record> {
     record.faults[0].rate = Some(Rate { configured_ppm: 1, of: 1, changed: 1, overtaken: 1 });
     record.faults[0].recovery.iter_mut().for_each(|recovery| {
         recovery.late = Some(true);
+        recovery.running_again = Some(Time::Ns(1));
         recovery.disruption = Some(crate::format::record::Disruption::NONE);
     });
     record.rows_left_out = 1;
     record.overhead.saved_bytes = Some(1);
     record.overhead.lag_p99_ns = Some(1);
+    record.overhead.machines = Some(1);
+    record.overhead.bytes_per_s = Some(1);
+    record.overhead.saved_bytes_per_s = Some(1);
     record.warnings.push("a warning".into());
     record.excuses.push("failover".into());
     record.demanded = Some(Demanded { guarantee: record.observed, met: Some(true) });
@@ -52,6 +56,11 @@ fn full() -> Vec<Record> {
     record.restarts = Some(1);
     let time = Time::Ns(1);
     record.rescaling = Some(Rescaling { stopped: time, catch_up: time, moved_bytes: 1 });
+    let disruption = crate::format::record::Disruption::NONE;
+    record.planned_stop =
+        Some(crate::format::record::PlannedStop { at_ns: 1, running_again: time, disruption });
+    record.source_lag = Some(crate::format::record::SourceLag { peak: time, peak_backlog: 1 });
+    record.tuples_needed = Some(1);
     record.back_pressure = Some(BackPressure {
         source_lag_ns: 1,
         blocked_ns: 1,

@@ -6,6 +6,7 @@ use crate::dataflow::judge::failovers::{Failover, failovers};
 use crate::dataflow::judge::impact::{FaultFacts, fault_facts};
 use crate::dataflow::judge::metrics::disruption::disruptions;
 use crate::dataflow::judge::metrics::recovery::{FaultRecovery, recoveries};
+use crate::dataflow::judge::metrics::running_again::running_again;
 use crate::dataflow::judge::outages::{Outage, gave_up, outages, passed_by};
 use crate::dataflow::judge::timeouts::is_out_of_time;
 use crate::dataflow::world::Ended;
@@ -82,17 +83,24 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    /// The recoveries as records have them, by the number of the fault. No verdict needs downtime
-    /// and recovery time, so they are measured only here.
+    /// The recoveries as records have them, by the number of the fault. No verdict needs downtime,
+    /// recovery time and the time until the job runs again, so they are measured only here.
     pub fn measured_recoveries(&self) -> BTreeMap<usize, Recovery> {
+        let run = self.run;
         let normal = &self.reference_facts.normal_lag;
-        let mut measured =
-            disruptions(self.run, &self.ledger, normal, &self.recoveries, &self.failovers)
-                .into_iter();
-        let of_fault = |of: &FaultRecovery| {
-            (of.fault, Recovery { disruption: measured.next(), ..of.recovery })
-        };
-        self.recoveries.iter().map(of_fault).collect()
+        let mut disruptions =
+            disruptions(run, &self.ledger, normal, &self.recoveries, &self.failovers).into_iter();
+        let mut measured = BTreeMap::new();
+        for of_fault in &self.recoveries {
+            let fault = self.fault(of_fault.fault);
+            let recovery = Recovery {
+                disruption: disruptions.next(),
+                running_again: Some(running_again(run, fault, &self.failovers, &self.outages)),
+                ..of_fault.recovery
+            };
+            measured.insert(of_fault.fault, recovery);
+        }
+        measured
     }
 
     /// The outage that includes this instant.

@@ -1,28 +1,25 @@
 //! Prepares the outputs of a dataflow for the measurement of downtime and recovery time: gives each
-//! its route and its [deadlines](crate::judge::lateness), and lists the instances on each route.
+//! its route and its [deadlines](crate::judge::lateness).
 //!
 //! The largest runs have millions of outputs, so the lists here hold few bytes for each, and an
 //! [`ExpectedOutput`] is built only when it is asked for.
 
+use super::planned_stop::stop_span;
 use super::recovery::FaultRecovery;
+use super::routes::{RouteNumbers, instances_on};
 use crate::dataflow::judge::failovers::Failover;
 use crate::dataflow::plan::RunPlan;
 use crate::dataflow::plan::reach::longest_buffer_ns;
 use crate::dataflow::world::run::RunLog;
 use crate::judge::disruption::{Account, Replacement};
-use crate::judge::lag::{NormalLag, lag};
+use crate::judge::lag::{COMMIT_TOLERANCE, NormalLag, lag, lag_with_longest_commit};
 use crate::judge::lateness::{ExpectedOutput, Fate, FaultSpan, LagSample, lags_of_neighbours};
 use crate::judge::ledger::Ledger;
-use crate::judge::outputs::{Delivery, Route};
+use crate::judge::outputs::Delivery;
 use aftermath_record::record::{Disruption, LAG_MARGIN};
 use aftermath_systems::operator::OperatorClass;
 use aftermath_systems::plan::Plan;
-use aftermath_systems::protocol::{MILLISECOND, Nanos, StreamId};
-use std::collections::BTreeMap;
-
-/// A commit may take longer than in the reference run by the interval divided by this, because a
-/// checkpoint at another instant has another size.
-const COMMIT_TOLERANCE: u64 = 100;
+use aftermath_systems::protocol::Nanos;
 
 /// Measures the disruption by each fault in `recoveries`. The list is empty if the ledger expects
 /// no outputs, as when the reference run did not finish.
@@ -53,7 +50,7 @@ pub fn disruptions(
         .collect();
     let others =
         ledger.unexpected().iter().map(|output| (routes.number(output.route), output.at)).collect();
-    let neighbour_lags = lags_of_neighbours(&samples, routes.0.len(), interval);
+    let neighbour_lags = lags_of_neighbours(&samples, routes.count(), interval);
     let route_of: Vec<u32> = samples.iter().map(|sample| sample.route as u32).collect();
     // The samples must not take up memory beside the lists that the measurement makes.
     drop(samples);
@@ -80,8 +77,17 @@ pub fn disruptions(
         is_probed: false,
         length: run.length_ns,
     };
-    let spans: Vec<FaultSpan> = recoveries.iter().map(|recovery| recovery.span).collect();
-    account.disruptions(&spans)
+    let mut spans: Vec<FaultSpan> = recoveries.iter().map(|recovery| recovery.span).collect();
+    // A fault can move a later rescaling to another time than in the reference run. The outputs
+    // that then wait for the rescaling must not count for the fault.
+    let Some(stop) = stop_span(run).filter(|stop| stop.from > spans[0].from) else {
+        return account.disruptions(&spans);
+    };
+    let place = spans.partition_point(|span| span.from < stop.from);
+    spans.insert(place, stop);
+    let mut disruptions = account.disruptions(&spans);
+    disruptions.remove(place);
+    disruptions
 }
 
 /// The times in which a leader was still alive while it was being replaced.
@@ -101,17 +107,6 @@ fn replacements(run: &RunLog, failovers: &[Failover]) -> Vec<Replacement> {
         }
     }
     replacements
-}
-
-/// Numbers routes from 0, in the order in which they first occur.
-#[derive(Default)]
-struct RouteNumbers(BTreeMap<Route, usize>);
-
-impl RouteNumbers {
-    fn number(&mut self, route: Route) -> usize {
-        let next = self.0.len();
-        *self.0.entry(route).or_insert(next)
-    }
 }
 
 /// What the deadlines of all outputs have in common. All times are lengths, ns.
@@ -185,12 +180,6 @@ impl<'a> Deadlines<'a> {
     }
 }
 
-/// The lag that an output would have had as the first of its transaction, which waits longest for
-/// the commit, ns. A failover shifts the commits, so any output can end up in that place.
-fn lag_with_longest_commit(output: &Delivery, interval: Nanos) -> Nanos {
-    lag(output) + interval.min(Nanos::from(output.transaction_age_ms) * MILLISECOND)
-}
-
 /// Whether the same inputs give the same outputs, whenever they arrive.
 fn is_repeatable(plan: &Plan) -> bool {
     let mut operators = plan.operators.iter().filter_map(|operator| operator.operator());
@@ -207,30 +196,4 @@ fn period(plan: &RunPlan) -> Nanos {
         }
         _ => 0,
     }
-}
-
-/// For each route by its number, the instances on it, from the sink back to the source.
-fn instances_on(plan: &Plan, routes: &RouteNumbers) -> Vec<Vec<usize>> {
-    // For each stream, the instance that emits it and the stream from which that makes it.
-    let mut origins: BTreeMap<StreamId, (usize, StreamId)> = BTreeMap::new();
-    for (index, instance) in plan.instances.iter().enumerate() {
-        for (input, output) in instance.streams.iter().chain(&instance.later_streams) {
-            origins.insert(*output, (index, *input));
-        }
-    }
-    let mut instances = vec![Vec::new(); routes.0.len()];
-    for (route, number) in &routes.0 {
-        let path = &mut instances[*number];
-        path.push(usize::from(route.sink));
-        let mut stream = StreamId(route.stream);
-        while let Some(&(instance, input)) = origins.get(&stream) {
-            path.push(instance);
-            // The stream of a source is its own input.
-            if input == stream {
-                break;
-            }
-            stream = input;
-        }
-    }
-    instances
 }

@@ -1,10 +1,11 @@
 //! Measures what protection costs while nothing fails, on the reference run.
 
-use crate::dataflow::world::machine::{Counters, MachineLog};
+use super::machines::machines;
+use crate::dataflow::world::machine::{Counters, MachineLog, Meter, StateWrites};
 use crate::dataflow::world::run::RunLog;
 use crate::judge::lag::{mean_lag, p99_lag, worst_lag};
 use aftermath_record::record::{Overhead, Traffic};
-use aftermath_systems::protocol::Cause;
+use aftermath_systems::protocol::{Cause, OperatorId, SECOND};
 use std::collections::BTreeMap;
 
 const MILLION: u128 = 1_000_000;
@@ -28,6 +29,15 @@ pub fn overhead(reference: &RunLog) -> Overhead {
         }
     }
     let saved = reference.nodes.iter().map(|node| node.log.saved_bytes);
+    let to_disks = steady_rate(reference, |writes| writes.to_disk);
+    let to_store = steady_rate(reference, |writes| writes.to_store);
+    let to_standbys = steady_rate(reference, |writes| writes.to_machines);
+    // A stream that ends before the first checkpoint must not make checkpoints look free.
+    let has_state_writes = to_disks.or(to_store).or(to_standbys).is_some();
+    let are_rates_known = has_state_writes || !takes_checkpoints(reference);
+    let total = |rates: &[Option<f64>]| {
+        are_rates_known.then(|| rates.iter().flatten().sum::<f64>().round() as u64)
+    };
     Overhead {
         traffic,
         bytes_per_hop_ppm: ppm(hop_extra, hop.bytes(Cause::Tuple)),
@@ -40,7 +50,40 @@ pub fn overhead(reference: &RunLog) -> Overhead {
         lag_p99_ns: p99_lag(&reference.deliveries),
         lag_max_ns: worst_lag(&reference.deliveries),
         retained_max: reference.retained.iter().copied().max().unwrap_or(0),
+        machines: Some(machines(reference)),
+        bytes_per_s: total(&[to_store, to_standbys, Some(rate_without_state(reference, &all))]),
+        saved_bytes_per_s: total(&[to_disks, to_store]),
     }
+}
+
+/// The rate at which all machines write state to one kind of destination, bytes per second; `None`
+/// if none does.
+fn steady_rate(reference: &RunLog, meter: fn(&StateWrites) -> Meter) -> Option<f64> {
+    let systems = &reference.plan.systems;
+    let meters = reference.nodes.iter().map(|node| meter(&node.log.state_writes));
+    meters.filter_map(|meter| meter.bytes_per_s(systems)).reduce(|sum, rate| sum + rate)
+}
+
+/// The rate of the overhead that is no state, bytes per second.
+fn rate_without_state(reference: &RunLog, traffic: &Counters) -> f64 {
+    let mut rate = 0.0;
+    for cause in Cause::ALL {
+        let sent_for_ns = match cause {
+            Cause::Tuple | Cause::State | Cause::Log => continue,
+            // Timers go on while the run waits for its last outputs.
+            Cause::Heartbeat | Cause::Ack | Cause::Trim => reference.length_ns,
+            _ => reference.plan.systems.workload.end_at,
+        };
+        rate += traffic.bytes(cause) as f64 * SECOND as f64 / sent_for_ns.max(1) as f64;
+    }
+    rate
+}
+
+fn takes_checkpoints(reference: &RunLog) -> bool {
+    let plan = &reference.plan;
+    (0..).map(OperatorId).zip(&plan.systems.operators).any(|(number, operator)| {
+        operator.protected && plan.strategy(number).checkpoints_are_incremental().is_some()
+    })
 }
 
 /// The bytes that were sent for any cause but these.

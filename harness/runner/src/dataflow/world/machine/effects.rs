@@ -68,6 +68,7 @@ impl Machine {
                 // One message may carry bytes of several causes; the first counts the message.
                 for (index, (cause, bytes)) in modelled_bytes.iter().enumerate() {
                     self.count_traffic(*cause, u64::from(index == 0), *bytes, true);
+                    self.meter_message(now, to, *cause, *bytes);
                 }
                 let total = modelled_bytes.iter().map(|(_, bytes)| bytes).sum();
                 if modelled_bytes.iter().any(|(cause, _)| *cause == Cause::State) {

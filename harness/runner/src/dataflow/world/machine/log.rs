@@ -2,7 +2,9 @@
 
 use super::footprint::Exceeded;
 use super::frame::{Body, HandlerId};
+use super::input_waits::InputWaits;
 use super::passages::Passages;
+use super::state_writes::StateWrites;
 use super::steps::{EffectKind, EventKind, Step};
 use crate::dataflow::plan::{Limits, LinkImpact};
 use crate::judge::outputs::Delivery;
@@ -73,6 +75,8 @@ pub struct MachineLog {
     /// Inputs that waited for the processor when their source said hello: the instant, and the key.
     pub queued_at_hello: Vec<(Nanos, u32)>,
     pub flow: FlowLog,
+    pub input_waits: InputWaits,
+    pub state_writes: StateWrites,
     /// When the node panicked, ns, and the message.
     pub panic: Option<(Nanos, String)>,
     /// The limit at which the process was dropped.

@@ -18,6 +18,7 @@
 //! | `faults` | faults that begin and end here, and faults that wait for a protocol point |
 //! | `footprint` | the memory that the machine takes |
 //! | `log`, `samples`, `steps`, `passages` | the record that the judge reads |
+//! | `input_waits`, `state_writes` | its parts about the lag of inputs and the rate of checkpoints |
 
 mod agenda;
 mod backlog;
@@ -26,6 +27,7 @@ mod effects;
 mod faults;
 mod footprint;
 mod frame;
+mod input_waits;
 mod log;
 mod output_buffer;
 mod outside;
@@ -35,6 +37,7 @@ mod receiving;
 mod samples;
 mod sending;
 mod service;
+mod state_writes;
 mod steps;
 mod storage;
 mod timers;
@@ -44,12 +47,14 @@ pub use frame::{
     Body, BoxedFrame, FaultReached, Frame, HandlerId, LeaseRequest, Origin, SessionNumber,
     SharedRead, StoreAnswer, WorldRequest,
 };
+pub use input_waits::{InputWait, InputWaits};
 pub use log::{
     Counters, FaultHit, FlowLog, MachineLog, Mark, Misread, SaveRequest, SavesHit, Stripped,
     Timeout, Touched, TraceEvent,
 };
 pub use passages::{Content, Passage, Passages, SentState};
 pub use receiving::LostFrames;
+pub use state_writes::{Meter, StateWrites};
 pub use steps::{EffectKind, EventKind, Step};
 
 use crate::dataflow::plan::{Mutation, RunPlan};

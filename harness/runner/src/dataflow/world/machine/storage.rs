@@ -99,6 +99,7 @@ impl Machine {
             self.count_traffic(Cause::State, 1, bytes, !by_coordinator);
         }
         self.note_state(now, None, bytes);
+        self.meter_save(now, scope, bytes);
         let serialized = now + self.serialize(now, bytes);
         let done = self.durable_at(serialized, bytes);
         if self.plan.credits > 0 {
