@@ -214,6 +214,7 @@ impl Machine {
 
     fn handle_item(&mut self, now: Nanos, mut frame: BoxedFrame) {
         self.note_passage(now, &frame, false);
+        self.note_input_wait(now, &frame);
         if let (Some(sunk), Body::Data { item: Item::Tuple(tuple), .. }) =
             (&mut self.sunk, &frame.body)
         {
