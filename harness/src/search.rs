@@ -331,7 +331,8 @@ impl Search<'_> {
                 seen.unrepeated += u64::from(repeated == Some(false));
                 if let Some(quantity) = self.until.quantity() {
                     let reading = Reading::of(quantity, record);
-                    seen.number.add_reading(reading.number().map_or(reading, Reading::Measured));
+                    let reading = reading.number().map_or(reading, Reading::Measured);
+                    seen.number.add_reading(reading, record.weight_ppm());
                 }
             }
             if outcome.records.iter().filter(own).all(Record::is_unproven) {

@@ -77,6 +77,7 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
         twin_hash: "11ee".to_owned(),
         replay: format!("aftermath run {scenario}.toml --case {case} -s {strategy} --seed {seed}"),
         coverage: None,
+        step: None,
         schedule: None,
     }
 }

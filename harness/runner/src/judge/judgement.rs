@@ -207,7 +207,7 @@ impl CaseVerdict {
             if number.includes(record)
                 && let Some(value) = Reading::of(number.quantity, record).number()
             {
-                spread.add(value);
+                spread.add_weighted(value, record.weight_ppm());
             }
         }
     }

@@ -126,6 +126,7 @@ pub(crate) fn build(run: RunDescription, measured: Measurements, mut findings: F
         observed: findings.observed,
         counts: measured.counts,
         faults: measured.faults,
+        step: None,
         unreached: measured.unreached,
         must_reach: measured.must_reach,
         coverage: measured.coverage,

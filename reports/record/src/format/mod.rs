@@ -12,6 +12,7 @@
 //! | the conditions and causes of a result | [`conditions`] |
 //! | the findings of a run that is judged by its history | [`history`] |
 //! | the faults that met protocol points | [`coverage`] |
+//! | the step of a stepped fault, and its weight | [`step`] |
 //! | the system that a run tests | [`system`] |
 //! | the timeline of one run | [`timeline`] |
 //! | the results of `compare` and `sweep` | [`difference`], [`swept`] |
@@ -35,6 +36,7 @@ pub mod quantity;
 pub mod reading;
 pub mod record;
 mod source_lag;
+pub mod step;
 pub mod swept;
 pub mod system;
 mod time;

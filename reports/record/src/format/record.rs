@@ -9,6 +9,7 @@ use crate::format::evidence::Unproven;
 use crate::format::grounds::Grounds;
 use crate::format::history::History;
 pub use crate::format::source_lag::SourceLag;
+use crate::format::step::{Step, WHOLE_WEIGHT};
 use crate::format::system::System;
 pub use crate::format::time::Time;
 use serde::{Deserialize, Serialize};
@@ -394,7 +395,7 @@ pub struct RunIdentity {
     pub planted: Option<String>,
     /// The seed of all random choices in the run.
     pub seed: u64,
-    /// The stratum of a stratified case, counted from 0.
+    /// The stratum of a stratified case, or the step of a stepped one, counted from 0.
     pub stratum: Option<u32>,
     /// The world in which the run was made: `events`, `turmoil`, or `both`, which agreed unless
     /// `reasons` say otherwise; or [`SERVICE`], [`REAL`], [`DETERMINISTIC`] or [`OBSERVED`].
@@ -462,6 +463,9 @@ pub struct Record {
     pub counts: Counts,
     /// The faults, in the order of their start.
     pub faults: Vec<Fault>,
+    /// Where this run put the stepped fault; `None`: no fault is stepped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub step: Option<Step>,
     /// The faults that were never injected.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreached: Vec<Unreached>,
@@ -613,6 +617,11 @@ impl Record {
     pub fn is_unproven(&self) -> bool {
         let is_stuck = !self.observed.settles && self.counts.lost == 0;
         self.unproven.is_some() || self.counts.delivered == 0 || is_stuck
+    }
+
+    /// The weight of the run in means, ppm. Only the steps of a stepped fault differ in it.
+    pub fn weight_ppm(&self) -> u32 {
+        self.step.map_or(WHOLE_WEIGHT, |step| step.weight_ppm)
     }
 
     /// The grounds of the verdict, also of a record of an earlier release.

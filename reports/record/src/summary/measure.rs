@@ -144,8 +144,7 @@ impl Extent {
         }
         let (min, mean) = match exact {
             0 => (max, max),
-            _ if unnoticed > 0 => (0.0, spread.total as f64 / exact as f64),
-            _ => (spread.min as f64, spread.total as f64 / exact as f64),
+            _ => (spread.min as f64, spread.mean().unwrap_or(0.0)),
         };
         let (best, worst) = if quantity.is_benefit() { (max, min) } else { (min, max) };
         Some(Extent { quantity, best, mean, worst, certainty })

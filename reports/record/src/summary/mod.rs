@@ -36,6 +36,7 @@ mod spread;
 pub(crate) mod system_runs;
 mod worst_runs;
 
+pub use crate::format::step::Stepping;
 pub use report::{
     BROKEN_MAX, BROKEN_OF_SCENARIO_MAX, BaselineChanges, BaselineCheck, Failures, LINES_MAX,
     Report, Section, Summary, TOLD_MAX, by_scenario, causes,

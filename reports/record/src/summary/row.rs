@@ -7,6 +7,7 @@ use crate::format::record::{
     BOTH, CaseResult, Claimed, Computer, Guarantee, REAL, Record, RunIdentity, SERVICE, Status,
     Traffic,
 };
+use crate::format::step::{Step, Stepping};
 use crate::summary::history_runs::HistoryRuns;
 use crate::summary::spread::Spread;
 use crate::summary::system_runs::SystemRuns;
@@ -79,6 +80,8 @@ pub struct Row {
     /// the last fault.
     pub recovered_again: u64,
     has_merged_times: bool,
+    /// Set if a fault is stepped through a cycle of the job. The runs then have unequal weights.
+    pub stepping: Option<Stepping>,
     /// The number of runs that were cross-checked on turmoil.
     pub cross_checked: u64,
     /// The worst that was observed, over all runs, component by component.
@@ -106,6 +109,7 @@ pub struct Row {
 struct Candidate {
     seed: u64,
     stratum: Option<u32>,
+    step: Option<Step>,
     numbers: [Option<f64>; TYPICAL.len()],
 }
 
@@ -290,6 +294,13 @@ impl Row {
         sum
     }
 
+    /// The step of one of the row's first runs, so that it can be repeated without the others.
+    pub fn step_of(&self, run: &RunIdentity) -> Option<Step> {
+        let is_the_run =
+            |known: &&Candidate| known.seed == run.seed && known.stratum == run.stratum;
+        self.candidates.iter().find(is_the_run).filter(|_| self.has(run))?.step
+    }
+
     /// The replay command of the run with the worst value of a quantity. A value that is unknown or
     /// a lower bound is worse than any exact one.
     pub fn worst_replay(&self, quantity: Quantity) -> Option<&str> {
@@ -337,6 +348,7 @@ impl Row {
             untimed: 0,
             recovered_again: 0,
             has_merged_times: false,
+            stepping: record.step.map(Step::stepping),
             cross_checked: 0,
             observed: record.observed,
             faults: Vec::new(),
@@ -437,14 +449,18 @@ impl Row {
         let replay = Arc::from(record.replay.as_str());
         for quantity in Quantity::ALL {
             let reading = Reading::of(*quantity, record);
-            self.numbers[*quantity as usize].add_reading(reading);
+            // The share of affected outputs describes an outage, and an undisturbed run has none.
+            let has_no_outage = *quantity == Quantity::Affected && reading == Reading::Undisturbed;
+            let weight_ppm = if has_no_outage { 0 } else { record.weight_ppm() };
+            self.numbers[*quantity as usize].add_reading(reading, weight_ppm);
             self.worst_runs.add(*quantity, reading, record, &replay);
         }
         if self.candidates.len() < CANDIDATES_MAX {
             self.candidates.push(Candidate {
                 seed: record.run.seed,
                 stratum: record.run.stratum,
-                numbers: TYPICAL.map(|quantity| Some(quantity.read(record)?.exact()? as f64)),
+                step: record.step,
+                numbers: TYPICAL.map(|quantity| exact_value(quantity, record)),
             });
         }
         self.inputs =
@@ -455,6 +471,11 @@ impl Row {
             sum.bytes += traffic.bytes;
         }
     }
+}
+
+/// The value of a quantity in a run, unless it is unknown or only a bound.
+fn exact_value(quantity: Quantity, record: &Record) -> Option<f64> {
+    Some(Reading::of(quantity, record).number()?.exact()? as f64)
 }
 
 /// Whether a run recovered from faults that started at different times.

@@ -2,16 +2,20 @@
 //!
 //! A run can end before a time is known. Its lower bound would make the mean look better than it
 //! is, so bounds are counted apart: of 10, 20 and "more than 90", the mean is 15 and `beyond` is 1.
+//!
+//! A mean includes the runs whose time is zero because no output was late, and gives each run its
+//! [weight](crate::format::step).
 
 use crate::format::quantity::Number;
 use crate::format::reading::Reading;
+use crate::format::step::WHOLE_WEIGHT;
 
 /// Number, sum, smallest and largest of a quantity over runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Spread {
     pub n: u64,
     pub total: u128,
-    /// The smallest; 0 when there is none.
+    /// The smallest; 0 when there is none, or a run was undisturbed.
     pub min: u64,
     /// The largest; 0 when there is none.
     pub max: u64,
@@ -23,18 +27,29 @@ pub struct Spread {
     pub beyond_bound: u64,
     /// The largest of them.
     pub beyond_bound_max: u64,
-    /// Runs whose time is [zero](Reading::Undisturbed) without having been measured; in none of the
-    /// above.
+    /// Runs whose time is [zero](Reading::Undisturbed) without having been measured. They count
+    /// in `min` and in means, but not in `n`.
     pub undisturbed: u64,
     /// Runs whose time is [unknown](Reading::Unknown); in none of the above.
     pub unknown: u64,
+    /// The sum of the exact values, each times the weight of its run.
+    weighted_total: u128,
+    /// The weight of the runs with an exact value, undisturbed ones included.
+    weight: u128,
+    /// The weight of the runs that have only a bound.
+    beyond_weight: u128,
 }
 
 impl Spread {
-    pub fn add_reading(&mut self, reading: Reading) {
+    /// Adds what a run of this weight shows.
+    pub fn add_reading(&mut self, reading: Reading, weight_ppm: u32) {
         match reading {
-            Reading::Measured(number) => self.add(number),
-            Reading::Undisturbed => self.undisturbed += 1,
+            Reading::Measured(number) => self.add_weighted(number, weight_ppm),
+            Reading::Undisturbed => {
+                self.undisturbed += 1;
+                self.min = 0;
+                self.weight += u128::from(weight_ppm);
+            }
             Reading::Unknown => self.unknown += 1,
             Reading::Absent => {}
         }
@@ -45,33 +60,54 @@ impl Spread {
         self.beyond + self.unknown > 0
     }
 
+    /// Adds the number of a run that is no step.
     pub fn add(&mut self, number: Number) {
+        self.add_weighted(number, WHOLE_WEIGHT);
+    }
+
+    pub fn add_weighted(&mut self, number: Number, weight_ppm: u32) {
         match number {
             Number::Exactly(value) => {
-                self.min = if self.n == 0 { value } else { self.min.min(value) };
+                let is_first = self.n + self.undisturbed == 0;
+                self.min = if is_first { value } else { self.min.min(value) };
                 self.max = self.max.max(value);
                 self.n += 1;
                 self.above_zero += u64::from(value > 0);
                 self.total += u128::from(value);
+                self.weighted_total += u128::from(value) * u128::from(weight_ppm);
+                self.weight += u128::from(weight_ppm);
             }
             Number::MoreThan(bound) => {
                 let least = if self.beyond == 0 { bound } else { self.beyond_bound.min(bound) };
                 self.beyond_bound = least;
                 self.beyond_bound_max = self.beyond_bound_max.max(bound);
                 self.beyond += 1;
+                self.beyond_weight += u128::from(weight_ppm);
             }
         }
     }
 
-    /// The mean of the measured values.
+    /// The mean of the exact values; `None` if no run measured one.
     pub fn mean(&self) -> Option<f64> {
-        (self.n > 0).then(|| self.total as f64 / self.n as f64)
+        (self.n > 0).then(|| self.mean_with(0, 0))
     }
 
     /// The mean of all values, in which those that exceed a bound count as the smallest bound.
     pub fn least_mean(&self) -> Option<f64> {
-        let total = self.total as f64 + self.beyond as f64 * self.beyond_bound as f64;
-        (self.n + self.beyond > 0).then(|| total / (self.n + self.beyond) as f64)
+        (self.n + self.beyond > 0).then(|| self.mean_with(self.beyond, self.beyond_weight))
+    }
+
+    /// The mean of the exact values and of so many bounds, which have this weight together.
+    fn mean_with(&self, bounds: u64, bounds_weight: u128) -> f64 {
+        let bound = u128::from(self.beyond_bound);
+        let runs = u128::from(self.n + self.undisturbed + bounds);
+        let weight = self.weight + bounds_weight;
+        // No run has a weight if a report has only a worst step. Equal weights cancel out, and the
+        // plain sum then avoids a rounding error.
+        if weight == 0 || (weight == runs * u128::from(WHOLE_WEIGHT)) {
+            return (self.total + u128::from(bounds) * bound) as f64 / runs as f64;
+        }
+        (self.weighted_total + bounds_weight * bound) as f64 / weight as f64
     }
 }
 
@@ -87,5 +123,26 @@ mod tests {
         }
         assert_eq!(s.mean(), Some(15.0));
         assert_eq!((s.n, s.min, s.max, s.beyond, s.beyond_bound), (2, 10, 20, 1, 90));
+    }
+
+    #[test]
+    fn a_mean_includes_the_runs_without_a_late_output() {
+        let mut spread = Spread::default();
+        spread.add_reading(Reading::Undisturbed, WHOLE_WEIGHT);
+        spread.add(Number::Exactly(300));
+        for _ in 0..8 {
+            spread.add_reading(Reading::Undisturbed, WHOLE_WEIGHT);
+        }
+        assert_eq!((spread.min, spread.mean(), spread.max), (0, Some(30.0), 300));
+    }
+
+    #[test]
+    fn a_step_counts_by_its_weight() {
+        let mut spread = Spread::default();
+        spread.add_weighted(Number::Exactly(600), 0);
+        assert_eq!(spread.mean(), Some(600.0));
+        spread.add_weighted(Number::Exactly(300), 20_000);
+        spread.add_reading(Reading::Undisturbed, 980_000);
+        assert_eq!((spread.min, spread.mean(), spread.max), (0, Some(6.0), 600));
     }
 }

@@ -9,6 +9,7 @@ use crate::format::record::{
     BackPressure, CaseResult, Check, Checker, Claimed, Computer, Demanded, Rate, Record, Rescaling,
     Time, Unreached, Witness,
 };
+use crate::format::step::Step;
 use crate::format::system::System;
 use crate::sample;
 use serde_json::Value;
@@ -28,6 +29,13 @@ fn full() -> Vec<Record> {
         recovery.disruption = Some(crate::format::record::Disruption::NONE);
     });
     record.rows_left_out = 1;
+    record.step = Some(Step {
+        at_ns: 1,
+        instance_shift: 1,
+        heartbeat_phase_ns: 1,
+        weight_ppm: 1,
+        has_other_faults: false,
+    });
     record.overhead.saved_bytes = Some(1);
     record.overhead.lag_p99_ns = Some(1);
     record.overhead.machines = Some(1);

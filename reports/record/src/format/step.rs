@@ -1,0 +1,42 @@
+//! The place of one run among the steps of a stepped fault, and its weight in means.
+//!
+//! The steps are not spread evenly: they crowd where a result jumps, such as around a commit. A
+//! mean over runs is therefore weighted by the time for which each run stands. For example, if a
+//! fault costs 300 s in the last 6 s of a cycle of 300 s and nothing otherwise, the mean is 6 s,
+//! even if half of the runs lie in those 6 s.
+
+use serde::{Deserialize, Serialize};
+
+/// The weight of all steps of one seed together, and that of a run which is no step.
+pub const WHOLE_WEIGHT: u32 = 1_000_000;
+
+/// One step of a stepped fault.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Step {
+    /// When the fault starts, ns.
+    pub at_ns: u64,
+    /// The number that is added to the instance of each target, modulo its parallelism.
+    pub instance_shift: u16,
+    /// The offset of all heartbeats within their period, ns.
+    pub heartbeat_phase_ns: u64,
+    /// The share of the cycle for which the run stands, ppm. It is 0 for a run that only looks for
+    /// the best or the worst case.
+    pub weight_ppm: u32,
+    /// Whether the case has further faults, whose instants were not varied on their own.
+    pub has_other_faults: bool,
+}
+
+/// How far the worst run of a stepped case can be trusted to be its worst case.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Stepping {
+    /// The only fault was stepped, so reports say "worst".
+    OneFault,
+    /// One of several faults was stepped, so reports say "worst found".
+    SeveralFaults,
+}
+
+impl Step {
+    pub fn stepping(self) -> Stepping {
+        if self.has_other_faults { Stepping::SeveralFaults } else { Stepping::OneFault }
+    }
+}
