@@ -258,6 +258,12 @@ pub trait Operator: ForkOperator {
         Span::Unbounded
     }
 
+    /// The period at which the operator closes windows, counted from time 0, ns. A stepped fault
+    /// is tried just before and after these instants.
+    fn closes_every(&self) -> Option<Nanos> {
+        None
+    }
+
     /// The determinism class.
     fn class(&self) -> OperatorClass;
 

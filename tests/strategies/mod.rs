@@ -40,6 +40,7 @@ mod semantics;
 mod sharing;
 mod shrink;
 mod split_brain;
+mod stepping;
 mod storage;
 mod swarm;
 mod sweep;

@@ -377,8 +377,13 @@ impl<'a> Multiplier<'a> {
             for (nth, Override { source, path, .. }) in layer.iter().enumerate() {
                 let text = at(&self.document.value, source).map(Value::to_string);
                 // All seeds of a case have the same number of runs.
-                if path.starts_with("fault") && text.is_some_and(|text| text.contains("strata")) {
-                    let wrong = Problem::new("a fault with `strata` cannot be used in `draw`");
+                let text = format!("{path} {}", text.unwrap_or_default());
+                let mut spreading = ["strata", "stepped_from", "steps"].into_iter();
+                if path.starts_with("fault")
+                    && let Some(key) = spreading.find(|key| text.contains(key))
+                {
+                    let wrong = format!("a fault with `{key}` cannot be used in `draw`");
+                    let wrong = Problem::new(wrong);
                     let wrong = wrong.help("write it in the file or in a case");
                     errors.note(&self.document.place(source).value, wrong);
                 }

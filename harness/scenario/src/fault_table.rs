@@ -15,6 +15,9 @@ use std::fmt;
 const ENDS: [&str; 2] = ["source", "count"];
 const INSTANTS: [&str; 2] = ["1.5s", "3.5s"];
 
+/// The runs for each seed of a stepped fault that sets no `steps`.
+const DEFAULT_STEPS: u32 = 24;
+
 /// One fault: `slow-link = { between = ["source", "count"], by = "20ms" }`, `at = "2s"`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "FaultKeys", into = "FaultKeys")]
@@ -220,6 +223,22 @@ pub enum FaultAt {
         #[schemars(example = &"1s")]
         span: Positive,
     },
+    Stepped {
+        /// Steps the fault through one cycle of the job, from this time on, to find its best, mean
+        /// and worst case. The phase of heartbeats varies too. Strategies only.
+        #[schemars(example = &"3s")]
+        stepped_from: Ticks,
+        /// The time through which the fault is stepped. Default: one cycle, in which checkpoints
+        /// and windows repeat.
+        #[schemars(example = &"1s")]
+        span: Option<Positive>,
+        /// The number of runs for each seed. Default: 24.
+        #[schemars(range(min = 8, max = 1_000), example = 24)]
+        steps: Option<u32>,
+        /// Whether the fault also hits the other instances of its operators. Default: true if the
+        /// target is one operator without an instance, such as "count".
+        any_instance: Option<bool>,
+    },
     Point {
         /// Injects the fault when a machine reaches this protocol point, see `aftermath list
         /// points`.
@@ -280,13 +299,23 @@ impl FaultAt {
         self.feature().is_some()
     }
 
+    /// The number of runs into which it spreads each seed; `None`: a seed is one run.
+    pub fn runs_of_seed(&self) -> Option<u32> {
+        match self {
+            FaultAt::Strata { strata, .. } => Some(*strata),
+            FaultAt::Stepped { steps, .. } => Some(steps.unwrap_or(DEFAULT_STEPS)),
+            _ => None,
+        }
+    }
+
     /// The capability that its trigger needs; `None` if it has no trigger.
     pub fn feature(&self) -> Option<Feature> {
         match self {
             FaultAt::Instant(_)
             | FaultAt::Between { .. }
             | FaultAt::After { .. }
-            | FaultAt::Strata { .. } => None,
+            | FaultAt::Strata { .. }
+            | FaultAt::Stepped { .. } => None,
             FaultAt::Point { .. } => Some(Feature::AtPoint),
             FaultAt::Mark { .. } => Some(Feature::AtMark),
             FaultAt::Send { .. } => Some(Feature::AtSend),

@@ -176,7 +176,7 @@ fn repeat(record: &Record, block: &Block) -> Result<(Timeline, String), Unwritte
         }
         Err(why) => format!("the run produced no trace: {why}\n"),
     };
-    Ok((block.timeline(id).unwrap_or_default(), events))
+    Ok((block.timeline_of_step(id, record.step).unwrap_or_default(), events))
 }
 
 /// Removes `1.txt`, `1.toml` and so on, also those that are not whole.

@@ -12,6 +12,7 @@ use aftermath_core::Registry;
 use aftermath_runner::dataflow::aim;
 use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_runner::dataflow::judge::record::{Context, record};
+use aftermath_runner::dataflow::stepping::PlacedCase;
 use aftermath_runner::dataflow::subject::StrategySubject;
 use aftermath_runner::explore::campaign::{Disagreement, require_world};
 use aftermath_runner::explore::real_runs::RealRuns;
@@ -83,6 +84,8 @@ fn strategy(
     id: RunId,
 ) -> Result<Exit, UsageError> {
     let worlds = args.world.unwrap_or(scenario.worlds).of_seed(id.seed);
+    let placed = PlacedCase::of(scenario, case, id);
+    let case = &*placed.case;
     let subject = StrategySubject::new(scenario, case, worlds);
     subject.preflight(id).map_err(wrong)?;
     let plan = || {
@@ -113,6 +116,7 @@ fn strategy(
     first.nodes.iter_mut().for_each(|node| node.log.trace = None);
     let reference = subject.reference(id.seed);
     let mut record = record(&Context { scenario, case, worlds }, id, &first, &reference.log);
+    placed.describe(scenario, &mut record);
     drop(first);
     if differs.is_some() || reference.difference.is_some() {
         mark_different(&mut record);

@@ -115,6 +115,10 @@ impl Operator for NewSellers {
         self.merge.needs(received, |_, stream| self.open.first(stream))
     }
 
+    fn closes_every(&self) -> Option<Nanos> {
+        Some(self.window)
+    }
+
     fn span(&self) -> Span {
         Span::Bounded(self.window)
     }

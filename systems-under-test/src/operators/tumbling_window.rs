@@ -121,6 +121,10 @@ impl Operator for TumblingWindow {
         }
     }
 
+    fn closes_every(&self) -> Option<Nanos> {
+        Some(self.span)
+    }
+
     fn span(&self) -> Span {
         Span::Bounded(self.span)
     }

@@ -4,7 +4,7 @@
 //! A campaign keeps hashes and outputs, but no traces. `replay` runs one run again with its trace.
 
 use crate::admission::take_turn;
-use crate::explore::choice::{Shared, family, with_sharing, with_subject};
+use crate::explore::choice::{Shared, family, timeline, with_sharing, with_subject};
 use crate::explore::real_runs::RealRuns;
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
@@ -13,6 +13,7 @@ use crate::subject::references::ReferenceCache;
 use crate::subject::{Cleared, JudgedRun};
 use crate::threads::at_once;
 use aftermath_core::hosts::{Feature, RunError};
+use aftermath_record::format::step::Step;
 use aftermath_record::record::{CaseName, CaseResult, Record};
 use aftermath_record::timeline::{Timeline, TracedRun};
 use aftermath_scenario::config::{AnyCase, Scenario, Worlds};
@@ -64,7 +65,7 @@ pub struct Block<'a> {
     pub scenario: &'a Scenario,
     pub case: AnyCase<'a>,
     pub seeds: Range<u64>,
-    /// The strata of each seed, if the case is stratified.
+    /// The strata or steps of each seed, if the case spreads a fault over several runs.
     pub strata: Option<u32>,
     pub worlds: Worlds,
     /// The number of the first block whose reference runs are likely to be those of this one.
@@ -249,15 +250,16 @@ impl Block<'_> {
 
     /// Makes one run again, in the event world, and returns its timeline if it has one.
     pub fn timeline(&self, id: RunId) -> Option<Timeline> {
+        self.timeline_of_step(id, None)
+    }
+
+    /// The same, but faster for a step of a stepped fault if that is given.
+    pub fn timeline_of_step(&self, id: RunId, step: Option<Step>) -> Option<Timeline> {
         // A workload has none, and drawing the faults of its swarm would cost two runs.
         if self.case.has_workload() {
             return None;
         }
-        let &Block { scenario, case, .. } = self;
-        let references = &ReferenceCache::default();
-        with_subject(scenario, case, id.seed, Worlds::Events, references, |subject| {
-            subject.timeline(id, None)
-        })
+        timeline(self.scenario, self.case, id, step)
     }
 
     /// Makes one run again. Returns its hash and all of its events.

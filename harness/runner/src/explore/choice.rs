@@ -1,12 +1,20 @@
 //! Chooses the code for a case of any kind: its [`Subject`], and the steps that shrink it.
 
 #[cfg(feature = "dataflows")]
-use crate::dataflow::{self, drawn::drawn_case, sharing, subject::StrategySubject};
+use crate::dataflow::{
+    self,
+    drawn::drawn_case,
+    sharing,
+    stepping::{PlacedCase, SteppedSubject},
+    subject::StrategySubject,
+};
 use crate::judge::record::RunId;
 use crate::shrink::{self, Limits, ShrinkError, Shrunk};
 use crate::subject::generated::of_seed;
 use crate::subject::references::ReferenceCache;
 use crate::subject::{Subject, of_service};
+use aftermath_record::format::step::Step;
+use aftermath_record::timeline::Timeline;
 use aftermath_scenario::config::{AnyCase, Scenario, Worlds};
 
 /// Calls `then` with the subject of a case, under the settings that a seed draws. `worlds` is for
@@ -56,6 +64,9 @@ pub(super) fn with_sharing<T>(
         #[cfg(feature = "dataflows")]
         AnyCase::Strategy(case) => {
             let case = &drawn_case(case, seed);
+            if case.config.stepped_fault().is_some() {
+                return then(&SteppedSubject::new(scenario, case, worlds));
+            }
             then(&match shared {
                 Some(shared) => StrategySubject::sharing(scenario, case, worlds, &shared.0),
                 None => StrategySubject::new(scenario, case, worlds),
@@ -64,6 +75,30 @@ pub(super) fn with_sharing<T>(
         #[cfg(not(feature = "dataflows"))]
         AnyCase::Strategy(_) => {
             panic!("the world `{}` needs the feature `dataflows`", worlds.name())
+        }
+    }
+}
+
+/// Makes a run again, in the event world, and returns its timeline if it has one. If the run is a
+/// step, knowing that `step` saves making all the others to find it.
+pub(super) fn timeline(
+    scenario: &Scenario,
+    case: AnyCase,
+    id: RunId,
+    step: Option<Step>,
+) -> Option<Timeline> {
+    match (case, step) {
+        #[cfg(feature = "dataflows")]
+        (AnyCase::Strategy(case), Some(step)) => {
+            let case = drawn_case(case, id.seed);
+            let placed = PlacedCase::at(&case, step);
+            StrategySubject::new(scenario, &placed.case, Worlds::Events).timeline(id, None)
+        }
+        _ => {
+            let references = &ReferenceCache::default();
+            with_subject(scenario, case, id.seed, Worlds::Events, references, |subject| {
+                subject.timeline(id, None)
+            })
         }
     }
 }

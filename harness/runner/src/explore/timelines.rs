@@ -5,7 +5,7 @@ use crate::admission::take_turn;
 use crate::judge::record::RunId;
 use crate::threads::at_once;
 use aftermath_record::record::RunIdentity;
-use aftermath_record::summary::Report;
+use aftermath_record::summary::{Report, Row};
 use aftermath_record::timeline::TracedRun;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// Adds the runs to a report that its pictures show, as far as they are of these blocks and can be
 /// repeated. [`add_recorded`] adds those of real runs.
 pub fn add_timelines(report: &mut Report, blocks: &[Block], jobs: usize) {
-    report.timelines = timelines(&report.wanted(), blocks, jobs);
+    report.timelines = timelines_of(&report.wanted(), &report.rows, blocks, jobs);
 }
 
 /// Adds the timelines that a report shows from those that came with their runs.
@@ -26,6 +26,16 @@ pub fn add_recorded(report: &mut Report, recorded: &[TracedRun]) {
 /// Repeats those of the runs that belong to these blocks, and returns their timelines in order.
 /// Real runs would differ the second time, and workloads have no timelines, so both are left out.
 pub fn timelines(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<TracedRun> {
+    timelines_of(wanted, &[], blocks, jobs)
+}
+
+/// The same, with the rows of the runs, which know where their stepped faults were placed.
+fn timelines_of(
+    wanted: &[RunIdentity],
+    rows: &[Row],
+    blocks: &[Block],
+    jobs: usize,
+) -> Vec<TracedRun> {
     let next = AtomicUsize::new(0);
     let jobs = threads(blocks, jobs);
     let told = Mutex::new(Vec::new());
@@ -37,7 +47,10 @@ pub fn timelines(wanted: &[RunIdentity], blocks: &[Block], jobs: usize) -> Vec<T
                 continue;
             }
             let id = RunId { seed: run.seed, stratum: run.stratum };
-            let Some(timeline) = take_turn(jobs, || block.timeline(id)) else { continue };
+            let step = rows.iter().find_map(|row| row.step_of(run));
+            let Some(timeline) = take_turn(jobs, || block.timeline_of_step(id, step)) else {
+                continue;
+            };
             let run = run.clone();
             told.lock().expect("no run panicked").push(TracedRun { run, timeline });
         }

@@ -49,10 +49,7 @@ pub(super) fn with_instants(written: &[FaultConfig], instants: Instants) -> Vec<
 
 /// The number of runs over which a case spreads its faults, if it does.
 pub fn strata(faults: &[FaultConfig]) -> Option<u32> {
-    faults.iter().find_map(|fault| match fault.at {
-        FaultAt::Strata { strata, .. } => Some(strata),
-        _ => None,
-    })
+    faults.iter().find_map(|fault| fault.at.runs_of_seed())
 }
 
 /// Works out the instants of a schedule, one fault after the other.
@@ -86,6 +83,8 @@ impl Instants {
             FaultAt::Strata { strata, start, span } => {
                 self.stratum_at(strata, start.ns(), span.ns())
             }
+            // `dataflow::stepping` places the steps. A sweep has none, and takes the first instant.
+            FaultAt::Stepped { stepped_from, .. } => stepped_from.ns(),
             FaultAt::After { after } => self.previous.saturating_add(after.ns()),
             FaultAt::Point { .. }
             | FaultAt::Mark { .. }

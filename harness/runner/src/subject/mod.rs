@@ -5,6 +5,7 @@
 //! | a service or an engine with inputs | its reference run | [`service`] |
 //! | a service or a cluster under a workload | its history | [`workload`] |
 //! | a recovery strategy | its reference run | `dataflow/subject.rs` |
+//! | a recovery strategy with a stepped fault | a reference run for each step | `dataflow/stepping/` |
 //!
 //! `explore/choice.rs` chooses the subject of any case, and [`of_service`] between the first two.
 
@@ -67,6 +68,7 @@ pub enum Cleared {
     ThisSeed,
 }
 
+#[derive(Clone)]
 pub struct JudgedRun {
     pub record: Record,
     pub size: Size,

@@ -1,6 +1,7 @@
 //! A scenario after reading: one value per case, with every name looked up and every default filled
 //! in. The scenario reader makes it, planning reads it.
 
+mod cycle;
 mod drawn;
 mod events;
 mod kept;

@@ -3,11 +3,13 @@
 
 mod context;
 mod place;
+mod stepped;
 mod swarm;
 mod when;
 
 pub use context::FaultContext;
 pub use place::reject_groups;
+pub use stepped::check as check_stepped;
 pub use swarm::{of_cluster as cluster_swarm, of_service as service_swarm};
 pub use when::instant;
 
@@ -33,10 +35,11 @@ pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, O
     for number in 0..written.map_or(0, Vec::len) {
         let Some(fault) = fault(settings, number, context) else { continue };
         let path = format!("fault.{number}");
-        if matches!(fault.at, FaultAt::Strata { .. }) {
+        if fault.at.runs_of_seed().is_some() {
             if has_strata {
-                let wrong = "a case can have only one fault with `strata`";
-                settings.key_error(&path, Problem::new(wrong));
+                let wrong = "a case can have only one fault with `strata` or `stepped_from`";
+                let help = "let the others follow it, with at = { after = \"1s\" }";
+                settings.key_error(&path, Problem::new(wrong).help(help));
             }
             has_strata = true;
         }
@@ -87,7 +90,12 @@ fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<F
         settings.key_error(&offending, Problem::new(error.message).help(error.hint));
         return None;
     }
-    Some(FaultConfig { place: place?, at: at?, ..said })
+    let mut at = at?;
+    if let FaultAt::Stepped { any_instance: any_instance @ None, .. } = &mut at {
+        let node = settings.text(&format!("{path}.{}.node", said.settings.entry().name));
+        *any_instance = Some(node.is_some_and(|node| !node.contains('/')));
+    }
+    Some(FaultConfig { place: place?, at, ..said })
 }
 
 /// The instant of the fault before this one is known only if it waits for nothing.
@@ -102,6 +110,7 @@ pub fn far_away(fault: &FaultConfig, number: usize, stream_ns: Option<Nanos>) ->
     let start = match fault.at {
         FaultAt::Instant(at) | FaultAt::Between { between: [_, at] } => at.ns(),
         FaultAt::Strata { start, span, .. } => start.ns().saturating_add(span.ns()),
+        FaultAt::Stepped { stepped_from, .. } => stepped_from.ns(),
         FaultAt::After { after } => after.ns(),
         _ => 0,
     };

@@ -1,7 +1,7 @@
 //! Faults of a service, an engine or a cluster.
 
 use super::{Subject, nodes, targets};
-use crate::config::{FaultConfig, FaultPlace};
+use crate::config::{FaultAt, FaultConfig, FaultPlace};
 use crate::faults::{far_away, instant, reject_groups};
 use crate::settings::Settings;
 use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER};
@@ -90,6 +90,12 @@ fn fault(
         let help = "name that host with node = \"NAME\"; for a link, `leader` or `follower`, write \
                     at = { mark = \"NAME\" } or a time";
         settings.key_error(&format!("{path}.{key}"), wrong.help(help));
+        return None;
+    }
+    if matches!(said.at, FaultAt::Stepped { .. }) {
+        let wrong = Problem::new("only the faults of a dataflow can be stepped through its cycle");
+        let help = "spread the fault with at = { strata = 20, start = \"1s\", span = \"1s\" }";
+        settings.key_error(&format!("{path}.at.stepped_from"), wrong.help(help));
         return None;
     }
     let at = instant(settings, number, said.at.clone(), true)?;

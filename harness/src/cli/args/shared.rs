@@ -80,7 +80,7 @@ pub struct OneRun {
     /// The seed; default: the first of the scenario
     #[arg(long, value_name = "N", value_parser = seed)]
     pub seed: Option<u64>,
-    /// The stratum of a stratified case
+    /// The stratum of a stratified case, or the step of a stepped fault
     #[arg(long, value_name = "N")]
     pub stratum: Option<u32>,
     #[arg(long, help = DETERMINISTIC)]

@@ -13,6 +13,7 @@ mod steps;
 use super::drawn::drawn_case;
 use super::plan::RunPlan;
 use super::sharing::SharedReference;
+use super::stepping::PlacedCase;
 use super::subject::StrategySubject;
 use crate::judge::record::RunId;
 use crate::judge::signature::Signature;
@@ -35,7 +36,7 @@ pub fn shrink(
     id: RunId,
     limits: &Limits,
 ) -> Result<Shrunk, ShrinkError> {
-    let mut case = drawn_case(case, id.seed).into_owned();
+    let mut case = PlacedCase::of(scenario, &drawn_case(case, id.seed), id).case.into_owned();
     let (found, log) = StrategySubject::new(scenario, &case, Worlds::Events).run_and_log(id);
     case.config = written_out(&case.config, &log.plan, id);
     drop(log);

@@ -1,0 +1,146 @@
+//! The instants of a cycle at which the result of a fault may jump: checkpoints, commits, trims,
+//! the close of a window, and heartbeats whose phase is fixed. A reference run shows them.
+
+use crate::dataflow::world::run::RunLog;
+use aftermath_scenario::config::RunConfig;
+use aftermath_scenario::sections::SinkKind;
+use aftermath_systems::context::next_on_grid;
+use aftermath_systems::plan::OperatorRole;
+use aftermath_systems::protocol::{InstanceId, Nanos, NodeId};
+use std::ops::Range;
+
+/// Events of a protocol count as one landmark if they lie within this fraction of the cycle. The
+/// cut, the save and the completion of a small checkpoint then cost two runs, and not six.
+const MERGED_WITHIN: u64 = 100;
+
+/// The most events of one period that are listed in a cycle.
+const EVENTS_MAX: usize = 100_000;
+
+/// An event, or a quick series of them, with the instants that enclose it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Landmark {
+    pub before: Nanos,
+    pub after: Nanos,
+}
+
+/// Finds the landmarks of a case within a cycle.
+pub(super) struct Landmarks<'a> {
+    pub config: &'a RunConfig,
+    pub reference: &'a RunLog,
+    pub cycle: Range<Nanos>,
+}
+
+impl Landmarks<'_> {
+    /// The landmarks that concern a fault of these instances, the most important first.
+    ///
+    /// A cycle may have one close of a window and a thousand checkpoints, or the reverse. The
+    /// events of the rarest kind then come first, and of every other kind those nearest to them.
+    pub fn of(&self, targets: &[InstanceId]) -> Vec<Landmark> {
+        let mut kinds = Vec::new();
+        for period in self.config.window_periods() {
+            kinds.push(self.closes(period));
+        }
+        kinds.push(self.protocol_events(targets));
+        kinds.push(self.fixed_heartbeats());
+        kinds.retain(|landmarks| !landmarks.is_empty());
+        kinds.sort_by_key(Vec::len);
+        let Some(rarest) = kinds.first().cloned() else { return Vec::new() };
+        for landmarks in &mut kinds {
+            landmarks.sort_by_cached_key(|landmark| distance(*landmark, &rarest));
+        }
+        let longest = kinds.last().map_or(0, Vec::len);
+        let mut in_turns = Vec::new();
+        for rank in 0..longest {
+            in_turns.extend(kinds.iter().filter_map(|landmarks| landmarks.get(rank)));
+        }
+        in_turns
+    }
+
+    /// The instants at which the targets, their standbys and their coordinator mark a protocol
+    /// point, and at which a target or a receiver of its outputs lets its sender trim.
+    fn protocol_events(&self, targets: &[InstanceId]) -> Vec<Landmark> {
+        let systems = &self.reference.plan.systems;
+        let mut instants = Vec::new();
+        for (index, node) in self.reference.nodes.iter().enumerate() {
+            let id = NodeId(index as u16);
+            let is_target = targets.contains(&systems.node(id).instance);
+            if is_target || matches!(systems.operator_of(id).role, OperatorRole::Coordinator) {
+                let marks = node.log.marks_within(self.cycle.start, self.cycle.end);
+                instants.extend(marks.iter().map(|mark| mark.at));
+            }
+            // A region rolls back to its checkpoint, whatever has been trimmed.
+            if systems.region_of(id).is_some() {
+                continue;
+            }
+            for (at, channel, _) in &node.log.trims {
+                let channel = systems.channel(*channel);
+                let concerns_target = is_target || targets.contains(&channel.from);
+                if concerns_target && self.cycle.contains(at) {
+                    instants.push(*at);
+                }
+            }
+        }
+        instants.sort_unstable();
+        let close_enough = (self.cycle.end - self.cycle.start) / MERGED_WITHIN;
+        let close_enough = close_enough.min(self.config.cluster.timing.interval.ns() / 20);
+        let close_enough = close_enough.max(2 * self.transit_ns());
+        let mut landmarks = Vec::new();
+        let mut rest = &instants[..];
+        while let Some(first) = rest.first() {
+            let count = rest.partition_point(|at| at - first <= close_enough);
+            landmarks.push(self.around(*first, rest[count - 1]));
+            rest = &rest[count..];
+        }
+        landmarks
+    }
+
+    /// The ends of the windows of one period. A window is over when its results have reached the
+    /// sink, which may be a watermark later. A transactional sink shows them only with a commit.
+    fn closes(&self, period: Nanos) -> Vec<Landmark> {
+        let deliveries = &self.reference.deliveries;
+        let commits = self.config.cluster.sink.kind == SinkKind::Transactional;
+        let mut landmarks = Vec::new();
+        for end in self.grid(period, 0) {
+            let count = deliveries.partition_point(|delivery| delivery.at < end + period / 2);
+            let last_result = deliveries[..count].last().filter(|_| !commits);
+            landmarks.push(self.around(end, last_result.map_or(end, |last| last.at.max(end))));
+        }
+        landmarks
+    }
+
+    /// The heartbeats, if the scenario fixes their phase. Otherwise each step chooses that phase.
+    fn fixed_heartbeats(&self) -> Vec<Landmark> {
+        let timing = &self.config.cluster.timing;
+        let Some(phase) = timing.phases.heartbeat else { return Vec::new() };
+        self.grid(timing.heartbeat.ns(), phase.ns()).map(|at| self.around(at, at)).collect()
+    }
+
+    /// The instants `phase + k * period` after the start of the cycle, up to its end.
+    fn grid(&self, period: Nanos, phase: Nanos) -> impl Iterator<Item = Nanos> {
+        let first = next_on_grid(self.cycle.start, period, phase);
+        (first..=self.cycle.end).step_by(period as usize).take(EVENTS_MAX)
+    }
+
+    /// A lost machine loses its messages in flight, so an event is over only when they have arrived.
+    fn around(&self, first: Nanos, last: Nanos) -> Landmark {
+        let before = first.saturating_sub(self.reference.plan.tick_ns).max(self.cycle.start);
+        Landmark { before, after: (last + self.transit_ns()).min(self.cycle.end) }
+    }
+
+    fn transit_ns(&self) -> Nanos {
+        transit_ns(self.config)
+    }
+}
+
+/// The time after which a message has surely crossed an ordinary link, ns.
+pub(super) fn transit_ns(config: &RunConfig) -> Nanos {
+    let network = &config.cluster.network;
+    network.latency.ns() + network.jitter.ns() + network.tick.ns()
+}
+
+/// The time from a landmark to the nearest of others, which are in the order of time.
+fn distance(landmark: Landmark, others: &[Landmark]) -> Nanos {
+    let next = others.partition_point(|other| other.before < landmark.before);
+    let neighbours = &others[next.saturating_sub(1)..others.len().min(next + 1)];
+    neighbours.iter().map(|other| other.before.abs_diff(landmark.before)).min().unwrap_or(0)
+}

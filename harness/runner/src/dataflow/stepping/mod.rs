@@ -1,0 +1,129 @@
+//! Steps a fault through one cycle of a job, to find its best, mean and worst case.
+//!
+//! A step is an ordinary run of the case, with a fixed instant, target and phase of heartbeats, and
+//! with a reference run of its own. The steps of a seed are numbered like strata. Each is chosen
+//! from the results of those before it, so all of them are made together.
+//!
+//! | question | file |
+//! |---|---|
+//! | In which order are the steps chosen? | `search` |
+//! | At which known instants may a result jump? | `landmarks` |
+//! | Where is the next step, and what does each weigh? | `curve` |
+//! | How does a step become a configuration? | `placement` |
+
+mod curve;
+mod landmarks;
+mod placement;
+mod search;
+
+use super::plan::RunPlan;
+use super::subject::StrategySubject;
+use super::world::run::run;
+use crate::judge::record::RunId;
+use crate::subject::{Cleared, JudgedRun, Subject};
+use aftermath_core::hosts::RunError;
+use aftermath_core::seed::Seed;
+use aftermath_record::format::step::Step;
+use aftermath_record::record::Record;
+use aftermath_record::timeline::Timeline;
+use aftermath_scenario::config::{Case, Scenario, Worlds};
+use aftermath_scenario::{Heading, case_setting};
+use aftermath_systems::protocol::Nanos;
+use std::borrow::Cow;
+use std::cell::RefCell;
+use std::ops::Range;
+use std::rc::Rc;
+
+/// A case with a stepped fault, under one strategy.
+pub struct SteppedSubject<'a> {
+    scenario: &'a Scenario,
+    case: &'a Case,
+    worlds: Worlds,
+    /// The seed whose steps were made last, with their runs.
+    made: RefCell<Option<(u64, Vec<JudgedRun>)>>,
+}
+
+/// The case of one run. If the case has a stepped fault, that is placed where this run has it.
+pub struct PlacedCase<'a> {
+    pub case: Cow<'a, Case>,
+    written: &'a Case,
+    step: Option<Step>,
+}
+
+impl<'a> PlacedCase<'a> {
+    /// The case of a run. For a stepped fault, this makes all steps of the run's seed.
+    pub fn of(scenario: &Scenario, case: &'a Case, id: RunId) -> PlacedCase<'a> {
+        if case.config.stepped_fault().is_none() {
+            return PlacedCase { case: Cow::Borrowed(case), written: case, step: None };
+        }
+        PlacedCase::at(case, SteppedSubject::new(scenario, case, Worlds::Events).step(id))
+    }
+
+    /// The case of a step that is known, such as that of a record.
+    pub fn at(case: &'a Case, step: Step) -> PlacedCase<'a> {
+        let placed = Case { config: placement::placed(&case.config, step), ..case.clone() };
+        PlacedCase { case: Cow::Owned(placed), written: case, step: Some(step) }
+    }
+
+    /// Makes the record of a run of [`PlacedCase::case`] one of the case as it was written.
+    pub fn describe(&self, scenario: &Scenario, record: &mut Record) {
+        if self.step.is_some() {
+            record.step = self.step;
+            record.setting = case_setting(self.written, scenario.folder());
+        }
+    }
+}
+
+impl<'a> SteppedSubject<'a> {
+    pub fn new(scenario: &'a Scenario, case: &'a Case, worlds: Worlds) -> SteppedSubject<'a> {
+        SteppedSubject { scenario, case, worlds, made: RefCell::default() }
+    }
+
+    fn make_steps(&self, seed: u64) -> Vec<JudgedRun> {
+        let config = &self.case.config;
+        let reference = run(&Rc::new(RunPlan::reference(config, Seed(seed))), false);
+        search::make_steps(config, &reference, &|number, step| {
+            let placed = PlacedCase::at(self.case, step);
+            let mut run = self.subject(&placed).run(RunId { seed, stratum: Some(number) });
+            placed.describe(self.scenario, &mut run.record);
+            run
+        })
+    }
+
+    fn step(&self, id: RunId) -> Step {
+        self.run(id).record.step.expect("every run is a step")
+    }
+
+    fn subject<'b>(&'b self, placed: &'b PlacedCase) -> StrategySubject<'b> {
+        StrategySubject::new(self.scenario, &placed.case, self.worlds)
+    }
+
+    fn unplaced(&self) -> StrategySubject<'a> {
+        StrategySubject::new(self.scenario, self.case, self.worlds)
+    }
+}
+
+impl Subject for SteppedSubject<'_> {
+    fn preflight(&self, id: RunId) -> Result<Cleared, RunError> {
+        self.unplaced().preflight(id)
+    }
+
+    fn run(&self, id: RunId) -> JudgedRun {
+        let mut made = self.made.borrow_mut();
+        made.take_if(|(seed, _)| *seed != id.seed);
+        let (_, runs) = made.get_or_insert_with(|| (id.seed, self.make_steps(id.seed)));
+        runs[id.stratum.unwrap_or(0) as usize].clone()
+    }
+
+    fn trace(&self, id: RunId) -> Result<(String, String), RunError> {
+        self.subject(&PlacedCase::at(self.case, self.step(id))).trace(id)
+    }
+
+    fn timeline(&self, id: RunId, stretch: Option<&Range<Nanos>>) -> Option<Timeline> {
+        self.subject(&PlacedCase::at(self.case, self.step(id))).timeline(id, stretch)
+    }
+
+    fn to_toml(&self, heading: &Heading) -> String {
+        self.unplaced().to_toml(heading)
+    }
+}

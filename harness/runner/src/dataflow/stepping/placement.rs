@@ -1,0 +1,119 @@
+//! Where a step puts the fault: its instant, its target, and its place between two heartbeats.
+
+use super::landmarks::transit_ns;
+use crate::dataflow::world::run::RunLog;
+use aftermath_record::format::step::Step;
+use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, RunConfig};
+use aftermath_scenario::values::Time;
+use aftermath_systems::claim::FaultKind;
+use aftermath_systems::plan::Plan;
+use aftermath_systems::protocol::{InstanceId, Nanos};
+
+/// How soon a silent machine is suspected, which depends on the age of its last heartbeat.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Detection {
+    /// The fault comes just after a heartbeat, so the whole timeout lies ahead.
+    Slowest,
+    /// The fault comes in the middle between two heartbeats.
+    Average,
+    /// The fault comes just before a heartbeat.
+    Fastest,
+}
+
+/// The phase of heartbeats with which a fault at this instant is detected in the given way, ns. A
+/// phase that the scenario fixes stays as it is.
+pub(super) fn heartbeat_phase(
+    config: &RunConfig,
+    fault: &FaultConfig,
+    at: Nanos,
+    detection: Detection,
+) -> Nanos {
+    let timing = &config.cluster.timing;
+    if let Some(fixed) = timing.phases.heartbeat {
+        return fixed.ns();
+    }
+    let period = timing.heartbeat.ns();
+    let tick = config.cluster.network.tick.ns();
+    // A heartbeat in flight outlives a paused or crashed process, but not its machine or link.
+    let outlives_fault = matches!(fault.kind(), FaultKind::Pause | FaultKind::ProcessCrash);
+    let youngest = if outlives_fault { tick } else { transit_ns(config) };
+    let age = match detection {
+        Detection::Slowest => youngest,
+        Detection::Average => youngest + period.saturating_sub(2 * tick) / 2,
+        Detection::Fastest => youngest + period.saturating_sub(3 * tick),
+    };
+    (at % period + period - age % period) % period
+}
+
+/// The configuration in which the stepped fault has the instant, target and phase of one step.
+pub(super) fn placed(config: &RunConfig, step: Step) -> RunConfig {
+    let mut placed = config.clone();
+    let Some(number) = config.stepped_fault() else { return placed };
+    placed.cluster.timing.phases.heartbeat = Some(Time(step.heartbeat_phase_ns));
+    let fault = &mut placed.faults[number];
+    fault.at = FaultAt::Instant(Time(step.at_ns));
+    fault.place = shifted(config, &fault.place, step.instance_shift);
+    placed
+}
+
+/// The same targets, each moved on by `shift` instances of its operator.
+fn shifted(config: &RunConfig, place: &FaultPlace, shift: u16) -> FaultPlace {
+    if shift == 0 {
+        return place.clone();
+    }
+    let mut targets = place.targets().to_vec();
+    for target in &mut targets {
+        let instances = parallelism(config, &target.operator);
+        // An instance that only a rescaling adds has no counterpart to move to.
+        if target.instance < instances {
+            target.instance = (target.instance + shift) % instances;
+        }
+    }
+    FaultPlace::nodes(targets)
+}
+
+fn parallelism(config: &RunConfig, operator: &str) -> u16 {
+    config.parallelism.get(operator).copied().unwrap_or(1)
+}
+
+/// The instances that a fault hits after a shift. For a fault of links, these are all instances of
+/// the operators at its ends.
+pub(super) fn targets(
+    config: &RunConfig,
+    plan: &Plan,
+    fault: &FaultConfig,
+    shift: u16,
+) -> Vec<InstanceId> {
+    let place = shifted(config, &fault.place, shift);
+    let mut instances = Vec::new();
+    for operator in &plan.operators {
+        let named = place.targets().iter().filter(|target| target.operator == operator.name);
+        instances.extend(named.map(|target| operator.instances[usize::from(target.instance)]));
+        if place.ends().into_iter().flatten().any(|end| end.operator == operator.name) {
+            instances.extend(&operator.instances);
+        }
+    }
+    instances
+}
+
+/// The shifts that a fault may take, from that with the least loaded targets to that with the most.
+pub(super) fn shifts_by_load(
+    config: &RunConfig,
+    reference: &RunLog,
+    fault: &FaultConfig,
+) -> Vec<u16> {
+    let FaultAt::Stepped { any_instance: Some(true), .. } = fault.at else { return vec![0] };
+    let operators = fault.place.targets().iter().map(|target| &target.operator);
+    let count = operators.map(|operator| parallelism(config, operator)).max().unwrap_or(1);
+    let plan = &reference.plan.systems;
+    let mut shifts: Vec<u16> = (0..count).collect();
+    shifts.sort_by_cached_key(|shift| load(reference, &targets(config, plan, fault, *shift)));
+    shifts
+}
+
+/// The events that the first replicas of these instances handle without faults.
+fn load(reference: &RunLog, instances: &[InstanceId]) -> u64 {
+    let plan = &reference.plan.systems;
+    let leaders = instances.iter().map(|instance| plan.instance(*instance).replicas[0]);
+    leaders.map(|node| reference.nodes[node.index()].handlers).sum()
+}

@@ -1,0 +1,69 @@
+//! The cycle of a job: the time after which its checkpoints and windows repeat.
+
+use super::{FaultAt, FaultConfig, RunConfig};
+use aftermath_systems::dataflow::VertexRole;
+use aftermath_systems::protocol::Nanos;
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+/// A cycle has at most this many of the job's longest period. A longer one would have too many
+/// checkpoints and windows for the steps of one seed.
+const LONGEST_PERIODS_MAX: u64 = 3;
+
+impl RunConfig {
+    /// The distinct periods at which operators close windows, ns.
+    pub fn window_periods(&self) -> BTreeSet<Nanos> {
+        let mut periods = BTreeSet::new();
+        for spec in &self.graph.operators {
+            if let VertexRole::Task(operator) = spec.build() {
+                periods.extend(operator.closes_every());
+            }
+        }
+        periods
+    }
+
+    /// The time after which checkpoints and windows repeat together, ns. Heartbeats count only if
+    /// `timing.phases.heartbeat` ties them to the others.
+    pub fn cycle_ns(&self) -> Nanos {
+        let timing = &self.cluster.timing;
+        let mut periods = self.window_periods();
+        periods.insert(timing.interval.ns());
+        if timing.phases.heartbeat.is_some() {
+            periods.insert(timing.heartbeat.ns());
+        }
+        common_period(&periods)
+    }
+
+    /// The position of the stepped fault among the faults, if there is one.
+    pub fn stepped_fault(&self) -> Option<usize> {
+        self.faults.iter().position(|fault| matches!(fault.at, FaultAt::Stepped { .. }))
+    }
+
+    /// The first and the last instant through which a fault is stepped, ns; `None` if it is not.
+    pub fn stepped_instants(&self, fault: &FaultConfig) -> Option<Range<Nanos>> {
+        let FaultAt::Stepped { stepped_from, span, .. } = fault.at else { return None };
+        let span = span.map_or_else(|| self.cycle_ns(), |span| span.ns());
+        Some(stepped_from.ns()..stepped_from.ns().saturating_add(span))
+    }
+}
+
+/// The least common multiple of the periods if it is short enough, or else the longest of them.
+fn common_period(periods: &BTreeSet<Nanos>) -> Nanos {
+    let longest = periods.last().copied().unwrap_or(1);
+    let mut multiples = (1..=LONGEST_PERIODS_MAX).map(|times| longest.saturating_mul(times));
+    let is_common = |time: &Nanos| periods.iter().all(|period| time.is_multiple_of(*period));
+    multiples.find(is_common).unwrap_or(longest)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cycle_is_the_common_multiple_of_the_periods_unless_that_is_long() {
+        assert_eq!(common_period(&BTreeSet::from([60])), 60);
+        assert_eq!(common_period(&BTreeSet::from([10, 60])), 60);
+        assert_eq!(common_period(&BTreeSet::from([40, 60])), 120);
+        assert_eq!(common_period(&BTreeSet::from([50, 60])), 60);
+    }
+}
