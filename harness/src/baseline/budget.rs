@@ -1,7 +1,8 @@
 //! Budgets: limits that people set on the numbers of the runs of a case.
 
-use super::value::{Value, of_causes, rank, title, unit, unmentioned};
+use super::value::{Value, of_causes, title, unit, unmentioned};
 use super::{Row, Run};
+use aftermath_record::format::step::WHOLE_WEIGHT;
 use aftermath_record::measure::{Measure, SHORT_NAMES};
 use aftermath_record::quantity::{Number, Quantity, Unit};
 use aftermath_record::record::CaseName;
@@ -19,6 +20,15 @@ pub struct Budget {
     quantity: String,
     aggregate: Aggregate,
     limit: Limit,
+}
+
+/// The value of a quantity in one run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct RunValue {
+    pub run: Run,
+    pub number: Number,
+    /// The weight of the run in a mean or a percentile.
+    pub weight_ppm: u32,
 }
 
 /// The number that is held against the limit.
@@ -166,8 +176,10 @@ impl Budget {
             let value = values.and_then(|values| values.get(nth));
             value.and_then(Value::number).or(unmentioned)
         };
-        let runs = row.runs().enumerate().filter_map(|(nth, run)| Some((run, number(nth)?)));
-        let runs: Vec<(Run, Number)> = runs.collect();
+        let runs = row.runs().enumerate().filter_map(|(nth, run)| {
+            Some(RunValue { run, number: number(nth)?, weight_ppm: row.weight_ppm(nth) })
+        });
+        let runs: Vec<RunValue> = runs.collect();
         let quantity = title(&self.quantity);
         let mut of_runs = row.runs().zip(values.into_iter().flatten());
         let unknown = of_runs.find(|(_, value)| **value == Value::Unknown);
@@ -176,8 +188,8 @@ impl Budget {
         } else if runs.is_empty() {
             format!("no run has a value of {quantity}")
         } else if self.aggregate == Aggregate::Each {
-            let mut wrong = runs.iter().filter(|(_, number)| !self.limit.admits_number(*number));
-            let (run, number) = wrong.next()?;
+            let mut wrong = runs.iter().filter(|value| !self.limit.admits_number(value.number));
+            let RunValue { run, number, .. } = wrong.next()?;
             let more = match wrong.count() {
                 0 => String::new(),
                 more => format!(" and {}", plural(more as u64, "more run")),
@@ -228,9 +240,9 @@ impl Budget {
 
     /// The number that is furthest outside the limit, with its distance as a share of the limit.
     /// The distance of a lower bound is infinite. `None` if the runs, at least one, keep the budget.
-    pub fn excess(&self, runs: &[(Run, Number)]) -> Option<(Number, f64)> {
+    pub fn excess(&self, runs: &[RunValue]) -> Option<(Number, f64)> {
         let numbers: Vec<Number> = match self.aggregate {
-            Aggregate::Each => runs.iter().map(|(_, number)| *number).collect(),
+            Aggregate::Each => runs.iter().map(|value| value.number).collect(),
             _ => vec![self.aggregated(runs).0],
         };
         let outside = numbers.into_iter().filter(|number| !self.limit.admits_number(*number));
@@ -245,30 +257,53 @@ impl Budget {
     }
 
     /// The number that is held against the limit, and the run that has it.
-    fn aggregated(&self, runs: &[(Run, Number)]) -> (Number, Option<Run>) {
+    fn aggregated(&self, runs: &[RunValue]) -> (Number, Option<Run>) {
         let mut sorted = runs.to_vec();
         // A run that ended early may have taken longer than any other: it comes last.
-        sorted.sort_by_key(|(_, number)| *number);
-        let at = match self.aggregate {
-            Aggregate::Min => Some(0),
-            Aggregate::Max => Some(sorted.len() - 1),
-            Aggregate::Percentile(percent) => Some(rank(sorted.len(), percent)),
+        sorted.sort_by_key(|value| value.number);
+        let chosen = match self.aggregate {
+            Aggregate::Min => sorted.first(),
+            Aggregate::Max => sorted.last(),
+            Aggregate::Percentile(percent) => percentile(&sorted, percent),
             Aggregate::Each | Aggregate::Sum | Aggregate::Mean => None,
         };
-        if let Some((run, number)) = at.map(|at| sorted[at]) {
-            return (number, Some(run));
+        if let Some(value) = chosen {
+            return (value.number, Some(value.run));
         }
-        let sum: u128 = runs.iter().map(|(_, number)| u128::from(number.at_least())).sum();
+        let weighted = |value: &RunValue| u128::from(value.number.at_least()) * value.weight();
+        let sum: u128 = runs.iter().map(weighted).sum();
+        let divisor = match self.aggregate {
+            Aggregate::Mean => runs.iter().map(RunValue::weight).sum::<u128>().max(1),
+            _ => u128::from(WHOLE_WEIGHT),
+        };
         // Rounded away from the side that would keep the budget.
-        let made = match (self.aggregate, &self.limit) {
-            (Aggregate::Mean, Limit::Range(_, None)) => sum / runs.len() as u128,
-            (Aggregate::Mean, _) => sum.div_ceil(runs.len() as u128),
-            _ => sum,
+        let made = match &self.limit {
+            Limit::Range(_, None) => sum / divisor,
+            _ => sum.div_ceil(divisor),
         };
         let made = u64::try_from(made).unwrap_or(u64::MAX);
-        let is_exact = runs.iter().all(|(_, number)| number.exact().is_some());
+        let is_exact = runs.iter().all(|value| value.number.exact().is_some());
         (if is_exact { Number::Exactly(made) } else { Number::MoreThan(made) }, None)
     }
+}
+
+impl RunValue {
+    fn weight(&self) -> u128 {
+        u128::from(self.weight_ppm)
+    }
+}
+
+/// The smallest of the sorted values that so many percent of their weight do not exceed.
+fn percentile(sorted: &[RunValue], percent: usize) -> Option<&RunValue> {
+    let whole: u128 = sorted.iter().map(RunValue::weight).sum();
+    let mut covered = 0;
+    for value in sorted {
+        covered += value.weight();
+        if covered * 100 >= whole * percent as u128 {
+            return Some(value);
+        }
+    }
+    None
 }
 
 /// Whether a pattern fits a name; `*` stands for any characters, also none.

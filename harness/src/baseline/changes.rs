@@ -98,7 +98,10 @@ pub fn compare(compared: &Compared) -> Vec<Change> {
                 let differs = |name: &&String| as_before.values.get(*name) != row.values.get(*name);
                 redefined.extend(old.values.keys().filter(differs).map(String::as_str));
             }
-            Some(old) => changes.extend(of_row(name, old, row, tolerances)),
+            Some(old) => match old.by_seed().zip(row.by_seed()) {
+                Some((old, row)) => changes.extend(of_row(name, &old, &row, tolerances)),
+                None => changes.extend(of_row(name, old, row, tolerances)),
+            },
         }
     }
     changes.extend(new_quantities(before, now));

@@ -14,12 +14,13 @@ mod file;
 mod lines;
 mod nature;
 mod settings;
+mod steps;
 mod tolerance;
 mod upgrade;
 mod value;
 mod verdict;
 
-pub use budget::Budget;
+pub use budget::{Budget, RunValue};
 pub use changes::{Change, Compared, compare};
 pub use digest::Digest;
 pub use effect::{Effect, FailOn};

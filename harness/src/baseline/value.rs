@@ -27,6 +27,12 @@ const TEXTS: [&str; 3] = ["status", "claimed", "observed"];
 /// something changed.
 pub const HASHES: [&str; 2] = ["hash.run", "hash.twin"];
 
+/// The name of the weight of a step. Only the runs of a stepped fault have it.
+pub const WEIGHT: &str = "step.weight_ppm";
+
+/// The start of the name of a weighted mean over the steps of a seed.
+pub const MEAN: &str = "mean.";
+
 /// Parts of a recovery that no baseline holds. R1, R2, detection and the two times of the output
 /// are enough to see a change. The last entry is advice, and no result.
 const LEFT_OUT: [Quantity; 9] = [
@@ -41,8 +47,10 @@ const LEFT_OUT: [Quantity; 9] = [
     Quantity::TuplesNeeded,
 ];
 
-/// The quantity with this name, also that of an earlier recovery (`fault.0.recovery.r2`).
+/// The quantity with this name, also that of an earlier recovery (`fault.0.recovery.r2`) or of
+/// a mean (`mean.duplicates`).
 pub fn quantity(name: &str) -> Option<Quantity> {
+    let name = name.strip_prefix(MEAN).unwrap_or(name);
     let earlier = name.strip_prefix("fault.").and_then(|rest| rest.split_once('.'));
     Quantity::named(earlier.map_or(name, |(_, name)| name))
 }
@@ -109,6 +117,9 @@ pub fn values(record: &Record) -> Vec<(String, Value)> {
         list.push((quantity.name().to_string(), value));
     }
     let mut put = |name: String, number: Number| list.push((name, Value::Number(number)));
+    if let Some(step) = record.step {
+        put(WEIGHT.to_string(), Number::Exactly(step.weight_ppm.into()));
+    }
     for (cause, traffic) in &record.overhead.traffic {
         put(format!("overhead.messages.{cause}"), Number::Exactly(traffic.messages));
         put(format!("overhead.bytes.{cause}"), Number::Exactly(traffic.bytes));
