@@ -23,6 +23,7 @@ mod strict;
 mod tradeoff;
 mod width;
 mod worlds;
+mod worst_case;
 
 use crate::support::{PROGRAM, Ran, SMALL, Scratch, aftermath, command, finish};
 use aftermath_core::{Registry, faults};

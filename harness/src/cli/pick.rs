@@ -9,7 +9,8 @@ use super::output::{
 use super::selection::{NO_CASE, describe, keep_cases, known, load, set_mode};
 use super::{engines, interrupt, progress};
 use crate::pick::{
-    Candidate, Fit, Late, Ranking, Requirements, Trial, check_alternatives, delay_faults,
+    Candidate, Fit, Late, Ranking, Requirements, Stepped, Trial, check_alternatives, delay_faults,
+    step_fault,
 };
 use aftermath_core::Registry;
 use aftermath_record::caveats;
@@ -17,7 +18,8 @@ use aftermath_record::files::records_jsonl;
 use aftermath_record::grid::{self, BOLD, Cell, Column};
 use aftermath_record::measure::{Axes, Certainty, Extent, Measure, bare_share_warning, title};
 use aftermath_record::quantity::Quantity;
-use aftermath_record::summary::{Report, Row};
+use aftermath_record::record::Status;
+use aftermath_record::summary::{Report, Row, Stepping};
 use aftermath_record::words::{plural, shown_case, time};
 use aftermath_reports::write;
 use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};
@@ -35,6 +37,7 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
     set_mode(&mut scenarios, args.selection.deterministic)?;
     keep_cases(&mut scenarios, &args.cases.names)?;
     known(&args.selection.strategies.names, &scenarios, registry)?;
+    accept_any_status(&mut scenarios[0]);
     let scenario = &scenarios[0];
     let campaign = args.selection.campaign(&scenarios);
     let blocks = campaign.blocks();
@@ -83,7 +86,11 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
             (!stop.load(Ordering::Relaxed)).then_some(fresh)
         });
         // These records are not kept: their replay commands would run the faults as written.
-        let has_failed = ranking.fails_late(&requirements, |fresh| {
+        let has_failed = ranking.fails_stepped(&requirements, |row, seeds| {
+            let mut only = only_case(scenario, row);
+            step_fault(&mut only, row)?;
+            Ok(run_only(only, seeds))
+        }) || ranking.fails_late(&requirements, |fresh| {
             let mut only = only_case(scenario, &fresh.row);
             let delay_ns = delay_faults(&mut only, &fresh.row)?;
             Ok((delay_ns, run_only(only, fresh.seeds.clone())))
@@ -124,6 +131,16 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
         },
     );
     Ok(output.exit(exit(&ranking)))
+}
+
+/// Removes the expectations that runs break. They make a scenario a test of a known weakness, and
+/// would count against a candidate that does not have it.
+fn accept_any_status(scenario: &mut Scenario) {
+    let of_strategies = scenario.cases.iter_mut().map(|case| &mut case.expect);
+    for expect in of_strategies.chain(scenario.services.iter_mut().map(|case| &mut case.expect)) {
+        expect.status.take_if(|status| *status == Status::Broken);
+        expect.broken_runs = None;
+    }
 }
 
 /// Rejects seeds that leave no fresh ones, and more runs than memory keeps.
@@ -206,10 +223,18 @@ fn result(candidate: &Candidate) -> String {
         Fit::Misses(miss) => miss.reasons.join("; "),
         Fit::Undecided(why) | Fit::Excluded(why) => why.clone(),
     };
-    match (&candidate.late, &candidate.confirmation) {
-        (Some(Late::Tried { delay_ns, .. }), _) => format!("{}: {text}", delayed(*delay_ns)),
-        (_, Some(trial)) => format!("on fresh {}: {text}", seed_range(&trial.seeds)),
-        (_, None) => text,
+    match (&candidate.late, &candidate.stepped, &candidate.confirmation) {
+        (Some(Late::Tried { delay_ns, .. }), ..) => format!("{}: {text}", delayed(*delay_ns)),
+        (_, Some(Stepped::Tried(trial)), _) => format!("{}: {text}", worst_instant(trial)),
+        (.., Some(trial)) => format!("on fresh {}: {text}", seed_range(&trial.seeds)),
+        (.., None) => text,
+    }
+}
+
+fn worst_instant(trial: &Trial) -> &'static str {
+    match trial.row.stepping {
+        Some(Stepping::SeveralFaults) => "at the worst instant found",
+        Some(Stepping::OneFault) | None => "at the worst instant",
     }
 }
 
@@ -224,6 +249,12 @@ fn conclusion(ranking: &Ranking, requirements: &Requirements) -> String {
         lines.push(format!("  chosen on {}", summary(&pick.first, requirements)));
         let fresh = pick.confirmation.iter();
         lines.extend(fresh.map(|trial| format!("  confirmed on {}", summary(trial, requirements))));
+        lines.extend(pick.stepped.iter().map(|stepped| match stepped {
+            Stepped::Tried(trial) => {
+                format!("  {}: {}", worst_instant(trial), shown(trial, requirements))
+            }
+            Stepped::Impossible(why) => format!("  the worst instant was not tried: {why}"),
+        }));
         lines.extend(pick.late.iter().map(|late| match late {
             Late::Tried { delay_ns, trial } => {
                 format!("  {}: {}", delayed(*delay_ns), shown(trial, requirements))
@@ -257,7 +288,9 @@ fn name(candidate: &Candidate) -> String {
 
 /// "seeds 0 to 19: exactly once, recovery time 981 ms, network overhead 32 %".
 fn summary(trial: &Trial, requirements: &Requirements) -> String {
-    format!("{}: {}", seed_range(&trial.seeds), shown(trial, requirements))
+    let instant = trial.row.stepping.map(|_| format!(", {}", worst_instant(trial)));
+    let seeds = seed_range(&trial.seeds);
+    format!("{seeds}{}: {}", instant.unwrap_or_default(), shown(trial, requirements))
 }
 
 /// The guarantee of a trial, and its worst numbers.
@@ -284,12 +317,17 @@ fn json(ranking: &Ranking, requirements: &Requirements) -> Value {
             }
             Late::Impossible(why) => json!({ "reason": why }),
         });
+        let stepped = candidate.stepped.as_ref().map(|stepped| match stepped {
+            Stepped::Tried(trial) => json!({ "trial": trial_json(trial, requirements) }),
+            Stepped::Impossible(why) => json!({ "reason": why }),
+        });
         json!({
             "strategy": row.strategy,
             "options": row.options,
             "case": row.case,
             "first": trial_json(&candidate.first, requirements),
             "confirmation": candidate.confirmation.as_ref().map(|trial| trial_json(trial, requirements)),
+            "stepped": stepped,
             "late": late,
             "conditions": row.conditions,
         })

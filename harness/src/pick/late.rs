@@ -16,11 +16,14 @@ const MILLISECOND: Nanos = 1_000_000;
 /// Why the faults cannot be delayed, as a clause.
 pub fn delay_faults(scenario: &mut Scenario, row: &Row) -> Result<Nanos, &'static str> {
     const DRAWN: &str = "each seed draws faults or settings";
+    let mut stepped_span = 0;
     let (faults, expect, length, step) = if let Some(case) = scenario.cases.first_mut() {
         let config = &mut case.config;
         if case.draws.is_some() || config.swarm.is_some() {
             return Err(DRAWN);
         }
+        let stepped = config.faults.iter().find_map(|fault| config.stepped_instants(fault));
+        stepped_span = stepped.map_or(0, |instants| instants.end - instants.start);
         // Whole intervals keep the age of the last checkpoint.
         let interval = config.cluster.timing.interval.ns();
         (&mut config.faults, &mut case.expect, config.input.length_ns(config.pace), interval)
@@ -37,14 +40,16 @@ pub fn delay_faults(scenario: &mut Scenario, row: &Row) -> Result<Nanos, &'stati
     };
     // The recovery must fit into the stream, also if it takes longer than before.
     let room = (length / 4).max(row[Quantity::NormalAgain].max.saturating_mul(2));
-    let last = last_end(faults).ok_or("a fault waits for a protocol point")?;
+    let last = last_end(faults, stepped_span).ok_or("a fault waits for a protocol point")?;
     let delay = length.saturating_sub(room).saturating_sub(last) / step * step;
     if delay == 0 {
         return Err("the stream ends too soon after the faults");
     }
     for fault in faults {
         match &mut fault.at {
-            FaultAt::Instant(at) | FaultAt::Strata { start: at, .. } => at.0 += delay,
+            FaultAt::Instant(at)
+            | FaultAt::Strata { start: at, .. }
+            | FaultAt::Stepped { stepped_from: at, .. } => at.0 += delay,
             FaultAt::Between { between } => between.iter_mut().for_each(|at| at.0 += delay),
             _ => {}
         }
@@ -54,13 +59,14 @@ pub fn delay_faults(scenario: &mut Scenario, row: &Row) -> Result<Nanos, &'stati
 }
 
 /// The latest time at which a fault starts, or one with a length ends, ns. `None` if one has no time.
-fn last_end(faults: &[FaultConfig]) -> Option<Nanos> {
+fn last_end(faults: &[FaultConfig], stepped_span: Nanos) -> Option<Nanos> {
     let mut start: Nanos = 0;
     let mut last: Nanos = 0;
     for fault in faults {
         start = match &fault.at {
             FaultAt::Instant(at) | FaultAt::Between { between: [_, at] } => at.ns(),
             FaultAt::Strata { start, span, .. } => start.ns().saturating_add(span.ns()),
+            FaultAt::Stepped { stepped_from, .. } => stepped_from.ns().saturating_add(stepped_span),
             FaultAt::After { after } => start.saturating_add(after.ns()),
             _ => return None,
         };

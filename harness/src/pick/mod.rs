@@ -2,15 +2,18 @@
 //!
 //! The cheapest of many candidates may have met a limit by luck. Each confirmation therefore uses
 //! seeds that no earlier step has used, and a candidate that fails it gives way to the next. So
-//! does one that misses a limit on recovery when its faults come late in the stream.
+//! does one that misses a requirement at the worst instant of its cycle, or a limit on recovery when
+//! its faults come late in the stream.
 
 mod late;
 mod measurable;
 mod requirements;
+mod worst_instant;
 
 pub use late::delay_faults;
 pub use measurable::why_unmeasurable;
 pub use requirements::{Fit, Miss, Requirements};
+pub use worst_instant::{Unstepped, step_fault};
 
 use aftermath_record::frontier::conditions;
 use aftermath_record::measure::Extent;
@@ -32,8 +35,18 @@ pub struct Candidate {
     pub first: Trial,
     /// The trial on fresh seeds, if the candidate got that far.
     pub confirmation: Option<Trial>,
+    /// The trial with a stepped fault, if the candidate was confirmed and its fault is not stepped
+    /// anyway.
+    pub stepped: Option<Stepped>,
     /// The trial with late faults, if the candidate was confirmed and a limit asks for one.
     pub late: Option<Late>,
+}
+
+/// The first seed of a confirmation again, with the fault stepped through a cycle of the job.
+pub enum Stepped {
+    Tried(Box<Trial>),
+    /// The fault cannot be stepped; the text says why.
+    Impossible(String),
 }
 
 /// The seeds of a confirmation again, with the faults late in the stream.
@@ -50,8 +63,8 @@ pub enum Late {
 impl Candidate {
     /// The trial that decides about the candidate.
     pub fn last(&self) -> &Trial {
-        match &self.late {
-            Some(Late::Tried { trial, .. }) => trial,
+        match (&self.late, &self.stepped) {
+            (Some(Late::Tried { trial, .. }), _) | (_, Some(Stepped::Tried(trial))) => trial,
             _ => self.confirmation.as_ref().unwrap_or(&self.first),
         }
     }
@@ -147,7 +160,7 @@ impl Ranking {
                 fit = Fit::Excluded(DRAWN.to_owned());
             }
             let first = Trial { row: row.clone(), seeds: seeds.clone(), fit };
-            candidates.push(Candidate { first, confirmation: None, late: None });
+            candidates.push(Candidate { first, confirmation: None, stepped: None, late: None });
         }
         let cost = |candidate: &Candidate| {
             let extent = Extent::of(&candidate.first.row, requirements.least);
@@ -186,6 +199,31 @@ impl Ranking {
         }
     }
 
+    /// Tries the confirmed candidate at the worst instant for its fault. `run` steps the fault of a
+    /// row with these seeds. Returns whether the candidate has failed, so that the next one must be
+    /// confirmed.
+    pub fn fails_stepped(
+        &mut self,
+        requirements: &Requirements,
+        run: impl FnOnce(&Row, Range<u64>) -> Result<Outcome, Unstepped>,
+    ) -> bool {
+        let confirmed = self.candidates.iter_mut().find(|candidate| candidate.is_confirmed());
+        let Some(candidate) = confirmed else { return false };
+        let Trial { row, seeds, .. } = candidate.last();
+        let seeds = seeds.start..seeds.start + 1;
+        let tried = |trial| Some(Stepped::Tried(Box::new(trial)));
+        candidate.stepped = match run(row, seeds.clone()) {
+            Ok(outcome) => tried(Trial::again(requirements, row, seeds, &outcome)),
+            Err(Unstepped::Needless) => None,
+            Err(Unstepped::TooShort(why)) if requirements.limits_fault() => {
+                tried(Trial { row: row.clone(), seeds, fit: Fit::Undecided(why) })
+            }
+            Err(Unstepped::TooShort(why)) => Some(Stepped::Impossible(why)),
+            Err(Unstepped::Impossible(why)) => Some(Stepped::Impossible(why.to_owned())),
+        };
+        !candidate.is_confirmed()
+    }
+
     /// Tries the confirmed candidate with late faults, if a limit is on its recovery. `run` repeats a
     /// trial in that way, and returns the delay with the runs, or why there is none. Returns whether
     /// the candidate has failed, so that the next one must be confirmed.
@@ -198,7 +236,7 @@ impl Ranking {
         let Some(candidate) = confirmed.filter(|_| requirements.limits_recovery()) else {
             return false;
         };
-        let fresh = candidate.last();
+        let Some(fresh) = &candidate.confirmation else { return false };
         let late = run(fresh).map_or_else(Late::Impossible, |(delay_ns, outcome)| {
             let trial = Trial::again(requirements, &fresh.row, fresh.seeds.clone(), &outcome);
             Late::Tried { delay_ns, trial: Box::new(trial) }

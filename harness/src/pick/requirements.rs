@@ -1,11 +1,11 @@
 //! What a user requires of a strategy, and whether the runs of one case meet it.
 
 use super::measurable::why_unmeasurable;
-use crate::baseline::{Budget, Run};
+use crate::baseline::{Budget, RunValue};
 use aftermath_core::claims::Claims;
 use aftermath_record::frontier::{Drift, Objection, Observed, is_of_replay};
 use aftermath_record::measure::{Certainty, Extent, Measure, rounded_up, title};
-use aftermath_record::quantity::{Number, Quantity};
+use aftermath_record::quantity::Quantity;
 use aftermath_record::reading::Reading;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::{Report, Row};
@@ -91,6 +91,11 @@ impl Requirements {
                 || matches!(quantity, Quantity::Restore | Quantity::ThroughputRecovery)
         };
         self.limits.iter().any(|(quantity, _)| is_of_recovery(*quantity))
+    }
+
+    /// Whether a limit is on what a fault costs, and not on the steady state.
+    pub fn limits_fault(&self) -> bool {
+        self.limits.iter().any(|(quantity, _)| !quantity.name().starts_with("overhead."))
     }
 
     /// Checks that some case can measure each quantity.
@@ -194,17 +199,18 @@ impl Requirements {
 }
 
 /// The values of the runs of a row that have one.
-fn numbers(row: &Row, quantity: Quantity, records: &[Record]) -> Vec<(Run, Number)> {
+fn numbers(row: &Row, quantity: Quantity, records: &[Record]) -> Vec<RunValue> {
     let number = |record: &Record| {
         let number = Reading::of(quantity, record).number()?;
-        Some(((record.run.seed, record.run.stratum), number))
+        let run = (record.run.seed, record.run.stratum);
+        Some(RunValue { run, number, weight_ppm: record.weight_ppm() })
     };
     records.iter().filter(|record| row.has(&record.run)).filter_map(number).collect()
 }
 
 fn broken(report: &Report, row: &Row) -> String {
     let reason = report.broken_in(row).next().and_then(|record| record.reasons.first());
-    format!("broken: {}", reason.map_or("an expectation does not hold", String::as_str))
+    reason.map_or_else(|| "misses its `expect`".to_owned(), |reason| format!("broken: {reason}"))
 }
 
 fn unmeasured(row: &Row, quantity: Quantity) -> String {

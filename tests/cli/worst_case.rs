@@ -1,0 +1,104 @@
+//! The commands with a fault whose cost depends on its instant: a job restarts in 6.5 s, and misses
+//! a commit only if one falls into that time.
+
+use crate::support::{Scratch, aftermath, records_in};
+use aftermath_record::measure::Extent;
+use aftermath_record::quantity::Quantity;
+use aftermath_record::summary::Report;
+use serde_json::Value;
+
+const DRAWN: &str = include_str!("rare-commits.toml");
+const LONG: &str = "interval, timing.interval=5m";
+
+fn stepped() -> String {
+    let text = DRAWN.replace(r#"between = ["5m", "10m"]"#, r#"stepped_from = "5m""#);
+    text.replace("0..10", "0..1")
+}
+
+fn pick(text: &str, options: &[&str], code: i32) -> Value {
+    let scratch = Scratch::new("worst-instant");
+    let path = scratch.write("job.toml", text);
+    let out = scratch.at("out");
+    let command = ["pick", &path, "--least", "storage", "--format", "json", "--out", &out];
+    let ran = aftermath(&[&command, options].concat());
+    serde_json::from_str(&ran.exits(code).stdout).expect("one JSON object")
+}
+
+#[test]
+fn the_mean_of_drawn_instants_includes_the_runs_without_downtime() {
+    let scratch = Scratch::new("mean-with-zeros");
+    let path = scratch.write("job.toml", DRAWN);
+    aftermath(&["run", &path, "--case", LONG, "--out", &scratch.at("out")]).exits(0);
+    let report = Report::of(&records_in(&scratch.at("out")), &[]);
+    let row = &report.rows[0];
+    assert_eq!(row[Quantity::Stopped].mean().map(|ns| (ns / 1e9).round()), Some(30.0));
+    let worst = row.worst_replay(Quantity::Stopped).expect("a run has downtime");
+    assert!(!worst.ends_with(&format!("--seed {}", row.typical().seed)), "{worst}");
+}
+
+#[test]
+fn pick_confirms_no_limit_that_the_worst_instant_misses() {
+    let result = pick(DRAWN, &["--seeds", "100..105", "--require", "downtime < 1s"], 1);
+    let cheapest = &result["candidates"][0];
+    assert_eq!(cheapest["case"], LONG);
+    assert_eq!(cheapest["confirmation"]["result"], "meets", "{result:#}");
+    let worst = cheapest["stepped"]["trial"]["worst"]["output.stopped"].as_f64().expect("a time");
+    assert_eq!((worst / 1e9).round(), 300.0);
+    assert_eq!(result["pick"], Value::Null);
+}
+
+#[test]
+fn a_limit_on_the_mean_weighs_each_step_by_its_time() {
+    // The mean is 6.5 s, although about half of the steps have a downtime of 300 s.
+    let result = pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 7.2s"], 0);
+    assert_eq!(result["pick"]["stepped"], Value::Null, "{result:#}");
+    pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 5.8s"], 1);
+}
+
+#[test]
+fn pick_is_undecided_if_the_stream_cannot_hold_a_cycle() {
+    let text = DRAWN.replace("3_000", "1_100").replace(r#"["5m", "10m"]"#, r#"["5m", "301s"]"#);
+    let result = pick(&text, &["--case", LONG, "--seed", "100", "--require", "downtime < 1s"], 3);
+    let reason = result["candidates"][0]["stepped"]["trial"]["reasons"][0].as_str();
+    assert!(reason.is_some_and(|reason| reason.contains("make the input longer")), "{result:#}");
+}
+
+#[test]
+fn a_safe_candidate_is_picked_although_its_case_expects_runs_to_break() {
+    let text = DRAWN.replace("seeds = \"0..10\"", "expect.status = \"broken\"");
+    let result = pick(&text, &["--case", "interval, timing.interval=5s"], 0);
+    assert_eq!(result["pick"]["first"]["result"], "meets", "{result:#}");
+}
+
+#[test]
+fn the_worst_step_replays_to_the_same_record() {
+    let scratch = Scratch::new("replayed-step");
+    let path = scratch.write("job.toml", stepped());
+    aftermath(&["run", &path, "--case", LONG, "--out", &scratch.at("out")]).exits(0);
+    let records = records_in(&scratch.at("out"));
+    let worst = Extent::of(&Report::of(&records, &[]).rows[0], Quantity::Stopped).unwrap().worst;
+    let record = records.iter().find(|run| run.stopped_ns() == Some(worst as u64)).unwrap();
+    let step = record.run.stratum.expect("steps are numbered").to_string();
+    let replay = ["replay", &path, "--case", LONG, "--stratum", &step, "--format", "json"];
+    let replayed = aftermath(&replay).exits(0).stdout;
+    assert_eq!(serde_json::from_str::<Value>(&replayed).unwrap(), serde_json::json!(record));
+}
+
+#[test]
+fn a_baseline_compares_the_worst_and_the_mean_although_the_steps_move() {
+    let scratch = Scratch::new("stepped-baseline");
+    let baseline = scratch.at("baseline.toml");
+    let check = |redirect: &str, option: &[&str]| {
+        let text = stepped().replace(r#"redirect = "2s""#, &format!("redirect = '{redirect}'"));
+        let path = scratch.write("job.toml", text);
+        let out = scratch.at("out");
+        let command = ["check", &path, "--case", LONG, "--baseline", &baseline, "--out", &out];
+        aftermath(&[&command, option].concat())
+    };
+    check("2s", &["--bless"]).exits(0);
+    check("2s", &[]).exits(0);
+    check("4s", &["--fail-on", "regression"]).exits(1);
+    let changes = std::fs::read_to_string(scratch.at("out/summary.md")).expect("a summary");
+    assert!(changes.contains("mean.output.stopped"), "{changes}");
+    assert!(!changes.contains("stratum"), "{changes}");
+}
