@@ -130,7 +130,7 @@ fn the_pictures_of_the_manual_are_those_that_the_program_draws() {
     let systems = format!("run {} scenarios/flink-cluster.toml --seeds 0..1", models.join(" "));
     let sweep =
         "sweep scenarios/sweep.toml --case window --strategy amnesia --strategy passive-standby";
-    let search = "search scenarios/tradeoff.toml --case timing.interval=1s --seeds 0..4 \
+    let search = "search scenarios/tradeoff.toml --case timing.interval=1s --seeds 0..1 \
                   --strategy passive-standby --strategy checkpoint-rollback \
                   --parameter timing.interval --from 250ms --to 4000ms --until recovery>1s";
     for (name, command) in [("systems", &*systems), ("sweep", sweep), ("search", search)] {

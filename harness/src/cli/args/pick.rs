@@ -53,9 +53,9 @@ Limits are written as the budgets of `check`. `aftermath list quantities` lists 
 and their short names.
 
 Examples:
-  aftermath pick scenarios/tradeoff.toml --seeds 0..2 \\
+  aftermath pick scenarios/tradeoff.toml --seeds 0..1 --case timing.interval=1s \\
       --guarantee exactly-once --require 'recovery < 1s'
-  aftermath pick scenarios/tradeoff.toml --seeds 0..2 \\
+  aftermath pick scenarios/tradeoff.toml --seeds 0..1 --strategy upstream-backup \\
       --case timing.interval=1s --require 'network <= 10%' --least recovery
 
 Exit codes: 0 a pick was confirmed; 1 every candidate misses, and the nearest is named; 2 wrong

@@ -61,8 +61,8 @@ with the same files. A broken run is made twice, and the result says whether it 
 cannot be set up or simulated is inconclusive.
 
 Examples:
-  aftermath run scenarios/tradeoff.toml --strategy passive-standby --seeds 0..3
-  aftermath run scenarios/tradeoff.toml --seed 7 --guarantee at-least-once
+  aftermath run scenarios/tradeoff.toml --strategy passive-standby --seeds 0..1
+  aftermath run scenarios/flights.toml --seed 7 --guarantee at-least-once
                                               amnesia fails; exit code 1
   aftermath run scenarios/split-brain.toml --seed 7
                                               with and without fencing
