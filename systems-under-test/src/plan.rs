@@ -2,6 +2,7 @@
 //! run. Network latencies, faults and randomness belong to the world and are not part of it.
 
 mod output_paths;
+mod pipelined_regions;
 
 pub use crate::dataflow::Partitioning;
 pub use output_paths::OutputPaths;

@@ -93,6 +93,13 @@ pub trait Strategy {
         None
     }
 
+    /// Whether the failure of a task rolls back only its [pipelined
+    /// region](Plan::pipelined_region), and not the whole region. `None`: the strategy has no option
+    /// `failover` that chooses between the two.
+    fn restarts_pipelined_regions(&self) -> Option<bool> {
+        None
+    }
+
     /// A freshly started process of a region's coordinator.
     fn coordinator(&self, _plan: &Plan, _node: NodeId) -> Option<Box<dyn Node>> {
         None

@@ -21,10 +21,15 @@ pub const OF_TIMEOUTS: [&str; 2] = ["checkpoint_timeout", "tolerated_failures"];
 /// settings.
 pub const CHANGELOG: &str = "changelog";
 
+/// These options are newer than `draw.all`. They are never drawn, so that each seed keeps the job
+/// that it has in stored results. A scenario can list their values under `[draw]`.
+const NOT_DRAWN: [&str; 1] = ["failover"];
+
 /// Values for the options, without those that keep their defaults. Durations are relative to
 /// `scale_ns`.
 pub fn draw(dice: &mut Dice, docs: &[OptionDoc], scale_ns: Nanos) -> Vec<(&'static str, Value)> {
     let docs = docs.iter().filter(|doc| !OF_TIMEOUTS.contains(&doc.name) && doc.name != CHANGELOG);
+    let docs = docs.filter(|doc| !NOT_DRAWN.contains(&doc.name));
     docs.filter_map(|doc| Some((doc.name, value(dice, doc, scale_ns)?))).collect()
 }
 

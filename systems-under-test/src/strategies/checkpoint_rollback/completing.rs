@@ -24,17 +24,20 @@ impl Coordinator {
         if let Some(timeout) = self.tolerance.timeout {
             region.fx.timer(TIMEOUT, region.cx.now + timeout);
         }
-        let term = self.term;
         let number = self.last_triggered;
         let is_rescale_due = region.rescale().is_some_and(|rescale| rescale.at <= region.cx.now);
-        let trigger = if is_rescale_due && self.savepoint.is_none() {
+        let is_savepoint = is_rescale_due && self.savepoint.is_none();
+        if is_savepoint {
             self.pending_savepoint = Some(number);
             region.mark("savepoint");
-            RegionMessage::TriggerSavepoint { term, number }
-        } else {
-            RegionMessage::Trigger { term, number }
-        };
+        }
         for (instance, node) in &self.deployment {
+            let term = self.task_terms[instance];
+            let trigger = if is_savepoint {
+                RegionMessage::TriggerSavepoint { term, number }
+            } else {
+                RegionMessage::Trigger { term, number }
+            };
             if region.has_outside_inputs(*instance) {
                 region.send(*node, &trigger);
             }
@@ -60,11 +63,14 @@ impl Coordinator {
         self.tolerance.reset();
         region.mark("checkpoint-complete");
         region.fx.discard(region.slot(), number);
-        self.send_to_tasks(region, &RegionMessage::Complete { number });
+        for node in self.deployment.values() {
+            region.send(*node, &RegionMessage::Complete { number });
+        }
         if self.pending_savepoint == Some(number) {
             self.pending_savepoint = None;
             self.savepoint = Some(number);
             self.term |= RESCALED;
+            self.include_all_tasks();
             // This phase makes the call below restart the region, with the new parallelism.
             if self.phase == Phase::Running {
                 self.phase = Phase::AwaitingPointer;
@@ -116,8 +122,10 @@ impl Coordinator {
         }
         let is_one_too_many = self.tolerance.count_failure();
         if is_one_too_many {
+            self.include_all_tasks();
             self.fail(region);
         } else if was_savepoint {
+            self.include_all_tasks();
             self.restart(region);
         }
     }

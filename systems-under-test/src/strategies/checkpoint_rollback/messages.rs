@@ -17,13 +17,14 @@ pub(super) enum RegionMessage {
     Stored { number: u64 },
     /// To all tasks: the checkpoint is complete.
     Complete { number: u64 },
-    /// To all tasks: restart, and restore this checkpoint. Number 0 is the empty state.
+    /// To the tasks that are rolled back: restart, and restore this checkpoint. Number 0 is the
+    /// empty state.
     Restart { term: Term, number: u64 },
     /// To a task that was replaced in this term: restart as a spare.
     Retire { term: Term },
     /// From a task: it has restored its state for this term.
     Restored { term: Term },
-    /// To all tasks, when all have restored: process inputs again.
+    /// To the same tasks, when all have restored: process inputs again.
     Resume { term: Term, deployment: Deployment },
     /// To a restarted node, in answer to its hello: the coordinator knows it as a spare.
     Registered { incarnation: u32 },

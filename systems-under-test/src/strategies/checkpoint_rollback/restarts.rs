@@ -78,6 +78,12 @@ impl RestartPolicy {
         self != RestartPolicy::AtOnce
     }
 
+    /// Whether the failure of another pipelined region during the delay belongs to the same
+    /// attempt. Flink's other policies count each failure.
+    pub(super) fn merges_failures(self) -> bool {
+        matches!(self, RestartPolicy::ExponentialDelay { .. })
+    }
+
     pub(super) fn longest_delay(self) -> Nanos {
         match self {
             RestartPolicy::AtOnce => 0,

@@ -219,8 +219,26 @@ fn is_planned(run: &RunLog, take_over: (Nanos, NodeId), before: Option<(Nanos, N
     has(&["savepoint"]) && !has(&["suspected", "elected", "checkpoint-aborted"])
 }
 
-/// Whether a take-over is the first of its instance after the leader, or a member of its region,
-/// was killed. A take-over at the instant of a fault came before it, see [`RunLog::mark_after`].
+/// Whether the failure of `failed` rolls back `node` as well.
+fn rolls_back(run: &RunLog, failed: NodeId, node: NodeId) -> bool {
+    let systems = &run.plan.systems;
+    let region = reach::region(systems, node).map(|region| region.coordinator);
+    let theirs = reach::region(systems, failed).map(|region| region.coordinator);
+    if region.is_none() || region != theirs {
+        return false;
+    }
+    // The failure of a coordinator or of a sink concerns all tasks.
+    let failed = systems.node(failed).instance;
+    let is_task = systems.instance(failed).region.is_some();
+    let is_partial = is_task
+        && run.plan.strategy(systems.instance(failed).operator).restarts_pipelined_regions()
+            == Some(true);
+    !is_partial || systems.pipelined_region(failed).contains(&systems.node(node).instance)
+}
+
+/// Whether a take-over is the first of its instance after the leader, or a machine with which it is
+/// rolled back, was killed. A take-over at the instant of a fault came before it, see
+/// [`RunLog::mark_after`].
 fn answers_a_kill(
     run: &RunLog,
     faults: &[FaultFacts],
@@ -229,11 +247,8 @@ fn answers_a_kill(
 ) -> bool {
     let systems = &run.plan.systems;
     let instance = systems.node(node).instance;
-    let concerns = |other: NodeId| {
-        let region = reach::region(systems, node).map(|region| region.coordinator);
-        let theirs = reach::region(systems, other).map(|region| region.coordinator);
-        systems.node(other).instance == instance || (region.is_some() && region == theirs)
-    };
+    let concerns =
+        |other: NodeId| systems.node(other).instance == instance || rolls_back(run, other, node);
     faults.iter().any(|fault| {
         let kills = fault.kind.kills() && fault.hit.was_primary && fault.hit.at < at;
         kills && concerns(fault.node) && before.is_none_or(|(last, _)| last <= fault.hit.at)
