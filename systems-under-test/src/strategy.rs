@@ -123,6 +123,12 @@ pub trait Strategy {
         None
     }
 
+    /// Whether a coordinator skips a checkpoint that is due during the previous one, although the
+    /// option `overdue_checkpoint` could make it start late. Reports say so if it happens.
+    fn skips_overdue_checkpoints(&self) -> bool {
+        false
+    }
+
     /// The smallest number of spares of each instance.
     fn spares_min(&self) -> u16 {
         0

@@ -110,6 +110,7 @@ impl Reader<'_> {
         sink::check(settings, flow, &config);
         rescale::check(settings, &config);
         faults::check_stepped(settings, &config);
+        strategy::check_min_pause(settings, &config);
         // The length of a run is a guess as long as a setting is wrong.
         if let Some(wrong) = length::problem(&config).filter(|_| self.errors.is_empty()) {
             // Only events at their own times are named by a key: the others add up from many.

@@ -1,11 +1,12 @@
 //! Options of strategies, and operators that have a strategy of their own.
 
-use crate::config::Mixed;
+use crate::config::{Mixed, RunConfig};
 use crate::pipeline::Dataflow;
 use crate::settings::Settings;
 use crate::write::plain;
 use aftermath_core::Registry;
-use aftermath_systems::options::Options;
+use aftermath_systems::options::{Options, readable_duration};
+use aftermath_systems::strategies::checkpoint_rollback;
 use aftermath_systems::strategy::StrategyEntry;
 use aftermath_tables::diagnostic::Problem;
 use std::collections::BTreeMap;
@@ -81,4 +82,27 @@ pub fn check_options(
             settings.key_error(&path, Problem::new(message).help(help));
         }
     }
+}
+
+/// Refuses a pause between checkpoints that would have no effect, or that is longer than their
+/// interval. The judge derives its deadlines from the interval.
+pub fn check_min_pause(settings: &Settings, config: &RunConfig) {
+    let mut strategies = config.protect.iter().map(|operator| config.strategy_of(operator));
+    let found = strategies.find(|(entry, _)| entry.name == checkpoint_rollback::ENTRY.name);
+    let Some((entry, options)) = found else { return };
+    let pause = options.duration("min_pause").unwrap_or_default();
+    let interval = config.cluster.timing.interval.ns();
+    let wrong = if pause > 0 && options.choice("overdue_checkpoint") != "start" {
+        Problem::new("`min_pause` delays a checkpoint that is due, but this one would be skipped")
+            .help("add overdue_checkpoint = \"start\"")
+    } else if pause > interval {
+        let interval = readable_duration(interval);
+        Problem::new(format!("`min_pause` is longer than `timing.interval` ({interval})"))
+            .help("raise the interval to the pause, as Flink does")
+    } else {
+        return;
+    };
+    let own = format!("strategy.{}.min_pause", entry.name);
+    let path = if settings.get(&own).is_some() { own.as_str() } else { "strategy.min_pause" };
+    settings.error(path, wrong);
 }

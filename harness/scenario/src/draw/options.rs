@@ -23,7 +23,7 @@ pub const CHANGELOG: &str = "changelog";
 
 /// These options are newer than `draw.all`. They are never drawn, so that each seed keeps the job
 /// that it has in stored results. A scenario can list their values under `[draw]`.
-const NOT_DRAWN: [&str; 1] = ["failover"];
+const NOT_DRAWN: [&str; 3] = ["failover", "overdue_checkpoint", "min_pause"];
 
 /// Values for the options, without those that keep their defaults. Durations are relative to
 /// `scale_ns`.

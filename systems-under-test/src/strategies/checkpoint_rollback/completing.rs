@@ -6,18 +6,46 @@
 
 use super::coordinator::{Coordinator, Phase};
 use super::messages::RegionMessage;
-use super::region::{Region, TIMEOUT};
+use super::region::{PAUSE, Region, TIMEOUT};
 use crate::prelude::*;
 use crate::rescale::RESCALED;
 
 impl Coordinator {
-    /// Triggers a checkpoint, unless the region is recovering or the previous one is in progress.
-    pub(super) fn trigger(&mut self, region: &mut Region) {
+    /// Triggers a checkpoint, unless the region is recovering. If the previous one is in progress,
+    /// this one is queued or skipped.
+    pub(super) fn on_checkpoint_due(&mut self, region: &mut Region) {
         region.schedule_checkpoint();
-        let is_in_progress = !self.missing_parts.is_empty() || self.pending_savepoint.is_some();
-        if self.phase != Phase::Running || is_in_progress {
+        if self.phase != Phase::Running {
             return;
         }
+        if self.pacing.starts_overdue {
+            self.pacing.is_queued = true;
+            self.trigger_queued(region);
+        } else if !self.is_checkpointing() {
+            self.trigger(region);
+        }
+    }
+
+    /// Triggers the queued checkpoint, if the previous one and the pause after it are over.
+    pub(super) fn trigger_queued(&mut self, region: &mut Region) {
+        let is_in_progress = self.is_checkpointing() || self.unsaved_pointers > 0;
+        if !self.pacing.is_queued || self.phase != Phase::Running || is_in_progress {
+            return;
+        }
+        if region.cx.now < self.pacing.pause_ends {
+            region.fx.timer(PAUSE, self.pacing.pause_ends);
+        } else {
+            self.pacing.is_queued = false;
+            self.trigger(region);
+        }
+    }
+
+    /// Whether the tasks are busy with a checkpoint, or have stopped for a savepoint.
+    fn is_checkpointing(&self) -> bool {
+        !self.missing_parts.is_empty() || self.pending_savepoint.is_some()
+    }
+
+    fn trigger(&mut self, region: &mut Region) {
         self.last_triggered += 1;
         self.missing_parts = self.deployment.keys().copied().collect();
         region.mark("checkpoint-triggered");
@@ -61,6 +89,7 @@ impl Coordinator {
     pub(super) fn on_pointer_saved(&mut self, region: &mut Region, number: u64) {
         self.last_complete = number;
         self.tolerance.reset();
+        self.pacing.begin_pause(region.cx.now);
         region.mark("checkpoint-complete");
         region.fx.discard(region.slot(), number);
         for node in self.deployment.values() {
@@ -77,6 +106,7 @@ impl Coordinator {
             }
         }
         self.on_pointer_settled(region);
+        self.trigger_queued(region);
     }
 
     /// One part will never be durable, so the checkpoint is aborted.
@@ -127,6 +157,8 @@ impl Coordinator {
         } else if was_savepoint {
             self.include_all_tasks();
             self.restart(region);
+        } else {
+            self.trigger_queued(region);
         }
     }
 }

@@ -16,6 +16,8 @@ pub(super) const RESTART: TimerId = TimerId(3);
 pub(super) const LEASE: TimerId = TimerId(4);
 /// The timer at which the checkpoint in progress times out.
 pub(super) const TIMEOUT: TimerId = TimerId(5);
+/// The timer for the end of the pause between two checkpoints.
+pub(super) const PAUSE: TimerId = TimerId(6);
 /// The id of the timer that watches the heartbeats of node 0. The other nodes follow.
 const FIRST_WATCH: u16 = 0x100;
 
