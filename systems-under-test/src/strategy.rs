@@ -87,6 +87,13 @@ pub trait Strategy {
         0
     }
 
+    /// The time to start a spare's machine before it can replace a task of a region, ns. It counts
+    /// as redirecting in the phases of a recovery, and [`Strategy::restart_delay_max`] must include
+    /// it.
+    fn replacement_time(&self) -> Nanos {
+        0
+    }
+
     /// The number of failures, each marked `suspected`, that a coordinator must recover from before
     /// it may mark `gave-up`. `None`: the judge does not check that number.
     fn restart_limit(&self) -> Option<u64> {

@@ -23,7 +23,8 @@ pub const CHANGELOG: &str = "changelog";
 
 /// These options are newer than `draw.all`. They are never drawn, so that each seed keeps the job
 /// that it has in stored results. A scenario can list their values under `[draw]`.
-const NOT_DRAWN: [&str; 3] = ["failover", "overdue_checkpoint", "min_pause"];
+const NOT_DRAWN: [&str; 5] =
+    ["failover", "overdue_checkpoint", "min_pause", "replacement", "slot_timeout"];
 
 /// Values for the options, without those that keep their defaults. Durations are relative to
 /// `scale_ns`.

@@ -18,6 +18,10 @@ pub(super) const LEASE: TimerId = TimerId(4);
 pub(super) const TIMEOUT: TimerId = TimerId(5);
 /// The timer for the end of the pause between two checkpoints.
 pub(super) const PAUSE: TimerId = TimerId(6);
+/// The timer at which the requested machines have started.
+pub(super) const REPLACED: TimerId = TimerId(7);
+/// The timer at which a restart has waited too long for a machine.
+pub(super) const SLOT_TIMEOUT: TimerId = TimerId(8);
 /// The id of the timer that watches the heartbeats of node 0. The other nodes follow.
 const FIRST_WATCH: u16 = 0x100;
 
