@@ -74,7 +74,8 @@ fn takes_no_part(config: &RunConfig, writer: &str) -> Option<Problem> {
          what `{writer}` writes",
         entry.name
     );
-    let help = "restrict the case with strategies = [\"checkpoint-rollback\", \"passive-standby\"]";
+    let help = "restrict the case with strategies = [\"checkpoint-rollback\", \"passive-standby\"], \
+                or run `uncoordinated` with changelog = \"transactional\"";
     (!(entry.build)(options).commits_outputs()).then(|| Problem::new(message).help(help))
 }
 

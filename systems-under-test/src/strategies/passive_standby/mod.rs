@@ -48,7 +48,7 @@
 mod output_log;
 mod pair;
 mod planted;
-mod transactions;
+pub(super) mod transactions;
 
 use crate::planted_bugs::Bug;
 use crate::planted_nodes::plant;

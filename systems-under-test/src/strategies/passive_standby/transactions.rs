@@ -29,12 +29,12 @@ pub(super) fn sink_channels(cx: &Cx) -> BTreeSet<ChannelId> {
 
 /// The number before the first transaction of a term. Each term has its own range of numbers, so
 /// that a late vote on a predecessor's transaction cannot count for a new one.
-pub(super) fn first_number(term: Term) -> u64 {
+pub(in crate::strategies) fn first_number(term: Term) -> u64 {
     u64::from(term) << 32
 }
 
 /// Tells the sinks that this replica continues from checkpoint `number`.
-pub(super) fn resume(replica: &mut Replica, number: u64) {
+pub(in crate::strategies) fn resume(replica: &mut Replica, number: u64) {
     let plan = replica.cx.plan;
     let term = replica.term();
     for channel in sink_channels(replica.cx) {

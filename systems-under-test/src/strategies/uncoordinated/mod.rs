@@ -34,10 +34,14 @@
 //! reported durable. Nothing is claimed for a second failure of an instance before its spare is
 //! back: a successor that restarts forgets that it has led, and may confirm checkpoints of the
 //! primary that it replaced.
+//!
+//! The option `changelog` selects one of the two protocols of Kafka Streams instead: `changelog.rs`
+//! has at least once, and `transactional.rs` exactly once.
 
 mod changelog;
 mod planted;
 pub(super) mod task;
+mod transactional;
 
 use crate::planted_nodes::plant;
 use crate::prelude::*;
@@ -50,14 +54,16 @@ pub const ENTRY: StrategyEntry = StrategyEntry {
               rolls back",
     options: &[OptionDoc {
         name: "changelog",
-        kind: OptionKind::Choice(&["no", "yes"]),
+        kind: OptionKind::Choice(&["no", "yes", "transactional"]),
         default: "no",
-        doc: "whether the state is saved after every input and only the input positions once per \
-              interval, as in Kafka Streams; replayed inputs then count twice",
+        doc: "whether only changes of the state are saved, as in Kafka Streams: after every input, \
+              so that replayed inputs count twice (yes), or with each commit of the outputs \
+              (transactional)",
     }],
     points: &[Membership::POINTS, PAIR_COMPLETE, task::POINTS, REFUSED],
     build: |options| match options.choice("changelog") {
         "yes" => Box::new(changelog::Changelog),
+        "transactional" => Box::new(transactional::TransactionalChangelog),
         _ => Box::new(Uncoordinated { node, piggyback_bytes: 0 }),
     },
 };
