@@ -42,6 +42,12 @@ pub struct Conditions {
     /// If a sample of the keys was simulated, the factor by which its counts were multiplied.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scale: Option<u64>,
+    /// The number of unconnected pipelines that all restarted for the failure of one task.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pipelined_regions: Option<u64>,
+    /// Whether a checkpoint was skipped because the previous one was still in progress.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub skipped_checkpoints: bool,
 }
 
 /// A reader that hides repeated outputs, by its value of `sink.reads`.

@@ -18,5 +18,7 @@ impl Conditions {
         self.losses.extend(&other.losses);
         self.checkpoint_timeouts = self.checkpoint_timeouts.max(other.checkpoint_timeouts);
         self.scale = self.scale.max(other.scale);
+        self.pipelined_regions = self.pipelined_regions.max(other.pipelined_regions);
+        self.skipped_checkpoints |= other.skipped_checkpoints;
     }
 }

@@ -1,9 +1,9 @@
 //! Finds the conditions under which the result of a run holds. They explain, and decide nothing.
 
 use super::checkers::{self, Comparison};
-use super::failed_checkpoints;
 use super::metrics::back_pressure::source_lag;
 use super::metrics::load::busiest;
+use super::{engines, failed_checkpoints};
 use crate::dataflow::plan::PlannedPlace;
 use crate::dataflow::plan::reach::{longest_buffer_ns, operators_hit, span_ns, undisturbed};
 use crate::dataflow::world::Ended;
@@ -44,6 +44,8 @@ pub fn conditions(case: &Comparison, observed: &Guarantee) -> Conditions {
         checkpoints: checkpoints(reference),
         losses: checkers::losses(case),
         scale: Some(reference.plan.systems.settings.scale).filter(|scale| *scale > 1),
+        pipelined_regions: engines::restarted_pipelined_regions(case.run, &case.failovers),
+        skipped_checkpoints: [reference, case.run].into_iter().any(engines::skipped_checkpoints),
     }
 }
 

@@ -5,6 +5,7 @@
 //! | Was a guarantee broken? | [`checkers`] |
 //! | What does the result depend on? | `conditions` |
 //! | Which faults met which protocol points? | `coverage` |
+//! | Where would Flink behave otherwise? | `engines` |
 //! | Which checkpoints failed? | `failed_checkpoints` |
 //! | Which leaders were lost? | [`failovers`] |
 //! | Did a fault have an effect? | [`impact`] |
@@ -17,6 +18,7 @@
 pub mod checkers;
 mod conditions;
 mod coverage;
+mod engines;
 mod failed_checkpoints;
 pub mod failovers;
 pub mod impact;
