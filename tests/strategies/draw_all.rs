@@ -56,12 +56,28 @@ static DRAWN: LazyLock<Vec<RunConfig>> = LazyLock::new(|| {
     cases.collect()
 });
 
+/// The values that options take under `draw.all` if they, or some of their values, are newer than
+/// it. Drawing the others would change the jobs that seeds have in stored results, so
+/// `checkpoints/engines/swarm.toml` draws them.
+const AS_RELEASED: &[(&str, &[&str])] = &[
+    ("failover", &["full"]),
+    ("overdue_checkpoint", &["skip"]),
+    ("min_pause", &["0s"]),
+    ("replacement", &["0s"]),
+    ("slot_timeout", &[""]),
+    ("changelog", &["no", "yes"]),
+];
+
 /// Asserts that each option takes two values, and a choice all of its values.
 fn assert_drawn<'a>(owner: &str, docs: &[OptionDoc], drawn: impl Iterator<Item = &'a Options>) {
     let drawn: Vec<_> = drawn.collect();
     assert!(!drawn.is_empty(), "`{owner}` is never drawn");
     for doc in docs {
         let values: BTreeSet<_> = drawn.iter().map(|options| options.choice(doc.name)).collect();
+        if let Some((_, released)) = AS_RELEASED.iter().find(|(name, _)| *name == doc.name) {
+            assert_eq!(values, released.iter().copied().collect(), "`{}` of `{owner}`", doc.name);
+            continue;
+        }
         let least = if let OptionKind::Choice(words) = doc.kind { words.len() } else { 2 };
         assert!(values.len() >= least, "`{}` of `{owner}` only takes {values:?}", doc.name);
     }

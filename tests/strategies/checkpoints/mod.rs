@@ -3,6 +3,7 @@
 mod barriers;
 mod changelog;
 mod cost;
+mod engines;
 mod output_log;
 mod slow_writes;
 
