@@ -6,6 +6,7 @@ use crate::format::conditions::{
 };
 use crate::format::quantity::Quantity;
 use crate::summary::row::Row;
+use crate::text::engine_notes;
 use crate::text::grid::clean;
 use crate::words::{amount, distinct, list, share, shown_case, time};
 
@@ -17,7 +18,7 @@ const NAMES_MAX: usize = 4;
 type Sentence = fn(&Conditions, bool) -> Option<String>;
 
 /// The causes of losses come first.
-const SENTENCES: [Sentence; 15] = [
+const SENTENCES: [Sentence; 17] = [
     |of, _| lost(of, Loss::TransactionTimeout),
     |of, _| lost(of, Loss::Failover),
     |of, _| lost(of, Loss::SourceCannotReplay),
@@ -32,6 +33,8 @@ const SENTENCES: [Sentence; 15] = [
     |of, _| of.deduplicating_reader.map(deduplicated),
     |of, _| free_replay(of),
     |of, _| free_restore(of),
+    |of, _| engine_notes::whole_job_restarts(of),
+    |of, _| engine_notes::skipped_checkpoints(of),
     |of, _| of.scale.map(sampled),
 ];
 

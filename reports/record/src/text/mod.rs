@@ -24,6 +24,7 @@ pub mod caveats;
 pub mod cells;
 pub mod columns;
 mod coverage;
+mod engine_notes;
 mod excuses;
 pub mod explain;
 pub mod failure;

@@ -6,10 +6,12 @@
 //! ```
 //!
 //! If the machine itself is back before a spare suspects it, `down` takes the place of `detect`.
-//! Redirecting the streams takes as long as the scenario says. Any further time is restoring:
+//! Redirecting the streams, with the start of a new machine if one is needed, takes as long as the
+//! scenario says. Any further time is restoring:
 //! asking for state, reading and loading it, and waiting for the other members of a region. A
 //! standby that already has its state has no such phase.
 
+use crate::dataflow::judge::engines::replacement_time;
 use crate::dataflow::world::machine::FaultHit;
 use crate::dataflow::world::run::RunLog;
 use crate::judge::recovery::since;
@@ -53,7 +55,9 @@ pub fn phases(
         .healed
         .filter(|at| run.kind(hit.fault).kills() && suspected.is_none() && *at <= activation);
     let noticed = suspected.or(came_back_first);
-    let redirected = noticed.map(|at| activation.min(at + run.plan.systems.settings.redirect));
+    let redirect =
+        run.plan.systems.settings.redirect + replacement_time(run, instance, hit, activation);
+    let redirected = noticed.map(|at| activation.min(at + redirect));
     let took_over = run
         .first_mark(instance, "took-over", activation)
         .filter(|at| first_new.is_some_and(|first_new| *at <= first_new));
