@@ -21,7 +21,7 @@ def row(folder: Path) -> dict[str, Any]:
         "seed": record["seed"],
         "inputs_per_s": round(inputs * 1e9 / fault_ns),
         "fault_ms": fault_ns // 1_000_000,
-        "downtime_ms": record["history"]["availability"]["downtime"]["ns"] // 1_000_000,
+        "downtime_ms": record["history"]["availability"]["worst_client"]["ns"] // 1_000_000,
         "lost": record["counts"]["lost"],
         "duplicates": record["counts"]["duplicates"],
         "wrong": record["counts"]["unexpected"],
