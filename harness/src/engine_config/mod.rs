@@ -1,18 +1,29 @@
 //! Turns the configuration of a stream engine into a scenario, for `aftermath init --from`.
 //!
-//! `entries` reads the file, `settings` looks its keys up, `flink` and `kafka_streams` know the engines,
-//! and `scenario` writes what both have in common. Only values that were parsed as a number, a
-//! duration or a known word reach the scenario, so it cannot contain a secret.
+//! `yaml`, `properties`, `embedded`, `manifests` and `placeholders` read the syntax of files into
+//! `entries`. `flink` and `kafka_streams` know where their engine's keys are and what they mean.
+//! They look them up in `settings`, which keeps the `account`. `scenario` and `stand_in` write what
+//! both have in common. Only values that were parsed as a number, a duration or a known word reach
+//! the scenario, beside the names of jobs and profiles, so it cannot contain a secret.
 
+mod account;
+mod choice;
 mod durations;
+mod embedded;
 mod entries;
 mod flink;
 mod kafka_streams;
+mod manifests;
+mod placeholders;
+mod properties;
 mod scenario;
 mod settings;
+mod stand_in;
+mod yaml;
 
-use aftermath_tables::diagnostic::{Diagnostic, Diagnostics, Source, whole};
+use aftermath_tables::diagnostic::{Diagnostic, Diagnostics, Source};
 use settings::Settings;
+use stand_in::StandIn;
 
 /// An engine whose configuration can be read.
 pub struct Engine {
@@ -21,10 +32,9 @@ pub struct Engine {
     pub summary: &'static str,
     /// What a user would pass to `--from`.
     example: &'static str,
-    read: fn(Source) -> Result<Vec<entries::Entry>, Diagnostic>,
-    /// Whether a key shows that a file is meant for this engine.
-    owns: fn(&str) -> bool,
-    translate: fn(&mut Settings) -> scenario::Job,
+    /// Reads the file of the settings, for the job with this name or for the first. A file that is
+    /// not meant for the engine gives `None`.
+    translate: fn(&mut Settings, Option<&str>) -> Result<Option<StandIn>, Diagnostic>,
 }
 
 pub const ENGINES: [Engine; 2] = [flink::ENGINE, kafka_streams::ENGINE];
@@ -36,23 +46,44 @@ pub struct Translated {
 }
 
 impl Engine {
-    /// Without a file, the scenario has the engine's defaults.
+    /// Translates the first job of a file.
     pub fn translate(&self, file: Option<Source>) -> Result<Translated, Diagnostics> {
-        let source = file.unwrap_or(Source { file: "", text: "" });
-        let entries = (self.read)(source)?;
-        if !entries.is_empty() && !entries.iter().any(|entry| (self.owns)(&entry.key)) {
+        self.translate_job(file, None)
+    }
+
+    /// Without a file, the scenario has the engine's defaults. `job` chooses among the file's jobs.
+    pub fn translate_job(
+        &self,
+        file: Option<Source>,
+        job: Option<&str>,
+    ) -> Result<Translated, Diagnostics> {
+        let mut settings = Settings::of_file(file.unwrap_or(Source { file: "", text: "" }));
+        let Some(stand_in) = (self.translate)(&mut settings, job)? else {
             let message = format!("the file has no key of `{}`", self.name);
-            let help = Some(format!("pass the job's configuration, such as {}", self.example));
-            return Err(Diagnostic { help, ..whole(source.file, message) }.into());
+            let help = format!("pass the job's configuration, such as {}", self.example);
+            return Err(settings.error_of_file(message, help).into());
+        };
+        if file.is_some() {
+            warn_of_no_break_space(&mut settings);
+            settings.warn_if_nothing_was_used();
         }
-        let is_empty = file.is_some() && entries.is_empty();
-        let mut settings = Settings::new(source, entries);
-        if is_empty {
-            settings.assume("The file is meant to set nothing.");
-        }
-        let job = (self.translate)(&mut settings);
-        settings.assume(format!("The job counts {} inputs a second.", job.rate()));
+        settings.assume(match stand_in.rate() {
+            1 => "The job counts one input a second.".to_string(),
+            rate => format!("The job counts {rate} inputs a second."),
+        });
         let account = settings.account()?;
-        Ok(Translated { scenario: job.write(&account), account })
+        Ok(Translated { scenario: stand_in.job.write(&account, &stand_in.tables()), account })
+    }
+}
+
+/// Text that was copied from a web page can have spaces that only look like those of the syntax.
+fn warn_of_no_break_space(settings: &mut Settings) {
+    let has_one = |line: &str| line.split('#').next().is_some_and(|code| code.contains('\u{a0}'));
+    if let Some(index) = entries::lines(settings.source.text).position(|(_, line)| has_one(line)) {
+        settings.warn(format!(
+            "Line {} has a no-break space, which is no space to the engine, so a setting may be \
+             lost. Replace it.",
+            index + 1
+        ));
     }
 }

@@ -1,4 +1,4 @@
-//! Writes the scenario of a job that reads partitions, keeps state by key, and writes to a topic.
+//! Writes a scenario from an engine's settings and the tables that describe a job.
 
 use super::durations::{SECOND, written};
 
@@ -6,31 +6,48 @@ use super::durations::{SECOND, written};
 pub const INSTANCES_MAX: i64 = 16;
 const MISSES_MAX: u64 = 1_000;
 
-/// The rate is lowered until a run has at most so many tuples, or one per second.
-const TUPLES_MAX: u64 = 25_000;
-const RATES: [u64; 2] = [100, 10];
-
-/// All times are milliseconds.
+/// What the engine's configuration decides. All times are milliseconds.
 pub struct Job {
     pub about: &'static str,
     pub strategy: &'static str,
-    pub instances: i64,
-    /// How inputs reach the instances: "key" or "forward".
-    pub partition: &'static str,
     /// Of checkpoints or commits.
     pub interval: u64,
     /// No failure stops the job for longer.
     pub outage: u64,
-    /// The tables between `[input]` and `[[fault]]`.
+    /// The tables between `[input]` and the cases.
     pub settings: String,
-    /// A name, the entries of `set`, and the fault's kind with its target.
-    pub cases: Vec<(String, String, String)>,
+    pub cases: Vec<Case>,
 }
 
-/// The period of heartbeats and the number of missed ones that make a timeout, and the time left over.
-pub fn detection(heartbeat: u64, timeout: u64) -> (u64, u64, u64) {
-    let heartbeat = heartbeat.max(timeout.div_ceil(MISSES_MAX)).min(timeout).max(1);
-    (heartbeat, timeout / heartbeat, timeout % heartbeat)
+pub struct Case {
+    pub name: String,
+    /// The entries of its `set`.
+    pub set: Vec<String>,
+    pub guarantee: Guarantee,
+    /// The fault's kind with its target, after any lines of comment.
+    pub fault: String,
+}
+
+/// What a case demands of the output.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Guarantee {
+    ExactlyOnce,
+    AtLeastOnce,
+}
+
+/// A timeout, as a number of missed heartbeats and the time that is left over.
+#[derive(Clone, Copy)]
+pub struct Detection {
+    pub heartbeat: u64,
+    pub misses: u64,
+    pub rest: u64,
+}
+
+impl Detection {
+    pub fn new(heartbeat: u64, timeout: u64) -> Detection {
+        let heartbeat = heartbeat.max(timeout.div_ceil(MISSES_MAX)).min(timeout).max(1);
+        Detection { heartbeat, misses: timeout / heartbeat, rest: timeout % heartbeat }
+    }
 }
 
 /// `key = value`, with a comment in a column of its own.
@@ -42,66 +59,51 @@ pub fn time(ms: u64) -> String {
     format!("\"{}\"", written(ms))
 }
 
+/// A string of TOML.
+pub fn quoted(text: &str) -> String {
+    toml::Value::from(text).to_string()
+}
+
 impl Job {
-    /// The fault comes at any phase of an interval, after the first two.
-    fn fault(&self) -> (u64, u64) {
-        let from = (2 * self.interval).max(2 * SECOND);
-        (from, from + self.interval.max(SECOND))
+    /// The fault is stepped through one interval from this time on, after the first two intervals.
+    fn first_fault(&self) -> u64 {
+        (2 * self.interval).max(2 * SECOND)
     }
 
-    /// The length of the stream leaves the job time to recover.
-    fn seconds(&self) -> u64 {
-        (self.fault().1 + self.outage + 4 * self.interval).div_ceil(SECOND) + 5
+    /// The length of the stream, which leaves the job time to recover.
+    pub fn seconds(&self) -> u64 {
+        let last_fault = self.first_fault() + self.interval.max(SECOND);
+        (last_fault + self.outage + 4 * self.interval).div_ceil(SECOND) + 5
     }
 
-    /// Inputs per second. Round rates make the duplicates of two configurations easy to compare.
-    pub fn rate(&self) -> u64 {
-        RATES.into_iter().find(|rate| rate * self.seconds() <= TUPLES_MAX).unwrap_or(1)
-    }
-
-    pub fn write(&self, account: &str) -> String {
-        let Job { about, strategy, instances, partition, settings, .. } = self;
-        let (from, until) = self.fault();
-        let seconds = self.seconds();
-        let rate = self.rate();
-        let tuples = rate * seconds;
-        let lasts = time(self.outage + self.interval);
-        let from = time(from);
-        let until = time(until);
-        let comments = String::from_iter(account.lines().map(|line| format!("# {line}\n")));
-        let cases = String::from_iter(self.cases.iter().map(|(name, set, fault)| {
-            let set = if set.is_empty() { String::new() } else { format!("set = {{ {set} }}\n") };
-            format!(
-                "\n[[case]]\nname = \"{name}\"\n{set}\n[[case.fault]]\n{fault}\n\
-                 at = {{ between = [{from}, {until}] }}\nfor = {lasts}\n"
-            )
-        }));
+    /// `tables` are `[pipeline]` and `[input]`.
+    pub fn write(&self, account: &str, tables: &str) -> String {
+        let Job { about, strategy, settings, .. } = self;
+        let comments: String = account.lines().map(|line| format!("# {line}\n")).collect();
+        let seeds = line("seeds", "\"0..1\"", "a seed steps the fault through an interval");
+        let cases: String = self.cases.iter().map(|case| self.case(case)).collect();
         format!(
-            r#"{comments}about = "{about}"
-seeds = "0..20"
-strategies = ["{strategy}"]
+            "{comments}about = \"{about}\"\n{seeds}strategies = [\"{strategy}\"]\n\n{}\n\n\
+             {settings}{cases}",
+            tables.trim()
+        )
+    }
 
-# A configuration does not describe the job, so this one stands in for it. Give it
-# your operators, state and rate: duplicates grow with the rate, and downtime with
-# the state. `aftermath list operators` prints the kinds.
-[pipeline]
-parallelism = {{ input = {instances}, count = {instances} }}
-# state_bytes = {{ count = "1GB" }}
-
-[pipeline.operators]
-input = {{ kind = "source" }}
-count = {{ kind = "count", from = "input", partition = "{partition}" }}
-output = {{ kind = "sink", from = "count" }}
-
-[input]
-generated = {{ tuples = {tuples}, keys = 1000 }}
-rate_per_s = {rate}
-
-# Neither engine drops a record that it gets twice.
-[protection]
-dedup = "off"
-
-{settings}{cases}"#
+    fn case(&self, case: &Case) -> String {
+        let Case { name, set, guarantee, fault } = case;
+        let mut text = format!("\n[[case]]\nname = \"{name}\"\n");
+        if !set.is_empty() {
+            text += &format!("set = {{ {} }}\n", set.join(", "));
+        }
+        text += match guarantee {
+            Guarantee::ExactlyOnce => "expect = { lost = 0, duplicates = 0, wrong = 0 }\n",
+            Guarantee::AtLeastOnce => "expect = { lost = 0 }\n",
+        };
+        let from = time(self.first_fault());
+        let lasts = time(self.outage + self.interval);
+        text + &format!(
+            "\n[[case.fault]]\n{fault}\nat = {{ stepped_from = {from}, any_instance = true }}\n\
+             for = {lasts}\n"
         )
     }
 }

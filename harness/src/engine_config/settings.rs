@@ -1,65 +1,103 @@
 //! Looks up an engine's settings, and keeps account of which the file had.
+//!
+//! Messages name a key only as it is spelled in this program, and otherwise give its line, because
+//! any text of the file may be a secret.
 
+use super::account::Account;
 use super::durations::{self, HOUR};
-use super::entries::{Entry, error_at};
-use aftermath_tables::diagnostic::{Diagnostic, Diagnostics, Source, list};
-use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use super::entries::{Entry, Form, error_at};
+use aftermath_tables::diagnostic::{Diagnostic, Diagnostics, Source, list, whole};
 
-/// The longest interval or timeout. A run lasts several of them.
-const DURATION_MAX: u64 = 6 * HOUR;
+/// The longest interval or timeout that a run has to wait for. A run lasts several of them.
+const WAIT_MAX: u64 = 6 * HOUR;
 
-/// The columns that a line of the account may take, so that it fits a terminal as a comment.
-const WIDTH: usize = 78;
+/// A longer limit is shortened to this one, which no run reaches either.
+const LIMIT_MAX: u64 = 365 * 24 * HOUR;
 
 /// A setting's present name, and then its former or less specific ones.
 pub type Names<'n> = &'n [&'static str];
 
 pub struct Settings<'s> {
-    source: Source<'s>,
+    pub source: Source<'s>,
+    /// What the account calls the source.
+    origin: &'static str,
+    /// Of equal keys, the last counts.
     entries: Vec<Entry>,
-    used: Vec<String>,
-    defaults: Vec<String>,
-    unmodelled: Vec<String>,
-    assumed: Vec<String>,
+    account: Account,
     errors: Vec<Diagnostic>,
 }
 
 impl<'s> Settings<'s> {
-    pub fn new(source: Source<'s>, entries: Vec<Entry>) -> Settings<'s> {
-        let [used, defaults, unmodelled, assumed] = Default::default();
-        Settings { source, entries, used, defaults, unmodelled, assumed, errors: Vec::new() }
+    /// The settings of a file, to which its reader adds the entries.
+    pub fn of_file(source: Source<'s>) -> Settings<'s> {
+        let account = Account::default();
+        Settings { source, origin: "the file", entries: Vec::new(), account, errors: Vec::new() }
     }
 
-    /// Gives each entry the key that `own` returns for it. Of equal keys, the lowest rank counts.
-    pub fn rename(&mut self, own: impl Fn(&str) -> (String, usize)) {
-        self.entries.sort_by_cached_key(|entry| Reverse(own(&entry.key).1));
-        self.entries.iter_mut().for_each(|entry| entry.key = own(&entry.key).0);
+    /// The settings of a running job. Errors name `origin`.
+    pub fn of_pairs(origin: &'s str, pairs: Vec<(String, String)>) -> Settings<'s> {
+        let entries = pairs.iter().map(|(key, value)| Entry::new(key, value, None)).collect();
+        let source = Source { file: origin, text: "" };
+        Settings { entries, origin: "the configuration", ..Settings::of_file(source) }
     }
 
-    /// Drops the documents that have one of these keys, and returns whether there were any.
-    pub fn drop_documents(&mut self, names: Names) -> bool {
-        let marked = self.entries.iter().filter(|entry| names.contains(&&*entry.key));
-        let dropped = BTreeSet::from_iter(marked.map(|entry| entry.document));
-        self.entries.retain(|entry| !dropped.contains(&entry.document));
-        !dropped.is_empty()
+    /// Adds entries that override the earlier ones.
+    pub fn extend(&mut self, entries: impl IntoIterator<Item = Entry>) {
+        self.entries.extend(entries);
     }
 
-    fn line(&self, entry: &Entry) -> usize {
-        self.source.place(entry.span.clone()).line
+    /// Where an entry stands, as the subject of a sentence.
+    pub fn place(&self, entry: &Entry) -> String {
+        match &entry.span {
+            Some(span) => format!("Line {}", self.source.place(span.clone()).line),
+            None => "An entry".to_string(),
+        }
     }
 
-    /// Whether the first of these settings that the file has is `value`.
-    pub fn is(&self, names: Names, value: &str) -> bool {
-        self.find(names).is_some_and(|entry| entry.value.eq_ignore_ascii_case(value))
-    }
-
+    /// The entry of the first of these names that the engine sees.
     fn find(&self, names: Names) -> Option<&Entry> {
-        names.iter().find_map(|name| self.entries.iter().rfind(|entry| entry.key == *name))
+        let effective = self.entries.iter().filter(|entry| entry.ignored.is_none());
+        names.iter().find_map(|name| effective.clone().rfind(|entry| entry.key == *name))
     }
 
     pub fn has(&self, names: Names) -> bool {
         self.find(names).is_some()
+    }
+
+    /// The text of a setting, for decisions only: it must not reach the scenario or a message.
+    pub fn peek(&self, names: Names) -> Option<&str> {
+        self.find(names).map(|entry| entry.value.as_str())
+    }
+
+    /// Whether the first of these settings that the file has is `value`.
+    pub fn is(&self, names: Names, value: &str) -> bool {
+        self.peek(names).is_some_and(|text| text.eq_ignore_ascii_case(value))
+    }
+
+    /// Takes these settings out, with a warning if the file has them. `because` is a clause.
+    pub fn ignore(&mut self, names: Names, because: &str) {
+        for name in names {
+            if let Some(entry) = self.find(&[name]) {
+                let place = self.place(entry);
+                self.warn(format!("{place} sets {name}, which has no effect because {because}."));
+            }
+        }
+        self.entries.retain(|entry| !names.contains(&entry.key.as_str()));
+    }
+
+    /// Warns of entries that look as if they set this setting, and do not.
+    pub fn warn_of_lookalikes(&mut self, names: Names) {
+        let name = title(names);
+        let is_ignored =
+            |entry: &&Entry| entry.ignored.is_some() && names.contains(&entry.key.as_str());
+        let lookalike = match self.entries.iter().find(is_ignored) {
+            Some(entry) => entry.ignored.map(|because| (entry, because)),
+            None if self.has(names) => None,
+            None => self.entries.iter().find_map(|entry| Some((entry, near_miss(entry, names)?))),
+        };
+        if let Some((entry, because)) = lookalike {
+            self.warn(format!("{} does not set {name}, because {because}.", self.place(entry)));
+        }
     }
 
     /// A value that cannot be read is an error, and counts as the default meanwhile.
@@ -70,48 +108,66 @@ impl<'s> Settings<'s> {
         show: impl Fn(&T) -> String,
         expected: &str,
     ) -> T {
-        let Some(entry @ Entry { key, value, span, .. }) = self.find(names) else {
-            self.defaults.push(format!("{} = {}", names[0], show(&default)));
-            // Under a prefix that is not known here, it may still be meant for the engine.
-            let ends = Vec::from_iter(names.iter().map(|name| format!(".{name}")));
-            let has_end = |entry: &&Entry| ends.iter().any(|end| entry.key.ends_with(end));
-            if let Some(entry) = self.entries.iter().find(has_end) {
-                let line = self.line(entry);
-                self.assume(format!(
-                    "Line {line} does not set {}, because its key has another prefix. If it does, \
-                     remove the prefix.",
-                    names[0]
-                ));
-            }
+        self.warn_of_lookalikes(names);
+        let Some(entry) = self.find(names).cloned() else {
+            self.account.defaults.push(format!("{} = {}", title(names), show(&default)));
             return default;
         };
-        if let Some(parsed) = parse(value) {
-            let mut used = format!("{key} = {}", show(&parsed));
-            if let Some(other) = self.entries.iter().find(|it| it.key == *key && it.value != *value)
+        let key = &entry.key;
+        let is_placeholder = entry.form == Form::PlaceholderDefault;
+        let Some(parsed) = parse(&entry.value) else {
+            let help = if is_placeholder || entry.value.contains("${") || entry.value.contains("{{")
             {
-                used += &format!(" (line {}, and not line {})", self.line(entry), self.line(other));
-            }
-            self.used.push(used);
-            return parsed;
-        }
-        let help = if value.contains("${") || value.contains("{{") {
-            "replace the placeholder with its value".to_string()
-        } else {
-            format!("write {expected}")
+                "replace the placeholder with its value".to_string()
+            } else if entry.value.starts_with(['"', '\'']) {
+                "remove the quotes, which this kind of file keeps as part of the value".to_string()
+            } else {
+                format!("write {expected}")
+            };
+            self.reject(names, &format!("the value of `{key}` cannot be used"), &help);
+            return default;
         };
-        let message = format!("the value of `{key}` cannot be used");
-        self.errors.push(error_at(self.source, span.clone(), &message, &help));
-        default
+        self.account.used.push(format!("{key} = {}{}", show(&parsed), self.overridden(&entry)));
+        if is_placeholder {
+            self.assume(format!(
+                "No variable outside the file sets {key}, so it has the default of its placeholder."
+            ));
+        }
+        parsed
     }
 
-    /// In milliseconds, and at least `least` of them.
-    pub fn duration(&mut self, names: Names, default: u64, least: u64) -> u64 {
-        let parse = |text: &str| {
-            durations::parse(text).filter(|ms| (least..=DURATION_MAX.max(default)).contains(ms))
+    /// Names the line of a different value that `entry` overrides, if there is one.
+    fn overridden(&self, entry: &Entry) -> String {
+        let differs = |other: &&Entry| {
+            other.key == entry.key && other.value != entry.value && other.ignored.is_none()
         };
-        let unit = if names[0].ends_with(".ms") { "" } else { ", or with a unit as in `10 s`," };
+        match self.entries.iter().find(differs).filter(|other| other.span.is_some()) {
+            Some(other) => {
+                format!(" ({}, and not {})", self.place(entry), self.place(other)).to_lowercase()
+            }
+            None => String::new(),
+        }
+    }
+
+    /// A time for which a run waits, in milliseconds, and at least `least` of them. The keys of Kafka
+    /// end with `.ms`, and take no unit.
+    pub fn duration(&mut self, names: Names, default: u64, least: u64) -> u64 {
+        let takes_unit = !names[0].ends_with(".ms");
+        let parse = |text: &str| {
+            let ms = if takes_unit { durations::parse(text) } else { text.parse().ok() };
+            ms.filter(|ms| (least..=WAIT_MAX).contains(ms))
+        };
+        let unit = if takes_unit { ", or with a unit as in `10 s`," } else { " without a unit," };
         let expected = format!("whole milliseconds{unit} from {least} ms to 6 h");
         self.read((names, default), parse, |ms| durations::written(*ms), &expected)
+    }
+
+    /// A time that a run need not reach, so that it may be of any length.
+    pub fn limit(&mut self, names: Names, default: u64, least: u64) -> u64 {
+        let parse = |text: &str| durations::parse(text).filter(|ms| *ms >= least);
+        let expected =
+            format!("whole milliseconds, or with a unit as in `10 s`, from {least} ms on");
+        self.read((names, default), parse, |ms| durations::written(*ms), &expected).min(LIMIT_MAX)
     }
 
     pub fn number(&mut self, names: Names, default: i64, least: i64) -> i64 {
@@ -123,41 +179,86 @@ impl<'s> Settings<'s> {
         self.word(names, if default { "true" } else { "false" }, &[&["true"], &["false"]]) == "true"
     }
 
-    /// Each choice is a word with its other spellings. Case, hyphens and underscores do not matter.
+    /// Each choice is a word with its other spellings, in any case. The account has the spelling of
+    /// the file, and the result is the first.
     pub fn word(&mut self, names: Names, default: &'static str, choices: &[Names]) -> &'static str {
-        let plain = |word: &str| word.to_lowercase().replace(['-', '_'], "");
         let parse = |text: &str| {
-            let fits = |words: &&Names| words.iter().any(|word| plain(word) == plain(text));
-            choices.iter().find(fits).map(|words| words[0])
+            let mut spellings = choices.iter().flat_map(|spellings| spellings.iter().copied());
+            spellings.find(|spelling| spelling.eq_ignore_ascii_case(text))
         };
-        let expected = format!("one of {}", list(&Vec::from_iter(choices.iter().map(|it| it[0]))));
-        self.read((names, default), parse, ToString::to_string, &expected)
+        let words: Vec<&str> = choices.iter().map(|spellings| spellings[0]).collect();
+        let expected = format!("one of {}", list(&words));
+        let spelling = self.read((names, default), parse, ToString::to_string, &expected);
+        let choice = choices.iter().find(|spellings| spellings.contains(&spelling));
+        choice.map_or(default, |spellings| spellings[0])
     }
 
     /// Rejects the first of these settings that the file has.
     pub fn reject(&mut self, names: Names, message: &str, help: &str) {
-        let span = self.find(names).map(|entry| entry.span.clone());
-        self.errors.extend(span.map(|span| error_at(self.source, span, message, help)));
+        if let Some(entry) = self.find(names) {
+            self.errors.push(match entry.span.clone() {
+                Some(span) => error_at(self.source, span, message, help),
+                None => self.error_of_file(message.to_string(), help.to_string()),
+            });
+        }
+    }
+
+    /// Rejects the first of these settings that the file has, without showing its value.
+    pub fn reject_key(&mut self, names: Names, message: &str, help: &str) {
+        if let Some(span) = self.find(names).and_then(|entry| entry.span.clone()) {
+            self.errors.push(error_at(self.source, span.start..span.start, message, help));
+        }
+    }
+
+    pub fn error_of_file(&self, message: String, help: String) -> Diagnostic {
+        Diagnostic { help: Some(help), ..whole(self.source.file, message) }
     }
 
     /// Lists those that the file has, each with what the scenario does instead. A name stands for all
     /// keys below it too.
     pub fn unmodelled(&mut self, all: &[(Names, &str)]) {
         for (names, instead) in all {
-            let is_set = |name: &&&str| {
-                let below =
-                    |key: &str| key.strip_prefix(**name).is_some_and(|it| it.starts_with('.'));
-                self.entries.iter().any(|entry| entry.key == **name || below(&entry.key))
-            };
-            let set = Vec::from_iter(names.iter().filter(is_set).copied());
+            let set: Vec<&str> =
+                names.iter().copied().filter(|name| self.has_at_or_below(name)).collect();
             if !set.is_empty() {
-                self.unmodelled.push(format!("{}: {instead}", set.join(", ")));
+                self.account.unmodelled.push(format!("{}: {instead}", set.join(", ")));
             }
         }
     }
 
+    fn has_at_or_below(&self, name: &str) -> bool {
+        let effective = self.entries.iter().filter(|entry| entry.ignored.is_none());
+        let mut rests = effective.filter_map(|entry| entry.key.strip_prefix(name));
+        rests.any(|rest| rest.is_empty() || rest.starts_with('.'))
+    }
+
+    /// Names the engine and the version whose defaults are taken.
+    pub fn defaults_of(&mut self, engine: String) {
+        self.account.engine = engine;
+    }
+
     pub fn assume(&mut self, what: impl Into<String>) {
-        self.assumed.push(what.into());
+        self.account.assumed.push(what.into());
+    }
+
+    pub fn measured(&mut self, what: impl Into<String>) {
+        self.account.measured.push(what.into());
+    }
+
+    pub fn warn(&mut self, what: impl Into<String>) {
+        let what = what.into();
+        if !self.account.warnings.contains(&what) {
+            self.account.warnings.push(what);
+        }
+    }
+
+    /// Puts a warning first if no setting of the file has reached the scenario.
+    pub fn warn_if_nothing_was_used(&mut self) {
+        if self.account.used.is_empty() {
+            let warning = "NO SETTING OF THE FILE WAS USED. The scenario has only the engine's \
+                           defaults, and may say nothing about your job.";
+            self.account.warnings.insert(0, warning.to_string());
+        }
     }
 
     /// Where each setting came from, and what was left out.
@@ -165,26 +266,45 @@ impl<'s> Settings<'s> {
         if !self.errors.is_empty() {
             return Err(Diagnostics::new(self.errors));
         }
-        let parts = [
-            ("Used from the file", self.used),
-            ("The engine's defaults", self.defaults),
-            ("In the file and relevant to recovery, but not modelled", self.unmodelled),
-            ("Assumed", self.assumed),
-        ];
-        let parts = parts.iter().filter(|(_, lines)| !lines.is_empty()).map(|(title, lines)| {
-            format!("{title}:\n{}", String::from_iter(lines.iter().map(|line| wrapped(line))))
-        });
-        Ok(parts.collect())
+        Ok(self.account.text(self.origin))
     }
 }
 
-fn wrapped(text: &str) -> String {
-    let mut lines = vec![" ".to_string()];
-    for word in text.split(' ') {
-        match lines.last_mut().filter(|line| line.len() + word.len() < WIDTH || line.len() == 1) {
-            Some(line) => *line += &format!(" {word}"),
-            None => lines.push(format!("    {word}")),
+/// The name by which users know a setting: the present one, without the prefix of a client of Kafka.
+fn title(names: Names) -> &'static str {
+    names.iter().rfind(|name| names[0].ends_with(**name)).unwrap_or(&names[0])
+}
+
+/// Why an entry does not set the setting that it seems to be meant for, if it seems so.
+fn near_miss(entry: &Entry, names: Names) -> Option<&'static str> {
+    for name in names {
+        if entry.key.strip_suffix(name).is_some_and(|prefix| prefix.ends_with('.')) {
+            return Some("its key has another prefix. If the job removes that, remove it here too");
+        }
+        if is_misspelling(&entry.key, name) {
+            return Some("its key is spelled differently");
         }
     }
-    lines.join("\n") + "\n"
+    None
+}
+
+/// Whether a key differs from a name only in case, in separators, and by one slip of the fingers.
+fn is_misspelling(key: &str, name: &str) -> bool {
+    if key.len().abs_diff(name.len()) > 4 {
+        return false;
+    }
+    let key = letters(key);
+    let name = letters(name);
+    let start = key.iter().zip(&name).take_while(|(a, b)| a == b).count();
+    let backwards = key[start..].iter().rev().zip(name[start..].iter().rev());
+    let end = backwards.take_while(|(a, b)| a == b).count();
+    match (&key[start..key.len() - end], &name[start..name.len() - end]) {
+        ([] | [_], [] | [_]) => true,
+        ([a, b], [c, d]) => a == d && b == c,
+        _ => false,
+    }
+}
+
+fn letters(key: &str) -> Vec<u8> {
+    key.bytes().filter(u8::is_ascii_alphanumeric).map(|byte| byte.to_ascii_lowercase()).collect()
 }

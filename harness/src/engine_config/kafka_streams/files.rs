@@ -1,0 +1,282 @@
+//! Finds the configuration of one Kafka Streams job in a file: properties, the YAML of a framework,
+//! or either of them and a container's variables in a ConfigMap, Helm values or a Compose file.
+
+use super::frameworks::{self, has_own_prefix, is_of_framework, owns};
+use super::profiles::{self, ACTIVE, Profiles};
+use crate::engine_config::choice::choose;
+use crate::engine_config::embedded::Embedded;
+use crate::engine_config::entries::{Entry, Form, file_name, lines};
+use crate::engine_config::manifests::{self, Container, Variable, name_of};
+use crate::engine_config::placeholders::{Properties, relaxed, resolve_as_compose};
+use crate::engine_config::properties;
+use crate::engine_config::settings::Settings;
+use crate::engine_config::yaml::{self, Field, Node};
+use aftermath_tables::diagnostic::Diagnostic;
+
+/// An application's files inside a manifest.
+#[derive(Clone, Copy)]
+enum Files<'n> {
+    /// A field whose text is a file, and the map that also has the files of its profiles.
+    Embedded { main: &'n Field, holder: &'n Node },
+    /// A map that a chart writes as application.yml.
+    Map(&'n Node),
+}
+
+/// An application has files, variables, or both.
+struct Application<'n> {
+    name: &'n str,
+    files: Option<Files<'n>>,
+    environment: Vec<Entry>,
+}
+
+/// Adds the entries of the job to `settings`, and returns whether the file is for Kafka Streams.
+pub fn read(settings: &mut Settings, job: Option<&str>) -> Result<bool, Diagnostic> {
+    let source = settings.source;
+    let name = file_name(source.file);
+    let mut nodes = Vec::new();
+    if is_yaml(name, source.text) {
+        nodes = yaml::documents(source.text).map_err(|mistake| mistake.in_file(source))?;
+    }
+    let applications = applications(settings, &manifests::resources(&nodes));
+    let mut job = job;
+    let entries = if applications.is_empty() {
+        let documents = documents(settings, name, &Embedded::whole(source))?;
+        Profiles::of(settings, &documents, &[]).apply(settings, documents)
+    } else {
+        let names: Vec<&str> = applications.iter().map(|application| application.name).collect();
+        // With one application, a name can only be meant for one of its functions.
+        let wanted = job.take_if(|wanted| names.len() > 1 || *wanted == names[0]);
+        let chosen = choose(settings, &names, wanted)?;
+        entries_of(settings, &applications[chosen])?
+    };
+    let mut entries = profiles::apply_quarkus(entries);
+    if !entries.is_empty()
+        && !entries.iter().any(|entry| owns(&entry.key))
+        && !mentions_key(source.text)
+    {
+        return Ok(false);
+    }
+    let properties = Properties::of(entries.iter());
+    for entry in entries.iter_mut().filter(|entry| is_of_framework(&entry.key)) {
+        properties.resolve(entry);
+    }
+    if entries.iter().any(|entry| entry.key.starts_with("spring.config.import")) {
+        settings.assume("The files of spring.config.import change no setting.");
+    }
+    let functions = frameworks::functions(&entries);
+    let names = if functions.is_empty() { &[""] } else { &functions[..] };
+    let function = functions.get(choose(settings, names, job)?).copied();
+    if functions.len() == 1 && job.is_none() {
+        settings.assume("The job is the function that has keys of its own in the binder.");
+    }
+    settings.extend(frameworks::passed_on(&entries, function));
+    Ok(true)
+}
+
+/// Whether a text has keys of Kafka Streams, as YAML or as properties, under any profile.
+fn mentions_key(text: &str) -> bool {
+    let of_yaml = yaml::documents(text).unwrap_or_default();
+    let of_yaml = of_yaml.iter().flat_map(|document| document.entries());
+    let mut entries = of_yaml.chain(properties::documents(text).into_iter().flatten());
+    entries.any(|entry| owns(&entry.key))
+}
+
+/// A file without a telling name is YAML if it nests keys, or if all its lines are `key: value`.
+fn is_yaml(name: &str, text: &str) -> bool {
+    match name.to_lowercase().rsplit('.').next() {
+        Some("yaml" | "yml" | "json") => return true,
+        Some("properties") => return false,
+        _ => {}
+    }
+    let contents = lines(text).map(|(_, line)| line.split(" #").next().unwrap_or_default());
+    let contents =
+        contents.filter(|line| !matches!(line.trim_start().chars().next(), None | Some('#')));
+    let contents: Vec<&str> = contents.filter(|line| *line != "---").map(str::trim_end).collect();
+    let has_yaml_key = |line: &str| {
+        let key = line.split_once(": ").map(|(key, _)| key).or(line.strip_suffix(':'));
+        key.is_some_and(|key| !key.contains('='))
+    };
+    let nests = |pair: &[&str]| {
+        has_yaml_key(pair[0]) && pair[0].ends_with(':') && pair[1].starts_with([' ', '\t'])
+    };
+    let is_flat = contents.iter().all(|line| has_yaml_key(line)) && yaml::documents(text).is_ok();
+    is_flat || contents.windows(2).any(nests)
+}
+
+/// The entries of each document of a file.
+fn documents(
+    settings: &mut Settings,
+    name: &str,
+    file: &Embedded,
+) -> Result<Vec<Vec<Entry>>, Diagnostic> {
+    let mut documents = if is_yaml(name, file.text) {
+        let nodes = yaml::documents(file.text).map_err(|mistake| file.error(mistake))?;
+        nodes.iter().map(|node| node.entries()).collect()
+    } else {
+        properties::documents(file.text)
+    };
+    for entries in &mut documents {
+        entries.retain(|entry| entry.form != Form::Null);
+        file.locate(entries);
+    }
+    let is_refused =
+        |entry: &&Entry| entry.form == Form::Repeated && entry.key.starts_with("spring.");
+    if let Some(entry) = documents.iter().flatten().find(is_refused) {
+        settings.warn(format!("{} repeats a key, which Spring refuses.", settings.place(entry)));
+    }
+    Ok(documents)
+}
+
+/// The applications of a manifest. A file that is a configuration itself has none.
+fn applications<'n>(settings: &mut Settings, documents: &[&'n Node]) -> Vec<Application<'n>> {
+    let mut with_files = Vec::new();
+    let mut with_variables = Vec::new();
+    for document in documents {
+        if document.fields().iter().any(|field| field.key.split('.').next() == Some("spring")) {
+            return Vec::new();
+        }
+        for map in document.maps() {
+            let name = name_of(document, map);
+            for files in files_in(map.node) {
+                with_files.push(Application { name, files: Some(files), environment: Vec::new() });
+            }
+        }
+        if let Some(data) = document.get("data") {
+            let name = document.text_at("metadata.name").unwrap_or_default();
+            let environment = manifests::variables(data).iter().map(entry_of).collect();
+            with_variables.push(Application { name, files: None, environment });
+        }
+    }
+    let containers = manifests::containers(documents);
+    for container in &containers {
+        let environment = environment(container);
+        with_variables.push(Application { name: container.name, files: None, environment });
+    }
+    let has_files = !with_files.is_empty();
+    with_variables.retain(|application| {
+        let mut keys = application.environment.iter().map(|entry| entry.key.as_str());
+        keys.any(|key| has_own_prefix(key) || (has_files && key == ACTIVE))
+    });
+    if (has_files || !with_variables.is_empty())
+        && containers.iter().any(Container::has_variables_elsewhere)
+    {
+        settings.assume("The variables that the containers take from other files set no key.");
+    }
+    match &mut with_files[..] {
+        // The only files are for every container. Without a container that has keys of its own,
+        // the variables of the only container may still fill in their placeholders.
+        [only] if with_variables.is_empty() && containers.len() == 1 => {
+            only.environment = environment(&containers[0]);
+        }
+        [only] if !with_variables.is_empty() => {
+            for application in &mut with_variables {
+                application.files = only.files;
+            }
+            return with_variables;
+        }
+        _ => {}
+    }
+    with_files.extend(with_variables);
+    with_files
+}
+
+/// The files that a map has for an application. Those of profiles belong to the main one.
+fn files_in(map: &Node) -> Vec<Files<'_>> {
+    let has_key =
+        |field: &Field| field.node.text().is_some_and(|text| is_file(field) && mentions_key(text));
+    let (of_profiles, main): (Vec<&Field>, Vec<&Field>) = map
+        .fields()
+        .iter()
+        .filter(|field| is_file(field))
+        .partition(|field| profile_of(field).is_some());
+    let profiles_have_key = of_profiles.iter().any(|field| has_key(field));
+    let mut chosen: Vec<&Field> = main
+        .into_iter()
+        .filter(|field| {
+            has_key(field) || (profiles_have_key && field.key.starts_with("application."))
+        })
+        .collect();
+    if chosen.is_empty() {
+        chosen = of_profiles.into_iter().filter(|field| has_key(field)).collect();
+    }
+    let mut files: Vec<Files> =
+        chosen.into_iter().map(|main| Files::Embedded { main, holder: map }).collect();
+    let is_spring = map.fields().iter().any(|field| field.key.split('.').next() == Some("spring"));
+    if is_spring && map.entries().iter().any(|entry| has_own_prefix(&entry.key)) {
+        files.push(Files::Map(map));
+    }
+    files
+}
+
+/// Whether a field has the text of a file, by its name or by its lines.
+fn is_file(field: &Field) -> bool {
+    let has_file_name = [".properties", ".yml", ".yaml"].iter().any(|end| field.key.ends_with(end));
+    let is_copy = field.key.ends_with("last-applied-configuration");
+    let is_json = field.key == "SPRING_APPLICATION_JSON";
+    field
+        .node
+        .text()
+        .is_some_and(|text| (has_file_name || is_json || text.contains('\n')) && !is_copy)
+}
+
+/// The profile in a name such as application-prod.yml.
+fn profile_of(field: &Field) -> Option<&str> {
+    Some(field.key.strip_prefix("application-")?.rsplit_once('.')?.0)
+}
+
+fn environment(container: &Container) -> Vec<Entry> {
+    container.variables.iter().map(entry_of).chain(container.options()).collect()
+}
+
+/// The frameworks read the variable `A_B` as the key `a.b`.
+fn entry_of(variable: &Variable) -> Entry {
+    let key = if variable.name.contains('.') {
+        variable.name.to_string()
+    } else {
+        let key =
+            relaxed(variable.name).replace("quarkus.kafka.streams.", "quarkus.kafka-streams.");
+        key.replace(".consumerproperties.", ".consumer-properties.")
+            .replace(".producerproperties.", ".producer-properties.")
+    };
+    let start = variable.span.start;
+    let mut entry = Entry::new(&key, variable.value, Some(start..start));
+    resolve_as_compose(&mut entry);
+    entry
+}
+
+/// The files of profiles override the main one, and the environment overrides all files.
+fn entries_of(
+    settings: &mut Settings,
+    application: &Application,
+) -> Result<Vec<Entry>, Diagnostic> {
+    let mut documents = match application.files {
+        None => Vec::new(),
+        Some(Files::Map(map)) => {
+            vec![map.entries().into_iter().filter(|entry| entry.form != Form::Null).collect()]
+        }
+        Some(Files::Embedded { main, .. }) => embedded_documents(settings, main)?,
+    };
+    let profiles = Profiles::of(settings, &documents, &application.environment);
+    if let Some(Files::Embedded { holder, .. }) = application.files {
+        for profile in &profiles.active {
+            for field in holder.fields().iter().filter(|field| profile_of(field) == Some(profile)) {
+                documents.extend(embedded_documents(settings, field)?);
+            }
+        }
+        if profiles.active == ["default"]
+            && holder.fields().iter().any(|field| profile_of(field).is_some())
+        {
+            settings.assume("No profile of Spring is active, so their files were left out.");
+        }
+    }
+    Ok([profiles.apply(settings, documents), application.environment.clone()].concat())
+}
+
+fn embedded_documents(
+    settings: &mut Settings,
+    field: &Field,
+) -> Result<Vec<Vec<Entry>>, Diagnostic> {
+    let text = field.node.text().unwrap_or_default();
+    let name = if text.trim_start().starts_with('{') { "application.json" } else { &field.key };
+    documents(settings, name, &Embedded::new(settings.source, text, &field.node.span))
+}

@@ -1,0 +1,137 @@
+//! What Compose files, Kubernetes manifests and Helm values have in common: named documents, and
+//! containers with their variables and arguments.
+
+use super::entries::Entry;
+use super::yaml::{NamedMap, Node};
+use std::ops::Range;
+use std::rc::Rc;
+
+/// The keys under which a container has its environment.
+const ENVIRONMENTS: [&str; 5] = ["environment", "env", "extraEnv", "extraEnvVars", "envVars"];
+
+/// The variables whose values are options of the JVM.
+const JVM_OPTIONS: [&str; 4] =
+    ["JAVA_OPTS", "JAVA_OPTS_APPEND", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"];
+
+pub struct Container<'n> {
+    /// The name of its service or its workload.
+    pub name: &'n str,
+    pub variables: Vec<Variable<'n>>,
+    /// How many of it run, unless a placeholder decides that.
+    pub replicas: Option<i64>,
+    node: &'n Node,
+}
+
+pub struct Variable<'n> {
+    pub name: &'n str,
+    pub value: &'n str,
+    /// The bytes of the YAML string that ends with the value.
+    pub span: Range<usize>,
+}
+
+/// The documents of a file, with the items of a `List` from `kubectl get` as documents of their own.
+pub fn resources(documents: &[Rc<Node>]) -> Vec<&Node> {
+    let mut resources = Vec::new();
+    for document in documents {
+        match document.get("items").filter(|_| document.get("kind").is_some()) {
+            Some(list) => resources.extend(list.items().iter().map(|item| &**item)),
+            None => resources.push(&**document),
+        }
+    }
+    resources
+}
+
+/// The name of a map in a document: that of the resource of Kubernetes, or else the map's own key.
+pub fn name_of<'n>(document: &'n Node, map: NamedMap<'n>) -> &'n str {
+    document.text_at("metadata.name").unwrap_or(map.key)
+}
+
+pub fn containers<'n>(documents: &[&'n Node]) -> Vec<Container<'n>> {
+    let mut containers = Vec::new();
+    for document in documents {
+        for map in document.maps() {
+            let environments = ENVIRONMENTS.iter().filter_map(|key| map.node.get(key));
+            let variables: Vec<Variable> = environments.flat_map(variables).collect();
+            if variables.is_empty() && map.node.get("image").is_none() {
+                continue;
+            }
+            let of_service = map.node.text_at("deploy.replicas").or(map.node.text_at("scale"));
+            let replicas = of_service.or(document.text_at("spec.replicas")).unwrap_or("1");
+            let replicas = replicas.parse().ok();
+            let name = name_of(document, map);
+            containers.push(Container { name, variables, replicas, node: map.node });
+        }
+    }
+    containers
+}
+
+/// An environment is a map, a list of `NAME=value`, or a list of maps with `name` and `value`.
+pub fn variables(environment: &Node) -> Vec<Variable<'_>> {
+    let of_map = environment.fields().iter().filter_map(|field| variable(&field.key, &field.node));
+    let of_list = environment.items().iter().filter_map(|item| match item.text() {
+        Some(text) => {
+            let (name, value) = text.split_once('=')?;
+            Some(Variable { name: name.trim(), value, span: item.span.clone() })
+        }
+        None => variable(item.text_at("name")?, item.get("value")?),
+    });
+    of_map.chain(of_list).collect()
+}
+
+fn variable<'n>(name: &'n str, value: &'n Node) -> Option<Variable<'n>> {
+    Some(Variable { name, value: value.text()?, span: value.span.clone() })
+}
+
+impl<'n> Container<'n> {
+    /// Helm values often have the repository and the tag under keys of their own.
+    pub fn image(&self) -> Option<String> {
+        let image = self.node.get("image")?;
+        match image.text() {
+            Some(text) => Some(text.to_string()),
+            None => Some(format!("{}:{}", image.text_at("repository")?, image.text_at("tag")?)),
+        }
+    }
+
+    /// The words of its command line, each with the start of the string that has it.
+    pub fn words(&self) -> Vec<(&'n str, usize)> {
+        let mut strings = Vec::new();
+        for variable in &self.variables {
+            if JVM_OPTIONS.contains(&variable.name) {
+                strings.push((variable.value, variable.span.start));
+            }
+        }
+        for node in ["entrypoint", "command", "args"].iter().filter_map(|key| self.node.get(key)) {
+            for string in std::iter::once(node).chain(node.items().iter().map(|item| &**item)) {
+                strings.extend(string.text().map(|text| (text, string.span.start)));
+            }
+        }
+        let mut words = Vec::new();
+        for (string, start) in strings {
+            words.extend(string.split_whitespace().map(|word| (word, start)));
+        }
+        words
+    }
+
+    /// The settings on its command line: `-Dkey=value`, `-D key=value` and `--key=value`. Their
+    /// spans are empty, because the rest of the command may be a secret.
+    pub fn options(&self) -> Vec<Entry> {
+        let mut entries = Vec::new();
+        let mut previous = "";
+        for (word, start) in self.words() {
+            let attached = word.strip_prefix("-D").or(word.strip_prefix("--"));
+            let option = attached.or((previous == "-D").then_some(word));
+            if let Some((key, value)) = option.and_then(|option| option.split_once('=')) {
+                entries.push(Entry::new(key, value, Some(start..start)));
+            }
+            previous = word;
+        }
+        entries
+    }
+
+    /// Whether it takes variables from a file or a resource that it only names.
+    pub fn has_variables_elsewhere(&self) -> bool {
+        let items = self.node.get("env").map_or(&[][..], Node::items);
+        items.iter().any(|item| item.get("valueFrom").is_some())
+            || ["env_file", "envFrom"].iter().any(|key| self.node.get(key).is_some())
+    }
+}
