@@ -115,9 +115,9 @@ impl Landmarks<'_> {
         self.grid(timing.heartbeat.ns(), phase.ns()).map(|at| self.around(at, at)).collect()
     }
 
-    /// The instants `phase + k * period` after the start of the cycle, up to its end.
+    /// The instants `phase + k * period` from the start of the cycle to its end.
     fn grid(&self, period: Nanos, phase: Nanos) -> impl Iterator<Item = Nanos> {
-        let first = next_on_grid(self.cycle.start, period, phase);
+        let first = next_on_grid(self.cycle.start.saturating_sub(1), period, phase);
         (first..=self.cycle.end).step_by(period as usize).take(EVENTS_MAX)
     }
 
