@@ -1,5 +1,5 @@
-//! The commands with a fault whose cost depends on its instant: a job restarts in 6.5 s, and misses
-//! a commit only if one falls into that time.
+//! The commands with a fault whose cost depends on its instant: a job delays its output by an
+//! interval if a commit falls into its restart or its replay, and not at all otherwise.
 
 use crate::support::{Scratch, aftermath, records_in};
 use aftermath_record::measure::Extent;
@@ -49,15 +49,19 @@ fn pick_confirms_no_limit_that_the_worst_instant_misses() {
 
 #[test]
 fn a_limit_on_the_mean_weighs_each_step_by_its_time() {
-    // The mean is 6.5 s, although about half of the steps have a downtime of 300 s.
-    let result = pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 7.2s"], 0);
+    // A fault t before a commit misses it if the restart of 6.5 s and the replay take longer. The
+    // replay has 306.5 s - t of input and gains 9 s a second, so t < 36.5 s. That is also the mean.
+    let result = pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 38s"], 0);
     assert_eq!(result["pick"]["stepped"], Value::Null, "{result:#}");
-    pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 5.8s"], 1);
+    pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 35s"], 1);
 }
 
 #[test]
 fn pick_is_undecided_if_the_stream_cannot_hold_a_cycle() {
     let text = DRAWN.replace("3_000", "1_100").replace(r#"["5m", "10m"]"#, r#"["5m", "301s"]"#);
+    // The job is back long before its commit at 500 s, and the stream ends at 550 s.
+    let text = text.replace("[timing]", "[timing]\nphases.checkpoint = '200s'");
+    let text = text.replace(r#"["5s", "5m"]"#, r#"["5m"]"#);
     let result = pick(&text, &["--case", LONG, "--seed", "100", "--require", "downtime < 1s"], 3);
     let reason = result["candidates"][0]["stepped"]["trial"]["reasons"][0].as_str();
     assert!(reason.is_some_and(|reason| reason.contains("make the input longer")), "{result:#}");
