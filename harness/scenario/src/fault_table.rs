@@ -15,9 +15,6 @@ use std::fmt;
 const ENDS: [&str; 2] = ["source", "count"];
 const INSTANTS: [&str; 2] = ["1.5s", "3.5s"];
 
-/// The runs for each seed of a stepped fault that sets no `steps`.
-const DEFAULT_STEPS: u32 = 24;
-
 /// One fault: `slow-link = { between = ["source", "count"], by = "20ms" }`, `at = "2s"`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "FaultKeys", into = "FaultKeys")]
@@ -232,7 +229,8 @@ pub enum FaultAt {
         /// and windows repeat.
         #[schemars(example = &"1s")]
         span: Option<Positive>,
-        /// The number of runs for each seed. Default: 24.
+        /// The number of runs for each seed. Default: 24, or up to 56 for several instances that
+        /// recover on their own.
         #[schemars(range(min = 8, max = 1_000), example = 24)]
         steps: Option<u32>,
         /// Whether the fault also hits the other instances of its operators. Default: true if the
@@ -297,15 +295,6 @@ impl FaultAt {
     /// Whether it waits for a machine, and so has no instant before the run.
     pub fn is_awaited(&self) -> bool {
         self.feature().is_some()
-    }
-
-    /// The number of runs into which it spreads each seed; `None`: a seed is one run.
-    pub fn runs_of_seed(&self) -> Option<u32> {
-        match self {
-            FaultAt::Strata { strata, .. } => Some(*strata),
-            FaultAt::Stepped { steps, .. } => Some(steps.unwrap_or(DEFAULT_STEPS)),
-            _ => None,
-        }
     }
 
     /// The capability that its trigger needs; `None` if it has no trigger.

@@ -3,7 +3,7 @@
 use super::args::OneRun;
 use super::selection::full_name;
 use aftermath_runner::judge::record::RunId;
-use aftermath_runner::plan::strata;
+use aftermath_runner::plan::runs_of_seed;
 use aftermath_scenario::config::{AnyCase, Scenario};
 
 /// Choices that an error lists.
@@ -17,7 +17,7 @@ const CHOICES_MAX: usize = 40;
 pub fn choose<'a>(scenario: &'a Scenario, run: &OneRun) -> Result<(AnyCase<'a>, RunId), String> {
     let case = case(scenario, run)?;
     let seed = run.seed.unwrap_or(scenario.seeds.start);
-    match (strata(case.faults()), run.stratum) {
+    match (runs_of_seed(case), run.stratum) {
         (None, Some(_)) => Err("the case is not stratified; omit --stratum".to_string()),
         (Some(count), Some(stratum)) if stratum >= count => {
             Err(format!("--stratum must be from 0 to {}", count - 1))

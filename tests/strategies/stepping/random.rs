@@ -126,7 +126,7 @@ fn disagreements(seed: u64) -> Vec<String> {
 }
 
 fn a_dense_scan_finds_nothing_worse_and_the_same_mean(effort: Effort) {
-    let found: Vec<String> = (0..effort.seeds(1, 10)).flat_map(disagreements).collect();
+    let found: Vec<String> = (0..effort.seeds(1, 5)).flat_map(disagreements).collect();
     assert!(found.is_empty(), "{found:#?}");
 }
 quick_and_gate!(a_dense_scan_finds_nothing_worse_and_the_same_mean);

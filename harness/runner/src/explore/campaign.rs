@@ -8,7 +8,7 @@ use crate::explore::choice::{Shared, family, timeline, with_sharing, with_subjec
 use crate::explore::real_runs::RealRuns;
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
-use crate::plan::strata;
+use crate::plan::runs_of_seed;
 use crate::subject::references::ReferenceCache;
 use crate::subject::{Cleared, JudgedRun};
 use crate::threads::at_once;
@@ -127,7 +127,7 @@ impl Campaign<'_> {
                 let own = blocks.len();
                 let family =
                     family(case, worlds).map_or(own, |key| *families.entry(key).or_insert(own));
-                let strata = strata(case.faults());
+                let strata = runs_of_seed(case);
                 let seeds = seeds.clone();
                 let block =
                     Block { scenario, case, seeds, strata, worlds, family, first_unit, first_run };

@@ -2,7 +2,7 @@
 
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort_by_key;
-use aftermath_scenario::config::{FaultAt, FaultConfig, Pace, RunConfig};
+use aftermath_scenario::config::{AnyCase, FaultAt, FaultConfig, Pace, RunConfig};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::Nanos;
 use std::fmt;
@@ -49,7 +49,18 @@ pub(super) fn with_instants(written: &[FaultConfig], instants: Instants) -> Vec<
 
 /// The number of runs over which a case spreads its faults, if it does.
 pub fn strata(faults: &[FaultConfig]) -> Option<u32> {
-    faults.iter().find_map(|fault| fault.at.runs_of_seed())
+    faults.iter().find_map(|fault| match fault.at {
+        FaultAt::Strata { strata, .. } => Some(strata),
+        _ => None,
+    })
+}
+
+/// The number of runs that a case makes for each seed, if it has strata or a stepped fault.
+pub fn runs_of_seed(case: AnyCase) -> Option<u32> {
+    match case {
+        AnyCase::Strategy(case) => case.steps().or_else(|| strata(&case.config.faults)),
+        AnyCase::Service(_) => strata(case.faults()),
+    }
 }
 
 /// Works out the instants of a schedule, one fault after the other.

@@ -14,5 +14,5 @@ mod service;
 pub mod swarm;
 pub(crate) mod workload;
 
-pub use instants::{WHOLE, settled, strata};
+pub use instants::{WHOLE, runs_of_seed, settled, strata};
 pub use service::{awaited, service_reference, service_run, settled_service, workload_run};

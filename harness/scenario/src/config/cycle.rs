@@ -1,6 +1,7 @@
-//! The cycle of a job: the time after which its checkpoints and windows repeat.
+//! The cycle of a job: the time after which its checkpoints and windows repeat, and the steps of a
+//! fault through it.
 
-use super::{FaultAt, FaultConfig, RunConfig};
+use super::{Case, FaultAt, FaultConfig, RunConfig};
 use aftermath_systems::dataflow::VertexRole;
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
@@ -9,6 +10,39 @@ use std::ops::Range;
 /// A cycle has at most this many of the job's longest period. A longer one would have too many
 /// checkpoints and windows for the steps of one seed.
 const LONGEST_PERIODS_MAX: u64 = 3;
+
+/// The steps that follow the results of one target through the cycle.
+pub const STEPS_OF_CURVE: usize = 16;
+
+/// The steps that only look for the best and the worst case.
+pub const EXTREME_STEPS: usize = 8;
+
+/// The most targets that are followed through the cycle by default.
+const CURVES_MAX: u16 = 3;
+
+impl Case {
+    /// The number of runs for each seed, if the case has a stepped fault.
+    ///
+    /// Instances that recover on their own have their own phases, so each needs its own steps.
+    /// All seeds must have the same number of runs, so drawn settings have no say in it.
+    pub fn steps(&self) -> Option<u32> {
+        let config = &self.config;
+        let fault = &config.faults[config.stepped_fault()?];
+        if let FaultAt::Stepped { steps: Some(steps), .. } = fault.at {
+            return Some(steps);
+        }
+        let is_coordinated = fault.place.targets().iter().any(|target| {
+            let (strategy, options) = config.strategy_of(&target.operator);
+            (strategy.build)(options).is_coordinated()
+        });
+        let curves = if is_coordinated || self.draws.is_some() {
+            1
+        } else {
+            config.stepped_instances(fault).min(CURVES_MAX)
+        };
+        Some((EXTREME_STEPS + usize::from(curves) * STEPS_OF_CURVE) as u32)
+    }
+}
 
 impl RunConfig {
     /// The distinct periods at which operators close windows, ns.
@@ -37,6 +71,13 @@ impl RunConfig {
     /// The position of the stepped fault among the faults, if there is one.
     pub fn stepped_fault(&self) -> Option<usize> {
         self.faults.iter().position(|fault| matches!(fault.at, FaultAt::Stepped { .. }))
+    }
+
+    /// The number of instances among which the target of a fault varies.
+    pub fn stepped_instances(&self, fault: &FaultConfig) -> u16 {
+        let FaultAt::Stepped { any_instance: Some(true), .. } = fault.at else { return 1 };
+        let operators = fault.place.targets().iter().map(|target| &target.operator);
+        operators.filter_map(|operator| self.parallelism.get(operator)).copied().max().unwrap_or(1)
     }
 
     /// The first and the last instant through which a fault is stepped, ns; `None` if it is not.

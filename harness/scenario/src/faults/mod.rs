@@ -35,7 +35,7 @@ pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, O
     for number in 0..written.map_or(0, Vec::len) {
         let Some(fault) = fault(settings, number, context) else { continue };
         let path = format!("fault.{number}");
-        if fault.at.runs_of_seed().is_some() {
+        if matches!(fault.at, FaultAt::Strata { .. } | FaultAt::Stepped { .. }) {
             if has_strata {
                 let wrong = "a case can have only one fault with `strata` or `stepped_from`";
                 let help = "let the others follow it, with at = { after = \"1s\" }";

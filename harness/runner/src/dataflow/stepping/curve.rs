@@ -15,7 +15,6 @@
 //! A segment that continues the slope of a neighbour is taken to be straight. Of the others, the
 //! one that leaves most doubt about a mean or a maximum is split next.
 
-use aftermath_record::format::step::WHOLE_WEIGHT;
 use aftermath_record::quantity::Quantity;
 use aftermath_systems::protocol::Nanos;
 
@@ -37,6 +36,8 @@ pub(super) struct Point {
     /// The number of the run among the steps.
     pub step: usize,
     pub at: Nanos,
+    /// The shift of the target.
+    pub shift: u16,
     /// The values of [`FOLLOWED`].
     pub values: [u64; FOLLOWED.len()],
 }
@@ -63,27 +64,20 @@ impl Curve {
         self.points[segment].at + offset as Nanos
     }
 
-    /// The instant with the largest value of a followed quantity, unless that is 0.
-    pub fn highest(&self, quantity: usize) -> Option<Nanos> {
-        let highest = self.points.iter().max_by_key(|point| point.values[quantity])?;
-        (highest.values[quantity] > 0).then_some(highest.at)
-    }
-
-    /// The instant with the shortest downtime, and among those the shortest recovery.
-    pub fn lowest(&self) -> Option<Nanos> {
-        self.points.iter().min_by_key(|point| point.values).map(|point| point.at)
+    pub fn points(&self) -> &[Point] {
+        &self.points
     }
 
     /// The number of each run with its weight. A run stands for the time up to the middle between
-    /// it and each of its neighbours, and the weights add up to [`WHOLE_WEIGHT`].
-    pub fn weights(&self) -> Vec<(usize, u32)> {
+    /// it and each of its neighbours, and the weights add up to `whole`.
+    pub fn weights(&self, whole: u32) -> Vec<(usize, u32)> {
         let start = self.points[0].at;
         let mut weights = Vec::new();
         let mut given = 0;
         for (position, point) in self.points.iter().enumerate() {
             let next = self.points.get(position + 1).unwrap_or(point);
             let twice_covered = u128::from(point.at - start) + u128::from(next.at - start);
-            let covered = twice_covered * u128::from(WHOLE_WEIGHT) / (2 * u128::from(self.span()));
+            let covered = twice_covered * u128::from(whole) / (2 * u128::from(self.span()));
             weights.push((point.step, covered as u32 - given));
             given = covered as u32;
         }
@@ -158,6 +152,7 @@ impl Curve {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use aftermath_record::format::step::WHOLE_WEIGHT;
 
     /// Samples a function at the given instants, and then where the curve asks, 16 times in all.
     /// Returns the weighted mean and the maximum.
@@ -167,9 +162,9 @@ mod tests {
         for step in 0..16 {
             let at = known.get(step).copied().unwrap_or_else(|| curve.next_instant());
             values.push(function(at));
-            curve.add(Point { step, at, values: [function(at), 0, 0, 0] });
+            curve.add(Point { step, at, shift: 0, values: [function(at), 0, 0, 0] });
         }
-        let weights = curve.weights();
+        let weights = curve.weights(WHOLE_WEIGHT);
         assert_eq!(weights.iter().map(|(_, weight)| weight).sum::<u32>(), WHOLE_WEIGHT);
         let total: u64 =
             weights.iter().map(|(step, weight)| values[*step] * u64::from(*weight)).sum();

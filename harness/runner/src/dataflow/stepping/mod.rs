@@ -82,7 +82,7 @@ impl<'a> SteppedSubject<'a> {
     fn make_steps(&self, seed: u64) -> Vec<JudgedRun> {
         let config = &self.case.config;
         let reference = run(&Rc::new(RunPlan::reference(config, Seed(seed))), false);
-        search::make_steps(config, &reference, &|number, step| {
+        search::make_steps(self.case, &reference, &|number, step| {
             let placed = PlacedCase::at(self.case, step);
             let mut run = self.subject(&placed).run(RunId { seed, stratum: Some(number) });
             placed.describe(self.scenario, &mut run.record);

@@ -63,17 +63,13 @@ fn shifted(config: &RunConfig, place: &FaultPlace, shift: u16) -> FaultPlace {
     }
     let mut targets = place.targets().to_vec();
     for target in &mut targets {
-        let instances = parallelism(config, &target.operator);
+        let instances = config.parallelism.get(&target.operator).copied().unwrap_or(1);
         // An instance that only a rescaling adds has no counterpart to move to.
         if target.instance < instances {
             target.instance = (target.instance + shift) % instances;
         }
     }
     FaultPlace::nodes(targets)
-}
-
-fn parallelism(config: &RunConfig, operator: &str) -> u16 {
-    config.parallelism.get(operator).copied().unwrap_or(1)
 }
 
 /// The instances that a fault hits after a shift. For a fault of links, these are all instances of
@@ -102,11 +98,8 @@ pub(super) fn shifts_by_load(
     reference: &RunLog,
     fault: &FaultConfig,
 ) -> Vec<u16> {
-    let FaultAt::Stepped { any_instance: Some(true), .. } = fault.at else { return vec![0] };
-    let operators = fault.place.targets().iter().map(|target| &target.operator);
-    let count = operators.map(|operator| parallelism(config, operator)).max().unwrap_or(1);
     let plan = &reference.plan.systems;
-    let mut shifts: Vec<u16> = (0..count).collect();
+    let mut shifts: Vec<u16> = (0..config.stepped_instances(fault)).collect();
     shifts.sort_by_cached_key(|shift| load(reference, &targets(config, plan, fault, *shift)));
     shifts
 }

@@ -1,39 +1,52 @@
 //! Chooses the steps of one seed, each from the results of those before it.
 //!
-//! Two thirds of the steps trace the [`Curve`] of an instance with the median load and an average
-//! detection. They have weights, and give the mean. The others move the curve's peaks to the
-//! busiest instance and the slowest detection, its lowest point to the opposite, and then try the
-//! remaining instances.
+//! Most steps trace the [`Curve`] of an instance under an average detection, and give the mean.
+//! Instances can differ in their load and in the phase of their checkpoints, so a case with enough
+//! steps has several curves. The other steps have no weight. They repeat the peaks of the curves
+//! with the slowest detection and on other instances, and the lowest point with the fastest.
 
 use super::curve::{Curve, FOLLOWED, Point};
 use super::landmarks::{Landmark, Landmarks};
 use super::placement::{Detection, heartbeat_phase, shifts_by_load, targets};
 use crate::dataflow::world::run::RunLog;
 use crate::subject::JudgedRun;
-use aftermath_record::format::step::Step;
+use aftermath_record::format::step::{Step, WHOLE_WEIGHT};
 use aftermath_record::quantity::Number;
-use aftermath_scenario::config::{FaultConfig, RunConfig};
+use aftermath_scenario::config::{Case, EXTREME_STEPS, FaultConfig, RunConfig, STEPS_OF_CURVE};
 use aftermath_systems::protocol::{InstanceId, Nanos};
 use std::ops::Range;
 
-/// Makes all steps of the stepped fault of `config` with `run`, and returns them in their order.
-/// Each record has its [`Step`].
+/// Makes all steps of the stepped fault of `case` with `run`, and returns them in their order. Each
+/// record has its [`Step`].
 pub(super) fn make_steps(
-    config: &RunConfig,
+    case: &Case,
     reference: &RunLog,
     run: &dyn Fn(u32, Step) -> JudgedRun,
 ) -> Vec<JudgedRun> {
+    let config = &case.config;
     let fault = &config.faults[config.stepped_fault().expect("the case has a stepped fault")];
     let cycle = config.stepped_instants(fault).expect("the fault is stepped");
-    let count = fault.at.runs_of_seed().expect("the fault is stepped") as usize;
+    let count = case.steps().expect("the fault is stepped") as usize;
     let shifts = shifts_by_load(config, reference, fault);
+    let curves = (count.saturating_sub(EXTREME_STEPS) / STEPS_OF_CURVE).clamp(1, shifts.len());
     let has_extremes = shifts.len() > 1 || config.cluster.timing.phases.heartbeat.is_none();
-    let weighted = if has_extremes { count - count / 3 } else { count };
+    let extremes = if has_extremes { EXTREME_STEPS.min(count / 3) } else { 0 };
     let mut search = Search { config, reference, fault, cycle, shifts, run, runs: Vec::new() };
-    let curve = search.trace_curve(weighted);
-    search.try_extremes(&curve, count);
+    let mut points = Vec::new();
+    let mut weights = Vec::new();
+    let mut weight_left = WHOLE_WEIGHT;
+    for nth in 0..curves {
+        // Each curve stands for an equal share of the instances, and is that of their median.
+        let shift = search.shifts[search.shifts.len() * (2 * nth + 1) / (2 * curves)];
+        let curve = search.trace_curve(shift, (count - extremes) / curves);
+        let weight = weight_left / (curves - nth) as u32;
+        weight_left -= weight;
+        weights.extend(curve.weights(weight));
+        points.extend(curve.points());
+    }
+    search.try_extremes(&points, count);
     let mut runs = search.runs;
-    for (number, weight_ppm) in curve.weights() {
+    for (number, weight_ppm) in weights {
         runs[number].record.step.as_mut().expect("every run is a step").weight_ppm = weight_ppm;
     }
     runs
@@ -52,8 +65,7 @@ struct Search<'a> {
 
 impl Search<'_> {
     /// Makes `count` runs: at both ends of the cycle, around landmarks, and where doubt remains.
-    fn trace_curve(&mut self, count: usize) -> Curve {
-        let shift = self.median_shift();
+    fn trace_curve(&mut self, shift: u16, count: usize) -> Curve {
         let mut known = vec![self.cycle.start, self.cycle.end];
         // At least half of the other runs are left for the jumps that no landmark shows.
         for landmark in self.landmarks(shift).into_iter().take((count - 2) / 4) {
@@ -64,18 +76,19 @@ impl Search<'_> {
             }
         }
         let mut curve = Curve::default();
-        for number in 0..count {
-            let at = known.get(number).copied().unwrap_or_else(|| curve.next_instant());
+        for nth in 0..count {
+            let at = known.get(nth).copied().unwrap_or_else(|| curve.next_instant());
+            let step = self.runs.len();
             let record = &self.make(self.step(at, shift, Detection::Average)).record;
             let values = FOLLOWED.map(|quantity| quantity.read(record).map_or(0, Number::at_least));
-            curve.add(Point { step: number, at, values });
+            curve.add(Point { step, at, shift, values });
         }
         curve
     }
 
     /// Makes runs without a weight until there are `count` runs in all.
-    fn try_extremes(&mut self, curve: &Curve, count: usize) {
-        for step in self.extremes(curve) {
+    fn try_extremes(&mut self, points: &[Point], count: usize) {
+        for step in self.extremes(points) {
             let is_new = self.runs.iter().all(|run| run.record.step != Some(step));
             if is_new && self.runs.len() < count {
                 self.make(step);
@@ -89,51 +102,65 @@ impl Search<'_> {
     }
 
     /// The steps that may give the best or the worst case, the most promising first.
-    fn extremes(&self, curve: &Curve) -> Vec<Step> {
+    fn extremes(&self, points: &[Point]) -> Vec<Step> {
         let busiest = self.busiest_shift();
-        let idlest = self.shifts[0];
-        let peaks: Vec<Nanos> =
-            (0..FOLLOWED.len()).filter_map(|quantity| curve.highest(quantity)).collect();
-        let slowest = |at, shift| self.step(self.like(at, shift), shift, Detection::Slowest);
-        let mut steps: Vec<Step> = peaks.iter().map(|peak| slowest(*peak, busiest)).collect();
-        if let Some(lowest) = curve.lowest() {
-            steps.push(self.step(self.like(lowest, idlest), idlest, Detection::Fastest));
+        let mut peaks: Vec<Point> = Vec::new();
+        for quantity in 0..FOLLOWED.len() {
+            let highest = points.iter().max_by_key(|point| point.values[quantity]);
+            peaks.extend(highest.filter(|point| point.values[quantity] > 0));
         }
-        // A peak that lies at no landmark is where the restart begins to miss a commit. A slower
-        // detection moves that instant forward.
-        let landmarks = self.landmarks(self.median_shift());
-        let is_landmark = |at| landmarks.iter().any(|mark| at == mark.before || at == mark.after);
+        let slowest = |peak: &Point, shift| self.repeated(peak, shift, Detection::Slowest);
+        let mut steps: Vec<Step> = peaks.iter().map(|peak| slowest(peak, peak.shift)).collect();
+        if let Some(lowest) = points.iter().min_by_key(|point| point.values) {
+            steps.push(self.repeated(lowest, self.shifts[0], Detection::Fastest));
+        }
+        let mut untraced = self.shifts.clone();
+        untraced.retain(|shift| points.iter().all(|point| point.shift != *shift));
+        if untraced.pop_if(|shift| *shift == busiest).is_some() {
+            steps.extend(peaks.iter().map(|peak| slowest(peak, busiest)));
+        }
+        // A peak at no landmark is where the restart begins to miss a commit, a trim or the close
+        // of a window. A slower detection makes that instant earlier.
         let half_heartbeat = self.config.cluster.timing.heartbeat.ns() / 2;
-        for peak in peaks.iter().filter(|peak| !is_landmark(**peak)) {
-            steps.push(slowest(self.moved_back(*peak, half_heartbeat), busiest));
+        for peak in peaks.iter().rev().filter(|peak| !self.is_at_landmark(peak)) {
+            let earlier = Point { at: self.moved_back(peak.at, half_heartbeat), ..*peak };
+            steps.push(slowest(&earlier, peak.shift));
         }
-        let mut others = self.shifts.iter().rev().skip(1);
-        for landmark in self.landmarks(busiest).iter().take(self.runs.len()) {
+        let mut others = untraced.into_iter().rev();
+        for landmark in self.landmarks(busiest).iter().take(EXTREME_STEPS) {
             steps.push(self.step(landmark.before, busiest, Detection::Slowest));
-            steps.extend(others.next().zip(peaks.last()).map(|(shift, at)| slowest(*at, *shift)));
+            steps.extend(others.next().zip(peaks.last()).map(|(shift, peak)| slowest(peak, shift)));
         }
         for shift in others {
-            steps.extend(peaks.last().map(|at| slowest(*at, *shift)));
+            steps.extend(peaks.last().map(|peak| slowest(peak, shift)));
         }
         steps
     }
 
-    /// The instant that is to the target of `shift` what `at` is to that of the curve. Instances
-    /// that no coordinator ties together take their checkpoints at different phases.
-    fn like(&self, at: Nanos, shift: u16) -> Nanos {
-        let plan = &self.reference.plan.systems;
+    fn is_at_landmark(&self, point: &Point) -> bool {
+        let landmarks = self.landmarks(point.shift);
+        landmarks.iter().any(|landmark| [landmark.before, landmark.after].contains(&point.at))
+    }
+
+    /// The step that repeats a point with another target or detection. Instances that no
+    /// coordinator ties together take their checkpoints at different phases, so the instant moves
+    /// with the target, unless the cycle is that of a window, which all of them close together.
+    fn repeated(&self, point: &Point, shift: u16, detection: Detection) -> Step {
         let interval = self.config.cluster.timing.interval.ns();
-        let phase = |shift| {
-            let instance = plan.instance(*self.targets(shift).first()?);
-            plan.region_of(instance.replicas[0]).is_none().then_some(instance.checkpoint_phase)
-        };
-        match (phase(self.median_shift()), phase(shift)) {
-            // The windows of all instances close together.
-            (Some(of_curve), Some(own)) if interval >= self.span() => {
-                self.moved_back(at, (of_curve + interval - own) % interval)
+        let at = match (self.checkpoint_phase(point.shift), self.checkpoint_phase(shift)) {
+            (Some(of_point), Some(own)) if interval >= self.span() => {
+                self.moved_back(point.at, (of_point + interval - own) % interval)
             }
-            _ => at,
-        }
+            _ => point.at,
+        };
+        self.step(at, shift, detection)
+    }
+
+    /// The phase of the first target's checkpoints, if it takes them on its own.
+    fn checkpoint_phase(&self, shift: u16) -> Option<Nanos> {
+        let plan = &self.reference.plan.systems;
+        let instance = plan.instance(*self.targets(shift).first()?);
+        plan.region_of(instance.replicas[0]).is_none().then_some(instance.checkpoint_phase)
     }
 
     /// An earlier instant. One before the start of the cycle continues from its end.
@@ -165,10 +192,6 @@ impl Search<'_> {
 
     fn targets(&self, shift: u16) -> Vec<InstanceId> {
         targets(self.config, &self.reference.plan.systems, self.fault, shift)
-    }
-
-    fn median_shift(&self) -> u16 {
-        self.shifts[self.shifts.len() / 2]
     }
 
     fn busiest_shift(&self) -> u16 {
