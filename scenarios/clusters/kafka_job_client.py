@@ -6,7 +6,7 @@ An input has a key from 0 to 9 and a number. For each the job writes one output,
 
 The first client is a steady source: its `add` is acknowledged when the input is stored. Each other
 client probes one partition, and waits until the output has reached or passed its input. Downtime is
-therefore the longest time for which a partition shows no new output.
+therefore the longest time for which a partition shows no new output although one is due.
 """
 
 import functools

@@ -221,6 +221,7 @@ mod tests {
             length_ns: 0,
             after_ns: 0,
             steady_ppm: 0,
+            commit_interval_ns: 0,
         };
         let plan = WorkloadPlan {
             variant: String::new(),

@@ -72,6 +72,10 @@ pub struct Workload {
     /// The share of its level before the first fault at which throughput counts as recovered.
     #[default(Share::percent(80))]
     pub steady: Share,
+    /// The time between two commits, if a write is acknowledged only with the next one, as behind a
+    /// transactional sink. Downtime then begins when that commit is due.
+    #[default(Span::ms(0))]
+    pub commit_interval: Span,
 }
 
 /// The data types that have a property, for the description of a key: "`queue` and `log`".
@@ -95,6 +99,7 @@ impl Workload {
             length: Time(workload.length_ns),
             after: Time(workload.after_ns),
             steady: Share(workload.steady_ppm),
+            commit_interval: Time(workload.commit_interval_ns),
         }
     }
 }

@@ -35,6 +35,7 @@ pub fn read(settings: &Settings, claims: Claims, clients: u32) -> Option<(Worklo
         length_ns: parsed.length.ns(),
         after_ns: parsed.after.ns(),
         steady_ppm: parsed.steady.0,
+        commit_interval_ns: parsed.commit_interval.ns(),
     };
     Some((workload, claims))
 }

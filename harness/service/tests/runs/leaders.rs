@@ -51,6 +51,7 @@ fn leadership_gained_after_a_blocking_call_starts_after_it() {
         length_ns: 200 * MS,
         after_ns: 0,
         steady_ppm: 0,
+        commit_interval_ns: 0,
     };
     let plan = WorkloadPlan {
         variant: String::new(),

@@ -72,6 +72,7 @@ impl Fixture {
             length_ns: 300 * MS,
             after_ns: 100 * MS,
             steady_ppm: 800_000,
+            commit_interval_ns: 0,
         };
         let plan = WorkloadPlan {
             variant: String::new(),

@@ -3,6 +3,7 @@
 //! The times of the whole service stand unless a part was out for longer by more than a normal
 //! wait: clients notice the end of an outage one after the other, and that is no second outage.
 
+use super::commits::overdue;
 use super::downtime::{Gaps, longest, window_end};
 use super::load::{Load, percentile};
 use super::parts::{Outage, Parts};
@@ -21,12 +22,16 @@ struct Downtime<'a> {
 }
 
 /// `faults` are in the order of their start. `is_exact`: the clock is simulated.
-pub fn availability(load: &Load, gaps: &Gaps, faults: &[Fault], is_exact: bool) -> Availability {
-    let latency = percentile(&load.steady_latencies(), 90).unwrap_or(0);
+pub fn availability(load: &Load, faults: &[Fault], is_exact: bool) -> Availability {
+    let commit_interval = load.plan.workload.commit_interval_ns;
+    let gaps = &Gaps::new(load, commit_interval);
+    let latency =
+        percentile(&load.steady_latencies(), 90).unwrap_or(0).saturating_sub(commit_interval);
     let normal_ns = gaps.normal_ns.max(3 * latency).max(if is_exact { 0 } else { REAL_STALL });
     let parts = Parts::new(load, normal_ns);
     let first = faults.first().filter(|_| !parts.rejects_clients());
-    let outages = first.map_or_else(Vec::new, |_| parts.outages(is_exact));
+    let outages =
+        first.map_or_else(Vec::new, |_| overdue(load, parts.outages(is_exact), normal_ns));
     let during = |from, until| downtime(gaps, &outages, normal_ns, (from, until));
     let each: Vec<Downtime> =
         faults.iter().map(|fault| during(fault.at_ns, window_end(fault, faults))).collect();

@@ -14,6 +14,8 @@ const NORMAL_GAP_MIN: Nanos = 250 * MILLISECOND;
 pub struct Gaps {
     /// When writes were acknowledged, in ascending order.
     acknowledged: Vec<Nanos>,
+    /// For so long after an acknowledgement, no other one is due.
+    commit_interval_ns: Nanos,
     /// Whether any client had a write acknowledged before the first fault.
     was_up: bool,
     /// The longest gap that needs no fault to explain it.
@@ -24,7 +26,9 @@ pub struct Gaps {
 }
 
 impl Gaps {
-    pub fn new(load: &Load) -> Gaps {
+    /// Each gap begins `commit_interval_ns` after an acknowledgement, when the next
+    /// [commit](super::commits) is due.
+    pub fn new(load: &Load, commit_interval_ns: Nanos) -> Gaps {
         let clients = &load.recorded.clients;
         let model = load.plan.workload.model;
         let are_all_affected = clients.iter().all(|client| client.is_affected);
@@ -36,10 +40,13 @@ impl Gaps {
             writes.filter(|write| counts(write.client)).map(|write| write.completed_ns).collect();
         acknowledged.sort_unstable();
         let steady = acknowledged.windows(2).filter(|pair| pair[1] < load.steady.end);
-        let usual = steady.map(|pair| pair[1] - pair[0]).fold(load.period_ns(), Nanos::max);
+        let usual = steady
+            .map(|pair| (pair[1] - pair[0]).saturating_sub(commit_interval_ns))
+            .fold(load.period_ns(), Nanos::max);
         Gaps {
             was_up: !load.steady.is_empty() || !acknowledged.is_empty(),
             acknowledged,
+            commit_interval_ns,
             normal_ns: (3 * usual).max(NORMAL_GAP_MIN),
             period_ns: load.period_ns(),
             healed_ns: load.healed_ns,
@@ -58,20 +65,23 @@ impl Gaps {
         if !self.was_up || from >= self.end_ns {
             return (from, Time::None);
         }
+        let (earlier, later) =
+            self.acknowledged.split_at(self.acknowledged.partition_point(|at| *at <= from));
+        let next_due = |at: Nanos| at.saturating_add(self.commit_interval_ns);
+        let mut start = from.max(next_due(earlier.last().copied().unwrap_or(0)));
         // The length of a gap, and its start.
-        let mut start = from;
         let mut longest = (0, from);
-        for at in self.acknowledged.iter().filter(|at| **at > from) {
-            longest = longest.max((at - start, start));
-            start = *at;
-            if start > until {
+        for at in later {
+            longest = longest.max((at.saturating_sub(start), start));
+            start = next_due(*at);
+            if *at > until {
                 return (longest.1, Time::Ns(longest.0));
             }
         }
         // The load ended in this gap. The write of the final phase does not close it, because that
         // waits for restarted nodes first.
         let open = self.end_ns.saturating_sub(start);
-        let is_bound = open > self.normal_ns || start == from;
+        let is_bound = open > self.normal_ns || later.is_empty();
         let (ns, start) = longest.max((open, start));
         (start, if is_bound { Time::MoreThanNs(ns) } else { Time::Ns(ns) })
     }

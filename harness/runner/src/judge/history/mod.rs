@@ -14,6 +14,7 @@
 
 mod anomalies;
 mod availability;
+mod commits;
 mod downtime;
 mod evidence;
 mod load;
@@ -182,7 +183,7 @@ fn claimed(rules: Rules) -> Guarantee {
 fn measure(load: &Load, faults: &[Fault], is_exact: bool) -> History {
     let recorded = load.recorded;
     let count = |is: fn(&Operation) -> bool| recorded.history.iter().filter(|op| is(op)).count();
-    let gaps = Gaps::new(load);
+    let gaps = Gaps::new(load, 0);
     let downtimes: Vec<_> = faults
         .iter()
         .map(|fault| gaps.during(fault.at_ns, downtime::window_end(fault, faults)))
@@ -208,7 +209,7 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool) -> History {
         downtimes,
         downtime_after_healing: gaps.after_healing(),
         throughput_recovery: recovery::throughput_recovery(load, is_exact),
-        availability: Some(availability::availability(load, &gaps, faults, is_exact)),
+        availability: Some(availability::availability(load, faults, is_exact)),
         steady_ppm: load.plan.workload.steady_ppm,
         throughput_drop_ppm: load.throughput_drop_ppm(),
         steady_per_s: load.steady_per_s(),
@@ -224,7 +225,12 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool) -> History {
         clients: tally::clients(load),
         exits: tally::exits(load),
         failover: tally::failover(load).filter(|_| !is_exact),
-        notes: recorded.notes.clone(),
+        notes: recorded
+            .notes
+            .iter()
+            .cloned()
+            .chain(commits::wrong_interval(load, faults))
+            .collect(),
         startup_ns: recorded.startup_ns,
         harness_ns: recorded.harness_ns,
         ..History::default()

@@ -1,6 +1,7 @@
 //! Hand-made runs of a set on three nodes. The leader is cut off from 2 s to 5 s, and the load ends
 //! at 8 s.
 
+mod commits;
 mod expectations;
 mod metrics;
 mod partial;
