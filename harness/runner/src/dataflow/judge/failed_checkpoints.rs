@@ -8,8 +8,26 @@ use std::collections::BTreeSet;
 
 const ABORTED: &str = "checkpoint-aborted";
 
-/// What a user can do about them.
+/// What a user can do about checkpoints that time out even without a fault.
 pub const ADVICE: &str = "raise `strategy.checkpoint_timeout`";
+
+/// What a user can do about the checkpoints that keep failing in a run. If those of the reference
+/// run succeed, the timeout suits the state, and it is the backlog that holds the barriers up.
+pub fn advice(run: &RunLog, reference: &RunLog) -> &'static str {
+    if aborts(reference).next().is_some() {
+        ADVICE
+    } else if run.plan.faults.iter().any(|fault| fault.kind.is_of_storage()) {
+        "give the storage fault a shorter `for`, or raise `strategy.checkpoint_timeout` or \
+         `strategy.tolerated_failures`"
+    } else if run.plan.credits == 0 {
+        "they succeed without a fault, so their barriers wait behind the backlog; bound the buffers \
+         with `network.credits`, as an engine does, or set `strategy.barriers = \"unaligned\"`"
+    } else {
+        "they succeed without a fault, so their barriers wait behind the backlog; lower \
+         `network.credits`, set `strategy.barriers = \"unaligned\"`, or raise \
+         `strategy.checkpoint_timeout`"
+    }
+}
 
 /// The machines of all coordinators.
 fn coordinators(run: &RunLog) -> impl Iterator<Item = NodeId> {

@@ -11,15 +11,20 @@ const FEWER_OUTPUTS: &str = "use fewer tuples, or give a join more keys or a sho
 
 /// Why a run or its reference run was ended early; `None` if neither exceeded a limit.
 pub fn reason(run: &RunLog, reference: &RunLog) -> Option<String> {
-    of("the reference run", reference).or_else(|| of("the run", run))
+    of("the reference run", reference).or_else(|| explain("the run", run, reference))
 }
 
 /// The same of one run, which the sentence calls `name`.
 pub fn of(name: &str, run: &RunLog) -> Option<String> {
+    explain(name, run, run)
+}
+
+fn explain(name: &str, run: &RunLog, reference: &RunLog) -> Option<String> {
     let systems = &run.plan.systems;
     let limits = &run.plan.limits;
     let stopped = format!("{name} was stopped at {}", seconds(run.length_ns));
-    let (cause, hint) = match run.exceeded()? {
+    let exceeded = run.exceeded()?;
+    let (cause, hint) = match exceeded {
         Exceeded::Memory(part) => {
             let (what, hint) = describe(part);
             let mut specs = systems.graph.operators.iter();
@@ -43,10 +48,6 @@ pub fn of(name: &str, run: &RunLog) -> Option<String> {
                 "more than {} tuples were replayed, after {failovers} take-overs",
                 limits.resent
             );
-            if failed_checkpoints::rollbacks(run).nth(1).is_some() {
-                let advice = failed_checkpoints::ADVICE;
-                return Some(format!("{stopped}: {cause}, as checkpoints keep failing; {advice}"));
-            }
             (cause, "give the faults a shorter `for`, or use fewer tuples")
         }
         Exceeded::TuplesOfEdge(operator) => {
@@ -69,7 +70,28 @@ pub fn of(name: &str, run: &RunLog) -> Option<String> {
             ));
         }
     };
+    // A restart loop fills any memory, so a higher limit or a shorter stream would not help.
+    let grows_with_restarts = !matches!(exceeded, Exceeded::Outputs(..));
+    if grows_with_restarts && let Some(restart_loop) = restart_loop(run, reference) {
+        return Some(format!("{stopped}: {cause}, as {restart_loop}"));
+    }
     Some(format!("{stopped}: {cause}; {hint}, or raise `memory_limit_mb`"))
+}
+
+/// Why a job restarts again and again, and what to do about it; `None` if it does not.
+fn restart_loop(run: &RunLog, reference: &RunLog) -> Option<String> {
+    if failed_checkpoints::rollbacks(run).nth(1).is_some() {
+        let advice = failed_checkpoints::advice(run, reference);
+        return Some(format!("checkpoints keep failing; {advice}"));
+    }
+    // Each fault may cause one restart, and a transaction may time out during it.
+    let faults = run.hits().len() as u64;
+    let timeouts = run.nodes.iter().map(|node| node.log.timeouts.len() as u64).sum::<u64>();
+    (timeouts > faults && run.restarts()? > faults + 1).then(|| {
+        "transactions keep timing out, and each timeout restarts the job; raise \
+         `sink.transaction_timeout`"
+            .to_string()
+    })
 }
 
 /// The name of a part, and how to make it smaller.

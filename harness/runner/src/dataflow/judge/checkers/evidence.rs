@@ -46,7 +46,8 @@ pub fn collect(case: &Comparison, counts: &Counts, claimed: &Claimed) -> Evidenc
     });
     let cause = cause.or_else(|| {
         let fail = [case.reference, case.run].into_iter().any(failed_checkpoints::keep_failing);
-        fail.then(|| format!("checkpoints timed out until the run ended; {ADVICE}"))
+        let advice = fail.then(|| failed_checkpoints::advice(case.run, case.reference))?;
+        Some(format!("checkpoints timed out until the run ended; {advice}"))
     });
     let is_spoilt = case.reference_facts.spoilt_by_restarts;
     let expired = case.reference_facts.lost_to_timeouts;
