@@ -185,6 +185,8 @@ impl Budget {
         let unknown = of_runs.find(|(_, value)| **value == Value::Unknown);
         let what = if let Some((run, _)) = unknown {
             format!("{quantity} is unknown, {}", seed_name(run))
+        } else if let Some(facts) = self.values_stay_wrong(row, &runs) {
+            facts
         } else if runs.is_empty() {
             format!("no run has a value of {quantity}")
         } else if self.aggregate == Aggregate::Each {
@@ -206,6 +208,27 @@ impl Budget {
             format!("{end} of {quantity} is {}{run}", self.shown(number))
         };
         Some(what)
+    }
+
+    /// Why a budget on the recovery time is exceeded, if the job has caught up and only its values
+    /// stay wrong. The recovery time is then a lower bound, which would read like a slow job.
+    fn values_stay_wrong(&self, row: &Row, runs: &[RunValue]) -> Option<String> {
+        if self.quantity() != Some(Quantity::NormalAgain) || runs.is_empty() {
+            return None;
+        }
+        self.excess(runs)?;
+        let name = Quantity::CaughtUp.name();
+        let mut times = row.runs().zip(row.values.get(&self.quantity)?).zip(row.values.get(name)?);
+        let ((run, _), caught_up) = times.find(|((_, recovery), caught_up)| {
+            matches!(recovery, Value::Number(Number::MoreThan(_)))
+                && matches!(caught_up, Value::Number(Number::Exactly(_)))
+        })?;
+        Some(format!(
+            "the job caught up after {}, but its values stay wrong, {}; to limit only the time, \
+             use `{name}`",
+            caught_up.rounded(name),
+            seed_name(run)
+        ))
     }
 
     /// A number that exceeds it. A time is rounded, unless it would then seem to keep the budget.

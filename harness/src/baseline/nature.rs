@@ -44,9 +44,12 @@ impl Nature {
             | Q::WriteSkew
             | Q::SplitBrain => Nature::Harm,
             Q::Expected | Q::FaultsStruck | Q::FaultsMet | Q::FaultsUnreached => Nature::Scope,
-            Q::Delivered | Q::Handlers | Q::Length | Q::RetainedUnpaired | Q::TuplesNeeded => {
-                Nature::Derived
-            }
+            Q::Delivered
+            | Q::Handlers
+            | Q::Length
+            | Q::RetainedUnpaired
+            | Q::CaughtUp
+            | Q::TuplesNeeded => Nature::Derived,
             Q::Restarts
             | Q::RescaleMoved
             | Q::Affected

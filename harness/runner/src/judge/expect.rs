@@ -4,6 +4,7 @@ use crate::judge::limit::{Limit, resolve};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::reading::Reading;
 use aftermath_record::record::{Check, Claimed, Computer, Record, Status};
+use aftermath_record::words;
 use aftermath_scenario::config::{AnyCase, Expect, Observed};
 use std::collections::BTreeSet;
 
@@ -25,11 +26,26 @@ pub fn check_run(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
         .map(|(quantity, bound)| {
             let measured = exact(*quantity, record).map(|value| value as f64);
             let (expected, limit) = resolve(case, *quantity, bound);
-            limit.check(quantity.name(), *quantity, &expected, measured)
+            let check = limit.check(quantity.name(), *quantity, &expected, measured);
+            Check { measured: unfinished(*quantity, record).unwrap_or(check.measured), ..check }
         })
         .collect();
     checks.extend(check_observed(case, record).filter(|_| !is_open));
     checks
+}
+
+/// What a run shows of a recovery time that it could not measure, if it also shows why.
+fn unfinished(quantity: Quantity, record: &Record) -> Option<String> {
+    let is_recovery_time = matches!(quantity, Quantity::NormalAgain | Quantity::CaughtUp);
+    let Some(Number::MoreThan(bound)) = quantity.read(record).filter(|_| is_recovery_time) else {
+        return None;
+    };
+    let bound = words::time(bound as f64);
+    if exact(Quantity::CaughtUp, record).is_some() {
+        return Some(format!("caught up after {bound}, but values stay wrong"));
+    }
+    let tuples = record.tuples_needed?;
+    Some(format!("more than {bound} when the stream ended; raise `tuples` to about {tuples}"))
 }
 
 /// The value of a quantity, unless it is missing or a bound.
@@ -66,17 +82,21 @@ fn check_observed(case: AnyCase, record: &Record) -> Option<Check> {
     if case.expect().observed != Some(Observed::Exactly) {
         return None;
     }
-    let words = |g| aftermath_record::words::guarantee(g);
     let (expected, held) = match &record.claimed {
         Claimed::Guarantee(claimed) => {
             // Memory that was not judged is neither better nor worse.
             let mut observed = record.observed;
             observed.memory_bounded = observed.memory_bounded.or(claimed.memory_bounded);
-            (words(claimed), observed == *claimed)
+            (words::guarantee(claimed), observed == *claimed)
         }
         Claimed::NotCovered(why) => (format!("not covered: {why}"), false),
     };
-    Some(Check { what: "observed".into(), expected, measured: words(&record.observed), held })
+    Some(Check {
+        what: "observed".into(),
+        expected,
+        measured: words::guarantee(&record.observed),
+        held,
+    })
 }
 
 /// Checks a run that has a history. A quantity that it lacks neither meets a bound nor misses it:
@@ -162,9 +182,10 @@ pub(super) fn why_unmeasured(quantity: Quantity, record: &Record) -> String {
             "a fault with `for`, and a `workload.after` that outlasts the downtime"
         }
         Quantity::ClientDowntime => "clients that are all served before the first fault",
-        Quantity::ThroughputRecovery | Quantity::ThroughputDrop | Quantity::NormalAgain => {
-            "load before the first fault, and enough `workload.after` the last"
-        }
+        Quantity::ThroughputRecovery
+        | Quantity::ThroughputDrop
+        | Quantity::NormalAgain
+        | Quantity::CaughtUp => "load before the first fault, and enough `workload.after` the last",
         Quantity::ThroughputPerS
         | Quantity::LatencyP50
         | Quantity::LatencyP99
