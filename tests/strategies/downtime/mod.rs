@@ -1,7 +1,10 @@
 //! Downtime and recovery time of jobs with windows, parallel instances, hot keys and commits. The
 //! bounds are worked out by hand.
 
+mod hints;
+mod operations;
 mod random;
+mod rescaling;
 
 use crate::support::{Scratch, aftermath, judge, parse};
 use aftermath_record::quantity::{Number, Quantity};
