@@ -2,8 +2,8 @@
 //!
 //! The reference run is rescaled too, so it cannot say when outputs are due. They are due after the
 //! lag that was usual before the savepoint, or with the commit that would have come next. From
-//! there on the stop is [measured like a fault](crate::judge::disruption), so a window that stays
-//! open throughout has no downtime.
+//! there on the stop is [measured like a fault](crate::judge::disruption), so a stop that ends
+//! before the next commit has no downtime.
 //!
 //! The new instances may have another usual lag than the old ones. So an output is late only if it
 //! was caught in the stop, or queued behind one that was.
@@ -95,9 +95,13 @@ impl UsualLag {
     fn of(reference: &RunLog) -> Option<UsualLag> {
         let plan = &reference.plan;
         let interval = plan.systems.settings.interval;
-        let savepoint = stop_span(reference).map_or(Nanos::MAX, |span| span.from);
+        let stop = stop_span(reference);
+        let savepoint = stop.map_or(Nanos::MAX, |span| span.from);
+        let resumed = stop.map_or(Nanos::MAX, |span| span.answered);
         let outputs = &reference.deliveries;
-        let earlier = outputs.iter().filter(|output| output.scheduled < savepoint);
+        // An output that waited for the stop is no example, even if its input came before.
+        let earlier =
+            outputs.iter().filter(|output| output.scheduled < savepoint && output.at < resumed);
         let margin = LAG_MARGIN + plan.longest_jitter_ns();
         if outputs.first()?.transaction_age_ms > 0 {
             let lags = earlier.map(|output| lag_with_longest_commit(output, interval));
@@ -109,7 +113,6 @@ impl UsualLag {
                 commit_every: Some(interval),
             });
         }
-        // An output that waited for the stop is no example, even if its input came before.
         let mut lags: Vec<Nanos> =
             earlier.filter(|output| output.at <= savepoint).map(lag).collect();
         if lags.is_empty() {
@@ -132,9 +135,10 @@ impl UsualLag {
         fate: Fate,
     ) -> ExpectedOutput {
         // The savepoint takes the place of a checkpoint, so the next ones follow at the interval.
+        // An output that just missed it is due with the first of them.
         let ready = match self.commit_every {
             Some(interval) => {
-                savepoint + scheduled.saturating_sub(savepoint).next_multiple_of(interval)
+                savepoint + scheduled.saturating_sub(savepoint).max(1).next_multiple_of(interval)
             }
             None => scheduled,
         };
