@@ -38,6 +38,9 @@ pub fn delay_faults(scenario: &mut Scenario, row: &Row) -> Result<Nanos, &'stati
         }
         (&mut config.faults, &mut case.expect, config.input.length_ns(config.pace), MILLISECOND)
     };
+    if faults.is_empty() {
+        return Err("the case has only a rescaling");
+    }
     // The recovery must fit into the stream, also if it takes longer than before.
     let room = (length / 4).max(row[Quantity::NormalAgain].max.saturating_mul(2));
     let last = last_end(faults, stepped_span).ok_or("a fault waits for a protocol point")?;

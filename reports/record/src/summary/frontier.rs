@@ -49,13 +49,15 @@ impl Observed {
             || row.observed.value != ValueClass::Same
             || !row.observed.state_same
             || !row.observed.settles;
+        let is_only_rescaled = row[Quantity::FaultsStruck].total + u128::from(row.unreached) == 0
+            && row[Quantity::RunningAgain].above_zero == row.runs;
         if row.verdict() == Status::Broken {
             Err(Objection::Broken)
         } else if row.lacks_runs {
             Err(Objection::Incomplete)
         } else if row.count(Status::Inconclusive) > 0 || row.is_unproven() {
             Err(Objection::Inconclusive)
-        } else if row[Quantity::FaultsMet].above_zero < row.runs {
+        } else if row[Quantity::FaultsMet].above_zero < row.runs && !is_only_rescaled {
             Err(Objection::Untested)
         } else if is_wrong && row.history.is_none() {
             Err(Objection::NoGuarantee)
