@@ -33,12 +33,7 @@ pub struct Workload {
     /// The share of its earlier level at which throughput counts as recovered, ppm.
     pub steady_ppm: u32,
     /// The time between the commits for which acknowledgements wait; 0 if they wait for none.
-    #[serde(default, skip_serializing_if = "is_zero")]
     pub commit_interval_ns: Nanos,
-}
-
-fn is_zero(ns: &Nanos) -> bool {
-    *ns == 0
 }
 
 /// Everything that the scenario and the seed decide about a run.
