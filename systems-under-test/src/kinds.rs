@@ -3,8 +3,8 @@
 
 use crate::operator::Operator;
 use crate::operators::{
-    Filter, Map, Predicate, Running, RunningKind, SlidingWindow, TimeoutWindow, TumblingWindow,
-    Union, WindowedJoin,
+    Filter, HoppingWindow, Map, Predicate, Running, RunningKind, SessionWindow, SlidingWindow,
+    TimeoutWindow, TumblingWindow, Union, WindowedJoin,
 };
 use crate::options::{OptionDoc, OptionKind, Options};
 use crate::protocol::Nanos;
@@ -121,6 +121,8 @@ pub const ALL: &[OperatorKind] = &[
     SUM,
     SLIDING_WINDOW,
     TUMBLING_WINDOW,
+    HOPPING_WINDOW,
+    SESSION_WINDOW,
     TIMEOUT_WINDOW,
     UNION,
     JOIN,
@@ -240,6 +242,50 @@ const TUMBLING_WINDOW: OperatorKind = OperatorKind {
     .keyed()
     .of_pairs()
 };
+
+const HOPPING_WINDOW: OperatorKind = OperatorKind {
+    name: "hopping-window",
+    summary: "count and sum per key in overlapping windows of event time; Flink's sliding window",
+    options: &[
+        OptionDoc {
+            name: "size",
+            kind: OptionKind::Duration,
+            default: "200ms",
+            doc: "The length of each window.",
+        },
+        OptionDoc {
+            name: "hop",
+            kind: OptionKind::Duration,
+            default: "100ms",
+            doc: "The time between the starts of two windows, which Flink calls the slide.",
+        },
+    ],
+    role: Role::Task(hopping_window),
+    ..TUMBLING_WINDOW
+};
+
+fn hopping_window(options: &Options) -> Box<dyn Operator> {
+    let size = options.duration("size").expect("it has a default");
+    let hop = options.duration("hop").expect("it has a default");
+    Box::new(HoppingWindow::new(size, hop))
+}
+
+const SESSION_WINDOW: OperatorKind = OperatorKind {
+    name: "session-window",
+    summary: "count and sum per key in sessions of event time, which end when the key pauses",
+    options: &[OptionDoc {
+        name: "gap",
+        kind: OptionKind::Duration,
+        default: "200ms",
+        doc: "The longest pause of a key that does not end its session.",
+    }],
+    role: Role::Task(session_window),
+    ..TUMBLING_WINDOW
+};
+
+fn session_window(options: &Options) -> Box<dyn Operator> {
+    Box::new(SessionWindow::new(options.duration("gap").expect("it has a default")))
+}
 
 pub(crate) const TIMEOUT_WINDOW: OperatorKind = OperatorKind {
     name: "timeout-window",

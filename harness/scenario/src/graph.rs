@@ -7,7 +7,8 @@ use crate::write::plain;
 use aftermath_core::Registry;
 use aftermath_systems::dataflow::{Graph, OperatorSpec};
 use aftermath_systems::kinds::{Inputs, OperatorKind, Role};
-use aftermath_systems::options::Options;
+use aftermath_systems::operators::HoppingWindow;
+use aftermath_systems::options::{Options, readable_duration};
 use aftermath_systems::plan::Partitioning;
 use aftermath_tables::diagnostic::{Problem, suggest};
 use serde_json::Value;
@@ -80,6 +81,14 @@ fn operator(
     if kind.name == "filter" && settings.get(&format!("{path}.below")).is_some() {
         check_limit(settings, &path);
     }
+    if kind.name == "hopping-window"
+        && let Some(wrong) = too_many_hops(&options)
+    {
+        let mut keys = ["hop", "size"].into_iter().map(|key| format!("{path}.{key}"));
+        let given = keys.find(|key| settings.get(key).is_some());
+        settings.error(&given.unwrap_or(path), wrong);
+        return None;
+    }
     let mut spec = OperatorSpec { name: intern(name), kind, options, inputs: Vec::new() };
     spec.inputs = inputs(settings, &path, &spec, names)?;
     Some(spec)
@@ -93,6 +102,25 @@ fn check_limit(settings: &Settings, path: &str) {
         let help = "remove `below`, or put it in a second filter with keep = \"small-values\"";
         settings.key_error(&format!("{path}.below"), wrong.help(help));
     }
+}
+
+/// Rejects a hopping window in which each tuple would update too many windows.
+fn too_many_hops(options: &Options) -> Option<Problem> {
+    let size = options.duration("size")?;
+    let hop = options.duration("hop")?;
+    let most = HoppingWindow::OVERLAP_MAX;
+    let shortest_hop = size.div_ceil(most);
+    if hop >= shortest_hop {
+        return None;
+    }
+    let overlap = size.div_ceil(hop);
+    let message = format!("{overlap} windows would be open at once, but the maximum is {most}");
+    let help = format!(
+        "with size = \"{}\", write hop = \"{}\" or more",
+        readable_duration(size),
+        readable_duration(shortest_hop)
+    );
+    Some(Problem::new(message).help(help))
 }
 
 fn bad_name(name: &str) -> Option<Problem> {

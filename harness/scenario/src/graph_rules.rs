@@ -251,7 +251,7 @@ fn check_inputs(
     if let Some(edge) = edges.iter().find(|edge| spec.kind.reads_pairs && edge.sender.has_records) {
         return error(
             format!("`{name}` reads key-value pairs, but `{}` emits window results", edge.from),
-            "only `map`, `union` and `sink` can follow a tumbling or timeout window".into(),
+            "only `map`, `union` and `sink` can follow a window that emits counts and sums".into(),
         );
     }
     let is_arbitrary = operator.class() == OperatorClass::Arbitrary;

@@ -9,10 +9,12 @@ use crate::protocol::{MILLISECOND, SECOND, StreamId};
 mod arrival_union;
 mod clock_window;
 mod currency;
+mod event_time_window;
 mod filter;
 mod flight;
 mod flight_delays;
 mod fold;
+mod hopping_window;
 mod keyed;
 mod keyed_queue;
 mod map;
@@ -20,9 +22,11 @@ mod merge;
 mod new_sellers;
 mod open_window;
 mod padded;
+mod panes;
 mod queue;
 mod running;
 mod seller_join;
+mod session_window;
 mod sliding_window;
 mod sorted_union;
 #[cfg(test)]
@@ -37,11 +41,13 @@ pub use clock_window::ClockWindow;
 pub use currency::Currency;
 pub use filter::{Filter, Predicate};
 pub use flight_delays::FlightDelays;
+pub use hopping_window::HoppingWindow;
 pub use map::Map;
 pub use new_sellers::NewSellers;
 pub use padded::Padded;
 pub use running::{Running, RunningKind};
 pub use seller_join::SellerJoin;
+pub use session_window::SessionWindow;
 pub use sliding_window::SlidingWindow;
 pub use sorted_union::SortedUnion;
 pub use timeout_window::TimeoutWindow;
@@ -63,6 +69,7 @@ pub struct Sample {
 /// further line.
 pub fn samples() -> Vec<Sample> {
     let below = Predicate::EveryValueBelow(6);
+    let sessions = SessionWindow::with_longest_session(200 * MILLISECOND, 2 * SECOND);
     vec![
         sample("map", 1, Map),
         sample("filter, every value below 6", 1, Filter::new(below)),
@@ -79,6 +86,8 @@ pub fn samples() -> Vec<Sample> {
         sample("running sum", 1, Running::new(RunningKind::Sum)),
         sample("padded sum", 1, Padded::new(Box::new(Running::new(RunningKind::Sum)), 0)),
         sample("tumbling window", 1, TumblingWindow::new(SECOND)),
+        sample("hopping window", 1, HoppingWindow::new(SECOND, 300 * MILLISECOND)),
+        sample("session window", 1, sessions),
         sample("sliding window", 1, SlidingWindow::new(SECOND)),
         sample("timeout window", 1, TimeoutWindow::new(200 * MILLISECOND)),
         sample("clock window", 1, ClockWindow::new(SECOND)),

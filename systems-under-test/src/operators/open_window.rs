@@ -37,6 +37,11 @@ impl OpenWindow {
         self.firsts.iter().find(|(known, _)| *known == stream).map(|(_, first)| first)
     }
 
+    /// The first input in the open window of each stream that has one.
+    pub(super) fn firsts(&self) -> impl Iterator<Item = (StreamId, Position)> {
+        self.firsts.iter()
+    }
+
     /// Exclusive bounds of the inputs before the open window: later outputs do not need them.
     pub(super) fn needs(&self, received: &Positions) -> Positions {
         let mut needs = received.clone();

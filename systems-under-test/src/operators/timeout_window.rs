@@ -96,14 +96,8 @@ impl Operator for TimeoutWindow {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{emitted, pair};
+    use super::super::testing::{closed, emitted, pair};
     use super::*;
-    use crate::protocol::Field;
-
-    fn closed(index: u64, key: u32, count: i64, sum: i64) -> (SemanticId, Payload) {
-        let fields = [Field::Integer(count), Field::Integer(sum)];
-        (SemanticId { kind: 1, key, index }, Payload::Record(fields.into()))
-    }
 
     #[test]
     fn a_window_opens_with_an_input_and_closes_by_the_clock() {

@@ -9,6 +9,7 @@
 use super::{OperatorRole, Partitioning, Plan};
 use crate::kinds::Inputs;
 use crate::operator::Span;
+use crate::options::format_duration;
 use crate::protocol::{OperatorId, SemanticId, StreamId};
 use std::collections::BTreeMap;
 
@@ -105,7 +106,12 @@ impl OutputPaths {
         let own = SemanticId { kind: id.kind % (1 << KIND_BITS), ..*id };
         let name = match origin.kind.name {
             "join" => crate::operators::WindowedJoin::describe(&own),
-            "tumbling-window" | "timeout-window" => format!("key {}, window {}", id.key, id.index),
+            "tumbling-window" | "hopping-window" | "timeout-window" => {
+                format!("key {}, window {}", id.key, id.index)
+            }
+            "session-window" => {
+                format!("key {}, session until {}", id.key, format_duration(id.index))
+            }
             _ if (own.kind, own.key) == (0, 0) => format!("tuple {}", id.index),
             _ => format!("kind {}, key {}, output {}", own.kind, id.key, id.index),
         };

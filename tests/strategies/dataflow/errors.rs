@@ -34,6 +34,11 @@ fn names_kinds_and_options_are_checked() {
     rejected("", &["a map in window = '1s'", out], 5, ["unknown key `window`", "`partition`"]);
     rejected("", &["a map in service = '1ms'", out], 5, ["not a key", "service = { a = \"1ms\" }"]);
     rejected("", &["a sliding-window in window = '0s'", out], 5, ["window", "longer than 0"]);
+    rejected("", &["a hopping-window in hop = '0s'", out], 5, ["hop", "longer than 0"]);
+    rejected("", &["a session-window in gap = '0s'", out], 5, ["gap", "longer than 0"]);
+    rejected("", &["a hopping-window in slide = '1s'", out], 5, ["unknown key `slide`", "`hop`"]);
+    let overlapping = "a hopping-window in size = '1h', hop = '1s'";
+    rejected("", &[overlapping, out], 5, ["3600 windows would be open", "hop = \"1.8s\" or more"]);
     let both = "a filter in keep = 'odd-keys', below = 5";
     rejected("", &[both, out], 5, ["`below` has no effect", "second filter"]);
     rejected("", &["'a/0' map in"], 5, ["invalid operator name", "ASCII letters"]);

@@ -4,6 +4,7 @@
 mod errors;
 mod own_operator;
 mod random;
+mod windows;
 
 use crate::support::{
     Scratch, aftermath, judge, judge_logs, load, parse, plan, reference_of, text_of,

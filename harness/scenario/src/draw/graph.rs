@@ -14,7 +14,9 @@ use std::collections::BTreeMap;
 /// It may break a rule of dataflows. `scale_ns` is that of the operators' options.
 pub fn draw(dice: &mut Dice, kinds: &[OperatorKind], scale_ns: Nanos) -> Value {
     let kinds = kinds.iter().filter(|kind| matches!(kind.role, Role::Task(_)));
-    let kinds: Vec<&OperatorKind> = kinds.collect();
+    // Few kinds can follow a window, so all windows of event time share the chance of one kind.
+    let (other_windows, kinds): (Vec<&OperatorKind>, Vec<&OperatorKind>) =
+        kinds.partition(|kind| ["hopping-window", "session-window"].contains(&kind.name));
     let sources = dice.pick(&[1, 1, 2, 2, 3]);
     let mut names: Vec<String> = (0..sources).map(|number| format!("s{number}")).collect();
     let mut table: Map<_, _> =
@@ -22,7 +24,10 @@ pub fn draw(dice: &mut Dice, kinds: &[OperatorKind], scale_ns: Nanos) -> Value {
     let mut unread = names.clone();
     let mut tapped = Vec::new();
     for name in (0..dice.pick(&[1, 2, 2, 3, 3, 4, 5])).map(|number| format!("o{number}")) {
-        let kind = dice.pick(&kinds);
+        let mut kind = dice.pick(&kinds);
+        if kind.name == "tumbling-window" && !other_windows.is_empty() && dice.one_in(2) {
+            kind = dice.pick(&other_windows);
+        }
         let inputs = match kind.inputs {
             Inputs::Joined => 2,
             Inputs::Merged => dice.pick(&[2, 2, 1, 3]),
@@ -76,8 +81,17 @@ pub fn traffic(
             _ => 0,
         };
         let outputs = own.saturating_mul(matches.max(100)) / 100;
+        let outputs = outputs.saturating_mul(overlap(spec).unwrap_or(1));
         emitted.insert(spec.name, outputs.saturating_mul(copies(spec)));
         read.insert(spec.name, own);
     }
     read
+}
+
+/// The number of windows in which a tuple counts, if the operator is a hopping window.
+fn overlap(spec: &OperatorSpec) -> Option<u64> {
+    if spec.kind.name != "hopping-window" {
+        return None;
+    }
+    Some(spec.options.duration("size")?.div_ceil(spec.options.duration("hop")?))
 }

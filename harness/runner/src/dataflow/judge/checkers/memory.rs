@@ -11,13 +11,14 @@
 //! not judged, nor is anything where more comes in than is worked off, nor a stretch in which more
 //! comes in later on, as a whole or in its largest burst. The outputs of a join vary with its keys,
 //! so growth that the reference run's output rate explains is not judged either, nor growth that
-//! longer copies and saves explain, nor a stretch in which checkpoints fail. If a change of
-//! parallelism has left a backlog, the stretch before that change is judged instead.
+//! longer copies and saves or longer sessions explain, nor a stretch in which checkpoints fail. If
+//! a change of parallelism has left a backlog, the stretch before that change is judged instead.
 
 use super::Comparison;
 use crate::dataflow::judge::failed_checkpoints;
 use crate::dataflow::plan::RunPlan;
 use crate::dataflow::plan::reach::span_ns;
+use crate::dataflow::plan::windows::is_session_window;
 use crate::dataflow::world::run::RunLog;
 use crate::judge::lag::lag;
 use aftermath_record::record::{Checker, Time, Witness};
@@ -227,6 +228,11 @@ pub fn stretch(run: &RunLog, reference: &RunLog, from: Nanos, to: Nanos) -> Opti
         return Some([second, last]);
     }
     if last.follows_outputs(&second) || last.follows_saves(&second) {
+        return None;
+    }
+    // The oldest open session holds its inputs back, and its age varies by chance. Only a leak
+    // keeps the memory above all of its earlier values.
+    if run.plan.systems.graph.operators.iter().any(is_session_window) && last.min <= second.max {
         return None;
     }
     match run.plan.systems.rescale.filter(|rescale| rescale.at < to) {

@@ -156,6 +156,10 @@ fn apply(spec: &OperatorSpec, rows: Vec<(usize, &Row)>) -> Option<Vec<Row>> {
         "sum" => running(&pairs, |pair| pair.value),
         "sliding-window" => sliding(&pairs, window()?),
         "tumbling-window" => tumbling(&pairs, window()?),
+        "hopping-window" => {
+            hopping(&pairs, spec.options.duration("size")?, spec.options.duration("hop")?)
+        }
+        "session-window" => sessions(&pairs, spec.options.duration("gap")?),
         "join" => join(&pairs, window()?),
         _ => return None,
     })
@@ -216,6 +220,55 @@ fn tumbling(pairs: &[Pair], window: Nanos) -> Vec<Row> {
         let closed = pairs.get(next).map_or(Nanos::MAX, |pair| pair.at);
         let records = totals.into_values().map(|totals| totals.map(Field::Integer));
         rows.extend(records.map(|fields| (closed, Payload::Record(fields.into()))));
+    }
+    rows
+}
+
+/// One window slides over the pairs: they enter at its end, and leave at its start.
+fn hopping(pairs: &[Pair], size: Nanos, hop: Nanos) -> Vec<Row> {
+    let mut rows = Vec::new();
+    let mut totals: BTreeMap<u32, [i64; 2]> = BTreeMap::new();
+    let mut entered = 0;
+    let mut left = 0;
+    let mut end = size % hop;
+    while let Some(oldest) = pairs.get(left) {
+        // The windows that end before the oldest pair are empty.
+        if end <= oldest.at {
+            end += ((oldest.at - end) / hop + 1) * hop;
+        }
+        for pair in pairs[entered..].iter().take_while(|pair| pair.at < end) {
+            let [count, sum] = totals.entry(pair.key).or_default();
+            *count += 1;
+            *sum = sum.wrapping_add(pair.value);
+            entered += 1;
+        }
+        for pair in pairs[left..].iter().take_while(|pair| pair.at + size < end) {
+            let [count, sum] = totals.entry(pair.key).or_default();
+            *count -= 1;
+            *sum = sum.wrapping_sub(pair.value);
+            left += 1;
+        }
+        totals.retain(|_, [count, _]| *count > 0);
+        let closed = pairs.get(entered).map_or(Nanos::MAX, |pair| pair.at);
+        let records = totals.values().map(|totals| totals.map(Field::Integer));
+        rows.extend(records.map(|fields| (closed, Payload::Record(fields.into()))));
+        end += hop;
+    }
+    rows
+}
+
+/// A session closes with the first tuple of any key that is more than a gap after its last one.
+fn sessions(pairs: &[Pair], gap: Nanos) -> Vec<Row> {
+    let mut by_key = pairs.to_vec();
+    by_key.sort_by_key(|pair| pair.key);
+    let mut rows = Vec::new();
+    for members in by_key.chunk_by(|a, b| a.key == b.key && b.at <= a.at + gap) {
+        let end = members[members.len() - 1].at + gap;
+        let next = pairs.partition_point(|pair| pair.at <= end);
+        let closed = pairs.get(next).map_or(Nanos::MAX, |pair| pair.at);
+        let sum = members.iter().map(|pair| pair.value).fold(0, i64::wrapping_add);
+        let fields = [members.len() as i64, sum].map(Field::Integer);
+        rows.push((closed, Payload::Record(fields.into())));
     }
     rows
 }

@@ -1,0 +1,153 @@
+//! What tumbling, hopping and session windows have in common: they merge their channels in
+//! event-time order, pass watermarks on, and close every window at the end of the input.
+
+use super::merge::{Merge, passes_watermark};
+use crate::operator::{InputChannel, Operator, OperatorClass, Outputs, Span, StatePart};
+use crate::protocol::{Nanos, Payload, Position, Positions, SemanticId, StreamId, Tuple};
+
+/// The semantic kind of the result of one key in one window.
+pub(super) const CLOSED_WINDOW: u16 = 1;
+
+/// An event time after every input, ns. A duration can be added to it without an overflow.
+pub(super) const END_OF_TIME: Nanos = Nanos::MAX / 2;
+
+/// The open windows of one kind, with their contents.
+pub trait Windows: Clone + 'static {
+    /// The value of [`Operator::class`].
+    const CLASS: OperatorClass;
+
+    /// Takes the next pair or watermark in event-time order. It first closes the windows that have
+    /// ended by the time of that input.
+    fn take(&mut self, input: &Tuple, emit: &mut impl FnMut(SemanticId, Payload));
+
+    /// Closes all windows, because the input has ended.
+    fn close_all(&mut self, emit: &mut impl FnMut(SemanticId, Payload));
+
+    /// The oldest input of each stream that is needed to compute the open windows again. A stream
+    /// of which no input is needed is left out.
+    fn oldest_needed(&self) -> impl Iterator<Item = (StreamId, Position)>;
+
+    /// The value of [`Operator::entries_held`], without the inputs that wait to be merged.
+    fn entries_held(&self) -> usize;
+
+    /// The value of [`Operator::state`], without the inputs that wait to be merged.
+    fn state(&mut self) -> Vec<&mut dyn StatePart>;
+
+    /// The value of [`Operator::span`].
+    fn span(&self) -> Span;
+
+    /// The value of [`Operator::digest`], without the inputs that wait to be merged.
+    fn digest(&self) -> u64;
+}
+
+/// An operator that counts and sums pairs per key in windows of event time.
+#[derive(Clone, Debug)]
+pub struct EventTimeWindow<W> {
+    windows: W,
+    /// Connected only if there are several channels.
+    merge: Merge,
+}
+
+impl<W: Windows> EventTimeWindow<W> {
+    /// The semantic kind of the result of one key in one window.
+    pub const CLOSED_WINDOW: u16 = CLOSED_WINDOW;
+
+    pub(super) fn of(windows: W) -> Self {
+        EventTimeWindow { windows, merge: Merge::default() }
+    }
+
+    /// Takes the next input in event-time order, from the channel with this rank.
+    fn take(&mut self, rank: usize, input: &Tuple, mut emit: impl FnMut(SemanticId, Payload)) {
+        let is_watermark = input.payload.is_watermark();
+        if is_watermark || matches!(input.payload, Payload::Pair { .. }) {
+            self.windows.take(input, &mut emit);
+        }
+        if is_watermark && passes_watermark(rank) {
+            emit(input.semantic, input.payload.clone());
+        }
+    }
+
+    fn release(&mut self, out: &mut Outputs) {
+        while let Some((rank, input)) = self.merge.next() {
+            let release = out.release(&input);
+            self.take(rank, &input, |semantic, payload| out.emit_for(release, semantic, payload));
+        }
+    }
+
+    fn oldest_needed_of(&self, stream: StreamId) -> Option<Position> {
+        let found = self.windows.oldest_needed().find(|(known, _)| *known == stream);
+        found.map(|(_, position)| position)
+    }
+}
+
+impl<W: Windows> Operator for EventTimeWindow<W> {
+    fn connect_channels(&mut self, channels: &[InputChannel]) {
+        if channels.len() > 1 {
+            self.merge.connect_channels(channels);
+        }
+    }
+
+    fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
+        if self.merge.is_connected() {
+            self.merge.push(input);
+            self.release(out);
+        } else {
+            self.take(0, input, |semantic, payload| out.emit(semantic, payload));
+        }
+    }
+
+    fn watermark(&mut self, now: Nanos, watermark: &Tuple, out: &mut Outputs) {
+        self.apply(now, watermark, out);
+    }
+
+    fn streams_ended(&mut self, _now: Nanos, ended: &[StreamId], out: &mut Outputs) {
+        self.merge.end(ended);
+        self.release(out);
+    }
+
+    fn end(&mut self, out: &mut Outputs) {
+        self.merge.end_all();
+        self.release(out);
+        self.windows.close_all(&mut |semantic, payload| out.emit(semantic, payload));
+    }
+
+    fn entries_held(&self) -> usize {
+        self.windows.entries_held() + self.merge.len()
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        let mut parts = self.windows.state();
+        if self.merge.is_connected() {
+            parts.push(&mut self.merge);
+        }
+        parts
+    }
+
+    fn needs(&self, received: &Positions) -> Positions {
+        if self.merge.is_connected() {
+            return self.merge.needs(received, |_, stream| self.oldest_needed_of(stream));
+        }
+        let mut needs = received.clone();
+        for (stream, oldest) in self.windows.oldest_needed() {
+            needs.set(stream, oldest);
+        }
+        needs
+    }
+
+    fn span(&self) -> Span {
+        self.windows.span()
+    }
+
+    fn class(&self) -> OperatorClass {
+        W::CLASS
+    }
+
+    fn fans_out(&self) -> bool {
+        true
+    }
+
+    fn digest(&self) -> u64 {
+        // The digest of a merge without channels is 0.
+        self.windows.digest() ^ self.merge.digest()
+    }
+}
