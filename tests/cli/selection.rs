@@ -98,6 +98,58 @@ fn a_sweep_selects_cases_as_run_does() {
     unknown.exits(2).complains("there is no case `none`");
 }
 
+/// Two cases that the file does not name.
+const UNNAMED_MATRIX: &str = "[[case]]\nmatrix = { 'timing.misses' = [2, 4] }\n";
+
+#[test]
+fn an_unknown_case_gets_the_same_error_in_every_command() {
+    let scratch = Scratch::new("unknown-case");
+    let path = file(&scratch, "cases", &format!("{SMALL}{LOSS}{UNNAMED_MATRIX}"));
+    let out = scratch.at("out");
+    let baseline = scratch.at("baseline.toml");
+    let commands = [
+        "run".to_string(),
+        "replay".to_string(),
+        "shrink".to_string(),
+        format!("sweep|--out|{out}"),
+        format!("campaign|--out|{out}"),
+        format!("check|--bless|--baseline|{baseline}"),
+        "pick|--require|downtime < 1s|--least|overhead".to_string(),
+        format!("search|--out|{out}|--parameter|timing.redirect|--from|1ms|--to|9ms"),
+    ];
+    let error = "error: there is no case `none`; choose from:\n  \
+                 --case timing.misses=2\n  --case timing.misses=4\n";
+    for command in commands {
+        let mut arguments: Vec<&str> = command.split('|').collect();
+        arguments.extend([&path, "--case", "none"]);
+        let ran = aftermath(&arguments).exits(2);
+        assert_eq!(ran.stderr.replace('\'', ""), error, "{command}");
+    }
+    aftermath(&["replay", &path, "--case", "base"]).exits(2).complains("`base` has 2 cases");
+}
+
+#[test]
+fn an_unnamed_matrix_is_shown_by_its_settings_and_keeps_its_stored_name() {
+    let text = format!("strategies = ['amnesia']\n{SMALL}{LOSS}{UNNAMED_MATRIX}");
+    let table = run_text("unnamed", &text, &[]).exits(0).stdout;
+    assert!(table.contains("timing.misses=4") && !table.contains("base"), "{table}");
+    for name in ["timing.misses=4", "base, timing.misses=4"] {
+        let records = records(run_text("unnamed", &text, &["--case", name, "--format", "json"]));
+        let names: Vec<_> = records.iter().map(|record| &record.run.case).collect();
+        assert_eq!(names, ["base, timing.misses=4"]);
+    }
+}
+
+#[test]
+fn errors_about_a_service_speak_of_variants() {
+    let scenario = "scenarios/ha/artemis.toml";
+    let ran = aftermath(&["run", scenario, "--variant", "a,b"]).exits(2);
+    ran.complains("there is no variant `a,b`").complains("repeat --variant");
+    let ran = aftermath(&["replay", scenario, "--variant", "amnesia"]).exits(2);
+    ran.complains("no such case and variant").complains("--variant");
+    assert!(!ran.stderr.contains("strateg"), "{}", ran.stderr);
+}
+
 #[test]
 fn an_error_under_several_strategies_is_printed_once() {
     let strategies = "strategies = ['amnesia', 'upstream-backup', 'checkpoint-rollback']\n";

@@ -270,7 +270,7 @@ fn the_program_reports_the_result_and_refuses_a_run_that_holds() {
     let out = scratch.at("never.toml");
     aftermath(&["shrink", &path, "--out", &out]).exits(3).complains("nothing to shrink");
     assert!(!Path::new(&out).exists());
-    aftermath(&["shrink", &path, "--case", "other"]).exits(2).complains("no such case");
+    aftermath(&["shrink", &path, "--case", "other"]).exits(2).complains("there is no case `other`");
     aftermath(&["shrink", &path, "--stratum", "0"]).exits(2).complains("not stratified");
     aftermath(&["shrink", &path, "--budget", "0"]).exits(2);
     aftermath(&["shrink", "nowhere.toml"]).exits(2).complains("cannot read the scenario");

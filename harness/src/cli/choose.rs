@@ -1,8 +1,10 @@
-//! Finds the run that `replay` and `shrink` are about.
+//! Finds the run that `replay` and `shrink` are about, and the case of a `search`.
 
 use super::args::OneRun;
-use super::selection::full_name;
-use aftermath_runner::judge::record::RunId;
+use super::output::{UsageError, wrong};
+use super::selection::{CaseFilter, label_noun, short_name};
+use aftermath_record::words::distinct;
+use aftermath_runner::judge::record::{RunId, quote};
 use aftermath_runner::plan::runs_of_seed;
 use aftermath_scenario::config::{AnyCase, Scenario};
 
@@ -14,41 +16,77 @@ const CHOICES_MAX: usize = 40;
 ///
 /// # Errors
 /// When the options fit no case or several, or there is no such stratum.
-pub fn choose<'a>(scenario: &'a Scenario, run: &OneRun) -> Result<(AnyCase<'a>, RunId), String> {
+pub fn choose<'a>(
+    scenario: &'a Scenario,
+    run: &OneRun,
+) -> Result<(AnyCase<'a>, RunId), UsageError> {
     let case = case(scenario, run)?;
     let seed = run.seed.unwrap_or(scenario.seeds.start);
     match (runs_of_seed(case), run.stratum) {
-        (None, Some(_)) => Err("the case is not stratified; omit --stratum".to_string()),
+        (None, Some(_)) => Err(wrong("the case is not stratified; omit --stratum")),
         (Some(count), Some(stratum)) if stratum >= count => {
-            Err(format!("--stratum must be from 0 to {}", count - 1))
+            Err(wrong(format!("--stratum must be from 0 to {}", count - 1)))
         }
         (count, stratum) => Ok((case, RunId { seed, stratum: count.and(stratum.or(Some(0))) })),
     }
 }
 
+/// The full name of the case that `--case` selects in a command that takes only one.
+///
+/// # Errors
+/// When there is no such case, or the name is that of a matrix with several cases.
+pub fn one_case(scenario: &Scenario, name: &str) -> Result<String, UsageError> {
+    let filter = CaseFilter::new(std::slice::from_ref(scenario), &[name.to_string()])?;
+    let names = scenario.every_case().map(|case| case.name().to_string());
+    let mut selected = distinct(names.filter(|case| filter.selects(case)));
+    if selected.len() == 1 {
+        return Ok(selected.remove(0));
+    }
+    let count = selected.len();
+    let choices = choices(selected.iter().map(|case| case_option(scenario, case)).collect());
+    let name = name.escape_debug();
+    Err(wrong(format!("`{name}` has {count} cases; choose one of:{choices}")))
+}
+
 /// The case of that name under that strategy.
-fn case<'a>(scenario: &'a Scenario, run: &OneRun) -> Result<AnyCase<'a>, String> {
-    let name = run.case.as_ref().map(|name| full_name(std::slice::from_ref(scenario), name));
-    let named = |found: &AnyCase| name.as_ref().is_none_or(|name| *name == found.name());
-    let by = |found: &AnyCase| run.strategy.as_ref().is_none_or(|name| *name == found.label());
-    let found: Vec<_> = scenario.every_case().filter(named).filter(by).collect();
-    let lines = |cases: &[AnyCase]| -> String {
-        let line =
-            |case: &AnyCase| format!("\n  --case '{}' --strategy '{}'", case.name(), case.label());
-        let left_out = match cases.len().saturating_sub(CHOICES_MAX) {
-            0 => String::new(),
-            count => format!("\n  and {count} more"),
-        };
-        cases.iter().take(CHOICES_MAX).map(line).collect::<String>() + &left_out
-    };
+fn case<'a>(scenario: &'a Scenario, run: &OneRun) -> Result<AnyCase<'a>, UsageError> {
+    let name = run.case.as_ref().map(|name| one_case(scenario, name)).transpose()?;
+    let is_named = |case: &AnyCase| name.as_ref().is_none_or(|name| *name == case.name());
+    let has_label = |case: &AnyCase| run.strategy.as_ref().is_none_or(|name| *name == case.label());
+    let found: Vec<_> = scenario.every_case().filter(is_named).filter(has_label).collect();
     // Of several cases the first, as of seeds and strata; but its strategy must be clear.
     let of_first = found.iter().filter(|case| case.name() == found[0].name()).count();
-    match found[..] {
-        [first, ..] if of_first == 1 => Ok(first),
+    let (problem, offered) = match found[..] {
+        [first, ..] if of_first == 1 => return Ok(first),
         [] => {
-            let all: Vec<_> = scenario.every_case().collect();
-            Err(format!("no such case and strategy; choose one of:{}", lines(&all)))
+            let noun = label_noun(std::slice::from_ref(scenario));
+            (format!("no such case and {noun}"), scenario.every_case().collect())
         }
-        _ => Err(format!("several runs match; choose one of:{}", lines(&found))),
+        _ => ("several runs match".to_string(), found),
+    };
+    let choices = choices(offered.into_iter().map(|case| run_options(scenario, case)).collect());
+    Err(wrong(format!("{problem}; choose one of:{choices}")))
+}
+
+/// The option that selects a case.
+fn case_option(scenario: &Scenario, case: &str) -> String {
+    format!("--case {}", quote(short_name(std::slice::from_ref(scenario), case)))
+}
+
+/// The options that select a case under one strategy or variant.
+fn run_options(scenario: &Scenario, case: AnyCase) -> String {
+    let flag = if scenario.services.is_empty() { "--strategy" } else { "--variant" };
+    format!("{} {flag} {}", case_option(scenario, case.name()), quote(case.label()))
+}
+
+/// The first of these choices, each on a line of its own.
+fn choices(all: Vec<String>) -> String {
+    let mut text = String::new();
+    for choice in all.iter().take(CHOICES_MAX) {
+        text += &format!("\n  {choice}");
     }
+    if all.len() > CHOICES_MAX {
+        text += &format!("\n  and {} more", all.len() - CHOICES_MAX);
+    }
+    text
 }

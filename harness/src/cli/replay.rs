@@ -50,7 +50,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry) -> Result<Exit, UsageError
     set_mode(&mut scenarios, args.run.deterministic)?;
     scenarios[0].demanded = args.demand.guarantee;
     let scenario = &scenarios[0];
-    let (case, id) = choose(scenario, &args.run).map_err(wrong)?;
+    let (case, id) = choose(scenario, &args.run)?;
     if let Some(missing) = engines::missing([case].into_iter(), registry) {
         complain(&missing);
         return Ok(Exit::NothingRan);

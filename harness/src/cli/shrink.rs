@@ -25,7 +25,7 @@ pub fn shrink(args: &ShrinkArgs, registry: &Registry) -> Result<Exit, UsageError
     set_mode(&mut scenarios, args.run.deterministic)?;
     require(&scenarios, Feature::Shrink)?;
     let scenario = &scenarios[0];
-    let (case, id) = choose(scenario, &args.run).map_err(wrong)?;
+    let (case, id) = choose(scenario, &args.run)?;
     let path = args.out.clone().unwrap_or_else(|| default_path(&args.run.scenario));
     let shown = path.display();
     if path.is_dir() {
