@@ -6,7 +6,7 @@ use aftermath_core::Registry;
 use aftermath_record::measure::Measure;
 use aftermath_record::quantity::Number;
 use aftermath_record::reading::Reading;
-use aftermath_record::record::Record;
+use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::Spread;
 use aftermath_record::words::plural;
 use aftermath_runner::explore::campaign::{Campaign, Disagreement, KEPT_MAX};
@@ -142,6 +142,11 @@ pub struct Search<'a> {
 /// A case under a strategy.
 pub type Name = (String, String);
 
+/// Whether a run is inconclusive only because its schedule put nothing to the test.
+fn tested_nothing(record: &Record) -> bool {
+    record.status == Status::Inconclusive && !record.casts_doubt() && !record.was_stopped()
+}
+
 /// The runs at one value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Seen {
@@ -150,6 +155,9 @@ pub struct Seen {
     pub found: u64,
     /// Runs that do not show the property, but failed or lack evidence.
     pub doubtful: u64,
+    /// Runs that tested nothing, for example because their fault had no effect. They count neither
+    /// for the property nor against it.
+    pub untested: u64,
     /// The number that it is about, over the runs that have it.
     pub number: Spread,
     /// Broken runs of a deterministic cluster that were the same when they were made again.
@@ -163,6 +171,11 @@ impl Seen {
     pub fn any(&self) -> bool {
         self.found > 0
     }
+
+    /// Whether the runs show neither that the property holds at this value nor that it does not.
+    pub fn is_undecided(&self) -> bool {
+        !self.any() && (self.doubtful > 0 || (self.runs > 0 && self.untested == self.runs))
+    }
 }
 
 /// One case under one strategy, over all values that were tried.
@@ -172,7 +185,7 @@ pub struct Curve {
     pub name: Name,
     /// The runs at each value, in its unit.
     pub seen: BTreeMap<u64, Seen>,
-    /// The two values next to each other at which it is first another than at the first value.
+    /// The two values between which the answer first changes. Undecided values have no answer.
     pub border: Option<(u64, u64)>,
     /// How often it changes along the grid.
     pub crossings: usize,
@@ -244,7 +257,8 @@ impl Search<'_> {
             }
         }
         for curve in &mut curves {
-            let grid: Vec<(u64, bool)> = curve.seen.iter().map(|(at, s)| (*at, s.any())).collect();
+            let decided = curve.seen.iter().filter(|(_, seen)| !seen.is_undecided());
+            let grid: Vec<(u64, bool)> = decided.map(|(at, seen)| (*at, seen.any())).collect();
             let mut crossed = grid.windows(2).filter(|pair| pair[0].1 != pair[1].1);
             let Some(&[(mut low, before), (mut high, _)]) = crossed.next() else { continue };
             curve.crossings = 1 + crossed.count();
@@ -255,7 +269,9 @@ impl Search<'_> {
                 };
                 let Some((_, seen)) = seen.into_iter().next() else { break };
                 curve.seen.insert(middle, seen);
-                if seen.any() == before {
+                if seen.is_undecided() {
+                    break;
+                } else if seen.any() == before {
                     low = middle;
                 } else {
                     high = middle;
@@ -322,6 +338,10 @@ impl Search<'_> {
             let own = |record: &&Record| record.run.case == name && record.run.strategy == label;
             for record in outcome.records.iter().filter(own) {
                 seen.runs += 1;
+                if tested_nothing(record) {
+                    seen.untested += 1;
+                    continue;
+                }
                 let found = self.until.found(&expected, record);
                 seen.found += u64::from(found);
                 let is_open = record.casts_doubt() || record.was_stopped();

@@ -130,6 +130,25 @@ fn an_incomplete_recovery_is_below_no_limit() {
 }
 
 #[test]
+fn runs_whose_fault_comes_after_the_input_give_no_threshold() {
+    let scratch = Scratch::new("search-untested");
+    let fault = "[[fault]]\nmachine-loss = { node = \"count\" }\nat = \"100ms\"\n";
+    let path = pinned(&scratch, fault);
+    // The stream ends at 300 ms. Without a fault nothing is lost, whichever way one asks.
+    let range = "--parameter|fault.0.at|--from|150ms|--to|750ms|--steps|3|--strategy|amnesia";
+    for (until, at_first) in [("lost > 0", true), ("lost < 1", false), ("broken", false)] {
+        let ran = search(&path, &scratch.at("out"), &format!("{range}|--until|{until}")).exits(3);
+        ran.complains("fault.0.at = 350ms tested nothing");
+        let line = &lines(&ran)[0];
+        assert_eq!(line["first_after"], Value::Null, "{line}");
+        assert_eq!(line["found_at_first"], at_first, "{line}");
+        let points = line["points"].as_array().expect("points");
+        let undecided: Vec<_> = points.iter().map(|point| point["is_undecided"] == true).collect();
+        assert_eq!(undecided, [false, true, true, true]);
+    }
+}
+
+#[test]
 fn no_border_inside_is_an_answer() {
     let scratch = Scratch::new("search-none");
     let path = pinned(&scratch, PAUSE);
@@ -164,7 +183,8 @@ fn a_setting_that_cannot_be_searched_is_refused_with_those_that_can() {
     let many = "--parameter|fault.0.for|--from|5ms|--to|85ms|--seeds|0..1000000";
     search(&twice, &out, many).exits(2).complains("select fewer seeds");
     pinned(&scratch, PAUSE);
-    search(&path, &out, "--parameter|fault.0.for|--from|5ms|--to|85ms|--case|none").exits(4);
+    wrong("--parameter|fault.0.for|--from|5ms|--to|85ms|--case|none").complains("--case base");
+    search(&path, &out, "--parameter|fault.0.for|--from|5ms|--to|85ms|--seeds|5..5").exits(4);
     assert!(!Path::new(&out).exists());
 }
 

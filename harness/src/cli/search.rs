@@ -1,14 +1,16 @@
 //! `aftermath search`.
 
 use super::args::{Format, SearchArgs};
+use super::choose::one_case;
 use super::exit::Exit;
 use super::folder::Folder;
 use super::interrupt;
 use super::output::{Output, UsageError, complain, disagree, harmless, screen, wrong};
-use super::selection::{full_name, known, set_mode};
+use super::selection::{known, set_mode};
 use crate::search::{Curve, Found, Search, Seen, Until};
 use aftermath_core::Registry;
 use aftermath_record::measure::bare_share_warning;
+use aftermath_record::words::shown_case;
 use aftermath_reports::search::{self as reported, Unit, Value, jsonl, table};
 use aftermath_reports::write::write_search;
 use aftermath_scenario::parameter::Amount;
@@ -22,6 +24,10 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         aftermath_scenario::load_cases(&args.scenario, registry, None, args.case.as_slice()).ok();
     set_mode(scenario.as_mut_slice(), selection.deterministic)?;
     known(&selection.strategies.names, scenario.as_slice(), registry)?;
+    let case = match (&scenario, &args.case) {
+        (Some(scenario), Some(name)) => Some(one_case(scenario, name)?),
+        _ => args.case.clone(),
+    };
     if discriminant(&args.from) != discriminant(&args.to) || args.from.units() >= args.to.units() {
         return Err(wrong(format!(
             "--from {} and --to {} must be of the same kind, and --to must be larger",
@@ -44,7 +50,7 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         until: until.map_err(|error| wrong(harmless(&format!("--until: {error}"))))?,
         seeds: selection.seeds.clone(),
         strategies: selection.strategies.names.clone(),
-        case: args.case.as_ref().map(|name| full_name(scenario.as_slice(), name)),
+        case,
         jobs: selection.campaign(scenario.as_slice()).jobs,
         worlds: selection.world,
         deterministic: selection.deterministic,
@@ -73,7 +79,8 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
     }
     for curve in &curves {
         if let Some(repetition) = curve.repetition() {
-            complain(&format!("{} / {}: {repetition}\n", curve.name.0, curve.name.1));
+            let (case, strategy) = &curve.name;
+            complain(&format!("{} / {strategy}: {repetition}\n", shown_case(case)));
         }
     }
     write_search(&args.out, &searched).map_err(wrong)?;
@@ -92,14 +99,19 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
     }
     for curve in &curves {
         let mut values = curve.seen.iter();
-        if let Some((units, _)) = values.find(|(_, seen)| seen.doubtful > 0 && !seen.any()) {
+        if let Some((units, seen)) = values.find(|(_, seen)| seen.is_undecided()) {
             let (case, strategy) = &curve.name;
+            let case = shown_case(case);
+            let parameter = &args.parameter;
             let value = args.from.with(*units);
+            let why = if seen.untested == seen.runs {
+                "tested nothing, as when a fault comes after the end of the input"
+            } else {
+                "failed or lack evidence"
+            };
             complain(&format!(
-                "inconclusive: runs of {case} / {strategy} with {} = {value} failed or lack \
-                 evidence, so the threshold may be elsewhere; `run` with that value prints the \
-                 reason\n",
-                args.parameter
+                "inconclusive: runs of {case} / {strategy} with {parameter} = {value} {why}, so \
+                 the threshold may be elsewhere; `run` with that value prints the reason\n"
             ));
             return Ok(output.exit(Exit::Inconclusive));
         }
@@ -115,7 +127,7 @@ fn searched(args: &SearchArgs, until: &Until, curves: &[Curve]) -> reported::Sea
         value: value(*units),
         runs: seen.runs,
         found: seen.found,
-        is_undecided: seen.doubtful > 0 && !seen.any(),
+        is_undecided: seen.is_undecided(),
         unrepeated: (seen.repeated + seen.unrepeated > 0).then_some(seen.unrepeated),
         measured: quantity.map(|_| seen.number.n + seen.number.beyond),
         mean: seen.number.mean().filter(|_| !seen.number.is_incomplete()),
