@@ -46,6 +46,31 @@ impl Draft {
             all.fill(reader, settings, entry, None);
         }
     }
+
+    /// Refuses an option that the case sets and none of its strategies has. Otherwise the option
+    /// applies to those that have it, as it does in `[strategy]`.
+    fn check_options(&self, reader: &Reader, settings: &Settings) {
+        let registry = reader.registry;
+        let mut used: Vec<&StrategyEntry> = self.strategies.iter().collect();
+        for operator in settings.keys("mixture") {
+            let name = settings.text(&format!("mixture.{operator}"));
+            used.extend(name.and_then(|name| registry.find(name)));
+        }
+        for option in settings.keys("strategy") {
+            let path = format!("strategy.{option}");
+            let has_it = |entry: &StrategyEntry| entry.options.iter().any(|doc| doc.name == option);
+            let owners = registry.iter().filter(|entry| has_it(entry));
+            let owners: Vec<String> = owners.map(|entry| format!("`{}`", entry.name)).collect();
+            // The schema reports an option that no strategy has.
+            if owners.is_empty() || !settings.is_set(&path) || used.iter().copied().any(has_it) {
+                continue;
+            }
+            let message = format!("no strategy of this case has the option `{option}`");
+            let owners = owners.join(" or ");
+            let help = format!("it is an option of {owners}: add that to the case's `strategies`");
+            settings.key_error(&path, Problem::new(message).help(help));
+        }
+    }
 }
 
 /// A scenario file as far as it is read.
@@ -319,6 +344,7 @@ impl<'a> Multiplier<'a> {
             let reading = format!("case \"{name}\"{under}{strategy}");
             reader.errors.begin_under(reading, entry.map(|entry| entry.name));
             let mut settings = self.settings(draft, layers, |_| 0);
+            draft.check_options(reader, &settings);
             let rest = draft.all().zip(*entry).map(|(all, strategy)| Rest {
                 all: all.clone(),
                 strategy,

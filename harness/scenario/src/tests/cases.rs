@@ -107,13 +107,20 @@ fn problems_in_what_a_case_sets_are_shown_there() {
 }
 
 #[test]
-fn an_option_must_be_the_strategys_own() {
+fn an_option_of_a_case_applies_to_those_of_its_strategies_that_have_it() {
     let set = "[[case]]\nset = { \"strategy.store_at\" = \"primary\" }\n";
+    let in_case = good(minimal(set));
+    let in_file = good(minimal("[strategy]\nstore_at = \"primary\"\n"));
+    assert_eq!(names(&in_case), names(&in_file));
+    for (case, expected) in in_case.cases.iter().zip(&in_file.cases) {
+        assert_eq!(case.config.strategy_options, expected.config.strategy_options);
+    }
+    let without = format!("{set}strategies = [\"amnesia\", \"active-standby\"]\n");
     let text = wrong(
-        minimal(set),
+        minimal(&without),
         &[
-            "strategy `active-standby` has no option `store_at`",
-            "likewise for amnesia, checkpoint-rollback, upstream-backup\n",
+            "no strategy of this case has the option `store_at`",
+            "it is an option of `passive-standby`",
             "test.toml:8:9",
         ],
     );
