@@ -34,6 +34,8 @@ fn only_the_selected_case_is_compared_and_blessed() {
         assert!(report.contains("1 of 2 cases ran"), "{file}: {report}");
     }
 
+    silent(check(&path, &baseline, &["--case", "first", "--case", "second"]));
+
     let slower = "set = { 'timing.redirect' = '6ms' }\n";
     scenario(&scratch, "small", &format!("{FIRST}{slower}{SECOND}{slower}"));
     let failed = check(&path, &baseline, &["--case", "first"]).exits(1).stdout;

@@ -50,8 +50,8 @@ impl Scope<'_> {
         }
     }
 
-    /// With `--case`, a line that says how much was checked. A check that passes is otherwise silent,
-    /// and would look like one of the whole scenario.
+    /// If `--case` leaves cases out, a line that says how much was checked. A check that passes is
+    /// otherwise silent, and would look like one of the whole scenario.
     pub fn partial_note(&self, now: &Rows) -> Option<String> {
         if self.args.cases.names.is_empty() {
             return None;
@@ -60,6 +60,9 @@ impl Scope<'_> {
         let mut all = BTreeSet::new();
         for scenario in self.scenarios {
             all.extend(scenario.every_case().map(|case| (&scenario.name, case.name())));
+        }
+        if checked.len() == all.len() {
+            return None;
         }
         let all = plural(all.len() as u64, "case");
         Some(format!("partial check (--case): {} of {all} ran", checked.len()))
