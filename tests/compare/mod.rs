@@ -146,7 +146,9 @@ fn every_difference_is_in_a_file_and_the_evidence_says_what_it_leaves_out() {
     let arguments = [&["compare", &expected, &observed, "--out", &out], &claims[..]].concat();
     let told = aftermath(&arguments).exits(1).stdout;
     let said = "1 output is wrong, 1 is unexpected; exactly once was claimed";
-    assert!(told.contains(said), "{told}");
+    let unwrapped = told.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(unwrapped.contains(said), "{told}");
+    assert_eq!(unwrapped.matches("was claimed").count(), 1, "{told}");
     let read = |name: &str| std::fs::read_to_string(scratch.at(name)).expect(name);
     for text in [told, read("out/compare.md"), read("out/compare.html")] {
         assert!(text.contains("… and 153 more lost: see compare.csv"), "{text}");
