@@ -36,6 +36,14 @@ pub trait Windows: Clone + 'static {
     /// The value of [`Operator::span`].
     fn span(&self) -> Span;
 
+    /// The value of [`Operator::closes_every`].
+    fn closes_every(&self) -> Option<Nanos>;
+
+    /// The value of [`Operator::closing_phase`].
+    fn closing_phase(&self) -> Nanos {
+        0
+    }
+
     /// The value of [`Operator::digest`], without the inputs that wait to be merged.
     fn digest(&self) -> u64;
 }
@@ -136,6 +144,14 @@ impl<W: Windows> Operator for EventTimeWindow<W> {
 
     fn span(&self) -> Span {
         self.windows.span()
+    }
+
+    fn closes_every(&self) -> Option<Nanos> {
+        self.windows.closes_every()
+    }
+
+    fn closing_phase(&self) -> Nanos {
+        self.windows.closing_phase()
     }
 
     fn class(&self) -> OperatorClass {

@@ -139,6 +139,14 @@ impl Windows for Hopping {
         Span::Bounded(self.size)
     }
 
+    fn closes_every(&self) -> Option<Nanos> {
+        Some(self.hop)
+    }
+
+    fn closing_phase(&self) -> Nanos {
+        self.size % self.hop
+    }
+
     /// Empty windows are left out, so an instance that has lost only watermarks has the same digest.
     fn digest(&self) -> u64 {
         let mut digest = 0;

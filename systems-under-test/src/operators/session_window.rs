@@ -126,6 +126,10 @@ impl Windows for Sessions {
         self.span
     }
 
+    fn closes_every(&self) -> Option<Nanos> {
+        None
+    }
+
     fn digest(&self) -> u64 {
         self.open.digest
     }

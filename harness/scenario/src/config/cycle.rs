@@ -45,22 +45,25 @@ impl Case {
 }
 
 impl RunConfig {
-    /// The distinct periods at which operators close windows, ns.
-    pub fn window_periods(&self) -> BTreeSet<Nanos> {
-        let mut periods = BTreeSet::new();
+    /// The distinct periods at which operators close windows, each with its phase, ns.
+    pub fn window_closes(&self) -> BTreeSet<(Nanos, Nanos)> {
+        let mut closes = BTreeSet::new();
         for spec in &self.graph.operators {
-            if let VertexRole::Task(operator) = spec.build() {
-                periods.extend(operator.closes_every());
+            if let VertexRole::Task(operator) = spec.build()
+                && let Some(period) = operator.closes_every()
+            {
+                closes.insert((period, operator.closing_phase()));
             }
         }
-        periods
+        closes
     }
 
     /// The time after which checkpoints and windows repeat together, ns. Heartbeats count only if
     /// `timing.phases.heartbeat` ties them to the others.
     pub fn cycle_ns(&self) -> Nanos {
         let timing = &self.cluster.timing;
-        let mut periods = self.window_periods();
+        let mut periods: BTreeSet<Nanos> =
+            self.window_closes().iter().map(|(period, _)| *period).collect();
         periods.insert(timing.interval.ns());
         if timing.phases.heartbeat.is_some() {
             periods.insert(timing.heartbeat.ns());

@@ -53,6 +53,16 @@ fn hopping_windows_fill_up_at_the_start_and_empty_at_the_end() {
 }
 
 #[test]
+fn a_stepped_fault_knows_when_hopping_windows_close() {
+    let hopping = with_one_key("kind = 'hopping-window', size = '70ms', hop = '30ms'");
+    let config = &hopping.cases[0].config;
+    assert_eq!(config.window_closes(), [(30 * MILLISECOND, 10 * MILLISECOND)].into());
+    // A checkpoint is taken every 20 ms.
+    assert_eq!(config.cycle_ns(), 60 * MILLISECOND);
+    assert_eq!(with_one_key(SESSION).cases[0].config.cycle_ns(), 20 * MILLISECOND);
+}
+
+#[test]
 fn a_pause_of_exactly_one_gap_does_not_end_a_session() {
     let one = with_one_key("kind = 'session-window', gap = '1ms'");
     assert_eq!(counts(&one), [300]);
@@ -95,9 +105,11 @@ fn correct_strategies_recover_windows_exactly_and_planted_bugs_do_not() {
         ("passive-standby", "delta-skipped"),
         ("checkpoint-rollback", "resend-one-too-late"),
     ];
+    // The fault follows a skipped delta directly, because later deltas overwrite what it lacked.
+    let loss = LOSS.replace("100ms", "120ms");
     for window in [HOPPING, "kind = 'session-window', gap = '20ms'"] {
         for (strategy, bug) in bugs {
-            let text = format!("protection.dedup = 'receiver'\n{}{LOSS}", pipeline(window));
+            let text = format!("protection.dedup = 'receiver'\n{}{loss}", pipeline(window));
             for Record { status, counts, reasons, .. } in records(&under(strategy, &text)) {
                 assert_eq!(status, Status::Held, "{window}, {strategy}: {reasons:?}");
                 assert_eq!([counts.lost, counts.duplicates, counts.wrong], [0; 3]);

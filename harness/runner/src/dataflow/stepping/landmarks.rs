@@ -37,8 +37,8 @@ impl Landmarks<'_> {
     /// events of the rarest kind then come first, and of every other kind those nearest to them.
     pub fn of(&self, targets: &[InstanceId]) -> Vec<Landmark> {
         let mut kinds = Vec::new();
-        for period in self.config.window_periods() {
-            kinds.push(self.closes(period));
+        for (period, phase) in self.config.window_closes() {
+            kinds.push(self.closes(period, phase));
         }
         kinds.push(self.protocol_events(targets));
         kinds.push(self.fixed_heartbeats());
@@ -96,11 +96,11 @@ impl Landmarks<'_> {
 
     /// The ends of the windows of one period. A window is over when its results have reached the
     /// sink, which may be a watermark later. A transactional sink shows them only with a commit.
-    fn closes(&self, period: Nanos) -> Vec<Landmark> {
+    fn closes(&self, period: Nanos, phase: Nanos) -> Vec<Landmark> {
         let deliveries = &self.reference.deliveries;
         let commits = self.config.cluster.sink.kind == SinkKind::Transactional;
         let mut landmarks = Vec::new();
-        for end in self.grid(period, 0) {
+        for end in self.grid(period, phase) {
             let count = deliveries.partition_point(|delivery| delivery.at < end + period / 2);
             let last_result = deliveries[..count].last().filter(|_| !commits);
             landmarks.push(self.around(end, last_result.map_or(end, |last| last.at.max(end))));
