@@ -96,6 +96,13 @@ impl Until {
         }
     }
 
+    /// Whether this is an upper limit on a cost. With a stepped fault only the worst instant can
+    /// show that such a limit is met, because the steps include the luckiest one.
+    fn limits_a_cost(&self) -> bool {
+        let Until::Number { quantity, limit, .. } = self else { return false };
+        limit.upper().is_some() && limit.admits(0.0) && !quantity.is_benefit()
+    }
+
     /// Whether the run's time may exceed a lower limit, although that was not measured. Such a time
     /// is below no upper limit.
     fn is_undecided(&self, record: &Record) -> bool {
@@ -354,6 +361,10 @@ impl Search<'_> {
                     let reading = reading.number().map_or(reading, Reading::Measured);
                     seen.number.add_reading(reading, record.weight_ppm());
                 }
+            }
+            let is_stepped = outcome.records.iter().filter(own).any(|record| record.step.is_some());
+            if is_stepped && self.until.limits_a_cost() && seen.found + seen.untested < seen.runs {
+                seen.found = 0;
             }
             if outcome.records.iter().filter(own).all(Record::is_unproven) {
                 seen.doubtful = seen.runs - seen.found;

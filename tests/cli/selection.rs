@@ -114,7 +114,7 @@ fn an_unknown_case_gets_the_same_error_in_every_command() {
         format!("sweep|--out|{out}"),
         format!("campaign|--out|{out}"),
         format!("check|--bless|--baseline|{baseline}"),
-        "pick|--require|downtime < 1s|--least|overhead".to_string(),
+        "pick|--require|downtime < 1s|--least|network".to_string(),
         format!("search|--out|{out}|--parameter|timing.redirect|--from|1ms|--to|9ms"),
     ];
     let error = "error: there is no case `none`; choose from:\n  \

@@ -46,7 +46,8 @@ The search tries a grid of values, with the same seeds at each, and then bisects
 crossing. Integers are resolved to 1, and times and shares to the unit of --from and --to, or to
 1/4096 of the range if that is coarser. The condition holds at a value if any run meets it. If a
 run ends before a time is known, its lower bound is used, and it is never below a limit. A curve
-that crosses more than once is reported.
+that crosses more than once is reported. With a stepped fault, the worst instant must meet an upper
+limit. Runs that tested nothing count neither for the condition nor against it.
 
 The table shows the last value at which no run meets the condition, and the first at which one
 does.
