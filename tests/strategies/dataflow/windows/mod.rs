@@ -4,7 +4,7 @@
 mod naive;
 
 use super::{LOSS, PATH, SETTINGS, under};
-use crate::support::{aftermath, judge, judge_logs, parse, plan, reference_of};
+use crate::support::{Scratch, aftermath, judge, judge_logs, parse, plan, reference_of};
 use aftermath_record::record::{Checker, Record, Status, ValueClass};
 use aftermath_runner::dataflow::plan::reach::span_ns;
 use aftermath_scenario::config::Scenario;
@@ -164,5 +164,7 @@ fn a_sample_has_the_results_of_the_whole_job() {
 #[ignore = "gate"]
 fn no_strategy_is_broken_behind_a_window_and_the_worlds_agree() {
     let scenario = "tests/strategies/dataflow/windows/drawn.toml";
-    aftermath(&["run", scenario, "--world", "both", "--seeds", "0..3"]).exits(0);
+    let scratch = Scratch::new("drawn-windows");
+    let out = scratch.at("out");
+    aftermath(&["run", scenario, "--world", "both", "--out", &out]).exits(0);
 }
