@@ -89,7 +89,7 @@ fn tell(record: &Record, duplicated: u64) -> Told {
         said: format!("{} {said}.", record.run.strategy),
         badges,
         verdict: match &record.claimed {
-            _ if broken => Some(format!("✕ GUARANTEE BROKEN: {}", record.reasons.join("; "))),
+            _ if broken => Some(format!("✕ GUARANTEE BROKEN: {}", violations(record))),
             _ if record.status == Status::Inconclusive => {
                 Some(format!("? inconclusive: {}", record.reasons.join("; ")))
             }
@@ -105,6 +105,15 @@ fn tell(record: &Record, duplicated: u64) -> Told {
         tables,
         more: more(record, duplicated),
     }
+}
+
+/// The reasons of a broken comparison. Each ends with the guarantee, which is said only once.
+fn violations(record: &Record) -> String {
+    let reasons = record.reasons.join("; ");
+    let Claimed::Guarantee(claim) = &record.claimed else { return reasons };
+    let claimed = format!("; {} was claimed", guarantee(claim));
+    let repeats = reasons.matches(&claimed).count().saturating_sub(1);
+    reasons.replacen(&claimed, "", repeats)
 }
 
 /// For the terminal, painted with ANSI colours or not.

@@ -49,7 +49,8 @@ pub struct Curve {
 
 impl Curve {
     fn found_at_first(&self) -> bool {
-        self.points.first().is_some_and(|point| point.found > 0)
+        let first_decided = self.points.iter().find(|point| !point.is_undecided);
+        first_decided.is_some_and(|point| point.found > 0)
     }
 }
 
@@ -162,7 +163,10 @@ pub fn table(search: &Search, screen: Screen) -> String {
         let Some((_, after)) = &curve.border else { continue };
         text += &format!(
             "  {} / {}: crosses {} times on the grid; the first crossing is at {}\n",
-            curve.case, curve.strategy, curve.crossings, after.text
+            shown_case(&curve.case),
+            curve.strategy,
+            curve.crossings,
+            after.text
         );
     }
     text
@@ -173,13 +177,16 @@ pub(crate) fn answer(curve: &Curve) -> String {
     let open = curve.points.iter().filter(|it| it.is_undecided).count();
     let all = curve.points.len();
     match open {
-        0 => decided(curve),
+        0 => decided(curve, "value tried"),
         _ if open == all => "inconclusive at every value tried".to_owned(),
-        _ => format!("inconclusive at {open} of {all} values; seen {}", decided(curve)),
+        _ => format!(
+            "inconclusive at {open} of {all} values; seen {}",
+            decided(curve, "other value")
+        ),
     }
 }
 
-fn decided(curve: &Curve) -> String {
+fn decided(curve: &Curve, value: &str) -> String {
     let (first, then) = if curve.found_at_first() {
         ("in some runs", "in no run")
     } else {
@@ -189,8 +196,8 @@ fn decided(curve: &Curve) -> String {
         Some((before, after)) => {
             format!("{first} up to {}, {then} from {} on", before.text, after.text)
         }
-        None if curve.found_at_first() => "in some runs at every value tried".to_owned(),
-        None => "in no run at any value tried".to_owned(),
+        None if curve.found_at_first() => format!("in some runs at every {value}"),
+        None => format!("in no run at any {value}"),
     }
 }
 

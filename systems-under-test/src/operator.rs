@@ -258,10 +258,15 @@ pub trait Operator: ForkOperator {
         Span::Unbounded
     }
 
-    /// The period at which the operator closes windows, counted from time 0, ns. A stepped fault
-    /// is tried just before and after these instants.
+    /// The period at which the operator closes windows, ns. A stepped fault is tried just before
+    /// and after these instants.
     fn closes_every(&self) -> Option<Nanos> {
         None
+    }
+
+    /// The time after each multiple of [`Operator::closes_every`] at which a window closes, ns.
+    fn closing_phase(&self) -> Nanos {
+        0
     }
 
     /// The determinism class.

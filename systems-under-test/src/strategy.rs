@@ -157,7 +157,8 @@ pub trait Strategy {
     }
 
     /// The same for a window over several channels. The input that closes it gives its results
-    /// their ids, so they are the same only if all channels are replayed from the same point.
+    /// their ids, so they are the same only if all channels are replayed from the same point. It
+    /// is also asked for a hopping or session window whose results are shuffled to several instances.
     fn claim_with_merged_windows(&self, situation: &Situation) -> Answer {
         self.claim_with_held_outputs(situation)
     }

@@ -57,9 +57,6 @@ impl Reader<'_> {
         let (strategy_options, given_options) =
             entry.map(|entry| strategy::options(settings, &entry)).unwrap_or_default();
         let own = entry.map(|entry| (entry, &strategy_options));
-        if let Some(entry) = &entry {
-            strategy::check_options(settings, registry, entry, &mixture);
-        }
         let (faults, swarm) = flow.map_or_else(Default::default, |flow| {
             let context = FaultContext {
                 registry,

@@ -56,34 +56,6 @@ pub fn mixture(
     mixture
 }
 
-/// Refuses an option that a case sets for all and that none of its strategies has.
-pub fn check_options(
-    settings: &Settings,
-    registry: &Registry,
-    strategy: &StrategyEntry,
-    mixture: &BTreeMap<String, Mixed>,
-) {
-    let has = |entry: &StrategyEntry, name: &str| entry.options.iter().any(|o| o.name == name);
-    for name in settings.keys("strategy") {
-        let path = format!("strategy.{name}");
-        let used =
-            has(strategy, &name) || mixture.values().any(|mixed| has(&mixed.strategy, &name));
-        if used || registry.find(&name).is_some() || !settings.is_set(&path) {
-            continue;
-        }
-        let others = registry.iter().filter(|entry| has(entry, &name));
-        let others: Vec<String> = others.map(|entry| format!("`{}`", entry.name)).collect();
-        if !others.is_empty() {
-            let message = format!("strategy `{}` has no option `{name}`", strategy.name);
-            let help = format!(
-                "it is an option of {}: add that to the case's `strategies`",
-                others.join(" or ")
-            );
-            settings.key_error(&path, Problem::new(message).help(help));
-        }
-    }
-}
-
 /// Refuses a pause between checkpoints that would have no effect, or that is longer than their
 /// interval. The judge derives its deadlines from the interval.
 pub fn check_min_pause(settings: &Settings, config: &RunConfig) {

@@ -84,10 +84,22 @@ pub fn set_mode(scenarios: &mut [Scenario], deterministic: bool) -> Result<(), U
 }
 
 /// The name of the case that tables show as `name`; else `name` itself.
-pub fn full_name(scenarios: &[Scenario], name: &str) -> String {
+fn full_name(scenarios: &[Scenario], name: &str) -> String {
     let cases = || scenarios.iter().flat_map(Scenario::every_case).map(|case| case.name());
     let found = cases().find(|case| *case == name);
     found.or_else(|| cases().find(|case| shown_case(case) == name)).unwrap_or(name).to_owned()
+}
+
+/// The name of a case as tables show it, unless `--case` would take that for another case.
+pub fn short_name<'a>(scenarios: &[Scenario], case: &'a str) -> &'a str {
+    let shown = shown_case(case);
+    if shown == case || full_name(scenarios, shown) == case { shown } else { case }
+}
+
+/// What `--strategy` and its alias `--variant` choose among in these scenarios.
+pub fn label_noun(scenarios: &[Scenario]) -> &'static str {
+    let has_strategies = scenarios.iter().any(|scenario| scenario.services.is_empty());
+    if scenarios.is_empty() || has_strategies { "strategy" } else { "variant" }
 }
 
 /// Keeps only the cases that these values of `--case` select.
@@ -126,8 +138,8 @@ impl CaseFilter {
                 CasePattern::Matrix(format!("{name}, "))
             };
             if !all.iter().any(|case| pattern.matches(case)) {
-                let choices: String =
-                    all.iter().map(|case| format!("\n  --case {}", quote(case))).collect();
+                let names = all.iter().map(|case| quote(short_name(scenarios, case)));
+                let choices: String = names.map(|case| format!("\n  --case {case}")).collect();
                 let name = name.escape_debug();
                 return Err(wrong(format!("there is no case `{name}`; choose from:{choices}")));
             }
@@ -209,13 +221,15 @@ pub fn known(
     let known = offered.join(", ");
     let near = nearest(unknown, offered.iter().map(String::as_str));
     let near = near.map_or(String::new(), |near| format!(" did you mean `{near}`?"));
-    let several = if unknown.contains(',') { " repeat --strategy to select several;" } else { "" };
+    let noun = label_noun(scenarios);
+    let repeat = format!(" repeat --{noun} to select several;");
+    let several = if unknown.contains(',') { &repeat } else { "" };
     let unknown = unknown.escape_debug();
-    Err(wrong(format!("there is no strategy `{unknown}`;{near}{several} there are: {known}")))
+    Err(wrong(format!("there is no {noun} `{unknown}`;{near}{several} there are: {known}")))
 }
 
-pub const NO_CASE: &str = "nothing ran: no case matches the selected seeds and strategies; \
-    --strategy selects among the scenario's `strategies`, so add yours there\n";
+pub const NO_CASE: &str = "nothing ran: no case matches the selection; --strategy and \
+    --variant select among the scenario's `strategies` or `service.variants`, so add yours there\n";
 
 /// The purpose of a scenario, and its runs: "200 runs: 2 cases, 5 strategies, 20 seeds (0 to 19)".
 pub fn describe(scenario: &Scenario, campaign: &Campaign) -> String {

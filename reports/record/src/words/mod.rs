@@ -266,13 +266,15 @@ pub fn options_label(options: &BTreeMap<String, String>) -> String {
     options.iter().map(|(k, v)| format!("{k}={v}")).collect::<Vec<_>>().join(", ")
 }
 
-/// The name of a case in tables. A matrix that is named after one of its keys loses that name:
-/// `timing.interval=2s` for `interval, timing.interval=2s`.
+/// The name of a case in tables. A matrix loses its name if that is the default, `base`, or one of
+/// its keys: `timing.interval=2s` for `interval, timing.interval=2s`.
 pub fn shown_case(case: &str) -> &str {
     let Some((name, settings)) = case.split_once(", ") else { return case };
     let name = name.replace([' ', '-'], "_");
     let mut keys = settings.split(", ").filter_map(|setting| Some(setting.split_once('=')?.0));
-    if keys.any(|key| key == name || key.ends_with(&format!(".{name}"))) { settings } else { case }
+    let says_nothing =
+        |key: &str| name == "base" || key == name || key.ends_with(&format!(".{name}"));
+    if keys.any(says_nothing) { settings } else { case }
 }
 
 /// The name of a run within its scenario.

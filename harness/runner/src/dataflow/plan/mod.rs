@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `topology`, `contracts` | operators, instances, machines, channels; edge contracts |
 //! | `workload` | the inputs and their instants |
+//! | `windows` | how long sessions last, and where partial windows get past deduplication |
 //! | `schedule`, `swarm` | the faults: written in the scenario, or drawn as a whole from the seed |
 //! | `link_faults` | the effect of a fault on each frame of a link |
 //! | `limits` | how large the run may get |
@@ -17,6 +18,7 @@ pub mod reach;
 mod schedule;
 pub mod swarm;
 mod topology;
+pub mod windows;
 mod workload;
 
 pub use limits::Limits;
@@ -282,9 +284,8 @@ impl RunPlan {
         let strategy = self.strategy(operator);
         let planned = self.systems.operator(operator);
         let spec = &self.systems.graph.operators[operator.index()];
-        let is_window = spec.kind.reads_watermarks && spec.kind.emits_records;
         match planned.operator() {
-            _ if is_window && self.systems.instance(planned.instances[0]).inputs.len() > 1 => {
+            _ if windows::leaks_partial_results(&self.systems, operator) => {
                 strategy.claim_with_merged_windows(situation)
             }
             Some(task) if spec.holds_outputs(task) => strategy.claim_with_held_outputs(situation),

@@ -34,7 +34,7 @@ pub(super) fn build(
     workload: Workload,
 ) -> Plan {
     let pipeline = pipelines::find(config.pipeline).unwrap_or(&pipelines::CUSTOM);
-    let topology = config.graph.topology();
+    let topology = super::windows::topology(&config.graph, &workload);
     let mut plan = Plan {
         pipeline: pipeline.name,
         graph: Arc::clone(&config.graph),
