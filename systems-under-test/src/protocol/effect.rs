@@ -188,6 +188,18 @@ pub struct Effects {
 }
 
 impl Effects {
+    /// Adds an effect of a kind that nearly every event has. `Vec::push` builds its argument on the
+    /// stack and then copies it, because the list may have to grow in between. With room made
+    /// first, the effect is built in its place.
+    #[inline(always)]
+    fn push_in_place(&mut self, effect: impl FnOnce() -> Effect) {
+        // A loop, because its condition tells the compiler that `push` will find room.
+        while self.list.len() == self.list.capacity() {
+            self.list.reserve(1);
+        }
+        self.list.push(effect());
+    }
+
     /// Send `item` down `channel`.
     #[inline]
     pub fn emit(
@@ -201,8 +213,8 @@ impl Effects {
         self.list.push(Effect::Emit { to, channel, stamp, item, cause });
     }
 
-    /// Sends a copy of `tuple`. It is built in its place in the list, which is faster than `push`.
-    #[inline]
+    /// Sends a copy of `tuple`.
+    #[inline(always)]
     pub(crate) fn emit_copy(
         &mut self,
         to: NodeId,
@@ -212,7 +224,7 @@ impl Effects {
         cause: Cause,
     ) {
         let emit = || Effect::Emit { to, channel, stamp, item: Item::Tuple(tuple.clone()), cause };
-        self.list.extend(std::iter::once_with(emit));
+        self.push_in_place(emit);
     }
 
     /// Send a link message.
@@ -239,13 +251,13 @@ impl Effects {
     /// Set a timer.
     #[inline]
     pub fn timer(&mut self, id: TimerId, at: Nanos) {
-        self.list.push(Effect::Timer { id, at });
+        self.push_in_place(|| Effect::Timer { id, at });
     }
 
     /// Deliver `tuple` to the outside world.
     #[inline]
     pub fn deliver(&mut self, tuple: Tuple) {
-        self.list.push(Effect::Deliver(tuple));
+        self.push_in_place(|| Effect::Deliver(tuple));
     }
 
     /// Change the transactions that the outside world keeps for `writer`.
