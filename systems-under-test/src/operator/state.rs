@@ -61,7 +61,8 @@ pub struct StateWriter {
 impl StateWriter {
     /// Appends a value that holds `entries` keyed entries.
     pub fn write<T: Serialize + ?Sized>(&mut self, value: &T, entries: usize) {
-        self.bytes.extend(postcard::to_allocvec(value).expect("plain data always encodes"));
+        let bytes = postcard::to_extend(value, std::mem::take(&mut self.bytes));
+        self.bytes = bytes.expect("plain data always encodes");
         self.entries += entries;
     }
 }
@@ -83,7 +84,7 @@ impl StateReader<'_> {
 
 impl State {
     pub(super) fn write(parts: Vec<&mut dyn StatePart>, extent: Extent) -> State {
-        let mut writer = StateWriter::default();
+        let mut writer = StateWriter { bytes: Vec::with_capacity(Bytes::ENCODER_ROOM), entries: 0 };
         parts.into_iter().for_each(|part| part.write(extent, &mut writer));
         State { bytes: writer.bytes.into(), entries: writer.entries as u64 }
     }

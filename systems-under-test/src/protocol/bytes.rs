@@ -10,9 +10,14 @@ use std::rc::Rc;
 pub struct Bytes(Rc<[u8]>);
 
 impl Bytes {
+    /// The bytes for which an encoder has room at its start. Most messages and states fit, so their
+    /// buffer never has to grow.
+    pub(crate) const ENCODER_ROOM: usize = 1_024;
+
     /// Encodes a value; decode with [`decode`].
     pub fn encode<T: Serialize>(value: &T) -> Bytes {
-        Bytes(postcard::to_allocvec(value).expect("plain data always encodes").into())
+        let bytes = postcard::to_extend(value, Vec::with_capacity(Bytes::ENCODER_ROOM));
+        Bytes(bytes.expect("plain data always encodes").into())
     }
 }
 
