@@ -153,11 +153,22 @@ impl RunPlan {
         begun: &[LinkFault],
         note: impl FnMut(usize, LinkImpact),
     ) -> Fate {
-        let meets = |fault: &LinkFault| fault.meets(sent.left, sent.due);
-        if self.link_faults.iter().any(meets) || begun.iter().any(meets) {
+        if self.has_link_fault_within(sent.left, sent.due, begun) {
             return self.fate_under_faults(sent, begun, note);
         }
         Fate::Arrives { at: sent.due, copy_at: None, delayed: None }
+    }
+
+    /// Whether a fault lasts on any link while a transmission is under way from `left` until `due`.
+    #[inline]
+    pub(crate) fn has_link_fault_within(
+        &self,
+        left: Nanos,
+        due: Nanos,
+        begun: &[LinkFault],
+    ) -> bool {
+        let meets = |fault: &LinkFault| fault.meets(left, due);
+        self.link_faults.iter().any(meets) || begun.iter().any(meets)
     }
 
     #[cold]

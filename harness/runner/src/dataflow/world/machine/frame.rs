@@ -71,6 +71,15 @@ impl Frame {
         EMPTY.with_borrow_mut(Vec::pop).unwrap_or_else(Frame::new_box)
     }
 
+    /// A box with this content, whose other fields are to be filled. The content is built last, so
+    /// that it is written straight into the box.
+    #[inline(always)]
+    pub fn holding(body: impl FnOnce() -> Body) -> BoxedFrame {
+        let mut frame = Frame::blank();
+        frame.body = body();
+        frame
+    }
+
     /// Takes the content out, and keeps the box.
     #[inline]
     pub fn unbox(mut frame: BoxedFrame) -> Body {
@@ -79,10 +88,12 @@ impl Frame {
         body
     }
 
-    /// Keeps a box whose content has been taken.
+    /// Keeps a box whose content has been taken, or is of no more use.
     #[inline(always)]
     pub fn keep(frame: BoxedFrame) {
-        EMPTY.with_borrow_mut(|empty| {
+        // Unlike `with`, `try_with` is inlined. It fails only in a thread that is ending.
+        let _ = EMPTY.try_with(|empty| {
+            let mut empty = empty.borrow_mut();
             if empty.len() < EMPTY_MAX {
                 empty.push(frame);
             }
@@ -111,13 +122,8 @@ impl Frame {
     /// first.
     #[inline]
     pub fn may_cause_output(&self) -> bool {
-        !self.is_copy
-            && match &self.body {
-                Body::Data { .. } | Body::ConnectionLost => true,
-                Body::Link(Link::Heartbeat { .. } | Link::Ack { .. } | Link::Trim { .. }) => false,
-                Body::Link(_) => true,
-                Body::Message(_) | Body::Credits { .. } => false,
-            }
+        // Nearly all frames are items, and this test is cheaper than a `match` on every kind.
+        !self.is_copy && (self.body.is_data() || self.body.is_awaited_message())
     }
 }
 
@@ -138,6 +144,16 @@ pub enum Body {
 impl Body {
     pub fn is_data(&self) -> bool {
         matches!(self, Body::Data { .. })
+    }
+
+    /// Whether this is a message from which an output may follow.
+    #[inline(never)]
+    fn is_awaited_message(&self) -> bool {
+        match self {
+            Body::Link(Link::Heartbeat { .. } | Link::Ack { .. } | Link::Trim { .. }) => false,
+            Body::Link(_) | Body::ConnectionLost => true,
+            Body::Data { .. } | Body::Message(_) | Body::Credits { .. } => false,
+        }
     }
 
     /// The channel, if this is a tuple that needs a credit.

@@ -10,7 +10,7 @@
 //! machine is lost, both are lost: otherwise the receiver would see the later frame without the
 //! earlier one.
 
-use super::{Body, Frame, Machine, MachineLog, Origin, SessionNumber};
+use super::{Body, BoxedFrame, Frame, Machine, MachineLog, Origin, SessionNumber};
 use crate::dataflow::plan::{Fate, LinkFault, RunPlan, Transmission, transfer};
 use aftermath_systems::planted_bugs::Bug;
 use aftermath_systems::protocol::{Nanos, NodeId};
@@ -116,6 +116,7 @@ struct Arrival {
 }
 
 /// A session in one direction, with the faults that may affect its frames.
+#[derive(Clone, Copy)]
 struct Route<'a> {
     plan: &'a RunPlan,
     begun_faults: &'a [LinkFault],
@@ -123,39 +124,61 @@ struct Route<'a> {
     to: NodeId,
 }
 
+impl Route<'_> {
+    /// The time that the transmission with this number takes without faults, ns.
+    #[inline(always)]
+    fn travel_ns(self, number: u64) -> Nanos {
+        self.plan.latency_ns(self.from, self.to) + self.plan.jitter_ns(self.from, self.to, number)
+    }
+}
+
 impl Session {
     /// Works out when a frame arrives that is ready to leave at `left`: after latency and jitter,
-    /// and not before the frame ahead of it. A lost frame is sent again until it arrives, and a
-    /// lost heartbeat is not.
-    #[inline]
+    /// and not before the frame ahead of it. Returns `None` for a heartbeat that is lost.
+    #[inline(always)]
     fn transmit(
         &mut self,
-        route: &Route,
+        route: Route,
+        left: Nanos,
+        body: &Body,
+        log: &mut MachineLog,
+    ) -> Option<Arrival> {
+        let due = left + route.travel_ns(self.transmissions + 1);
+        if route.plan.has_link_fault_within(left, due, route.begun_faults) {
+            return self.transmit_under_faults(route, left, body, log);
+        }
+        self.transmissions += 1;
+        if route.plan.reorders && !body.is_heartbeat() {
+            self.overtake(left, due, None, log);
+        }
+        Some(self.keep_order(route.plan, left, due, body))
+    }
+
+    /// The same while a fault lasts on some link. A lost frame is sent again until it arrives, and
+    /// a lost heartbeat is not.
+    #[inline(never)]
+    fn transmit_under_faults(
+        &mut self,
+        route: Route,
         mut left: Nanos,
         body: &Body,
         log: &mut MachineLog,
     ) -> Option<Arrival> {
-        let Route { plan, begun_faults, from, to } = *route;
+        let Route { plan, begun_faults, from, to } = route;
         let heartbeat = body.is_heartbeat();
         loop {
             self.transmissions += 1;
             let number = self.transmissions;
-            let due = left + plan.latency_ns(from, to) + plan.jitter_ns(from, to, number);
+            let due = left + route.travel_ns(number);
             let sent = Transmission { pair: (from, to), left, due, number, heartbeat };
             match plan.fate(sent, begun_faults, |fault, impact| log.note(fault, impact, body)) {
                 Fate::Arrives { at, copy_at, delayed } => {
-                    let last = if heartbeat { &mut self.heartbeat_due } else { &mut self.due };
-                    let unordered = plan.systems.bug == Some(Bug::SessionUnordered);
-                    *last = if unordered { at } else { at.max(*last) };
-                    let due = *last;
-                    if !heartbeat {
-                        if plan.reorders {
-                            self.overtake(left, at, delayed, log);
-                        }
-                        self.left = left.max(self.left);
-                        left = self.left;
+                    if plan.reorders && !heartbeat {
+                        self.overtake(left, at, delayed, log);
                     }
-                    return Some(Arrival { left, due, copy_due: copy_at.map(|at| at.max(due)) });
+                    let arrival = self.keep_order(plan, left, at, body);
+                    let copy_due = copy_at.map(|at| at.max(arrival.due));
+                    return Some(Arrival { copy_due, ..arrival });
                 }
                 Fate::Lost if heartbeat => {
                     log.frames_lost += 1;
@@ -167,6 +190,21 @@ impl Session {
                 }
             }
         }
+    }
+
+    /// Holds a frame back so that it neither leaves nor arrives before the frame ahead of it on its
+    /// connection.
+    #[inline(always)]
+    fn keep_order(&mut self, plan: &RunPlan, left: Nanos, arrives: Nanos, body: &Body) -> Arrival {
+        let unordered = plan.systems.bug == Some(Bug::SessionUnordered);
+        let due_after = |ahead: Nanos| if unordered { arrives } else { arrives.max(ahead) };
+        if body.is_heartbeat() {
+            self.heartbeat_due = due_after(self.heartbeat_due);
+            return Arrival { left, due: self.heartbeat_due, copy_due: None };
+        }
+        self.due = due_after(self.due);
+        self.left = left.max(self.left);
+        Arrival { left: self.left, due: self.due, copy_due: None }
     }
 
     /// Puts a frame on the wire and counts each earlier frame that arrives after it. A frame is
@@ -195,8 +233,20 @@ impl Session {
 impl Machine {
     /// Sends a frame. It waits until the link is free, and then takes the time of its bytes and the
     /// latency.
-    #[inline]
     pub(super) fn send(&mut self, now: Nanos, to: NodeId, body: Body, bytes: u64, origin: Origin) {
+        self.send_frame(now, to, Frame::holding(|| body), bytes, origin);
+    }
+
+    /// The same for content that is in its box already: see [`Frame::holding`].
+    pub(super) fn send_frame(
+        &mut self,
+        now: Nanos,
+        to: NodeId,
+        mut frame: BoxedFrame,
+        bytes: u64,
+        origin: Origin,
+    ) {
+        let body = &frame.body;
         self.count += 1;
         let from = self.id;
         let incarnation = self.process.incarnation;
@@ -216,9 +266,9 @@ impl Machine {
         };
         log.largest_bytes = log.largest_bytes.max(bytes);
         let route = Route { plan, begun_faults, from, to };
-        let Some(Arrival { left, due, copy_due }) = session.transmit(&route, ready, &body, log)
+        let Some(Arrival { left, due, copy_due }) = session.transmit(route, ready, body, log)
         else {
-            return;
+            return Frame::keep(frame);
         };
         if body.is_data() {
             session.items_left = left.max(session.items_left);
@@ -227,8 +277,6 @@ impl Machine {
                 log.note_late(now, due - plan.latency_ns(from, to));
             }
         }
-        // Field by field in the box: a whole frame would be copied twice on its way there.
-        let mut frame = Frame::blank();
         frame.from = from;
         frame.to = to;
         frame.sent = now;
@@ -238,13 +286,20 @@ impl Machine {
         frame.session = session.sent;
         frame.origin = origin;
         frame.is_copy = false;
-        frame.body = body;
         self.relevant_sent += u64::from(frame.may_cause_output());
-        let copy = copy_due.map(|due| Box::new(Frame { due, is_copy: true, ..(*frame).clone() }));
-        log.frames_sent += 1 + u64::from(copy.is_some());
+        log.frames_sent += 1;
         self.outbox.push(frame);
-        if let Some(copy) = copy {
-            self.outbox.push(copy);
+        if let Some(due) = copy_due {
+            self.send_copy(due);
         }
+    }
+
+    /// A fault delivers the frame that was sent last a second time, at `due`.
+    #[cold]
+    fn send_copy(&mut self, due: Nanos) {
+        let original = self.outbox.last().expect("a frame has been sent");
+        let copy = Frame { due, is_copy: true, ..Frame::clone(original) };
+        self.log.frames_sent += 1;
+        self.outbox.push(Box::new(copy));
     }
 }
