@@ -66,9 +66,13 @@ impl Machine {
     /// Notes a message that is handled now, or that is lost.
     #[inline]
     pub(super) fn note_passage(&mut self, now: Nanos, frame: &Frame, lost: bool) {
-        if self.log.passages.is_none() || matches!(frame.body, Body::Credits { .. }) {
-            return;
+        if self.log.passages.is_some() && !matches!(frame.body, Body::Credits { .. }) {
+            self.keep_passage(now, frame, lost);
         }
+    }
+
+    #[cold]
+    fn keep_passage(&mut self, now: Nanos, frame: &Frame, lost: bool) {
         let led = self.is_primary();
         if let Some(passages) = &mut self.log.passages {
             let from = frame.from;
