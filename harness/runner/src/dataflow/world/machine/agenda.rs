@@ -180,6 +180,8 @@ impl Eq for ScheduledWork {}
 pub struct Agenda {
     /// The smallest key of all work: it is read far more often than it changes.
     next: WorkKey,
+    /// The smallest key of `service` and `heap`, so that taking a frame needs no look at them.
+    next_other: WorkKey,
     /// Frames that came in the order of their keys, as nearly all do. A queue is faster than a
     /// heap.
     frames: VecDeque<(WorkKey, BoxedFrame)>,
@@ -192,7 +194,7 @@ impl Default for Agenda {
     fn default() -> Self {
         let frames = VecDeque::new();
         let heap = BinaryHeap::new();
-        Agenda { next: WorkKey::NEVER, frames, service: None, heap }
+        Agenda { next: WorkKey::NEVER, next_other: WorkKey::NEVER, frames, service: None, heap }
     }
 }
 
@@ -200,14 +202,15 @@ impl Agenda {
     #[inline(always)]
     pub fn insert(&mut self, scheduled: ScheduledWork) {
         let key = scheduled.key;
-        self.next = self.next.earlier(key);
         match scheduled.work {
+            Work::Receive(frame) => return self.insert_frame(key, frame),
             Work::FinishService if self.service.is_none() => {
                 self.service = Some((key, scheduled.incarnation));
             }
-            Work::Receive(frame) => self.insert_frame(key, frame),
             _ => self.heap.push(scheduled),
         }
+        self.next = self.next.earlier(key);
+        self.next_other = self.next_other.earlier(key);
     }
 
     /// A frame is for any process that runs when it is due.
@@ -217,6 +220,7 @@ impl Agenda {
         if self.frames.back().is_none_or(|(last, _)| last.rank() < key.rank()) {
             self.frames.push_back((key, frame));
         } else {
+            self.next_other = self.next_other.earlier(key);
             self.heap.push(ScheduledWork::receive(key, frame));
         }
     }
@@ -224,6 +228,7 @@ impl Agenda {
     /// Forgets the resets of connections that faults were to cause.
     pub fn drop_resets(&mut self) {
         self.heap.retain(|scheduled| !matches!(scheduled.work, Work::NoticeReset { .. }));
+        self.find_next_other();
         self.find_next();
     }
 
@@ -268,6 +273,7 @@ impl Agenda {
             Some((_, incarnation)) => ScheduledWork { key, incarnation, work: Work::FinishService },
             None => self.heap.pop()?,
         };
+        self.find_next_other();
         self.find_next();
         Some(taken)
     }
@@ -275,9 +281,14 @@ impl Agenda {
     #[inline]
     fn find_next(&mut self) {
         let frame = self.frames.front().map_or(WorkKey::NEVER, |(key, _)| *key);
-        let other = self.heap.peek().map_or(WorkKey::NEVER, |first| first.key);
+        self.next = frame.earlier(self.next_other);
+    }
+
+    #[inline]
+    fn find_next_other(&mut self) {
+        let first = self.heap.peek().map_or(WorkKey::NEVER, |first| first.key);
         let service = self.service.map_or(WorkKey::NEVER, |(key, _)| key);
-        self.next = frame.earlier(other).earlier(service);
+        self.next_other = first.earlier(service);
     }
 }
 
