@@ -1,23 +1,27 @@
 //! Finds the machines that have work in a tick. A tournament tree: the cost of a tick depends on
-//! the machines with work in it, not on all machines.
+//! the machines with work in it, not on all machines. Each leaf stands for a small group of
+//! machines, because a look at all of them is faster than a walk through three more levels.
 
 use aftermath_systems::protocol::Nanos;
 
-/// The instants of each machine's next work, below the earliest of each pair, of each two pairs,
-/// and so on.
+/// The machines of one leaf.
+const GROUP: usize = 8;
+
+/// The instants of each machine's next work, below the earliest of each group, of each pair of
+/// groups, and so on.
 #[derive(Clone, Debug)]
 pub struct Due {
-    /// Leaves of the tree: a power of two.
-    width: usize,
-    /// Instants, ns. The root is at 1, the children of `n` at `2n` and `2n + 1`, machines from
-    /// `width` on.
+    /// The instant of each machine's next work, ns. The number of groups is a power of two.
+    groups: Vec<[Nanos; GROUP]>,
+    /// Instants, ns. The root is at 1, the children of `n` at `2n` and `2n + 1`, and the leaves are
+    /// in the second half.
     least: Vec<Nanos>,
 }
 
 impl Due {
     pub fn new(machines: usize) -> Due {
-        let width = machines.next_power_of_two();
-        Due { width, least: vec![Nanos::MAX; 2 * width] }
+        let leaves = machines.div_ceil(GROUP).next_power_of_two();
+        Due { groups: vec![[Nanos::MAX; GROUP]; leaves], least: vec![Nanos::MAX; 2 * leaves] }
     }
 
     /// The earliest work of all machines, ns.
@@ -29,8 +33,10 @@ impl Due {
     /// The next work of a machine is at `due`.
     #[inline]
     pub fn set(&mut self, machine: usize, due: Option<Nanos>) {
-        let mut place = self.width + machine;
-        let mut least = due.unwrap_or(Nanos::MAX);
+        let group = &mut self.groups[machine / GROUP];
+        group[machine % GROUP] = due.unwrap_or(Nanos::MAX);
+        let mut least = group.iter().copied().fold(Nanos::MAX, Nanos::min);
+        let mut place = self.groups.len() + machine / GROUP;
         self.least[place] = least;
         while place > 1 {
             least = least.min(self.least[place ^ 1]);
@@ -45,7 +51,9 @@ impl Due {
     /// A machine has more work, at `due`.
     #[inline]
     pub fn add(&mut self, machine: usize, due: Nanos) {
-        let mut place = self.width + machine;
+        let own = &mut self.groups[machine / GROUP][machine % GROUP];
+        *own = due.min(*own);
+        let mut place = self.groups.len() + machine / GROUP;
         while place > 0 && due < self.least[place] {
             self.least[place] = due;
             place /= 2;
@@ -55,10 +63,30 @@ impl Due {
     /// The first machine from `from` on with work at `until` or before.
     #[inline]
     pub fn next(&self, from: usize, until: Nanos) -> Option<usize> {
-        if from >= self.width {
+        if self.least[1] > until {
             return None;
         }
-        let mut place = self.width + from;
+        self.next_in_group(from, until).or_else(|| {
+            let group = self.next_group(from / GROUP + 1, until)?;
+            self.next_in_group(group * GROUP, until)
+        })
+    }
+
+    /// The same among the machines from `from` to the end of its group.
+    #[inline]
+    fn next_in_group(&self, from: usize, until: Nanos) -> Option<usize> {
+        let rest = &self.groups.get(from / GROUP)?[from % GROUP..];
+        Some(from + rest.iter().position(|due| *due <= until)?)
+    }
+
+    /// The first group from `from` on with work at `until` or before.
+    #[inline]
+    fn next_group(&self, from: usize, until: Nanos) -> Option<usize> {
+        let leaves = self.groups.len();
+        if from >= leaves {
+            return None;
+        }
+        let mut place = leaves + from;
         while self.least[place] > until {
             // Go to the next subtree on the right.
             while place % 2 == 1 {
@@ -69,11 +97,11 @@ impl Due {
             }
             place += 1;
         }
-        while place < self.width {
+        while place < leaves {
             place *= 2;
             place += usize::from(self.least[place] > until);
         }
-        Some(place - self.width)
+        Some(place - leaves)
     }
 }
 
@@ -89,7 +117,7 @@ mod tests {
 
     #[test]
     fn it_finds_the_same_machine_as_a_search_through_all() {
-        for machines in [1, 2, 5, 6, 8, 13] {
+        for machines in [1, 2, 5, 6, 8, 13, 16, 41] {
             let mut due = Due::new(machines);
             let mut at = vec![None; machines];
             for step in 0..2_000 {
