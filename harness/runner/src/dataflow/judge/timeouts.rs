@@ -25,7 +25,7 @@ pub fn pair_timeout(run: &RunLog) -> Nanos {
         plan.storage.serialize_bytes_per_s,
     ];
     let moving: Nanos = bandwidths.into_iter().map(|per_s| 2 * transfer(largest, per_s)).sum();
-    let waiting = run.waiting.iter().copied().max().unwrap_or(0);
+    let waiting = run.longest_wait_ns;
     2 * (settings.redirect + cycle) + 10 * plan.longest_latency_ns() + moving + waiting
 }
 

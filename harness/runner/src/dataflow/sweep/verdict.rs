@@ -156,13 +156,9 @@ pub fn judge_fork(
     let others = reference.open(stripped, &cut, again.into_iter());
     let mut run = RunLog::of(plan, Finished { ended, at: length_ns, machines }, others);
     let before = stripped.first().map_or(0, |stripped| stripped.samples);
-    run.retained.splice(0..0, reference.log.retained[..before].iter().copied());
-    run.waiting.splice(0..0, reference.log.waiting[..before].iter().copied());
     let rejoined = matches!(end, End::Rejoined(_));
+    run.complete_samples(&reference.log, before, rejoined);
     if rejoined {
-        let samples = run.retained.len();
-        run.retained.extend(reference.log.retained.iter().skip(samples));
-        run.waiting.extend(reference.log.waiting.iter().skip(samples));
         end_as_the_reference(&mut run, reference);
     }
     let is_hashed = !rejoined && run.nodes.iter().all(|node| !node.log.skips_hash);

@@ -10,7 +10,12 @@ use aftermath_systems::claim::FaultKind;
 use aftermath_systems::operator::Digest;
 use aftermath_systems::protocol::{InstanceId, Nanos, NodeId};
 use std::hash::Hasher;
+use std::ops::Range;
 use std::rc::Rc;
+
+/// A list in a log keeps up to so much spare room. Giving less back costs more time than the memory
+/// is worth.
+const SPARE_BYTES_MAX: usize = 16 << 10;
 
 /// One machine at the end of the run.
 pub struct NodeLog {
@@ -44,6 +49,8 @@ pub struct RunLog {
     pub retained: Vec<u64>,
     /// The longest wait for a link or storage device at each sampling instant, ns.
     pub waiting: Vec<Nanos>,
+    /// The largest of `waiting`, ns.
+    pub longest_wait_ns: Nanos,
     /// The faults on links that began, each with a machine at one end.
     links: Vec<(NodeId, FaultHit)>,
 }
@@ -114,13 +121,29 @@ fn links(plan: &RunPlan, nodes: &[NodeLog], length_ns: Nanos) -> Vec<(NodeId, Fa
     plan.faults.iter().enumerate().filter_map(hit).collect()
 }
 
+fn release_spare<T>(list: &mut Vec<T>) {
+    if (list.capacity() - list.len()) * size_of::<T>() > SPARE_BYTES_MAX {
+        list.shrink_to_fit();
+    }
+}
+
+/// Whether nothing ever waited, as on most machines. Unlike a maximum, this test compiles to vector
+/// instructions.
+fn is_all_zero(waits: &[Nanos]) -> bool {
+    waits.iter().fold(0, |bits, wait| bits | wait) == 0
+}
+
+fn longest(waits: &[Nanos]) -> Nanos {
+    if is_all_zero(waits) { 0 } else { waits.iter().copied().fold(0, Nanos::max) }
+}
+
 impl RunLog {
     /// `earlier`: outputs that are missing in the logs of the machines.
     pub fn of(plan: &Rc<RunPlan>, finished: Finished, earlier: Vec<Delivery>) -> RunLog {
         let Finished { ended, at: length_ns, machines } = finished;
         let mut deliveries = earlier;
         let mut fold = TraceHash::default();
-        let mut nodes = Vec::new();
+        let mut nodes = Vec::with_capacity(machines.len());
         for mut machine in machines {
             // Nearly always there is one sink: its outputs need not be copied.
             let mut delivered = std::mem::take(&mut machine.log.deliveries);
@@ -130,8 +153,8 @@ impl RunLog {
                 deliveries.reserve_exact(delivered.len());
                 deliveries.append(&mut delivered);
             }
-            machine.log.retained.shrink_to_fit();
-            machine.log.waiting.shrink_to_fit();
+            release_spare(&mut machine.log.retained);
+            release_spare(&mut machine.log.waiting);
             fold.write_u64(machine.hash());
             nodes.push(NodeLog {
                 digest: machine.digest(),
@@ -142,8 +165,8 @@ impl RunLog {
                 log: machine.log,
             });
         }
+        release_spare(&mut deliveries);
         // The sort is stable: within one instant, outputs are in the order of nodes.
-        deliveries.shrink_to_fit();
         if !deliveries.is_sorted_by_key(|delivery| delivery.at) {
             deliveries.sort_by_key(|delivery| delivery.at);
         }
@@ -153,11 +176,14 @@ impl RunLog {
         let mut retained = vec![0; samples];
         let mut waiting = vec![0; samples];
         for NodeLog { log, .. } in &nodes {
-            retained.iter_mut().zip(&log.retained).for_each(|(total, sample)| *total += sample);
-            waiting
-                .iter_mut()
-                .zip(&log.waiting)
-                .for_each(|(most, sample)| *most = *sample.max(most));
+            for (total, sample) in retained.iter_mut().zip(&log.retained) {
+                *total += sample;
+            }
+            if !is_all_zero(&log.waiting) {
+                for (most, sample) in waiting.iter_mut().zip(&log.waiting) {
+                    *most = Nanos::max(*most, *sample);
+                }
+            }
         }
         RunLog {
             links: links(plan, &nodes, length_ns),
@@ -170,8 +196,36 @@ impl RunLog {
             nodes,
             hash: fold.finish(),
             retained,
+            longest_wait_ns: longest(&waiting),
             waiting,
         }
+    }
+
+    /// Completes the samples of a fork with those of its reference run: the first `before` of them,
+    /// and all later ones if the fork `has_rejoined` that run.
+    pub(crate) fn complete_samples(
+        &mut self,
+        reference: &RunLog,
+        before: usize,
+        has_rejoined: bool,
+    ) {
+        let all = reference.retained.len();
+        let after = if has_rejoined { all.min(before + self.retained.len()) } else { all };
+        let complete =
+            |own: &[u64], theirs: &[u64]| [&theirs[..before], own, &theirs[after..]].concat();
+        self.retained = complete(&self.retained, &reference.retained);
+        self.waiting = complete(&self.waiting, &reference.waiting);
+        if reference.longest_wait_ns > self.longest_wait_ns {
+            self.longest_wait_ns = longest(&self.waiting);
+        }
+    }
+
+    /// The numbers of the samples that were taken from `from` on and before `to`.
+    pub fn samples_within(&self, from: Nanos, to: Nanos) -> Range<usize> {
+        // The first sample is taken one interval after the start.
+        let before = |at: Nanos| at.saturating_sub(1) / self.plan.sample_every_ns;
+        let end = before(to).min(self.retained.len() as u64);
+        before(from).min(end) as usize..end as usize
     }
 
     /// The faults that began, by start, each with its machine.

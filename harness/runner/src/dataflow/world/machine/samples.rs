@@ -8,6 +8,10 @@ use super::Machine;
 use super::agenda::WorkKey;
 use aftermath_systems::protocol::Nanos;
 
+/// A machine makes room for at most so many samples in advance. Lists that double from nothing
+/// would be copied about eight times in a short run, and in each fork of a sweep.
+const SAMPLES_AHEAD: u64 = 1_024;
+
 impl Machine {
     /// Records the samples that come before this work: at its own instant, that is only so for a
     /// fault.
@@ -25,6 +29,9 @@ impl Machine {
         }
         let retained = self.retained();
         let free_at = self.free_at();
+        if self.log.retained.len() == self.log.retained.capacity() {
+            self.reserve_samples();
+        }
         while self.next_sample <= until {
             self.log.retained.push(retained);
             self.log.waiting.push(free_at.saturating_sub(self.next_sample));
@@ -32,6 +39,17 @@ impl Machine {
             // Redeliveries are drawn from the count, and recorded runs have counted samples.
             self.count += 1;
         }
+    }
+
+    /// Makes room for the samples until the end of the input.
+    #[cold]
+    fn reserve_samples(&mut self) {
+        let left_ns = self.plan.systems.workload.end_at.saturating_sub(self.next_sample);
+        // A run goes on for a while after its last input.
+        let expected = left_ns / self.plan.sample_every_ns + SAMPLES_AHEAD / 8;
+        let samples = expected.min(SAMPLES_AHEAD) as usize;
+        self.log.retained.reserve(samples);
+        self.log.waiting.reserve(samples);
     }
 
     /// Tuples held in the strategy's logs and among parked frames.
