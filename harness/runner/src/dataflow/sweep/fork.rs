@@ -20,6 +20,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
+/// Most forks rejoin their reference run before a sink has delivered so many outputs.
+const OUTPUTS_EXPECTED: usize = 384;
+
 /// Everything that the forks of a case share.
 pub struct SweepContext {
     /// The scenario's plan with additional faults: for each machine that may fail and each kind of
@@ -137,6 +140,10 @@ impl SweepContext {
     pub(super) fn run_longer(&mut self, fork: BaseRun, failures: usize, by: Nanos) -> Forked {
         let quiet_from = |world: &EventWorld| Some(quiet_from(&self.plan, self.over?, world)? + by);
         let BaseRun { mut world, stripped } = fork;
+        // A copied list has no spare room, so it would be moved again and again as it grows.
+        for (log, outputs) in world.logs_mut().zip(&self.reference.outputs) {
+            log.deliveries.reserve(outputs.len().min(OUTPUTS_EXPECTED));
+        }
         let last_input = self.plan.systems.workload.end_at;
         // Any message that was sent has arrived after this time.
         let settles = self.reference.reference_facts.lag_normal_ns + self.plan.tick_ns;

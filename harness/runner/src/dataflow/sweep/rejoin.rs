@@ -199,7 +199,8 @@ pub fn complete(
         let mut numbers = reference.numbers(node, from);
         let outputs = machine.log.deliveries.iter();
         let mut arrived: Vec<_> = outputs.map(|output| numbers(&output.semantic)).collect();
-        arrived.sort_unstable();
+        // The numbers are a few ascending runs, which the stable sort only has to merge.
+        arrived.sort();
         is_exact &= arrived.iter().copied().eq((from..cut[node]).map(Some));
         let furthest = arrived.last().copied().flatten();
         cut[node] = furthest.map_or(cut[node], |nth| cut[node].max(nth + 1));
@@ -210,7 +211,7 @@ pub fn complete(
 /// How many of the reference run's outputs the fork has reached, if it is not late.
 pub fn outputs_until(reference: &ReferenceRun, world: &EventWorld) -> Option<Cut> {
     let lag = reference.reference_facts.lag_normal_ns;
-    let mut cut = Vec::new();
+    let mut cut = Vec::with_capacity(reference.outputs.len());
     for (node, (machine, theirs)) in world.machines().iter().zip(&reference.outputs).enumerate() {
         let newest = machine.log.deliveries.last();
         let newest = newest.map(|newest| (newest, reference.find(&newest.semantic)));
