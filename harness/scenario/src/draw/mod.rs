@@ -76,6 +76,11 @@ pub(super) trait Drawable: Clone + Debug + Send + Sync {
 
     /// Reads other settings for the same strategy or variant.
     fn reread(&self, reader: &Reader, settings: Settings) -> Option<Self>;
+
+    /// The only strategy whose options the configuration reads, if there is such a one.
+    fn only_strategy(&self) -> Option<&str> {
+        None
+    }
 }
 
 impl Drawable for RunConfig {
@@ -83,6 +88,10 @@ impl Drawable for RunConfig {
 
     fn reread(&self, reader: &Reader, settings: Settings) -> Option<RunConfig> {
         reader.run(settings, Some(self.strategy))
+    }
+
+    fn only_strategy(&self) -> Option<&str> {
+        self.mixture.is_empty().then_some(self.strategy.name)
     }
 }
 
@@ -110,7 +119,7 @@ pub(super) struct DrawnSettings<Config> {
     pub recordings: Arc<Recordings>,
     pub setting: OnceLock<BTreeMap<String, Vec<String>>>,
     /// The configurations that were read so far, by the number of the value of each layer; `None`
-    /// if the reader refused it.
+    /// if the reader refused it. The number is 0 for a layer that makes no difference.
     pub known: Mutex<BTreeMap<Vec<usize>, Option<Config>>>,
 }
 
@@ -128,8 +137,8 @@ impl<Config: Drawable> Draws<Config> for DrawnSettings<Config> {
                 draw.below(layer.values.len() as u64) as usize
             };
             let numbers: Vec<usize> = self.layers.iter().map(number).collect();
-            let values = self.layers.iter().zip(&numbers).map(|(it, nth)| it.values[*nth].clone());
-            let values: Vec<Value> = values.collect();
+            let values = self.layers.iter().zip(&numbers).map(|(layer, nth)| &layer.values[*nth]);
+            let values: Vec<&Value> = values.collect();
             let (config, filled) = match self.rest {
                 Some(_) => self.read(&values, Some(seed.stream(&format!("draw/{ALL}/{nth}")))),
                 None => (self.read_once(numbers, &values), Vec::new()),
@@ -145,7 +154,7 @@ impl<Config: Drawable> Draws<Config> for DrawnSettings<Config> {
             drawn.get_or_insert(candidate);
         }
         let (config, values, filled) = drawn.unwrap_or_else(|| {
-            let first: Vec<_> = self.layers.iter().map(|layer| layer.values[0].clone()).collect();
+            let first: Vec<_> = self.layers.iter().map(|layer| &layer.values[0]).collect();
             let filled = self.read(&first, None).1;
             (self.first.clone(), first, filled)
         });
@@ -185,7 +194,12 @@ impl Layer {
 
 impl<Config: Drawable> DrawnSettings<Config> {
     /// The configuration with the values of these numbers, which is kept for other seeds.
-    fn read_once(&self, numbers: Vec<usize>, values: &[Value]) -> Option<Config> {
+    fn read_once(&self, mut numbers: Vec<usize>, values: &[&Value]) -> Option<Config> {
+        for (layer, number) in self.layers.iter().zip(&mut numbers) {
+            if self.is_option_of_another_strategy(layer) {
+                *number = 0;
+            }
+        }
         let known = || self.known.lock().expect("no reader panicked");
         if let Some(config) = known().get(&numbers) {
             return config.clone();
@@ -198,16 +212,27 @@ impl<Config: Drawable> DrawnSettings<Config> {
         config
     }
 
+    /// Whether a layer sets `strategy.NAME.OPTION` for a strategy that never runs in this case. Its
+    /// values were checked when the file was read, and they all give the same configuration.
+    fn is_option_of_another_strategy(&self, layer: &Layer) -> bool {
+        let within = layer.path.strip_prefix("strategy.");
+        let Some((name, _option)) = within.and_then(|path| path.split_once('.')) else {
+            return false;
+        };
+        let may_mix = self.layers.iter().any(|other| other.path.starts_with("mixture"));
+        !may_mix && self.first.only_strategy().is_some_and(|own| own != name)
+    }
+
     /// The configuration with these values, if the reader takes them, and the values that `all`
     /// has added from `draw`.
-    fn read(&self, values: &[Value], draw: Option<Draw>) -> (Option<Config>, Values) {
+    fn read(&self, values: &[&Value], draw: Option<Draw>) -> (Option<Config>, Values) {
         let source = Source { file: "", text: Config::DOCUMENT };
         let Ok(document) = Document::parse(&source) else { return (None, Vec::new()) };
         let errors = Errors::default();
         let mut settings = Settings::new(&document, &errors, self.run.clone());
         for (layer, value) in self.layers.iter().zip(values) {
             let own = Override { path: layer.path.clone(), ..Override::default() };
-            settings.replace(own, value.clone());
+            settings.replace(own, Value::clone(value));
         }
         let reader = Reader {
             errors: &errors,
@@ -222,7 +247,7 @@ impl<Config: Drawable> DrawnSettings<Config> {
     }
 
     /// One of [`TABLES`] with the values of a seed, or nothing if it would be empty.
-    fn table(&self, table: &str, values: &[Value], filled: &Values) -> String {
+    fn table(&self, table: &str, values: &[&Value], filled: &Values) -> String {
         let layers = self.layers.iter().zip(values);
         let drawn = layers.filter(|(layer, _)| layer.is_drawn() && layer.table == table);
         let mut values: Map<_, _> =

@@ -94,3 +94,31 @@ fn a_wrong_value_is_told_with_its_place_when_the_file_is_read() {
     );
     assert!(text.contains("timing.misses"), "{text}");
 }
+
+/// Seeds that differ only in the options of another strategy share a configuration. In a mixture,
+/// whether it is written or drawn, those options count.
+#[test]
+fn each_seed_has_the_configuration_that_its_drawn_values_give_in_a_file() {
+    let options = "\"timing.misses\" = [2, 3]\n\
+                   \"strategy.passive-standby.store_at\" = [\"secondary\", \"primary\"]\n";
+    let plain = format!("[draw]\n{options}");
+    let mixed = format!("[mixture]\ncount = \"passive-standby\"\n[draw]\n{options}");
+    let may_mix = format!("[draw]\nmixture = [{{}}, {{ count = \"passive-standby\" }}]\n{options}");
+    let file = |tables: &str| {
+        let strategies = "strategies = [\"active-standby\", \"passive-standby\"]";
+        good(read(&format!("{strategies}\n{MINIMAL}{tables}")))
+    };
+    for tables in [plain, mixed, may_mix] {
+        let scenario = file(&tables);
+        let (fixed, _) = tables.split_once("[draw]").expect("settings are drawn");
+        for (number, case) in scenario.cases.iter().enumerate() {
+            for seed in 0..16 {
+                let own = of_seed(case, seed);
+                let pasted = file(&format!("{fixed}{}", own.drawn.expect("settings are drawn")));
+                let expected = &pasted.cases[number].config;
+                assert_eq!(own.config.all_given(), expected.all_given(), "{tables}, seed {seed}");
+                assert_eq!(own.config.cluster.timing.misses, expected.cluster.timing.misses);
+            }
+        }
+    }
+}
