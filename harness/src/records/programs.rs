@@ -5,7 +5,12 @@ use aftermath_scenario::config::{Scenario, ServiceConfig};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::hash::Hasher;
+use std::io::Read;
 use std::path::Path;
+
+/// A program may be large, so it is hashed in blocks of this size. With a multiple of eight bytes,
+/// the hash equals that of the whole content.
+const BLOCK_BYTES: u64 = 64 << 10;
 
 /// A hash of each file that a command names, by its path.
 pub type Programs = BTreeMap<String, String>;
@@ -28,8 +33,13 @@ pub fn named_programs(scenarios: &[Scenario]) -> Programs {
 /// A hash of the content of a regular file.
 pub(super) fn hash_of(file: &Path) -> Option<String> {
     fs::metadata(file).ok().filter(fs::Metadata::is_file)?;
+    let mut file = fs::File::open(file).ok()?;
     let mut hash = TraceHash::default();
-    hash.write(&fs::read(file).ok()?);
+    let mut block = Vec::new();
+    while file.by_ref().take(BLOCK_BYTES).read_to_end(&mut block).ok()? > 0 {
+        hash.write(&block);
+        block.clear();
+    }
     Some(format!("{:016x}", hash.finish()))
 }
 
@@ -71,6 +81,16 @@ const DATA_ENDINGS: [&str; 7] = [".db", ".err", ".lock", ".log", ".out", ".pid",
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_file_of_several_blocks_has_the_hash_of_its_whole_content() {
+        let file = std::env::current_exe().expect("the test is a program");
+        let content = fs::read(&file).expect("the program can be read");
+        assert!(content.len() as u64 > BLOCK_BYTES);
+        let mut whole = TraceHash::default();
+        whole.write(&content);
+        assert_eq!(hash_of(&file), Some(format!("{:016x}", whole.finish())));
+    }
 
     #[test]
     fn a_script_names_the_files_that_it_reads_and_not_those_that_it_writes() {
