@@ -66,23 +66,26 @@ pub fn png(scene: &Scene) -> Result<Vec<u8>, String> {
 
 /// Means of squares of [`SMOOTH`] by [`SMOOTH`] pixels; `width` is that of the result.
 fn averaged(large: &[u8], width: usize) -> Vec<u8> {
-    let mut pixels = Vec::with_capacity(large.len() / SMOOTH.pow(2));
-    let mut sums = vec![[0u16; 3]; width];
-    let (large, _) = large.as_chunks::<3>();
-    for rows in large.chunks_exact(width * SMOOTH * SMOOTH) {
-        sums.fill([0; 3]);
-        for row in rows.chunks_exact(width * SMOOTH) {
-            for (sum, beside) in sums.iter_mut().zip(row.chunks_exact(SMOOTH)) {
-                for pixel in beside {
-                    for (sum, channel) in sum.iter_mut().zip(pixel) {
-                        *sum += u16::from(*channel);
-                    }
-                }
+    let mut pixels = vec![[0; 3]; large.len() / 3 / SMOOTH.pow(2)];
+    let row_bytes = 3 * width * SMOOTH;
+    let mut columns = vec![0u16; row_bytes];
+    for (row, band) in pixels.chunks_exact_mut(width).zip(large.chunks_exact(row_bytes * SMOOTH)) {
+        // Whole rows are added first, because that compiles to vector instructions.
+        columns.fill(0);
+        for large_row in band.chunks_exact(row_bytes) {
+            for (sum, channel) in columns.iter_mut().zip(large_row) {
+                *sum += u16::from(*channel);
             }
         }
-        pixels.extend(sums.iter().flatten().map(|sum| (sum / SMOOTH.pow(2) as u16) as u8));
+        let (columns, _) = columns.as_chunks::<3>();
+        for (pixel, square) in row.iter_mut().zip(columns.as_chunks::<SMOOTH>().0) {
+            *pixel = std::array::from_fn(|channel| {
+                let sum: u16 = square.iter().map(|column| column[channel]).sum();
+                (sum / SMOOTH.pow(2) as u16) as u8
+            });
+        }
     }
-    pixels
+    pixels.into_flattened()
 }
 
 fn encode(pixels: &[u8], width: u32, height: u32) -> Result<Vec<u8>, png::EncodingError> {
