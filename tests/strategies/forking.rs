@@ -1,7 +1,7 @@
 //! A run can be forked at any step. The copy continues exactly as the original does, and neither
 //! influences the other.
 
-use crate::support::{SMALL, load, parse, plan};
+use crate::support::{SMALL, load, parse, plan, run_one};
 use aftermath_core::seed::Seed;
 use aftermath_runner::dataflow::world::machine::{FaultHit, Machine};
 use aftermath_runner::dataflow::world::{Ended, EventWorld};
@@ -137,4 +137,21 @@ fn forks_at_different_steps_have_different_hashes() {
         advanced(config, 0, steps).clone().machines().iter().map(Machine::hash).collect()
     };
     assert_ne!(now(100), now(400));
+}
+
+/// The judge reads the samples of a run or fork through these two shortcuts.
+#[test]
+fn a_log_finds_its_longest_wait_and_the_samples_between_two_instants() {
+    let scenario = parse(&format!("{SMALL}{SLOW}"), "scenarios/slow.toml");
+    let saves = scenario.cases.iter().find(|case| case.strategy == "checkpoint-rollback");
+    let run = run_one(&saves.expect("all strategies run").config, 1, false);
+    assert!(run.longest_wait_ns > 0);
+    assert_eq!(run.waiting.iter().max(), Some(&run.longest_wait_ns));
+    // Sample 0 is taken one interval after the start.
+    let every = run.plan.sample_every_ns;
+    assert_eq!(run.samples_within(0, every), 0..0);
+    assert_eq!(run.samples_within(every, every + 1), 0..1);
+    assert_eq!(run.samples_within(every + 1, 4 * every), 1..3);
+    assert_eq!(run.samples_within(2 * every, u64::MAX), 1..run.retained.len());
+    assert!(run.samples_within(4 * every, every).is_empty());
 }
