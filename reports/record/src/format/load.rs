@@ -80,7 +80,9 @@ pub fn read_records(path: &Path) -> Result<Vec<Record>, LoadError> {
 /// When the line is not a whole record, or has a format version that this program does not know.
 pub fn record(line: &str) -> Result<Record, LineError> {
     let what = |what: String| LineError(format!("not a record: {what}"));
-    if checked_version(line).map_err(what)?.is_none() {
+    // Our own lines begin with their version, so they need to be parsed only once.
+    let is_current = line.starts_with(&format!("{{\"format_version\":{FORMAT_VERSION},"));
+    if !is_current && checked_version(line).map_err(what)?.is_none() {
         return Err(what("`format_version` is missing: not written by aftermath".to_owned()));
     }
     value(line).map_err(what)

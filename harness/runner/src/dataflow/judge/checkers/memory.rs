@@ -71,15 +71,12 @@ pub fn check(case: &Comparison) -> Memory {
         ),
         at_ns: None,
     });
-    let during = |at: Nanos| {
-        let begun = unpaired.partition_point(|(from, _)| *from <= at);
-        begun > 0 && at < unpaired[begun - 1].1
-    };
-    let samples = samples(case.run).filter(|(at, _)| during(*at));
+    let during = unpaired.iter().map(|(from, to)| case.run.samples_within(*from, *to));
+    let retained = during.flat_map(|samples| &case.run.retained[samples]);
     Memory {
         bounded: (!judged.is_empty()).then_some(broken.is_none()),
         witness,
-        unpaired_max: samples.map(|(_, retained)| retained).max().unwrap_or(0),
+        unpaired_max: retained.copied().max().unwrap_or(0),
     }
 }
 
@@ -176,7 +173,7 @@ pub fn shortest_stretch(plan: &RunPlan, waiting: Nanos) -> Nanos {
 /// Judges [from, to), if that is long enough.
 pub fn stretch(run: &RunLog, reference: &RunLog, from: Nanos, to: Nanos) -> Option<Stretch> {
     let stalls = run.nodes.iter().flat_map(|node| &node.log.stalls).map(|(at, until)| until - at);
-    let waiting = run.waiting.iter().copied().chain(stalls).max().unwrap_or(0);
+    let waiting = stalls.fold(run.longest_wait_ns, Nanos::max);
     let shortest = shortest_stretch(&run.plan, waiting);
     if to.saturating_sub(from) < shortest {
         return None;
@@ -206,11 +203,10 @@ pub fn stretch(run: &RunLog, reference: &RunLog, from: Nanos, to: Nanos) -> Opti
     }
     let outputs_before = |at| reference.deliveries.partition_point(|output| output.at < at) as u64;
     let of = |from: Nanos, to: Nanos| {
-        let inside = samples(run).filter(|(at, _)| (from..to).contains(at));
-        let mut retained: Vec<u64> = inside.map(|(_, retained)| retained).collect();
+        let inside = run.samples_within(from, to);
+        let mut retained = run.retained[inside.clone()].to_vec();
         retained.sort_unstable();
-        let waits = samples(run).zip(&run.waiting).filter(|((at, _), _)| (from..to).contains(at));
-        let waiting = waits.map(|(_, waiting)| *waiting).max().unwrap_or(0);
+        let waiting = run.waiting[inside].iter().copied().max().unwrap_or(0);
         let stalls = run.nodes.iter().flat_map(|node| &node.log.stalls);
         let copies = stalls.filter(|(at, _)| (from..to).contains(at));
         let copying = copies.map(|(at, until)| until - at).max().unwrap_or(0);
@@ -241,12 +237,4 @@ pub fn stretch(run: &RunLog, reference: &RunLog, from: Nanos, to: Nanos) -> Opti
         }
         _ => Some([second, last]),
     }
-}
-
-fn samples(run: &RunLog) -> impl Iterator<Item = (Nanos, u64)> + '_ {
-    let every = run.plan.sample_every_ns;
-    run.retained
-        .iter()
-        .enumerate()
-        .map(move |(index, retained)| ((index as u64 + 1) * every, *retained))
 }

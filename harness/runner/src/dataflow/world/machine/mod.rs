@@ -127,8 +127,9 @@ pub struct Machine {
     handlers: u64,
     /// Hash of all events and effects so far.
     hash: TraceHash,
-    /// Empty between two events: it keeps its memory for the next one.
-    effects: Effects,
+    /// Empty between two events: it keeps its memory for the next one. Each event takes it out, which
+    /// is cheapest with a box.
+    effects: Option<Box<Effects>>,
     /// Frames to send; the world takes them.
     pub outbox: Vec<BoxedFrame>,
     /// Requests that concern other machines; the world carries them out between two ticks.
@@ -166,7 +167,7 @@ impl Machine {
             handlers_now: 0,
             handlers: 0,
             hash: TraceHash::default(),
-            effects: Effects::default(),
+            effects: None,
             outbox: Vec::new(),
             requests: Vec::new(),
             log: MachineLog::new(outputs, traced.then_some(plan.trace_from)),
@@ -303,7 +304,7 @@ impl Machine {
         }
         let description = self.log.keeps_events().then(|| self.log.describe(now, &event));
         let cx = Cx { now, me: self.id, plan: &self.plan.systems };
-        let mut effects = std::mem::take(&mut self.effects);
+        let mut effects = self.effects.take().unwrap_or_default();
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| node.on(&cx, event, &mut effects))) {
             return self.note_panic(now, &*panic);
         }
@@ -324,15 +325,12 @@ impl Machine {
         let wanted = effects.list.len();
         let mut done = 0;
         let faults_wait = self.faults.wait();
-        // Taken from the end, which is faster than `drain`.
-        effects.list.reverse();
-        while let Some(effect) = effects.list.pop() {
+        for effect in &effects.list {
             if faults_wait && self.process.incarnation == incarnation {
                 self.reach_effect(now, handler, done);
             }
             // A process that has died or restarted itself drops its remaining effects.
             if self.process.incarnation != incarnation {
-                effects.list.clear();
                 break;
             }
             self.execute(now, effect, origin);
@@ -342,7 +340,8 @@ impl Machine {
             self.reach_effect(now, handler, wanted);
         }
         if work <= SPARE_MAX {
-            self.effects = effects;
+            effects.list.clear();
+            self.effects.get_or_insert(effects);
         }
         if self.credits.withholds() {
             self.free_released(now);
