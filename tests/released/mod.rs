@@ -77,7 +77,8 @@ impl Release {
             .collect();
         // The option is checked after all files have loaded, and before anything runs.
         let ran = self.run(&format!("run {} --strategy none", files.join(" ")));
-        ran.exits(2).complains("there is no strategy `none`");
+        let noun = if folder == "scenarios/real" { "variant" } else { "strategy" };
+        ran.exits(2).complains(&format!("there is no {noun} `none`"));
         files.len()
     }
 
