@@ -4,9 +4,8 @@
 
 use super::Comparison;
 use crate::dataflow::judge::failed_checkpoints::{self, ADVICE};
-use crate::dataflow::judge::metrics::load::starved;
 use crate::dataflow::judge::stopped;
-use crate::dataflow::judge::timeouts::keeps_timing_out;
+use crate::dataflow::judge::timeouts::{keeps_timing_out, starved};
 use crate::dataflow::world::Ended;
 use crate::dataflow::world::run::RunLog;
 use crate::judge::status::{AfterHealing, Evidence};

@@ -58,23 +58,6 @@ fn stalled_ns(stalls: &[(Nanos, Nanos)], from: Nanos, to: Nanos) -> Nanos {
     stalls.iter().map(|(at, until)| to.min(*until).saturating_sub(from.max(*at))).sum()
 }
 
-/// The name of a machine that still had tuples queued at the end of the run because its processor
-/// was stalled.
-///
-/// A single short stall does not count. The last stall must have begun before the previous one was
-/// over, or have taken up most of the time that the run had to drain.
-pub fn starved(run: &RunLog) -> Option<&str> {
-    for (node, machine) in run.plan.systems.nodes.iter().zip(&run.nodes) {
-        let Some((&(from, until), earlier)) = machine.log.stalls.split_last() else { continue };
-        let follows_another = earlier.last().is_some_and(|(_, previous_end)| from <= *previous_end);
-        let is_long = until - from > run.plan.drain_within_ns / 2;
-        if machine.queued > 0 && until >= run.length_ns && (follows_another || is_long) {
-            return Some(&node.name);
-        }
-    }
-    None
-}
-
 /// Whether both the largest and the median lag grow from the second to the last quarter of a stream
 /// that ends at `end`.
 fn lag_grows(outputs: &[Delivery], end: Nanos) -> bool {
