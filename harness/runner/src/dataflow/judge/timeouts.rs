@@ -1,7 +1,6 @@
 //! How long the judge waits for a recovery, and whether a run was given that time.
 
 use super::failed_checkpoints;
-use super::metrics::load::starved;
 use crate::dataflow::plan::{still_bound, transfer};
 use crate::dataflow::world::Ended;
 use crate::dataflow::world::run::RunLog;
@@ -80,6 +79,23 @@ pub fn is_out_of_time(run: &RunLog) -> bool {
         || keeps_timing_out(run)
         || failed_checkpoints::keep_failing(run)
         || (is_shortened && (limit < needed || run.nodes.iter().any(|node| node.queued > 0)))
+}
+
+/// The name of a machine that still had tuples queued at the end of the run because its processor
+/// was stalled.
+///
+/// A single short stall does not count. The last stall must have begun before the previous one was
+/// over, or have taken up most of the time that the run had to drain.
+pub fn starved(run: &RunLog) -> Option<&str> {
+    for (node, machine) in run.plan.systems.nodes.iter().zip(&run.nodes) {
+        let Some((&(from, until), earlier)) = machine.log.stalls.split_last() else { continue };
+        let follows_another = earlier.last().is_some_and(|(_, previous_end)| from <= *previous_end);
+        let is_long = until - from > run.plan.drain_within_ns / 2;
+        if machine.queued > 0 && until >= run.length_ns && (follows_another || is_long) {
+            return Some(&node.name);
+        }
+    }
+    None
 }
 
 /// Whether transactions still timed out near the end of a run that never drained. Each timeout rolls
