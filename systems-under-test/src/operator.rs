@@ -247,6 +247,11 @@ pub trait Operator: ForkOperator {
         state.read_keys(self.state(), keep);
     }
 
+    /// Sets the size of the state that `pipeline.state_bytes` adds, as a fraction of that setting.
+    /// Only the wrapper that adds this state implements it.
+    #[doc(hidden)]
+    fn resize_padding(&mut self, _numerator: u64, _denominator: u64) {}
+
     /// Exclusive bounds of the inputs that no later output needs, if all inputs before `received`
     /// have been processed. Upstream may delete them. By default all inputs are needed.
     fn needs(&self, _received: &Positions) -> Positions {

@@ -28,21 +28,29 @@ impl Rescale {
     /// The instance that has a key, before or after.
     pub fn owner(&self, key: u32, rescaled: bool) -> usize {
         let instances = if rescaled { self.to } else { self.from };
-        self.owner_of(partition(key, self.groups.into()), instances)
+        owner_of_group(partition(key, self.groups.into()), self.groups, instances)
     }
 
     /// Whether an instance has keys afterwards that this one had before.
     pub fn moves(&self, before: usize, after: usize) -> bool {
         (0..self.groups.into()).any(|group| {
-            let owner = |instances| self.owner_of(group, instances);
+            let owner = |instances| owner_of_group(group, self.groups, instances);
             owner(self.from) == before && owner(self.to) == after
         })
     }
 
-    /// The one of `instances` that has a group.
-    fn owner_of(&self, group: usize, instances: u16) -> usize {
-        group * usize::from(instances) / usize::from(self.groups)
+    /// The state of the instance `index` in a term, as a fraction of the state that an instance
+    /// with keys has at the start. The state of all instances together stays the same.
+    pub(crate) fn share_of_state(&self, index: u16, term: Term) -> (u64, u64) {
+        let instances = if term >= RESCALED { self.to } else { self.from };
+        let numerator = if index < instances { self.from } else { 0 };
+        (numerator.into(), instances.into())
     }
+}
+
+/// The one of `instances` that has `group`, which is one of `groups`.
+pub fn owner_of_group(group: usize, groups: u16, instances: u16) -> usize {
+    group * usize::from(instances) / usize::from(groups)
 }
 
 /// Which of `count` instances or groups a key belongs to.

@@ -7,6 +7,9 @@ use crate::protocol::{Nanos, Positions, StreamId, Tuple};
 /// of them that has changed, which grows with the event time of the inputs since the last cut.
 pub struct Padded {
     inner: Box<dyn Operator>,
+    /// The added entries of an instance that was not rescaled.
+    given_entries: u64,
+    /// The added entries of this instance.
     entries: u64,
     /// The share of the entries that changes, in ppm, and the time in which it does, ns.
     changes: (u32, Nanos),
@@ -17,7 +20,7 @@ pub struct Padded {
 impl Padded {
     /// Adds `entries` entries to the state of `inner`. They never change.
     pub fn new(inner: Box<dyn Operator>, entries: u64) -> Padded {
-        Padded { inner, entries, changes: (0, 1), since_cut: None }
+        Padded { inner, given_entries: entries, entries, changes: (0, 1), since_cut: None }
     }
 
     /// Lets a share of the entries change in each `interval` of the stream.
@@ -111,6 +114,10 @@ impl Operator for Padded {
 
     fn add_keys(&mut self, state: &State, keep: &dyn Fn(u32) -> bool) {
         self.inner.add_keys(state, keep);
+    }
+
+    fn resize_padding(&mut self, numerator: u64, denominator: u64) {
+        self.entries = self.given_entries.saturating_mul(numerator) / denominator;
     }
 
     fn needs(&self, received: &Positions) -> Positions {

@@ -1,5 +1,6 @@
 //! Jobs at their real size: partitions, watermarks, large state, timeouts and samples of the keys.
 
+mod rescaling;
 mod sample;
 mod sources;
 mod state;
@@ -7,6 +8,7 @@ mod transactions;
 
 use crate::support::effort::seeds;
 use crate::support::{assert_passed, campaign, judge, load, parse};
+use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{Record, Status};
 
 const SECOND: u64 = 1_000_000_000;
@@ -22,6 +24,19 @@ fn held(strategy: &str, text: &str) -> Record {
     let record = run(strategy, text);
     assert_eq!(record.status, Status::Held, "{strategy}: {:?}", record.reasons);
     record
+}
+
+/// The exact value of a quantity.
+#[track_caller]
+fn value(record: &Record, quantity: Quantity) -> u64 {
+    let exact = quantity.read(record).and_then(|number| number.exact());
+    exact.unwrap_or_else(|| panic!("no exact {}: {:?}", quantity.name(), record.faults))
+}
+
+#[track_caller]
+fn assert_within(percent: u64, measured: u64, expected: u64, what: &str) {
+    let is_close = measured.abs_diff(expected) * 100 <= expected * percent;
+    assert!(is_close, "{what}: {measured} is not within {percent} % of {expected}");
 }
 
 #[test]
