@@ -3,6 +3,7 @@
 //! A sampled key keeps its own rate, so joins and windows do the same for it as in the whole job.
 //! Each simulated tuple and entry of state stands for `scale` of them, and takes as much CPU time
 //! and as many bytes as they do together. Loads and transfer times therefore stay the same.
+//! The runner chooses the keys and tuples so that this holds for each instance.
 
 use crate::config::{InputConfig, Pace, RunConfig};
 use crate::sections::{Input, TUPLES_MAX};

@@ -1,5 +1,6 @@
 //! Jobs at their real size: partitions, watermarks, large state, timeouts and samples of the keys.
 
+mod balance;
 mod rescaling;
 mod sample;
 mod sources;

@@ -15,6 +15,7 @@ mod contracts;
 mod limits;
 mod link_faults;
 pub mod reach;
+pub(super) mod sample;
 mod schedule;
 pub mod swarm;
 mod topology;

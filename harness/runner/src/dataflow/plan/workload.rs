@@ -3,13 +3,13 @@
 //! Watermarks are inputs too, so that they are logged and replayed with the tuples, and every run
 //! has the same ones. Event time is the schedule, so no tuple ever comes after its watermark.
 
+use super::sample::{self, source_partition};
 use crate::admission;
 use crate::plan::workload::{instants, payloads};
 use aftermath_core::seed::Seed;
 use aftermath_scenario::config::RunConfig;
 use aftermath_scenario::sources::{partition_periods, weights};
 use aftermath_scenario::values::Span;
-use aftermath_systems::operator::mix;
 use aftermath_systems::plan::{Input, Workload};
 use aftermath_systems::protocol::{Nanos, OperatorId, Payload};
 use std::collections::BTreeMap;
@@ -22,7 +22,12 @@ type Partition = (OperatorId, u16);
 
 pub fn build(config: &RunConfig, seed: Seed) -> Workload {
     admission::reserve(config.input.tuples() * DRAWN_BYTES);
-    let (payloads, symbols) = payloads(&config.input, seed);
+    let mut turns = Sources::new(config);
+    let sampled = sample::payloads(config, seed, std::iter::repeat_with(|| turns.take_turn()));
+    let (payloads, symbols) = match sampled {
+        Some(sampled) => (sampled, Vec::new()),
+        None => payloads(&config.input, seed),
+    };
     let phase = || {
         let pinned = config.cluster.timing.phases.tuple.map(Span::ns);
         let spacing = config.pace.spacing().unwrap_or(0);
@@ -80,15 +85,23 @@ impl Sources {
         Sources(sources.collect())
     }
 
-    /// The partition of the next input. It follows from the key, by another hash than a shuffle's.
-    fn next(&mut self, payload: &Payload) -> Partition {
-        self.0.iter_mut().for_each(|source| source.credit += source.weight);
+    /// The index of the source that emits the next input.
+    fn take_turn(&mut self) -> usize {
+        for source in &mut self.0 {
+            source.credit += source.weight;
+        }
         let total: i128 = self.0.iter().map(|source| source.weight).sum();
-        let source = self.0.iter_mut().min_by_key(|source| -source.credit);
-        let source = source.expect("a dataflow has a source");
+        let next = self.0.iter_mut().enumerate().min_by_key(|(_, source)| -source.credit);
+        let (index, source) = next.expect("a dataflow has a source");
         source.credit -= total;
-        let hash = mix(mix(u64::MAX, payload.key(0).unwrap_or(0).into()), 0) >> 32;
-        (source.id, (hash % u64::from(source.partitions)) as u16)
+        index
+    }
+
+    /// The partition of the next input, which follows from its key.
+    fn next(&mut self, payload: &Payload) -> Partition {
+        let index = self.take_turn();
+        let source = &self.0[index];
+        (source.id, source_partition(payload.key(0).unwrap_or(0), source.partitions))
     }
 }
 
