@@ -3,7 +3,7 @@
 //! A run can be forked at any event, so a node can be cloned at any event. Therefore nodes share
 //! only the plan.
 
-use crate::blocks::{Membership, Task};
+use crate::blocks::{CarriedReplay, Membership, Task};
 use crate::context::Cx;
 use crate::operator::Digest;
 use crate::protocol::{ChannelId, Effects, Event, Item, Nanos, SenderStamp};
@@ -49,6 +49,12 @@ pub trait Node: ForkNode {
     /// [`Event::BarrierPasses`].
     fn lets_barriers_pass(&self) -> bool {
         false
+    }
+
+    /// The place for the tuples of a replay that a barrier passes, if the node's checkpoints can
+    /// carry them. Otherwise its barriers wait behind the replay.
+    fn carried_replay(&mut self) -> Option<&mut CarriedReplay> {
+        None
     }
 
     /// Whether an encoded message stands for a marker in the input, and so is handled after the

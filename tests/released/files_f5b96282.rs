@@ -30,6 +30,11 @@ fn release() -> Release {
     Release::copy("f5b96282").with_flights()
 }
 
+/// A number of a record, or of a cell of a CSV file.
+fn number(value: &Value) -> Option<f64> {
+    value.as_f64().or_else(|| value.as_str()?.parse().ok())
+}
+
 /// Downtime and recovery time were corrected after this release. These jobs are simple, so each
 /// value may move by a few input periods, and a strategy with wrong values never recovers. It is then
 /// set back, and all other values must be equal.
@@ -37,7 +42,6 @@ fn undo_corrected_times(old: &Value, new: &mut Value) {
     const COLUMNS: [&str; 3] = ["output_stopped_", "normal_again_", "mean_output.stopped_"];
     const MOVED_MAX_MS: f64 = 30.0;
     let undo = |old: &Value, new: &mut Value, per_ms: f64| {
-        let number = |value: &Value| value.as_f64().or_else(|| value.as_str()?.parse().ok());
         let moved = number(old).zip(number(new)).map(|(old, new)| (old - new).abs() / per_ms);
         if moved.is_some_and(|ms| ms <= MOVED_MAX_MS) {
             new.clone_from(old);
@@ -62,11 +66,44 @@ fn undo_corrected_times(old: &Value, new: &mut Value) {
     }
 }
 
+/// After a rollback, the join of `dataflow.toml` now replays both of its inputs side by side, and
+/// not one after the other. Its first new output therefore comes up to 15 ms earlier.
+fn undo_corrected_replay(old: &Value, new: &mut Value) {
+    const MOVED_MAX_MS: f64 = 15.0;
+    for (old, new) in old.as_array().unwrap().iter().zip(new.as_array_mut().unwrap()) {
+        if old["scenario"] != "dataflow" || old["strategy"] != "checkpoint-rollback" {
+            continue;
+        }
+        if let Some(recovery) = new.pointer_mut("/faults/0/recovery") {
+            undo_moved_times(&old["faults"][0]["recovery"], recovery, "ns", MOVED_MAX_MS * 1e6);
+        } else {
+            undo_moved_times(old, new, "_ms", MOVED_MAX_MS);
+        }
+    }
+}
+
+/// Sets back each time whose name ends with `unit`, if it has moved by at most `moved_max`.
+fn undo_moved_times(old: &Value, new: &mut Value, unit: &str, moved_max: f64) {
+    for (name, value) in new.as_object_mut().into_iter().flatten() {
+        let moved = number(&old[name]).zip(number(value)).map(|(old, new)| (old - new).abs());
+        if name.ends_with(unit) && moved.is_some_and(|moved| moved <= moved_max) {
+            value.clone_from(&old[name]);
+        } else {
+            undo_moved_times(&old[name], value, unit, moved_max);
+        }
+    }
+}
+
+fn undo_corrections(old: &Value, new: &mut Value) {
+    undo_corrected_times(old, new);
+    undo_corrected_replay(old, new);
+}
+
 const CORRECTIONS: Corrections = Corrections {
     may_change: &MAY_CHANGE,
     // As in a real Artemis, the primary of that model returns empty and serves beside its backup.
     now_broken: &["records/model"],
-    undo: undo_corrected_times,
+    undo: undo_corrections,
 };
 
 #[test]

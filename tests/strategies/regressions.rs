@@ -231,7 +231,9 @@ spares = 0
 kind = "transactional"
 transaction_timeout = "120ms"
 
+# Without credits, barriers would pass the replay that waits for `format`.
 [network]
+credits = 1000
 bandwidth_bytes_per_s = 640000
 edges = { "format -> sink" = { latency = "2ms" } }
 

@@ -1,6 +1,7 @@
 //! Building blocks of replicas, sources and sinks. None of them knows a strategy.
 
 pub mod alignment;
+mod carried_replay;
 mod downstream;
 pub mod inbox;
 mod log;
@@ -11,6 +12,7 @@ pub mod ports;
 pub mod task;
 
 pub use alignment::{Alignment, Step};
+pub use carried_replay::{CarriedReplay, QueuedInput};
 pub use inbox::{Inbox, InboxState};
 pub use membership::{Change, Membership};
 pub use outbox::Outbox;

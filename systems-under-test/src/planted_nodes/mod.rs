@@ -3,6 +3,7 @@
 
 mod any_node;
 
+use crate::blocks::CarriedReplay;
 use crate::context::Cx;
 use crate::node::Node;
 use crate::operator::Digest;
@@ -126,6 +127,10 @@ where
 
     fn lets_barriers_pass(&self) -> bool {
         self.honest.lets_barriers_pass()
+    }
+
+    fn carried_replay(&mut self) -> Option<&mut CarriedReplay> {
+        self.honest.carried_replay()
     }
 
     fn waits_behind_inputs(&self, cx: &Cx, message: &[u8]) -> bool {

@@ -4,7 +4,7 @@
 use super::view::ReplicaState;
 use super::{Admission, Received, Replica, ReplicaProtocol};
 use crate::blocks::task::WAKE;
-use crate::blocks::{Change, Membership, Task};
+use crate::blocks::{CarriedReplay, Change, Membership, Task};
 use crate::context::Cx;
 use crate::node::Node;
 use crate::plan::Plan;
@@ -117,6 +117,10 @@ impl<P: ReplicaProtocol> Node for ReplicaNode<P> {
 
     fn lets_barriers_pass(&self) -> bool {
         self.is_primary() && self.protocol.lets_barriers_pass()
+    }
+
+    fn carried_replay(&mut self) -> Option<&mut CarriedReplay> {
+        self.protocol.carried_replay()
     }
 
     fn waits_behind_inputs(&self, cx: &Cx, message: &[u8]) -> bool {

@@ -1,6 +1,7 @@
 //! Jobs at their real size: partitions, watermarks, large state, timeouts and samples of the keys.
 
 mod balance;
+mod free_operators;
 mod rescaling;
 mod sample;
 mod sources;

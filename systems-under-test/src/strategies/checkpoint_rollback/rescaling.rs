@@ -53,7 +53,7 @@ impl RegionTask {
         let instances = &cx.plan.operator(rescale.operator).instances;
         let own_index = usize::from(cx.plan.instance(cx.instance()).index);
 
-        let mut parts = read_parts(cx.plan, instances, stored);
+        let mut parts = read_parts(instances, stored);
         let gets_keys = parts.iter().any(|part| rescale.moves(part.index, own_index));
         if gets_keys {
             parts.retain(|part| rescale.moves(part.index, own_index));
@@ -97,11 +97,11 @@ fn old_owner(plan: &Plan, channel: ChannelId, tuple: &Tuple) -> Option<usize> {
 }
 
 /// The parts that `stored` has of these instances.
-fn read_parts(plan: &Plan, instances: &[InstanceId], stored: &Stored) -> Vec<OldPart> {
+fn read_parts(instances: &[InstanceId], stored: &Stored) -> Vec<OldPart> {
     let mut parts = Vec::new();
     for (index, instance) in instances.iter().enumerate() {
         if let Some((_, blob)) = stored.newest(instance.slot()) {
-            parts.push(OldPart { index, snapshot: Part::decode(plan, blob).snapshot });
+            parts.push(OldPart { index, snapshot: Part::decode(blob).snapshot });
         }
     }
     parts

@@ -1,8 +1,9 @@
 //! The frames that wait for a processor, in the order in which they will be served.
 //!
-//! That is the order of arrival, unless sources have partitions. Each partition replays its log in
-//! one burst, and a real task would read all of them side by side, not one after the other. So the
-//! tuples of different channels are then served in the order of their schedules.
+//! That is the order of arrival, unless sources have partitions or a region replays. Each partition
+//! or source replays its log in one burst, and a real task would read all of them side by side, not
+//! one after the other. So the tuples of different channels are then served in the order of their
+//! schedules.
 
 use super::{Body, BoxedFrame};
 use aftermath_systems::protocol::{ChannelId, Item, Nanos};
@@ -58,6 +59,16 @@ impl Backlog {
             self.ranks.insert(index, rank);
         }
         self.put(index, frame);
+    }
+
+    /// Lets the frame at `index` be served next.
+    pub fn move_to_front(&mut self, index: usize) {
+        if self.ranks.remove(index).is_some() {
+            self.ranks.push_front(0);
+        }
+        if let Some(frame) = self.frames.remove(index) {
+            self.frames.push_front(frame);
+        }
     }
 
     pub fn pop(&mut self) -> Option<BoxedFrame> {

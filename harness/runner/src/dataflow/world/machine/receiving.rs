@@ -165,6 +165,9 @@ impl Machine {
             }
         };
         self.handle(now, event, origin);
+        if self.process.incarnation > 1 {
+            self.requeue_replay(now);
+        }
         if redirects {
             self.review_receivers(now);
         }

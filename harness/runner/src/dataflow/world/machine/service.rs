@@ -4,6 +4,8 @@
 //! would queue behind a backlog, and every recovery would make a standby suspect its primary again.
 //! The exception is a message that stands for a barrier: see `Node::waits_behind_inputs`.
 
+mod replay;
+
 use super::agenda::{Work, WorkClass};
 use super::backlog::Backlog;
 use super::process::Phase;
@@ -11,6 +13,7 @@ use super::{Body, BoxedFrame, Frame, Machine};
 use crate::dataflow::plan::{FOREVER, transfer};
 use aftermath_systems::context::Cx;
 use aftermath_systems::protocol::{ChannelId, Event, InstanceId, Item, Nanos, Term, Tuple};
+use replay::Replay;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ServiceQueue {
@@ -23,6 +26,7 @@ pub(super) struct ServiceQueue {
     stalled_until: Nanos,
     /// When the latest service ends, ns.
     served_at: Nanos,
+    replay: Replay,
 }
 
 impl ServiceQueue {
@@ -44,24 +48,33 @@ impl ServiceQueue {
         self.waiting.len() as u64 + u64::from(self.serving.is_some())
     }
 
-    /// The tuples of a channel that wait or are served, in order. Those of a replaced sender, which
-    /// led in a term before `term`, do not count.
+    /// The tuples of a channel that wait or are served, in order.
     fn tuples_of(&self, channel: ChannelId, term: Term) -> Vec<Tuple> {
-        let tuples = self.frames().filter_map(|frame| match &frame.body {
-            Body::Data { channel: of, stamp, item: Item::Tuple(tuple) }
-                if *of == channel && stamp.term >= term =>
-            {
-                Some(tuple)
-            }
-            _ => None,
-        });
-        tuples.cloned().collect()
+        tuples_among(self.frames(), channel, term)
     }
 
     /// Delays the next service. The service in progress ends as planned.
     pub fn stall(&mut self, until: Nanos) {
         self.stalled_until = self.stalled_until.max(until);
     }
+}
+
+/// The tuples of a channel among these frames. Those of a replaced sender, which led in a term
+/// before `term`, do not count.
+fn tuples_among<'f>(
+    frames: impl Iterator<Item = &'f BoxedFrame>,
+    channel: ChannelId,
+    term: Term,
+) -> Vec<Tuple> {
+    let tuples = frames.filter_map(|frame| match &frame.body {
+        Body::Data { channel: of, stamp, item: Item::Tuple(tuple) }
+            if *of == channel && stamp.term >= term =>
+        {
+            Some(tuple)
+        }
+        _ => None,
+    });
+    tuples.cloned().collect()
 }
 
 impl Machine {
@@ -103,7 +116,9 @@ impl Machine {
                 return self.free_rejected(now, &frame);
             }
         }
-        let interleaves = !self.plan.systems.workload.partitions.is_empty();
+        self.begin_replay(now);
+        let interleaves = self.interleaves();
+        let passing = self.passing_barrier(now, &frame);
         if self.service.is_idle() && !self.credits.blocked {
             if interleaves && self.is_overdue(now, &frame) {
                 // Other partitions may replay older tuples at the same instant.
@@ -118,7 +133,10 @@ impl Machine {
             let term = stamp.term;
             let channel = *channel;
             let number = *number;
-            let passed = self.service.tuples_of(channel, term);
+            let mut passed = self.service.tuples_of(channel, term);
+            if let Some(barrier) = passing {
+                self.carry(barrier, channel, std::mem::take(&mut passed));
+            }
             self.note_passage(now, &frame, false);
             let origin = frame.origin;
             self.handle(now, Event::BarrierPasses { term, channel, number, passed }, origin);
@@ -130,6 +148,9 @@ impl Machine {
             self.service.waiting.insert(buffered, frame, interleaves);
         } else {
             self.service.waiting.push(frame, interleaves);
+            if let Some(barrier) = passing.filter(|barrier| barrier.is_last) {
+                self.pass_replay(barrier);
+            }
         }
         if self.plan.credits > 0 {
             let load = self.service.waiting.load() as u64 + u64::from(self.service.is_serving());
@@ -137,6 +158,16 @@ impl Machine {
             self.log.flow.queue = self.log.flow.queue.max(load);
             self.note_blocked(now);
         }
+    }
+
+    /// Whether the tuples of different channels are served in the order of their schedules. This
+    /// changes only while no frame waits.
+    #[inline]
+    fn interleaves(&self) -> bool {
+        let systems = &self.plan.systems;
+        !systems.workload.partitions.is_empty()
+            || (self.service.replay.is_running()
+                && systems.instance(systems.node(self.id).instance).inputs.len() > 1)
     }
 
     /// Whether a frame is a tuple that is old enough to be part of a replay.
@@ -195,6 +226,11 @@ impl Machine {
         let Some(node) = &self.process.node else { return };
         let cx = Cx { now, me: self.id, plan: &self.plan.systems };
         let mut cost = node.cost(&cx, *channel, item);
+        if let Item::Tuple(tuple) = item
+            && self.service.waiting.is_empty()
+        {
+            self.service.replay.note_empty_queue(tuple.scheduled);
+        }
         if cost > 0 {
             for (fault, times) in self.faults.slow.iter().filter(|(_, times)| *times > 1) {
                 cost = cost.saturating_mul(*times);
