@@ -66,6 +66,24 @@ fn undo_corrected_times(old: &Value, new: &mut Value) {
     }
 }
 
+/// The hops into free maps and filters no longer count for the network overhead. In `dataflow.toml`
+/// they carried less than half of the data, so the overhead is now higher, but not twice as high.
+fn undo_corrected_overhead(old: &Value, new: &mut Value) {
+    for (old, new) in old.as_array().unwrap().iter().zip(new.as_array_mut().unwrap()) {
+        if old["scenario"] != "dataflow" {
+            continue;
+        }
+        for path in ["/overhead/bytes_per_hop_ppm", "/overhead_bytes_per_hop_percent"] {
+            if let (Some(old), Some(new)) = (old.pointer(path), new.pointer_mut(path))
+                && let Some((before, now)) = number(old).zip(number(new))
+                && (before..2.0 * before).contains(&now)
+            {
+                new.clone_from(old);
+            }
+        }
+    }
+}
+
 /// After a rollback, the join of `dataflow.toml` now replays both of its inputs side by side, and
 /// not one after the other. Its first new output therefore comes up to 15 ms earlier.
 fn undo_corrected_replay(old: &Value, new: &mut Value) {
@@ -96,6 +114,7 @@ fn undo_moved_times(old: &Value, new: &mut Value, unit: &str, moved_max: f64) {
 
 fn undo_corrections(old: &Value, new: &mut Value) {
     undo_corrected_times(old, new);
+    undo_corrected_overhead(old, new);
     undo_corrected_replay(old, new);
 }
 

@@ -76,6 +76,12 @@ fn with_credits_a_barrier_waits_for_the_buffer_of_each_channel() {
     }
 }
 
+#[test]
+fn a_free_map_does_not_dilute_the_network_overhead() {
+    let [without, with] = [0, 1].map(|maps| long_outage(maps, "").overhead.bytes_per_hop_ppm);
+    assert_within(2, with, without, "network overhead");
+}
+
 /// A random job with one or two slow operators, and two failures of which the second comes while
 /// the job replays.
 #[derive(Debug)]

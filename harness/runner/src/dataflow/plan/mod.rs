@@ -4,14 +4,16 @@
 //! | file | part |
 //! |---|---|
 //! | `topology`, `contracts` | operators, instances, machines, channels; edge contracts |
-//! | `workload` | the inputs and their instants |
 //! | `windows` | how long sessions last, and where partial windows get past deduplication |
+//! | `workload`, `sample` | the inputs and their instants; a balanced sample of the keys |
 //! | `schedule`, `swarm` | the faults: written in the scenario, or drawn as a whole from the seed |
 //! | `link_faults` | the effect of a fault on each frame of a link |
+//! | `hops` | the channels on which the network overhead is measured |
 //! | `limits` | how large the run may get |
 //! | `reach` | the operators that a fault concerns, for the claims of their strategies |
 
 mod contracts;
+mod hops;
 mod limits;
 mod link_faults;
 pub mod reach;
@@ -50,6 +52,8 @@ pub struct RunPlan {
     pub systems: Plan,
     /// By operator; `None` for sinks, but a sink that commits has that of its writers.
     strategies: Vec<Option<Rc<dyn Strategy>>>,
+    /// By channel: see [`hops::protected`].
+    protected_hops: Vec<bool>,
     /// Nothing between two machines is faster than this, ns; whole milliseconds.
     pub tick_ns: Nanos,
     /// By sender and receiver, ns.
@@ -177,6 +181,7 @@ impl RunPlan {
         let network = &config.cluster.network;
         let mut plan = RunPlan {
             strategies,
+            protected_hops: hops::protected(&systems),
             tick_ns: network.tick.ns(),
             latency_ns: topology::by_pair(&systems, network.latency.ns(), &network.latencies()),
             jitter_ns: topology::by_pair(&systems, network.jitter.ns(), &network.jitters()),
@@ -352,10 +357,9 @@ impl RunPlan {
         talk.min().is_some_and(|talk| send.max().is_some_and(|send| send > talk))
     }
 
-    /// Whether a channel leads into a protected operator.
+    /// Whether a channel leads into a protected operator, and so counts for the network overhead.
     pub fn into_protected(&self, channel: ChannelId) -> bool {
-        let edge = self.systems.edge(self.systems.channel(channel).edge);
-        self.systems.operator(edge.to).protected
+        self.protected_hops[channel.index()]
     }
 
     /// The machines with which `node` exchanges messages: other replicas, all replicas of
