@@ -48,6 +48,9 @@ pub struct Conditions {
     /// Whether a checkpoint was skipped because the previous one was still in progress.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub skipped_checkpoints: bool,
+    /// How far the downtime or the recovery time of a sample may be off, if by 10 % or more, ppm.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time_error_ppm: Option<u64>,
 }
 
 /// A reader that hides repeated outputs, by its value of `sink.reads`.

@@ -20,5 +20,6 @@ impl Conditions {
         self.scale = self.scale.max(other.scale);
         self.pipelined_regions = self.pipelined_regions.max(other.pipelined_regions);
         self.skipped_checkpoints |= other.skipped_checkpoints;
+        self.time_error_ppm = self.time_error_ppm.max(other.time_error_ppm);
     }
 }

@@ -18,7 +18,7 @@ const NAMES_MAX: usize = 4;
 type Sentence = fn(&Conditions, bool) -> Option<String>;
 
 /// The causes of losses come first.
-const SENTENCES: [Sentence; 17] = [
+const SENTENCES: [Sentence; 18] = [
     |of, _| lost(of, Loss::TransactionTimeout),
     |of, _| lost(of, Loss::Failover),
     |of, _| lost(of, Loss::SourceCannotReplay),
@@ -36,6 +36,7 @@ const SENTENCES: [Sentence; 17] = [
     |of, _| engine_notes::whole_job_restarts(of),
     |of, _| engine_notes::skipped_checkpoints(of),
     |of, _| of.scale.map(sampled),
+    |of, _| of.time_error_ppm.map(small_sample),
 ];
 
 const UNBOUNDED: &str =
@@ -159,6 +160,11 @@ fn sampled(scale: u64) -> String {
          reasons, witnesses and diagrams show the sample",
         amount(scale as f64)
     )
+}
+
+fn small_sample(error_ppm: u64) -> String {
+    let error = share(error_ppm as f64);
+    format!("the sample is small, so times may be off by up to {error}; lower `input.scale`")
 }
 
 fn overloaded(overload: &Overload, is_worst: bool) -> String {

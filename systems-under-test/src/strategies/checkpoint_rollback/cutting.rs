@@ -114,7 +114,8 @@ impl RegionTask {
 
     /// Saves the open cut, once no more in-flight inputs can belong to it.
     fn save_if_ready(&mut self, replica: &mut Replica) {
-        let Some(cut) = self.open_cut.take_if(|cut| cut.has_all_barriers()) else { return };
+        let Some(mut cut) = self.open_cut.take_if(|cut| cut.has_all_barriers()) else { return };
+        cut.part.replay = self.replay.take_passed(self.term, cut.number);
         replica.mark("checkpoint-cut");
         let covered = cut.part.snapshot.covers();
         let blob = cut.blob(replica.cx.plan);

@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use crate::protocol::{Tuple, decode};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::collections::BTreeSet;
 
 /// What one task saves for a checkpoint.
@@ -15,24 +15,39 @@ pub(super) struct Part {
     /// The task's field of the same name. Only runs that rescale an operator save it.
     #[serde(skip)]
     pub(super) covered_by_savepoint: Vec<(usize, Positions)>,
+    /// The tuples of a replay that the barriers have passed. They have no modelled size, and are
+    /// encoded only if there are any.
+    #[serde(skip)]
+    pub(super) replay: Vec<(ChannelId, Tuple)>,
 }
 
 impl Part {
     /// Reverses [`Part::encode`].
-    pub(super) fn decode(plan: &Plan, blob: &Blob) -> Part {
-        if plan.rescale.is_none() {
-            return decode(&blob.bytes);
+    pub(super) fn decode(blob: &Blob) -> Part {
+        let (mut part, mut rest): (Part, _) = decode_first(&blob.bytes);
+        if !rest.is_empty() {
+            (part.covered_by_savepoint, rest) = decode_first(rest);
         }
-        let (part, covered_by_savepoint) = decode::<(Part, _)>(&blob.bytes);
-        Part { covered_by_savepoint, ..part }
+        if !rest.is_empty() {
+            part.replay = decode(rest);
+        }
+        part
     }
 
     fn encode(&self, plan: &Plan) -> Blob {
+        if !self.replay.is_empty() {
+            return Blob::encode(&(self, &self.covered_by_savepoint, &self.replay));
+        }
         match plan.rescale {
             Some(_) => Blob::encode(&(self, &self.covered_by_savepoint)),
             None => Blob::encode(self),
         }
     }
+}
+
+/// Decodes the first value of these bytes, and returns it with the rest.
+fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> (T, &[u8]) {
+    postcard::take_from_bytes(bytes).expect("the bytes encode a part")
 }
 
 /// A part that has been cut and is not saved yet.
@@ -60,7 +75,12 @@ impl Cut {
         let outputs = replica.retained_outputs();
         let snapshot = Snapshot { outputs, ..replica.snapshot() };
         let written_entries = changed.unwrap_or(snapshot.state.entries);
-        let part = Part { snapshot, in_flight: Vec::new(), covered_by_savepoint: Vec::new() };
+        let part = Part {
+            snapshot,
+            in_flight: Vec::new(),
+            covered_by_savepoint: Vec::new(),
+            replay: Vec::new(),
+        };
         Cut { number, part, written_entries, awaited }
     }
 

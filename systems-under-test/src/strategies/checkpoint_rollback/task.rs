@@ -14,7 +14,7 @@ use super::commits::{Commits, Write};
 use super::local::LocalCopies;
 use super::messages::{Deployment, RegionMessage};
 use super::part::{Cut, Part};
-use crate::blocks::Alignment;
+use crate::blocks::{Alignment, CarriedReplay};
 use crate::context::Cx;
 use crate::prelude::*;
 use crate::protocol::{InstanceId, Tuple, decode};
@@ -71,6 +71,8 @@ pub(super) struct RegionTask {
     pub(super) awaits_resume: bool,
     /// The in-flight inputs of a restored unaligned checkpoint, which are processed on resuming.
     pub(super) in_flight: Vec<(ChannelId, Tuple)>,
+    /// The tuples of a replay that a barrier has passed, or that a checkpoint has brought back.
+    pub(super) replay: CarriedReplay,
     /// Inputs from tasks of the region that have resumed before this one.
     early_inputs: Vec<Received>,
     /// A checkpoint that was triggered before this task resumed.
@@ -157,6 +159,9 @@ impl ReplicaProtocol for RegionTask {
             }
             return;
         }
+        if self.replay.is_returning() {
+            return self.replay.queue_behind(input.term, input.channel, input.item.clone());
+        }
         // Fencing: a task of the region sent this before the rollback, and will recompute it.
         if input.term < self.term && replica.cx.plan.is_internal(input.channel) {
             return;
@@ -180,6 +185,10 @@ impl ReplicaProtocol for RegionTask {
 
     fn lets_barriers_pass(&self) -> bool {
         self.checkpoints.barriers == Barriers::Unaligned
+    }
+
+    fn carried_replay(&mut self) -> Option<&mut CarriedReplay> {
+        Some(&mut self.replay)
     }
 
     /// At a first task, the trigger stands for a barrier from the source. So it waits behind the
@@ -313,6 +322,7 @@ impl RegionTask {
             local: LocalCopies::default(),
             awaits_resume: false,
             in_flight: Vec::new(),
+            replay: CarriedReplay::default(),
             early_inputs: Vec::new(),
             early_trigger: None,
             unknown_neighbours: BTreeSet::new(),
@@ -363,10 +373,11 @@ impl RegionTask {
     /// stays empty.
     fn restore_part(&mut self, replica: &mut Replica, stored: &Stored) {
         let Some((_, blob)) = stored.newest(replica.cx.instance().slot()) else { return };
-        let part = Part::decode(replica.cx.plan, blob);
+        let part = Part::decode(blob);
         replica.restore(part.snapshot);
         self.covered_by_savepoint = part.covered_by_savepoint;
         self.in_flight = part.in_flight;
+        self.replay.restore(part.replay);
     }
 
     /// The task has restored checkpoint `number` for `term`. It tells the coordinator, and asks its
@@ -436,6 +447,7 @@ impl RegionTask {
         replica.resume_from(&neighbours_outside(replica.cx), replay);
         self.commits.resume(replica);
         self.process_in_flight(replica);
+        self.replay.resume(term);
         for input in std::mem::take(&mut self.early_inputs) {
             self.on_input(replica, &input);
         }

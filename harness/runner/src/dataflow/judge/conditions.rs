@@ -46,6 +46,7 @@ pub fn conditions(case: &Comparison, observed: &Guarantee) -> Conditions {
         scale: Some(reference.plan.systems.settings.scale).filter(|scale| *scale > 1),
         pipelined_regions: engines::restarted_pipelined_regions(case.run, &case.failovers),
         skipped_checkpoints: [reference, case.run].into_iter().any(engines::skipped_checkpoints),
+        time_error_ppm: None,
     }
 }
 

@@ -10,7 +10,7 @@ use crate::dataflow::judge::metrics::planned_stop::planned_stop;
 use crate::dataflow::judge::metrics::rescaling::rescaling;
 use crate::dataflow::judge::metrics::source_lag::{Standstill, source_lag};
 use crate::dataflow::judge::metrics::stream_length::tuples_needed;
-use crate::dataflow::judge::sample::scale_counts;
+use crate::dataflow::judge::sample::{scale_counts, time_error_ppm};
 use crate::dataflow::world::run::RunLog;
 use crate::judge::record::{Measurements, RunDescription, RunId, build, option};
 use aftermath_record::record::{Counts, Disruption, Fault, Record, Recovery};
@@ -87,6 +87,7 @@ pub fn record_with(
     } else if matches!(config.input, InputConfig::Generated { .. }) && !reference_facts.overloaded {
         measured.tuples_needed = tuples_needed(run, reference, &measured);
     }
+    measured.conditions.time_error_ppm = time_error_ppm(config, reference, &measured.faults);
     scale_counts(&mut measured, config.scale);
     build(description, measured, verdict.findings)
 }

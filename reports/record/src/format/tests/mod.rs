@@ -56,6 +56,7 @@ fn full() -> Vec<Record> {
         losses: [Loss::Failover].into(),
         checkpoint_timeouts: Some(1),
         scale: Some(2),
+        time_error_ppm: Some(1),
     };
     record.refused = Some(1);
     record.inputs = Some(1);
