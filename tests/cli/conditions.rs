@@ -143,7 +143,7 @@ fn checkpoints_of_the_same_kind_get_no_note_on_fairness() {
 }
 
 #[test]
-fn terminal_markdown_and_page_say_each_thing_once() {
+fn markdown_and_page_say_each_thing_once_and_the_terminal_what_changes_the_choice() {
     let strategies = "['amnesia', 'upstream-backup', 'passive-standby', 'checkpoint-rollback']";
     let cases = "[[case]]\nname = 'a'\nmatrix = { 'timing.misses' = [3, 4] }\n";
     let scratch = Scratch::new("conditions");
@@ -153,10 +153,11 @@ fn terminal_markdown_and_page_say_each_thing_once() {
     assert_fits(&ran, 80);
     let terminal = ran.stdout;
     let notes = terminal.lines().filter(|line| line.starts_with("  ! "));
-    assert_eq!(notes.count(), 3, "{terminal}");
+    assert_eq!(notes.count(), 1, "{terminal}");
+    assert!(terminal.contains("  ! upstream-backup: unbounded memory; the tuples"), "{terminal}");
     let read = |name: &str| std::fs::read_to_string(scratch.at(name)).expect("it was written");
     let letters = |text: &str| text.replace(|c: char| !c.is_alphabetic(), "");
-    for text in [terminal.clone(), read("out/summary.md"), read("out/report.html")] {
+    for text in [read("out/summary.md"), read("out/report.html")] {
         for sentence in [
             "amnesia: outputs were lost in a failover",
             "upstream-backup: unbounded memory; the tuples kept for replay grow with uptime",

@@ -43,10 +43,10 @@ fn the_default_is_the_main_example() {
     let out = scratch.at("original");
     let original = aftermath(&["run", "scenarios/flights.toml", "--seeds", "1..2", "--out", &out]);
     let table = |ran: &Ran| -> Vec<String> {
-        let rows = ran.stdout.lines().skip_while(|line| !line.contains("source →"));
-        rows.take(12).map(String::from).collect()
+        let rows = ran.stdout.lines().skip_while(|line| !line.contains("duplicates"));
+        rows.take(8).map(String::from).collect()
     };
-    assert_eq!(table(&ran).len(), 12, "{}", ran.stdout);
+    assert_eq!(table(&ran).len(), 8, "{}", ran.stdout);
     assert_eq!(table(&ran), table(&original.exits(0)));
 
     let scenario = fs::read_to_string(scratch.at("flights.toml")).unwrap();

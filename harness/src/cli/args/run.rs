@@ -39,18 +39,24 @@ pub struct RunArgs {
 /// Below `aftermath run --help`.
 const AFTER_HELP: &str = "\
 Columns of the table:
-  outcome           the outputs, compared with the reference run; the worst run decides:
-                    = exactly once, + at least once, − at most once, ≠ wrong values, ○ no effect.
-                    Two or three cases are shown side by side, under their names
-  downtime          the longest time for which an instance or key owed outputs and delivered none;
-                    below it the share of outputs affected until recovery, if it is under 95 %
-  recovery time     from the fault to the last output that is later than in the reference run
-  network overhead  bytes that fault tolerance adds while nothing fails, as a share of the data
-  CPU per output    of the engine and the consumer; replaces network overhead for real processes
-  mean latency      from input to output while nothing fails; shown if a sink commits
+  lost              outputs of the reference run that never arrived
+  duplicates        copies of outputs beyond the first
+  wrong             outputs whose value differs from the reference run
+  downtime          the longest time for which an instance or key owed outputs and delivered none
+  runs again        from the fault until the job processes input again; shown if a sink commits, or
+                    if it is far from the downtime
+  recovery          from the fault to the last output that is later than in the reference run
+  overhead          bytes that fault tolerance adds while nothing fails, as a share of the data; in
+                    MB/s for a job with sizes, beside its machines and the peak lag of its source
+  latency           from input to output while nothing fails; shown if a sink commits
+  a / b             the mean and the worst run; shown for a stepped fault, or if they are far apart
   > x or *          some runs ended before the time was known; means are over the others
 Simulated rows are sorted by network overhead: the first is the cheapest, not the best.
-Lines with ! below the table name what a result depends on, and why outputs were lost.
+A sign before a row says that it is broken (✕), inconclusive (?) or not covered (○).
+Below the table stands the guarantee of the worst run. Lines with ! name what a result depends on.
+
+Services and engines have an outcome in place of the counts: = exactly once, + at least once,
+− at most once, ≠ wrong values, ○ no effect. Real processes have CPU per output as their overhead.
 
 Under a [workload], runs are judged by their history instead. Each run of a cluster is written at
 once to runs/SCENARIO/CASE/SEED/ in --out, with its history and logs. If the first run of a case

@@ -2,12 +2,17 @@
 //! cases run the same strategies, the cases side by side.
 
 use crate::format::quantity::Quantity;
-use crate::summary::cost;
+use crate::format::record::Status;
+use crate::summary::measure::Axes;
 use crate::summary::row::Row;
+use crate::summary::{cost, frontier};
 use crate::words::outcome::{Delivery, Outcome};
 use crate::words::shown_case;
 use std::cmp::Reverse;
 
+/// The most lines of the overview on the page and in its figures. A matrix of five strategies and
+/// four intervals fits.
+pub const SHOWN_MAX: usize = 24;
 /// The most cases that stand side by side.
 const COLUMNS_MAX: usize = 3;
 /// Cases whose costs differ by more than this share cannot share one cell for them.
@@ -32,41 +37,73 @@ pub struct Line<'a> {
 }
 
 impl<'a> Overview<'a> {
-    /// The rows of one scenario in at most `most` lines. If there are more, those with the worst
-    /// outcomes are shown, and of equal outcomes those that recover last.
+    /// The rows of one scenario in at most `most` lines. If there are more, the lines that are shown
+    /// are the broken ones, those that `pick` may choose, and then those with the worst outcomes and
+    /// the slowest recoveries.
     pub fn of(rows: &'a [Row], most: usize) -> Overview<'a> {
         let cases: Vec<&[Row]> = rows.chunk_by(|a, b| a.case == b.case).collect();
-        let (columns, mut lines) = if side_by_side(&cases) {
-            let lines = (0..cases[0].len()).map(|at| Line {
-                name: cases[0][at].label(),
-                case: None,
-                rows: cases.iter().map(|case| &case[at]).collect(),
-            });
-            (cases.iter().map(|case| shown_case(&case[0].case)).collect(), lines.collect())
-        } else {
-            let one_each = cases.len() > 1 && cases.iter().all(|case| case.len() == 1);
-            let line = |row: &'a Row| Line {
-                name: if one_each { shown_case(&row.case).to_owned() } else { row.label() },
-                case: (cases.len() > 1 && !one_each).then(|| shown_case(&row.case)),
-                rows: vec![row],
-            };
-            (vec![""], rows.iter().map(line).collect::<Vec<_>>())
-        };
+        if !side_by_side(&cases) {
+            return Overview::in_one_column(rows, most);
+        }
+        let lines = (0..cases[0].len()).map(|at| Line {
+            name: cases[0][at].label(),
+            case: None,
+            rows: cases.iter().map(|case| &case[at]).collect(),
+        });
+        let columns = cases.iter().map(|case| shown_case(&case[0].case)).collect();
+        Overview::arranged(rows, columns, lines.collect(), most)
+    }
+
+    /// As [`Overview::of`], with a line for each row.
+    pub fn in_one_column(rows: &'a [Row], most: usize) -> Overview<'a> {
+        let cases = rows.chunk_by(|a, b| a.case == b.case).count();
+        let one_each = cases > 1 && cases == rows.len();
+        let lines = rows.iter().map(|row| Line {
+            name: if one_each { shown_case(&row.case).to_owned() } else { row.label() },
+            case: (cases > 1 && !one_each).then(|| shown_case(&row.case)),
+            rows: vec![row],
+        });
+        Overview::arranged(rows, vec![""], lines.collect(), most)
+    }
+
+    /// Chooses the lines that are shown, and their order.
+    fn arranged(
+        rows: &'a [Row],
+        columns: Vec<&'a str>,
+        mut lines: Vec<Line<'a>>,
+        most: usize,
+    ) -> Overview<'a> {
         let left_out = lines.len().saturating_sub(most);
         if left_out > 0 {
-            lines.sort_by_key(|line| Reverse((line.harm(), line.slowness())));
-            lines.truncate(most);
+            lines = most_telling(lines, rows, most);
         }
         // The CPU time of real processes varies too much for an order.
         let is_measured = rows.iter().any(|row| row[Quantity::BytesPerHopPpm].n > 0)
             && !rows.iter().any(Row::is_real);
-        let cheapest_first = is_measured && (cases.len() == 1 || columns.len() > 1);
+        let is_one_case = rows.iter().all(|row| row.case == rows[0].case);
+        let cheapest_first = is_measured && (is_one_case || columns.len() > 1);
         if cheapest_first {
             let traffic = |line: &Line| line.mean(Quantity::BytesPerHopPpm).unwrap_or(0.0);
             lines.sort_by(|a, b| traffic(a).total_cmp(&traffic(b)));
         }
         Overview { columns, lines, cheapest_first, left_out }
     }
+}
+
+/// The `most` lines that a reader must see, in their order. Picks take at most half of them.
+fn most_telling<'a>(lines: Vec<Line<'a>>, rows: &[Row], most: usize) -> Vec<Line<'a>> {
+    let points = frontier::points(rows, Axes::default().quantities(rows));
+    let picks = frontier::frontiers(&points).into_iter().flat_map(|frontier| frontier.points);
+    let picks: Vec<&Row> = picks.take(most / 2).map(|at| points[at].row).collect();
+    let mut numbered: Vec<(usize, Line)> = lines.into_iter().enumerate().collect();
+    numbered.sort_by_cached_key(|(_, line)| {
+        let is_broken = line.rows.iter().any(|row| row.verdict() == Status::Broken);
+        let is_pick = line.rows.iter().any(|row| picks.contains(row));
+        Reverse((is_broken, is_pick, line.harm(), line.slowness()))
+    });
+    numbered.truncate(most);
+    numbered.sort_by_key(|(position, _)| *position);
+    numbered.into_iter().map(|(_, line)| line).collect()
 }
 
 /// Whether a few cases run the same strategies at the same cost.
@@ -138,7 +175,7 @@ mod tests {
     use crate::summary::Report;
 
     #[test]
-    fn of_equal_outcomes_the_slowest_are_shown() {
+    fn of_equal_outcomes_the_pick_and_the_slowest_are_shown() {
         let records = [("a", Some(400)), ("b", Some(900)), ("c", Some(500)), ("d", Some(2_000))];
         let records = records.map(|(case, normal)| {
             let mut record = sample::record("s", case, "amnesia", 0);
@@ -147,8 +184,8 @@ mod tests {
         });
         let rows = Report::of(&records, &[]).rows;
         let names: Vec<_> =
-            Overview::of(&rows, 2).lines.into_iter().map(|line| line.name).collect();
-        assert_eq!(names, ["d", "b"]);
+            Overview::of(&rows, 3).lines.into_iter().map(|line| line.name).collect();
+        assert_eq!(names, ["a", "b", "d"]);
     }
 
     #[test]
@@ -158,6 +195,6 @@ mod tests {
         let rows = Report::of(&records, &[]).rows;
         let overview = Overview::of(&rows, 12);
         assert_eq!((overview.lines.len(), overview.left_out), (12, 18));
-        assert!(overview.lines[0].name.contains("number-29"), "{}", overview.lines[0].name);
+        assert!(overview.lines.iter().any(|line| line.name.contains("number-29")));
     }
 }

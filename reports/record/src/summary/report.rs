@@ -6,7 +6,7 @@ use crate::format::record::{CaseResult, Record, RunIdentity, Status};
 use crate::format::timeline::{Timeline, TracedRun};
 use crate::summary::coverage::{self, Coverage};
 use crate::summary::measure::Axes;
-use crate::summary::overview::Overview;
+use crate::summary::overview::{Overview, SHOWN_MAX};
 use crate::summary::row::{Row, TUPLE};
 use crate::words::outcome::Delivery;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +17,7 @@ pub const BROKEN_MAX: usize = 10;
 pub const BROKEN_OF_SCENARIO_MAX: usize = 50;
 /// Broken runs of a scenario that are shown in pictures.
 pub const TOLD_MAX: usize = 6;
-/// Lines of the overview of a scenario.
+/// Cases with a history that get figures, of each scenario.
 pub const LINES_MAX: usize = 12;
 
 /// Runs that are taken in one after another, in the order in which they are to be shown.
@@ -200,7 +200,7 @@ impl Report {
     pub fn wanted_by(&self, typical: impl Fn(&Row) -> RunIdentity) -> Vec<RunIdentity> {
         let mut wanted = BTreeSet::new();
         for rows in by_scenario(&self.rows) {
-            let lines = Overview::of(rows, LINES_MAX).lines;
+            let lines = Overview::of(rows, SHOWN_MAX).lines;
             // The record of a history has all that its pictures show.
             let shown = lines.iter().flat_map(|line| &line.rows);
             wanted.extend(shown.filter(|row| row.history.is_none()).map(|row| typical(row)));
@@ -229,7 +229,7 @@ impl Report {
     /// The typical run of a row that shows best how a strategy recovers: one with duplicates, but
     /// few of them.
     pub fn example(&self, rows: &[Row]) -> Option<&TracedRun> {
-        let lines = Overview::of(rows, LINES_MAX).lines;
+        let lines = Overview::of(rows, SHOWN_MAX).lines;
         let rows = lines.iter().flat_map(|line| &line.rows);
         let rows = rows.filter(|row| row.status != Status::Broken && !row.is_unproven());
         let traced = rows.filter_map(|row| Some((*row, self.typical(row)?)));

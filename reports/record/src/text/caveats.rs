@@ -50,10 +50,28 @@ pub fn of_run(conditions: &Conditions) -> Vec<String> {
 /// The sentences below a table of these rows, which are of one scenario.
 pub fn of_rows(rows: &[Row]) -> Vec<String> {
     let shown: Vec<Conditions> = rows.iter().map(|row| not_evident(row, rows)).collect();
+    let mut sentences = of_conditions(rows, &shown);
+    sentences.extend(unlike_checkpoints(rows));
+    sentences.extend(distinct(rows.iter().filter_map(common_options)));
+    sentences
+}
+
+/// Those of [`of_rows`] that can change the choice among the rows. That a strategy without replay
+/// loses outputs in a failover is no news beside their number.
+pub(super) fn decisive(rows: &[Row]) -> Vec<String> {
+    let mut shown: Vec<Conditions> = rows.iter().map(|row| not_evident(row, rows)).collect();
+    for conditions in &mut shown {
+        conditions.losses.remove(&Loss::Failover);
+    }
+    of_conditions(rows, &shown)
+}
+
+/// The sentences about the conditions that are `shown` of each row.
+fn of_conditions(rows: &[Row], shown: &[Conditions]) -> Vec<String> {
     let of_kind = |sentence: &Sentence| {
         let mut worst = Conditions::default();
         let mut about = Vec::new();
-        for (row, conditions) in rows.iter().zip(&shown) {
+        for (row, conditions) in rows.iter().zip(shown) {
             if sentence(conditions, false).is_some() {
                 worst.merge(conditions);
                 about.push(row);
@@ -63,8 +81,7 @@ pub fn of_rows(rows: &[Row]) -> Vec<String> {
         let is_of_all = about.len() == rows.len();
         Some(if is_of_all { text } else { format!("{}: {text}", names(&about, rows)) })
     };
-    let sentences = SENTENCES.iter().filter_map(of_kind).chain(unlike_checkpoints(rows));
-    sentences.chain(distinct(rows.iter().filter_map(common_options))).collect()
+    SENTENCES.iter().filter_map(of_kind).collect()
 }
 
 /// Names the options that the label of a row leaves out.
@@ -93,7 +110,7 @@ fn not_evident(row: &Row, rows: &[Row]) -> Conditions {
 }
 
 /// The shortest way to name some rows: by their strategies, by their cases, or by both.
-fn names(some: &[&Row], all: &[Row]) -> String {
+pub(super) fn names(some: &[&Row], all: &[Row]) -> String {
     let by = |name: fn(&Row) -> String| {
         let names = distinct(some.iter().map(|row| name(row)));
         let named = all.iter().filter(|row| names.contains(&name(row)));

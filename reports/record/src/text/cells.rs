@@ -4,12 +4,13 @@ use crate::format::quantity::Quantity;
 use crate::format::record::CaseResult;
 use crate::format::record::{Checker, Claimed, Guarantee, Record, Status, ValueClass};
 use crate::summary::Report;
+use crate::summary::measure::{Certainty, Extent};
 use crate::summary::row::{Row, worse};
+use crate::text::history_summary;
 use crate::text::history_summary::Finding;
-use crate::text::{columns, history_summary};
 use crate::words;
 use crate::words::outcome::Outcome;
-use crate::words::{guarantee, in_unit, of_outputs, percent, plural, share, status, time};
+use crate::words::{amount, guarantee, in_unit, of_outputs, percent, plural, status, time};
 
 /// The claim of a row; "not covered" when no run was covered.
 pub fn claimed(row: &Row) -> String {
@@ -44,19 +45,6 @@ pub fn affected(row: &Row) -> Option<String> {
     row[Quantity::Affected].mean().map(of_outputs)
 }
 
-/// "source lag 1.2 s, barrier delay 80 ms"; `None` if no machine was blocked.
-pub fn back_pressure(row: &Row) -> Option<String> {
-    if row[Quantity::Blocked].above_zero == 0 {
-        return None;
-    }
-    let parts: Vec<String> = columns::of_outputs(std::slice::from_ref(row))
-        .into_iter()
-        .filter(|(quantity, _)| quantity.needs_credits())
-        .map(|(quantity, title)| format!("{title} {}", cell(row, quantity)))
-        .collect();
-    Some(parts.join(", "))
-}
-
 /// The latencies of rows that stand in one line.
 pub fn latency(line: &[&Row]) -> String {
     let mut all: Vec<String> = line.iter().map(|row| cell(row, Quantity::LagMean)).collect();
@@ -64,11 +52,57 @@ pub fn latency(line: &[&Row]) -> String {
     all.join(" / ")
 }
 
-/// The recovery time of a row whose values stay wrong.
+/// The recovery time of a row that lost outputs, and whose values stay wrong.
 pub const NEVER: &str = "never";
 
-/// A number of a row as a cell of a table: the mean over its runs, or over those with any harm. A
-/// star says that some runs ended before the time was known; they are left out.
+/// Whether the values of a row stay wrong. Only the judge of strategies knows that; the judge of
+/// services reports any wrong value as diverging.
+pub fn stays_wrong(row: &Row) -> bool {
+    row.observed.value == ValueClass::Diverges && !row.is_of_service()
+}
+
+/// Whether a row lost nothing and has values that stay wrong, as a count does that has seen inputs
+/// twice. Its time to catch up and its wrong values are two facts, and "never" would hide the first.
+fn catches_up_wrong(row: &Row) -> bool {
+    stays_wrong(row) && row[Quantity::Lost].total == 0
+}
+
+/// The quantity whose numbers a row shows in the column of `quantity`.
+fn shown(row: &Row, quantity: Quantity) -> Quantity {
+    let is_replaced = quantity == Quantity::NormalAgain && catches_up_wrong(row);
+    if is_replaced { Quantity::CaughtUp } else { quantity }
+}
+
+/// The best, mean and worst value behind a cell; `None` if the cell has no mean.
+pub fn extent(row: &Row, quantity: Quantity) -> Option<Extent> {
+    let quantity = shown(row, quantity);
+    let spread = &row[quantity];
+    let has_mean = spread.n > 0 || !spread.is_incomplete();
+    let mut extent = Extent::of(row, quantity)?;
+    if quantity == Quantity::Affected {
+        // The mean of the share is that of the runs with an outage, so its range is too.
+        extent.best = spread.min as f64;
+    }
+    (has_mean && extent.certainty != Certainty::Never).then_some(extent)
+}
+
+/// The mean over all runs, including those in which nothing was late.
+pub fn mean(row: &Row, quantity: Quantity) -> Option<f64> {
+    extent(row, quantity).map(|extent| extent.mean)
+}
+
+/// A value of a quantity with its unit: "289 ms", "13,010", "122 MB/s".
+pub fn value(quantity: Quantity, number: f64) -> String {
+    match quantity {
+        Quantity::OverheadBytesPerS | Quantity::SavedBytesPerS => {
+            format!("{} MB/s", amount(number / 1e6))
+        }
+        _ => in_unit(quantity.unit(), number),
+    }
+}
+
+/// A number of a row as a cell of a table: the mean over its runs. A star says that some runs ended
+/// before the time was known; they are left out. `≠` says that values stay wrong after that time.
 ///
 /// A row with histories has other rules: see [`history_summary::cell`].
 pub fn cell(row: &Row, quantity: Quantity) -> String {
@@ -80,37 +114,55 @@ pub fn cell(row: &Row, quantity: Quantity) -> String {
         // A zero would read as a result.
         return "-".to_owned();
     }
-    // Quick outputs are no recovery while their values stay wrong. Only the judge of strategies
-    // knows that they stay so; that of services reports any wrong value as diverging.
-    let stays_wrong = row.observed.value == ValueClass::Diverges && !row.is_of_service();
-    if quantity == Quantity::NormalAgain && stays_wrong {
+    if quantity == Quantity::NormalAgain && catches_up_wrong(row) {
+        return format!("{} ≠", cell(row, Quantity::CaughtUp));
+    }
+    if quantity == Quantity::NormalAgain && stays_wrong(row) {
         return NEVER.to_owned();
     }
     if matches!(quantity, Quantity::Lost | Quantity::Duplicates | Quantity::Wrong)
+        && row.is_of_service()
         && let Some((number, share)) = row.mean_of_harmed(quantity)
     {
         return number + &share;
     }
-    let unit = quantity.unit();
-    let bound = spread.beyond_bound as f64;
+    let is_unnoticed = match quantity {
+        Quantity::Stopped => row[Quantity::Delivered].total > 0,
+        _ => quantity.is_time() && spread.undisturbed > 0,
+    };
     match spread.mean() {
-        Some(mean) if quantity == Quantity::Affected => share(mean),
-        Some(mean) => {
-            format!("{}{}", in_unit(unit, mean), if spread.is_incomplete() { "*" } else { "" })
+        Some(mean) if spread.is_incomplete() && quantity != Quantity::Affected => {
+            format!("{}*", value(quantity, mean))
         }
-        None if spread.beyond_bound > 0 => format!("> {}", in_unit(unit, bound)),
+        Some(mean) => value(quantity, mean),
+        None if spread.beyond_bound > 0 => {
+            format!("> {}", value(quantity, spread.beyond_bound as f64))
+        }
         None if spread.is_incomplete() => "unknown".to_owned(),
-        None if quantity == Quantity::Stopped && row[Quantity::Delivered].total > 0 => {
-            "none".to_owned()
-        }
+        None if is_unnoticed => "none".to_owned(),
         None => "-".to_owned(),
     }
 }
 
-/// "677 to 1,004": the smallest and the largest number of any run.
+/// The worst value of any run; `None` if the cell has no mean, or all runs have the same value.
+pub fn worst(row: &Row, quantity: Quantity) -> Option<String> {
+    let extent = extent(row, quantity)?;
+    let text = value(quantity, extent.worst);
+    match extent.certainty {
+        Certainty::LowerBound => Some(format!("> {text}")),
+        _ if text == value(quantity, extent.best) => None,
+        // A time is rounded up, as where it is compared with a limit.
+        _ if quantity.is_time() => Some(extent.worst_text()),
+        _ => Some(text),
+    }
+}
+
+/// "677 to 1,004": the best and the worst number of any run, or the one number that all have.
 pub fn range(row: &Row, quantity: Quantity) -> String {
-    let number = |value: u64| in_unit(quantity.unit(), value as f64);
-    format!("{} to {}", number(row[quantity].min), number(row[quantity].max))
+    match extent(row, quantity).zip(worst(row, quantity)) {
+        Some((extent, worst)) => format!("{} to {worst}", value(quantity, extent.best)),
+        None => cell(row, quantity),
+    }
 }
 
 /// The verdict on a row in a word or three, with its sign.
@@ -214,15 +266,10 @@ pub fn notes(row: &Row) -> Vec<String> {
         return history_summary::notes(row);
     }
     let mut notes = Vec::new();
-    let late = &row[Quantity::NormalAgain];
-    if late.beyond > 0 {
-        let mean = if late.n > 0 { "; these are left out of the mean" } else { "" };
-        notes.push(format!(
-            "outputs were still late at the end of {} of {}, after at least {}{mean}",
-            late.beyond,
-            plural(row.runs, "run"),
-            time(late.beyond_bound as f64)
-        ));
+    notes.extend(still_late(row));
+    if catches_up_wrong(row) && row[Quantity::CaughtUp].n > 0 {
+        let after = cell(row, Quantity::CaughtUp);
+        notes.push(format!("caught up after {after}, but values stay wrong (≠)"));
     }
     if row.untimed > 0 {
         let runs = plural(row.runs, "run");
@@ -271,6 +318,28 @@ pub fn notes(row: &Row) -> Vec<String> {
         notes.push("the settings differ between these runs".to_owned());
     }
     notes
+}
+
+/// Says that runs ended before they had caught up, and how long the stream has to be.
+fn still_late(row: &Row) -> Option<String> {
+    let late = &row[Quantity::CaughtUp];
+    if late.beyond == 0 {
+        return None;
+    }
+    let mut note = format!(
+        "outputs were still late at the end of {} of {}, after at least {}",
+        late.beyond,
+        plural(row.runs, "run"),
+        time(late.beyond_bound as f64)
+    );
+    if late.n > 0 {
+        note += "; these are left out of the mean";
+    }
+    let needed = &row[Quantity::TuplesNeeded];
+    if needed.n > 0 {
+        note += &format!("; raise `tuples` to about {}", amount(needed.max as f64));
+    }
+    Some(note)
 }
 
 /// What kind of failure a broken run is.
@@ -338,6 +407,8 @@ mod tests {
         let recovery = |record: &Record| {
             cell(&Report::of(std::slice::from_ref(record), &[]).rows[0], Quantity::NormalAgain)
         };
+        assert_eq!(recovery(&record), "400 ms ≠");
+        record.counts.lost = 1;
         assert_eq!(recovery(&record), NEVER);
         record.run.world = crate::format::record::SERVICE.to_owned();
         assert_eq!(recovery(&record), "400 ms");

@@ -7,17 +7,24 @@
 
 use crate::format::quantity::Quantity;
 use crate::summary::{Row, cost};
+use crate::text::operations;
 
 const OF_OUTPUTS: &[Column] = &[
     column(Quantity::Lost, "lost", Shown::Always),
     column(Quantity::Duplicates, "duplicates", Shown::Always),
     column(Quantity::Wrong, "wrong", Shown::Always),
     column(Quantity::Stopped, "downtime", Shown::Always),
+    column(Quantity::RunningAgain, "runs again", Shown::IfMeasured),
     // Old records do not have the share.
     column(Quantity::Affected, "affected", Shown::IfMeasured),
     column(Quantity::NormalAgain, "recovery time", Shown::Always),
     column(cost::TRAFFIC.quantity, cost::TRAFFIC.title, Shown::IfCost),
     column(cost::CPU.quantity, cost::CPU.title, Shown::IfCost),
+    column(Quantity::OverheadBytesPerS, "network", Shown::IfSized),
+    column(Quantity::SavedBytesPerS, "storage", Shown::IfSized),
+    column(Quantity::Machines, "machines", Shown::IfSized),
+    column(Quantity::PeakSourceLag, "peak source lag", Shown::IfSized),
+    column(Quantity::PeakSourceBacklog, "peak backlog", Shown::IfSized),
     column(Quantity::LagMean, "mean latency", Shown::IfSinkCommits),
     column(Quantity::SourceLag, "source lag", Shown::IfMeasured),
     column(Quantity::BarrierDelay, "barrier delay", Shown::IfMeasured),
@@ -51,6 +58,8 @@ enum Shown {
     IfMeasured,
     /// The quantity is the [cost](cost::of) by which the rows are compared.
     IfCost,
+    /// The scenario states the [size](operations::has_sizes) of its job.
+    IfSized,
     /// Some sink commits its outputs. They then wait for checkpoints, which is the price of
     /// *exactly once*.
     IfSinkCommits,
@@ -63,6 +72,7 @@ impl Column {
             Shown::Always => true,
             Shown::IfMeasured => rows.iter().any(|row| row[quantity].n + row[quantity].beyond > 0),
             Shown::IfCost => cost::of(rows).quantity == quantity,
+            Shown::IfSized => operations::has_sizes(rows),
             Shown::IfSinkCommits => rows.iter().any(Row::commits),
         }
     }
@@ -74,7 +84,7 @@ pub fn of(rows: &[Row]) -> Vec<(Quantity, &'static str)> {
 }
 
 /// The columns of rows that have a reference run.
-pub(super) fn of_outputs(rows: &[Row]) -> Vec<(Quantity, &'static str)> {
+fn of_outputs(rows: &[Row]) -> Vec<(Quantity, &'static str)> {
     select(OF_OUTPUTS, rows)
 }
 

@@ -1,5 +1,6 @@
-//! The line of the terminal that names the excuses that applied.
+//! The line that names the excuses that applied.
 
+use crate::summary::Row;
 use crate::text::grid::clean;
 use crate::words::plural;
 use std::collections::BTreeMap;
@@ -12,14 +13,24 @@ pub(crate) fn of_run(names: &[String]) -> String {
     lines(names.iter().cloned())
 }
 
-/// "  excuses: failover (12 runs), redelivery (1 run)", or nothing. `rows`: the number of runs for
-/// each excuse.
-pub(crate) fn of_runs<'a>(rows: impl Iterator<Item = &'a BTreeMap<String, u64>>) -> String {
+/// "  excuses: failover (12 runs), redelivery (1 run)", or nothing.
+pub(crate) fn of_runs(rows: &[Row]) -> String {
+    lines(with_runs(rows).into_iter())
+}
+
+/// The same as one sentence, for the formats that wrap their lines themselves.
+pub(crate) fn sentence(rows: &[Row]) -> Option<String> {
+    let entries = with_runs(rows);
+    (!entries.is_empty()).then(|| format!("excuses: {}", entries.join(", ")))
+}
+
+/// Each excuse with the number of runs in which it applied.
+fn with_runs(rows: &[Row]) -> Vec<String> {
     let mut totals: BTreeMap<&str, u64> = BTreeMap::new();
-    for (name, runs) in rows.flatten() {
+    for (name, runs) in rows.iter().flat_map(|row| &row.excuses) {
         *totals.entry(name.as_str()).or_default() += runs;
     }
-    lines(totals.into_iter().map(|(name, runs)| format!("{name} ({})", plural(runs, "run"))))
+    totals.into_iter().map(|(name, runs)| format!("{name} ({})", plural(runs, "run"))).collect()
 }
 
 /// Lines break only between entries, so that a name can be searched for.

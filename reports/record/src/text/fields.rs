@@ -54,9 +54,7 @@ pub fn means_and_ranges(row: &Row, columns: &[(Quantity, &str)]) -> Vec<Field> {
         let range = if row.history.is_some() {
             history_summary::spread(row, quantity)
         } else {
-            let spread = &row[quantity];
-            let differ = spread.min < spread.max && field.lines[0].text != cells::NEVER;
-            (spread.n > 1 && differ).then(|| cells::range(row, quantity))
+            cells::worst(row, quantity).map(|_| cells::range(row, quantity))
         };
         field.lines.extend(range.map(|text| Cell { text, style: DIM }));
     }

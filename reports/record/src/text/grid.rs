@@ -91,8 +91,8 @@ pub fn layout(
     indent: usize,
     screen: Screen,
 ) -> String {
-    let title = |(title, _): &(&str, _)| vec![Cell { text: (*title).to_owned(), style: BOLD }];
-    let mut rows = [&[columns.iter().map(title).collect()], rows].concat();
+    let titles = columns.iter().map(|(title, _)| title_lines(title)).collect();
+    let mut rows = [&[titles], rows].concat();
     for cell in rows.iter_mut().flatten().flatten() {
         cell.text = clean(&cell.text);
     }
@@ -114,6 +114,11 @@ pub fn layout(
         (layout.overflow, layout.text.lines().count() + WRAP_COST * layout.wraps)
     });
     best.map(|layout| layout.text).unwrap_or_default()
+}
+
+/// A title may have several lines.
+fn title_lines(title: &str) -> Stack {
+    title.split('\n').map(|line| Cell { text: line.to_owned(), style: BOLD }).collect()
 }
 
 struct Grid {

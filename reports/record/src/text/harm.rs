@@ -56,10 +56,20 @@ impl Row {
 
     /// The mean over the runs that had any such outputs, and how many they are if not all: "2.33"
     /// and ", in 3 of 4 runs". A mean over all runs would tell of none of them.
+    ///
+    /// The runs of a stepped fault stand for unequal times, so their number says nothing. Such a row
+    /// has its mean over the whole cycle, and its largest number: "2.33" and ", up to 7".
     pub fn mean_of_harmed(&self, quantity: Quantity) -> Option<(String, String)> {
         let spread = &self[quantity];
-        let mean = || amount(spread.total as f64 / spread.above_zero as f64);
-        (spread.above_zero > 0).then(|| (mean(), share(spread, self.runs)))
+        if spread.above_zero == 0 {
+            return None;
+        }
+        if self.stepping.is_some() {
+            let most = format!(", up to {}", amount(spread.max as f64));
+            let most = if spread.min < spread.max { most } else { String::new() };
+            return Some((amount(spread.mean()?), most));
+        }
+        Some((amount(spread.total as f64 / spread.above_zero as f64), share(spread, self.runs)))
     }
 }
 

@@ -5,12 +5,15 @@ use crate::format::quantity::Quantity;
 use crate::format::record::Status;
 use crate::summary::overview::{Line, Overview};
 use crate::summary::row::Row;
+use crate::text::contrast;
 use crate::words::outcome::{Delivery, Outcome};
 use crate::words::{self, distinct, list, plural};
 use std::cmp::Reverse;
 
 /// The most lines that a headline names, if each has an outcome of its own.
 const NAMED_MAX: usize = 3;
+/// An outcome that this share of the lines have does not tell them apart.
+const NEARLY_ALL: f64 = 0.9;
 
 /// The lines of an overview that have the same outcome in each column.
 struct Group<'a> {
@@ -18,17 +21,18 @@ struct Group<'a> {
     lines: Vec<&'a Line<'a>>,
 }
 
-/// One sentence about all runs of a scenario, and more about the worst line and rejected inputs.
+/// One sentence about what differs between the rows of a scenario, and more about the rest: their
+/// outcomes or numbers, the worst line, and rejected inputs.
 pub fn headline(rows: &[Row]) -> (String, Option<String>) {
     if rows.iter().any(|row| row.history.is_some()) {
         return crate::text::history_summary::headline(rows);
     }
-    let (first, worst) = outcome_sentences(rows);
+    let (first, further) = outcome_sentences(rows);
     let most = rows.iter().max_by_key(|row| row[Quantity::Refused].total);
     let rejected = most.and_then(|row| {
         Some(format!("{}: {} of inputs were rejected.", row.label(), row.rejected_share()?))
     });
-    (first, worst.into_iter().chain(rejected).reduce(|a, b| format!("{a} {b}")))
+    (first, further.into_iter().chain(rejected).reduce(|a, b| format!("{a} {b}")))
 }
 
 /// The sentences above the table of these rows, which are of one kind; the headline comes first.
@@ -59,24 +63,42 @@ pub fn drawn_verdicts(rows: &[Row]) -> Option<String> {
     Some(text)
 }
 
-/// A sentence about the most common outcome, and one about the line with the most harm.
-fn outcome_sentences(rows: &[Row]) -> (String, Option<String>) {
+/// The headline, and the sentences after it. The outcomes lead, unless nearly all lines have the
+/// same one and differ in their numbers.
+fn outcome_sentences(rows: &[Row]) -> (String, Vec<String>) {
     let overview = &Overview::of(rows, usize::MAX);
     let groups = groups(overview);
     let Some(largest) = groups.first() else {
-        return ("Nothing ran.".to_owned(), None);
+        return ("Nothing ran.".to_owned(), Vec::new());
     };
-    let opening = with_faults(overview);
+    let opening = faults(rows).map_or_else(String::new, |faults| format!("{faults}, "));
+    let common = common_outcome(largest, overview);
+    let harm = common.as_ref().and_then(|_| worst_harm(overview));
+    let outcomes = common.unwrap_or_else(|| one_by_one(&groups));
+    let compared: Vec<&Row> = largest.lines.iter().flat_map(|line| &line.rows).copied().collect();
+    let is_comparable = |row: &&Row| !row.is_of_service() && !row.is_unproven();
+    let can_compare = largest.lines.len() > 1 && compared.iter().all(is_comparable);
+    let numbers = contrast::of(&compared, rows).filter(|_| can_compare);
+    let is_common = largest.lines.len() as f64 >= NEARLY_ALL * overview.lines.len() as f64;
+    let all_held = rows.iter().all(|row| row.verdict() == Status::Held && !row.lacks_runs);
+    let (first, second) = match numbers {
+        Some(numbers) if is_common && all_held => (numbers, Some(words::capital(&outcomes) + ".")),
+        numbers => (outcomes, numbers.map(|numbers| format!("Among these, {numbers}."))),
+    };
+    (words::capital(&format!("{opening}{first}.")), second.into_iter().chain(harm).collect())
+}
+
+/// "four of five strategies delivered every output"; `None` if several lines all differ.
+fn common_outcome(largest: &Group, overview: &Overview) -> Option<String> {
     let noun = noun(overview);
     let subject = match (count_lines_like(largest, overview), overview.lines.len()) {
         (1, 1) => largest.lines[0].full_name(),
-        (1, _) => return (words::capital(&format!("{opening}{}.", one_by_one(&groups))), None),
+        (1, _) => return None,
         (2, 2) => format!("both {noun}"),
         (some, all) if some == all => format!("all {} {noun}", number(all)),
         (some, all) => format!("{} of {} {noun}", number(some), number(all)),
     };
-    let predicate = predicate(&overview.columns, &largest.outcomes);
-    (words::capital(&format!("{opening}{subject} {predicate}.")), worst_harm(overview))
+    Some(format!("{subject} {}", predicate(&overview.columns, &largest.outcomes)))
 }
 
 /// The lines by their outcomes. The largest group comes first, and of equally large groups the one
@@ -160,16 +182,15 @@ fn in_short(outcomes: &[Outcome]) -> String {
     }
 }
 
-/// "With a lost machine, ".
-fn with_faults(overview: &Overview) -> String {
-    let rows = overview.lines.iter().flat_map(|line| &line.rows);
-    let kinds = distinct(rows.clone().flat_map(|row| row.faults.iter().cloned()));
+/// "with a lost machine"; `None` if the faults are not known.
+pub(super) fn faults(rows: &[Row]) -> Option<String> {
+    let kinds = distinct(rows.iter().flat_map(|row| row.faults.iter().cloned()));
     match &kinds[..] {
         // A run that failed has no record of its faults.
-        [] if rows.into_iter().any(|row| row.is_unproven()) => String::new(),
-        [] => "Without a fault, ".to_owned(),
-        [noun] if !noun.is_empty() => format!("With {noun}, "),
-        _ => "With faults, ".to_owned(),
+        [] if rows.iter().any(Row::is_unproven) => None,
+        [] => Some("without a fault".to_owned()),
+        [noun] if !noun.is_empty() => Some(format!("with {noun}")),
+        _ => Some("with faults".to_owned()),
     }
 }
 

@@ -9,7 +9,9 @@
 //! | the columns of a table | [`columns`] |
 //! | the cells and notes of rows that have a reference run | [`cells`], [`harm`] |
 //! | the cells and notes of rows that are judged by their histories | [`history_summary`] |
-//! | the conditions below a table | [`caveats`] |
+//! | the worst run beside a mean; an operator's units | [`worst`], [`operations`] |
+//! | the times and costs on the page; the phases of a recovery | [`gauges`], [`phases`] |
+//! | the conditions below a table; all sentences there | [`caveats`], [`remarks`] |
 //! | values that are compared with limits | [`measure`] |
 //! | comparing systems across scenarios | [`systems`] |
 //! | the explanation of one run; its timeline as steps | [`explain`](mod@explain), [`steps`] |
@@ -23,6 +25,7 @@
 pub mod caveats;
 pub mod cells;
 pub mod columns;
+mod contrast;
 mod coverage;
 mod engine_notes;
 mod excuses;
@@ -30,13 +33,18 @@ pub mod explain;
 pub mod failure;
 pub mod fields;
 mod frontier;
+pub mod gauges;
 pub mod grid;
 pub mod harm;
 pub mod headline;
 pub mod history_summary;
 pub mod measure;
+pub mod operations;
+pub mod phases;
+pub mod remarks;
 pub mod screen;
 mod spread;
 pub mod steps;
 pub mod systems;
 pub mod table;
+pub mod worst;

@@ -1,37 +1,32 @@
-//! The report for the terminal: for each scenario a sentence, the dataflow, and outcomes beside
-//! their cost; then expectations, and broken runs with the command that repeats each.
+//! The report for the terminal: the results of each scenario, in the form for stream jobs, services
+//! or histories; then expectations, and broken runs with the command that repeats each.
 
 mod dataflow;
 mod failure;
 mod history;
+mod services;
+mod streams;
 mod systems;
 mod text;
 
-use crate::format::quantity::Quantity;
 use crate::format::record::{CaseResult, Record, Status};
-use crate::summary::cost;
-use crate::summary::overview::{Line, Overview};
 use crate::summary::{Report, Row, by_scenario};
 use crate::text::explain::schedule;
 use crate::text::failure::Failure;
-use crate::text::fields::{Field, Role, Table};
+use crate::text::fields::{Field, Table};
 use crate::text::grid::{BOLD, Cell, DIM, GREEN, clean, paint};
 use crate::text::headline::sentences;
 use crate::text::screen::Screen;
 use crate::text::systems::{Systems, scenario_title};
-use crate::text::{caveats, cells, columns};
-use crate::words::{distinct, full_run_name, of_outputs, plural, shown_case, title, with_title};
+use crate::text::{cells, columns};
+use crate::words::{full_run_name, plural, shown_case, with_title};
 use std::collections::BTreeSet;
 use std::path::Path;
 pub use text::write;
-use text::{RED, paragraph, subtitle};
+use text::{RED, paragraph};
 
 /// Rows with broken runs that are shown.
 const BROKEN_MAX: usize = 10;
-/// From this share of affected outputs on, an outage counts as complete, ppm.
-const NEARLY_ALL_PPM: f64 = 950_000.0;
-/// Lines of a scenario's table.
-const LINES_MAX: usize = 40;
 
 /// The width of a report in the message of a failed test, which knows no terminal.
 const MESSAGE_WIDTH: usize = 120;
@@ -49,10 +44,12 @@ pub fn render_in(report: &Report, folder: &Path, screen: Screen) -> String {
     let mut text =
         Systems::of(report).map_or_else(String::new, |compared| systems::render(&compared, screen));
     for rows in by_scenario(&report.rows) {
-        let (histories, streams): (Vec<Row>, Vec<Row>) =
+        let (histories, outputs): (Vec<Row>, Vec<Row>) =
             rows.iter().cloned().partition(|row| row.history.is_some());
-        if !streams.is_empty() {
-            text += &(heading(&streams, colour) + &results(report, &streams, screen));
+        if outputs.iter().any(Row::is_of_service) {
+            text += &(heading(&outputs, colour) + &services::results(report, &outputs, screen));
+        } else if !outputs.is_empty() {
+            text += &streams::render(report, &outputs, screen);
         }
         if !histories.is_empty() {
             text += &(heading(&histories, colour) + &history::results(&histories, folder, screen));
@@ -89,32 +86,6 @@ fn heading(rows: &[Row], colour: bool) -> String {
     text + "\n"
 }
 
-/// The dataflow, the table and the notes of one scenario whose runs have a reference run.
-fn results(report: &Report, rows: &[Row], screen: Screen) -> String {
-    let overview = Overview::of(rows, LINES_MAX);
-    let mut text = String::new();
-    let mut shown = overview.lines.iter().flat_map(|line| &line.rows);
-    if let Some(timeline) = shown.find_map(|row| report.typical(row).map(|traced| &traced.timeline))
-    {
-        let flow = &timeline.dataflow;
-        let operators = flow.operators.iter().map(|operator| (&*operator.name, operator.struck));
-        for chain in dataflow::chains(&operators.collect::<Vec<_>>(), &flow.edges) {
-            text += &paragraph(&chain, 2, "", false);
-        }
-        text.push('\n');
-    }
-    text += &write(&outcomes(&overview, rows), screen);
-    if overview.left_out > 0 {
-        let lines = plural(overview.left_out as u64, "more line");
-        text += &format!("  and {lines}, none worse: see the report\n");
-    }
-    text += &caveats::as_text(&caveats::of_rows(rows));
-    for note in overview.lines.iter().flat_map(notes) {
-        text += &paragraph(&note, 2, DIM, screen.colour);
-    }
-    text + &crate::text::excuses::of_runs(rows.iter().map(|row| &row.excuses))
-}
-
 /// How many pairs of protocol point and fault kind an aimed swarm has covered, and which it has not.
 fn coverage(report: &Report, scenario: &str, colour: bool) -> String {
     let mut text = String::new();
@@ -127,80 +98,6 @@ fn coverage(report: &Report, scenario: &str, colour: bool) -> String {
         text.extend(covered.gaps().iter().map(|gap| paragraph(gap, 4, DIM, colour)));
     }
     text
-}
-
-/// The notes on the rows of a line. One that all its cases have is given once.
-fn notes(line: &Line) -> Vec<String> {
-    let of = |row: &Row| -> Vec<String> {
-        cells::notes(row).into_iter().chain(cells::back_pressure(row)).collect()
-    };
-    let is_shared =
-        |note: &String| line.rows.len() > 1 && line.rows.iter().all(|row| of(row).contains(note));
-    let notes = line.rows.iter().flat_map(|row| of(row).into_iter().map(move |note| (row, note)));
-    distinct(notes.map(|(row, note)| {
-        if is_shared(&note) {
-            format!("* {}: {note}", row.label())
-        } else {
-            format!("* {} / {}: {note}", shown_case(&row.case), row.label())
-        }
-    }))
-}
-
-fn outcomes(overview: &Overview, rows: &[Row]) -> Table {
-    // Otherwise the first line is taken for the best one.
-    let is_sorted = overview.cheapest_first && overview.lines.len() > 1;
-    let order = if is_sorted { "least overhead first" } else { "" };
-    let mut table = Table::new();
-    let mut case = None;
-    for line in &overview.lines {
-        let indent = if line.case.is_some() { "\u{a0}\u{a0}" } else { "" };
-        let mut fields = vec![Field::text(order, format!("{indent}{}", line.name))];
-        for (case, row) in overview.columns.iter().zip(&line.rows) {
-            let title = if case.is_empty() { "outcome" } else { case };
-            fields.push(Field::new(title, Role::Text, arrived(row)));
-        }
-        fields.extend(costs(line, rows));
-        // Strategies of one case stand below its name.
-        if line.case != case {
-            case = line.case;
-            table.extend(case.map(|case| subtitle(&fields, 0, case.to_owned())));
-        }
-        table.push(fields);
-    }
-    table
-}
-
-/// The numbers that the cases of a line share. `rows` are those of its scenario.
-fn costs(line: &Line, rows: &[Row]) -> Vec<Field> {
-    let first = line.rows[0];
-    let cost = cost::of(rows);
-    let stopped = line.row_with(Quantity::Stopped).unwrap_or(first);
-    let mut downtime =
-        Field::number(title(Quantity::Stopped), cells::cell(stopped, Quantity::Stopped));
-    // A second line keeps the table narrow. It is left out if nearly all outputs were affected.
-    let share = stopped[Quantity::Affected].mean().filter(|ppm| *ppm < NEARLY_ALL_PPM);
-    let share = share.map(|ppm| of_outputs(ppm).replace(' ', "\u{a0}"));
-    downtime.lines.extend(share.map(|text| Cell { text, style: DIM }));
-    let mut fields = vec![
-        downtime,
-        Field::number(title(Quantity::NormalAgain), cells::cell(stopped, Quantity::NormalAgain)),
-        Field::number(cost.title, cells::cell(first, cost.quantity)),
-    ];
-    if rows.iter().any(Row::commits) {
-        fields.push(Field::number(title(Quantity::LagMean), cells::latency(&line.rows)));
-    }
-    fields
-}
-
-/// The lines of a cell: the badges, and below them the numbers.
-fn arrived(row: &Row) -> Vec<Cell> {
-    let badges = row.outcome().badges().into_iter();
-    let badges = badges.map(|badge| Cell::of_class(badge.to_string(), badge.class));
-    let numbers = row.harms().into_iter().map(|harm| {
-        // No-break spaces: a wrapped number would look like another line.
-        Cell::from(format!("  {} {}", harm.number, harm.words).replace(' ', "\u{a0}"))
-    });
-    badges.chain(numbers).collect()
 }
 
 fn checks(cases: &[CaseResult], screen: Screen) -> String {
@@ -295,11 +192,11 @@ mod tests {
     }
 
     #[test]
-    fn a_name_cannot_put_control_characters_into_the_headline() {
+    fn a_name_cannot_put_control_characters_into_the_table() {
         let mut records = sample::three_strategies();
         records.iter_mut().for_each(|record| record.run.strategy += "\t\u{1b}[2J");
         let text = render(&Report::of(&records, &[]), false);
-        assert!(text.lines().nth(1).is_some_and(|line| line.contains("[2J")), "{text}");
+        assert!(text.contains("amnesia  [2J"), "{text}");
         assert!(!text.contains(['\t', '\u{1b}']), "{text}");
     }
 

@@ -53,7 +53,10 @@ fn clusters_and_strategies_share_a_report() {
     let (mut records, cases) = sample::clusters();
     records.extend(sample::three_strategies());
     let text = render(&Report::of(&records, &cases), false);
-    assert_has(&text, &["= no stale reads", "+ at least once", "bytes per", "network"]);
+    assert_has(
+        &text,
+        &["= no stale reads", "passive-standby: at least once.", "bytes per", "overhead"],
+    );
 }
 
 #[test]

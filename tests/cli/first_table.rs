@@ -1,0 +1,80 @@
+//! The table that `run` prints for a stream job, and the same numbers in the other formats.
+
+use crate::support::{Scratch, aftermath, aftermath_at, assert_fits, text_of};
+
+/// The job restarts in about 6.5 s. It misses a commit, and so 60 s of outputs, only if the fault
+/// comes in the seconds before one.
+const COMMITS: &str = r#"
+seeds = "0..1"
+strategies = ["checkpoint-rollback"]
+pipeline = { name = "keyed-count", capacity_per_s = { count = 20 } }
+input = { generated = { tuples = 360, keys = 10 }, rate_per_s = 1 }
+timing = { heartbeat = "1s", misses = 5, redirect = "2s", interval = "60s" }
+sink = { kind = "transactional", reads = "every-write" }
+"#;
+
+const STEPPED: &str =
+    "[[fault]]\nmachine-loss = { node = 'count' }\nat = { stepped_from = '2m', steps = 12 }\n";
+
+/// The output at 80 columns, with single spaces.
+fn run(scratch: &Scratch, text: &str) -> String {
+    let path = scratch.write("job.toml", text);
+    let ran = aftermath_at(80, &["run", &path, "--out", &scratch.at("out")]).exits(0);
+    assert_fits(&ran, 80);
+    ran.unwrapped()
+}
+
+#[test]
+fn a_stepped_fault_has_its_best_mean_and_worst_and_the_worst_can_be_replayed() {
+    let scratch = Scratch::new("first-table-stepped");
+    let printed = run(&scratch, &format!("{COMMITS}{STEPPED}"));
+    for part in ["downtime runs", "mean / worst again", " s / 60 s ", "worst downtime, 60 s:"] {
+        assert!(printed.contains(part), "{part}: {printed}");
+    }
+    assert!(!printed.contains("worst found") && !printed.contains("stepped_from"), "{printed}");
+    for file in ["summary.md", "report.html"] {
+        let text = text_of(&scratch.at(&format!("out/{file}")));
+        assert!(text.contains("0 ms to 60 s") && text.contains("Replay the worst downtime"));
+    }
+
+    let csv = text_of(&scratch.at("out/summary.csv"));
+    let (_, replay) = csv.trim_end().rsplit_once(",worst,").expect("the last two columns");
+    assert!(printed.contains(replay), "{replay}: {printed}");
+    let arguments: Vec<&str> = replay.split(' ').skip(1).collect();
+    let replayed = aftermath(&arguments).exits(0).stdout;
+    assert!(replayed.contains("downtime 60 s"), "{replayed}");
+}
+
+#[test]
+fn the_worst_of_several_faults_is_only_the_worst_found() {
+    let second =
+        "for = '10s'\n[[fault]]\nprocess-crash = { node = 'count' }\nat = '250s'\nfor = '1s'\n";
+    let printed = run(&Scratch::new("first-table-two"), &format!("{COMMITS}{STEPPED}{second}"));
+    assert!(printed.contains("mean / worst found"), "{printed}");
+}
+
+#[test]
+fn one_instant_between_commits_has_no_downtime_but_a_restart_and_a_warning() {
+    let fault = "[[fault]]\nmachine-loss = { node = 'count' }\nat = '140s'\n";
+    let text =
+        format!("{COMMITS}{fault}").replace("misses = 5", "misses = 5, phases.checkpoint = '0s'");
+    let printed = run(&Scratch::new("first-table-fixed"), &text);
+    assert!(printed.contains("checkpoint-rollback none 6.25 s none"), "{printed}");
+    assert!(printed.contains("whether the fault delays a commit"), "{printed}");
+}
+
+#[test]
+fn a_job_with_sizes_has_bytes_per_second_machines_and_the_lag_of_its_source() {
+    // A checkpoint of 600 MB a minute is 10 MB/s.
+    let sizes = "capacity_per_s = { count = 20 }, state_bytes = { count = '600MB' }";
+    let job = COMMITS.replace("capacity_per_s = { count = 20 }", sizes);
+    let fault = "[[fault]]\nmachine-loss = { node = 'count' }\nat = '140s'\n";
+    let scratch = Scratch::new("first-table-sizes");
+    let printed = run(&scratch, &format!("{job}{fault}"));
+    for part in ["source lag", "machines", " 10 MB/s "] {
+        assert!(printed.contains(part), "{part}: {printed}");
+        let page = text_of(&scratch.at("out/report.html")).replace("&#x2f;", "/");
+        assert!(page.contains(part.trim()), "{part}");
+    }
+    assert!(!printed.contains(" %"), "{printed}");
+}
