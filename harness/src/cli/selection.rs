@@ -8,7 +8,7 @@ use aftermath_record::words::{distinct, list, plural, shown_case};
 use aftermath_runner::explore::campaign::{Block, Campaign};
 use aftermath_runner::judge::record::quote;
 use aftermath_scenario as scenario;
-use aftermath_scenario::config::{AnyCase, InputConfig, Scenario, Worlds};
+use aftermath_scenario::config::{AnyCase, InputConfig, Scenario};
 use aftermath_tables::diagnostic::nearest;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -256,7 +256,7 @@ pub fn describe(scenario: &Scenario, campaign: &Campaign) -> String {
     let instants = instants
         .map_or(String::new(), |most| format!(", {} of the fault", plural(most.into(), "instant")));
     let runs = plural(blocks.iter().map(Block::runs).sum(), "run");
-    let notes = sample(&blocks) + &virtual_time(&blocks);
+    let notes = virtual_time(&blocks);
     let name = &scenario.name;
     let about = &scenario.about;
     let colon = if about.is_empty() { "" } else { ": " };
@@ -277,27 +277,6 @@ fn virtual_time(blocks: &[Block]) -> String {
         _ => format!(" in {}", list(names)),
     };
     format!("  times are virtual{which}: computing takes no time\n")
-}
-
-/// How many runs are cross-checked on turmoil, if only a sample is.
-fn sample(blocks: &[Block]) -> String {
-    let sampled = || {
-        let of_strategies =
-            blocks.iter().filter(|block| matches!(block.case, AnyCase::Strategy(_)));
-        of_strategies.filter(|block| block.worlds == Worlds::Sample)
-    };
-    if sampled().next().is_none() {
-        return String::new();
-    }
-    let every = Worlds::SAMPLE_EVERY;
-    let runs = sampled().map(|Block { seeds, strata, .. }| {
-        let multiples = seeds.end.div_ceil(every).saturating_sub(seeds.start.div_ceil(every));
-        multiples.saturating_mul(strata.unwrap_or(1).into())
-    });
-    let runs = plural(runs.fold(0, u64::saturating_add), "run");
-    format!(
-        "  {runs} cross-checked on turmoil (seeds divisible by {every}); `--world both` checks all\n"
-    )
 }
 
 /// How many rows of each recorded stream are malformed and left out, if any are.
