@@ -7,22 +7,23 @@ mod tradeoff;
 use crate::figures::{self, Figure, svg_for_page};
 use crate::scene::Scene;
 use crate::sections::{has_histories, only_histories, sections};
-use aftermath_record::caveats;
 use aftermath_record::cells;
-use aftermath_record::cost::{self, Cost};
 use aftermath_record::coverage::Coverage;
 use aftermath_record::explain::explain;
 use aftermath_record::failure::Failure;
 use aftermath_record::fields::{Field, Role, Table, means, means_and_ranges};
 use aftermath_record::files::RenderError;
 use aftermath_record::grid::valid_markup;
-use aftermath_record::overview::{Line, Overview, drawn_verdicts, headline};
+use aftermath_record::overview::{Line, Overview, SHOWN_MAX, drawn_verdicts, headline};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{CaseResult, Record, RunIdentity, Status};
 use aftermath_record::setting::Setting;
 use aftermath_record::steps::steps;
-use aftermath_record::summary::{Failures, LINES_MAX, Report, Row, TOLD_MAX, causes};
+use aftermath_record::summary::{Failures, Report, Row, TOLD_MAX, causes};
 use aftermath_record::systems::{Systems, has_model, scenario_title};
+use aftermath_record::text::phases::{PHASES, Phases};
+use aftermath_record::text::worst::{self, WorstRun};
+use aftermath_record::text::{gauges, remarks};
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::shown_case;
 use aftermath_record::words::{self, plural};
@@ -107,7 +108,7 @@ pub(crate) fn fill(template: &str, values: Value) -> Result<String, RenderError>
 /// The values that only a scenario with reference runs has.
 fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     let name = &rows[0].scenario;
-    let overview = Overview::of(rows, LINES_MAX);
+    let overview = Overview::of(rows, SHOWN_MAX);
     let causes = causes(rows);
     let columns = cells::columns(rows);
     let one_case = one_case(rows, &report.cases);
@@ -126,17 +127,20 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     Ok(context! {
         verdicts => drawn_verdicts(rows),
         coverage => covered.map(coverage).collect::<Vec<_>>(),
-        phases => Serde(by_row(rows, one_case.is_none(), |row| means(row, &PHASES))),
+        phases => Serde(by_row(rows, one_case.is_none(), phases)),
+        phases_figure => figures::phases::phases(rows).as_ref().map(svg).transpose()?,
+        legend => worst::legend(rows),
+        worst_downtime => worst::downtime_name(rows),
+        worst_runs => rows.iter().filter_map(WorstRun::of).map(worst_run).collect::<Vec<_>>(),
         costs => Serde(by_row(rows, one_case.is_none(), |row| costs(row, &causes))),
         one_case,
         dataflow => dataflow(report, &overview)?,
         cheapest_first => overview.cheapest_first,
         cases_beside => overview.columns.iter().map(|case| (*case).to_owned()).collect::<Vec<_>>(),
-        lines => lines(report, &overview, cost::of(rows))?,
-        cost => cost::of(rows).title,
+        lines => lines(report, &overview, rows)?,
         simulated => !rows.iter().any(Row::is_real),
         commits => rows.iter().any(Row::commits),
-        caveats => caveats::of_rows(rows),
+        caveats => remarks::all(rows),
         left_out => overview.left_out,
         alerts => rows.iter().filter_map(|row| alert(report, row)).take(3).collect::<Vec<_>>(),
         inconclusive => inconclusive.take(3).collect::<Vec<_>>(),
@@ -191,18 +195,11 @@ fn dataflow(report: &Report, overview: &Overview) -> Result<Option<Value>, Rende
 }
 
 /// The lines of the overview, with the curves of their typical runs.
-fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>, RenderError> {
-    let rows = || overview.lines.iter().flat_map(|line| &line.rows);
+fn lines(report: &Report, overview: &Overview, rows: &[Row]) -> Result<Vec<Value>, RenderError> {
+    let shown = overview.lines.iter().flat_map(|line| &line.rows);
     let timelines: Vec<_> =
-        rows().map(|row| report.typical(row).map(|told| &told.timeline)).collect();
+        shown.map(|row| report.typical(row).map(|told| &told.timeline)).collect();
     let mut curves = figures::curves(&timelines).into_iter();
-    let mean = |line: &Line, quantity| line.mean(quantity).unwrap_or(0.0);
-    let most =
-        |quantity| overview.lines.iter().map(|line| mean(line, quantity)).fold(1.0, f64::max);
-    let dearest = most(cost.quantity).max(cost.full);
-    let longest = most(Quantity::NormalAgain);
-    let longest = longest.max(most(Quantity::Stopped));
-    let percent = |part: f64, whole: f64| format!("{:.1}", (100.0 * part / whole).min(100.0));
     let line = |line: &Line| -> Result<Value, RenderError> {
         let about = line.rows.iter().find_map(|row| report.typical(row).map(|told| &told.timeline));
         let cells: Vec<Value> = line
@@ -218,20 +215,12 @@ fn lines(report: &Report, overview: &Overview, cost: &Cost) -> Result<Vec<Value>
                 })
             })
             .collect::<Result<_, RenderError>>()?;
-        let disrupted = line.row_with(Quantity::Stopped);
         Ok(context! {
             name => line.name.clone(),
             case => line.case,
             about => about.map(|timeline| timeline.strategy.clone()),
             cells,
-            unproven => line.rows.iter().any(|row| row.is_unproven()),
-            stopped => disrupted.map(|row| cells::cell(row, Quantity::Stopped)),
-            affected => disrupted.and_then(cells::affected),
-            normal => disrupted.map(|row| cells::cell(row, Quantity::NormalAgain)),
-            stopped_bar => line.mean(Quantity::Stopped).map(|ns| percent(ns, longest)),
-            normal_bar => line.mean(Quantity::NormalAgain).map(|ns| percent(ns, longest)),
-            cost => cells::cell(line.rows[0], cost.quantity),
-            cost_bar => percent(mean(line, cost.quantity), dearest),
+            gauges => Serde(gauges::of(line, overview, rows)),
             latency => cells::latency(&line.rows),
         })
     };
@@ -285,16 +274,37 @@ fn one_case(rows: &[Row], cases: &[CaseResult]) -> Option<String> {
     rows.iter().map(|r| &r.case).chain(own).all(|c| c == case).then(|| case.clone())
 }
 
-/// The parts of recovery time, with their titles.
-const PHASES: [(Quantity, &str); 7] = [
-    (Quantity::Down, "Machine down"),
-    (Quantity::Detect, "Detecting"),
-    (Quantity::Redirect, "Redirecting"),
-    (Quantity::Restore, "Restoring"),
-    (Quantity::Replay, "Recomputing"),
-    (Quantity::CatchUp, "Catching up"),
-    (Quantity::R2, "First new output (R2)"),
-];
+/// The numbers of the figure of phases. A row that has no bar there has the means of its records.
+fn phases(row: &Row) -> Vec<Field> {
+    let mut fields = means(row, &PHASES);
+    if let Some(phases) = Phases::of(row) {
+        for (field, length) in fields.iter_mut().zip(phases.lengths) {
+            field.lines = vec![words::time(length).into()];
+        }
+        if let [.., replay, catch_up] = &mut fields[..] {
+            if phases.is_joined {
+                replay.lines[0].text = "in catch up".to_owned();
+            }
+            if phases.is_unfinished {
+                catch_up.lines[0].text.insert_str(0, "> ");
+            }
+        }
+    }
+    for field in &mut fields {
+        field.title = words::capital(&field.title);
+    }
+    fields.extend(means(row, &[(Quantity::R2, "First new output (R2)")]));
+    fields
+}
+
+fn worst_run(run: WorstRun<'_>) -> Value {
+    context! {
+        case => shown_case(&run.row.case),
+        strategy => run.row.label(),
+        downtime => run.downtime.worst_text(),
+        replay => run.replay.to_owned(),
+    }
+}
 
 /// The costs beside bytes by cause, with their titles.
 const COSTS: [(Quantity, &str); 6] = [

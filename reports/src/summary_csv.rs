@@ -6,6 +6,7 @@ use aftermath_record::files::{csv, csv_text as text};
 use aftermath_record::quantity::{Columns, Quantity, Unit};
 use aftermath_record::record::Status;
 use aftermath_record::summary::{Row, Spread, causes};
+use aftermath_record::text::worst::{self, WorstRun};
 use aftermath_record::words::{decimals, status};
 
 /// The rows as CSV. An empty field means that there was no such value. Columns that only one kind of
@@ -14,6 +15,7 @@ pub fn render(rows: &[Row]) -> String {
     let causes = causes(rows);
     let has_histories = rows.iter().any(|row| row.history.is_some());
     let has_systems = rows.iter().any(|row| row.system.is_some());
+    let has_steps = rows.iter().any(|row| row.stepping.is_some());
     let has_streams = !only_histories(rows);
     let is_shown = |quantity: &Quantity| {
         if quantity.is_history_only() {
@@ -27,6 +29,7 @@ pub fn render(rows: &[Row]) -> String {
     let lines = rows.iter().map(|row| {
         let mut fields = fields(row, &quantities, &causes, has_histories);
         fields.extend(system(row).into_iter().filter(|_| has_systems));
+        fields.extend(stepping(row).into_iter().filter(|_| has_steps));
         fields
     });
     let lines: Vec<_> = lines.collect();
@@ -95,6 +98,16 @@ fn system(row: &Row) -> [(String, String); 2] {
     let system = row.system.as_ref().map(|runs| (text(&runs.name()), runs.is_model.to_string()));
     let (name, model) = system.unwrap_or_default();
     [("system".to_owned(), name), ("model".to_owned(), model)]
+}
+
+/// What the largest values of a stepped row are, and the command that repeats its longest downtime.
+fn stepping(row: &Row) -> [(String, String); 2] {
+    let meaning = row.stepping.map(|_| worst::name(std::slice::from_ref(row)));
+    let replay = WorstRun::of(row).map(|run| text(run.replay));
+    [
+        ("stepped".to_owned(), meaning.unwrap_or_default().to_owned()),
+        ("worst_downtime_replay".to_owned(), replay.unwrap_or_default()),
+    ]
 }
 
 /// The columns of one quantity.

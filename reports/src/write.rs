@@ -14,15 +14,29 @@ use aftermath_record::summary::Report;
 use aftermath_record::systems::Systems;
 use std::fs;
 use std::io::{self, Write};
+#[cfg(unix)]
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 /// Files of a folder that are made and not written yet, by name.
 struct MadeFiles<'a> {
     folder: &'a Path,
     files: Vec<(String, Vec<u8>)>,
+    /// The files that are copies of others.
+    aliases: Vec<Alias>,
+}
+
+/// The earlier name of a file, and its name of today.
+struct Alias {
+    name: String,
+    target: String,
 }
 
 impl MadeFiles<'_> {
+    fn in_folder(folder: &Path) -> MadeFiles<'_> {
+        MadeFiles { folder, files: Vec::new(), aliases: Vec::new() }
+    }
+
     fn add(&mut self, name: &str, text: String) {
         self.files.push((name.to_owned(), text.into_bytes()));
     }
@@ -41,12 +55,33 @@ impl MadeFiles<'_> {
     fn add_figure(&mut self, figure: &Figure) -> Result<(), WriteError> {
         for (ending, made) in [("svg", figure.svg().map(String::into_bytes)), ("png", figure.png())]
         {
-            for name in figure.file_names() {
-                self.try_add(&format!("{name}.{ending}"), made.clone())?;
+            let target = format!("{}.{ending}", figure.file_name());
+            let name = format!("{}.{ending}", figure.name);
+            self.try_add(&target, made.clone())?;
+            if name != target {
+                self.try_add(&name, made)?;
+                self.aliases.push(Alias { name, target });
             }
         }
         Ok(())
     }
+}
+
+impl Alias {
+    /// Replaces the copy by a symbolic link, so that a listing shows one figure and not two. On a file
+    /// system without links the copy stays, which serves every reader as well.
+    fn link(&self, dir: &Path) {
+        let temporary = dir.join(format!(".{}.{}.tmp", self.name, std::process::id()));
+        let linked = symlink(&self.target, &temporary);
+        if linked.is_ok() && fs::rename(&temporary, dir.join(&self.name)).is_err() {
+            let _ = fs::remove_file(temporary);
+        }
+    }
+}
+
+#[cfg(not(unix))]
+fn symlink(_target: &str, _link: &Path) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
 }
 
 /// Writes `records.jsonl`, `cases.jsonl`, `stories.jsonl`, `summary.csv`, `report.html`,
@@ -65,7 +100,7 @@ pub fn write_report(
     report: &Report,
     mut records: impl FnMut(&mut dyn Write) -> io::Result<()>,
 ) -> Result<PathBuf, WriteError> {
-    let mut made = MadeFiles { folder: dir, files: Vec::new() };
+    let mut made = MadeFiles::in_folder(dir);
     made.try_add("report.html", html::render(report))?;
     made.try_add("junit.xml", junit::render(report))?;
     made.add("cases.jsonl", jsonl(&report.cases));
@@ -83,6 +118,9 @@ pub fn write_report(
     }
     make_folder(dir)?;
     write_with(dir, Some((RECORDS, &mut records)), &made.files)?;
+    for alias in &made.aliases {
+        alias.link(dir);
+    }
     remove_other_figures(dir, &made.files)?;
     Ok(dir.join("report.html"))
 }
@@ -123,7 +161,7 @@ fn remove_other_figures(dir: &Path, files: &[(String, Vec<u8>)]) -> Result<(), W
             is_optional(name) && files.iter().all(|(written, _)| written != name)
         });
         let path = entry.path();
-        if old && entry.file_type().map_err(|e| fail(&path, e))?.is_file() {
+        if old && !entry.file_type().map_err(|e| fail(&path, e))?.is_dir() {
             fs::remove_file(&path).map_err(|e| fail(&path, e))?;
         }
     }
@@ -145,7 +183,7 @@ pub fn write_confirmation(dir: &Path, records: &[Record]) -> Result<(), WriteErr
 ///
 /// When a file cannot be written or the picture cannot be painted.
 pub fn write_sweep(dir: &Path, title: &str, cells: &[SweepCell]) -> Result<(), WriteError> {
-    let mut made = MadeFiles { folder: dir, files: Vec::new() };
+    let mut made = MadeFiles::in_folder(dir);
     made.add("sweep.jsonl", versioned_jsonl(cells));
     made.add("sweep.csv", sweep::csv(cells));
     made.add_figure(&figures::heat_map(title, cells))?;
@@ -164,7 +202,7 @@ pub fn write_comparison(
     duplicated: u64,
     differences: Each,
 ) -> Result<PathBuf, WriteError> {
-    let mut made = MadeFiles { folder: dir, files: Vec::new() };
+    let mut made = MadeFiles::in_folder(dir);
     made.try_add("compare.html", comparison::html(record, duplicated))?;
     made.add("compare.md", comparison::markdown(record, duplicated));
     made.add("compare.jsonl", jsonl(&[record]));
@@ -181,7 +219,7 @@ pub fn write_comparison(
 ///
 /// When a file cannot be written or the picture cannot be painted.
 pub fn write_search(dir: &Path, search: &Search) -> Result<(), WriteError> {
-    let mut made = MadeFiles { folder: dir, files: Vec::new() };
+    let mut made = MadeFiles::in_folder(dir);
     made.add("search.csv", search::csv(search));
     made.add("search.jsonl", search::jsonl(search));
     made.add_figure(&figures::search(search))?;
@@ -232,6 +270,8 @@ mod tests {
                 "junit.xml",
                 "outcome.png",
                 "outcome.svg",
+                "phases.png",
+                "phases.svg",
                 "records.jsonl",
                 "report.html",
                 "run-diagram-2.png",
@@ -260,6 +300,19 @@ mod tests {
         assert_eq!(load::read_cases(&a.join("cases.jsonl")).unwrap(), cases);
         fs::remove_dir_all(a).unwrap();
         fs::remove_dir_all(b.parent().unwrap()).unwrap();
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn the_earlier_name_of_a_diagram_is_a_link_that_goes_with_it() {
+        let dir = folder("alias");
+        write_all(&dir, &sample::three_strategies(), &[]).unwrap();
+        let earlier = dir.join("told-run-2.png");
+        assert_eq!(fs::read_link(&earlier).unwrap(), Path::new("run-diagram-2.png"));
+        assert!(fs::read(&earlier).unwrap().starts_with(b"\x89PNG"));
+        write_all(&dir, &[], &[]).unwrap();
+        assert!(fs::symlink_metadata(earlier).is_err());
+        fs::remove_dir_all(dir).unwrap();
     }
 
     #[test]

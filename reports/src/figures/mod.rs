@@ -3,6 +3,7 @@
 //! | figure | file |
 //! |---|---|
 //! | outcome and cost of each strategy | `outcome`, with the curves of `curve` |
+//! | the phases of each recovery, as stacked bars | `phases` |
 //! | a run around its fault | `diagram`, with the texts of `labels` |
 //! | the dataflow, with the targeted operator | `dataflow` |
 //! | two quantities against each other, with their frontiers | `tradeoff` |
@@ -20,6 +21,7 @@ pub(crate) mod history;
 mod labels;
 mod outcome;
 mod panel;
+pub(crate) mod phases;
 pub mod points;
 mod search;
 pub(crate) mod systems;
@@ -41,10 +43,11 @@ use aftermath_record::timeline::Timeline;
 use aftermath_record::words::full_run_name;
 
 /// The kinds of figures, as in the names of their files; the last four are of earlier versions.
-const KINDS: [&str; 12] = [
+const KINDS: [&str; 13] = [
     "systems",
     "outcome",
     "tradeoff",
+    "phases",
     "told-run",
     DIAGRAM,
     "downtime",
@@ -56,7 +59,7 @@ const KINDS: [&str; 12] = [
     "tradeoff-r3",
 ];
 
-/// The diagram of a run is written under this name and under `told-run`, its name in releases.
+/// The file name of the diagram of a run. Its figure is called `told-run`, as its file was at first.
 const DIAGRAM: &str = "run-diagram";
 
 pub struct Figure {
@@ -66,10 +69,13 @@ pub struct Figure {
 }
 
 impl Figure {
-    /// The names of its files, without their endings.
-    pub(crate) fn file_names(&self) -> Vec<String> {
-        let plain = self.name.strip_prefix("told-run").map(|number| format!("{DIAGRAM}{number}"));
-        plain.into_iter().chain([self.name.clone()]).collect()
+    /// The name of its files, without their endings. If it is not [`Figure::name`], that is an
+    /// earlier name, which must still lead to them.
+    pub(crate) fn file_name(&self) -> String {
+        match self.name.strip_prefix("told-run") {
+            Some(number) => format!("{DIAGRAM}{number}"),
+            None => self.name.clone(),
+        }
     }
 
     /// As SVG.
@@ -110,8 +116,8 @@ pub(crate) fn svg_for_page(scene: &Scene) -> Result<String, RenderError> {
     paint::svg(scene).map(|svg| style::for_page(&svg)).map_err(RenderError)
 }
 
-/// The figures that a report has as files: two for each scenario with reference runs, one for each
-/// traced run that the page shows, those of the scenarios with histories, and the comparison of
+/// The figures that a report has as files: up to three for each scenario with reference runs, one
+/// for each traced run that the page shows, those of the scenarios with histories, and the comparison of
 /// systems.
 pub fn figures(report: &Report) -> Vec<Figure> {
     let (histories, streams): (Vec<_>, Vec<_>) =
@@ -122,6 +128,7 @@ pub fn figures(report: &Report) -> Vec<Figure> {
     for (nth, rows) in streams.iter().enumerate() {
         list.push(figure("outcome", nth, outcome::outcome(report, rows)));
         list.push(figure("tradeoff", nth, tradeoff::tradeoff(rows, report.axes)));
+        list.extend(phases::phases(rows).map(|scene| figure("phases", nth, scene)));
     }
     let compared = histories.iter().filter_map(|rows| tradeoff::of_histories(rows, report.axes));
     list.extend((streams.len()..).zip(compared).map(|(nth, scene)| figure("tradeoff", nth, scene)));

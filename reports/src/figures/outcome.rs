@@ -2,30 +2,32 @@
 //! cost.
 
 use super::curve::{self, Scale};
+use super::text::lines;
 use crate::font::{self, Weight, width_in};
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{INK, LINE, NORMAL, OCHRE, PAPER, RED, SMALL, SOFT, TEAL, VIOLET};
 use aftermath_record::grid::wrap;
-use aftermath_record::overview::{Line, Overview, headline};
-use aftermath_record::quantity::Quantity;
+use aftermath_record::overview::{Line, Overview, SHOWN_MAX, headline};
 use aftermath_record::row::Row;
-use aftermath_record::summary::{LINES_MAX, Report};
+use aftermath_record::summary::Report;
 use aftermath_record::systems::{has_model, scenario_title};
+use aftermath_record::text::gauges::{self, Gauge};
+use aftermath_record::text::worst;
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::plural;
-use aftermath_record::{cells, cost};
 
 const WIDTH: i32 = 1216;
 const NAME: i32 = 190;
-const COST: i32 = 132;
+/// The width of each of the three gauges.
+const GAUGE: i32 = 136;
 const EDGE: i32 = 20;
 /// Longer names are cut off.
 const NAME_LINES: usize = 3;
 
 pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
     let scenario = scenario_title(rows);
-    let overview = Overview::of(rows, LINES_MAX);
-    let (said, worst) = headline(rows);
+    let overview = Overview::of(rows, SHOWN_MAX);
+    let (said, further) = headline(rows);
     let about = format!("{scenario}: {said}");
     let title = wrap(if has_model(rows) { &about } else { &said }, 96);
     let mut scene = Scene::new(WIDTH, 0, &about);
@@ -34,18 +36,12 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
         scene.bold((EDGE, y), line, 19, INK, Anchor::Start);
         y += 26;
     }
-    if let Some(worst) = worst {
-        scene.text(
-            (EDGE, y),
-            &font::shorten(&worst, 14, WIDTH - 2 * EDGE),
-            14,
-            SOFT,
-            Anchor::Start,
-        );
-        y += 24;
+    for line in lines(Weight::Regular, &further.unwrap_or_default(), 14, WIDTH - 2 * EDGE, 3) {
+        scene.text((EDGE, y), &line, 14, SOFT, Anchor::Start);
+        y += 20;
     }
     let columns = overview.columns.len() as i32;
-    let cell = (WIDTH - 2 * EDGE - NAME - 2 * COST) / columns;
+    let cell = (WIDTH - 2 * EDGE - NAME - 3 * GAUGE) / columns;
     y += 24;
     let left = |column: i32| EDGE + NAME + column * cell;
     for (column, case) in (0..).zip(&overview.columns) {
@@ -53,11 +49,11 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
         let name = font::shorten_in(Weight::Bold, name, 13, cell - 20);
         scene.bold((left(column), y), &name, 13, INK, Anchor::Start);
     }
-    let stopped = left(columns);
-    let price = left(columns) + COST;
-    let cost = cost::of(rows);
-    scene.bold((stopped, y), "downtime", 13, INK, Anchor::Start);
-    scene.bold((price, y), cost.title, 13, INK, Anchor::Start);
+    let gauges: Vec<[Gauge; 3]> =
+        overview.lines.iter().map(|line| gauges::of(line, &overview, rows)).collect();
+    for (nth, gauge) in (0..).zip(&gauges[0]) {
+        scene.bold((left(columns) + nth * GAUGE, y), gauge.title, 13, INK, Anchor::Start);
+    }
     scene.line(&[(EDGE, y + 9), (WIDTH - EDGE, y + 9)], INK, 1);
     y += 10;
     let timelines = |line: &Line| -> Vec<Option<&Timeline>> {
@@ -65,14 +61,13 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
     };
     let all: Vec<&Timeline> = overview.lines.iter().flat_map(timelines).flatten().collect();
     let scale = Scale::of(&all);
-    let most =
-        |quantity| overview.lines.iter().filter_map(|line| line.mean(quantity)).fold(0.0, f64::max);
-    let longest = most(Quantity::Stopped);
-    let dearest = most(cost.quantity).max(cost.full);
-    for line in &overview.lines {
+    for (line, gauges) in overview.lines.iter().zip(&gauges) {
         let lines = line.rows.iter().map(|row| 1 + row.harms().len()).max().unwrap_or(1) as i32;
-        let named = name(&mut scene, (EDGE, y + 28), line);
-        let height = (30 + 17 * lines).max(64).max(named - y);
+        let mut bottom = name(&mut scene, (EDGE, y + 28), line);
+        for (nth, gauge) in (0..).zip(gauges) {
+            bottom = bottom.max(draw_gauge(&mut scene, (left(columns) + nth * GAUGE, y), gauge));
+        }
+        let height = (30 + 17 * lines).max(64).max(bottom - y);
         for ((column, row), timeline) in (0..).zip(&line.rows).zip(timelines(line)) {
             let end = badges(&mut scene, (left(column), y + 8), row);
             let area = Rect(
@@ -85,35 +80,45 @@ pub(crate) fn outcome(report: &Report, rows: &[Row]) -> Scene {
                 curve::draw(&mut scene, area, timeline, &scale);
             }
         }
-        let numbers = [(stopped, Quantity::Stopped, longest), (price, cost.quantity, dearest)];
-        for (x, quantity, most) in numbers {
-            let row = line.row_with(quantity).unwrap_or(line.rows[0]);
-            scene.bold((x, y + 28), &cells::cell(row, quantity), 13, INK, Anchor::Start);
-            // An empty bar would read as zero.
-            if row[quantity].n == 0 && row[quantity].is_incomplete() {
-                continue;
-            }
-            let length = line.mean(quantity).unwrap_or(0.0) / most.max(1.0) * f64::from(COST - 24);
-            scene.rect(Rect(x, y + 35, x + COST - 24, y + 42), LINE);
-            if length > 0.0 {
-                scene.rect(Rect(x, y + 35, x + (length.round() as i32).max(1), y + 42), INK);
-            }
-        }
         y += height;
         scene.line(&[(EDGE, y), (WIDTH - EDGE, y)], LINE, 1);
     }
     let mut note =
         "Curves: outputs received, compared with the reference run. Red line: the fault."
             .to_owned();
+    if let Some(legend) = worst::legend(rows) {
+        note += &format!(" {legend}");
+    }
     if overview.left_out > 0 {
         let rows = plural(overview.left_out as u64, "row");
-        note += &format!(
-            " Not shown: {rows} with a better outcome, or the same and no slower recovery."
-        );
+        note += &format!(" Not shown: {rows}, none with a worse outcome.");
     }
-    scene.text((EDGE, y + 22), &note, SMALL, SOFT, Anchor::Start);
-    scene.height = y + 36;
+    y += 7;
+    for line in lines(Weight::Regular, &note, SMALL, WIDTH - 2 * EDGE, 3) {
+        y += 15;
+        scene.text((EDGE, y), &line, SMALL, SOFT, Anchor::Start);
+    }
+    scene.height = y + 14;
     scene
+}
+
+/// A mean with its bar and details, in a row that starts at `top`; returns where they end.
+fn draw_gauge(scene: &mut Scene, (x, top): (i32, i32), gauge: &Gauge) -> i32 {
+    scene.bold((x, top + 24), &gauge.value, 13, INK, Anchor::Start);
+    if let Some(share) = gauge.bar {
+        let full = GAUGE - 24;
+        scene.rect(Rect(x, top + 31, x + full, top + 38), LINE);
+        if share > 0.0 {
+            let length = ((share * f64::from(full)).round() as i32).max(1);
+            scene.rect(Rect(x, top + 31, x + length, top + 38), INK);
+        }
+    }
+    let mut y = top + 39;
+    for detail in &gauge.details {
+        y += 15;
+        scene.text((x, y), &font::shorten(detail, SMALL, GAUGE - 6), SMALL, SOFT, Anchor::Start);
+    }
+    y + 9
 }
 
 /// The name of a line, and its case below it; returns where they end.

@@ -27,13 +27,44 @@ pub(super) fn texts(scene: &Scene) -> Vec<String> {
 }
 
 #[test]
-fn a_scenario_has_two_figures_and_one_for_each_run_that_is_shown() {
+fn a_scenario_has_three_figures_and_one_for_each_run_that_is_shown() {
     assert_eq!(
         legible(&sample::three_strategies()),
-        ["outcome", "tradeoff", "told-run", "told-run-2"]
+        ["outcome", "tradeoff", "phases", "told-run", "told-run-2"]
     );
-    assert_eq!(legible(&sample::three_strategies()[..1]), ["outcome", "tradeoff", "told-run"]);
+    assert_eq!(
+        legible(&sample::three_strategies()[..1]),
+        ["outcome", "tradeoff", "phases", "told-run"]
+    );
     assert!(legible(&[]).is_empty());
+}
+
+#[test]
+fn the_phases_of_a_row_add_up_to_its_recovery_time() {
+    let rows = Report::of(&sample::three_strategies(), &[]).rows;
+    let texts = texts(&phases::phases(&rows[1..2]).expect("it has failovers"));
+    let bar = ["passive-standby", "200 ms", "339 ms", "221 ms", "860 ms"];
+    assert!(texts.ends_with(&bar.map(String::from)), "{texts:?}");
+    assert!(!texts.contains(&"machine down".to_owned()), "{texts:?}");
+    let without_faults = Report::of(&[sample::record("s", "c", "a", 1)], &[]).rows;
+    assert_eq!(phases::phases(&without_faults), None);
+}
+
+#[test]
+fn the_outcome_has_every_row_of_a_matrix_and_its_recovery_time() {
+    let records: Vec<Record> = (0..17)
+        .map(|nth| {
+            let mut record = sample::record("s", &format!("case {nth}"), "a", 1);
+            record.faults.push(sample::crash(300, Some(400 + nth)));
+            record
+        })
+        .collect();
+    let report = Report::of(&records, &[]);
+    let texts = texts(&outcome::outcome(&report, &report.rows));
+    for nth in 0..17 {
+        assert!(texts.contains(&format!("case {nth}")), "{texts:?}");
+        assert!(texts.contains(&format!("{} ms", 400 + nth)), "{texts:?}");
+    }
 }
 
 #[test]

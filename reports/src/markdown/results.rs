@@ -1,17 +1,19 @@
 //! The table of a scenario as Markdown, with the notes below it.
 
-use super::text::{ROWS_MAX, item, other_rows, write};
+use super::text::{ROWS_MAX, escaped, fenced, item, other_rows, write};
 use aftermath_record::fields::{Field, Table, means, means_and_ranges};
 use aftermath_record::record::Status;
 use aftermath_record::summary::{Report, Row};
+use aftermath_record::text::remarks;
+use aftermath_record::text::worst::{self, WorstRun};
 use aftermath_record::words::shown_case;
-use aftermath_record::{caveats, cells, history_summary};
+use aftermath_record::{cells, history_summary};
 
 /// All rows are of one kind.
 pub(super) fn render(report: &Report, rows: &[Row]) -> String {
     let columns = cells::columns(rows);
     let mut table = Table::new();
-    let mut notes: String = caveats::of_rows(rows).iter().map(|caveat| item(caveat)).collect();
+    let mut notes: String = remarks::all(rows).iter().map(|remark| item(remark)).collect();
     for row in rows.iter().take(ROWS_MAX) {
         let name = if row.history.is_some() {
             let name = history_summary::name(row, rows);
@@ -30,13 +32,33 @@ pub(super) fn render(report: &Report, rows: &[Row]) -> String {
                 Field::text("outcome", row.outcome().signs_and_words()),
             ];
             let guarantee = vec![Field::text("guarantee", verdict(report, row))];
-            table.push([words, means(row, &columns), guarantee].concat());
+            let numbers = if row.is_of_service() { means } else { means_and_ranges };
+            table.push([words, numbers(row, &columns), guarantee].concat());
             format!("{} / {}", shown_case(&row.case), row.label())
         };
         notes.extend(cells::notes(row).iter().map(|note| item(&format!("{name}: {note}"))));
     }
-    let text = format!("{}\n{}{notes}", write(&table), other_rows(rows.len()));
-    format!("{}\n\n", text.trim_end())
+    let is_of_streams = rows.iter().all(|row| row.history.is_none() && !row.is_of_service());
+    let legend = worst::legend(rows).filter(|_| is_of_streams);
+    let legend = legend.map_or_else(String::new, |legend| format!("{legend}\n\n"));
+    let text = format!("{}\n{}{legend}{notes}", write(&table), other_rows(rows.len()));
+    let replays = if is_of_streams { worst_runs(rows) } else { String::new() };
+    format!("{}\n\n{replays}", text.trim_end())
+}
+
+/// The commands for the longest downtime of each row whose worst case is shown, folded.
+fn worst_runs(rows: &[Row]) -> String {
+    let mut text = String::new();
+    for run in rows.iter().take(ROWS_MAX).filter_map(WorstRun::of) {
+        let name = format!("{} / {}", shown_case(&run.row.case), run.row.label());
+        text += &format!("{}\n\n", escaped(&format!("{name}: {}", run.downtime.worst_text())));
+        text += &format!("{}\n", fenced("sh", &[run.replay.to_owned()]));
+    }
+    if text.is_empty() {
+        return text;
+    }
+    let title = format!("Replay the {}", worst::downtime_name(rows));
+    format!("<details><summary>{title}</summary>\n\n{text}</details>\n\n")
 }
 
 fn verdict(report: &Report, row: &Row) -> String {

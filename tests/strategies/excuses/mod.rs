@@ -238,15 +238,19 @@ fn a_silent_timeout_is_excused_only_where_an_honest_sink_loses_as_much() {
 #[test]
 fn run_and_replay_name_the_excuses_that_applied() {
     let scratch = Scratch::new("excuses");
-    let records = || std::fs::read_to_string(scratch.at("out/records.jsonl")).expect("records");
+    let read = |file: &str| std::fs::read_to_string(scratch.at(file)).expect("it was written");
+    let records = || read("out/records.jsonl");
+    let reports = || ["out/summary.md", "out/report.html"].map(read);
     let path = path(Excuse::TransactionTimeout);
-    let run = aftermath(&["run", &path, "--case", "needed", "--out", &scratch.at("out")]).exits(0);
-    assert!(run.stdout.contains("\n  excuses: transaction-timeout (1 run)\n"), "{}", run.stdout);
+    aftermath(&["run", &path, "--case", "needed", "--out", &scratch.at("out")]).exits(0);
+    for report in reports() {
+        assert!(report.contains("excuses: transaction-timeout (1 run)"), "{report}");
+    }
     assert!(records().contains(r#""excuses":["transaction-timeout"]"#));
     let replay = aftermath(&["replay", &path, "--case", "needed", "--seed", "0"]).exits(0);
     assert!(replay.stdout.contains("\n  excuses: transaction-timeout\n"), "{}", replay.stdout);
 
     let path = "scenarios/regressions/transaction-expires-before-its-checkpoint.toml";
-    let run = aftermath(&["run", path, "--seeds", "0..1", "--out", &scratch.at("out")]).exits(0);
-    assert!(!run.stdout.contains("excuses:") && !records().contains("\"excuses\""));
+    aftermath(&["run", path, "--seeds", "0..1", "--out", &scratch.at("out")]).exits(0);
+    assert!(!reports().concat().contains("excuses:") && !records().contains("\"excuses\""));
 }

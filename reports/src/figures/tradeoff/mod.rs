@@ -24,6 +24,7 @@ use aftermath_record::outcome::NO_GUARANTEE;
 use aftermath_record::quantity::Quantity;
 use aftermath_record::row::Row;
 use aftermath_record::systems::scenario_title;
+use aftermath_record::text::remarks::varying_overhead;
 use aftermath_record::words::{list, plural};
 use case_name::CaseName;
 use chart::Chart;
@@ -245,6 +246,11 @@ fn notes(rows: &[Row], points: &[Point<'_>], drawn: usize) -> Vec<String> {
         let case = &compared.row.case;
         notes
             .push(format!("Picks compare only cases with the job, load and faults of \"{case}\"."));
+    }
+    let has_overhead =
+        [points[0].x, points[0].y].iter().any(|extent| extent.quantity == Quantity::BytesPerHopPpm);
+    if let Some(sentence) = varying_overhead(rows).filter(|_| has_overhead) {
+        notes.push(format!("{sentence}. This figure shows the worst."));
     }
     if points.len() < rows.len() {
         let missing = plural((rows.len() - points.len()) as u64, "row");
