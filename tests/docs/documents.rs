@@ -317,13 +317,37 @@ fn shell(checkout: &support::Scratch, script: &str) -> std::process::Command {
     shell
 }
 
+/// The table that the README opens with, from the one that the main example prints.
+#[cfg(unix)]
+fn first_table(printed: &str) -> String {
+    let mut table = "| Strategy | Lost | Duplicates | Recovery time | Extra traffic |\n\
+                     |---|--:|--:|--:|--:|\n"
+        .to_owned();
+    let lines = printed.lines().skip_while(|line| !line.ends_with("recovery  overhead")).skip(1);
+    for line in lines.take_while(|line| !line.is_empty()) {
+        let cells: Vec<&str> =
+            line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect();
+        let [strategy, lost, duplicates, _wrong, _downtime, recovery, overhead] = cells[..] else {
+            panic!("the columns have changed:\n{printed}");
+        };
+        let name = match strategy {
+            "amnesia" => "none".to_owned(),
+            "checkpoint-rollback" => strategy.to_owned(),
+            _ => strategy.replace('-', " "),
+        };
+        table += &format!("| {name} | {lost} | {duplicates} | {recovery} | {overhead} |\n");
+    }
+    table + "\n"
+}
+
 #[cfg(unix)]
 #[test]
 #[ignore = "gate"]
 fn the_commands_of_the_readme_print_its_table() {
     let checkout = checkout("readme");
-    let blocks = blocks(&text_of("README.md"));
-    let table = blocks.iter().find(|block| block.language == "text").expect("the table");
+    let readme = text_of("README.md");
+    let tutorial = blocks(&text_of("docs/tutorial.md"));
+    let blocks = blocks(&readme);
     let scripts: Vec<_> = blocks.iter().filter(|block| block.language == "sh").collect();
     assert_eq!(scripts.len(), 2, "in a checkout, and installed");
     let run = |script: &str| {
@@ -332,9 +356,15 @@ fn the_commands_of_the_readme_print_its_table() {
         ran.stdout
     };
     let printed = run(&scripts[0].text);
-    let shown = is_like(&printed, &format!("…\n{}…\n", table.text));
-    assert!(shown, "README.md:{} prints\n{printed}", scripts[0].line);
-    let figures = ["outcome", "tradeoff", "told-run"];
+    assert!(readme.contains(&first_table(&printed)), "README.md needs\n{}", first_table(&printed));
+    // The tutorial shows the whole output. It is checked here, so that the 200 runs are made once.
+    let shown = format!("$ aftermath run flights.toml\n{printed}");
+    assert!(tutorial.iter().any(|block| block.text == shown), "the tutorial needs\n{shown}");
+    for name in ["outcome", "tradeoff", "phases"] {
+        let drawn = text_of(&checkout.at(&format!("aftermath-out/{name}.svg")));
+        support::bless::committed(&format!("reports/pictures/flights-{name}.svg"), &drawn);
+    }
+    let figures = ["outcome", "tradeoff", "phases", "told-run"];
     let figures = figures.iter().flat_map(|name| [format!("{name}.svg"), format!("{name}.png")]);
     let others =
         "records.jsonl cases.jsonl stories.jsonl summary.csv summary.md junit.xml report.html";
