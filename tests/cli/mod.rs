@@ -10,6 +10,7 @@ mod conditions;
 mod demand;
 mod engine_config;
 #[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
+mod first_table;
 mod help_examples;
 mod init;
 mod late_fault;
