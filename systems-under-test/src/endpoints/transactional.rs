@@ -109,8 +109,13 @@ impl Transactional {
         }
     }
 
-    fn take(&mut self, cx: &Cx, channel: ChannelId, item: Item, fx: &mut Effects) {
+    fn take(&mut self, cx: &Cx, channel: ChannelId, term: Term, item: Item, fx: &mut Effects) {
         let Some(writer) = self.writers.get_mut(&channel) else { return };
+        // The item was admitted, and has waited in the queue while its writer was replaced. It
+        // belongs to a transaction that is aborted by now.
+        if term < writer.term {
+            return;
+        }
         match item {
             Item::Tuple(tuple) => {
                 let stream = tuple.id.stream;
@@ -228,7 +233,7 @@ impl Node for Transactional {
     fn on(&mut self, cx: &Cx, event: Event, fx: &mut Effects) {
         match event {
             Event::Started { incarnation, .. } => self.start(cx, incarnation, fx),
-            Event::Data { channel, item, .. } => self.take(cx, channel, item, fx),
+            Event::Data { channel, term, item, .. } => self.take(cx, channel, term, item, fx),
             Event::Timer(TimerId(id)) => self.expire(cx, ChannelId(id - EXPIRY), fx),
             Event::Saved(key) => self.vote(key, true, fx),
             Event::SaveRefused(key) => self.vote(key, false, fx),

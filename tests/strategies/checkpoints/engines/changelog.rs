@@ -59,3 +59,17 @@ fn a_pair_is_not_complete_while_a_replaced_primary_may_have_the_newest_save() {
     assert_eq!(early.status, Status::NotCovered, "{:?}", early.reasons);
     streams(&[PIPELINES, &faults("830ms")]);
 }
+
+/// When the partition ends, the outputs of the lost instance reach the sink in the same instant as
+/// its successor's word that it continues from before them.
+#[test]
+fn outputs_that_arrive_together_with_the_successor_are_aborted() {
+    let faults = "fault = [
+        { partition = { from = 'count/0', to = 'out', in_flight = 'held' }, at = '500ms', for = '250ms' },
+        { machine-loss.node = 'count/0/0', at = '555ms' },
+    ]";
+    for strategy in ["uncoordinated", "passive-standby", "checkpoint-rollback"] {
+        let counts = held(strategy, &[EXACTLY_ONCE, PIPELINES, faults]).counts;
+        assert_eq!((counts.unique, counts.duplicates), (1600, 0), "{strategy}");
+    }
+}
