@@ -282,6 +282,13 @@ impl Budget {
     /// The number that is held against the limit, and the run that has it.
     fn aggregated(&self, runs: &[RunValue]) -> (Number, Option<Run>) {
         let mut sorted = runs.to_vec();
+        // A sum counts every run in full. So does a mean if only steps without a weight have the
+        // quantity.
+        if self.aggregate == Aggregate::Sum || runs.iter().all(|value| value.weight_ppm == 0) {
+            for value in &mut sorted {
+                value.weight_ppm = WHOLE_WEIGHT;
+            }
+        }
         // A run that ended early may have taken longer than any other: it comes last.
         sorted.sort_by_key(|value| value.number);
         let chosen = match self.aggregate {
@@ -294,9 +301,9 @@ impl Budget {
             return (value.number, Some(value.run));
         }
         let weighted = |value: &RunValue| u128::from(value.number.at_least()) * value.weight();
-        let sum: u128 = runs.iter().map(weighted).sum();
+        let sum: u128 = sorted.iter().map(weighted).sum();
         let divisor = match self.aggregate {
-            Aggregate::Mean => runs.iter().map(RunValue::weight).sum::<u128>().max(1),
+            Aggregate::Mean => sorted.iter().map(RunValue::weight).sum::<u128>().max(1),
             _ => u128::from(WHOLE_WEIGHT),
         };
         // Rounded away from the side that would keep the budget.
@@ -353,6 +360,22 @@ fn matches(pattern: &str, name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_step_without_a_weight_counts_in_a_sum_but_not_in_a_mean() {
+        let step = |nth, lost, weight_ppm| RunValue {
+            run: (0, Some(nth)),
+            number: Number::Exactly(lost),
+            weight_ppm,
+        };
+        let is_kept =
+            |text, runs: &[RunValue]| Budget::parse("*", text).unwrap().excess(runs).is_none();
+        let steps = [step(0, 0, 750_000), step(1, 8, 250_000), step(2, 100, 0)];
+        assert!(is_kept("lost.sum = 108", &steps));
+        assert!(is_kept("lost.mean = 2", &steps));
+        assert!(is_kept("lost.p50 = 0", &steps) && is_kept("lost.p90 = 8", &steps));
+        assert!(is_kept("lost.mean = 100", &steps[2..]));
+    }
     use crate::baseline::{Definitions, Settings};
     use std::collections::BTreeMap;
 
