@@ -403,10 +403,13 @@ impl<'a> Multiplier<'a> {
             for (nth, Override { source, path, .. }) in layer.iter().enumerate() {
                 let text = at(&self.document.value, source).map(Value::to_string);
                 // All seeds of a case have the same number of runs.
-                let text = format!("{path} {}", text.unwrap_or_default());
+                let text = text.unwrap_or_default();
+                let is_set = |key: &&str| {
+                    text.contains(&format!("\"{key}\":")) || path.ends_with(&format!(".at.{key}"))
+                };
                 let mut spreading = ["strata", "stepped_from", "steps"].into_iter();
                 if path.starts_with("fault")
-                    && let Some(key) = spreading.find(|key| text.contains(key))
+                    && let Some(key) = spreading.find(is_set)
                 {
                     let wrong = format!("a fault with `{key}` cannot be used in `draw`");
                     let wrong = Problem::new(wrong);
