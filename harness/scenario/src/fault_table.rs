@@ -234,7 +234,8 @@ pub enum FaultAt {
         #[schemars(range(min = 8, max = 1_000), example = 24)]
         steps: Option<u32>,
         /// Whether the fault also hits the other instances of its operators. Default: true if the
-        /// target is one operator without an instance, such as "count".
+        /// target is one operator without an instance, such as "count", and the case has no other
+        /// fault.
         any_instance: Option<bool>,
     },
     Point {

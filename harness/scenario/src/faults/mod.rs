@@ -93,7 +93,9 @@ fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<F
     let mut at = at?;
     if let FaultAt::Stepped { any_instance: any_instance @ None, .. } = &mut at {
         let node = settings.text(&format!("{path}.{}.node", said.settings.entry().name));
-        *any_instance = Some(node.is_some_and(|node| !node.contains('/')));
+        // The targets of other faults do not move, and may be meant to meet this one.
+        let is_only_fault = settings.get("fault.1").is_none();
+        *any_instance = Some(is_only_fault && node.is_some_and(|node| !node.contains('/')));
     }
     Some(FaultConfig { place: place?, at, ..said })
 }
