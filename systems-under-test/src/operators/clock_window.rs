@@ -94,6 +94,10 @@ impl Operator for ClockWindow {
         Span::Bounded(self.length)
     }
 
+    fn closes_every(&self) -> Option<Nanos> {
+        Some(self.length)
+    }
+
     fn class(&self) -> OperatorClass {
         OperatorClass::Arbitrary
     }

@@ -81,6 +81,10 @@ impl Operator for TimeoutWindow {
         vec![&mut self.closes_at, &mut self.contents]
     }
 
+    fn closes_every(&self) -> Option<Nanos> {
+        Some(self.timeout)
+    }
+
     fn class(&self) -> OperatorClass {
         OperatorClass::Arbitrary
     }

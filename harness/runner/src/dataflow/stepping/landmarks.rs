@@ -105,6 +105,17 @@ impl Landmarks<'_> {
             let last_result = deliveries[..count].last().filter(|_| !commits);
             landmarks.push(self.around(end, last_result.map_or(end, |last| last.at.max(end))));
         }
+        // Results that come long after such an end have a landmark of their own. They are those of
+        // a late watermark, or of a window that its first tuple opens.
+        for pair in deliveries.windows(2).filter(|_| !commits) {
+            let at = pair[1].at;
+            let is_after_pause = at - pair[0].at > period / 2;
+            let is_late = (at + period - phase % period) % period > period / 20;
+            if is_after_pause && is_late && self.cycle.contains(&at) {
+                landmarks.push(self.around(at.saturating_sub(2 * self.transit_ns()), at));
+            }
+        }
+        landmarks.sort_by_key(|landmark| landmark.before);
         landmarks
     }
 
