@@ -106,3 +106,14 @@ fn a_baseline_compares_the_worst_and_the_mean_although_the_steps_move() {
     assert!(changes.contains("mean.output.stopped"), "{changes}");
     assert!(!changes.contains("stratum"), "{changes}");
 }
+
+#[test]
+fn the_least_downtime_is_that_of_the_worst_instant() {
+    let scratch = Scratch::new("least-downtime");
+    let path = scratch.write("job.toml", DRAWN);
+    let options = ["--seeds", "100..102", "--least", "downtime", "--format", "json"];
+    let ran = aftermath(&[&["pick", &path, "--out", &scratch.at("out")], &options[..]].concat());
+    let result: Value = serde_json::from_str(&ran.exits(0).stdout).expect("one JSON object");
+    assert_eq!(result["pick"]["case"], "interval, timing.interval=5s", "{result:#}");
+    assert_eq!(result["candidates"][1]["first"]["worst"]["output.stopped"], 0, "{result:#}");
+}

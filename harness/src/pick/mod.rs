@@ -17,11 +17,13 @@ pub use worst_instant::{Unstepped, step_fault};
 
 use aftermath_record::frontier::conditions;
 use aftermath_record::measure::Extent;
+use aftermath_record::quantity::Quantity;
 use aftermath_record::record::Record;
 use aftermath_record::summary::{Report, Row};
 use aftermath_runner::explore::campaign::{Block, Outcome};
 use aftermath_scenario::config::AnyCase;
 use aftermath_scenario::{case_setting, service_setting};
+use requirements::depends_on_fault;
 use std::ops::Range;
 
 /// The runs of one case and strategy over a range of seeds, judged by the requirements.
@@ -67,6 +69,18 @@ impl Candidate {
             (Some(Late::Tried { trial, .. }), _) | (_, Some(Stepped::Tried(trial))) => trial,
             _ => self.confirmation.as_ref().unwrap_or(&self.first),
         }
+    }
+
+    /// The range of a quantity in the first trial, or in the stepped one if that found a worse run.
+    pub fn extent(&self, quantity: Quantity) -> Option<Extent> {
+        let first = Extent::of(&self.first.row, quantity)?;
+        let stepped = match &self.stepped {
+            Some(Stepped::Tried(trial)) if depends_on_fault(quantity) => {
+                Extent::of(&trial.row, quantity)
+            }
+            _ => None,
+        };
+        Some(stepped.filter(|stepped| stepped.cost() > first.cost()).unwrap_or(first))
     }
 
     fn is_confirmed(&self) -> bool {
@@ -162,16 +176,20 @@ impl Ranking {
             let first = Trial { row: row.clone(), seeds: seeds.clone(), fit };
             candidates.push(Candidate { first, confirmation: None, stepped: None, late: None });
         }
+        let mut ranking = Ranking { candidates };
+        ranking.sort(requirements.least);
+        ranking
+    }
+
+    fn sort(&mut self, least: Quantity) {
         let cost = |candidate: &Candidate| {
-            let extent = Extent::of(&candidate.first.row, requirements.least);
-            extent.map_or([f64::INFINITY; 2], |extent| [extent.worst, extent.mean])
+            candidate.extent(least).map_or([f64::INFINITY; 2], |extent| [extent.worst, extent.mean])
         };
-        candidates.sort_by(|a, b| {
+        self.candidates.sort_by(|a, b| {
             let a = cost(a);
             let b = cost(b);
             a[0].total_cmp(&b[0]).then(a[1].total_cmp(&b[1]))
         });
-        Ranking { candidates }
     }
 
     /// Tries the candidates that meet the requirements on `count` fresh seeds each, from seed
@@ -200,15 +218,18 @@ impl Ranking {
     }
 
     /// Tries the confirmed candidate at the worst instant for its fault. `run` steps the fault of a
-    /// row with these seeds. Returns whether the candidate has failed, so that the next one must be
-    /// confirmed.
+    /// row with these seeds. Returns whether the candidate has failed or is no longer the cheapest,
+    /// so that the next one must be confirmed.
     pub fn fails_stepped(
         &mut self,
         requirements: &Requirements,
         run: impl FnOnce(&Row, Range<u64>) -> Result<Outcome, Unstepped>,
     ) -> bool {
         let confirmed = self.candidates.iter_mut().find(|candidate| candidate.is_confirmed());
-        let Some(candidate) = confirmed else { return false };
+        let Some(candidate) = confirmed.filter(|candidate| candidate.stepped.is_none()) else {
+            return false;
+        };
+        let name = (candidate.first.row.case.clone(), candidate.first.row.strategy.clone());
         let Trial { row, seeds, .. } = candidate.last();
         let seeds = seeds.start..seeds.start + 1;
         let tried = |trial| Some(Stepped::Tried(Box::new(trial)));
@@ -221,7 +242,12 @@ impl Ranking {
             Err(Unstepped::TooShort(why)) => Some(Stepped::Impossible(why)),
             Err(Unstepped::Impossible(why)) => Some(Stepped::Impossible(why.to_owned())),
         };
-        !candidate.is_confirmed()
+        self.sort(requirements.least);
+        let cheapest = self.candidates.iter().find(|candidate| candidate.last().fit == Fit::Meets);
+        cheapest.is_none_or(|cheapest| {
+            let row = &cheapest.first.row;
+            (&row.case, &row.strategy) != (&name.0, &name.1)
+        })
     }
 
     /// Tries the confirmed candidate with late faults, if a limit is on its recovery. `run` repeats a

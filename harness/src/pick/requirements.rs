@@ -5,7 +5,7 @@ use crate::baseline::{Budget, RunValue};
 use aftermath_core::claims::Claims;
 use aftermath_record::frontier::{Drift, Objection, Observed, is_of_replay};
 use aftermath_record::measure::{Certainty, Extent, Measure, rounded_up, title};
-use aftermath_record::quantity::Quantity;
+use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::reading::Reading;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::{Report, Row};
@@ -93,9 +93,9 @@ impl Requirements {
         self.limits.iter().any(|(quantity, _)| is_of_recovery(*quantity))
     }
 
-    /// Whether a limit is on what a fault costs, and not on the steady state.
+    /// Whether a limit or the cost depends on the fault.
     pub fn limits_fault(&self) -> bool {
-        self.limits.iter().any(|(quantity, _)| !quantity.name().starts_with("overhead."))
+        self.quantities().into_iter().any(depends_on_fault)
     }
 
     /// Checks that some case can measure each quantity.
@@ -164,7 +164,16 @@ impl Requirements {
                 }
                 Some(certainty) => {
                     let numbers = numbers(row, *quantity, records);
-                    if let Some((number, excess)) = budget.excess(&numbers) {
+                    let excess = budget.excess(&numbers);
+                    // The last steps of a cycle have the least of the stream left for a recovery.
+                    let is_open =
+                        row.stepping.is_some() && budget.excess(&at_least(&numbers)).is_none();
+                    if excess.is_some() && is_open {
+                        undecided = Some(
+                            "the stream ends before a recovery does; make the input longer"
+                                .to_owned(),
+                        );
+                    } else if let Some((number, excess)) = excess {
                         let value = number.exact().map_or_else(
                             || "a run that ended too early".to_owned(),
                             |value| rounded_up(*quantity, value as f64),
@@ -198,6 +207,11 @@ impl Requirements {
     }
 }
 
+/// Whether a quantity is about what a fault costs, and not about the steady state.
+pub(super) fn depends_on_fault(quantity: Quantity) -> bool {
+    !quantity.name().starts_with("overhead.")
+}
+
 /// The values of the runs of a row that have one.
 fn numbers(row: &Row, quantity: Quantity, records: &[Record]) -> Vec<RunValue> {
     let number = |record: &Record| {
@@ -206,6 +220,12 @@ fn numbers(row: &Row, quantity: Quantity, records: &[Record]) -> Vec<RunValue> {
         Some(RunValue { run, number, weight_ppm: record.weight_ppm() })
     };
     records.iter().filter(|record| row.has(&record.run)).filter_map(number).collect()
+}
+
+/// The same values, with each lower bound taken for the value itself.
+fn at_least(values: &[RunValue]) -> Vec<RunValue> {
+    let exact = |value: &RunValue| Number::Exactly(value.number.at_least());
+    values.iter().map(|value| RunValue { number: exact(value), ..*value }).collect()
 }
 
 fn broken(report: &Report, row: &Row) -> String {
