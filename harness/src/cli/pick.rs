@@ -201,13 +201,13 @@ fn table(ranking: &Ranking, requirements: &Requirements) -> String {
     let line = |candidate: &Candidate| {
         let row = &candidate.first.row;
         let numbers = quantities.iter().map(|quantity| {
-            Extent::of(row, *quantity).map_or_else(|| "-".to_owned(), |extent| extent.worst_text())
+            candidate.extent(*quantity).map_or_else(|| "-".to_owned(), |extent| extent.worst_text())
         });
         let is_pick = ranking.pick().is_some_and(|pick| std::ptr::eq(pick, candidate));
         // No-break spaces: the mark stays beside the name.
         let (mark, style) = if is_pick { ("→\u{a0}", BOLD) } else { ("\u{a0}\u{a0}", "") };
         let names = [format!("{mark}{}", row.label()), shown_case(&row.case).to_owned()];
-        let cells = names.into_iter().chain(numbers).chain([result(candidate)]);
+        let cells = names.into_iter().chain(numbers).chain([result(candidate, is_pick)]);
         cells.map(|text| vec![Cell { text, style }]).collect()
     };
     let lines: Vec<_> = ranking.candidates.iter().map(line).collect();
@@ -216,9 +216,9 @@ fn table(ranking: &Ranking, requirements: &Requirements) -> String {
     format!("Numbers are those of the worst run{key}.\n{table}")
 }
 
-fn result(candidate: &Candidate) -> String {
+fn result(candidate: &Candidate, is_pick: bool) -> String {
     let text = match &candidate.last().fit {
-        Fit::Meets if candidate.confirmation.is_some() => return "confirmed".to_owned(),
+        Fit::Meets if is_pick => return "confirmed".to_owned(),
         Fit::Meets => "meets the requirements".to_owned(),
         Fit::Misses(miss) => miss.reasons.join("; "),
         Fit::Undecided(why) | Fit::Excluded(why) => why.clone(),
@@ -233,8 +233,8 @@ fn result(candidate: &Candidate) -> String {
 
 fn worst_instant(trial: &Trial) -> &'static str {
     match trial.row.stepping {
-        Some(Stepping::SeveralFaults) => "at the worst instant found",
-        Some(Stepping::OneFault) | None => "at the worst instant",
+        Some(Stepping::Partial) => "at the worst instant found",
+        Some(Stepping::Whole) | None => "at the worst instant",
     }
 }
 
@@ -268,7 +268,7 @@ fn conclusion(ranking: &Ranking, requirements: &Requirements) -> String {
     } else if let Some((nearest, _)) = ranking.nearest_miss() {
         lines.push("no pick: no candidate was shown to meet the requirements".to_owned());
         lines.push(format!("nearest miss: {}", name(nearest)));
-        lines.push(format!("  {}", result(nearest)));
+        lines.push(format!("  {}", result(nearest, false)));
         lines.push(format!("  on {}", summary(nearest.last(), requirements)));
     } else {
         lines.push("no pick: no candidate has the evidence for a decision".to_owned());

@@ -53,7 +53,7 @@ fn duplicates_range_over_an_interval_and_downtime_over_a_heartbeat() {
     assert_extent(&row, Quantity::Duplicates, 1.0, [0.0..=1.0, 117.0..=123.0, 239.0..=241.0]);
     // An outage starts with the next output that is due, up to 250 ms after the fault.
     assert_extent(&row, Quantity::Stopped, SECOND, [5.7..=6.1, 6.25..=6.55, 6.75..=7.1]);
-    assert_eq!(row.stepping, Some(Stepping::OneFault));
+    assert_eq!(row.stepping, Some(Stepping::Whole));
     assert_eq!(records.len(), 24);
     assert_eq!(records.iter().map(Record::weight_ppm).sum::<u32>(), WHOLE_WEIGHT);
 }
@@ -108,7 +108,7 @@ fn a_later_fault_moves_with_the_stepped_one_and_the_worst_is_only_found() {
         { process-crash.node = 'count', at.after = '30s', for = '1s' },
     ]";
     let (row, records) = run(&count(faults));
-    assert_eq!(row.stepping, Some(Stepping::SeveralFaults));
+    assert_eq!(row.stepping, Some(Stepping::Partial));
     for record in &records {
         assert_eq!(record.faults[1].at_ns - record.faults[0].at_ns, 30_000_000_000);
     }
@@ -127,4 +127,30 @@ fn only_one_fault_of_a_case_is_stepped() {
         { pause.node = 'count', at.stepped_from = '2m' },
     ]";
     wrong(read(&count(faults)), &["only one fault with `strata` or `stepped_from`"]);
+}
+
+#[test]
+fn a_pause_near_the_timeout_fails_over_in_some_phases_of_the_heartbeat() {
+    let fault = "fault = [{ pause.node = 'count', at.stepped_from = '1m', for = '4300ms' }]";
+    let (row, _) = run(&count(fault));
+    // The timeout of 5 s ends within the pause if the last heartbeat is more than 700 ms old.
+    assert_extent(&row, Quantity::Duplicates, 1.0, [0.0..=0.0, 33.0..=42.0, 239.0..=260.0]);
+}
+
+#[test]
+fn the_cycle_of_slow_checkpoints_is_the_time_between_them() {
+    // A checkpoint takes 25 s, so every second one is skipped. Up to 40 s + 25 s are replayed.
+    let sizes = "pipeline.state_bytes.count = '25MB'\nstorage.bandwidth_bytes_per_s = '1MB'";
+    for from in ["80s", "100s"] {
+        let text = count(&format!("{sizes}\n{}", STEPPED.replace("1m", from)));
+        let (row, _) = run(&text.replace("interval = '1m'", "interval = '20s'"));
+        assert_extent(&row, Quantity::Duplicates, 4.0, [24.0..=26.0, 43.0..=47.0, 64.0..=66.0]);
+        assert_eq!(row.stepping, Some(Stepping::Whole));
+    }
+}
+
+#[test]
+fn a_span_shorter_than_the_cycle_gives_only_the_worst_found() {
+    let (row, _) = run(&count(&STEPPED.replace("'1m'", "'1m', at.span = '10s', at.steps = 8")));
+    assert_eq!(row.stepping, Some(Stepping::Partial));
 }

@@ -58,9 +58,15 @@ impl RunConfig {
         closes
     }
 
-    /// The time after which checkpoints and windows repeat together, ns. Heartbeats count only if
-    /// `timing.phases.heartbeat` ties them to the others.
+    /// The time after which checkpoints and windows repeat together, ns. If that is very long, it is
+    /// the longest of their periods.
     pub fn cycle_ns(&self) -> Nanos {
+        common_period(&self.periods())
+    }
+
+    /// The periods that make up the cycle, ns. Heartbeats count only if `timing.phases.heartbeat`
+    /// ties them to the others.
+    pub fn periods(&self) -> BTreeSet<Nanos> {
         let timing = &self.cluster.timing;
         let mut periods: BTreeSet<Nanos> =
             self.window_closes().iter().map(|(period, _)| *period).collect();
@@ -68,7 +74,7 @@ impl RunConfig {
         if timing.phases.heartbeat.is_some() {
             periods.insert(timing.heartbeat.ns());
         }
-        common_period(&periods)
+        periods
     }
 
     /// The position of the stepped fault among the faults, if there is one.

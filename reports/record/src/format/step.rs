@@ -22,21 +22,22 @@ pub struct Step {
     /// The share of the cycle for which the run stands, ppm. It is 0 for a run that only looks for
     /// the best or the worst case.
     pub weight_ppm: u32,
-    /// Whether the case has further faults, whose instants were not varied on their own.
-    pub has_other_faults: bool,
+    /// Whether a worse case may lie beyond the steps, because the case has further faults, or the
+    /// steps cover only a part of the job's cycle.
+    pub is_partial: bool,
 }
 
 /// How far the worst run of a stepped case can be trusted to be its worst case.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Stepping {
-    /// The only fault was stepped, so reports say "worst".
-    OneFault,
-    /// One of several faults was stepped, so reports say "worst found".
-    SeveralFaults,
+    /// The only fault was stepped through a whole cycle, so reports say "worst".
+    Whole,
+    /// The steps are [partial](Step::is_partial), so reports say "worst found".
+    Partial,
 }
 
 impl Step {
     pub fn stepping(self) -> Stepping {
-        if self.has_other_faults { Stepping::SeveralFaults } else { Stepping::OneFault }
+        if self.is_partial { Stepping::Partial } else { Stepping::Whole }
     }
 }

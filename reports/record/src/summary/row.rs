@@ -348,7 +348,7 @@ impl Row {
             untimed: 0,
             recovered_again: 0,
             has_merged_times: false,
-            stepping: record.step.map(Step::stepping),
+            stepping: None,
             cross_checked: 0,
             observed: record.observed,
             faults: Vec::new(),
@@ -426,6 +426,7 @@ impl Row {
         self.conditions.merge(&record.conditions);
         // Records of earlier releases have no conditions.
         self.conditions.unbounded_memory |= record.observed.memory_bounded == Some(false);
+        self.stepping = self.stepping.max(record.step.map(Step::stepping));
         self.has_merged_times |= record.has_merged_times();
         self.untimed += u64::from(record.computer.as_ref().is_some_and(Computer::is_busy));
         self.cross_checked += u64::from(record.run.world == BOTH);

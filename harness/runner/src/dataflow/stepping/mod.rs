@@ -7,11 +7,15 @@
 //! | question | file |
 //! |---|---|
 //! | In which order are the steps chosen? | `search` |
+//! | How long is the cycle if checkpoints are slow? | `extent` |
 //! | At which known instants may a result jump? | `landmarks` |
+//! | How old is the last heartbeat? | `heartbeat` |
 //! | Where is the next step, and what does each weigh? | `curve` |
 //! | How does a step become a configuration? | `placement` |
 
 mod curve;
+mod extent;
+mod heartbeat;
 mod landmarks;
 mod placement;
 mod search;

@@ -1,49 +1,11 @@
-//! Where a step puts the fault: its instant, its target, and its place between two heartbeats.
+//! Where a step puts the fault: its instant, its target, and the phase of the heartbeats.
 
-use super::landmarks::transit_ns;
 use crate::dataflow::world::run::RunLog;
 use aftermath_record::format::step::Step;
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, RunConfig};
 use aftermath_scenario::values::Time;
-use aftermath_systems::claim::FaultKind;
 use aftermath_systems::plan::Plan;
-use aftermath_systems::protocol::{InstanceId, Nanos};
-
-/// How soon a silent machine is suspected, which depends on the age of its last heartbeat.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Detection {
-    /// The fault comes just after a heartbeat, so the whole timeout lies ahead.
-    Slowest,
-    /// The fault comes in the middle between two heartbeats.
-    Average,
-    /// The fault comes just before a heartbeat.
-    Fastest,
-}
-
-/// The phase of heartbeats with which a fault at this instant is detected in the given way, ns. A
-/// phase that the scenario fixes stays as it is.
-pub(super) fn heartbeat_phase(
-    config: &RunConfig,
-    fault: &FaultConfig,
-    at: Nanos,
-    detection: Detection,
-) -> Nanos {
-    let timing = &config.cluster.timing;
-    if let Some(fixed) = timing.phases.heartbeat {
-        return fixed.ns();
-    }
-    let period = timing.heartbeat.ns();
-    let tick = config.cluster.network.tick.ns();
-    // A heartbeat in flight outlives a paused or crashed process, but not its machine or link.
-    let outlives_fault = matches!(fault.kind(), FaultKind::Pause | FaultKind::ProcessCrash);
-    let youngest = if outlives_fault { tick } else { transit_ns(config) };
-    let age = match detection {
-        Detection::Slowest => youngest,
-        Detection::Average => youngest + period.saturating_sub(2 * tick) / 2,
-        Detection::Fastest => youngest + period.saturating_sub(3 * tick),
-    };
-    (at % period + period - age % period) % period
-}
+use aftermath_systems::protocol::InstanceId;
 
 /// The configuration in which the stepped fault has the instant, target and phase of one step.
 pub(super) fn placed(config: &RunConfig, step: Step) -> RunConfig {

@@ -6,11 +6,13 @@
 //! with the slowest detection and on other instances, and the lowest point with the fastest.
 
 use super::curve::{Curve, FOLLOWED, Point};
+use super::extent::{SteppedInstants, stepped_instants};
+use super::heartbeat::{self, Ages};
 use super::landmarks::{Landmark, Landmarks};
-use super::placement::{Detection, heartbeat_phase, shifts_by_load, targets};
+use super::placement::{shifts_by_load, targets};
 use crate::dataflow::world::run::RunLog;
 use crate::subject::JudgedRun;
-use aftermath_record::format::step::{Step, WHOLE_WEIGHT};
+use aftermath_record::format::step::Step;
 use aftermath_record::quantity::Number;
 use aftermath_scenario::config::{Case, EXTREME_STEPS, FaultConfig, RunConfig, STEPS_OF_CURVE};
 use aftermath_systems::protocol::{InstanceId, Nanos};
@@ -25,24 +27,38 @@ pub(super) fn make_steps(
 ) -> Vec<JudgedRun> {
     let config = &case.config;
     let fault = &config.faults[config.stepped_fault().expect("the case has a stepped fault")];
-    let cycle = config.stepped_instants(fault).expect("the fault is stepped");
+    let SteppedInstants { range: cycle, is_whole_cycle } =
+        stepped_instants(config, fault, reference);
     let count = case.steps().expect("the fault is stepped") as usize;
     let shifts = shifts_by_load(config, reference, fault);
-    let curves = (count.saturating_sub(EXTREME_STEPS) / STEPS_OF_CURVE).clamp(1, shifts.len());
+    let traced = (count.saturating_sub(EXTREME_STEPS) / STEPS_OF_CURVE).clamp(1, shifts.len());
     let has_extremes = shifts.len() > 1 || config.cluster.timing.phases.heartbeat.is_none();
     let extremes = if has_extremes { EXTREME_STEPS.min(count / 3) } else { 0 };
-    let mut search = Search { config, reference, fault, cycle, shifts, run, runs: Vec::new() };
+    let mut search = Search {
+        config,
+        reference,
+        fault,
+        cycle,
+        shifts,
+        ages: Ages::of(config, fault),
+        is_partial: config.faults.len() > 1 || !is_whole_cycle,
+        run,
+        runs: Vec::new(),
+    };
+    let steps_of_curve = (count - extremes) / (traced * search.ages.typical.len());
     let mut points = Vec::new();
     let mut weights = Vec::new();
-    let mut weight_left = WHOLE_WEIGHT;
-    for nth in 0..curves {
-        // Each curve stands for an equal share of the instances, and is that of their median.
-        let shift = search.shifts[search.shifts.len() * (2 * nth + 1) / (2 * curves)];
-        let curve = search.trace_curve(shift, (count - extremes) / curves);
-        let weight = weight_left / (curves - nth) as u32;
-        weight_left -= weight;
-        weights.extend(curve.weights(weight));
-        points.extend(curve.points());
+    for typical in search.ages.typical.clone() {
+        let mut weight_left = typical.weight_ppm;
+        for nth in 0..traced {
+            // Each curve stands for an equal share of the instances, and is that of their median.
+            let shift = search.shifts[search.shifts.len() * (2 * nth + 1) / (2 * traced)];
+            let curve = search.trace_curve(shift, typical.age, steps_of_curve);
+            let weight = weight_left / (traced - nth) as u32;
+            weight_left -= weight;
+            weights.extend(curve.weights(weight));
+            points.extend(curve.points());
+        }
     }
     search.try_extremes(&points, count);
     let mut runs = search.runs;
@@ -59,13 +75,15 @@ struct Search<'a> {
     cycle: Range<Nanos>,
     /// The shifts of the target, the least loaded first.
     shifts: Vec<u16>,
+    ages: Ages,
+    is_partial: bool,
     run: &'a dyn Fn(u32, Step) -> JudgedRun,
     runs: Vec<JudgedRun>,
 }
 
 impl Search<'_> {
     /// Makes `count` runs: at both ends of the cycle, around landmarks, and where doubt remains.
-    fn trace_curve(&mut self, shift: u16, count: usize) -> Curve {
+    fn trace_curve(&mut self, shift: u16, age: Nanos, count: usize) -> Curve {
         let mut known = vec![self.cycle.start, self.cycle.end];
         // At least half of the other runs are left for the jumps that no landmark shows.
         for landmark in self.landmarks(shift).into_iter().take((count - 2) / 4) {
@@ -79,7 +97,7 @@ impl Search<'_> {
         for nth in 0..count {
             let at = known.get(nth).copied().unwrap_or_else(|| curve.next_instant());
             let step = self.runs.len();
-            let record = &self.make(self.step(at, shift, Detection::Average)).record;
+            let record = &self.make(self.step(at, shift, age)).record;
             let values = FOLLOWED.map(|quantity| quantity.read(record).map_or(0, Number::at_least));
             curve.add(Point { step, at, shift, values });
         }
@@ -97,7 +115,7 @@ impl Search<'_> {
         let left = (count - self.runs.len()) as u64;
         for part in 0..left {
             let at = self.cycle.start + self.span() / (2 * left) * (2 * part + 1);
-            self.make(self.step(at, self.busiest_shift(), Detection::Slowest));
+            self.make(self.step(at, self.busiest_shift(), self.ages.slowest));
         }
     }
 
@@ -109,10 +127,10 @@ impl Search<'_> {
             let highest = points.iter().max_by_key(|point| point.values[quantity]);
             peaks.extend(highest.filter(|point| point.values[quantity] > 0));
         }
-        let slowest = |peak: &Point, shift| self.repeated(peak, shift, Detection::Slowest);
+        let slowest = |peak: &Point, shift| self.repeated(peak, shift, self.ages.slowest);
         let mut steps: Vec<Step> = peaks.iter().map(|peak| slowest(peak, peak.shift)).collect();
         if let Some(lowest) = points.iter().min_by_key(|point| point.values) {
-            steps.push(self.repeated(lowest, self.shifts[0], Detection::Fastest));
+            steps.push(self.repeated(lowest, self.shifts[0], self.ages.fastest));
         }
         let mut untraced = self.shifts.clone();
         untraced.retain(|shift| points.iter().all(|point| point.shift != *shift));
@@ -128,7 +146,7 @@ impl Search<'_> {
         }
         let mut others = untraced.into_iter().rev();
         for landmark in self.landmarks(busiest).iter().take(EXTREME_STEPS) {
-            steps.push(self.step(landmark.before, busiest, Detection::Slowest));
+            steps.push(self.step(landmark.before, busiest, self.ages.slowest));
             steps.extend(others.next().zip(peaks.last()).map(|(shift, peak)| slowest(peak, shift)));
         }
         for shift in others {
@@ -142,10 +160,10 @@ impl Search<'_> {
         landmarks.iter().any(|landmark| [landmark.before, landmark.after].contains(&point.at))
     }
 
-    /// The step that repeats a point with another target or detection. Instances that no
+    /// The step that repeats a point with another target or age of the heartbeat. Instances that no
     /// coordinator ties together take their checkpoints at different phases, so the instant moves
     /// with the target, unless the cycle is that of a window, which all of them close together.
-    fn repeated(&self, point: &Point, shift: u16, detection: Detection) -> Step {
+    fn repeated(&self, point: &Point, shift: u16, age: Nanos) -> Step {
         let interval = self.config.cluster.timing.interval.ns();
         let at = match (self.checkpoint_phase(point.shift), self.checkpoint_phase(shift)) {
             (Some(of_point), Some(own)) if interval >= self.span() => {
@@ -153,7 +171,7 @@ impl Search<'_> {
             }
             _ => point.at,
         };
-        self.step(at, shift, detection)
+        self.step(at, shift, age)
     }
 
     /// The phase of the first target's checkpoints, if it takes them on its own.
@@ -175,13 +193,13 @@ impl Search<'_> {
         &self.runs[number]
     }
 
-    fn step(&self, at_ns: Nanos, instance_shift: u16, detection: Detection) -> Step {
+    fn step(&self, at_ns: Nanos, instance_shift: u16, age: Nanos) -> Step {
         Step {
             at_ns,
             instance_shift,
-            heartbeat_phase_ns: heartbeat_phase(self.config, self.fault, at_ns, detection),
+            heartbeat_phase_ns: heartbeat::phase(self.config, at_ns, age),
             weight_ppm: 0,
-            has_other_faults: self.config.faults.len() > 1,
+            is_partial: self.is_partial,
         }
     }
 

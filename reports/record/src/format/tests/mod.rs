@@ -34,7 +34,7 @@ fn full() -> Vec<Record> {
         instance_shift: 1,
         heartbeat_phase_ns: 1,
         weight_ppm: 1,
-        has_other_faults: false,
+        is_partial: false,
     });
     record.overhead.saved_bytes = Some(1);
     record.overhead.lag_p99_ns = Some(1);
