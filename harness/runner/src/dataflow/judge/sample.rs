@@ -20,7 +20,15 @@ const BALANCED_LEAD: u64 = 2;
 const DEVIATIONS: u64 = 3;
 
 pub(super) fn scale_counts(measured: &mut Measurements, scale: u64) {
-    let Measurements { counts, faults, back_pressure, overhead, retained_unpaired, .. } = measured;
+    let Measurements {
+        counts,
+        faults,
+        back_pressure,
+        planned_stop,
+        overhead,
+        retained_unpaired,
+        ..
+    } = measured;
     let mut numbers = vec![
         &mut counts.expected,
         &mut counts.delivered,
@@ -36,6 +44,7 @@ pub(super) fn scale_counts(measured: &mut Measurements, scale: u64) {
     ];
     numbers.extend(back_pressure.as_mut().map(|it| &mut it.queue));
     let disruptions = faults.iter_mut().filter_map(|it| it.recovery.as_mut()?.disruption.as_mut());
+    let disruptions = disruptions.chain(planned_stop.as_mut().map(|stop| &mut stop.disruption));
     numbers.extend(disruptions.flat_map(|it| [&mut it.affected, &mut it.due]));
     let of_tuples = [Cause::Tuple, Cause::Copy, Cause::Resend].map(Cause::name);
     let traffic =
