@@ -127,9 +127,15 @@ fn numbers(put: &mut impl FnMut(&str, String), quantity: Quantity, s: &Spread) {
             } else {
                 put(&format!("{name}_total"), s.total.to_string());
             }
-            put(&format!("{name}_mean{suffix}"), shown(s.mean()));
-            put(&format!("{name}_min{suffix}"), shown(known(s.min)));
+            put(&format!("{name}_mean{suffix}"), shown(s.measured_mean()));
+            put(&format!("{name}_min{suffix}"), shown(known(s.measured_min)));
             put(&format!("{name}_max{suffix}"), shown(known(s.max)));
+            // The released columns are about the runs in `_runs`, which had late or lost outputs.
+            if matches!(quantity, Quantity::Stopped | Quantity::NormalAgain) {
+                let mean = s.mean().or((s.undisturbed > 0).then_some(0.0));
+                put(&format!("{name}_overall_mean{suffix}"), shown(mean));
+                put(&format!("{name}_overall_min{suffix}"), shown(mean.and(Some(s.min as f64))));
+            }
         }
     }
 }

@@ -17,6 +17,8 @@ pub struct Spread {
     pub total: u128,
     /// The smallest; 0 when there is none, or a run was undisturbed.
     pub min: u64,
+    /// The smallest of the `n` measured values; 0 when there is none.
+    pub measured_min: u64,
     /// The largest; 0 when there is none.
     pub max: u64,
     /// Values that are not 0.
@@ -34,8 +36,9 @@ pub struct Spread {
     pub unknown: u64,
     /// The sum of the exact values, each times the weight of its run.
     weighted_total: u128,
-    /// The weight of the runs with an exact value, undisturbed ones included.
+    /// The weight of the runs that measured an exact value.
     weight: u128,
+    undisturbed_weight: u128,
     /// The weight of the runs that have only a bound.
     beyond_weight: u128,
 }
@@ -48,7 +51,7 @@ impl Spread {
             Reading::Undisturbed => {
                 self.undisturbed += 1;
                 self.min = 0;
-                self.weight += u128::from(weight_ppm);
+                self.undisturbed_weight += u128::from(weight_ppm);
             }
             Reading::Unknown => self.unknown += 1,
             Reading::Absent => {}
@@ -68,8 +71,8 @@ impl Spread {
     pub fn add_weighted(&mut self, number: Number, weight_ppm: u32) {
         match number {
             Number::Exactly(value) => {
-                let is_first = self.n + self.undisturbed == 0;
-                self.min = if is_first { value } else { self.min.min(value) };
+                self.measured_min = if self.n == 0 { value } else { self.measured_min.min(value) };
+                self.min = if self.undisturbed > 0 { 0 } else { self.measured_min };
                 self.max = self.max.max(value);
                 self.n += 1;
                 self.above_zero += u64::from(value > 0);
@@ -92,6 +95,11 @@ impl Spread {
         (self.n > 0).then(|| self.mean_with(0, 0))
     }
 
+    /// The mean of the `n` measured values, without the undisturbed runs.
+    pub fn measured_mean(&self) -> Option<f64> {
+        Spread { undisturbed: 0, undisturbed_weight: 0, ..*self }.mean()
+    }
+
     /// The mean of all values, in which those that exceed a bound count as the smallest bound.
     pub fn least_mean(&self) -> Option<f64> {
         (self.n + self.beyond > 0).then(|| self.mean_with(self.beyond, self.beyond_weight))
@@ -101,7 +109,7 @@ impl Spread {
     fn mean_with(&self, bounds: u64, bounds_weight: u128) -> f64 {
         let bound = u128::from(self.beyond_bound);
         let runs = u128::from(self.n + self.undisturbed + bounds);
-        let weight = self.weight + bounds_weight;
+        let weight = self.weight + self.undisturbed_weight + bounds_weight;
         // No run has a weight if a report has only a worst step. Equal weights cancel out, and the
         // plain sum then avoids a rounding error.
         if weight == 0 || (weight == runs * u128::from(WHOLE_WEIGHT)) {
@@ -134,6 +142,7 @@ mod tests {
             spread.add_reading(Reading::Undisturbed, WHOLE_WEIGHT);
         }
         assert_eq!((spread.min, spread.mean(), spread.max), (0, Some(30.0), 300));
+        assert_eq!((spread.measured_min, spread.measured_mean()), (300, Some(300.0)));
     }
 
     #[test]

@@ -24,8 +24,7 @@ pub fn is_shown(row: &Row, quantity: Quantity) -> bool {
 /// cannot try every combination of several, and says nothing about the rows that are not stepped.
 pub fn name(rows: &[Row]) -> &'static str {
     let is_stepped = rows.iter().any(|row| row.stepping.is_some());
-    let is_exhaustive =
-        |row: &Row| row.stepping == Some(Stepping::OneFault) || row.faults.is_empty();
+    let is_exhaustive = |row: &Row| row.stepping == Some(Stepping::Whole) || row.faults.is_empty();
     if is_stepped && !rows.iter().all(is_exhaustive) { "worst found" } else { "worst" }
 }
 
