@@ -3,7 +3,7 @@
 use super::args::InitArgs;
 use super::exit::Exit;
 use super::output::{UsageError, harmless, print_all, wrong};
-use crate::engine_config::{ENGINES, Engine};
+use crate::engine_config::{ENGINES, Engine, Translated, running_job};
 use aftermath_runner::judge::record::path_word;
 use aftermath_tables::diagnostic::{self, Diagnostic, nearest};
 use aftermath_tables::files;
@@ -70,23 +70,63 @@ fn write_translation(args: &InitArgs, engine: &Engine) -> Result<String, UsageEr
     if args.source.is_some() {
         return Err(wrong(format!("the template `{}` has no crate; omit --source", engine.name)));
     }
-    let read = |path: &PathBuf| config_text(path).map(|text| (path.display().to_string(), text));
-    let config = args.from.as_ref().map(read).transpose()?;
+    let from = args.from.as_deref();
+    let is_url = from.is_some_and(running_job::is_url);
+    if let Some(from) = from.filter(|from| engine.name == "flink" && (is_url || from.is_dir())) {
+        return write_import(args, engine, from);
+    }
+    if is_url {
+        return Err(wrong(format!("the template `{}` reads a file, and no URL", engine.name)));
+    }
+    if args.save.is_some() {
+        return Err(wrong("--save is for a running job: write `init flink --from URL --save DIR`"));
+    }
+    let read = |path: &Path| config_text(path).map(|text| (path.display().to_string(), text));
+    let config = from.map(read).transpose()?;
     let source = config
         .as_ref()
         .map(|(file, text)| diagnostic::Source { file, text: text.trim_start_matches('\u{feff}') });
-    let translated = engine.translate(source).map_err(|errors| UsageError(errors.to_string()))?;
+    let translated = engine.translate_job(source, args.job.as_deref());
+    let translated = translated.map_err(|errors| UsageError(errors.to_string()))?;
+    let printed = write_scenario(args, engine, translated, Vec::new())?;
+    Ok(printed + "\nThen describe your job in its [pipeline] and [input].\n")
+}
+
+fn write_import(args: &InitArgs, engine: &Engine, from: &Path) -> Result<String, UsageError> {
+    // Responses of an earlier import would mix with the new ones.
+    if let Some(folder) = &args.save
+        && fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some())
+    {
+        let message = format!("{} is not empty; give --save a new folder", folder.display());
+        return Err(wrong(harmless(&message)));
+    }
+    let imported = running_job::import(from, args.job.as_deref());
+    let imported = imported.map_err(|errors| UsageError(errors.to_string()))?;
+    let mut saved = Vec::new();
+    if let Some(folder) = &args.save {
+        saved.extend(imported.responses.into_iter().map(|(path, text)| (folder.join(path), text)));
+    }
+    write_scenario(args, engine, imported.translated, saved)
+}
+
+/// Writes the scenario of an engine and the `saved` responses, and returns what to print.
+fn write_scenario(
+    args: &InitArgs,
+    engine: &Engine,
+    translated: Translated,
+    saved: Vec<(PathBuf, String)>,
+) -> Result<String, UsageError> {
     let name = format!("{}.toml", engine.name);
-    let files = [(args.out.clone().unwrap_or_default().join(&name), translated.scenario)];
+    let path = args.out.clone().unwrap_or_default().join(&name);
+    let mut printed = format!("created {}\n", path.display());
+    if let Some(folder) = &args.save {
+        printed += &format!("saved {} responses in {}\n", saved.len(), folder.display());
+    }
+    let mut files = vec![(path, translated.scenario)];
+    files.extend(saved);
     let written = reject_conflicts(&files, engine.name).and_then(|()| create_all(&files));
     written.map_err(|message| wrong(harmless(&message)))?;
-    Ok(format!(
-        "created {}\n\n{}{}  aftermath run {name}\n\nThen describe your job in its [pipeline] and \
-         [input].\n",
-        files[0].0.display(),
-        translated.account,
-        how_to_run(args)
-    ))
+    Ok(format!("{printed}\n{}{}  aftermath run {name}\n", translated.account, how_to_run(args)))
 }
 
 /// Java's properties files are often in Latin-1. No key or value that counts has such a character.
@@ -345,7 +385,7 @@ mod tests {
         fn args(&self, source: Option<&str>) -> InitArgs {
             let out = Some(self.0.clone());
             let source = source.map(String::from);
-            InitArgs { template: None, out, source, from: None }
+            InitArgs { template: None, out, source, from: None, job: None, save: None }
         }
     }
 

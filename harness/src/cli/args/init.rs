@@ -14,15 +14,24 @@ pub struct InitArgs {
     /// this program was built from
     #[arg(long, value_name = "PATH_OR_GIT_URL")]
     pub source: Option<String>,
-    /// Configuration file of the engine, for the templates flink and kafka-streams; default: the
-    /// engine's defaults
-    #[arg(long, value_name = "FILE")]
+    /// Configuration file of the engine, for the templates flink and kafka-streams; for flink also
+    /// the URL of a JobManager, or a folder of its responses; default: the engine's defaults
+    #[arg(long, value_name = "FILE_OR_URL")]
     pub from: Option<PathBuf>,
+    /// Job to read, if the file or the cluster has several: its name, or the id of a running job
+    #[arg(long, value_name = "JOB", requires = "from")]
+    pub job: Option<String>,
+    /// Folder in which to save the JobManager's responses, without secrets, for a later --from
+    #[arg(long, value_name = "DIR", requires = "from")]
+    pub save: Option<PathBuf>,
 }
 
 /// Below `aftermath init --help`, after the list of templates.
 pub const INIT_AFTER_HELP: &str = "\
 If one of the files exists, nothing is written.
+
+To import a running job, write `aftermath init flink --from http://HOST:8081`. That sends only GET
+requests, and copies no secret.
 
 Examples:
   aftermath init

@@ -1,0 +1,198 @@
+//! Tells the user what was measured on the job, what was guessed, and where the scenario is unlike
+//! the job.
+
+use super::capture::Capture;
+use super::cluster;
+use super::responses::{CheckpointMode, Shipping};
+use super::stages::Stage;
+use super::stand_in::{Kind, LOAD_IF_SATURATED, Operator, SATURATED, StandIn};
+use super::storage::Storage;
+use super::tables::size;
+use crate::engine_config::flink::Sinks;
+use crate::engine_config::settings::Settings;
+use aftermath_record::words::{amount, plural, time};
+
+/// A simulated rate that differs from the real one by more than this share is mentioned.
+const DIFFERENCE_MAX: f64 = 0.05;
+/// Outputs that are more than so many seconds apart are mentioned.
+const GAP_MAX: f64 = 2.0;
+
+pub struct Findings<'f> {
+    pub capture: &'f Capture,
+    pub stages: &'f [Stage],
+    pub stand_in: &'f StandIn,
+    pub storage: &'f Storage,
+}
+
+impl Findings<'_> {
+    pub fn report(&self, settings: &mut Settings, sinks: Sinks) {
+        self.measurements(settings, sinks);
+        self.warnings(settings);
+        self.guesses(settings);
+        self.differences(settings);
+    }
+
+    fn measurements(&self, settings: &mut Settings, sinks: Sinks) {
+        for operator in &self.stand_in.operators {
+            settings.measured(described(operator));
+        }
+        let Storage { checkpoints, duration, changed, .. } = self.storage;
+        let share = changed.map_or("all".to_string(), percent);
+        settings.measured(format!(
+            "A checkpoint takes {} and writes {share} of the state (the median of {checkpoints}).",
+            time(*duration as f64 * 1e6)
+        ));
+        let workers = cluster::workers(self.capture).len() as u64;
+        let all = self.capture.taskmanagers.taskmanagers.iter();
+        let free = all.map(|worker| u64::from(worker.free_slots)).sum();
+        settings.measured(format!(
+            "The job runs on {}, and the cluster has {}. The TaskManager with the most tasks fails.",
+            plural(workers, "TaskManager"),
+            plural(free, "free slot")
+        ));
+        match sinks {
+            Sinks::Transactional => settings.measured("Every sink commits with the checkpoints."),
+            Sinks::Plain => settings.measured("No sink has a committer, so none has transactions."),
+            Sinks::Unknown => {}
+        }
+    }
+
+    fn warnings(&self, settings: &mut Settings) {
+        if let Some(names) = self.named(|stage| stage.load >= Some(SATURATED)) {
+            settings.warn(format!(
+                "The job has no time to spare in {names}. If that is usual, it never catches up \
+                 after a failure. The scenario assumes a load of {}, so its recovery times say \
+                 nothing about your job.",
+                percent(LOAD_IF_SATURATED)
+            ));
+        }
+        if let Some(names) = self.named(|stage| stage.has_window) {
+            settings.warn(format!(
+                "The windows in {names} are simulated as a steady output at their mean rate. That \
+                 gives the mean of the duplicates. A real failure repeats the results of whole \
+                 windows or none, and delays them only if a window closes during the outage."
+            ));
+        }
+        let gap = self.stand_in.widest() as f64 / self.stand_in.output_rate();
+        if gap > GAP_MAX {
+            settings.warn(format!(
+                "An instance has an output only every {}, so the downtime can be that much shorter \
+                 than the time for which the job stands still.",
+                time(gap * 1e9)
+            ));
+        }
+        if self.capture.is_old(&self.capture.metrics) {
+            settings.warn(
+                "The JobManager's metrics were more than 30 s old, so rates and loads may be out of \
+                 date. Import the job again.",
+            );
+        }
+        let latest = self.capture.checkpoints.latest.completed.as_ref();
+        if latest.is_some_and(|latest| latest.size.checkpointed_size.is_none()) {
+            settings.warn(
+                "This version of Flink reports only what a checkpoint wrote. If checkpoints are \
+                 incremental, the state is larger: correct pipeline.state_bytes.",
+            );
+        }
+        let has_count = self.stand_in.operators.iter().any(|operator| operator.kind == Kind::Count);
+        if self.capture.checkpoint_config.mode == CheckpointMode::AtLeastOnce && !has_count {
+            settings.warn(
+                "With AT_LEAST_ONCE checkpoints, the job's state can count an input twice. No \
+                 operator of the scenario counts, so it reports no wrong values.",
+            );
+        }
+        if cluster::restart_settings(self.capture).is_none() {
+            settings.warn(
+                "The job's restart strategy could not be read, so that of the cluster is used. \
+                 Check strategy.restart.",
+            );
+        }
+    }
+
+    fn guesses(&self, settings: &mut Settings) {
+        let speed = size(self.storage.speed());
+        settings.assume(if self.storage.bandwidth.is_some() {
+            format!(
+                "An instance restores its state as fast as it writes it, at {speed} a second. If \
+                 you have timed a restart, set storage.restore_bytes_per_s."
+            )
+        } else {
+            format!(
+                "An instance writes and restores {speed} a second, because the checkpoints do not \
+                 show the speed of the store. If you know it, set both keys in [storage]."
+            )
+        });
+        settings.assume(
+            "The last minute is typical, and the sources can replay their input as fast as the job \
+             reads it. Each instance is as busy as the busiest of its vertex, and has an equal part \
+             of its state.",
+        );
+        if let Some(names) = self.named(|stage| stage.load.is_none() && stage.input_rate() > 0.0) {
+            settings
+                .assume(format!("Flink measures no busy time in {names}, which takes none here."));
+        }
+        if let Some(names) = self.named(|stage| stage.is_sink_guessed) {
+            settings
+                .assume(format!("No sink was found in {names}, so each input there is an output."));
+        }
+        let operators = &self.stand_in.operators;
+        let has_rescale = operators.iter().any(|operator| {
+            let mut inputs = operator.stage.inputs.iter().zip(&operator.forwards);
+            inputs.any(|(input, is_forwarded)| input.shipping == Shipping::Rescale && !is_forwarded)
+        });
+        if has_rescale {
+            settings
+                .assume("An edge that rescales connects all instances, so more of them restart.");
+        }
+    }
+
+    fn differences(&self, settings: &mut Settings) {
+        if self.stand_in.is_narrowed {
+            settings.assume(
+                "Fewer instances stand for those of the job. Each has the load and the state of a \
+                 real one, so times and counts hold for the job, and totals of storage do not.",
+            );
+        }
+        if self.stand_in.is_merged {
+            settings.assume(
+                "Some operators stand for several vertices in a row, with the highest load and the \
+                 largest state among them.",
+            );
+        }
+        let real: f64 = self.stages.iter().map(|stage| stage.source_rate).sum();
+        let simulated = self.stand_in.input_rate();
+        if (simulated / real - 1.0).abs() > DIFFERENCE_MAX {
+            settings.assume(format!(
+                "The scenario reads {} inputs a second in the place of {}, so that it repeats as \
+                 many outputs as the job. Its counts of inputs, such as a backlog, differ as much.",
+                amount(simulated),
+                amount(real)
+            ));
+        }
+    }
+
+    /// The names of the operators whose stages meet a condition, if there are any.
+    fn named(&self, condition: impl Fn(&Stage) -> bool) -> Option<String> {
+        let meeting = self.stand_in.operators.iter().filter(|operator| condition(&operator.stage));
+        let names: Vec<String> = meeting.map(|operator| format!("`{}`", operator.name)).collect();
+        (!names.is_empty()).then(|| names.join(", "))
+    }
+}
+
+fn described(operator: &Operator) -> String {
+    let stage = &operator.stage;
+    let instances = plural(stage.parallelism, "instance");
+    let mut text =
+        format!("{}: {instances}, {} records/s in", operator.name, amount(stage.input_rate()));
+    if let Some(rate) = stage.sink_rate {
+        text += &format!(", {} to a sink", amount(rate));
+    }
+    if let Some(load) = stage.load {
+        text += &format!(", {} busy", percent(load));
+    }
+    text + &format!(", {} of state each", size(stage.state))
+}
+
+fn percent(share: f64) -> String {
+    aftermath_record::words::share(share * 1e6)
+}

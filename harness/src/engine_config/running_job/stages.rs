@@ -1,0 +1,232 @@
+//! The job as it was measured: a graph of stages with their rates, loads and states.
+//!
+//! A stage is one vertex of Flink's graph, which is a chain of operators that run in one thread.
+
+use super::capture::{Capture, WINDOW_MARK, running};
+use super::metrics::{
+    BUSY, FROM_SOURCE, Flow, Metrics, RECEIVED, SENT, TO_COMMITTER, TO_SINK_FUNCTION, TO_WRITER,
+};
+use super::responses::{Shipping, Subtask};
+use std::collections::BTreeSet;
+
+/// All rates are records per second, over all instances.
+#[derive(Clone, Default)]
+pub struct Stage {
+    /// Plain words, or nothing. Two stages can have the same label.
+    pub label: String,
+    pub parallelism: u64,
+    /// The number of its instances on the TaskManager that fails.
+    pub lost: u64,
+    /// A stage without inputs reads a source.
+    pub inputs: Vec<Input>,
+    pub source_rate: f64,
+    /// What it writes to the outside world, if it has a sink.
+    pub sink_rate: Option<f64>,
+    /// Whether it has no reader and no known sink, so that its input is taken for its output.
+    pub is_sink_guessed: bool,
+    /// The share of the time in which its busiest instance works, if Flink measures it.
+    pub load: Option<f64>,
+    /// The state of one instance, bytes.
+    pub state: u64,
+    pub has_window: bool,
+}
+
+#[derive(Clone)]
+pub struct Input {
+    /// The index of the sending stage, which is lower than that of the receiver.
+    pub from: usize,
+    pub rate: f64,
+    pub shipping: Shipping,
+}
+
+impl Stage {
+    pub fn input_rate(&self) -> f64 {
+        self.source_rate + self.inputs.iter().map(|input| input.rate).sum::<f64>()
+    }
+}
+
+/// The indexes of the stages that read the stage with this index.
+pub fn readers(stages: &[Stage], index: usize) -> Vec<usize> {
+    let reads = |reader: &usize| stages[*reader].inputs.iter().any(|input| input.from == index);
+    (0..stages.len()).filter(reads).collect()
+}
+
+/// Whether an edge connects each instance with only one other.
+pub fn is_pairwise(stages: &[Stage], receiver: &Stage, input: &Input) -> bool {
+    matches!(input.shipping, Shipping::Forward | Shipping::Rescale)
+        && stages[input.from].parallelism == receiver.parallelism
+}
+
+pub fn has_shuffle(stages: &[Stage]) -> bool {
+    stages.iter().any(|stage| stage.inputs.iter().any(|input| !is_pairwise(stages, stage, input)))
+}
+
+/// Measures the stages, upstream first. `None`: the plan does not fit the list of vertices.
+pub fn measure(capture: &Capture, lost_worker: &str) -> Option<Vec<Stage>> {
+    let mut stages: Vec<Stage> = Vec::new();
+    let mut meters: Vec<Meter> = Vec::new();
+    for (index, vertex) in capture.details.vertices.iter().enumerate() {
+        let subtasks = &capture.subtasks[index];
+        let parallelism = subtasks.subtasks.len() as u64;
+        let has_window = vertex.name.ends_with(WINDOW_MARK);
+        let mut inputs = inputs(capture, index)?;
+        let mut meter = Meter {
+            metrics: &capture.metrics[index],
+            seconds: running(subtasks).map(Subtask::running_for).max().unwrap_or(0) as f64 / 1e3,
+            has_bursts: inputs.iter().any(|input| meters[input.from].has_bursts),
+        };
+        divide_among(&mut inputs, meter.rate(RECEIVED).unwrap_or(0.0), &meters, parallelism);
+        meter.has_bursts |= has_window;
+        let sinks = [TO_WRITER, TO_SINK_FUNCTION].into_iter().filter_map(|flow| meter.rate(flow));
+        let size = capture.latest_details.tasks.get(&vertex.id).copied().unwrap_or_default();
+        stages.push(Stage {
+            label: vertex.name.trim_end_matches(WINDOW_MARK).to_string(),
+            parallelism,
+            lost: running(subtasks).filter(|task| task.taskmanager == lost_worker).count() as u64,
+            source_rate: if inputs.is_empty() { meter.source_rate() } else { 0.0 },
+            inputs,
+            sink_rate: sinks.reduce(|total, rate| total + rate),
+            is_sink_guessed: false,
+            load: meter.metrics.max(BUSY).map(|busy| (busy / 1e3).min(1.0)),
+            state: size.state_size / parallelism,
+            has_window,
+        });
+        meters.push(meter);
+    }
+    remove_committers(&mut stages, &capture.metrics);
+    for index in 0..stages.len() {
+        if stages[index].sink_rate.is_none() && readers(&stages, index).is_empty() {
+            stages[index].sink_rate = Some(stages[index].input_rate());
+            stages[index].is_sink_guessed = true;
+        }
+    }
+    Some(stages)
+}
+
+/// The edges into a vertex, still without their rates. Two edges from one vertex count as one.
+fn inputs(capture: &Capture, index: usize) -> Option<Vec<Input>> {
+    let vertices = &capture.details.vertices;
+    let node = capture.details.plan.nodes.iter().find(|node| node.id == vertices[index].id)?;
+    let mut inputs: Vec<Input> = Vec::new();
+    for edge in &node.inputs {
+        let from = vertices[..index].iter().position(|vertex| vertex.id == edge.id)?;
+        let shipping = edge.ship_strategy.unwrap_or(Shipping::Rebalance);
+        match inputs.iter_mut().find(|input| input.from == from) {
+            Some(earlier) if shipping != Shipping::Forward => earlier.shipping = shipping,
+            Some(_) => {}
+            None => inputs.push(Input { from, rate: 0.0, shipping }),
+        }
+    }
+    Some(inputs)
+}
+
+/// Flink counts what a vertex receives over all its edges, so that is divided in proportion to what
+/// the senders send.
+fn divide_among(inputs: &mut [Input], received: f64, senders: &[Meter], receivers: u64) {
+    for input in inputs.iter_mut() {
+        let copies = if input.shipping == Shipping::Broadcast { receivers } else { 1 };
+        input.rate = senders[input.from].rate(SENT).unwrap_or(0.0) * copies as f64;
+    }
+    let sent: f64 = inputs.iter().map(|input| input.rate).sum();
+    if sent > 0.0 {
+        for input in inputs {
+            input.rate *= received / sent;
+        }
+    }
+}
+
+/// Reads the rates of one vertex.
+struct Meter<'c> {
+    metrics: &'c Metrics,
+    /// For how long the vertex has run.
+    seconds: f64,
+    /// Whether its records are the results of a window.
+    has_bursts: bool,
+}
+
+impl Meter<'_> {
+    /// The last minute says nothing about records that come in bursts or rarely, so their rate is
+    /// the mean since the start.
+    fn rate(&self, flow: Flow) -> Option<f64> {
+        let recent = self.metrics.sum(flow.rate)?;
+        if self.seconds > 0.0 && (self.has_bursts || recent == 0.0) {
+            return Some(self.metrics.sum(flow.count)? / self.seconds);
+        }
+        Some(recent)
+    }
+
+    fn source_rate(&self) -> f64 {
+        self.metrics.sum(FROM_SOURCE.rate).or(self.metrics.sum(SENT.rate)).unwrap_or(0.0)
+    }
+}
+
+/// Removes the vertices between a sink's writer and its committer, and those of the committer. They
+/// pass on the names of files or transactions, and no outputs.
+fn remove_committers(stages: &mut Vec<Stage>, metrics: &[Metrics]) {
+    let mut behind_sink = BTreeSet::new();
+    for (index, stage) in stages.iter().enumerate() {
+        let mut senders = stage.inputs.iter().map(|input| input.from);
+        if senders.any(|from| stages[from].sink_rate.is_some() || behind_sink.contains(&from)) {
+            behind_sink.insert(index);
+        }
+    }
+    let mut removed = BTreeSet::new();
+    for &index in behind_sink.iter().rev() {
+        let readers = readers(stages, index);
+        let leads_to_commit = !readers.is_empty() || metrics[index].sum(TO_COMMITTER).is_some();
+        let has_outputs = stages[index].sink_rate.is_some()
+            || readers.iter().any(|reader| !removed.contains(reader));
+        if leads_to_commit && !has_outputs {
+            removed.insert(index);
+        }
+    }
+    for &index in removed.iter().rev() {
+        remove(stages, index);
+    }
+}
+
+/// Removes a stage. Its readers then read the stage that it read.
+fn remove(stages: &mut Vec<Stage>, index: usize) -> Stage {
+    let removed = stages.remove(index);
+    for input in stages.iter_mut().flat_map(|stage| &mut stage.inputs) {
+        if input.from == index {
+            input.from = removed.inputs[0].from;
+        } else if input.from > index {
+            input.from -= 1;
+        }
+    }
+    removed
+}
+
+/// Makes one stage of two in a row, and returns whether there were two. The stages restore and
+/// catch up side by side, so the larger state and the higher load decide.
+pub fn merge_two(stages: &mut Vec<Stage>) -> bool {
+    let Some(second) = (0..stages.len()).rfind(|index| follows_alone(stages, *index)) else {
+        return false;
+    };
+    let is_shuffled = !is_pairwise(stages, &stages[second], &stages[second].inputs[0]);
+    let second = remove(stages, second);
+    let first = &mut stages[second.inputs[0].from];
+    if is_shuffled {
+        // Without the shuffle, a failure could restart less of the job than it does.
+        for input in &mut first.inputs {
+            input.shipping = Shipping::Hash;
+        }
+    }
+    first.sink_rate = second.sink_rate;
+    first.is_sink_guessed = second.is_sink_guessed;
+    first.load = first.load.into_iter().chain(second.load).reduce(f64::max);
+    first.state = first.state.max(second.state);
+    first.lost = first.lost.max(second.lost.min(1));
+    first.has_window |= second.has_window;
+    true
+}
+
+/// Whether a stage has one sender, which has inputs and sends to nothing else.
+fn follows_alone(stages: &[Stage], index: usize) -> bool {
+    let [input] = &stages[index].inputs[..] else { return false };
+    let sender = &stages[input.from];
+    !sender.inputs.is_empty()
+        && sender.sink_rate.is_none()
+        && readers(stages, input.from) == [index]
+}
