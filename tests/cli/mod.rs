@@ -9,6 +9,8 @@ mod check;
 mod conditions;
 mod demand;
 mod engine_config;
+#[cfg(feature = "http")]
+mod flink_import;
 #[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
 mod first_table;
 mod help_examples;

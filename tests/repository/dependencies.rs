@@ -54,6 +54,15 @@ fn the_library_has_neither_models_nor_real_processes() {
 }
 
 #[test]
+fn only_the_command_has_an_http_client_and_it_has_no_tls_by_default() {
+    let has = |crates: BTreeSet<String>, name| crates.iter().any(|line| line.starts_with(name));
+    assert!(has(crates("aftermath-test"), "ureq "));
+    assert!(!has(crates("aftermath-test"), "rustls "));
+    assert!(!has(crates_with("aftermath-test", &["--no-default-features"]), "ureq "));
+    assert!(!has(crates("aftermath-sim"), "ureq "));
+}
+
+#[test]
 fn the_models_use_only_the_public_api() {
     let crates = crates_with("aftermath-models", &["--depth", "1"]);
     assert!(ours(&crates).iter().all(|name| ["models", "sim"].contains(name)), "{crates:?}");

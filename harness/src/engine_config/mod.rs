@@ -16,6 +16,7 @@ mod kafka_streams;
 mod manifests;
 mod placeholders;
 mod properties;
+pub mod running_job;
 mod scenario;
 mod settings;
 mod stand_in;
@@ -46,11 +47,6 @@ pub struct Translated {
 }
 
 impl Engine {
-    /// Translates the first job of a file.
-    pub fn translate(&self, file: Option<Source>) -> Result<Translated, Diagnostics> {
-        self.translate_job(file, None)
-    }
-
     /// Without a file, the scenario has the engine's defaults. `job` chooses among the file's jobs.
     pub fn translate_job(
         &self,
