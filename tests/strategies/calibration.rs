@@ -7,6 +7,7 @@ use crate::support::{Scratch, aftermath, judge, parse, text_of};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::Status;
 use aftermath_reports::figures::points::{Series, with_lines};
+use aftermath_systems::options::parse_duration;
 use toml::{Table, Value};
 
 const MARKS: [&str; 2] = ["<!-- calibration -->\n", "<!-- end of calibration -->"];
@@ -31,7 +32,7 @@ const SETTINGS: [(bool, &str, &str); 12] = [
 /// Student's t for a two-sided interval of 95 %, from 2 runs on. More runs keep the last.
 const T: [f64; 11] = [12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26, 2.23, 2.2];
 
-/// The downtime in seconds, and the lost, duplicated and wrong outputs of a run.
+/// The wait for output from the fault on in seconds, and the lost, duplicated and wrong outputs of a run.
 type Measures = [f64; 4];
 
 struct Real {
@@ -78,6 +79,18 @@ fn with_load_of(real: &Real, mut scenario: Table) -> Table {
     scenario
 }
 
+/// The real runs drew their fault times, so their mean is compared with that of drawn times too.
+fn with_drawn_faults(mut scenario: Table) -> Table {
+    let ms = |time: &Value| parse_duration(time.as_str().unwrap()).unwrap() / 1_000_000;
+    let interval = ms(&scenario["timing"]["interval"]).max(1_000);
+    for case in scenario["case"].as_array_mut().unwrap() {
+        let from = ms(&case["fault"][0]["at"]["stepped_from"]);
+        let between = [from, from + interval].map(|ms| format!("{ms}ms")).to_vec();
+        case["fault"][0]["at"] = Value::Table(toml::toml! { between = between });
+    }
+    scenario
+}
+
 fn simulated(engine: &str, case: &str, file: &str, real: &[Real]) -> Vec<Measures> {
     let words = Vec::from_iter(case.split(", "));
     let guarantee = words[0];
@@ -87,7 +100,7 @@ fn simulated(engine: &str, case: &str, file: &str, real: &[Real]) -> Vec<Measure
     let run = |seed: u64| {
         let table = match guarantee {
             "at least once" => with_load_of(&real[seed as usize % real.len()], table.clone()),
-            _ => table.clone(),
+            _ => with_drawn_faults(table.clone()),
         };
         let scenario = parse(&table.to_string(), "generated.toml");
         let case = scenario.cases.iter().find(|case| case.name == name).unwrap();
@@ -114,8 +127,8 @@ fn estimate(runs: &[Measures], nth: usize) -> (f64, f64) {
 #[test]
 #[ignore = "gate"]
 fn the_simulator_predicts_the_settings_that_it_was_not_fitted_to() {
-    let mut table = "| Engine and case | Fitted | Runs | Downtime, s | Predicted | Duplicates | \
-                     Predicted |\n|---|---|--:|--:|--:|--:|--:|\n"
+    let mut table = "| Engine and case | Fitted | Runs | Wait for output, s | Predicted | \
+                     Duplicates | Predicted |\n|---|---|--:|--:|--:|--:|--:|\n"
         .to_string();
     let mut figures = ["downtime", "duplicates"].map(|_| {
         ["predicted", "used for fitting"]
@@ -159,7 +172,8 @@ fn the_simulator_predicts_the_settings_that_it_was_not_fitted_to() {
     }
     committed_between("docs/flink-kafka.md", MARKS, &table);
     for ((name, unit), series) in [("downtime", ", s"), ("duplicates", "")].iter().zip(figures) {
-        let title = format!("Mean {name} of each setting; the dashed lines are 20 % off");
+        let measure = if *name == "downtime" { "wait for output" } else { name };
+        let title = format!("Mean {measure} of each setting; the dashed lines are 20 % off");
         let axes = (&*format!("measured{unit}"), &*format!("simulated{unit}"));
         let figure = with_lines(name, &title, axes, &series, &[1.0, 0.8, 1.2]);
         assert_eq!(figure.flaws(), [""; 0]);

@@ -1,7 +1,11 @@
-//! `aftermath init flink` and `init kafka-streams` read an engine's configuration. The test of their
-//! predictions is `strategies::calibration`.
+//! `aftermath init flink` and `init kafka-streams` read an engine's configuration. `samples` has a
+//! file of each kind, `runs` runs the scenarios, and `strategies::calibration` compares their
+//! predictions with real runs.
 
-use crate::support::{Ran, Scratch, aftermath, aftermath_at, assert_fits, records_in, text_of};
+mod runs;
+mod samples;
+
+use crate::support::{Ran, Scratch, aftermath};
 
 /// What `init` printed, and the scenario that it wrote.
 fn init(engine: &str, file: &str, text: &str) -> (Ran, String) {
@@ -12,21 +16,26 @@ fn init(engine: &str, file: &str, text: &str) -> (Ran, String) {
     (ran, std::fs::read_to_string(format!("{out}/{engine}.toml")).unwrap_or_default())
 }
 
-/// Asserts the values at these dotted paths of the scenario, as TOML.
 #[track_caller]
 fn gives(engine: &str, file: &str, text: &str, values: &[(&str, &str)]) {
     let (ran, scenario) = init(engine, file, text);
     ran.exits(0);
+    assert_values(&scenario, values, text);
+}
+
+/// Asserts that the scenario is valid, and has these values at these dotted paths, as TOML.
+#[track_caller]
+fn assert_values(scenario: &str, values: &[(&str, &str)], about: &str) {
     let table = toml::Value::Table(scenario.parse().unwrap());
     for (path, value) in values {
-        let found = path.split('.').try_fold(&table, |value, key| value.get(key));
-        assert_eq!(
-            found.map(|it| it.to_string().replace('"', "")).as_deref(),
-            Some(*value),
-            "{text}"
-        );
+        let found = path.split('.').try_fold(&table, |value, key| match key.parse::<usize>() {
+            Ok(index) => value.get(index),
+            Err(_) => value.get(key),
+        });
+        let found = found.map(|found| found.to_string().replace('"', ""));
+        assert_eq!(found.as_deref(), Some(*value), "{path} of {about}");
     }
-    crate::support::parse(&scenario, "generated.toml");
+    crate::support::parse(scenario, "generated.toml");
 }
 
 #[test]
@@ -135,7 +144,7 @@ fn a_bad_file_is_named_with_its_line_and_nothing_is_written() {
         ("flink", "c.yaml", "services:\n  a: b\n", ["no key of `flink`", "config.yaml"]),
         (
             "flink",
-            "flink-conf.yaml",
+            "flink-config.yaml",
             "heartbeat:\n  timeout: 9\na: hunter2: b\n",
             ["yaml:3", "not YAML"],
         ),
@@ -159,20 +168,23 @@ fn a_bad_file_is_named_with_its_line_and_nothing_is_written() {
 }
 
 #[test]
-fn the_scenarios_of_the_defaults_run() {
-    for (engine, duplicating) in [("flink", "at least once, killed"), ("kafka-streams", "killed")] {
-        let scratch = Scratch::new("engine-defaults");
-        let folder = scratch.at("new");
-        let out = scratch.at("out");
-        let ran = aftermath_at(80, &["init", engine, "--out", &folder]).exits(0);
-        assert_fits(&ran, 80);
-        let file = format!("{folder}/{engine}.toml");
-        aftermath(&["run", &file, "--seeds", "0..1", "--out", &out]).exits(0);
-        let records = records_in(&out);
-        assert!(records.iter().all(|run| run.counts.lost == 0));
-        assert!(records.iter().any(|run| run.run.case == duplicating && run.counts.duplicates > 0));
-        let before = text_of(&file);
-        aftermath(&["init", engine, "--out", &folder]).exits(2).complains("already exists");
-        assert_eq!(text_of(&file), before);
+fn yaml_that_would_fill_the_memory_or_the_stack_is_refused() {
+    let copies = format!("a: &a {}\nb: [{}]\n", "x".repeat(200_000), "*a,".repeat(50_000));
+    let mut doubling = "a0: &a0 [x]\n".to_string();
+    let mut chain = doubling.clone();
+    for level in 1..1_000 {
+        doubling += &format!("a{level}: &a{level} [*a{0}, *a{0}]\n", level - 1);
+        chain += &format!("a{level}: &a{level} [*a{}]\n", level - 1);
     }
+    for text in [copies, doubling, chain, "a: &a [*a]".to_string()] {
+        for engine in ["flink", "kafka-streams"] {
+            init(engine, "a.yaml", &text).0.exits(2).complains("too large to read");
+        }
+    }
+}
+
+#[test]
+fn a_slow_job_counts_one_input_a_second() {
+    let printed = init("flink", "config.yaml", "execution.checkpointing.interval: 10min").0;
+    assert!(printed.stdout.contains("The job counts one input a second."), "{printed:?}");
 }
