@@ -188,3 +188,22 @@ fn a_slow_job_counts_one_input_a_second() {
     let printed = init("flink", "config.yaml", "execution.checkpointing.interval: 10min").0;
     assert!(printed.stdout.contains("The job counts one input a second."), "{printed:?}");
 }
+
+#[test]
+fn one_of_several_jobs_is_chosen_by_its_name() {
+    let scratch = Scratch::new("engine-jobs");
+    let job = |name: &str, parallelism: u32| {
+        format!(
+            "kind: FlinkSessionJob\nmetadata: {{name: {name}}}\n\
+             spec: {{job: {{parallelism: {parallelism}}}}}\n"
+        )
+    };
+    let from = scratch.write("jobs.yaml", [job("orders", 2), job("clicks", 8)].join("---\n"));
+    let out = scratch.at("out");
+    let choose =
+        |name| aftermath(&["init", "flink", "--from", &from, "--job", name, "--out", &out]);
+    choose("views").exits(2).complains("no job `views`").complains("`orders`, `clicks`");
+    assert!(choose("clicks").exits(0).stdout.contains("for the job `clicks`"));
+    let scenario = std::fs::read_to_string(scratch.at("out/flink.toml")).unwrap();
+    assert_values(&scenario, &[("pipeline.parallelism.count", "8")], "clicks");
+}
