@@ -45,6 +45,8 @@ fn full() -> Vec<Record> {
     record.excuses.push("failover".into());
     record.demanded = Some(Demanded { guarantee: record.observed, met: Some(true) });
     record.conditions = Conditions {
+        pipelined_regions: Some(2),
+        skipped_checkpoints: true,
         deduplicating_reader: Some(Reader::Idempotent),
         without_fault: Some(Restarts { restarts: 1, transaction_timeouts: 1 }),
         overload: Some(Overload { load_ppm: 1, operator: None, lag_ns: 1 }),
