@@ -217,6 +217,18 @@ fn a_job_of_production_size_becomes_a_valid_sample() {
 }
 
 #[test]
+fn a_slow_job_keeps_its_load() {
+    let mut cluster = orders();
+    for vertex in 0..3 {
+        cluster.set_metric(vertex, "PerSecond", 1.0);
+        cluster.set_metric(vertex, "busyTimeMsPerSecond", 800.0);
+    }
+    // Each of two instances gets one record a second, and is busy with it for 0.8 s.
+    Import::of(&cluster, &[])
+        .has(&[("input.every", "500000us"), ("pipeline.service.read-orders", "800000us")]);
+}
+
+#[test]
 fn flink_1_is_read_with_its_own_words() {
     let mut cluster = orders();
     cluster.at("config")["flink-version"] = json!("1.16.3");

@@ -74,12 +74,7 @@ pub fn write(job: &StandIn, stream: &Stream, sizes: &Sizes) -> String {
         }
     }
 
-    text += "\n# For each instance: its input rate, divided by the share of time that it is busy.\n\
-             [pipeline.capacity_per_s]\n";
-    for operator in job.operators.iter().filter(|operator| operator.load() > 0.0) {
-        let capacity = operator.flow.received / operator.instances as f64 / operator.load();
-        text += &format!("{} = {}\n", operator.name, capacity.ceil().min(CAPACITY_MAX));
-    }
+    text += &capacities(job);
 
     text += "\n# For each instance.\n[pipeline.state_bytes]\n";
     let stateful = job.operators.iter().filter(|operator| operator.stage.state > 0);
@@ -102,6 +97,27 @@ pub fn write(job: &StandIn, stream: &Stream, sizes: &Sizes) -> String {
         text += &line("tuple", &bytes.to_string(), "the mean size of a record");
     }
     text + &line("entry", "1", "the state is all in state_bytes")
+}
+
+/// The tables that give each operator its load.
+fn capacities(job: &StandIn) -> String {
+    let mut text = String::from(
+        "\n# For each instance: its input rate, divided by the share of time that it is busy.\n\
+         [pipeline.capacity_per_s]\n",
+    );
+    let mut services = String::new();
+    for operator in job.operators.iter().filter(|operator| operator.load() > 0.0) {
+        let capacity = operator.flow.received / operator.instances as f64 / operator.load();
+        if capacity >= WHOLE_RATE_MIN {
+            text += &format!("{} = {}\n", operator.name, capacity.ceil().min(CAPACITY_MAX));
+        } else {
+            services += &format!("{} = \"{:.0}us\"\n", operator.name, 1e6 / capacity);
+        }
+    }
+    if !services.is_empty() {
+        text += "\n# A low capacity is written as the time for one tuple.\n[pipeline.service]\n";
+    }
+    text + &services
 }
 
 /// The lines of an operator, with those of its source and its sink.
