@@ -9,6 +9,9 @@ use std::rc::Rc;
 /// The keys under which a container has its environment.
 const ENVIRONMENTS: [&str; 5] = ["environment", "env", "extraEnv", "extraEnvVars", "envVars"];
 
+/// The keys under which a container has the parts of its command line.
+const COMMAND_PARTS: [&str; 3] = ["entrypoint", "command", "args"];
+
 /// The variables whose values are options of the JVM.
 const JVM_OPTIONS: [&str; 4] =
     ["JAVA_OPTS", "JAVA_OPTS_APPEND", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"];
@@ -46,10 +49,14 @@ pub fn name_of<'n>(document: &'n Node, map: NamedMap<'n>) -> &'n str {
     document.text_at("metadata.name").unwrap_or(map.key)
 }
 
+/// Init containers are left out, because they have ended before the job starts.
 pub fn containers<'n>(documents: &[&'n Node]) -> Vec<Container<'n>> {
     let mut containers = Vec::new();
     for document in documents {
         for map in document.maps() {
+            if map.key.to_lowercase().ends_with("initcontainers") {
+                continue;
+            }
             let environments = ENVIRONMENTS.iter().filter_map(|key| map.node.get(key));
             let variables: Vec<Variable> = environments.flat_map(variables).collect();
             if variables.is_empty() && map.node.get("image").is_none() {
@@ -92,6 +99,13 @@ impl<'n> Container<'n> {
         }
     }
 
+    /// The first word of its entry point, of its command and of its arguments.
+    pub fn first_words(&self) -> Vec<&'n str> {
+        let parts = COMMAND_PARTS.iter().filter_map(|key| self.node.get(key));
+        let strings = parts.filter_map(|part| part.text().or_else(|| part.items().first()?.text()));
+        strings.filter_map(|string| string.split_whitespace().next()).collect()
+    }
+
     /// The words of its command line, each with the start of the string that has it.
     pub fn words(&self) -> Vec<(&'n str, usize)> {
         let mut strings = Vec::new();
@@ -100,7 +114,7 @@ impl<'n> Container<'n> {
                 strings.push((variable.value, variable.span.start));
             }
         }
-        for node in ["entrypoint", "command", "args"].iter().filter_map(|key| self.node.get(key)) {
+        for node in COMMAND_PARTS.iter().filter_map(|key| self.node.get(key)) {
             for string in std::iter::once(node).chain(node.items().iter().map(|item| &**item)) {
                 strings.extend(string.text().map(|text| (text, string.span.start)));
             }

@@ -123,10 +123,13 @@ fn version(container: &Container) -> Option<Version> {
     Version::of_image(&container.image()?)
 }
 
-/// The command of Flink's image names the role. A container with another command has it in its name.
+/// The first argument of Flink's image names the role. Elsewhere in a command, the same word may be
+/// the name of a host. A container with another command has the role in its name.
 fn role(container: &Container) -> Option<Role> {
-    for (word, _) in container.words() {
-        match word {
+    let words = container.words();
+    let calls = words.windows(2).filter(|pair| pair[0].0.contains("entrypoint"));
+    for word in container.first_words().into_iter().chain(calls.map(|pair| pair[1].0)) {
+        match bare(word) {
             "jobmanager" | "standalone-job" => return Some(Role::JobManager),
             "taskmanager" => return Some(Role::TaskManager),
             _ => {}
@@ -143,6 +146,11 @@ fn role(container: &Container) -> Option<Role> {
     } else {
         Role::Client
     })
+}
+
+/// A word of a command without the punctuation of the shell.
+fn bare(word: &str) -> &str {
+    word.trim_matches(['"', '\'', ';'])
 }
 
 fn entries(source: Source, container: &Container) -> Vec<Entry> {
