@@ -11,6 +11,11 @@ use aftermath_tables::diagnostic::Source;
 use std::collections::BTreeSet;
 
 pub const PROPERTIES: &str = "FLINK_PROPERTIES";
+pub const PARALLELISM: &str = "parallelism.default";
+
+/// The options of `flink run` that take no value.
+const SWITCHES: [&str; 6] =
+    ["-d", "--detached", "-n", "--allowNonRestoredState", "-sae", "--shutdownOnAttachedExit"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
@@ -136,7 +141,7 @@ fn role(container: &Container) -> Option<Role> {
         }
     }
     if !container.variables.iter().any(|variable| variable.name == PROPERTIES) {
-        return None;
+        return submission(&words).map(|_| Role::Client);
     }
     let name = container.name.to_lowercase().replace(['-', '_'], "");
     Some(if name.contains("jobmanager") {
@@ -163,6 +168,35 @@ fn entries(source: Source, container: &Container) -> Vec<Entry> {
         entries.extend(syntax::line_by_line(&file, separator));
     }
     entries.extend(container.options());
+    entries.extend(submission(&container.words()).and_then(submitted_parallelism));
     entries.iter_mut().for_each(resolve_as_compose);
     entries
+}
+
+/// The words after `flink run`, if a command has that.
+fn submission<'w, 'n>(words: &'w [(&'n str, usize)]) -> Option<&'w [(&'n str, usize)]> {
+    let start = words.windows(2).position(|pair| {
+        bare(pair[0].0).rsplit('/').next() == Some("flink")
+            && matches!(pair[1].0, "run" | "run-application")
+    })?;
+    Some(&words[start + 2..])
+}
+
+/// The option `-p` of `flink run`. The options end at the jar, and later ones belong to the job.
+fn submitted_parallelism(arguments: &[(&str, usize)]) -> Option<Entry> {
+    let mut arguments = arguments.iter().filter(|(word, _)| *word != "\\");
+    loop {
+        let &(word, start) = arguments.next().filter(|(word, _)| word.starts_with('-'))?;
+        if SWITCHES.contains(&word) {
+            continue;
+        }
+        let digits = word.strip_prefix("-p").filter(|rest| rest.parse::<u64>().is_ok());
+        let (option, value) = match digits.map(|digits| ("-p", digits)).or(word.split_once('=')) {
+            Some(attached) => attached,
+            None => (word, arguments.next()?.0),
+        };
+        if matches!(option, "-p" | "--parallelism") {
+            return Some(Entry::new(PARALLELISM, bare(value), Some(start..start)));
+        }
+    }
 }

@@ -17,6 +17,7 @@ use super::scenario::INSTANCES_MAX;
 use super::settings::{Names, Settings};
 use super::stand_in::{SINK_EDGE, StandIn};
 use aftermath_tables::diagnostic::Diagnostic;
+use containers::PARALLELISM;
 use files::{Found, JOB_PARALLELISM, TASK_MANAGER_REPLICAS, TaskManagers};
 
 /// The default of a scenario's `sizes.tuple`.
@@ -77,7 +78,7 @@ fn version(settings: &mut Settings, found: &Found) -> Option<Version> {
 }
 
 fn parallelism(settings: &mut Settings, slots: i64) -> i64 {
-    let default: Names = &["parallelism.default"];
+    let default: Names = &[PARALLELISM];
     if settings.has(&[TASK_MANAGER_REPLICAS]) {
         let because = "the operator takes taskManager.replicas times the slots instead";
         settings.ignore(&[JOB_PARALLELISM, default[0]], because);
@@ -106,7 +107,13 @@ fn has_idle_worker(
         || settings.has(&["kubernetes.cluster-id"]);
     match task_managers {
         TaskManagers::Count(count) => {
-            Some(count.saturating_sub(1).saturating_mul(slots) >= parallelism)
+            let has_enough = count.saturating_sub(1).saturating_mul(slots) >= parallelism;
+            let is_known = settings.has(&[TASK_MANAGER_REPLICAS, JOB_PARALLELISM, PARALLELISM]);
+            if has_enough && !is_known {
+                settings
+                    .assume("The job needs every TaskManager, as nothing sets its parallelism.");
+            }
+            Some(has_enough && is_known)
         }
         TaskManagers::Unknown if !is_managed => None,
         _ => Some(false),
