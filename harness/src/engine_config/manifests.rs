@@ -23,6 +23,7 @@ pub struct Container<'n> {
     /// How many of it run, unless a placeholder decides that.
     pub replicas: Option<i64>,
     node: &'n Node,
+    document: &'n Node,
 }
 
 pub struct Variable<'n> {
@@ -66,7 +67,7 @@ pub fn containers<'n>(documents: &[&'n Node]) -> Vec<Container<'n>> {
             let replicas = of_service.or(document.text_at("spec.replicas")).unwrap_or("1");
             let replicas = replicas.parse().ok();
             let name = name_of(document, map);
-            containers.push(Container { name, variables, replicas, node: map.node });
+            containers.push(Container { name, variables, replicas, node: map.node, document });
         }
     }
     containers
@@ -140,6 +141,28 @@ impl<'n> Container<'n> {
             previous = word;
         }
         entries
+    }
+
+    /// The ConfigMaps among `documents` that it names in `envFrom`, each with the prefix that their
+    /// variables get.
+    pub fn imports<'d>(&self, documents: &[&'d Node]) -> Vec<(&'d Node, &'n str)> {
+        let mut imports = Vec::new();
+        for item in self.node.get("envFrom").map_or(&[][..], Node::items) {
+            let Some(name) = item.text_at("configMapRef.name") else { continue };
+            if let Some(found) = documents.iter().find(|document| self.refers_to(name, document)) {
+                imports.push((*found, item.text_at("prefix").unwrap_or_default()));
+            }
+        }
+        imports
+    }
+
+    /// Whether `document` is the ConfigMap that this container knows by `name`.
+    fn refers_to(&self, name: &str, document: &Node) -> bool {
+        let own_namespace = self.document.text_at("metadata.namespace");
+        let namespaces = own_namespace.zip(document.text_at("metadata.namespace"));
+        document.text_at("kind") == Some("ConfigMap")
+            && document.text_at("metadata.name") == Some(name)
+            && namespaces.is_none_or(|(own, other)| own == other)
     }
 
     /// Whether it takes variables from a file or a resource that it only names.

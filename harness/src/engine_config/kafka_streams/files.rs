@@ -3,11 +3,12 @@
 
 use super::frameworks::{self, has_own_prefix, is_of_framework, owns};
 use super::profiles::{self, ACTIVE, Profiles};
+use super::variables;
 use crate::engine_config::choice::choose;
 use crate::engine_config::embedded::Embedded;
 use crate::engine_config::entries::{Entry, Form, file_name, lines};
-use crate::engine_config::manifests::{self, Container, Variable, name_of};
-use crate::engine_config::placeholders::{Properties, relaxed, resolve_as_compose};
+use crate::engine_config::manifests::{self, Container, name_of};
+use crate::engine_config::placeholders::Properties;
 use crate::engine_config::properties;
 use crate::engine_config::settings::Settings;
 use crate::engine_config::yaml::{self, Field, Node};
@@ -129,6 +130,9 @@ fn documents(
 
 /// The applications of a manifest. A file that is a configuration itself has none.
 fn applications<'n>(settings: &mut Settings, documents: &[&'n Node]) -> Vec<Application<'n>> {
+    let containers = manifests::containers(documents);
+    let imports: Vec<(&Node, &str)> =
+        containers.iter().flat_map(|container| container.imports(documents)).collect();
     let mut with_files = Vec::new();
     let mut with_variables = Vec::new();
     for document in documents {
@@ -141,15 +145,14 @@ fn applications<'n>(settings: &mut Settings, documents: &[&'n Node]) -> Vec<Appl
                 with_files.push(Application { name, files: Some(files), environment: Vec::new() });
             }
         }
-        if let Some(data) = document.get("data") {
+        if !imports.iter().any(|(config_map, _)| std::ptr::eq(*config_map, *document)) {
             let name = document.text_at("metadata.name").unwrap_or_default();
-            let environment = manifests::variables(data).iter().map(entry_of).collect();
+            let environment = variables::of_config_map(document, "");
             with_variables.push(Application { name, files: None, environment });
         }
     }
-    let containers = manifests::containers(documents);
     for container in &containers {
-        let environment = environment(container);
+        let environment = variables::of_container(container, documents);
         with_variables.push(Application { name: container.name, files: None, environment });
     }
     let has_files = !with_files.is_empty();
@@ -166,7 +169,7 @@ fn applications<'n>(settings: &mut Settings, documents: &[&'n Node]) -> Vec<Appl
         // The only files are for every container. Without a container that has keys of its own,
         // the variables of the only container may still fill in their placeholders.
         [only] if with_variables.is_empty() && containers.len() == 1 => {
-            only.environment = environment(&containers[0]);
+            only.environment = variables::of_container(&containers[0], documents);
         }
         [only] if !with_variables.is_empty() => {
             for application in &mut with_variables {
@@ -222,26 +225,6 @@ fn is_file(field: &Field) -> bool {
 /// The profile in a name such as application-prod.yml.
 fn profile_of(field: &Field) -> Option<&str> {
     Some(field.key.strip_prefix("application-")?.rsplit_once('.')?.0)
-}
-
-fn environment(container: &Container) -> Vec<Entry> {
-    container.variables.iter().map(entry_of).chain(container.options()).collect()
-}
-
-/// The frameworks read the variable `A_B` as the key `a.b`.
-fn entry_of(variable: &Variable) -> Entry {
-    let key = if variable.name.contains('.') {
-        variable.name.to_string()
-    } else {
-        let key =
-            relaxed(variable.name).replace("quarkus.kafka.streams.", "quarkus.kafka-streams.");
-        key.replace(".consumerproperties.", ".consumer-properties.")
-            .replace(".producerproperties.", ".producer-properties.")
-    };
-    let start = variable.span.start;
-    let mut entry = Entry::new(&key, variable.value, Some(start..start));
-    resolve_as_compose(&mut entry);
-    entry
 }
 
 /// The files of profiles override the main one, and the environment overrides all files.

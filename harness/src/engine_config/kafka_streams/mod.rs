@@ -4,6 +4,7 @@
 mod files;
 mod frameworks;
 mod profiles;
+mod variables;
 
 use super::Engine;
 use super::durations::{MINUTE, SECOND};
