@@ -156,6 +156,16 @@ impl<'n> Container<'n> {
         imports
     }
 
+    /// Whether its workload has a volume with the ConfigMap whose `data` this is.
+    pub fn mounts(&self, data: &Node, documents: &[&Node]) -> bool {
+        let mut owners = documents.iter();
+        let owner =
+            owners.find(|owner| owner.get("data").is_some_and(|own| std::ptr::eq(own, data)));
+        let Some(owner) = owner else { return false };
+        let volumes = self.document.maps().into_iter().filter(|map| map.key == "configMap");
+        volumes.filter_map(|map| map.node.text_at("name")).any(|name| self.refers_to(name, owner))
+    }
+
     /// Whether `document` is the ConfigMap that this container knows by `name`.
     fn refers_to(&self, name: &str, document: &Node) -> bool {
         let own_namespace = self.document.text_at("metadata.namespace");

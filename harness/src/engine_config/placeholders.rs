@@ -54,6 +54,12 @@ pub fn relaxed(key: &str) -> String {
     key.to_lowercase().replace(['_', '-'], ".")
 }
 
+/// The names in the placeholders of a text, including nested ones, each as [`relaxed`] gives it.
+pub fn names_in(text: &str) -> Vec<String> {
+    let names = text.split("${").skip(1).filter_map(|rest| rest.split([':', '}']).next());
+    names.map(relaxed).collect()
+}
+
 /// The text before the first placeholder, between its braces, and after it.
 fn first_placeholder(value: &str) -> Option<(&str, &str, &str)> {
     let (before, rest) = value.split_once("${").filter(|_| value.len() <= VALUE_MAX)?;

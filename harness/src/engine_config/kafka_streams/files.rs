@@ -38,7 +38,8 @@ pub fn read(settings: &mut Settings, job: Option<&str>) -> Result<bool, Diagnost
     if is_yaml(name, source.text) {
         nodes = yaml::documents(source.text).map_err(|mistake| mistake.in_file(source))?;
     }
-    let applications = applications(settings, &manifests::resources(&nodes));
+    let resources = manifests::resources(&nodes);
+    let mut applications = applications(settings, &resources);
     let mut job = job;
     let entries = if applications.is_empty() {
         let documents = documents(settings, name, &Embedded::whole(source))?;
@@ -48,7 +49,12 @@ pub fn read(settings: &mut Settings, job: Option<&str>) -> Result<bool, Diagnost
         // With one application, a name can only be meant for one of its functions.
         let wanted = job.take_if(|wanted| names.len() > 1 || *wanted == names[0]);
         let chosen = choose(settings, &names, wanted)?;
-        entries_of(settings, &applications[chosen])?
+        let application = &mut applications[chosen];
+        if let Some(files) = application.files.filter(|_| application.environment.is_empty()) {
+            let (Files::Embedded { holder, .. } | Files::Map(holder)) = files;
+            application.environment = variables::for_files(settings, holder, &resources);
+        }
+        entries_of(settings, application)?
     };
     let mut entries = profiles::apply_quarkus(entries);
     if !entries.is_empty()
@@ -165,19 +171,14 @@ fn applications<'n>(settings: &mut Settings, documents: &[&'n Node]) -> Vec<Appl
     {
         settings.assume("The variables that the containers take from other files set no key.");
     }
-    match &mut with_files[..] {
-        // The only files are for every container. Without a container that has keys of its own,
-        // the variables of the only container may still fill in their placeholders.
-        [only] if with_variables.is_empty() && containers.len() == 1 => {
-            only.environment = variables::of_container(&containers[0], documents);
+    // The only files are for every container that has keys of its own.
+    if let [only] = &with_files[..]
+        && !with_variables.is_empty()
+    {
+        for application in &mut with_variables {
+            application.files = only.files;
         }
-        [only] if !with_variables.is_empty() => {
-            for application in &mut with_variables {
-                application.files = only.files;
-            }
-            return with_variables;
-        }
-        _ => {}
+        return with_variables;
     }
     with_files.extend(with_variables);
     with_files

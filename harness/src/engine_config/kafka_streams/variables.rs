@@ -1,9 +1,12 @@
 //! The variables that a job gets from its container and from ConfigMaps, as the keys that they set.
 
+use super::frameworks::is_of_framework;
 use crate::engine_config::entries::Entry;
 use crate::engine_config::manifests::{self, Container, Variable};
-use crate::engine_config::placeholders::{relaxed, resolve_as_compose};
+use crate::engine_config::placeholders::{names_in, relaxed, resolve_as_compose};
+use crate::engine_config::settings::Settings;
 use crate::engine_config::yaml::Node;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A container's own variables override those of the ConfigMaps among `documents` that it imports.
 pub fn of_container(container: &Container, documents: &[&Node]) -> Vec<Entry> {
@@ -14,6 +17,42 @@ pub fn of_container(container: &Container, documents: &[&Node]) -> Vec<Entry> {
     entries.extend(container.variables.iter().map(|variable| entry_of("", variable)));
     entries.extend(container.options());
     entries
+}
+
+/// The variables for the files in `holder`, if no container is known to run them. Of several
+/// containers, those count that set a key of the framework or a name that a placeholder uses.
+pub fn for_files(settings: &mut Settings, holder: &Node, documents: &[&Node]) -> Vec<Entry> {
+    let mut containers = manifests::containers(documents);
+    if containers.iter().any(|container| container.mounts(holder, documents)) {
+        containers.retain(|container| container.mounts(holder, documents));
+    }
+    if let [only] = &containers[..] {
+        return of_container(only, documents);
+    }
+    let names: BTreeSet<String> =
+        holder.entries().iter().flat_map(|entry| names_in(&entry.value)).collect();
+    let mut taken: BTreeMap<String, Entry> = BTreeMap::new();
+    for container in &containers {
+        // Within one container, the last value of a name counts.
+        let entries = of_container(container, documents).into_iter();
+        let own: BTreeMap<String, Entry> =
+            entries.map(|entry| (relaxed(&entry.key), entry)).collect();
+        for (name, entry) in own {
+            if !names.contains(&name) && !is_of_framework(&entry.key) && name != "quarkus.profile" {
+                continue;
+            }
+            let first = taken.entry(name).or_insert_with(|| entry.clone());
+            if first.value != entry.value {
+                settings.warn(format!(
+                    "{} and {} give a variable different values in two containers. The scenario \
+                     has the first. If that is not the job's, remove it from a copy of the file.",
+                    settings.place(first),
+                    settings.place(&entry).to_lowercase()
+                ));
+            }
+        }
+    }
+    taken.into_values().collect()
 }
 
 /// The data of a ConfigMap as variables whose names start with `prefix`.
