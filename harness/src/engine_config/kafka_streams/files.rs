@@ -43,7 +43,7 @@ pub fn read(settings: &mut Settings, job: Option<&str>) -> Result<bool, Diagnost
     let mut job = job;
     let entries = if applications.is_empty() {
         let documents = documents(settings, name, &Embedded::whole(source))?;
-        Profiles::of(settings, &documents, &[]).apply(settings, documents)
+        Profiles::of(settings, &documents, &[], false).apply(settings, documents)
     } else {
         let names: Vec<&str> = applications.iter().map(|application| application.name).collect();
         // With one application, a name can only be meant for one of its functions.
@@ -54,7 +54,8 @@ pub fn read(settings: &mut Settings, job: Option<&str>) -> Result<bool, Diagnost
             let (Files::Embedded { holder, .. } | Files::Map(holder)) = files;
             application.environment = variables::for_files(settings, holder, &resources);
         }
-        entries_of(settings, application)?
+        let is_on_kubernetes = resources.iter().any(|resource| resource.get("kind").is_some());
+        entries_of(settings, application, is_on_kubernetes)?
     };
     let mut entries = profiles::apply_quarkus(entries);
     if !entries.is_empty()
@@ -232,6 +233,7 @@ fn profile_of(field: &Field) -> Option<&str> {
 fn entries_of(
     settings: &mut Settings,
     application: &Application,
+    is_on_kubernetes: bool,
 ) -> Result<Vec<Entry>, Diagnostic> {
     let mut documents = match application.files {
         None => Vec::new(),
@@ -240,7 +242,7 @@ fn entries_of(
         }
         Some(Files::Embedded { main, .. }) => embedded_documents(settings, main)?,
     };
-    let profiles = Profiles::of(settings, &documents, &application.environment);
+    let profiles = Profiles::of(settings, &documents, &application.environment, is_on_kubernetes);
     if let Some(Files::Embedded { holder, .. }) = application.files {
         for profile in &profiles.active {
             for field in holder.fields().iter().filter(|field| profile_of(field) == Some(profile)) {

@@ -20,16 +20,20 @@ const EXPRESSION_MAX: usize = 500;
 /// The active profiles of Spring, of which a later one overrides an earlier one.
 pub struct Profiles {
     pub active: Vec<String>,
+    is_on_kubernetes: bool,
 }
 
 impl Profiles {
-    /// Only the documents without a condition, and the `environment`, can activate profiles.
+    /// Only the documents for all profiles, and the `environment`, can activate profiles.
     pub fn of(
         settings: &mut Settings,
         documents: &[Vec<Entry>],
         environment: &[Entry],
+        is_on_kubernetes: bool,
     ) -> Profiles {
-        let unconditional = documents.iter().filter(|document| !is_conditional(document));
+        let unconditional = documents.iter().filter(|document| {
+            !is_for_profiles(document) && fits_platform(document, is_on_kubernetes)
+        });
         let mut layers: Vec<&[Entry]> = unconditional.map(Vec::as_slice).collect();
         layers.push(environment);
         let properties = Properties::of(layers.iter().copied().flatten());
@@ -59,13 +63,14 @@ impl Profiles {
         if active.is_empty() {
             active.push("default".to_string());
         }
-        Profiles { active }
+        Profiles { active, is_on_kubernetes }
     }
 
     /// The entries of the documents that apply, in their order.
     pub fn apply(&self, settings: &mut Settings, documents: Vec<Vec<Entry>>) -> Vec<Entry> {
-        let conditional = documents.iter().filter(|document| is_conditional(document));
-        let conditions: Vec<bool> = conditional.map(|document| self.accept(document)).collect();
+        let conditional = documents.iter().filter(|document| is_for_profiles(document));
+        let conditions: Vec<bool> =
+            conditional.map(|document| self.fits_profiles(document)).collect();
         if self.active != ["default"] {
             let names = self.active.iter().map(String::as_str).filter(|name| is_plain(name));
             settings.assume(format!(
@@ -86,15 +91,22 @@ impl Profiles {
             ));
         }
         if documents.iter().flatten().any(|entry| entry.key == PLATFORM) {
-            settings.assume("The job runs on no cloud platform, so their documents were left out.");
+            settings.assume(if self.is_on_kubernetes {
+                "The job runs on Kubernetes, so the documents of other platforms were left out."
+            } else {
+                "The job runs on no cloud platform, so their documents were left out."
+            });
         }
         documents.into_iter().filter(|document| self.accept(document)).flatten().collect()
     }
 
     fn accept(&self, document: &[Entry]) -> bool {
+        self.fits_profiles(document) && fits_platform(document, self.is_on_kubernetes)
+    }
+
+    fn fits_profiles(&self, document: &[Entry]) -> bool {
         let expressions = split(&CONDITIONS.map(|key| values(document, key)).concat());
-        let is_met = expressions.is_empty() || expressions.iter().any(|text| self.meet(text));
-        is_met && !document.iter().any(|entry| entry.key == PLATFORM)
+        expressions.is_empty() || expressions.iter().any(|text| self.meet(text))
     }
 
     /// Evaluates an expression such as `prod & !(eu | test)`.
@@ -128,8 +140,13 @@ fn depends_on_variable(entry: &Entry) -> bool {
     entry.form == Form::PlaceholderDefault || entry.value.contains("${")
 }
 
-fn is_conditional(document: &[Entry]) -> bool {
-    CONDITIONS.iter().chain([&PLATFORM]).any(|key| !values(document, key).is_empty())
+fn fits_platform(document: &[Entry], is_on_kubernetes: bool) -> bool {
+    let mut platforms = document.iter().filter(|entry| entry.key == PLATFORM);
+    platforms.all(|entry| is_on_kubernetes && entry.value.eq_ignore_ascii_case("kubernetes"))
+}
+
+fn is_for_profiles(document: &[Entry]) -> bool {
+    CONDITIONS.iter().any(|key| !values(document, key).is_empty())
 }
 
 /// The last entry of a key, or the items of its list.
