@@ -9,10 +9,10 @@ mod check;
 mod conditions;
 mod demand;
 mod engine_config;
-#[cfg(feature = "http")]
-mod flink_import;
 #[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
 mod first_table;
+#[cfg(feature = "http")]
+mod flink_import;
 mod help_examples;
 mod init;
 mod late_fault;

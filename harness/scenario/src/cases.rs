@@ -344,7 +344,9 @@ impl<'a> Multiplier<'a> {
             let reading = format!("case \"{name}\"{under}{strategy}");
             reader.errors.begin_under(reading, entry.map(|entry| entry.name));
             let mut settings = self.settings(draft, layers, |_| 0);
-            draft.check_options(reader, &settings);
+            if entry.is_some() {
+                draft.check_options(reader, &settings);
+            }
             let rest = draft.all().zip(*entry).map(|(all, strategy)| Rest {
                 all: all.clone(),
                 strategy,
