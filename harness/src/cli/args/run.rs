@@ -45,9 +45,11 @@ Columns of the table:
   downtime          the longest time for which an instance or key owed outputs and delivered none
   runs again        from the fault until the job processes input again; shown if a sink commits, or
                     if it is far from the downtime
-  recovery          from the fault to the last output that is later than in the reference run
-  overhead          bytes that fault tolerance adds while nothing fails, as a share of the data; in
-                    MB/s for a job with sizes, beside its machines and the peak lag of its source
+  recovery          the recovery time: from the fault to the last output that is later than in the
+                    reference run
+  overhead          the network overhead: bytes that fault tolerance adds while nothing fails, as a
+                    share of the data; in MB/s for a job with sizes, beside its machines and the
+                    peak lag of its source
   latency           from input to output while nothing fails; shown if a sink commits
   a / b             the mean and the worst run; shown for a stepped fault, or if they are far apart
   > x or *          some runs ended before the time was known; means are over the others
