@@ -82,10 +82,20 @@ fn outcome_sentences(rows: &[Row]) -> (String, Vec<String>) {
     let is_common = largest.lines.len() as f64 >= NEARLY_ALL * overview.lines.len() as f64;
     let all_held = rows.iter().all(|row| row.verdict() == Status::Held && !row.lacks_runs);
     let (first, second) = match numbers {
-        Some(numbers) if is_common && all_held => (numbers, Some(words::capital(&outcomes) + ".")),
+        Some(numbers) if is_common && all_held => {
+            let scope = scope_of(largest, overview).unwrap_or_default();
+            (format!("{scope}{numbers}"), Some(words::capital(&outcomes) + "."))
+        }
         numbers => (outcomes, numbers.map(|numbers| format!("Among these, {numbers}."))),
     };
     (words::capital(&format!("{opening}{first}.")), second.into_iter().chain(harm).collect())
+}
+
+/// "in 16 of 17 cases ", if a range of numbers leaves out the lines with another outcome.
+fn scope_of(largest: &Group, overview: &Overview) -> Option<String> {
+    let some = largest.lines.len();
+    let all = overview.lines.len();
+    (some < all).then(|| format!("in {} of {} {} ", number(some), number(all), noun(overview)))
 }
 
 /// "four of five strategies delivered every output"; `None` if several lines all differ.
