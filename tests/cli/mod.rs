@@ -197,7 +197,8 @@ fn a_fault_after_the_stream_has_no_effect_and_the_report_says_why() {
     let told: String = ran.stdout.split_whitespace().collect();
     let why = "inconclusive in 1 of 1 run: no fault had an effect: the stream ended at 0.302 s, \
                and machine-loss was injected at 5.000 s";
-    assert_eq!(told.matches(&why.replace(' ', "")).count(), 2, "{}", ran.stdout);
+    assert_eq!(told.matches(&why.replace(' ', "")).count(), 1, "{}", ran.stdout);
+    assert!(told.contains("?amnesia") && told.contains("?active-standby"), "{}", ran.stdout);
     let ran = run_text("late-json", &text, &["--format", "json"]).exits(3);
     for line in ran.stdout.lines() {
         let record: Record = serde_json::from_str(line).expect("a record");

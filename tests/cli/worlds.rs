@@ -54,10 +54,12 @@ fn a_sample_cross_checks_every_twentieth_seed_and_says_so() {
     let scratch = Scratch::new("sample-said");
     let path = scratch.write("small.toml", text);
     let out = scratch.at("out");
-    for (seeds, line) in [("19..22", "1 run cross-checked"), ("1..3", "0 runs cross-checked")] {
-        let ran = aftermath(&["run", &path, "--seeds", seeds, "--out", &out]).exits(0);
-        assert!(ran.stdout.contains(line), "{}", ran.stdout);
-    }
+    let summary = |seeds: &str| {
+        aftermath(&["run", &path, "--seeds", seeds, "--out", &out]).exits(0);
+        std::fs::read_to_string(scratch.at("out/summary.md")).expect("a summary")
+    };
+    assert!(summary("19..22").contains("1 of 3 runs was cross-checked"));
+    assert!(!summary("1..3").contains("cross-checked"));
 }
 
 #[test]

@@ -101,8 +101,7 @@ fn a_baseline_compares_the_worst_and_the_mean_although_the_steps_move() {
     };
     check("2s", &["--bless"]).exits(0);
     check("2s", &[]).exits(0);
-    check("4s", &["--fail-on", "regression"]).exits(1);
-    let changes = std::fs::read_to_string(scratch.at("out/summary.md")).expect("a summary");
+    let changes = check("4s", &["--fail-on", "regression", "--details"]).exits(1).stdout;
     assert!(changes.contains("mean.output.stopped"), "{changes}");
     assert!(!changes.contains("stratum"), "{changes}");
 }
