@@ -69,7 +69,7 @@ pub struct Sample {
 /// further line.
 pub fn samples() -> Vec<Sample> {
     let below = Predicate::EveryValueBelow(6);
-    let sessions = SessionWindow::with_longest_session(200 * MILLISECOND, 2 * SECOND);
+    let gap = 200 * MILLISECOND;
     vec![
         sample("map", 1, Map),
         sample("filter, every value below 6", 1, Filter::new(below)),
@@ -87,7 +87,7 @@ pub fn samples() -> Vec<Sample> {
         sample("padded sum", 1, Padded::new(Box::new(Running::new(RunningKind::Sum)), 0)),
         sample("tumbling window", 1, TumblingWindow::new(SECOND)),
         sample("hopping window", 1, HoppingWindow::new(SECOND, 300 * MILLISECOND)),
-        sample("session window", 1, sessions),
+        sample("session window", 1, SessionWindow::with_longest_session(gap, 2 * SECOND)),
         sample("sliding window", 1, SlidingWindow::new(SECOND)),
         sample("timeout window", 1, TimeoutWindow::new(200 * MILLISECOND)),
         sample("clock window", 1, ClockWindow::new(SECOND)),

@@ -144,8 +144,13 @@ fn every_operator_is_among_the_samples_that_are_probed() {
         let declared = text.lines().any(|line| line.ends_with(&format!("mod {module};")));
         assert!(declared, "{folder}/{module} is not declared");
         let source = text_of(&format!("{folder}/{module}.rs"));
-        for rest in source.split("Operator for ").skip(1) {
+        // A generic operator is sampled through the aliases that give it a parameter.
+        let implemented = source.split("Operator for ").skip(1);
+        for rest in implemented.chain(source.split("pub type ").skip(1)) {
             let name: String = rest.chars().take_while(|c| c.is_alphanumeric()).collect();
+            if rest[name.len()..].starts_with('<') {
+                continue;
+            }
             let sampled = [format!(", {name})"), format!(", {name}::")];
             assert!(sampled.iter().any(|word| samples.contains(word)), "{name} is not sampled");
             operators += 1;
