@@ -37,10 +37,14 @@ fn the_stop_is_a_downtime_and_has_a_recovery_time() {
 
 #[test]
 fn behind_a_transactional_sink_it_begins_when_the_next_commit_is_due() {
-    // The job runs again at 85 s, in time for the checkpoint at 90 s.
+    // The job runs again at 70 s, and has caught up before the checkpoint at 90 s.
     let transactional = job("sink.kind = 'transactional'");
-    let in_time = run("checkpoint-rollback", &transactional, 0);
+    let in_time = run("checkpoint-rollback", &transactional.replace("'20s'", "'5s'"), 0);
     assert_eq!(Reading::of(Quantity::Stopped, &in_time), Reading::Undisturbed);
+
+    // It runs again at 85 s, but catches up only at 97.5 s, so some outputs miss that checkpoint.
+    let behind = run("checkpoint-rollback", &transactional, 0);
+    assert_ms(&behind, Quantity::Stopped, 29_500..=30_500);
 
     // It runs again at 105 s, so the commit that is due at 95 s comes at 125 s.
     let too_late = run("checkpoint-rollback", &transactional.replace("'20s'", "'40s'"), 0);
