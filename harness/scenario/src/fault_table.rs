@@ -229,8 +229,8 @@ pub enum FaultAt {
         /// and windows repeat.
         #[schemars(example = &"1s")]
         span: Option<Positive>,
-        /// The number of runs for each seed. Default: 24, or up to 56 for several instances that
-        /// recover on their own.
+        /// The number of runs for each seed. Default: 24, and up to 128 for a cycle with several
+        /// checkpoints or windows, or for several instances that recover on their own.
         #[schemars(range(min = 8, max = 1_000), example = 24)]
         steps: Option<u32>,
         /// Whether the fault also hits the other instances of its operators. Default: true if the

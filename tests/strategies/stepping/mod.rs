@@ -154,3 +154,13 @@ fn a_span_shorter_than_the_cycle_gives_only_the_worst_found() {
     let (row, _) = run(&count(&STEPPED.replace("'1m'", "'1m', at.span = '10s', at.steps = 8")));
     assert_eq!(row.stepping, Some(Stepping::Partial));
 }
+
+#[test]
+fn a_cycle_with_three_closes_and_two_checkpoints_gets_the_steps_for_each() {
+    let window = "kind = 'hopping-window', size = '1m', hop = '20s'";
+    let text = count(&STEPPED.replace("1m", "100s")).replace("kind = 'count'", window);
+    let text = text.replace("interval = '1m'", "interval = '30s'").replace("1200", "800");
+    let (row, _) = run(&format!("source.watermark_every = '100ms'\n{text}"));
+    // Each close is late by the rest of the outage: 6.5 s * 6.5 s / 2 / 20 s on average.
+    assert_extent(&row, Quantity::Stopped, SECOND, [0.0..=0.0, 0.95..=1.16, 6.65..=7.1]);
+}

@@ -2,17 +2,21 @@
 //! fault through it.
 
 use super::{Case, FaultAt, FaultConfig, RunConfig};
+use crate::sections::SinkKind;
 use aftermath_systems::dataflow::VertexRole;
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 /// A cycle has at most this many of the job's longest period. A longer one would have too many
 /// checkpoints and windows for the steps of one seed.
 const LONGEST_PERIODS_MAX: u64 = 3;
 
-/// The steps that follow the results of one target through the cycle.
-pub const STEPS_OF_CURVE: usize = 16;
+/// The steps that it takes to locate one jump in the results.
+const STEPS_OF_JUMP: u64 = 8;
+
+/// The least and the most jumps for which a target gets steps by default.
+const JUMPS: RangeInclusive<u64> = 2..=5;
 
 /// The steps that only look for the best and the worst case.
 pub const EXTREME_STEPS: usize = 8;
@@ -35,12 +39,14 @@ impl Case {
             let (strategy, options) = config.strategy_of(&target.operator);
             (strategy.build)(options).is_coordinated()
         });
-        let curves = if is_coordinated || self.draws.is_some() {
-            1
+        let steps_of_curves = if self.draws.is_some() {
+            (JUMPS.end() * STEPS_OF_JUMP) as usize
+        } else if is_coordinated {
+            config.steps_of_curve()
         } else {
-            config.stepped_instances(fault).min(CURVES_MAX)
+            config.steps_of_curve() * usize::from(config.stepped_instances(fault).min(CURVES_MAX))
         };
-        Some((EXTREME_STEPS + usize::from(curves) * STEPS_OF_CURVE) as u32)
+        Some((EXTREME_STEPS + steps_of_curves) as u32)
     }
 }
 
@@ -75,6 +81,21 @@ impl RunConfig {
             periods.insert(timing.heartbeat.ns());
         }
         periods
+    }
+
+    /// The steps that it takes to follow the results of one target through the cycle.
+    ///
+    /// Results jump at each checkpoint and each close of a window. Behind a transactional sink they
+    /// jump at each commit, and again where a restart begins to miss it.
+    pub fn steps_of_curve(&self) -> usize {
+        let cycle = self.cycle_ns();
+        let checkpoints = cycle.div_ceil(self.cluster.timing.interval.ns());
+        let closes = self.window_closes().into_iter().map(|(period, _)| cycle.div_ceil(period));
+        let jumps = match self.cluster.sink.kind {
+            SinkKind::Transactional => checkpoints.saturating_mul(2),
+            SinkKind::Append => closes.fold(checkpoints, u64::saturating_add),
+        };
+        (jumps.clamp(*JUMPS.start(), *JUMPS.end()) * STEPS_OF_JUMP) as usize
     }
 
     /// The position of the stepped fault among the faults, if there is one.

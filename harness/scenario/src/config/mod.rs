@@ -13,7 +13,7 @@ pub use crate::fault_table::{FaultAt, FaultConfig, FaultPlace, LinkEnd, PointNod
 pub use crate::sections::{Cluster, Engine};
 pub use crate::swarm::Swarm;
 pub use crate::worlds::Worlds;
-pub use cycle::{EXTREME_STEPS, STEPS_OF_CURVE};
+pub use cycle::EXTREME_STEPS;
 pub use drawn::Draws;
 pub use events::{Columns, Event, Events};
 pub use kept::Kept;

@@ -14,7 +14,7 @@ use crate::dataflow::world::run::RunLog;
 use crate::subject::JudgedRun;
 use aftermath_record::format::step::Step;
 use aftermath_record::quantity::Number;
-use aftermath_scenario::config::{Case, EXTREME_STEPS, FaultConfig, RunConfig, STEPS_OF_CURVE};
+use aftermath_scenario::config::{Case, EXTREME_STEPS, FaultConfig, RunConfig};
 use aftermath_systems::protocol::{InstanceId, Nanos};
 use std::ops::Range;
 
@@ -31,7 +31,8 @@ pub(super) fn make_steps(
         stepped_instants(config, fault, reference);
     let count = case.steps().expect("the fault is stepped") as usize;
     let shifts = shifts_by_load(config, reference, fault);
-    let traced = (count.saturating_sub(EXTREME_STEPS) / STEPS_OF_CURVE).clamp(1, shifts.len());
+    let traced =
+        (count.saturating_sub(EXTREME_STEPS) / config.steps_of_curve()).clamp(1, shifts.len());
     let has_extremes = shifts.len() > 1 || config.cluster.timing.phases.heartbeat.is_none();
     let extremes = if has_extremes { EXTREME_STEPS.min(count / 3) } else { 0 };
     let mut search = Search {
