@@ -164,3 +164,14 @@ fn a_cycle_with_three_closes_and_two_checkpoints_gets_the_steps_for_each() {
     // Each close is late by the rest of the outage: 6.5 s * 6.5 s / 2 / 20 s on average.
     assert_extent(&row, Quantity::Stopped, SECOND, [0.0..=0.0, 0.95..=1.16, 6.65..=7.1]);
 }
+
+#[test]
+fn a_job_runs_again_when_all_its_paused_machines_are_replaced() {
+    let fault = "pipeline.parallelism.count = 2
+        [[fault]]
+        pause.node = ['count/0/0', 'count/1/0']
+        at = { stepped_from = '1m', steps = 8 }
+        for = '40s'";
+    let (row, _) = run(&count(fault));
+    assert_extent(&row, Quantity::RunningAgain, SECOND, [5.9..=6.1, 6.4..=6.6, 6.9..=7.1]);
+}

@@ -97,7 +97,12 @@ fn after_survivable_fault(
         |at: Nanos| outages.iter().any(|outage| outage.contains(start) && outage.contains(at));
     let mut first_take_overs = BTreeMap::new();
     for failover in failovers {
-        if failover.fault == fault.hit.fault && is_in_same_outage(failover.at) {
+        // A restart is put down to one fault, but also replaces the other paused machines.
+        let replaces_target = fault.kind == FaultKind::Pause
+            && failover.instance == run.plan.systems.node(fault.node).instance
+            && failover.at > start;
+        if (failover.fault == fault.hit.fault || replaces_target) && is_in_same_outage(failover.at)
+        {
             first_take_overs.entry(failover.instance).or_insert(failover.at);
         }
     }
