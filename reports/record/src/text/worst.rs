@@ -28,6 +28,11 @@ pub fn name(rows: &[Row]) -> &'static str {
     if is_stepped && !rows.iter().all(is_exhaustive) { "worst found" } else { "worst" }
 }
 
+/// Whether the steps of a row cover only a part of what can happen.
+pub fn is_partial(rows: &[Row]) -> bool {
+    rows.iter().any(|row| row.stepping == Some(Stepping::Partial))
+}
+
 /// "worst downtime", or "worst downtime found".
 pub fn downtime_name(rows: &[Row]) -> String {
     name(rows).replace("worst", "worst downtime")
@@ -37,8 +42,9 @@ pub fn downtime_name(rows: &[Row]) -> String {
 pub fn legend(rows: &[Row]) -> Option<String> {
     if rows.iter().any(|row| row.stepping.is_some()) {
         Some(format!(
-            "Numbers are means over one cycle of the job, weighted by time. Ranges go from the \
-             best instant of the fault to the {}.",
+            "Numbers are means over {}, weighted by time. Ranges go from the best instant of the \
+             fault to the {}.",
+            if is_partial(rows) { "the instants that were tried" } else { "one cycle of the job" },
             name(rows)
         ))
     } else if rows.iter().any(|row| row.runs > 1) {

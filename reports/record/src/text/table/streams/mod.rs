@@ -74,7 +74,9 @@ fn heading(rows: &[Row], colour: bool) -> String {
         let each = if runs > 1 { " each" } else { "" };
         text += &format!(", {}{each}", words::outputs(expected as f64));
     }
-    if rows.iter().any(|row| row.stepping.is_some()) {
+    if worst::is_partial(rows) {
+        text += "; means over the instants that were tried, which may not include the worst";
+    } else if rows.iter().any(|row| row.stepping.is_some()) {
         text += "; means over one cycle";
     } else if rows.iter().any(|row| row.runs > 1) {
         text += "; numbers are means";
