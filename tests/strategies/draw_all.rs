@@ -50,7 +50,7 @@ static DRAWN: LazyLock<Vec<RunConfig>> = LazyLock::new(|| {
     let scenario = scenario::parse(&text, PATH, &root().join("scenarios"), &registry);
     let scenario = scenario.unwrap_or_else(|errors| panic!("{errors}"));
     let cases = scenario.cases.iter().zip(0u64..).flat_map(|(case, number)| {
-        let seeds = if case.name == "drawn" { 160 } else { 5 };
+        let seeds = if case.name == "drawn" { 200 } else { 5 };
         (0..seeds).map(move |seed| drawn_case(case, 1_000 * number + seed).config.clone())
     });
     cases.collect()
