@@ -46,10 +46,11 @@ fn behind_a_transactional_sink_it_begins_when_the_next_commit_is_due() {
     let behind = run("checkpoint-rollback", &transactional, 0);
     assert_ms(&behind, Quantity::Stopped, 29_500..=30_500);
 
-    // It runs again at 105 s, so the commit that is due at 95 s comes at 125 s.
+    // It runs again at 105 s, so the commit that is due at 95 s comes at 125 s. It catches up
+    // only at 127.5 s, so the last late outputs come at 155 s.
     let too_late = run("checkpoint-rollback", &transactional.replace("'20s'", "'40s'"), 0);
     assert_ms(&too_late, Quantity::Stopped, 29_500..=30_500);
-    assert_ms(&too_late, Quantity::NormalAgain, 64_500..=65_500);
+    assert_ms(&too_late, Quantity::NormalAgain, 94_500..=95_500);
 }
 
 #[test]
