@@ -150,6 +150,11 @@ impl Job {
     }
 }
 
+fn late_outputs(record: &Record) -> u64 {
+    let disruptions = record.faults.iter().filter_map(|fault| fault.recovery?.disruption);
+    disruptions.map(|disruption| disruption.affected).sum()
+}
+
 quick_and_gate!(free_maps_change_no_result_of_a_random_job);
 fn free_maps_change_no_result_of_a_random_job(effort: Effort) {
     for seed in 0..effort.seeds(4, 40) {
@@ -164,12 +169,19 @@ fn free_maps_change_no_result_of_a_random_job(effort: Effort) {
             (Quantity::NormalAgain, SECOND),
             (Quantity::Duplicates, 8),
         ];
+        // One such tuple can miss a commit, and is then the last late output, an interval later.
+        let differs_by_stragglers = job.settings.contains("transactional")
+            && late_outputs(&with).abs_diff(late_outputs(&without)) <= 8;
         for (quantity, tolerance) in tolerances {
             let with = value(&with, quantity);
             let without = value(&without, quantity);
             let name = quantity.name();
+            let difference = with.abs_diff(without);
+            let is_one_commit = quantity == Quantity::NormalAgain
+                && differs_by_stragglers
+                && difference.abs_diff(5 * SECOND) <= tolerance;
             assert!(
-                with.abs_diff(without) <= tolerance,
+                difference <= tolerance || is_one_commit,
                 "seed {seed}: {name} is {with} with maps, and {without} without: {job:?}"
             );
         }
