@@ -170,7 +170,7 @@ fn a_job_runs_again_when_all_its_paused_machines_are_replaced() {
     let fault = "pipeline.parallelism.count = 2
         [[fault]]
         pause.node = ['count/0/0', 'count/1/0']
-        at = { stepped_from = '1m', steps = 8 }
+        at.stepped_from = '1m'
         for = '40s'";
     let (row, _) = run(&count(fault));
     assert_extent(&row, Quantity::RunningAgain, SECOND, [5.9..=6.1, 6.4..=6.6, 6.9..=7.1]);
