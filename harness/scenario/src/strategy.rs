@@ -6,7 +6,6 @@ use crate::settings::Settings;
 use crate::write::plain;
 use aftermath_core::Registry;
 use aftermath_systems::options::{Options, readable_duration};
-use aftermath_systems::strategies::checkpoint_rollback;
 use aftermath_systems::strategy::StrategyEntry;
 use aftermath_tables::diagnostic::Problem;
 use std::collections::BTreeMap;
@@ -60,7 +59,8 @@ pub fn mixture(
 /// interval. The judge derives its deadlines from the interval.
 pub fn check_min_pause(settings: &Settings, config: &RunConfig) {
     let mut strategies = config.protect.iter().map(|operator| config.strategy_of(operator));
-    let found = strategies.find(|(entry, _)| entry.name == checkpoint_rollback::ENTRY.name);
+    // The test build of a service has no strategies, so this one is known by its name.
+    let found = strategies.find(|(entry, _)| entry.name == "checkpoint-rollback");
     let Some((entry, options)) = found else { return };
     let pause = options.duration("min_pause").unwrap_or_default();
     let interval = config.cluster.timing.interval.ns();
