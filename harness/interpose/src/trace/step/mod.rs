@@ -69,6 +69,11 @@ impl Tracee {
         self.request(PTRACE_SYSCALL, 0, 0)
     }
 
+    /// Lets it execute one instruction, after which it stops with `SIGTRAP`.
+    pub fn single_step(self) -> io::Result<()> {
+        self.request(PTRACE_SINGLESTEP, 0, 0)
+    }
+
     /// # Safety
     /// The request must write at most one `T`, of which any bytes must be valid.
     unsafe fn get<T>(self, request: c_uint, address: usize) -> io::Result<T> {
@@ -82,6 +87,18 @@ impl Tracee {
     pub fn registers(self) -> io::Result<Registers> {
         // SAFETY: it writes the registers, which are plain numbers.
         unsafe { self.get(PTRACE_GETREGS, 0) }
+    }
+
+    /// Its floating-point and vector registers, in the layout of the instruction `xsave`.
+    pub fn vector_registers(self) -> io::Result<Vec<u8>> {
+        const NT_X86_XSTATE: usize = 0x202;
+        const BYTES_MAX: usize = 16 << 10;
+        let mut bytes = vec![0; BYTES_MAX];
+        let mut buffer = iovec { iov_base: bytes.as_mut_ptr().cast(), iov_len: bytes.len() };
+        // SAFETY: the kernel writes at most `iov_len` bytes to `bytes`, and their number to `buffer`.
+        checked(unsafe { ptrace(PTRACE_GETREGSET, self.0, NT_X86_XSTATE, &raw mut buffer) })?;
+        bytes.truncate(buffer.iov_len);
+        Ok(bytes)
     }
 
     pub fn set_registers(self, registers: &Registers) -> io::Result<()> {
