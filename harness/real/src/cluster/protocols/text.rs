@@ -1,0 +1,147 @@
+//! Removes from a key or a path what differs between inputs, and keeps names short.
+//!
+//! Everything that varies gets the same placeholder, because a random hex id sometimes consists of
+//! digits only, and its name must not depend on that.
+
+const PLACEHOLDER: char = 'N';
+/// A name has at most this many characters.
+const MAX_LENGTH: usize = 60;
+/// A word of this many characters is an id if it has a digit or many capitals.
+const LONG_WORD: usize = 16;
+
+/// Replaces numbers, UUIDs, hex ids and the random parts of temporary files by `N`, and makes the
+/// text short and printable. For example, `/orders/17/pay` becomes `/orders/N/pay`.
+pub fn generalize(text: &str) -> String {
+    // Binary data has no words, so all of it is one value, with any letters that lead up to it.
+    let binary = text.find(|next: char| !is_printable(next));
+    let mut rest = match binary {
+        Some(start) => text[..start].rfind([':', '/']).map_or("", |end| &text[..=end]),
+        None => text,
+    };
+    let mut general = String::new();
+    while let Some(next) = rest.chars().next() {
+        let length = if next.is_ascii_alphanumeric() {
+            push_word(&mut general, rest)
+        } else {
+            general.push(next);
+            next.len_utf8()
+        };
+        rest = &rest[length..];
+    }
+    if binary.is_some() {
+        push_placeholder(&mut general);
+    }
+    shorten(&general)
+}
+
+/// Cuts the middle out of a long name. A checksum keeps apart names that differ only there.
+pub fn shorten(name: &str) -> String {
+    let length = name.chars().count();
+    if length <= MAX_LENGTH {
+        return name.to_owned();
+    }
+    let mut start: String = name.chars().take(31).collect();
+    let mut end: String = name.chars().skip(length - 20).collect();
+    // A list is cut between its items.
+    if let Some(comma) = start.rfind(", ") {
+        start.truncate(comma + 2);
+    }
+    if let Some(comma) = end.find(", ") {
+        end.drain(..comma);
+    }
+    format!("{start}...{end} #{}", checksum(name))
+}
+
+/// Returns four hex digits of the FNV-1a hash.
+fn checksum(text: &str) -> String {
+    let mut hash: u32 = 0x811c_9dc5;
+    for byte in text.bytes() {
+        hash = (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193);
+    }
+    format!("{:04x}", (hash >> 16) ^ (hash & 0xffff))
+}
+
+fn is_printable(character: char) -> bool {
+    character == ' ' || character.is_ascii_graphic() || character.is_alphanumeric()
+}
+
+/// Appends the general form of the word at the start of `text`, and returns the word's length.
+fn push_word(general: &mut String, text: &str) -> usize {
+    if let Some(length) = uuid_length(text) {
+        push_placeholder(general);
+        return length;
+    }
+    for prefix in ["tmp.", "tmp-", "tmp", "pymp-"] {
+        if let Some(length) = text.strip_prefix(prefix).and_then(temporary_suffix_length) {
+            general.push_str(prefix);
+            general.push(PLACEHOLDER);
+            return prefix.len() + length;
+        }
+    }
+    let length = text.bytes().take_while(u8::is_ascii_alphanumeric).count();
+    let word = &text[..length];
+    let stem = word.trim_end_matches(|last: char| last.is_ascii_digit());
+    if is_id(word, stem) || (general.ends_with(['.', '-']) && is_mkstemp_suffix(word)) {
+        push_placeholder(general);
+    } else {
+        general.push_str(stem);
+        if stem != word {
+            general.push(PLACEHOLDER);
+        }
+    }
+    length
+}
+
+/// Appends a placeholder. A date, a decimal or a negative number gets only one.
+fn push_placeholder(general: &mut String) {
+    if let Some(before) = general.strip_suffix(['-', '.'])
+        && let Some(earlier) = before.strip_suffix(PLACEHOLDER)
+        && !earlier.ends_with(|last: char| last.is_ascii_alphanumeric())
+    {
+        general.pop();
+        return;
+    }
+    if general.ends_with(":-") || general.ends_with("/-") {
+        general.pop();
+    }
+    general.push(PLACEHOLDER);
+}
+
+fn uuid_length(text: &str) -> Option<usize> {
+    const SHAPE: &[u8] = b"xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+    let start = text.as_bytes().get(..SHAPE.len())?;
+    let fits = start.iter().zip(SHAPE).all(|(byte, shape)| match shape {
+        b'x' => byte.is_ascii_hexdigit(),
+        _ => matches!(byte, b'-' | b'_'),
+    });
+    fits.then_some(SHAPE.len())
+}
+
+/// The C library and Rust add 6 random characters, Python 8, and the command `mktemp` 10.
+fn temporary_suffix_length(text: &str) -> Option<usize> {
+    let length =
+        text.bytes().take_while(|&byte| byte.is_ascii_alphanumeric() || byte == b'_').count();
+    matches!(length, 6 | 8 | 10).then_some(length)
+}
+
+/// Tells whether all of `word` varies. Its `stem` is the word without the digits at its end.
+fn is_id(word: &str, stem: &str) -> bool {
+    let has_digit = word.bytes().any(|byte| byte.is_ascii_digit());
+    if word.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        // Shorter words such as `feed` and `decade` are English.
+        return has_digit || word.len() >= 7;
+    }
+    if stem.bytes().any(|byte| byte.is_ascii_digit()) {
+        return true;
+    }
+    let capitals = stem.bytes().filter(u8::is_ascii_uppercase).count();
+    let has_random_case = capitals * 4 > stem.len() && (has_digit || capitals < stem.len());
+    stem.len() >= LONG_WORD && has_random_case
+}
+
+/// Tells whether `word` has six characters in an order of cases that no person would write.
+fn is_mkstemp_suffix(word: &str) -> bool {
+    word.len() == 6
+        && word.bytes().any(|byte| byte.is_ascii_lowercase())
+        && word.bytes().skip(1).any(|byte| byte.is_ascii_uppercase())
+}
