@@ -493,6 +493,7 @@ fn violate(record: &mut Record, kind: &str, count: u64, text: &str, steps: &[(&s
         kind,
         count,
         text,
+        values: Vec::new(),
         allowed: false,
         witness,
         cycle: Vec::new(),
@@ -526,6 +527,7 @@ pub fn lost_writes(scenario: &str, case: &str, seed: u64) -> Record {
         kind: kind::SPLIT_BRAIN.to_owned(),
         count: 1,
         text: "n1 and n2 both led for 5.0 s".to_owned(),
+        values: Vec::new(),
         allowed: true,
         witness: Vec::new(),
     });

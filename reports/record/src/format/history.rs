@@ -1,6 +1,7 @@
 //! The part of a record that describes a run which is judged by its history. It has all that the
 //! report draws, so that no real run has to be repeated.
 
+use crate::format::program_steps::ProgramSteps;
 use crate::format::time::Time;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -134,6 +135,12 @@ pub struct History {
     /// Only broken runs of deterministic clusters are made twice.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub repeated: Option<bool>,
+    /// The amount of work that the system still held at the last final read, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stuck: Option<u64>,
+    /// The steps of the programs of a deterministic cluster at which faults came.
+    #[serde(default, skip_serializing_if = "ProgramSteps::is_empty")]
+    pub steps: ProgramSteps,
     /// What else a reader of the result should know.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
@@ -220,6 +227,9 @@ pub struct Anomaly {
     pub count: u64,
     /// The finding, in one sentence.
     pub text: String,
+    /// The first few values that were lost or duplicated.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub values: Vec<String>,
     /// Whether the claimed guarantee allows it.
     pub allowed: bool,
     /// The operations that prove one case. The last is the one whose result is impossible.

@@ -11,6 +11,7 @@
 //! | why a run is not held, as values | [`grounds`], [`evidence`] |
 //! | the conditions and causes of a result | [`conditions`] |
 //! | the findings of a run that is judged by its history | [`history`] |
+//! | the steps of real programs, and the faults at them | [`program_steps`] |
 //! | the faults that met protocol points | [`coverage`] |
 //! | the step of a stepped fault, and its weight | [`step`] |
 //! | the system that a run tests | [`system`] |
@@ -32,6 +33,7 @@ pub mod files;
 pub mod grounds;
 pub mod history;
 pub mod load;
+pub mod program_steps;
 pub mod quantity;
 pub mod reading;
 pub mod record;

@@ -256,6 +256,7 @@ mod tests {
             kind: kind::LOST.into(),
             count: 2,
             text: text.into(),
+            values: Vec::new(),
             allowed: false,
             witness: Vec::new(),
             cycle: Vec::new(),

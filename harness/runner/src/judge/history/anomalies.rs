@@ -282,6 +282,7 @@ fn describe(
         witness: witness.collect(),
         cycle: cycle.collect(),
         text: anomaly.text + &cause.unwrap_or_default(),
+        values: Vec::new(),
         allowed,
     }
 }

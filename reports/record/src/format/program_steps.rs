@@ -1,0 +1,145 @@
+//! What a run of a deterministic cluster says about the steps of its programs.
+//!
+//! A *point* is one send, receipt, change of a file or sync of a node. A *step* is a kind of point,
+//! with a name such as "XACK orders to queue1".
+
+use serde::{Deserialize, Serialize};
+
+/// The part of a [`History`](super::history::History) that is about steps.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ProgramSteps {
+    /// The faults that started at a step, in the order of their starts.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub faults: Vec<StepFault>,
+    /// The points around those faults, in the order of time, for a sequence diagram.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub points: Vec<ShownPoint>,
+    /// What the nodes were doing when crashes came at planned times.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub timed_crashes: Vec<TimedCrash>,
+    /// The plan of a sweep. Only the first run of the sweep has it, which has no fault at a step.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sweep: Option<SweepPlan>,
+    /// For each other run of a sweep, where it belongs in the table: one entry, or two with
+    /// `--second`, in the order of the faults.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub trial: Vec<TriedStep>,
+    /// With `--second`: the number of runs that add a second fault to the fault of this run.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub second_runs: u64,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
+impl ProgramSteps {
+    /// Whether there is nothing to store.
+    pub fn is_empty(&self) -> bool {
+        *self == ProgramSteps::default()
+    }
+}
+
+/// A fault that started right after a point.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct StepFault {
+    /// Its name in scenarios, such as `process-crash` or `lost-reply`.
+    pub fault: String,
+    /// When the node passed the point.
+    pub at_ns: u64,
+    /// The node that passed the point.
+    pub node: String,
+    /// The name of the point, as in `at = { step = "…" }`.
+    pub step: String,
+    /// How often the node had passed a point of that name, this one included.
+    pub nth: u64,
+    /// What the node had just done, in short: "XACK orders". For a lost reply, the request.
+    pub after: String,
+    /// What it did next without the fault, in short: "INSERT payments". Only a sweep knows that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before: Option<String>,
+}
+
+/// A point in a sequence diagram.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ShownPoint {
+    /// When the node passed it.
+    pub at_ns: u64,
+    /// The node's name.
+    pub node: String,
+    /// What the node did.
+    pub action: PointAction,
+    /// The other host of a send or a receipt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub peer: Option<String>,
+    /// Its name without the peer: "XACK orders", "reply to XACK orders" or "sync wal".
+    pub text: String,
+}
+
+/// What a node does at a point.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PointAction {
+    /// It sends to another host.
+    Send,
+    /// It receives from another host.
+    Receive,
+    /// It changes or syncs a file.
+    File,
+}
+
+/// A crash at a planned time, with the place in the program that it met.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct TimedCrash {
+    /// The role of the node that crashed.
+    pub role: String,
+    /// The last step of the node before the crash; `None` if it had made none during the load.
+    pub after: Option<String>,
+    /// Whether the node was only waiting for its next input.
+    pub was_idle: bool,
+    /// The number of different steps that the node had made during the load until then.
+    pub steps: u64,
+}
+
+/// What a sweep found to try, and what it left out.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct SweepPlan {
+    /// The steps of the swept roles: role by role, each in the order of its program.
+    pub steps: Vec<PlannedStep>,
+    /// What no shard of the sweep tries, as clauses: "the 7 steps of db: add --role db".
+    pub not_tried: Vec<String>,
+}
+
+/// One row of the table of steps.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct PlannedStep {
+    /// The role whose nodes make it.
+    pub role: String,
+    /// Its name: "XACK orders to queue1".
+    pub name: String,
+    /// How often the nodes made it during the load.
+    pub count: u64,
+    /// The faults that apply to it, whether or not an option has left their runs out.
+    pub faults: Vec<PlannedFault>,
+}
+
+/// One cell of the table of steps.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct PlannedFault {
+    /// Its name in scenarios.
+    pub fault: String,
+    /// The runs with this fault alone that the whole sweep has, over all of its shards.
+    pub runs: u64,
+}
+
+/// One fault of a run of a sweep.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct TriedStep {
+    /// As in [`PlannedStep`].
+    pub role: String,
+    /// The name of the step. That of a second fault may be one that only a recovery has.
+    pub step: String,
+    /// The name of the fault in scenarios.
+    pub fault: String,
+}
