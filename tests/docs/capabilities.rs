@@ -157,6 +157,7 @@ const EFFECTS: &[Effects] = &[
     Effects { fault: "partition-bridge", strategies: NO, services: NO, real: None },
     Effects { fault: "partition-ring", strategies: NO, services: NO, real: None },
     Effects { fault: "late-start", strategies: NO, services: NO, real: None },
+    Effects { fault: "lost-reply", strategies: NO, services: NO, real: None },
 ];
 
 /// What each fault that clusters support does to them.
@@ -191,6 +192,10 @@ const ON_CLUSTERS: &[(&str, &str)] = &[
     ("partition-bridge", "Two halves of the nodes are cut apart, and one node reaches both."),
     ("partition-ring", "Each node reaches a majority, and no two reach the same one."),
     ("late-start", "The node first starts when the fault heals, so the fault has no `at`."),
+    (
+        "lost-reply",
+        "In virtual time only. The reply of the [step](cluster-sweeps.md) in `at` is lost, and both ends of its connection are reset.",
+    ),
 ];
 
 /// The scenario keys of the command table.
@@ -203,6 +208,7 @@ const KEYS: &[Feature] = &[
     Feature::AtMark,
     Feature::AtSend,
     Feature::AtFileOperation,
+    Feature::AtStep,
 ];
 
 fn row(cells: impl IntoIterator<Item = String>) -> String {
@@ -357,6 +363,7 @@ fn line_with(key: Feature, node: &str) -> String {
         Feature::AtMark => "mark = \"leads\"",
         Feature::AtSend => "send = 1",
         Feature::AtFileOperation => "file_operation = 1",
+        Feature::AtStep => "step = \"COMMIT to db1\"",
         other => panic!("{other:?} is not in KEYS"),
     };
     format!("fault = [{{ pause = {{ node = \"{node}\" }}, at = {{ {at} }} }}]\n")
@@ -375,9 +382,9 @@ fn unsupported_keys_are_rejected() {
         }
     }
     let unsupported = KEYS.iter().filter(|key| !Capabilities::STRATEGIES.supports(**key));
-    let of_services = [Feature::AtMark, Feature::AtSend, Feature::AtFileOperation];
-    assert_eq!(Vec::from_iter(unsupported.copied()), of_services);
-    for key in of_services {
+    let of_hosts = [Feature::AtMark, Feature::AtSend, Feature::AtFileOperation, Feature::AtStep];
+    assert_eq!(Vec::from_iter(unsupported.copied()), of_hosts);
+    for key in of_hosts {
         let ran = run(Feature::Run, &(line_with(key, "count") + SMALL));
         ran.complains("use a protocol point");
         assert_rejected(ran, Capabilities::STRATEGIES, key);

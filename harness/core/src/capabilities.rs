@@ -28,6 +28,9 @@ pub struct Capabilities {
     /// Whether the harness sees the sends and file operations of hosts, so that a fault can start
     /// right after one.
     pub points: bool,
+    /// Whether the harness traces real programs call by call, so that a fault can start right after
+    /// a step that it names.
+    pub steps: bool,
     /// Whether the seed can draw the fault schedule of a run. If runs are simulated, it can
     /// draw the settings too.
     pub random_schedules: bool,
@@ -88,6 +91,8 @@ pub enum Feature {
     AtSend,
     /// A fault that starts after a host's nth file operation.
     AtFileOperation,
+    /// A fault that starts after a named step of a real program.
+    AtStep,
     /// `engine.consumer`.
     Consumer,
     /// A fault, by its name.
@@ -129,6 +134,7 @@ impl Feature {
             Feature::AtMark => "at.mark",
             Feature::AtSend => "at.send",
             Feature::AtFileOperation => "at.file_operation",
+            Feature::AtStep => "at.step",
             Feature::Consumer => "engine.consumer",
             Feature::Fault(name, _) => name,
         }
@@ -154,6 +160,7 @@ impl Capabilities {
         supervises: false,
         marks: false,
         points: false,
+        steps: false,
         random_schedules: true,
         custom_consumer: false,
         state_machines: true,
@@ -203,6 +210,7 @@ impl Capabilities {
         name: "deterministic clusters",
         deterministic: true,
         virtual_time: true,
+        steps: true,
         ..Capabilities::CLUSTERS
     };
 
@@ -278,20 +286,28 @@ impl Capabilities {
         } else {
             "write an instant, such as { between = [\"1s\", \"2s\"] }"
         };
+        let is_real_time_cluster = self.name == Capabilities::CLUSTERS.name;
+        let use_virtual_time = "add `--deterministic` to run the cluster in virtual time";
         let (is_supported, why, hint) = match feature {
             Feature::Run | Feature::Replay | Feature::Search | Feature::Campaign => return None,
             Feature::Fault(_, effect) => return (self.fault_limit)(effect).map(Obstacle::from),
             Feature::Check | Feature::Shrink => (
                 self.deterministic,
                 "it needs deterministic runs",
-                if self.name == Capabilities::CLUSTERS.name {
-                    "add `--deterministic` to run the cluster in virtual time"
+                if is_real_time_cluster {
+                    use_virtual_time
                 } else {
                     "use `aftermath run`, and write limits as `expect`"
                 },
             ),
+            Feature::Sweep | Feature::AtStep if is_real_time_cluster => {
+                (false, "in real time, the harness does not see their steps", use_virtual_time)
+            }
+            Feature::AtStep => {
+                (self.steps, "only the programs of a cluster have named steps", use_an_instant)
+            }
             Feature::Sweep => (
-                self.state_machines || self.points,
+                self.state_machines || self.points || self.steps,
                 "it needs protocol points, or the sends and file operations of hosts",
                 "spread a fault with `strata` instead",
             ),
@@ -312,6 +328,10 @@ impl Capabilities {
                 (self.state_machines, "the harness sees no protocol points", use_an_instant)
             }
             Feature::AtMark => (self.marks, "no host sets marks", use_an_instant),
+            Feature::AtSend | Feature::AtFileOperation if self.steps || is_real_time_cluster => {
+                let hint = "write { step = \"NAME\" } for a step that `aftermath sweep` lists";
+                (false, "only the hosts of a service count these steps", hint)
+            }
             Feature::AtSend | Feature::AtFileOperation => {
                 (self.points, "only the hosts of a service count these steps", use_an_instant)
             }
@@ -332,8 +352,11 @@ impl Capabilities {
             let commands = Feature::COMMANDS.iter().filter(|command| self.supports(**command));
             ("commands", commands.map(|command| format!("`{}`", command.name())).collect())
         } else {
-            let backends =
-                Capabilities::BUILT_IN.into_iter().filter(|backend| backend.supports(feature));
+            // Deterministic clusters have all that those in real time have.
+            let is_their_own = !Capabilities::CLUSTERS.supports(feature);
+            let deterministic = Some(Capabilities::DETERMINISTIC_CLUSTERS).filter(|_| is_their_own);
+            let all = Capabilities::BUILT_IN.into_iter().chain(deterministic);
+            let backends = all.filter(|backend| backend.supports(feature));
             ("backends", backends.map(|backend| backend.name.to_string()).collect())
         };
         format!("supported {label}: {}", names.join(", "))
@@ -582,7 +605,8 @@ fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
             | ClusterEffect::Truncate { .. }
             | ClusterEffect::Bridge
             | ClusterEffect::Ring
-            | ClusterEffect::LateStart,
+            | ClusterEffect::LateStart
+            | ClusterEffect::LoseReply,
         )
         | Effect::Link(LinkEffect::Cut | LinkEffect::Slow { .. } | LinkEffect::Lose { .. }) => {
             return needs_page_cache(effect);

@@ -224,6 +224,7 @@ mod tests {
             commit_interval_ns: 0,
         };
         let plan = WorkloadPlan {
+            follows_steps: false,
             variant: String::new(),
             seed: 0,
             workload,

@@ -68,6 +68,7 @@ impl Request {
 
 /// The result of a [`Request`] of the same kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[allow(clippy::large_enum_variant, reason = "a run has one, and released programs match on it")]
 pub enum Response {
     Inputs(RunResult),
     Workload(Recorded),

@@ -45,6 +45,14 @@ pub enum HostAt {
         kind: PointKind,
         nth: u64,
     },
+    /// Right after one of these nodes of a deterministic cluster has made the step with this name
+    /// for the nth time. Each node counts for itself, from 1, from the start of the load and over
+    /// all its restarts.
+    Step {
+        name: String,
+        nodes: Vec<String>,
+        nth: u64,
+    },
 }
 
 impl HostAt {
@@ -57,6 +65,7 @@ impl HostAt {
             }
             HostAt::Point { kind: PointKind::Send, .. } => Some(Feature::AtSend),
             HostAt::Point { kind: PointKind::File, .. } => Some(Feature::AtFileOperation),
+            HostAt::Step { .. } => Some(Feature::AtStep),
         }
     }
 }

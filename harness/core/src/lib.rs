@@ -12,6 +12,7 @@ pub mod final_phase;
 pub mod hash;
 pub mod hosts;
 mod injection;
+pub mod points;
 mod registry;
 pub mod seed;
 pub mod sorting;

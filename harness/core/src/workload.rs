@@ -2,6 +2,7 @@
 //! faults are injected, and a final read follows healing. There is no reference run.
 
 use crate::injection::{HostEnd, HostFault, InjectedFault};
+use crate::points::Points;
 use aftermath_check::{Isolation, Model, Operation, Rules, Tenure};
 use aftermath_record::record::Computer;
 use aftermath_units::Nanos;
@@ -54,6 +55,9 @@ pub struct WorkloadPlan {
     pub drain_ns: Nanos,
     /// The scenario sets no `drain_within`, so the final read may end once its result is stable.
     pub default_drain: bool,
+    /// Whether a deterministic cluster lists all of its points, and is ready for a fault at any of
+    /// them. Such runs of one seed are equal until their faults differ.
+    pub follows_steps: bool,
 }
 
 /// The result of one run. Its times are on the clock of the plan.
@@ -102,6 +106,11 @@ pub struct Recorded {
     pub peer_bytes: Vec<(Nanos, u64)>,
     /// The work that the system still had at the last final read, as a clause.
     pub pending: Option<String>,
+    /// The amount of that work, as the client has counted it.
+    pub stuck: u64,
+    /// The points of a deterministic cluster: all of them if the plan follows steps, and otherwise
+    /// the last ones of each node that crashed.
+    pub points: Points,
     pub load_end_ns: Nanos,
     pub length_ns: Nanos,
     /// The time from starting the nodes until the load could start.

@@ -262,6 +262,19 @@ pub enum FaultAt {
         #[schemars(range(min = 1))]
         nth: Option<u64>,
     },
+    Step {
+        /// Injects the fault right after a node makes the step with this name, as `aftermath sweep`
+        /// writes it. Deterministic clusters only.
+        #[schemars(example = &"XACK orders to queue1")]
+        step: String,
+        /// The node or role that can trigger the fault. Default: the nodes that it targets.
+        #[serde(default)]
+        node: PointNodes,
+        /// Triggers when a node makes the step for the nth time, counted from the start of the load
+        /// and over all restarts. Default: 1.
+        #[schemars(range(min = 1))]
+        nth: Option<u64>,
+    },
     Send {
         /// Injects the fault right after the nth write to a socket by the host that it targets,
         /// counted over all restarts. Services only.
@@ -308,6 +321,7 @@ impl FaultAt {
             | FaultAt::Stepped { .. } => None,
             FaultAt::Point { .. } => Some(Feature::AtPoint),
             FaultAt::Mark { .. } => Some(Feature::AtMark),
+            FaultAt::Step { .. } => Some(Feature::AtStep),
             FaultAt::Send { .. } => Some(Feature::AtSend),
             FaultAt::FileOperation { .. } => Some(Feature::AtFileOperation),
             FaultAt::Address { .. } => Some(Feature::AtAddress),

@@ -69,7 +69,7 @@ names! {
     StrategyName "a strategy" Registry::built_in();
     PipelineName "a pipeline" pipelines::ALL;
     FaultName "a fault" aftermath_core::faults::ALL.iter().filter(|fault| {
-        fault.name != "command" && Capabilities::BUILT_IN.iter().any(|backend| backend.injects(fault))
+        !["command", "lost-reply"].contains(&fault.name) && Capabilities::BUILT_IN.iter().any(|backend| backend.injects(fault))
     }).collect::<Vec<_>>();
     BugName "a planted bug" planted_bugs::ALL;
     PointName "a protocol point" Registry::built_in().find("amnesia").into_iter().flat_map(StrategyEntry::points).collect::<Vec<_>>();

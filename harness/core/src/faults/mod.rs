@@ -112,6 +112,7 @@ faults! {
     partition_bridge::PartitionBridge as SlowNode,
     partition_ring::PartitionRing as SlowNode,
     late_start::LateStart as ProcessCrash,
+    lost_reply::LostReply as SlowNode,
 }
 
 impl FaultSettings {
@@ -243,7 +244,9 @@ impl Effect {
             Effect::Crash { .. } => false,
             Effect::Pause { .. } | Effect::SlowServices { .. } => false,
             Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) => false,
-            Effect::Cluster(ClusterEffect::Full | ClusterEffect::LateStart) => false,
+            Effect::Cluster(
+                ClusterEffect::Full | ClusterEffect::LateStart | ClusterEffect::LoseReply,
+            ) => false,
             Effect::Cluster(
                 ClusterEffect::Corrupt { .. }
                 | ClusterEffect::Truncate { .. }
@@ -403,6 +406,8 @@ pub enum ClusterEffect {
     Ring,
     /// The node first starts at the end.
     LateStart,
+    /// The reply of the step that triggers the fault is lost, and its connection is reset.
+    LoseReply,
 }
 
 impl ClusterEffect {
@@ -414,7 +419,8 @@ impl ClusterEffect {
             ClusterEffect::Full
             | ClusterEffect::Corrupt { .. }
             | ClusterEffect::Truncate { .. }
-            | ClusterEffect::LateStart => 1,
+            | ClusterEffect::LateStart
+            | ClusterEffect::LoseReply => 1,
         }
     }
 }

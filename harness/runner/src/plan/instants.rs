@@ -99,6 +99,7 @@ impl Instants {
             FaultAt::After { after } => self.previous.saturating_add(after.ns()),
             FaultAt::Point { .. }
             | FaultAt::Mark { .. }
+            | FaultAt::Step { .. }
             | FaultAt::Send { .. }
             | FaultAt::FileOperation { .. }
             | FaultAt::Address { .. } => Nanos::MAX,

@@ -7,7 +7,7 @@ use aftermath_core::faults::Effect;
 use aftermath_core::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, PointKind};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Workload, WorkloadPlan};
-use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, ServiceConfig};
+use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, PointNodes, ServiceConfig};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, Payload, SECOND};
 
 /// A run may last so long after everything should be over, ns.
@@ -85,6 +85,7 @@ pub fn workload_run(
         workload: workload.clone(),
         start_ns: config.warm_up_ns,
         latency_ns: config.latency_ns,
+        follows_steps: faults.iter().any(|fault| matches!(fault.at, HostAt::Step { .. })),
         faults,
         timeout_ns: config.patience_ns,
         drain_ns: config.drain_within_ns.unwrap_or(default_drain_ns),
@@ -104,9 +105,10 @@ fn faults(
     for fault in &config.faults {
         let instant = instants.next(fault);
         for (nth, place) in places(fault, &hosts).into_iter().enumerate() {
-            // Hosts of one fault are hit at the same instant, which a cluster always knows.
-            let follows = nth > 0 && config.cluster.is_none();
-            let at = if follows { HostAt::After(0) } else { at(&fault.at, instant) };
+            // Hosts of one fault are hit at the same instant. A cluster knows that instant, unless
+            // the fault waits for a step.
+            let follows = nth > 0 && (config.cluster.is_none() || instant == Nanos::MAX);
+            let at = if follows { HostAt::After(0) } else { at(config, fault, instant) };
             let settings = fault.settings.clone();
             let for_ns = fault.for_ns;
             faults.push(HostFault { settings, place, at, for_ns });
@@ -133,6 +135,9 @@ pub fn awaited(fault: &HostFault) -> Option<String> {
     if let (HostAt::Point { kind, nth }, HostPlace::Host(host)) = (&fault.at, &fault.place) {
         return Some(format!("{} {} of {host}", Ordinal(*nth), kind.noun()));
     }
+    if let HostAt::Step { name, nodes, nth } = &fault.at {
+        return Some(format!("{} \"{name}\" of {}", Ordinal(*nth), nodes.join(" or ")));
+    }
     let HostAt::Mark { name, host, nth } = &fault.at else { return None };
     let host = host.as_ref().map_or(String::new(), |host| format!(" of {host}"));
     Some(format!("{} {name}{host}", Ordinal(*nth)))
@@ -155,8 +160,13 @@ fn inputs(config: &ServiceConfig, seed: Seed) -> Vec<Input> {
     kept.map(|(_, input)| input).collect()
 }
 
-fn at(at: &FaultAt, instant: Nanos) -> HostAt {
-    match at {
+fn at(config: &ServiceConfig, fault: &FaultConfig, instant: Nanos) -> HostAt {
+    match &fault.at {
+        FaultAt::Step { step, node, nth } => HostAt::Step {
+            name: step.clone(),
+            nodes: triggering_nodes(config, fault, node),
+            nth: nth.unwrap_or(1),
+        },
         FaultAt::Mark { mark, node, nth } => HostAt::Mark {
             name: mark.clone(),
             host: node.0.first().map(|host| host.operator.clone()),
@@ -169,6 +179,22 @@ fn at(at: &FaultAt, instant: Nanos) -> HostAt {
         // The fault before waits for a mark.
         FaultAt::After { after } if instant == Nanos::MAX => HostAt::After(after.ns()),
         _ => HostAt::Instant(instant),
+    }
+}
+
+/// The nodes whose steps a fault waits for: those that `at` names, or else its targets.
+fn triggering_nodes(
+    config: &ServiceConfig,
+    fault: &FaultConfig,
+    named: &PointNodes,
+) -> Vec<String> {
+    let Some(cluster) = &config.cluster else { return Vec::new() };
+    match named.0.first() {
+        Some(node) => cluster.expand(&node.operator),
+        None => {
+            let targets = fault.place.targets().iter();
+            targets.flat_map(|target| cluster.expand(&target.operator)).collect()
+        }
     }
 }
 

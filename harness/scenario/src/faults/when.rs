@@ -41,7 +41,10 @@ pub fn read(
             return Some(FaultAt::Point { point: name.clone(), node, nth: nth.or(Some(1)) });
         }
         FaultAt::Address { .. } => drop(node?),
-        FaultAt::Mark { .. } | FaultAt::Send { .. } | FaultAt::FileOperation { .. } => {
+        FaultAt::Mark { .. }
+        | FaultAt::Step { .. }
+        | FaultAt::Send { .. }
+        | FaultAt::FileOperation { .. } => {
             let feature = said.feature()?;
             if let Err(error) = Capabilities::STRATEGIES.require(feature) {
                 let point = "use a protocol point, such as { point = \"took-over\" }";

@@ -1,6 +1,6 @@
 //! Faults of a service, an engine or a cluster.
 
-use super::{Subject, nodes, targets};
+use super::{Subject, nodes, step, targets};
 use crate::config::{FaultAt, FaultConfig, FaultPlace};
 use crate::faults::{far_away, instant, reject_groups};
 use crate::settings::Settings;
@@ -97,6 +97,9 @@ fn fault(
         let help = "spread the fault with at = { strata = 20, start = \"1s\", span = \"1s\" }";
         settings.key_error(&format!("{path}.at.stepped_from"), wrong.help(help));
         return None;
+    }
+    if let Some(spec) = cluster.filter(|_| are_hosts) {
+        step::check(settings, &path, &said, spec)?;
     }
     let at = instant(settings, number, said.at.clone(), true)?;
     are_hosts.then_some(FaultConfig { at, ..said })

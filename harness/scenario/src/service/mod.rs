@@ -5,6 +5,7 @@ mod engine;
 mod faults;
 mod nodes;
 mod options;
+mod step;
 mod targets;
 mod workload;
 
@@ -78,6 +79,10 @@ impl Subject {
 
     /// The error for a feature that no file of this kind can use.
     fn rejects(self, feature: Feature) -> Option<Problem> {
+        // `--deterministic` is applied after the file is read.
+        if self == Subject::Cluster && feature == Feature::AtStep {
+            return None;
+        }
         self.capabilities().require(feature).err().map(unsupported)
     }
 

@@ -126,6 +126,7 @@ impl Fault {
                 self.host().is_some_and(|host| targets.machines[host].state.points(*kind) >= *nth)
             }
             HostAt::Mark { name, host, nth } => count(targets.marks, name, host.as_deref()) >= *nth,
+            HostAt::Step { .. } => false,
         };
         if due && self.place.is_none() {
             self.place = resolve(&self.written.place, targets);
@@ -223,7 +224,7 @@ impl Fault {
         let due = match self.written.at {
             HostAt::Instant(_) => true,
             HostAt::After(_) => before,
-            HostAt::Mark { .. } | HostAt::Point { .. } => false,
+            HostAt::Mark { .. } | HostAt::Point { .. } | HostAt::Step { .. } => false,
         };
         self.state != State::Waiting || due && self.place.is_some()
     }
@@ -233,7 +234,7 @@ impl Fault {
         self.started().or(match self.written.at {
             HostAt::Instant(at) => Some(ms(at)),
             HostAt::After(wait) => before.map(|before| before + ms(wait)),
-            HostAt::Mark { .. } | HostAt::Point { .. } => None,
+            HostAt::Mark { .. } | HostAt::Point { .. } | HostAt::Step { .. } => None,
         })
     }
 

@@ -54,6 +54,7 @@ fn leadership_gained_after_a_blocking_call_starts_after_it() {
         commit_interval_ns: 0,
     };
     let plan = WorkloadPlan {
+        follows_steps: false,
         variant: String::new(),
         seed: 7,
         workload,

@@ -205,7 +205,7 @@ impl Fault {
             HostAt::Instant(at) => at <= now,
             HostAt::After(wait) => before.is_some_and(|before| before + wait <= now),
             // Real processes set none.
-            HostAt::Mark { .. } | HostAt::Point { .. } => false,
+            HostAt::Mark { .. } | HostAt::Point { .. } | HostAt::Step { .. } => false,
         };
         self.state == State::Waiting && due
     }

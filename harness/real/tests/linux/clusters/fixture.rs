@@ -75,6 +75,7 @@ impl Fixture {
             commit_interval_ns: 0,
         };
         let plan = WorkloadPlan {
+            follows_steps: false,
             variant: String::new(),
             seed: 1,
             workload,

@@ -177,7 +177,12 @@ fn outages(fault: &FaultConfig, wait: Nanos) -> Vec<(&str, Range<Nanos>)> {
             | StorageEffect::Refuse { .. }
             | StorageEffect::FailMidway { .. },
         )
-        | Effect::Cluster(ClusterEffect::Full | ClusterEffect::Bridge | ClusterEffect::Ring) => {
+        | Effect::Cluster(
+            ClusterEffect::Full
+            | ClusterEffect::Bridge
+            | ClusterEffect::Ring
+            | ClusterEffect::LoseReply,
+        ) => {
             return Vec::new();
         }
     };

@@ -1,0 +1,189 @@
+//! The points of real programs: the sends, receipts, changes of files and syncs that the tracer of
+//! a deterministic cluster sees. A fault can start right after any of them.
+//!
+//! Points with the same name are one *step* of the program. Scenarios address a point by that name
+//! and a count, so a name has nothing that differs from one input to the next.
+
+use aftermath_units::Nanos;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// What the nodes of a cluster did in one run.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Points {
+    /// The points during the load, in their order.
+    pub list: Vec<Point>,
+    /// Whether the load had more points than a run keeps.
+    pub is_cut: bool,
+    /// The first point of each step that a node made only after the load.
+    pub after_load: Vec<Point>,
+    /// The point after which a fault started, by the number of the fault in the plan.
+    pub triggers: BTreeMap<usize, Point>,
+}
+
+/// One call of a node.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Point {
+    /// The time on the clock of the plan.
+    pub at_ns: Nanos,
+    pub node: String,
+    pub action: Action,
+    /// The other host of a send or a receipt.
+    pub peer: Option<Peer>,
+    /// How many points of this name the node has passed since the load began, this one included.
+    pub nth: u64,
+}
+
+/// The other end of a socket.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Peer {
+    pub host: String,
+    pub side: Side,
+    /// The bytes that the call has moved to or from it.
+    pub bytes: u64,
+}
+
+/// The part that a host plays on a socket.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Side {
+    /// It has opened the connection.
+    Client,
+    /// It has accepted the connection.
+    Server,
+    /// There is no connection.
+    Datagrams,
+}
+
+/// What a node does at a point.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum Action {
+    /// It sends a request, or any other message that is not known to be a reply.
+    Send(Message),
+    /// It sends the reply to the request with this name.
+    Answer(String),
+    /// It receives a message that is no reply. The name is `None` in an unknown protocol.
+    Receive(Option<String>),
+    /// It receives the reply to its request.
+    Reply(Message, Content),
+    /// It changes or syncs the file with this path, which is relative to `$DIR` if it lies there.
+    File(FileChange, String),
+}
+
+/// A message, as far as its protocol is understood.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum Message {
+    /// Its verb and first key: "XACK orders".
+    Named(String),
+    /// Its size in bytes, if its protocol is unknown or encrypted.
+    Sized(u64),
+}
+
+/// What a reply brings.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum Content {
+    Data,
+    /// Nothing, as after a poll of an empty queue.
+    Empty,
+    Error,
+}
+
+/// What a call does to a file.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum FileChange {
+    /// It creates a file, a folder or a link.
+    Create,
+    /// It sets the length, as `ftruncate` and an `open` with `O_TRUNC` do.
+    Truncate,
+    Write,
+    Rename,
+    Remove,
+    Sync,
+}
+
+impl Point {
+    /// The name of its step, as in `at = { step = "XACK orders to queue1" }`.
+    pub fn name(&self) -> String {
+        self.action.name(self.peer.as_ref().map(|peer| peer.host.as_str()))
+    }
+}
+
+impl Action {
+    /// The name of the step that does this with a peer.
+    pub fn name(&self, peer: Option<&str>) -> String {
+        let preposition = match self {
+            Action::Send(_) => "to",
+            Action::Answer(_) | Action::Receive(_) | Action::Reply(..) | Action::File(..) => "from",
+        };
+        match peer {
+            Some(peer) => format!("{self} {preposition} {peer}"),
+            None => self.to_string(),
+        }
+    }
+
+    /// What it is called after "before" or "after" in a sentence.
+    pub fn phrase(&self) -> String {
+        match self {
+            Action::Send(Message::Named(name)) => name.clone(),
+            Action::Send(size) => format!("sending {size}"),
+            Action::Answer(request) => format!("answering {request}"),
+            Action::Receive(name) => format!("receiving {}", name.as_deref().unwrap_or("data")),
+            Action::Reply(..) => format!("the {self}"),
+            Action::File(change, path) => format!("{} {path}", change.participle()),
+        }
+    }
+
+    /// Whether it changes anything outside the memory of its node.
+    pub fn has_effect(&self) -> bool {
+        !matches!(self, Action::Receive(_) | Action::Reply(..))
+    }
+}
+
+/// Writes the name of the step without its peer.
+impl fmt::Display for Action {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Action::Send(message) => write!(f, "{message}"),
+            Action::Answer(request) => write!(f, "answer {request}"),
+            Action::Receive(name) => write!(f, "{}", name.as_deref().unwrap_or("data")),
+            Action::Reply(request, Content::Data) => write!(f, "reply to {request}"),
+            Action::Reply(request, Content::Empty) => write!(f, "empty reply to {request}"),
+            Action::Reply(request, Content::Error) => write!(f, "error reply to {request}"),
+            Action::File(change, path) => write!(f, "{} {path}", change.verb()),
+        }
+    }
+}
+
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Message::Named(name) => write!(f, "{name}"),
+            Message::Sized(1) => write!(f, "1 byte"),
+            Message::Sized(bytes) => write!(f, "{bytes} bytes"),
+        }
+    }
+}
+
+impl FileChange {
+    fn verb(self) -> &'static str {
+        match self {
+            FileChange::Create => "create",
+            FileChange::Truncate => "truncate",
+            FileChange::Write => "write",
+            FileChange::Rename => "rename",
+            FileChange::Remove => "remove",
+            FileChange::Sync => "sync",
+        }
+    }
+
+    fn participle(self) -> &'static str {
+        match self {
+            FileChange::Create => "creating",
+            FileChange::Truncate => "truncating",
+            FileChange::Write => "writing",
+            FileChange::Rename => "renaming",
+            FileChange::Remove => "removing",
+            FileChange::Sync => "syncing",
+        }
+    }
+}
