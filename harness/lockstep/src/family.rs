@@ -54,12 +54,20 @@ impl World {
         }
         let is_thread = flags & CLONE_THREAD != 0;
         if !is_thread {
-            let Process { host, ref files, has_signalfd, fault_handler, .. } =
+            let Process { host, origin, ref files, has_signalfd, fault_handler, .. } =
                 self.processes[&call.process];
             let files = files.clone();
             let parent = Some(call.process);
-            let process =
-                Process { host, files, parent, has_signalfd, fault_handler, ..Process::default() };
+            let origin = origin.of_child(call.thread == call.process);
+            let process = Process {
+                host,
+                origin,
+                files,
+                parent,
+                has_signalfd,
+                fault_handler,
+                ..Process::default()
+            };
             self.processes.insert(child, process);
         }
         self.add_thread(child, if is_thread { call.process } else { child })?;

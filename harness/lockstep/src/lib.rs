@@ -13,6 +13,7 @@
 //! | `family`, `signals`, `timers`, `time`, `counter` | births and deaths; signals; timers; clocks |
 //! | `file`, `socket`, `stream`, `watchers`, `procfs` | what a descriptor stands for |
 //! | `filter`, `calls/` | which calls stop, and their answers |
+//! | `points`, `tap` | what programs send, receive and do to files; halting them there |
 //! | `watchdog`, `cores` | the two parts that live in real time |
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
@@ -25,6 +26,7 @@ mod counter;
 mod family;
 mod file;
 mod filter;
+mod points;
 mod procfs;
 mod schedule;
 mod signals;
@@ -32,6 +34,7 @@ mod socket;
 mod stops;
 mod stream;
 mod supervisor;
+mod tap;
 mod thread;
 mod time;
 mod timers;
@@ -40,7 +43,8 @@ mod watchers;
 mod world;
 
 pub use aftermath_service::network::Network;
-pub use supervisor::{Answer, Ending, Host, Supervisor};
+pub use supervisor::{Answer, Ending, Event, Host, Reaction, Supervisor};
+pub use tap::Transfer;
 
 use std::io;
 use std::process::Command;

@@ -80,7 +80,8 @@ impl World {
         ready.retain(|id| {
             self.threads.get(id).is_some_and(|thread| {
                 let process = &self.processes[&thread.process];
-                thread.lent_to.is_none() && !process.is_paused && !process.is_refused
+                let stands_still = process.is_paused || process.is_halted || process.is_refused;
+                thread.lent_to.is_none() && !stands_still
             })
         });
         let drawn = match ready.len() {
@@ -103,7 +104,7 @@ impl World {
             return Ok(());
         }
         self.lend_time(id)?;
-        while self.run_to_call(id)? {
+        while !self.is_halted(id) && self.run_to_call(id)? {
             match self.attempt(id)? {
                 Outcome::Pass => {}
                 Outcome::Unscheduled(_) => id.set_registers(&self.thread(id).registers)?,
@@ -120,10 +121,11 @@ impl World {
     /// Tries the call at which a thread has stopped. An interrupted call is `Unscheduled`.
     fn attempt(&mut self, id: Tracee) -> Result {
         let call = self.call_of(id);
-        let mut outcome = match self.answer(&call) {
+        let outcome = match self.answer(&call) {
             Err(Failure::Errno(number)) => Outcome::Done((-number).into()),
             outcome => outcome?,
         };
+        let mut outcome = self.after_call(&call, outcome);
         if let Outcome::Blocked(on_signal) = outcome {
             let Some(result) = self.interrupt(&call, on_signal)? else {
                 let thread = self.thread(id);

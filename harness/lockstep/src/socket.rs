@@ -1,6 +1,7 @@
 //! A simulated TCP or UDP socket. Unlike a service, a process looks names up over UDP, and would
 //! wait seconds for a name server that its host does not have. So a closed local port refuses.
 
+use crate::tap::Tap;
 use crate::watchers::Watchers;
 use aftermath_interpose::sockets::{Address, Received};
 use aftermath_service::network::IpSocket;
@@ -10,13 +11,14 @@ use std::task::Waker;
 
 pub struct Socket {
     pub ip: IpSocket,
+    tap: Option<Tap>,
     was_refused: AtomicBool,
     watchers: Watchers,
 }
 
 impl Socket {
-    pub fn new(ip: IpSocket) -> Socket {
-        Socket { ip, was_refused: false.into(), watchers: Watchers::default() }
+    pub fn new(ip: IpSocket, tap: Option<Tap>) -> Socket {
+        Socket { ip, tap, was_refused: false.into(), watchers: Watchers::default() }
     }
 
     pub fn take_refusal(&self) -> Result<()> {
@@ -27,6 +29,9 @@ impl Socket {
     pub fn send(&self, bytes: &[u8], to: Option<&Address>) -> Result<usize> {
         self.take_refusal()?;
         let count = self.ip.send(&[IoSlice::new(bytes)], to)?;
+        if let Some(tap) = &self.tap {
+            tap.note(&self.ip, to, true, &bytes[..count]);
+        }
         if to.is_none() && self.ip.is_refused() {
             self.was_refused.store(true, Relaxed);
             self.watchers.wake_all();
@@ -36,7 +41,11 @@ impl Socket {
 
     pub fn receive(&self, bytes: &mut [u8], peek: bool) -> Result<Received> {
         self.take_refusal()?;
-        self.ip.receive(&mut [IoSliceMut::new(bytes)], peek)
+        let received = self.ip.receive(&mut [IoSliceMut::new(bytes)], peek)?;
+        if let Some(tap) = self.tap.as_ref().filter(|_| !peek) {
+            tap.note(&self.ip, received.from.as_ref(), false, &bytes[..received.count]);
+        }
+        Ok(received)
     }
 
     pub fn events(&self, waker: Option<&Waker>) -> u32 {

@@ -1,10 +1,12 @@
 //! What the caller of a run gives and gets.
 
+use crate::tap::Transfer;
+use aftermath_core::points::FileChange;
 use aftermath_interpose::trace::{Clock, SyncCall};
 use aftermath_service::network::Network;
 use std::io;
 use std::net::Ipv4Addr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// A machine on a /24 network. Hosts are numbered in the order in which they are given.
 pub struct Host {
@@ -18,9 +20,19 @@ pub trait Supervisor {
     fn answer(
         &mut self,
         host: Option<usize>,
+        now_ns: i64,
         message: &[u8],
         network: &mut Network,
     ) -> io::Result<Answer>;
+
+    /// Whether it wants to be told of points. The answer must not change during a run.
+    fn watches_points(&self) -> bool;
+
+    /// Takes something that the program of a host has just done.
+    fn pass_point(&mut self, host: usize, now_ns: i64, event: Event) -> Reaction;
+
+    /// Learns that the socket with this number is gone.
+    fn forget_socket(&mut self, socket: u64);
 
     /// How much longer than usual a sync takes, ns.
     fn delay(&mut self, host: usize, sync: &SyncCall) -> u64;
@@ -38,6 +50,35 @@ pub enum Answer {
     SetClock(Clock),
     /// The caller waits until the run has an [`Ending::refusal`].
     AwaitRefusal,
+    /// The caller waits until a host is halted, and its message is then passed again.
+    AwaitHalt,
+    /// This host goes on after a halt.
+    Resume(usize),
+}
+
+/// Something that a program has done, and that others can see or that it has learnt from them.
+pub enum Event {
+    Transfer {
+        transfer: Transfer,
+        /// Whether [`Reaction::ResetAndHalt`] can still keep these bytes from the program.
+        can_be_lost: bool,
+    },
+    File {
+        change: FileChange,
+        /// The path as the host sees it; `None` for a sync of many files.
+        path: Option<PathBuf>,
+    },
+}
+
+/// What becomes of a program after an [`Event`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Reaction {
+    GoOn,
+    /// Its processes stand still until [`Answer::Resume`]. They can be killed meanwhile.
+    Halt,
+    /// It halts too. Its call fails with `ECONNRESET` in place of the bytes that it has received,
+    /// and the peer gets a reset.
+    ResetAndHalt,
 }
 
 pub struct Ending {

@@ -46,6 +46,8 @@ pub struct Wait {
     pub left_at: Option<(u64, i64)>,
     pub has_synced: bool,
     pub futex: Option<Futex>,
+    /// The descriptor of the file that it has created or changed.
+    pub changed_fd: Option<i32>,
 }
 
 #[derive(Clone, Copy)]
@@ -85,9 +87,35 @@ impl Thread {
     }
 }
 
+/// Why a process runs.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub enum Origin {
+    /// It is the controller, or belongs to no host yet.
+    #[default]
+    Controller,
+    /// It is the first process of a host.
+    Agent,
+    /// It descends from the main thread of an agent, which starts the program under test.
+    Program,
+    /// It descends from another thread of an agent, as probes and an operator's commands do.
+    Script,
+}
+
+impl Origin {
+    /// The origin of a process that a thread of a process of this origin starts.
+    pub fn of_child(self, is_of_main_thread: bool) -> Origin {
+        match self {
+            Origin::Agent if is_of_main_thread => Origin::Program,
+            Origin::Agent => Origin::Script,
+            Origin::Controller | Origin::Program | Origin::Script => self,
+        }
+    }
+}
+
 #[derive(Default)]
 pub struct Process {
     pub host: Option<usize>,
+    pub origin: Origin,
     pub parent: Option<Tracee>,
     pub threads: BTreeSet<Tracee>,
     /// All simulated descriptors, and the real ones that it has used.
@@ -102,6 +130,8 @@ pub struct Process {
     pub signalled: Option<Tracee>,
     /// Whether SIGSTOP is pending. It is never delivered, and SIGCONT takes it back.
     pub is_paused: bool,
+    /// Whether it stands still at a point, until the fault that waits for that point has started.
+    pub is_halted: bool,
     /// Whether it has done something that is not simulated, and stands still for good.
     pub is_refused: bool,
     /// The virtual time that its calls have taken.

@@ -5,6 +5,7 @@ use crate::file::{Inode, PassedSocket};
 use crate::procfs;
 use crate::stream::Streams;
 use crate::supervisor::{Host, Supervisor};
+use crate::tap::Traffic;
 use crate::thread::{Process, Ready, Thread, Timer, Wait};
 use crate::time::{START_NS, Time, real_date};
 use crate::watchdog::Watchdog;
@@ -37,6 +38,9 @@ pub struct World {
     pub parents: Watchers,
     /// The threads that wait for a lock of the kernel.
     pub contenders: Watchers,
+    /// The threads that wait until a host is halted at a point.
+    pub awaiting_halt: Watchers,
+    pub traffic: Traffic,
     pub time: Time,
     pub timers: BTreeMap<u64, Timer>,
     pub network: Network,
@@ -80,6 +84,8 @@ impl World {
             alarms: BTreeSet::new(),
             parents: Watchers::default(),
             contenders: Watchers::default(),
+            awaiting_halt: Watchers::default(),
+            traffic: Traffic::default(),
             timers: BTreeMap::new(),
             network: Network::new(&addresses, seed.stream("loss")).map_err(io::Error::other)?,
             streams: Streams::new()?,

@@ -120,6 +120,7 @@ impl World {
     /// sync, and one tick of the kernel's coarse stamps can hold many of both.
     pub(super) fn stamp(&mut self, call: &Call, fd: c_int, inode: Inode) -> Result<()> {
         self.modified.insert(inode, self.time.wall(call.host));
+        self.wait_state(call).changed_fd = Some(fd);
         let [tv_sec, tv_nsec] = time_words(real_date(), NANOSECOND);
         let now = Timespec { tv_sec, tv_nsec };
         let times = Timestamps { last_access: now, last_modification: now };

@@ -57,6 +57,7 @@ use crate::call::{Call, Failure, OnSignal, Outcome, Result, refuse};
 use crate::filter::describe;
 use crate::stops::sends_signal;
 use crate::supervisor::Answer;
+use crate::thread::Origin;
 use crate::world::World;
 use aftermath_interpose::trace::ASK;
 use libc::*;
@@ -175,10 +176,19 @@ impl World {
         let length = call.size(1);
 
         let bytes = call.read_bytes(message, length)?;
-        let answer = self.supervisor.answer(call.host, &bytes, &mut self.network);
+        let answer = self.supervisor.answer(call.host, self.time.now, &bytes, &mut self.network);
         match answer.map_err(Failure::untraceable)? {
             Answer::Number(number) => return Ok(Outcome::Done(number as i64)),
-            Answer::Enter(host) => self.process(call.process).host = Some(host),
+            Answer::Enter(host) => {
+                let process = self.process(call.process);
+                process.host = Some(host);
+                process.origin = Origin::Agent;
+            }
+            Answer::Resume(host) => self.resume_host(host),
+            Answer::AwaitHalt => {
+                self.awaiting_halt.add(Some(&self.threads[&call.thread].waker));
+                return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
+            }
             Answer::SetClock(clock) => {
                 if let Some(host) = call.host {
                     self.time.clocks[host] = clock;

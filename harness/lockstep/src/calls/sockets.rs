@@ -6,6 +6,7 @@ use crate::file::{File, Kind, WRITABLE};
 use crate::socket::Socket;
 use crate::supervisor::Host;
 use crate::world::World;
+use aftermath_core::points::Side;
 use aftermath_interpose::sockets::{Address, decode, encode};
 use libc::*;
 use rustix::net::sockopt::Timeout;
@@ -36,7 +37,7 @@ impl World {
         match (domain, kind, protocol) {
             (AF_INET | AF_INET6, SOCK_STREAM, 0 | IPPROTO_TCP)
             | (AF_INET | AF_INET6, SOCK_DGRAM, 0 | IPPROTO_UDP) => {
-                let socket = Socket::new(self.network.socket(host, domain, kind));
+                let socket = self.new_socket(self.network.socket(host, domain, kind), Side::Client);
                 self.open_simulated(call, Kind::Socket(socket), type_and_flags)
             }
             (AF_UNIX, ..) | (AF_NETLINK, _, NETLINK_ROUTE | NETLINK_AUDIT) => Ok(Outcome::Pass),
@@ -137,7 +138,8 @@ impl World {
         // The kernel knows of no connection, so the descriptor is that of a new, unused socket.
         let arguments = [connection.domain as u64, (SOCK_STREAM | flags) as u64, 0];
         let placeholder = call.replaced_by(SYS_socket, &arguments);
-        self.open_simulated(&placeholder, Kind::Socket(Socket::new(connection)), flags)
+        let socket = self.new_socket(connection, Side::Server);
+        self.open_simulated(&placeholder, Kind::Socket(socket), flags)
     }
 
     /// Sends or receives up to `vlen` messages, stores the length of each in its `msg_len`, and

@@ -183,6 +183,16 @@ impl Connection {
         }
     }
 
+    /// Breaks the connection as a reset from the network does, and drops what is unread. The peer
+    /// gets a reset too. The caller reports the error, so none is left for a later call.
+    pub fn reset(&mut self) {
+        let tells_peer = self.state != State::Broken;
+        self.fail(ErrorKind::ConnectionReset);
+        self.incoming.unread.clear();
+        self.error = None;
+        self.owed = tells_peer.then_some(Flag::Reset);
+    }
+
     pub fn take_error(&mut self) -> Result<()> {
         self.error.take().map_or(Ok(()), |kind| Err(kind.into()))
     }
@@ -287,7 +297,7 @@ impl Connection {
         }
         if let Some(flag) = self.owed.take() {
             out.push(self.segment(flag, Bytes::new()));
-            if flag == Flag::Reset {
+            if flag == Flag::Reset && self.state != State::Broken {
                 self.fail(ErrorKind::ConnectionAborted);
             }
         }

@@ -237,6 +237,15 @@ impl IpSocket {
         Ok(())
     }
 
+    /// Resets both ends of the socket's connection, if it has one, and drops what it has not read.
+    pub fn reset(&self) {
+        if let Ok((state, mut stack)) = self.lock()
+            && let Some(id) = state.connection
+        {
+            stack.tcp.connection(id).reset();
+        }
+    }
+
     fn reported(&self, address: SocketAddrV4) -> Address {
         Address::Ip(from_stack(self.domain, address))
     }

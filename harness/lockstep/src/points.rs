@@ -1,0 +1,165 @@
+//! Shows the supervisor what the programs on the hosts send, receive and do to files, and halts a
+//! host right after the call that the supervisor chooses.
+//!
+//! Looking must not change the run: it draws nothing, takes no virtual time, and makes no call in
+//! the name of a thread. A run with a fault therefore equals the run without it up to that fault.
+
+use crate::call::{Call, Outcome};
+use crate::file::Kind;
+use crate::socket::Socket;
+use crate::supervisor::{Event, Reaction};
+use crate::tap::{SocketEvent, Tap};
+use crate::thread::Origin;
+use crate::watchers::lock;
+use crate::world::World;
+use aftermath_core::points::{FileChange, Side};
+use aftermath_interpose::trace::step::Tracee;
+use aftermath_service::network::IpSocket;
+use libc::*;
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStringExt;
+use std::path::PathBuf;
+
+/// A path is read in pieces that end at multiples of this, so that none crosses into a page that
+/// is not mapped.
+const PIECE: u64 = 256;
+
+impl World {
+    /// Wraps a new socket of the network, with a tap if the supervisor watches points.
+    pub fn new_socket(&mut self, ip: IpSocket, side: Side) -> Socket {
+        let side = if ip.is_tcp() { side } else { Side::Datagrams };
+        let number = self.serial();
+        let tap = self.supervisor.watches_points().then(|| Tap::new(number, side, &self.traffic));
+        Socket::new(ip, tap)
+    }
+
+    /// Reports what an attempt at a call has done. Returns the outcome that the thread gets, which
+    /// differs only if the supervisor makes it lose what it has received.
+    pub fn after_call(&mut self, call: &Call, mut outcome: Outcome) -> Outcome {
+        if !self.supervisor.watches_points() {
+            return outcome;
+        }
+        let traffic = std::mem::take(&mut *lock(&self.traffic));
+        let is_of_program = self.processes[&call.process].origin == Origin::Program;
+        let host = call.host.filter(|_| is_of_program);
+        for event in traffic {
+            match (event, host) {
+                (SocketEvent::Closed(socket), _) => self.supervisor.forget_socket(socket),
+                (SocketEvent::Moved(transfer), Some(host)) => {
+                    // `splice` has already passed the bytes on, so they can no longer be lost.
+                    let can_be_lost = !transfer.is_sent && call.number != SYS_splice;
+                    let event = Event::Transfer { transfer, can_be_lost };
+                    if self.report(host, event) == Reaction::ResetAndHalt {
+                        self.reset_connection(call);
+                        outcome = Outcome::Done((-ECONNRESET).into());
+                    }
+                }
+                (SocketEvent::Moved(_), None) => {}
+            }
+        }
+        if let (Some(host), Outcome::Done(0..)) = (host, &outcome)
+            && let Some((change, path)) = self.file_change(call)
+        {
+            self.report(host, Event::File { change, path });
+        }
+        outcome
+    }
+
+    /// Lets the program of a host go on after a halt.
+    pub fn resume_host(&mut self, host: usize) {
+        self.set_halted(host, false);
+    }
+
+    /// Whether a thread belongs to a program that is halted.
+    pub fn is_halted(&self, thread: Tracee) -> bool {
+        self.processes[&self.threads[&thread].process].is_halted
+    }
+
+    fn report(&mut self, host: usize, event: Event) -> Reaction {
+        let reaction = self.supervisor.pass_point(host, self.time.now, event);
+        if reaction != Reaction::GoOn {
+            self.set_halted(host, true);
+            self.awaiting_halt.wake_all();
+        }
+        reaction
+    }
+
+    /// Halts or resumes the processes that the program of a host has now. Those of a later start
+    /// are not halted.
+    fn set_halted(&mut self, host: usize, is_halted: bool) {
+        for process in self.processes.values_mut() {
+            if process.host == Some(host) && process.origin == Origin::Program {
+                process.is_halted = is_halted;
+                lock(&self.ready).extend(&process.threads);
+            }
+        }
+    }
+
+    fn reset_connection(&mut self, call: &Call) {
+        if let Some(file) = &self.wait_state(call).file
+            && let Kind::Socket(socket) = &file.kind
+        {
+            socket.ip.reset();
+        }
+    }
+
+    /// What a call that has succeeded did to which file. A sync of all files has no path.
+    fn file_change(&mut self, call: &Call) -> Option<(FileChange, Option<PathBuf>)> {
+        let by_name = |change, index| Some((change, Some(path_at(call, AT_FDCWD, index)?)));
+        let in_folder =
+            |change, index| Some((change, Some(path_at(call, call.int(index - 1), index)?)));
+        match call.number {
+            SYS_rename => by_name(FileChange::Rename, 0),
+            SYS_renameat | SYS_renameat2 => in_folder(FileChange::Rename, 1),
+            SYS_unlink | SYS_rmdir => by_name(FileChange::Remove, 0),
+            SYS_unlinkat => in_folder(FileChange::Remove, 1),
+            SYS_mkdir => by_name(FileChange::Create, 0),
+            SYS_mkdirat => in_folder(FileChange::Create, 1),
+            SYS_link | SYS_symlink => by_name(FileChange::Create, 1),
+            SYS_linkat => in_folder(FileChange::Create, 3),
+            SYS_symlinkat => in_folder(FileChange::Create, 2),
+            SYS_truncate => by_name(FileChange::Truncate, 0),
+            SYS_fsync | SYS_fdatasync => {
+                Some((FileChange::Sync, Some(path_of(call, call.int(0))?)))
+            }
+            SYS_sync | SYS_syncfs | SYS_msync => Some((FileChange::Sync, None)),
+            _ => {
+                let fd = self.wait_state(call).changed_fd?;
+                Some((change_by_descriptor(call), Some(path_of(call, fd)?)))
+            }
+        }
+    }
+}
+
+/// What a call did to the file whose descriptor it has opened or used.
+fn change_by_descriptor(call: &Call) -> FileChange {
+    let by_flags = |flags: c_int| {
+        let may_exist = flags & O_EXCL == 0;
+        if flags & O_TRUNC != 0 && may_exist { FileChange::Truncate } else { FileChange::Create }
+    };
+    match call.number {
+        SYS_open => by_flags(call.int(1)),
+        SYS_openat => by_flags(call.int(2)),
+        SYS_creat | SYS_ftruncate => FileChange::Truncate,
+        _ => FileChange::Write,
+    }
+}
+
+/// The path of an open file, as its host sees it. A file that has no name any more has none.
+fn path_of(call: &Call, fd: c_int) -> Option<PathBuf> {
+    let link = if fd == AT_FDCWD { "cwd".to_string() } else { format!("fd/{fd}") };
+    let path = std::fs::read_link(call.thread.file(&link)).ok()?;
+    (!path.to_string_lossy().ends_with(" (deleted)")).then_some(path)
+}
+
+/// The absolute form of the path in an argument, which may be relative to the folder `dirfd`.
+fn path_at(call: &Call, dirfd: c_int, index: usize) -> Option<PathBuf> {
+    let mut bytes = Vec::new();
+    while !bytes.contains(&0) {
+        let at = call.pointer(index) + bytes.len() as u64;
+        bytes.extend(call.read_bytes(at, (PIECE - at % PIECE) as usize).ok()?);
+    }
+    bytes.truncate(bytes.iter().position(|byte| *byte == 0)?);
+    let path = PathBuf::from(OsString::from_vec(bytes));
+    if path.is_absolute() { Some(path) } else { Some(path_of(call, dirfd)?.join(path)) }
+}
