@@ -22,6 +22,7 @@
 //! | `network/` | the links between the hosts, and the switch |
 //! | `agent/` | the inside of a host |
 //! | `virtual_time/` | the simulator around the controller of a deterministic run |
+//! | `protocols/` | names the requests and replies on a connection |
 //! | `host/` | what nodes and clients have in common |
 //! | `sandbox/` | the namespaces, files and variables of a run |
 //! | `threads` | locks, waiting and parallel work |
@@ -35,6 +36,8 @@ mod network;
 mod node;
 mod phases;
 mod preflight;
+#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+mod protocols;
 mod run;
 pub mod sandbox;
 mod threads;
@@ -83,16 +86,12 @@ impl Hosts for Cluster {
     }
 
     fn self_test(&self, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
-        let plan = WorkloadPlan { faults: Vec::new(), ..plan.clone() };
+        let plan = WorkloadPlan { faults: Vec::new(), follows_steps: false, ..plan.clone() };
         self.check(&Request::Workload(plan.clone()))?;
         sandbox::self_test(&self.0, &plan)
     }
 
     fn capabilities(&self) -> Capabilities {
-        if self.0.deterministic {
-            Capabilities::DETERMINISTIC_CLUSTERS
-        } else {
-            Capabilities::CLUSTERS
-        }
+        preflight::capabilities(&self.0)
     }
 }

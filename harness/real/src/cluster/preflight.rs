@@ -22,6 +22,11 @@ pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
     check_private(spec)
 }
 
+/// What the cluster can do, in real or in virtual time.
+pub fn capabilities(spec: &ClusterSpec) -> Capabilities {
+    if spec.deterministic { Capabilities::DETERMINISTIC_CLUSTERS } else { Capabilities::CLUSTERS }
+}
+
 /// Rejects the faults that this kernel or architecture cannot do.
 pub fn check_machine(plan: &WorkloadPlan) -> Result<()> {
     for fault in &plan.faults {
@@ -67,8 +72,9 @@ fn check_hosts(spec: &ClusterSpec) -> Result<()> {
 
 fn check_fault(spec: &ClusterSpec, fault: &HostFault) -> Result<()> {
     let feature = Feature::fault(&fault.settings);
+    let backend = capabilities(spec);
     for feature in [feature].into_iter().chain(fault.at.feature()) {
-        Capabilities::CLUSTERS.require(feature).map_err(|error| Error::Setup(error.to_string()))?;
+        backend.require(feature).map_err(|error| Error::Setup(error.to_string()))?;
     }
     let is_link = Family::of(fault).link().is_some();
     let names: Vec<&String> = match &fault.place {

@@ -104,8 +104,8 @@ impl<'r> Active<'r> {
             };
             [hosts] = names::resolve(run, number, [std::slice::from_ref(name)])?;
             place = names::describe(run, &hosts);
-            // An operator's command usually repairs, so its node's clients count as usual.
-            affected = if is_command(family) { Hosts::new() } else { hosts.clone() };
+            // Such a fault leaves its node running, so the node's clients count as usual.
+            affected = if is_momentary(family) { Hosts::new() } else { hosts.clone() };
         }
         let clients = hosts.split_off(&run.nodes.len());
         let targets = (hosts.into_iter().map(|node| &run.nodes[node]))
@@ -197,7 +197,7 @@ impl<'r> Active<'r> {
 
     /// Whether the fault is over once it is complete, whatever its duration.
     pub fn is_momentary(&self) -> bool {
-        is_command(self.family)
+        is_momentary(self.family)
     }
 
     /// Ends the fault and records its end. Then waits until the nodes that start on an empty disk
@@ -237,8 +237,8 @@ impl<'r> Active<'r> {
     }
 }
 
-fn is_command(family: Family) -> bool {
-    family == Family::Process(ProcessFault::Command)
+fn is_momentary(family: Family) -> bool {
+    matches!(family, Family::Process(ProcessFault::Command | ProcessFault::LostReply))
 }
 
 /// The error of a step that has failed on a node.

@@ -122,6 +122,7 @@ fn translate(effect: Effect) -> Option<Family> {
         Effect::Pause { .. } => Process(ProcessFault::Pause),
         Effect::Command => Process(ProcessFault::Command),
         Effect::Cluster(ClusterEffect::LateStart) => Process(ProcessFault::LateStart),
+        Effect::Cluster(ClusterEffect::LoseReply) => Process(ProcessFault::LostReply),
 
         Effect::Storage(StorageEffect::Slow { by_ns }) => Disk(DiskFault::SlowSyncs { by_ns }),
         Effect::Storage(StorageEffect::Refuse { millionths }) => {

@@ -59,9 +59,13 @@ pub fn planned_place(place: &HostPlace) -> String {
 
 /// The combined needs of all faults that may hit a node. Tracers and durable copies slow a node
 /// down, so a node gets them only if one of its faults needs them.
+///
+/// Needs change the calls that a node's agent makes, and with them the whole run. The runs of a
+/// sweep must be equal until their faults start, so all of them are ready for a power loss.
 pub fn needs_of_node(spec: &ClusterSpec, plan: &WorkloadPlan, node: &str) -> Needs {
+    let loss = if plan.follows_steps { disk::Loss::Unsynced } else { disk::Loss::Nothing };
     let faults = plan.faults.iter().filter(|fault| may_hit(spec, &fault.place, node));
-    faults.map(|fault| Family::of(fault).needs()).fold(Needs::default(), Needs::union)
+    faults.map(|fault| Family::of(fault).needs()).fold(disk::needs_for_loss(loss), Needs::union)
 }
 
 /// Whether a fault in this place may hit the node. A name such as `leader` is resolved only when

@@ -1,11 +1,14 @@
-//! Faults of a node's processes: crashes, stops, pauses, late starts and an operator's commands.
+//! Faults of a node's processes: crashes, stops, pauses, late starts, lost replies and an
+//! operator's commands.
 
 use super::disk::{self, Loss};
+use super::names::{self, Hosts};
 use super::needs::{Needs, Outage};
 use super::target::Target;
 use crate::cluster::host::protocol::Exit;
 use crate::cluster::node::{Node, setup};
 use crate::cluster::threads::poll_until;
+use crate::cluster::virtual_time::orders::Order;
 use crate::error::{Error, Result};
 use std::time::{Duration, Instant};
 
@@ -21,6 +24,8 @@ pub enum ProcessFault {
     LateStart,
     /// `command`: a script runs on the node.
     Command,
+    /// `lost-reply`. The simulator has already reset the connection.
+    LostReply,
 }
 
 pub fn needs(fault: ProcessFault) -> Needs {
@@ -29,7 +34,8 @@ pub fn needs(fault: ProcessFault) -> Needs {
         ProcessFault::Stop { .. }
         | ProcessFault::Pause
         | ProcessFault::LateStart
-        | ProcessFault::Command => Needs::default(),
+        | ProcessFault::Command
+        | ProcessFault::LostReply => Needs::default(),
     }
 }
 
@@ -40,7 +46,7 @@ pub fn outage(fault: ProcessFault) -> Outage {
         ProcessFault::Stop { .. } => Outage::Stopped,
         ProcessFault::Pause => Outage::Paused,
         // A node that starts late has no processes yet, and `prepare` has already held it.
-        ProcessFault::LateStart | ProcessFault::Command => Outage::None,
+        ProcessFault::LateStart | ProcessFault::Command | ProcessFault::LostReply => Outage::None,
     }
 }
 
@@ -50,7 +56,8 @@ pub fn prepare(fault: ProcessFault, node: &Node) {
         ProcessFault::Crash { .. }
         | ProcessFault::Stop { .. }
         | ProcessFault::Pause
-        | ProcessFault::Command => unreachable!("{fault:?} cannot start with the run"),
+        | ProcessFault::Command
+        | ProcessFault::LostReply => unreachable!("{fault:?} cannot start with the run"),
     }
 }
 
@@ -78,6 +85,7 @@ pub fn inject(fault: ProcessFault, target: &Target) -> Result<()> {
             }
         }
         ProcessFault::LateStart => target.report("had not started"),
+        ProcessFault::LostReply => excuse_both_ends(target),
         // A command takes time, so `complete` runs it.
         ProcessFault::Command => {}
     }
@@ -91,7 +99,10 @@ pub fn complete(fault: ProcessFault, target: &Target, started: Instant) -> Resul
             Ok(())
         }
         ProcessFault::Command => run_command(target),
-        ProcessFault::Crash { .. } | ProcessFault::Pause | ProcessFault::LateStart => Ok(()),
+        ProcessFault::Crash { .. }
+        | ProcessFault::Pause
+        | ProcessFault::LateStart
+        | ProcessFault::LostReply => Ok(()),
     }
 }
 
@@ -105,7 +116,7 @@ pub fn heal(fault: ProcessFault, target: &Target) -> Result<()> {
                 instance.resume();
             }
         }
-        ProcessFault::Command => {}
+        ProcessFault::Command | ProcessFault::LostReply => {}
     }
     Ok(())
 }
@@ -118,8 +129,20 @@ pub fn recover(fault: ProcessFault, node: &Node) -> Result<()> {
         ProcessFault::Crash { loss: Loss::Nothing | Loss::Unsynced, .. }
         | ProcessFault::Stop { .. }
         | ProcessFault::Pause
-        | ProcessFault::Command => Ok(()),
+        | ProcessFault::Command
+        | ProcessFault::LostReply => Ok(()),
     }
+}
+
+/// Records a lost reply. Many programs exit when a connection breaks, and rely on being restarted.
+fn excuse_both_ends(target: &Target) {
+    let run = target.run;
+    let peer = Order::PeerOfStep(target.fault).give() as usize;
+    for node in [target.node].into_iter().chain(run.nodes.get(peer)) {
+        node.restart_after_exit(target.fault);
+    }
+    let peer = names::describe(run, &Hosts::from([peer]));
+    target.report(&format!("had its connection with {peer} reset, and a reply on it was lost"));
 }
 
 /// Waits until a node that got SIGTERM at `started` has exited, and kills it after the grace period.

@@ -61,8 +61,9 @@ struct State {
     traced_faults: BTreeMap<usize, TracedFault>,
     /// The faults that give it a good reason to exit.
     reasons_to_exit: Vec<usize>,
-    /// A healed fault because of which the present instance may still exit, and until when.
-    late_reason: Option<(usize, Instant)>,
+    /// A healed fault because of which the present instance may still exit, and until when if
+    /// there is a limit.
+    late_reason: Option<(usize, Option<Instant>)>,
     /// The CPU time of earlier instances, ns.
     cpu_ns: u64,
 }
@@ -217,9 +218,15 @@ impl Node {
     pub fn revive(&self, fault: usize) -> io::Result<()> {
         let mut state = self.state.lock();
         state.reasons_to_exit.retain(|other| *other != fault);
-        state.late_reason = Some((fault, Instant::now() + EXITS_WITHIN));
+        state.late_reason = Some((fault, Some(Instant::now() + EXITS_WITHIN)));
         let is_idle = state.instance.is_none() && state.holds == 0 && !state.is_fenced;
         if is_idle { self.start_locked(&mut state) } else { Ok(()) }
+    }
+
+    /// Lets the next exit of the present instance count as an effect of this fault, whenever it
+    /// comes. The node is then started again.
+    pub fn restart_after_exit(&self, fault: usize) {
+        self.state.lock().late_reason = Some((fault, None));
     }
 
     /// Keeps it from being restarted until [`Node::release`]. Returns its processes.
@@ -272,7 +279,8 @@ impl Node {
         if state.restart_at.is_some_and(|due| due <= Instant::now()) {
             self.start_locked(&mut state)?;
         }
-        let late = state.late_reason.filter(|(_, until)| Instant::now() < *until);
+        let late =
+            state.late_reason.filter(|(_, until)| until.is_none_or(|until| Instant::now() < until));
         let reason = state.reasons_to_exit.last().copied().or(late.map(|(fault, _)| fault));
         let end = (state.instance.as_ref())
             .and_then(|last| Some((last.end()?.clone(), last.ended_by().or(reason))));

@@ -2,6 +2,7 @@
 
 use crate::cluster::run::Run;
 use crate::cluster::threads::sleep_until;
+use crate::cluster::virtual_time::orders::{Order, watches_points};
 use crate::error::Result;
 use aftermath_core::check::{Call, Operation};
 use std::sync::atomic::Ordering;
@@ -69,4 +70,7 @@ pub fn record(run: &Run, operation: Operation) {
 pub fn start_clock(run: &Run) {
     let warm_up = Duration::from_nanos(2 * run.workload.lock().history.len() as u64);
     run.load_start.get_or_init(|| Instant::now() - warm_up);
+    if watches_points(&run.spec, &run.plan) {
+        Order::StartLoad(run.now_ns()).give();
+    }
 }

@@ -66,7 +66,7 @@ pub fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<()
 
 /// Runs each client in a thread, and the faults beside them. Returns when all faults have healed
 /// and all clients have completed their last operation.
-fn load_with_faults(run: &Run) -> Result<()> {
+fn load_with_faults(run: &'static Run) -> Result<()> {
     thread::scope(|scope| {
         for client in 0..run.clients.len() {
             scope.spawn(move || {

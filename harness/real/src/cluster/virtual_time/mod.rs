@@ -9,8 +9,11 @@
 //! |---|---|
 //! | `simulator` | starts the controller, and takes the place of the switch and the tracers |
 //! | `no_simulator` | stands in for it on platforms other than x86_64 with glibc |
+//! | `points/` | names what the nodes do, and finds the point that a fault waits for |
 //! | `orders` | what the controller and the agents ask of the simulator |
 
 pub mod orders;
+#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+mod points;
 #[cfg_attr(not(all(target_arch = "x86_64", target_env = "gnu")), path = "no_simulator.rs")]
 pub mod simulator;

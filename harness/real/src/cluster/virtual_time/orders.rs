@@ -1,6 +1,9 @@
 //! What the controller and the agents of a deterministic run ask of the simulator around them.
 
 use crate::cluster::host::protocol::Trace;
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::faults::Effect;
+use aftermath_core::workload::WorkloadPlan;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -29,6 +32,24 @@ pub enum Order {
     FailedSyncs(usize),
     /// Answers once a process has done something that is not simulated.
     AwaitRefusal,
+    /// The load has started, and the clock of the plan stands at so many ns.
+    StartLoad(u64),
+    /// Ends the load, unless more than so many faults have started at steps. Answers 1 if it has.
+    EndLoad(usize),
+    /// Answers with the number of a fault, once its step has come.
+    AwaitStep,
+    /// Answers with the host at the other end of the connection of this fault's step.
+    PeerOfStep(usize),
+    /// The program that was halted at the step of this fault goes on.
+    Resume(usize),
+}
+
+/// Whether the simulator looks at the points of a run with this plan, and so must be told when its
+/// load starts and ends. A run with timed crashes needs them to tell what the nodes were doing.
+pub fn watches_points(spec: &ClusterSpec, plan: &WorkloadPlan) -> bool {
+    let mut effects = plan.faults.iter().map(|fault| fault.settings.effect());
+    let has_crash = effects.any(|effect| matches!(effect, Effect::Crash { .. }));
+    spec.deterministic && (plan.follows_steps || has_crash)
 }
 
 impl Order {

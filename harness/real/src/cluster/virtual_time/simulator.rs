@@ -4,7 +4,8 @@
 
 pub use aftermath_lockstep::join;
 
-use super::orders::Order;
+use super::orders::{Order, watches_points};
+use super::points::Watch;
 use crate::cluster::host::syncs::Syncs;
 use crate::cluster::host::topology::Topology;
 use crate::cluster::sandbox::exchange::{self, Response};
@@ -14,10 +15,12 @@ use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::workload::WorkloadPlan;
 use aftermath_interpose::trace::SyncCall;
-use aftermath_lockstep::{Answer, Ending, Host, Network, Supervisor};
+use aftermath_lockstep::{Answer, Ending, Event, Host, Network, Reaction, Supervisor};
+use std::cell::RefCell;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::process::Command;
+use std::rc::Rc;
 
 const HINT: &str =
     "run the cluster in real time, without `--deterministic` or `deterministic = true`";
@@ -38,7 +41,10 @@ pub fn run(
     let hosts = nodes.iter().map(|(host, _)| host).chain(clients.iter().map(|(host, _)| host));
     let hosts =
         Vec::from_iter(hosts.map(|it| Host { name: it.name().into(), address: it.address }));
+    let watch = Rc::new(RefCell::new(Watch::new(plan, &hosts, nodes.len())));
     let faults = Faults {
+        watch: Rc::clone(&watch),
+        watches_points: watches_points(spec, plan),
         link_effects,
         nodes: nodes.len(),
         disks: hosts.iter().map(|it| Disk { host: it.name.clone(), ..Disk::default() }).collect(),
@@ -61,10 +67,13 @@ pub fn run(
         Some(why) => response.recorded.impossible = Some(format!("{why}; {HINT}")),
         None => response.recorded.hash = Some(hash),
     }
+    response.recorded.points = watch.borrow_mut().take_points(plan, &response.recorded.faults);
     exchange::write_response(response)
 }
 
 struct Faults {
+    watch: Rc<RefCell<Watch>>,
+    watches_points: bool,
     /// For each fault of the plan, what it does to packets; `None` if it hits no links.
     link_effects: Vec<Option<LinkEffect>>,
     /// The number of hosts that are nodes.
@@ -85,6 +94,7 @@ impl Supervisor for Faults {
     fn answer(
         &mut self,
         host: Option<usize>,
+        now_ns: i64,
         message: &[u8],
         network: &mut Network,
     ) -> io::Result<Answer> {
@@ -93,6 +103,7 @@ impl Supervisor for Faults {
             let links = network.traffic.iter().filter(|((from, to), _)| counts(*from, *to));
             Answer::Number(links.map(|(_, bytes)| bytes).sum())
         };
+        let mut watch = self.watch.borrow_mut();
         match postcard::from_bytes(message).map_err(io::Error::other)? {
             Order::Enter(name) => {
                 let host = self.disks.iter().position(|disk| disk.host == name);
@@ -121,8 +132,38 @@ impl Supervisor for Faults {
             Order::DelayedSyncs(host) => return Ok(Answer::Number(self.disks[host].delayed)),
             Order::FailedSyncs(host) => return Ok(Answer::Number(self.disks[host].failed)),
             Order::AwaitRefusal => return Ok(Answer::AwaitRefusal),
+            Order::StartLoad(elapsed_ns) => watch.start_load(now_ns - elapsed_ns as i64),
+            Order::EndLoad(faults) if faults < watch.triggers.started() => {}
+            Order::EndLoad(_) => {
+                watch.end_load();
+                return Ok(Answer::Number(1));
+            }
+            Order::AwaitStep => {
+                let fault = watch.triggers.take_started();
+                return Ok(fault.map_or(Answer::AwaitHalt, |fault| Answer::Number(fault as u64)));
+            }
+            Order::PeerOfStep(fault) => {
+                let peer = watch.triggers.peer(fault).ok_or(ErrorKind::InvalidInput)?;
+                return Ok(Answer::Number(peer as u64));
+            }
+            Order::Resume(fault) => {
+                let host = watch.triggers.halted_host(fault).ok_or(ErrorKind::InvalidInput)?;
+                return Ok(Answer::Resume(host));
+            }
         }
         Ok(Answer::Number(0))
+    }
+
+    fn watches_points(&self) -> bool {
+        self.watches_points
+    }
+
+    fn pass_point(&mut self, host: usize, now_ns: i64, event: Event) -> Reaction {
+        self.watch.borrow_mut().pass(host, now_ns, event)
+    }
+
+    fn forget_socket(&mut self, socket: u64) {
+        self.watch.borrow_mut().forget_socket(socket);
     }
 
     fn delay(&mut self, host: usize, sync: &SyncCall) -> u64 {

@@ -1,0 +1,208 @@
+//! Names the points of the nodes, keeps their list, and finds the point that a fault waits for.
+//! This runs in the simulator, outside virtual time.
+//!
+//! A fault at a step takes these turns:
+//!
+//! ```text
+//!  node        simulator                      controller
+//!  makes the ─▶ counts the step, and halts ──▶ `AwaitStep` returns the number of the fault
+//!  call         the node's program             injects the fault as it does any other
+//!               lets the program go on ◀────── `Resume`
+//! ```
+//!
+//! | module | contents |
+//! |---|---|
+//! | `sockets` | names what a node sends and receives |
+//! | `files` | names the files that it changes |
+//! | `triggers` | decides which faults start at a point |
+
+mod files;
+mod sockets;
+mod triggers;
+
+use aftermath_core::hosts::InjectedFault;
+use aftermath_core::points::{Action, Peer, Point, Points, Side};
+use aftermath_core::workload::WorkloadPlan;
+use aftermath_lockstep::{Event, Host, Reaction, Transfer};
+use sockets::Sockets;
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+use triggers::Triggers;
+
+/// A run keeps at most so many points.
+const POINTS_MAX: usize = 500_000;
+
+/// A run that follows no steps keeps so many points of a node before each of its crashes.
+const POINTS_BEFORE_CRASH: usize = 300;
+
+/// A node may still pass points for this long after a timed fault has started, ns.
+const INJECTION_NS: u64 = 1_000_000;
+
+#[derive(Clone, Copy)]
+enum Phase {
+    Startup,
+    /// The clock of the plan stood at 0 at this time of the simulator, ns.
+    Load {
+        origin_ns: i64,
+    },
+    Finish {
+        origin_ns: i64,
+    },
+}
+
+/// The points of one run so far.
+pub struct Watch {
+    /// The names and addresses of the nodes, and then of the clients.
+    hosts: Vec<(String, Ipv4Addr)>,
+    nodes: usize,
+    phase: Phase,
+    sockets: Sockets,
+    /// How often each node has made each step since the load began.
+    counts: BTreeMap<(usize, String), u64>,
+    points: Points,
+    pub triggers: Triggers,
+}
+
+impl Watch {
+    /// The first `nodes` of the hosts are nodes.
+    pub fn new(plan: &WorkloadPlan, hosts: &[Host], nodes: usize) -> Watch {
+        Watch {
+            hosts: hosts.iter().map(|host| (host.name.clone(), host.address)).collect(),
+            nodes,
+            phase: Phase::Startup,
+            sockets: Sockets::default(),
+            counts: BTreeMap::new(),
+            points: Points::default(),
+            triggers: Triggers::new(plan),
+        }
+    }
+
+    pub fn start_load(&mut self, origin_ns: i64) {
+        self.phase = Phase::Load { origin_ns };
+    }
+
+    /// From now on no fault starts. A crash after the load would hit the checks of the final phase,
+    /// whose writes are not in the history.
+    pub fn end_load(&mut self) {
+        if let Phase::Load { origin_ns } = self.phase {
+            self.phase = Phase::Finish { origin_ns };
+        }
+    }
+
+    pub fn forget_socket(&mut self, socket: u64) {
+        self.sockets.forget(socket);
+    }
+
+    /// Takes what the program of a host has just done, and says what becomes of that program.
+    pub fn pass(&mut self, host: usize, now_ns: i64, event: Event) -> Reaction {
+        match event {
+            Event::Transfer { transfer, can_be_lost } => {
+                self.pass_transfer(host, now_ns, &transfer, can_be_lost)
+            }
+            Event::File { change, path } if host < self.nodes => {
+                let Some(name) = files::name(&self.hosts[host].0, path.as_deref()) else {
+                    return Reaction::GoOn;
+                };
+                match self.add(host, now_ns, Action::File(change, name), None) {
+                    Some(point) => self.triggers.pass_point(host, &point, None),
+                    None => Reaction::GoOn,
+                }
+            }
+            Event::File { .. } => Reaction::GoOn,
+        }
+    }
+
+    fn pass_transfer(
+        &mut self,
+        host: usize,
+        now_ns: i64,
+        transfer: &Transfer,
+        can_be_lost: bool,
+    ) -> Reaction {
+        // A crash takes both ends of a connection within a host, so it has no points.
+        let peer = self.hosts.iter().position(|(_, address)| transfer.peer.ip() == *address);
+        let Some(peer) = peer.filter(|peer| *peer != host) else { return Reaction::GoOn };
+        let is_node = host < self.nodes;
+        let action = if is_node { self.sockets.name(transfer, now_ns) } else { None };
+        let named_peer = Peer {
+            host: self.hosts[peer].0.clone(),
+            side: opposite(transfer.side),
+            bytes: transfer.bytes.len() as u64,
+        };
+        let point = action.and_then(|action| self.add(host, now_ns, action, Some(named_peer)));
+        if !matches!(self.phase, Phase::Load { .. }) {
+            return Reaction::GoOn;
+        }
+        let mut reaction = Reaction::GoOn;
+        if let Some(point) = &point {
+            reaction = self.triggers.pass_point(host, point, Some((transfer, peer)));
+        }
+        let action = point.as_ref().map(|point| &point.action);
+        if can_be_lost && self.triggers.loses(host, transfer, action) {
+            return Reaction::ResetAndHalt;
+        }
+        reaction
+    }
+
+    /// Counts and lists a point. Returns it if it belongs to the load.
+    fn add(
+        &mut self,
+        node: usize,
+        now_ns: i64,
+        action: Action,
+        peer: Option<Peer>,
+    ) -> Option<Point> {
+        let (Phase::Load { origin_ns } | Phase::Finish { origin_ns }) = self.phase else {
+            return None;
+        };
+        let at_ns = (now_ns - origin_ns) as u64;
+        let mut point = Point { at_ns, node: self.hosts[node].0.clone(), action, peer, nth: 0 };
+        let count = self.counts.entry((node, point.name())).or_default();
+        *count += 1;
+        point.nth = *count;
+        if matches!(self.phase, Phase::Finish { .. }) {
+            if point.nth == 1 {
+                self.points.after_load.push(point);
+            }
+            return None;
+        }
+        if self.points.list.len() < POINTS_MAX {
+            self.points.list.push(point.clone());
+        } else {
+            self.points.is_cut = true;
+        }
+        Some(point)
+    }
+
+    /// The points that the result of a run keeps, given its faults as they were injected.
+    pub fn take_points(&mut self, plan: &WorkloadPlan, faults: &[InjectedFault]) -> Points {
+        let mut points = std::mem::take(&mut self.points);
+        if plan.follows_steps {
+            points.triggers = self.triggers.points();
+            return points;
+        }
+        let mut is_kept = vec![false; points.list.len()];
+        for fault in faults {
+            let Some(at_ns) = fault.at else { continue };
+            let nodes: Vec<&str> = fault.place.split(", ").collect();
+            let end = points.list.partition_point(|point| point.at_ns <= at_ns + INJECTION_NS);
+            for node in nodes {
+                let own = (0..end).rev().filter(|index| points.list[*index].node == node);
+                for index in own.take(POINTS_BEFORE_CRASH) {
+                    is_kept[index] = true;
+                }
+            }
+        }
+        let kept = points.list.into_iter().zip(is_kept).filter(|(_, is_kept)| *is_kept);
+        let list = kept.map(|(point, _)| point).collect();
+        Points { list, is_cut: points.is_cut, ..Points::default() }
+    }
+}
+
+fn opposite(side: Side) -> Side {
+    match side {
+        Side::Client => Side::Server,
+        Side::Server => Side::Client,
+        Side::Datagrams => Side::Datagrams,
+    }
+}
