@@ -128,6 +128,18 @@ impl Sweep<'_> {
 
     /// The same with other kinds of failures, or other machines.
     pub fn run_with(&self, faults: &Faults, stop: &AtomicBool, done: &(dyn Fn() + Sync)) -> Swept {
+        self.run_shard(faults, (0, 1), stop, done)
+    }
+
+    /// The same for one shard, given by its index and the number of shards. The places, or with
+    /// pairs the first failures, are dealt out to the shards in turn.
+    pub fn run_shard(
+        &self,
+        faults: &Faults,
+        shard: (usize, usize),
+        stop: &AtomicBool,
+        done: &(dyn Fn() + Sync),
+    ) -> Swept {
         let shares: Mutex<BTreeMap<usize, (_, _, Vec<SweptRun>)>> = Mutex::default();
         let next = AtomicUsize::new(0);
         let interrupted = AtomicBool::new(false);
@@ -140,7 +152,8 @@ impl Sweep<'_> {
                 let config = &self.case.config;
                 let share = take_turn(self.jobs, || {
                     let mut context = SweepContext::with(config, self.seed, self.lengths, faults);
-                    let share = Share { sweep: self, part, stop, interrupted: &interrupted, done };
+                    let share =
+                        Share { sweep: self, shard, part, stop, interrupted: &interrupted, done };
                     let found = match self.pairs {
                         None => share.single(&mut context),
                         Some(most) => share.pairs(&mut context, most),

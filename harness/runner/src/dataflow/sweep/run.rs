@@ -36,6 +36,8 @@ impl SweptRun {
 /// The part of one thread: every nth place.
 pub struct Share<'a> {
     pub sweep: &'a Sweep<'a>,
+    /// The index of the shard whose places the threads share, and the number of shards.
+    pub shard: (usize, usize),
     /// Its number; there are as many as jobs.
     pub part: usize,
     pub stop: &'a AtomicBool,
@@ -54,7 +56,7 @@ impl Share<'_> {
             let places = context.faults.places(kind, &context.points, self.sweep.limit);
             places.into_iter().for_each(|number| kinds.entry(number).or_default().push(kind));
         }
-        for (number, kinds) in kinds.into_iter().skip(self.part).step_by(self.sweep.jobs.max(1)) {
+        for (number, kinds) in self.own(kinds.into_iter()) {
             let point = context.points.list[number];
             if self.is_over() {
                 break;
@@ -74,8 +76,7 @@ impl Share<'_> {
         let all = firsts.len();
         let mut found = Vec::new();
         let mut unharmed = context.base_run();
-        let own = firsts.into_iter().enumerate().skip(self.part).step_by(self.sweep.jobs.max(1));
-        for (nth, (number, first)) in own {
+        for (nth, (number, first)) in self.own(firsts.into_iter().enumerate()) {
             let most = pairs::part(most, nth, all);
             if most == 0 {
                 continue;
@@ -95,6 +96,12 @@ impl Share<'_> {
             }
         }
         found
+    }
+
+    /// The items that fall to this thread of this shard.
+    fn own<I: Iterator>(&self, all: I) -> impl Iterator<Item = I::Item> + use<I> {
+        let (index, shards) = self.shard;
+        all.skip(index).step_by(shards).skip(self.part).step_by(self.sweep.jobs.max(1))
     }
 
     fn is_over(&self) -> bool {
