@@ -17,5 +17,6 @@ pub mod fuzz;
 pub mod judge;
 pub mod plan;
 pub mod shrink;
+pub mod steps;
 pub mod subject;
 pub mod threads;

@@ -61,6 +61,21 @@ impl RealRuns {
         Some(out.join(run_folder(subject, id)))
     }
 
+    /// The folder of a run as its record names it, relative to the report.
+    pub fn relative_folder(&self, subject: &WorkloadSubject, id: RunId) -> Option<String> {
+        self.out.as_ref().map(|_| run_folder(subject, id))
+    }
+
+    /// Writes the files of a run. If that fails, [`RealRuns::errors`] says so.
+    pub fn keep(&self, subject: &WorkloadSubject, id: RunId, run: &WorkloadRun) {
+        if let Some(folder) = self.folder(subject, id)
+            && let Err(error) = write(&folder, subject, run)
+        {
+            let message = format!("cannot write to {}: {error}", folder.display());
+            self.state().unwritten.get_or_insert(message);
+        }
+    }
+
     /// Makes a run and writes its files. Returns `None` if its case cannot be set up, which gets no
     /// verdict but an entry in [`RealRuns::errors`]. A simulated run is only made.
     pub fn run(&self, subject: &WorkloadSubject, id: RunId) -> Option<WorkloadRun> {
@@ -71,14 +86,9 @@ impl RealRuns {
         if self.state().skips(&case, subject) {
             return None;
         }
-        let run = subject.run_and_confirm(id, self.out.as_ref().map(|_| run_folder(subject, id)));
+        let run = subject.run_and_confirm(id, self.relative_folder(subject, id));
+        self.keep(subject, id, &run);
         let folder = self.folder(subject, id);
-        if let Some(folder) = &folder
-            && let Err(error) = write(folder, subject, &run)
-        {
-            let message = format!("cannot write to {}: {error}", folder.display());
-            self.state().unwritten.get_or_insert(message);
-        }
         let mut state = self.state();
         // A deterministic run is inconclusive instead: its record must not depend on which run of
         // the case ends first.

@@ -24,6 +24,8 @@ pub struct WorkloadSubject<'a> {
     pub scenario: &'a Scenario,
     pub case: &'a ServiceCase,
     workload: &'a Workload,
+    /// Whether its runs list all their points even if no fault waits for one.
+    lists_points: bool,
 }
 
 /// A judged run, with everything that the backend observed.
@@ -66,7 +68,14 @@ impl Subject for WorkloadSubject<'_> {
 impl<'a> WorkloadSubject<'a> {
     /// The subject of a case; `None` if the case has an input instead of a workload.
     pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<WorkloadSubject<'a>> {
-        Some(WorkloadSubject { scenario, case, workload: case.config.workload.as_ref()? })
+        let workload = case.config.workload.as_ref()?;
+        Some(WorkloadSubject { scenario, case, workload, lists_points: false })
+    }
+
+    /// The same case with runs that list all their points, if it is a deterministic cluster.
+    #[must_use]
+    pub fn listing_points(self) -> WorkloadSubject<'a> {
+        WorkloadSubject { lists_points: true, ..self }
     }
 
     pub fn capabilities(&self) -> Capabilities {
@@ -74,7 +83,10 @@ impl<'a> WorkloadSubject<'a> {
     }
 
     pub fn plan(&self, id: RunId) -> WorkloadPlan {
-        workload_run(&self.case.config, self.workload, Seed(id.seed), id.stratum.unwrap_or(0))
+        let stratum = id.stratum.unwrap_or(0);
+        let mut plan = workload_run(&self.case.config, self.workload, Seed(id.seed), stratum);
+        plan.follows_steps |= self.lists_points;
+        plan
     }
 
     /// Makes a run and judges it. `folder` is where its files will be, relative to the report.

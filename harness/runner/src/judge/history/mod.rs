@@ -11,6 +11,7 @@
 //! | When did throughput recover? | `recovery` |
 //! | Which downtime and recovery time follow from these? | `availability` |
 //! | When were writes lost, and how did each client and node fare? | `tally` |
+//! | At which steps of real programs did the faults come? | `steps` |
 
 mod anomalies;
 mod availability;
@@ -21,6 +22,7 @@ mod load;
 mod parts;
 mod recovery;
 mod stalls;
+mod steps;
 mod tally;
 #[cfg(test)]
 mod tests;
@@ -83,6 +85,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         expected_status: case.expect.status.map(|status| words::status(status).to_string()),
         nodes: result.as_ref().map(|recorded| recorded.nodes.clone()).unwrap_or_default(),
         folder: run.folder.clone(),
+        steps: steps::describe(plan, recorded, case.config.cluster.as_ref()),
         ..measure(&load, &faults, backend.is_simulated())
     };
     let mut history = History { stale: history.count(kind::STALE), ..history };

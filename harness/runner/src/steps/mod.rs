@@ -1,0 +1,273 @@
+//! Groups the points of a real program into steps, which are the rows of a sweep's table.
+//!
+//! Points are one step if nodes of one role do the same with peers of one role. A reply that comes
+//! at once belongs to the step of its request. A receipt that brings the next piece of work is an
+//! *input*, and a step of its own. A worker that copies orders has these steps:
+//!
+//! ```text
+//! XREADGROUP orders to queue1
+//! reply to XREADGROUP orders from queue1     an input: the worker has waited for it
+//! INSERT payments to db1                     with its reply
+//! XACK orders to queue1                      with its reply
+//! ```
+//!
+//! | module | contents |
+//! |---|---|
+//! | `sizes` | merges the sizes of messages that differ by a few bytes |
+//! | `idle` | tells whether a node was only waiting for an input |
+
+mod idle;
+pub mod sizes;
+#[cfg(test)]
+mod tests;
+
+use aftermath_core::cluster::{CLIENTS, ClusterSpec};
+use aftermath_core::points::{Action, Content, FileChange, Message, Point};
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
+pub use idle::is_idle;
+use sizes::SizeClasses;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A node has waited for what it receives this much later, ns. Links have no latency, and a sync
+/// takes at most 1.5 ms, so a server that has all it needs answers sooner.
+pub const WAIT_NS: Nanos = 5 * MILLISECOND;
+
+/// The role of each node.
+pub struct Roles(BTreeMap<String, String>);
+
+impl Roles {
+    /// The roles of the nodes of a cluster.
+    pub fn of(spec: &ClusterSpec) -> Roles {
+        spec.nodes().map(|(node, role)| (node, role.name.clone())).collect()
+    }
+
+    /// The role of a host. All clients of the workload count as one role.
+    pub fn role(&self, host: &str) -> &str {
+        self.0.get(host).map_or(CLIENTS, String::as_str)
+    }
+
+    /// Whether a host is a node, and no client of the workload.
+    pub fn is_node(&self, host: &str) -> bool {
+        self.0.contains_key(host)
+    }
+}
+
+/// Takes pairs of a node and its role.
+impl FromIterator<(String, String)> for Roles {
+    fn from_iter<T: IntoIterator<Item = (String, String)>>(nodes: T) -> Roles {
+        Roles(nodes.into_iter().collect())
+    }
+}
+
+/// One step of a role.
+#[derive(Debug)]
+pub struct Step {
+    pub role: String,
+    /// Its name in the table. If its points have several peers, it names their role.
+    pub name: String,
+    /// Whether it is a receipt that brings work.
+    pub is_input: bool,
+    /// Its own points, as indices into the list of the run.
+    pub points: Vec<usize>,
+    /// If it is a request: all replies to it, including those that are steps of their own.
+    pub replies: Vec<usize>,
+}
+
+/// The steps of a run.
+pub struct Steps<'a> {
+    pub points: &'a [Point],
+    /// Those of one role are in the order of its program.
+    pub list: Vec<Step>,
+    /// For each point, the index of the step that has it among its own points.
+    own_step: Vec<Option<usize>>,
+}
+
+/// What the points of one step have in common.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Key<'a> {
+    role: &'a str,
+    peer: Option<&'a str>,
+    /// A size in it is the smallest of its class.
+    action: Action,
+}
+
+impl<'a> Key<'a> {
+    /// The key of the request, if this is that of a reply.
+    fn request(&self) -> Option<Key<'a>> {
+        let Action::Reply(request, _) = &self.action else { return None };
+        Some(Key { action: Action::Send(request.clone()), ..*self })
+    }
+
+    /// The key of the empty replies to the same request, if this is that of a reply.
+    fn empty_reply(&self) -> Option<Key<'a>> {
+        let Action::Reply(request, _) = &self.action else { return None };
+        Some(Key { action: Action::Reply(request.clone(), Content::Empty), ..*self })
+    }
+}
+
+impl<'a> Steps<'a> {
+    /// Groups the points of a run, which are in the order of time.
+    pub fn of(points: &'a [Point], roles: &Roles) -> Steps<'a> {
+        let keys = keys(points, roles);
+        let mut by_key: BTreeMap<&Key, Vec<usize>> = BTreeMap::new();
+        let scratch = scratch_files(points);
+        for (index, key) in keys.iter().enumerate().filter(|(index, _)| !scratch.contains(index)) {
+            by_key.entry(key).or_default().push(index);
+        }
+        let awaited = awaited_replies(points, &keys);
+        let is_own_step = |key: &Key| match key.request() {
+            None => true,
+            Some(request) => {
+                let is_of_poll = key.empty_reply().is_some_and(|empty| by_key.contains_key(&empty));
+                let has_data = matches!(key.action, Action::Reply(_, Content::Data));
+                awaited.contains(key) || is_of_poll && has_data || !by_key.contains_key(&request)
+            }
+        };
+        let own = (0..points.len()).filter(|index| !scratch.contains(index));
+        let own = own.filter(|index| is_own_step(&keys[*index]));
+        let order = program_order(own.map(|index| (points[index].node.as_str(), &keys[index])));
+
+        let mut replies: BTreeMap<Key, Vec<usize>> = BTreeMap::new();
+        for (index, key) in keys.iter().enumerate() {
+            if let Some(request) = key.request() {
+                replies.entry(request).or_default().push(index);
+            }
+        }
+        let mut own_step = vec![None; points.len()];
+        let mut list = Vec::new();
+        for key in order {
+            let indices = by_key[key].clone();
+            for index in &indices {
+                own_step[*index] = Some(list.len());
+            }
+            list.push(Step {
+                role: key.role.to_string(),
+                name: name(key, indices.iter().map(|index| &points[*index])),
+                is_input: matches!(
+                    key.action,
+                    Action::Receive(_) | Action::Reply(_, Content::Data)
+                ),
+                points: indices,
+                replies: replies.remove(key).unwrap_or_default(),
+            });
+        }
+        Steps { points, list, own_step }
+    }
+
+    /// The index of the step that has a point among its own. A reply that came at once has none.
+    pub fn step_of(&self, point: usize) -> Option<usize> {
+        self.own_step[point]
+    }
+}
+
+fn keys<'a>(points: &[Point], roles: &'a Roles) -> Vec<Key<'a>> {
+    let link = |point: &Point| {
+        (roles.role(&point.node), point.peer.as_ref().map(|peer| roles.role(&peer.host)))
+    };
+    let mut sizes: BTreeMap<_, Vec<u64>> = BTreeMap::new();
+    for point in points {
+        if let Some(size) = unnamed_size(&point.action) {
+            sizes.entry(link(point)).or_default().push(size);
+        }
+    }
+    let classes: BTreeMap<_, SizeClasses> =
+        sizes.into_iter().map(|(link, sizes)| (link, SizeClasses::of(sizes))).collect();
+    let mut keys = Vec::new();
+    for point in points {
+        let (role, peer) = link(point);
+        let mut action = point.action.clone();
+        if let Action::Send(Message::Sized(size)) | Action::Reply(Message::Sized(size), _) =
+            &mut action
+        {
+            *size = classes[&(role, peer)].smallest(*size);
+        }
+        keys.push(Key { role, peer, action });
+    }
+    keys
+}
+
+/// The size by which a request or its reply is named, if its protocol is unknown.
+fn unnamed_size(action: &Action) -> Option<u64> {
+    match action {
+        Action::Send(Message::Sized(size)) | Action::Reply(Message::Sized(size), _) => Some(*size),
+        _ => None,
+    }
+}
+
+/// The kinds of reply for which a node has waited at least once.
+fn awaited_replies<'k>(points: &[Point], keys: &[Key<'k>]) -> BTreeSet<Key<'k>> {
+    let mut sent_at: BTreeMap<(&str, Key), Nanos> = BTreeMap::new();
+    let mut awaited = BTreeSet::new();
+    for (point, key) in points.iter().zip(keys) {
+        if matches!(key.action, Action::Send(_)) {
+            sent_at.insert((&point.node, key.clone()), point.at_ns);
+        } else if let Some(request) = key.request() {
+            // A request that is not listed was sent before the first point.
+            let sent_ns = sent_at.get(&(point.node.as_str(), request));
+            if sent_ns.is_none_or(|sent_ns| point.at_ns - sent_ns >= WAIT_NS) {
+                awaited.insert(key.clone());
+            }
+        }
+    }
+    awaited
+}
+
+/// The points of temporary files that are removed before their node does anything else. Their names
+/// are random, and no restart looks for them.
+fn scratch_files(points: &[Point]) -> BTreeSet<usize> {
+    // For each node, the file that it has just created, and its points so far.
+    let mut open: BTreeMap<&str, (&str, Vec<usize>)> = BTreeMap::new();
+    let mut scratch = BTreeSet::new();
+    for (index, point) in points.iter().enumerate() {
+        let previous = open.remove(point.node.as_str());
+        let Action::File(change, path) = &point.action else { continue };
+        let earlier = previous.filter(|(file, _)| file == path).map(|(_, indices)| indices);
+        match (change, earlier) {
+            (FileChange::Remove, Some(indices)) => {
+                scratch.extend(indices.into_iter().chain([index]))
+            }
+            (_, Some(mut indices)) => {
+                indices.push(index);
+                open.insert(&point.node, (path, indices));
+            }
+            (FileChange::Create, None) if path.starts_with("/tmp/") => {
+                open.insert(&point.node, (path, vec![index]));
+            }
+            (_, None) => {}
+        }
+    }
+    scratch
+}
+
+/// Puts each step after the one that its node made before its first point, and each request before
+/// its replies. The step of a rare path thus stands where that path branches off.
+fn program_order<'r, 'k>(points: impl Iterator<Item = (&'r str, &'r Key<'k>)>) -> Vec<&'r Key<'k>> {
+    let mut order: Vec<&Key> = Vec::new();
+    let mut known = BTreeSet::new();
+    let mut last: BTreeMap<&str, &Key> = BTreeMap::new();
+    for (node, key) in points {
+        let previous = last.insert(node, key);
+        if !known.insert(key) {
+            continue;
+        }
+        let reply = order.iter().position(|other| other.request().as_ref() == Some(key));
+        let after = previous.and_then(|previous| order.iter().position(|other| *other == previous));
+        order.insert(reply.or(after.map(|place| place + 1)).unwrap_or(order.len()), key);
+    }
+    order
+}
+
+fn name<'p>(key: &Key, points: impl Iterator<Item = &'p Point> + Clone) -> String {
+    let hosts = points.clone().filter_map(|point| Some(point.peer.as_ref()?.host.as_str()));
+    let hosts: BTreeSet<&str> = hosts.collect();
+    let peer = if hosts.len() == 1 { hosts.first().copied() } else { key.peer };
+    let name = key.action.name(peer);
+    let largest = points.filter_map(|point| unnamed_size(&point.action)).max();
+    match (unnamed_size(&key.action), largest) {
+        (Some(smallest), Some(largest)) if largest > smallest => {
+            let size = Message::Sized(smallest).to_string();
+            name.replacen(&size, &format!("{smallest}-{largest} bytes"), 1)
+        }
+        _ => name,
+    }
+}
