@@ -20,6 +20,8 @@ pub struct Input {
     parsed: usize,
     /// Number of bytes that were dropped from the middle of the frame that is arriving.
     dropped: usize,
+    /// The length of the frame that is arriving.
+    awaited: usize,
 }
 
 impl Input {
@@ -43,8 +45,12 @@ impl Input {
     }
 
     /// Consumes a frame of `length` bytes once it is whole, and returns its first [`KEPT`] bytes.
-    /// After [`Stop::Incomplete`], the next thing to be consumed must be the same frame.
     pub fn frame(&mut self, length: usize) -> Result<&[u8], Stop> {
+        // Bytes from the other direction may have changed what the protocol expects.
+        if self.dropped > 0 && length != self.awaited {
+            return Err(Stop::Unknown);
+        }
+        self.awaited = length;
         let start = self.parsed;
         let available = self.unread().len();
         let needed = length - self.dropped;
