@@ -66,10 +66,8 @@ pub struct Postgres {
     portals: BTreeMap<Vec<u8>, Name>,
     extended: Extended,
     waiting: VecDeque<Request>,
-    /// The latest statement that was executed, which names the data of a `COPY`.
-    latest: Option<Name>,
-    /// Whether the running `COPY` belongs to an extended query, which a `Sync` must end.
-    copy_needs_sync: bool,
+    /// The server ignores a `Sync` during `COPY`, so the client's next one takes its place.
+    repeats_sync: bool,
     /// After an error, the server ignores extended queries up to the next `Sync`.
     skipping: bool,
 }
@@ -82,9 +80,8 @@ impl Protocol for Postgres {
         let (kind, mut fields) = message(input, b"BCDEFHPQSXcdfp")?;
         match kind {
             b'Q' => {
-                let names = sql::names(&fields.c_string(), Dialect::Postgres);
-                let copy = names.iter().find(|name| name.command() == "COPY");
-                self.latest = copy.cloned();
+                let mut names = mem::take(&mut self.extended).executed;
+                names.extend(sql::names(&fields.c_string(), Dialect::Postgres));
                 self.request(names, End::Ready, false, exchanges)?;
             }
             b'p' => self.request(vec![Name::connect()], End::Ready, false, exchanges)?,
@@ -92,16 +89,9 @@ impl Protocol for Postgres {
                 self.request(vec![Name::work("function call")], End::Ready, false, exchanges)?
             }
             b'X' => exchanges.message(Name::disconnect()),
-            b'c' | b'f' => {
-                let copy = self.latest.clone().unwrap_or_else(|| Name::work("COPY"));
-                let names = vec![copy.with_prefix("end")];
-                if mem::take(&mut self.copy_needs_sync) {
-                    self.extended = Extended { executed: names, messages: 1, prepared: Vec::new() };
-                } else {
-                    self.request(names, End::Ready, false, exchanges)?;
-                }
-            }
+            b'c' | b'f' => exchanges.message(Name::work("end COPY")),
             b'd' => {}
+            b'S' if self.repeats_sync => self.repeats_sync = false,
             b'S' | b'H' => self.end_extended(kind == b'S', exchanges)?,
             _ => self.extend(kind, fields)?,
         }
@@ -125,10 +115,11 @@ impl Protocol for Postgres {
             b'R' if matches!(fields.u32()?, 0 | 12) => {}
             b'R' | b'Z' => self.end_reply(exchanges),
             b'G' => {
-                // The server waits for the data of a `COPY`, and ignores a `Sync` that came before.
-                self.copy_needs_sync =
-                    self.waiting.front().is_some_and(|next| next.synced || next.end != End::Ready);
-                self.end_reply(exchanges);
+                self.repeats_sync = self.waiting.front().is_some_and(|request| request.synced);
+                // The client has sent further requests, of which the server may ignore some.
+                if self.repeats_sync && self.waiting.len() > 1 {
+                    return Err(Stop::Unknown);
+                }
             }
             // Replication streams its log in both directions, without messages of interest.
             b'W' => return Err(Stop::Unknown),
@@ -187,7 +178,6 @@ impl Postgres {
             b'E' => {
                 let name = self.portals.get(&identifier(&mut fields));
                 let name = name.cloned().unwrap_or_else(|| Name::work("FETCH"));
-                self.latest = Some(name.clone());
                 push_folded(&mut self.extended.executed, name);
             }
             b'C' => {
@@ -210,13 +200,14 @@ impl Postgres {
             names.push(Name::new(Weight::Heartbeat, "sync"));
         }
         if synced {
-            self.skipping = false;
-            self.request(names, End::Ready, true, exchanges)
+            self.request(names, End::Ready, true, exchanges)?;
+            if mem::take(&mut self.skipping) {
+                self.add_content(Content::Error);
+            }
         } else if messages > 0 && !self.skipping {
-            self.request(names, End::Answers(messages), false, exchanges)
-        } else {
-            Ok(())
+            self.request(names, End::Answers(messages), false, exchanges)?;
         }
+        Ok(())
     }
 
     /// Reports statements that get one reply together.
@@ -269,6 +260,7 @@ impl Postgres {
         }
         while self.waiting.front().is_some_and(|request| request.end != End::Ready) {
             self.end_reply(exchanges);
+            self.add_content(Content::Error);
         }
         self.skipping = self.waiting.is_empty();
     }
