@@ -125,26 +125,20 @@ impl Frames {
 }
 
 #[derive(Default)]
-struct Channel {
-    /// The methods that wait for their replies, which come in order.
-    waiting: VecDeque<Ticket>,
-    /// Number of publications since `confirm.select`.
-    published: Option<u64>,
-}
-
-#[derive(Default)]
 pub struct Amqp {
     has_header: bool,
     from_client: Frames,
     from_server: Frames,
-    channels: BTreeMap<u16, Channel>,
-    /// The publications that wait for a confirmation, with their channels and numbers.
-    unconfirmed: VecDeque<Publication>,
+    /// For each channel with `confirm.select`, the number of publications since then.
+    published: BTreeMap<u16, u64>,
+    waiting: VecDeque<Request>,
 }
 
-struct Publication {
+/// A method that waits for its reply, or a publication that waits for its confirmation.
+struct Request {
     channel: u16,
-    number: u64,
+    /// The number of the publication within its channel.
+    publication: Option<u64>,
     ticket: Ticket,
 }
 
@@ -153,17 +147,17 @@ impl Protocol for Amqp {
         if !self.has_header {
             input.frame(HEADER.len())?;
             self.has_header = true;
-            return enqueue(&mut self.channel(0).waiting, exchanges.request(Name::connect()));
+            return self.request(0, Name::connect(), exchanges);
         }
         match self.from_client.read(input)? {
             Frame::Nothing => {}
             Frame::Heartbeat => exchanges.message(Name::new(Weight::Heartbeat, "heartbeat")),
-            Frame::Content { channel, name } => match &mut self.channel(channel).published {
+            Frame::Content { channel, name } => match self.published.get_mut(&channel) {
                 Some(published) => {
                     *published += 1;
-                    let number = *published;
+                    let publication = Some(*published);
                     let ticket = exchanges.request(name);
-                    enqueue(&mut self.unconfirmed, Publication { channel, number, ticket })?;
+                    enqueue(&mut self.waiting, Request { channel, publication, ticket })?;
                 }
                 None => exchanges.message(name),
             },
@@ -190,13 +184,18 @@ impl Protocol for Amqp {
                     let first = if arguments.u8()? & 1 == 1 { 0 } else { last };
                     let content =
                         if method == "basic.ack" { Content::Data } else { Content::Error };
-                    self.confirm(content, exchanges, |publication| {
-                        publication.channel == channel
-                            && (first..=last).contains(&publication.number)
+                    self.reply_to_all(content, exchanges, |request| {
+                        request.channel == channel
+                            && request
+                                .publication
+                                .is_some_and(|number| (first..=last).contains(&number))
                     });
                 }
                 "channel.close" | "connection.close" => {
-                    self.fail(channel, exchanges);
+                    // Channel 0 stands for the whole connection.
+                    self.reply_to_all(Content::Error, exchanges, |request| {
+                        channel == 0 || request.channel == channel
+                    });
                     exchanges.message(Name::new(Weight::Setup, method));
                 }
                 _ => exchanges.message(Name::new(Weight::Setup, method)),
@@ -207,8 +206,9 @@ impl Protocol for Amqp {
 }
 
 impl Amqp {
-    fn channel(&mut self, channel: u16) -> &mut Channel {
-        self.channels.entry(channel).or_default()
+    fn request(&mut self, channel: u16, name: Name, exchanges: &mut Exchanges) -> Result<(), Stop> {
+        let ticket = exchanges.request(name);
+        enqueue(&mut self.waiting, Request { channel, publication: None, ticket })
     }
 
     fn client_method(
@@ -240,46 +240,40 @@ impl Amqp {
             }
             _ => Name::new(Weight::Setup, method),
         };
-        let channel = self.channel(channel);
-        match method {
-            "channel.open" => *channel = Channel::default(),
-            "confirm.select" => channel.published = channel.published.or(Some(0)),
-            _ => {}
+        if method == "channel.open" {
+            self.published.remove(&channel);
+            self.waiting.retain(|request| request.channel != channel);
+        } else if method == "confirm.select" {
+            self.published.entry(channel).or_default();
         }
         if has_no_wait(method, arguments)? {
             exchanges.message(name);
             return Ok(());
         }
-        enqueue(&mut channel.waiting, exchanges.request(name))
+        self.request(channel, name, exchanges)
     }
 
+    /// Answers the oldest method of a channel, because a channel's replies come in order.
     fn reply(&mut self, channel: u16, content: Content, exchanges: &mut Exchanges) {
-        if let Some(ticket) = self.channel(channel).waiting.pop_front() {
-            exchanges.reply(ticket, content);
+        let oldest = self
+            .waiting
+            .iter()
+            .position(|request| request.channel == channel && request.publication.is_none());
+        if let Some(request) = oldest.and_then(|index| self.waiting.remove(index)) {
+            exchanges.reply(request.ticket, content);
         }
     }
 
-    fn confirm(
+    fn reply_to_all(
         &mut self,
         content: Content,
         exchanges: &mut Exchanges,
-        is_meant: impl Fn(&Publication) -> bool,
+        is_meant: impl Fn(&Request) -> bool,
     ) {
-        for publication in self.unconfirmed.iter().filter(|publication| is_meant(publication)) {
-            exchanges.reply(publication.ticket, content);
+        for request in self.waiting.iter().filter(|request| is_meant(request)) {
+            exchanges.reply(request.ticket, content);
         }
-        self.unconfirmed.retain(|publication| !is_meant(publication));
-    }
-
-    /// Fails all that waits on a channel which the server closes. Channel 0 stands for all.
-    fn fail(&mut self, closed: u16, exchanges: &mut Exchanges) {
-        let is_closed = |channel| closed == 0 || channel == closed;
-        for (_, channel) in self.channels.iter_mut().filter(|(number, _)| is_closed(**number)) {
-            for ticket in channel.waiting.drain(..) {
-                exchanges.reply(ticket, Content::Error);
-            }
-        }
-        self.confirm(Content::Error, exchanges, |publication| is_closed(publication.channel));
+        self.waiting.retain(|request| !is_meant(request));
     }
 }
 
