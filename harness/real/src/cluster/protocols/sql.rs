@@ -4,7 +4,9 @@ use super::exchanges::{Name, Weight, push_folded};
 
 /// Words that may stand between a verb and its table.
 const MODIFIERS: &str = "CONCURRENTLY DELAYED EXISTS FROM HIGH_PRIORITY IF IGNORE INTO LATERAL \
-    LOW_PRIORITY MATERIALIZED NOT ONLY OR REPLACE TABLE TABLES TEMP TEMPORARY UNIQUE UNLOGGED";
+    LOW_PRIORITY NOT ONLY TABLE TABLES";
+/// Words that may stand between `CREATE` and the kind of object.
+const QUALITIES: &str = "MATERIALIZED OR REPLACE TEMP TEMPORARY UNIQUE UNLOGGED";
 
 /// The dialects differ in how they write strings and comments.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -68,7 +70,7 @@ fn name(statement: &[Token]) -> Option<Name> {
         "INSERT" | "REPLACE" | "MERGE" | "UPDATE" | "COPY" | "TRUNCATE" | "LOCK" | "CALL"
         | "EXECUTE" | "LISTEN" | "UNLISTEN" | "NOTIFY" => Name::work(&verb).on(&table(rest)),
         "CREATE" | "ALTER" | "DROP" => {
-            let kind = rest.iter().position(|token| token.is("TABLE") || !token.is(MODIFIERS));
+            let kind = rest.iter().position(|token| !token.is(QUALITIES));
             let object = &rest[kind.unwrap_or(0)..];
             match keyword(object) {
                 Some(kind) if object[0].is("TABLE INDEX VIEW") => {

@@ -23,8 +23,7 @@ pub fn generalize(text: &str) -> String {
         let length = if next.is_ascii_alphanumeric() {
             push_word(&mut general, rest)
         } else {
-            general.push(next);
-            next.len_utf8()
+            push_separator(&mut general, next, rest)
         };
         rest = &rest[length..];
     }
@@ -92,6 +91,20 @@ fn push_word(general: &mut String, text: &str) -> usize {
     length
 }
 
+/// Appends the `separator` at the start of `text`, and returns the number of bytes that it covers.
+/// These include the random part of a name such as `state.k_qwzrtp.tmp`.
+fn push_separator(general: &mut String, separator: char, text: &str) -> usize {
+    general.push(separator);
+    if let Some(rest) = text.strip_prefix(['.', '-'])
+        && let Some(length) = temporary_suffix_length(rest)
+        && rest[length..].starts_with(".tmp")
+    {
+        push_placeholder(general);
+        return 1 + length;
+    }
+    separator.len_utf8()
+}
+
 /// Appends a placeholder. A date, a decimal or a negative number gets only one.
 fn push_placeholder(general: &mut String) {
     if let Some(before) = general.strip_suffix(['-', '.'])
@@ -128,8 +141,10 @@ fn temporary_suffix_length(text: &str) -> Option<usize> {
 fn is_id(word: &str, stem: &str) -> bool {
     let has_digit = word.bytes().any(|byte| byte.is_ascii_digit());
     if word.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-        // Shorter words such as `feed` and `decade` are English.
-        return has_digit || word.len() >= 7;
+        // Short words such as `feed`, `decade` and `db1` are written by people.
+        let is_numbered_name =
+            word.len() <= 3 && !stem.is_empty() && !stem.contains(char::is_numeric);
+        return (has_digit && !is_numbered_name) || word.len() >= 7;
     }
     if stem.bytes().any(|byte| byte.is_ascii_digit()) {
         return true;
@@ -141,7 +156,13 @@ fn is_id(word: &str, stem: &str) -> bool {
 
 /// Tells whether `word` has six characters in an order of cases that no person would write.
 fn is_mkstemp_suffix(word: &str) -> bool {
+    let is_camel_case = matches!(
+        word.as_bytes(),
+        [b'a'..=b'z', b'a'..=b'z', b'A'..=b'Z', b'a'..=b'z', b'a'..=b'z', b'a'..=b'z']
+            | [b'a'..=b'z', b'a'..=b'z', b'a'..=b'z', b'A'..=b'Z', b'a'..=b'z', b'a'..=b'z']
+    );
     word.len() == 6
+        && !is_camel_case
         && word.bytes().any(|byte| byte.is_ascii_lowercase())
         && word.bytes().skip(1).any(|byte| byte.is_ascii_uppercase())
 }
