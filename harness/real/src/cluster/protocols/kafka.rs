@@ -22,7 +22,10 @@ const APIS: &str = "Produce Fetch ListOffsets Metadata LeaderAndIsr StopReplica 
     ListTransactions AllocateProducerIds ConsumerGroupHeartbeat ConsumerGroupDescribe \
     ControllerRegistration GetTelemetrySubscriptions PushTelemetry AssignReplicasToDirs \
     ListConfigResources DescribeTopicPartitions ShareGroupHeartbeat ShareGroupDescribe ShareFetch \
-    ShareAcknowledge AddRaftVoter RemoveRaftVoter UpdateRaftVoter";
+    ShareAcknowledge AddRaftVoter RemoveRaftVoter UpdateRaftVoter InitializeShareGroupState \
+    ReadShareGroupState WriteShareGroupState DeleteShareGroupState ReadShareGroupStateSummary \
+    StreamsGroupHeartbeat StreamsGroupDescribe DescribeShareGroupOffsets AlterShareGroupOffsets \
+    DeleteShareGroupOffsets";
 
 // Keys and versions above these limits are taken for another protocol. Both leave room to grow.
 const MAX_KEY: u16 = 150;
