@@ -246,7 +246,7 @@ impl Exchanges {
         self.offer(Candidate { weight: name.weight, content, meaning });
     }
 
-    /// Returns the most significant thing that the current call completed, and starts the next call.
+    /// Returns the most significant thing that the current call completed, and starts the next.
     pub fn end_call(&mut self) -> Meaning {
         let batch = mem::take(&mut self.batch);
         if !batch.commands.is_empty() {

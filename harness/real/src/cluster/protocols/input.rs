@@ -96,7 +96,7 @@ impl Input {
     }
 }
 
-/// The rest of a whole frame. Reading past its end is [`Stop::Unknown`], and numbers are big-endian.
+/// The rest of a whole frame, with big-endian numbers. Reading past its end is [`Stop::Unknown`].
 #[derive(Clone, Copy)]
 pub struct Fields<'a>(pub &'a [u8]);
 

@@ -26,6 +26,8 @@ mod postgres;
 mod protocol;
 mod redis;
 mod sql;
+#[cfg(test)]
+mod tests;
 mod text;
 
 pub use exchanges::{Content, Meaning};
