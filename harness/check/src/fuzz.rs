@@ -93,7 +93,10 @@ fn depth(value: &Value) -> usize {
 
 fn has_a_verdict(model: Model, options: &CheckOptions, history: &[Operation]) {
     let budget = Budget { steps: 20_000, memory_bytes: 1 << 16 };
-    let Explained { report, cycles } = check_with(model, options, budget, history);
+    let Explained { report, cycles, values } = check_with(model, options, budget, history);
+    for value in values.values().flatten() {
+        is_printable(value);
+    }
     cycles.values().flatten().for_each(|dependency| is_printable(&dependency.text));
     let mut anomalies = report.allowed;
     match report.verdict {

@@ -141,7 +141,7 @@ pub struct Report {
     pub acknowledged_writes: u64,
 }
 
-/// A report, with the reasons of its cycles.
+/// A report, with the reasons of its cycles and the values that its anomalies concern.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Explained {
@@ -150,11 +150,14 @@ pub struct Explained {
     /// For each anomaly whose witness is a cycle: why each of its transactions comes before the next,
     /// and the last before the first.
     pub cycles: BTreeMap<AnomalyKind, Vec<Dependency>>,
+    /// The first few values that were lost, and those that were duplicated, as text: "7", or
+    /// "7 in partition 0". A counter has none, because its increments have no identity.
+    pub values: BTreeMap<AnomalyKind, Vec<String>>,
 }
 
 impl From<Report> for Explained {
     fn from(report: Report) -> Explained {
-        Explained { report, cycles: BTreeMap::new() }
+        Explained { report, cycles: BTreeMap::new(), values: BTreeMap::new() }
     }
 }
 

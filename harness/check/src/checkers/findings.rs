@@ -31,13 +31,40 @@ pub(crate) struct Findings {
     cycles: BTreeMap<AnomalyKind, Vec<Dependency>>,
     /// The violations that are only listed, whatever their kind.
     tolerated: BTreeSet<Violation>,
+    /// The lost and the duplicated values that are among the examples.
+    values: BTreeMap<AnomalyKind, Vec<String>>,
     doubt: Option<String>,
     is_incomplete: bool,
 }
 
 impl Findings {
-    /// Records `count` cases. The witness of the first call is kept.
+    /// Records `count` cases. The witness of the first call is kept. The example of a loss or a
+    /// duplicate is the value that it concerns.
     pub fn add(&mut self, what: Violation, count: u64, example: impl Display, witness: &[usize]) {
+        if matches!(what.kind, AnomalyKind::Lost | AnomalyKind::Duplicated) {
+            self.add_value(what.kind, &example);
+        }
+        self.add_without_value(what, count, example, witness);
+    }
+
+    fn add_value(&mut self, kind: AnomalyKind, value: &dyn Display) {
+        let values = self.values.entry(kind).or_default();
+        if values.len() < EXAMPLES {
+            let value = value.to_string();
+            if !values.contains(&value) {
+                values.push(value);
+            }
+        }
+    }
+
+    /// As [`Findings::add`], for an example that is no value, such as a sum.
+    pub fn add_without_value(
+        &mut self,
+        what: Violation,
+        count: u64,
+        example: impl Display,
+        witness: &[usize],
+    ) {
         let cases = self.cases.entry(what).or_insert_with(|| Cases {
             count: 0,
             examples: Vec::new(),
@@ -128,7 +155,8 @@ impl Findings {
         } else {
             Verdict::Invalid(forbidden)
         };
-        Explained { report: Report { verdict, allowed, acknowledged_writes }, cycles: self.cycles }
+        let report = Report { verdict, allowed, acknowledged_writes };
+        Explained { report, cycles: self.cycles, values: self.values }
     }
 }
 

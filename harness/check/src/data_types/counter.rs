@@ -136,7 +136,8 @@ impl Read {
             if is_low { ("least", self.least) } else { ("most", self.most) };
         let example = format!("{} instead of at {word} {bound}", self.sum);
         let witness: Vec<usize> = cause.into_iter().chain([self.index]).collect();
-        findings.add(violation, count.try_into().unwrap_or(u64::MAX), example, &witness);
+        let count = count.try_into().unwrap_or(u64::MAX);
+        findings.add_without_value(violation, count, example, &witness);
     }
 }
 

@@ -1,6 +1,7 @@
 //! Small histories at the borders between valid, invalid and undecided.
 
 use super::{AT_LEAST_ONCE, AT_MOST_ONCE, report, summary};
+use crate::{AnomalyKind, CheckOptions, check_with};
 use crate::{Budget, Call, Model, Operation, Outcome, Rules, Value, Verdict, check, is_complete};
 
 /// Operations that run one after another, written as `F [ARGUMENT] [= RESULT]; ...` with values in
@@ -282,4 +283,19 @@ fn anomalies_and_operations_read_as_sentences() {
     let texts: Vec<String> = history[1..5].iter().map(Operation::to_string).collect();
     assert_eq!(texts, ["add(2) → ok", "add(3) → unknown", "has(3) → true", "add(4) → fail"]);
     assert_eq!((1..=9).collect::<Value>().to_string(), "[1, 2, 3, 4, 5, 6, … 9 values]");
+}
+
+#[test]
+fn the_lost_and_the_duplicated_values_are_listed() {
+    let values = |model, text: &str, kind| {
+        let found = check_with(model, &CheckOptions::default(), Budget::default(), &history(text));
+        assert!(matches!(found.report.verdict, Verdict::Invalid(_)), "{text}");
+        found.values.get(&kind).cloned().unwrap_or_default()
+    };
+    let mixed = "add 1; add 2; add 3; add 4; final = [1,1,1,4]";
+    assert_eq!(values(Model::Set, mixed, AnomalyKind::Lost), ["2", "3"]);
+    assert_eq!(values(Model::Set, mixed, AnomalyKind::Duplicated), ["1"]);
+    let many = "add 1; add 2; add 3; add 4; add 5; add 6; add 7; final = [1]";
+    assert_eq!(values(Model::Set, many, AnomalyKind::Lost), ["2", "3", "4", "5", "6"]);
+    assert_eq!(values(Model::Counter, "add 1; add 1; final = 1", AnomalyKind::Lost), [""; 0]);
 }

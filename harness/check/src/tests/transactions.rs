@@ -96,7 +96,7 @@ fn a_session_is_the_order_of_one_client() {
 #[test]
 fn a_cycle_is_explained_and_listed_where_it_is_allowed() {
     let text = "ax1; rx=[1] ay2 & ry ax3; ry=[2]";
-    let Explained { report, cycles } = check_at(SnapshotIsolation, text);
+    let Explained { report, cycles, .. } = check_at(SnapshotIsolation, text);
     assert_eq!(report.verdict, Verdict::Valid);
     let [skew] = &report.allowed[..] else { panic!("{report:?}") };
     assert_eq!(

@@ -11,6 +11,7 @@ use aftermath_record::history::{self, Anomaly, kind};
 use aftermath_record::history_summary::{SERVES_AGAIN, guarantee_against};
 use aftermath_record::record::{self, Witness};
 use aftermath_record::words::{list, seconds};
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The operations of a witness that a record keeps: the last ones, or the first of a cycle.
@@ -56,13 +57,17 @@ impl Checked {
         let recorded = load.recorded;
         let model = workload.model;
         let history = &recorded.history[..];
-        let (verdict, allowed, mut cycles) = match custom {
-            Some(checker) => (run_custom(checker, history), Vec::new(), Default::default()),
+        let mut cycles = BTreeMap::new();
+        let mut values = BTreeMap::new();
+        let (verdict, allowed) = match custom {
+            Some(checker) => (run_custom(checker, history), Vec::new()),
             None => {
                 let mut options = CheckOptions::from(workload.rules);
                 options.isolation = workload.isolation;
                 let found = check::check_with(model, &options, Budget::default(), history);
-                (found.report.verdict, found.report.allowed, found.cycles)
+                cycles = found.cycles;
+                values = found.values;
+                (found.report.verdict, found.report.allowed)
             }
         };
         let violations = match verdict {
@@ -110,7 +115,10 @@ impl Checked {
                 kinds.retain(|name| *name != kind::LOST);
             } else {
                 let cycle = cycles.remove(&anomaly.kind).unwrap_or_default();
-                self.anomalies.push(describe(anomaly, cycle, allowed, recorded));
+                let values = values.remove(&anomaly.kind).unwrap_or_default();
+                let values = values.into_iter().map(shorten).collect();
+                self.anomalies
+                    .push(Anomaly { values, ..describe(anomaly, cycle, allowed, recorded) });
             }
         }
         self.counted.extend(kinds.into_iter().map(str::to_string));
