@@ -1,12 +1,13 @@
 //! The page: one file, nothing loaded from elsewhere, and complete without its script.
 
 mod history;
+mod swept;
 mod systems;
 mod tradeoff;
 
 use crate::figures::{self, Figure, svg_for_page};
 use crate::scene::Scene;
-use crate::sections::{has_histories, only_histories, sections};
+use crate::sections::{Kind, only_histories, sections};
 use aftermath_record::cells;
 use aftermath_record::coverage::Coverage;
 use aftermath_record::explain::explain;
@@ -44,7 +45,11 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
     let cases = &report.cases;
     let sections = sections(rows);
     let scenarios = sections.iter().map(|rows| {
-        let scenario = if has_histories(rows) { history::scenario } else { scenario };
+        let scenario = match Kind::of(&rows[0]) {
+            Kind::Outputs => scenario,
+            Kind::Histories => history::scenario,
+            Kind::Swept => swept::scenario,
+        };
         let (said, worst) = headline(rows);
         Ok::<_, RenderError>(context! {
             name => scenario_title(rows),
@@ -74,6 +79,7 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
             real => rows.iter().any(Row::is_in_real_time),
     deterministic_clusters => rows.iter().any(|row| row.is_real() && !row.is_in_real_time()),
             any_history => rows.iter().any(|row| row.history.is_some()),
+            any_swept => rows.iter().any(Row::is_swept),
             only_histories => only_histories(rows),
             only_clusters => only_histories(rows) && rows.iter().all(Row::is_in_real_time),
         };
@@ -90,6 +96,8 @@ pub(crate) fn fill(template: &str, values: Value) -> Result<String, RenderError>
         ("report.html", include_str!("../templates/report.html")),
         ("comparison.html", include_str!("../templates/comparison.html")),
         ("history.html", include_str!("../templates/history.html")),
+        ("swept.html", include_str!("../templates/swept.html")),
+        ("swept.css", include_str!("../templates/swept.css")),
         ("systems.html", include_str!("../templates/systems.html")),
         ("tradeoff.html", include_str!("../templates/tradeoff.html")),
         ("tradeoff.css", include_str!("../templates/tradeoff.css")),

@@ -1,20 +1,21 @@
 //! The verdicts as JUnit XML, for CI test viewers: one suite per scenario, one test per case and
-//! strategy. It says nothing of wall time or host, so the same runs give the same bytes.
+//! strategy, or per step and fault of a sweep. It says nothing of wall time or host, so the same runs
+//! give the same bytes.
+
+mod elements;
+mod swept;
 
 use aftermath_record::caveats;
 use aftermath_record::cells::{self, claimed, statuses};
-use aftermath_record::explain::explain;
 use aftermath_record::failure::Failure;
 use aftermath_record::files::RenderError;
 use aftermath_record::history_summary;
 use aftermath_record::quantity::Quantity;
-use aftermath_record::record::{CaseResult, Check, Record, Status};
+use aftermath_record::record::{CaseResult, Check, Status};
 use aftermath_record::summary::{Report, Row};
 use aftermath_record::words::{self, failed_check, plural, seed_name};
+use elements::{TOLD, plain, run, said};
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite};
-
-/// Broken runs of a test that are told with their evidence.
-const TOLD: usize = 3;
 
 /// All verdicts. A case that was judged as broken has failed, and so has one whose runs are
 /// incomplete and broken; a run in which two worlds differ is an error; where no run was held, or
@@ -27,6 +28,10 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
     let mut xml = quick_junit::Report::new("aftermath");
     let mut suites = Vec::new();
     for row in &report.rows {
+        if let Some(table) = row.step_table() {
+            suite(&mut suites, &row.scenario).add_test_cases(swept::tests(row, &table));
+            continue;
+        }
         let mut test = test((&row.scenario, &row.case, &row.full_label()), status(report, row));
         test.add_properties(properties(row));
         suite(&mut suites, &row.scenario).add_test_case(test);
@@ -133,18 +138,6 @@ fn status(report: &Report, row: &Row) -> TestCaseStatus {
     }
 }
 
-/// A status with a message, a type and a text; empty ones are left out.
-fn said(mut status: TestCaseStatus, message: &str, kind: &str, text: &str) -> TestCaseStatus {
-    status.set_message(plain(message));
-    if !kind.is_empty() {
-        status.set_type(kind);
-    }
-    if !text.is_empty() {
-        status.set_description(plain(text));
-    }
-    status
-}
-
 /// Why a test has failed, in one line. A run that is broken as expected is not the reason.
 fn reason(report: &Report, row: &Row) -> String {
     let of_run = Failure::of(report, row).and_then(|Failure { record, .. }| {
@@ -191,23 +184,6 @@ fn evidence(report: &Report, row: &Row) -> String {
     text
 }
 
-fn run(record: &Record) -> String {
-    let run = explain(record);
-    let (title, lines): (_, Vec<&str>) = if record.history.is_some() {
-        let sentences = run.reasons.iter().chain(&run.evidence).chain(&run.faults);
-        let lines = sentences.flat_map(|sentence| sentence.lines());
-        (format!("{}: {}", run.name, run.happened), lines.collect())
-    } else {
-        let sentences = run.reasons.iter().chain(run.evidence.iter().take(TOLD));
-        (run.name, sentences.map(String::as_str).collect())
-    };
-    let mut text = format!("\n{title}\n");
-    text.extend(lines.iter().map(|line| format!("  {line}\n")));
-    text.extend(run.repeated.map(|repeated| format!("  {repeated}\n")));
-    text.extend(run.logs.map(|folder| format!("  history and logs: {folder}\n")));
-    text + &format!("  replay: {}\n", run.replay)
-}
-
 /// Numbers of the runs. Times are virtual, so they are no `time` of a test.
 fn properties(row: &Row) -> Vec<Property> {
     let mut list = vec![Property::new("runs", row.runs.to_string())];
@@ -236,17 +212,6 @@ fn properties(row: &Row) -> Vec<Property> {
         list.push(Property::new(format!("{title} ({clock}mean)"), mean));
     }
     list
-}
-
-/// The characters that XML 1.0 allows: control characters become spaces, lines stay.
-fn plain(text: &str) -> String {
-    let allowed = |c: char| match c {
-        '\n' => c,
-        '\u{fffe}' | '\u{ffff}' => ' ',
-        c if c.is_control() => ' ',
-        c => c,
-    };
-    text.replace('\u{a0}', " ").chars().map(allowed).collect()
 }
 
 #[cfg(test)]

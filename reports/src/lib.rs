@@ -46,6 +46,8 @@ mod history_tests;
 #[allow(dead_code, reason = "the tests of aftermath-record use the rest")]
 mod sample;
 #[cfg(test)]
+mod swept_tests;
+#[cfg(test)]
 mod systems_tests;
 #[cfg(test)]
 mod tradeoff_tests;

@@ -2,10 +2,11 @@
 
 mod baseline;
 mod results;
+mod swept;
 mod systems;
 mod text;
 
-use crate::sections::{has_histories, only_histories, sections};
+use crate::sections::{Kind, only_histories, sections};
 use aftermath_record::explain::explain;
 use aftermath_record::failure::Failure;
 use aftermath_record::history_summary::{self, is_broken_as_expected};
@@ -13,6 +14,7 @@ use aftermath_record::record::{Record, Status};
 use aftermath_record::setting::Setting;
 use aftermath_record::summary::{BROKEN_MAX, Report, Row, by_scenario};
 use aftermath_record::systems::{Systems, scenario_title};
+use aftermath_record::text::timed_crashes;
 use aftermath_record::words::{self, plural};
 use aftermath_record::{cells, overview};
 pub(crate) use text::{escaped, write};
@@ -47,8 +49,17 @@ pub fn render(report: &Report) -> String {
     let sections = sections(&report.rows);
     for rows in &sections {
         page.add(&title(rows));
-        let coverage = (!has_histories(rows)).then(|| coverage(report, &rows[0].scenario));
-        page.add(&(results::render(report, rows) + &coverage.unwrap_or_default()));
+        match Kind::of(&rows[0]) {
+            Kind::Outputs => {
+                page.add(&(results::render(report, rows) + &coverage(report, &rows[0].scenario)));
+            }
+            Kind::Histories => page.add(&results::render(report, rows)),
+            Kind::Swept => {
+                for part in swept::render(rows) {
+                    page.add(&part);
+                }
+            }
+        }
     }
     let checks = checks(report);
     if !checks.is_empty() {
@@ -70,7 +81,7 @@ pub fn render(report: &Report) -> String {
             page.add(&format!("and {left_out} more, see records.jsonl\n\n"));
         }
     }
-    for rows in sections.iter().filter(|rows| has_histories(rows)) {
+    for rows in sections.iter().filter(|rows| Kind::of(&rows[0]) == Kind::Histories) {
         let parts = broken_cases(report, rows);
         if !parts.is_empty() {
             page.add(&format!("### Broken cases of {}\n\n", escaped(&scenario_title(rows))));
@@ -135,7 +146,9 @@ fn headline(report: &Report) -> String {
     let missing = report.planned.unwrap_or(0).saturating_sub(report.runs);
     let missing = (missing > 0).then(|| format!("{} missing", plural(missing, "run")));
     let said: Vec<String> = counted.chain(missing).collect();
-    format!("{} of {}: {}", plural(report.runs, "run"), strategies(report), said.join(", "))
+    let tested_little = report.rows.iter().any(timed_crashes::tested_little);
+    let but = if tested_little { ", but crashes tested few of the program's steps" } else { "" };
+    format!("{} of {}: {}{but}", plural(report.runs, "run"), strategies(report), said.join(", "))
 }
 
 /// "3 cases and strategies": rows of the tables.
@@ -223,11 +236,14 @@ fn broken(title: &str, record: &Record) -> String {
     let run = explain(record);
     let mut text = format!("**{}**\n\n", escaped(title));
     if record.history.is_some() {
-        text.extend(run.reasons.iter().chain(&run.faults).map(|sentence| item(sentence)));
+        let sentences = run.finding.iter().chain(&run.reasons).chain(&run.faults);
+        text.extend(sentences.map(|sentence| item(sentence)));
         text.extend(run.repeated.map(item));
         text.extend(run.logs.map(|folder| item(&format!("history and logs: {folder}"))));
-        if !run.evidence.is_empty() {
-            text += &format!("\n{}", fenced("text", &run.evidence));
+        for lines in [&run.sequence, &run.evidence] {
+            if !lines.is_empty() {
+                text += &format!("\n{}", fenced("text", lines));
+            }
         }
     } else {
         text += &item(&run.happened);

@@ -4,20 +4,46 @@ use aftermath_record::history_summary;
 use aftermath_record::summary::{Row, by_scenario};
 use std::borrow::Cow;
 
-/// The rows of each scenario. A scenario that has runs with a reference run and runs with a history
-/// gives two sections, because their tables and figures differ.
+/// The kinds of rows that have tables and figures of their own, in the order of their sections.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// The runs are compared with a reference run.
+    Outputs,
+    /// The runs are judged by their histories.
+    Histories,
+    /// The runs are those of the sweep of a cluster.
+    Swept,
+}
+
+impl Kind {
+    pub(crate) fn of(row: &Row) -> Kind {
+        match row.history {
+            Some(_) if row.is_swept() => Kind::Swept,
+            Some(_) => Kind::Histories,
+            None => Kind::Outputs,
+        }
+    }
+}
+
+/// The rows of each scenario, in one section for each [`Kind`] that it has. No section is empty.
 pub(crate) fn sections(rows: &[Row]) -> Vec<Cow<'_, [Row]>> {
     let mut sections = Vec::new();
     for rows in by_scenario(rows) {
-        if rows.iter().all(|row| row.history.is_some() == has_histories(rows)) {
-            sections.push(Cow::Borrowed(rows));
-        } else {
-            let (streams, histories): (Vec<Row>, Vec<Row>) =
-                rows.iter().cloned().partition(|row| row.history.is_none());
-            sections.extend([Cow::Owned(streams), Cow::Owned(histories)]);
+        for kind in [Kind::Outputs, Kind::Histories, Kind::Swept] {
+            let of_kind = rows.iter().filter(|row| Kind::of(row) == kind);
+            match of_kind.clone().count() {
+                0 => {}
+                count if count == rows.len() => sections.push(Cow::Borrowed(rows)),
+                _ => sections.push(Cow::Owned(of_kind.cloned().collect())),
+            }
         }
     }
     sections
+}
+
+/// The sections of one kind.
+pub(crate) fn sections_of(kind: Kind, rows: &[Row]) -> Vec<Cow<'_, [Row]>> {
+    sections(rows).into_iter().filter(|section| Kind::of(&section[0]) == kind).collect()
 }
 
 /// Whether the runs of a section are judged by their histories.

@@ -259,7 +259,7 @@ impl MergedRecords {
         let planned = (missing > 0).then_some(self.runs.len() as u64 + missing);
         let mut report = summary.finish(results, planned);
         for row in &mut report.rows {
-            row.lacks_runs = incomplete.contains(&name_of(row));
+            row.set_lacks_runs(incomplete.contains(&name_of(row)));
         }
         report.timelines.clone_from(&self.timelines);
         if missing == 0 {

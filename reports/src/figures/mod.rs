@@ -12,6 +12,7 @@
 //! | a search over one setting | `search` |
 //! | numbers of several sources side by side | `points` |
 //! | runs with a history: over time, a witness, downtime by case | `history` |
+//! | the calls of a node around a fault at a step | `sequence` |
 
 mod curve;
 mod dataflow;
@@ -24,13 +25,14 @@ mod panel;
 pub(crate) mod phases;
 pub mod points;
 mod search;
+pub(crate) mod sequence;
 pub(crate) mod systems;
 mod text;
 pub(crate) mod tradeoff;
 
 use crate::scene::{Rect, Scene};
 use crate::search::Search;
-use crate::sections::{has_histories, sections};
+use crate::sections::{Kind, sections_of};
 use crate::sweep::SweepCell;
 use crate::{paint, style};
 use aftermath_record::files::RenderError;
@@ -43,7 +45,7 @@ use aftermath_record::timeline::Timeline;
 use aftermath_record::words::full_run_name;
 
 /// The kinds of figures, as in the names of their files; the last four are of earlier versions.
-const KINDS: [&str; 13] = [
+const KINDS: [&str; 14] = [
     "systems",
     "outcome",
     "tradeoff",
@@ -53,6 +55,7 @@ const KINDS: [&str; 13] = [
     "downtime",
     "history",
     "witness",
+    "sequence",
     "recovery",
     "timeline",
     "outputs",
@@ -117,11 +120,11 @@ pub(crate) fn svg_for_page(scene: &Scene) -> Result<String, RenderError> {
 }
 
 /// The figures that a report has as files: up to three for each scenario with reference runs, one
-/// for each traced run that the page shows, those of the scenarios with histories, and the comparison of
-/// systems.
+/// for each traced run that the page shows, those of the scenarios with histories, one for each
+/// finding of a sweep, and the comparison of systems.
 pub fn figures(report: &Report) -> Vec<Figure> {
-    let (histories, streams): (Vec<_>, Vec<_>) =
-        sections(&report.rows).into_iter().partition(|rows| has_histories(rows));
+    let streams = sections_of(Kind::Outputs, &report.rows);
+    let histories = sections_of(Kind::Histories, &report.rows);
     let compared =
         Systems::of(report).map(|compared| figure("systems", 0, systems::systems(&compared)));
     let mut list = Vec::from_iter(compared);
@@ -137,11 +140,21 @@ pub fn figures(report: &Report) -> Vec<Figure> {
         runs.filter_map(|run| diagram::diagram(report.timeline(&run)?, &full_run_name(&run)));
     list.extend(numbered("told-run", runs));
     list.extend(numbered("downtime", histories.iter().filter_map(|rows| history::downtimes(rows))));
-    let cases = histories.iter().flat_map(|rows| history::cases(rows));
-    let (timelines, witnesses): (Vec<_>, Vec<_>) =
-        cases.map(|case| (case.timeline, case.witnesses)).unzip();
-    list.extend(numbered("history", timelines.into_iter().flatten()));
-    list.extend(numbered("witness", witnesses.into_iter().flatten()));
+    let mut timelines = Vec::new();
+    let mut witnesses = Vec::new();
+    let mut sequences = Vec::new();
+    for case in histories.iter().flat_map(|rows| history::cases(rows)) {
+        timelines.extend(case.timeline);
+        witnesses.extend(case.witnesses);
+        sequences.extend(case.sequence);
+    }
+    for table in report.rows.iter().filter_map(Row::step_table) {
+        let findings = table.findings().into_iter().take(sequence::DIAGRAMS_MAX);
+        sequences.extend(findings.filter_map(|finding| sequence::sequence(&finding.record)));
+    }
+    list.extend(numbered("history", timelines.into_iter()));
+    list.extend(numbered("witness", witnesses.into_iter()));
+    list.extend(numbered("sequence", sequences.into_iter()));
     list
 }
 

@@ -133,6 +133,7 @@ fn case(report: &Report, scenes: &CaseScenes, rows: &[Row]) -> Result<Value, Ren
         which => which(row, record),
         told => Serde(explain(record)),
         timeline => scenes.timeline.as_ref().map(svg).transpose()?,
+        sequence => scenes.sequence.as_ref().map(svg).transpose()?,
         witnesses => scenes.witnesses.iter().map(svg).collect::<Result<Vec<_>, _>>()?,
         clients => history.map(|history| Serde(history.clients.clone())),
         exits => history.map(|history| history.exits.iter().map(summary::exits).collect::<Vec<_>>()),
@@ -180,7 +181,7 @@ fn run_list(row: &Row, name: &str, most: usize) -> Value {
 }
 
 /// Links to a run's history, to the logs of its nodes, and to its folder.
-fn links(row: &Row, folder: Option<&str>, nodes: &[String]) -> Vec<Value> {
+pub(super) fn links(row: &Row, folder: Option<&str>, nodes: &[String]) -> Vec<Value> {
     let Some(folder) = folder.and_then(relative_url) else { return Vec::new() };
     let logs = nodes.iter().map(|node| format!("{node}.log"));
     let merged = (!row.is_in_real_time()).then(|| MERGED_LOG.to_owned());

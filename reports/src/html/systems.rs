@@ -2,6 +2,7 @@
 
 use super::svg;
 use crate::figures::{self, systems::findings};
+use crate::sections::Kind;
 use aftermath_record::files::RenderError;
 use aftermath_record::record::Status;
 use aftermath_record::row::Row;
@@ -33,7 +34,7 @@ fn group(report: &Report, group: &Group<'_>, sections: &[Cow<'_, [Row]>]) -> Val
         let section = sections.iter().position(|rows| {
             let first = &rows[0];
             let own = line.row;
-            first.scenario == own.scenario && first.history.is_some() == own.history.is_some()
+            first.scenario == own.scenario && Kind::of(first) == Kind::of(own)
         });
         context! {
             name => line.name.clone(),

@@ -7,7 +7,9 @@ use crate::format::history::{Anomaly, History, kind};
 use crate::format::quantity::Number;
 use crate::format::record::{Record, Status, Time};
 use crate::summary::spread::Spread;
+use crate::summary::timed_crashes::RoleCrashes;
 use crate::words;
+use std::collections::BTreeMap;
 
 /// The runs that are listed one by one.
 const LISTED_MAX: usize = 200;
@@ -48,6 +50,10 @@ pub struct HistoryRuns {
     pub may_be_late: bool,
     /// The number of broken runs that differed when they were made again.
     pub unrepeated: u64,
+    /// Where the crashes at planned times met each role of a deterministic cluster.
+    pub(crate) timed_crashes: BTreeMap<String, RoleCrashes>,
+    /// Whether a run is the first of a sweep, and did not hold.
+    pub(crate) ended_a_sweep: bool,
     worst: Option<Record>,
     /// The first inconclusive run that casts doubt, or else the first inconclusive one.
     inconclusive: Option<Record>,
@@ -87,6 +93,10 @@ impl HistoryRuns {
             self.expected_status.clone_from(&history.expected_status);
         }
         self.add_findings(record, history);
+        for crash in &history.steps.timed_crashes {
+            self.timed_crashes.entry(crash.role.clone()).or_default().add(crash);
+        }
+        self.ended_a_sweep |= history.steps.sweep.is_some() && record.status != Status::Held;
         let times = history.times();
         if let (Some(part), Some(ppm)) = (&times.part, times.affected_ppm) {
             self.partial.add(Number::Exactly(ppm));

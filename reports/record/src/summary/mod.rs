@@ -18,6 +18,7 @@
 //! | the overhead beside an outcome: network or CPU time | [`cost`] |
 //! | comparing rows by two quantities | [`measure`], [`frontier`] |
 //! | the faults that met each protocol point | [`coverage`] |
+//! | the sweep of a cluster, step by step | [`step_table`] |
 //!
 //! This layer uses [`crate::words`] to name rows and to count equal findings. Sentences and cells
 //! about its sums belong in [`crate::text`].
@@ -33,7 +34,10 @@ mod report;
 pub mod row;
 pub mod setting;
 mod spread;
+pub mod step_table;
+mod swept_runs;
 pub(crate) mod system_runs;
+pub(crate) mod timed_crashes;
 mod worst_runs;
 
 pub use crate::format::step::Stepping;

@@ -2,12 +2,13 @@
 //! other runs only these numbers are kept, so millions of runs fit.
 
 use crate::format::quantity::Quantity;
-use crate::format::record::{CaseResult, Record, RunIdentity, Status};
+use crate::format::record::{CaseResult, FORMAT_VERSION, Record, RunIdentity, Status};
 use crate::format::timeline::{Timeline, TracedRun};
 use crate::summary::coverage::{self, Coverage};
 use crate::summary::measure::Axes;
 use crate::summary::overview::{Overview, SHOWN_MAX};
 use crate::summary::row::{Row, TUPLE};
+use crate::summary::swept_runs::is_swept;
 use crate::words::outcome::Delivery;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,6 +48,7 @@ struct RowKey {
     strategy: String,
     options: BTreeMap<String, String>,
     planted: Option<String>,
+    is_swept: bool,
 }
 
 /// Where a row stands in the report. Rows are sorted by these fields, in this order.
@@ -137,7 +139,7 @@ impl Summary {
     /// The index of the row that a record belongs to. The first record of a row creates it.
     fn row_of(&mut self, record: &Record) -> usize {
         let RunIdentity { scenario, case, strategy, options, planted, .. } = record.run.clone();
-        let key = RowKey { scenario, case, strategy, options, planted };
+        let key = RowKey { scenario, case, strategy, options, planted, is_swept: is_swept(record) };
         if let Some(row) = self.index.get(&key) {
             return *row;
         }
@@ -152,8 +154,27 @@ impl Summary {
         row
     }
 
+    /// Judges each swept case by its table of steps. That verdict replaces those in `cases`, because
+    /// a shard can judge only its own runs. A sweep that lacks runs gets no verdict.
+    fn judge_sweeps(&mut self, cases: &mut Vec<CaseResult>) {
+        cases.retain(|case| {
+            let mut rows = self.rows.iter().filter(|row| row.is_of(case)).peekable();
+            rows.peek().is_none() || !rows.all(Row::is_swept)
+        });
+        for row in &mut self.rows {
+            let Some(table) = row.step_table() else { continue };
+            let is_incomplete = table.is_incomplete();
+            row.status = table.status();
+            row.lacks_runs = is_incomplete;
+            if !is_incomplete {
+                cases.push(verdict_of_runs(row));
+            }
+        }
+    }
+
     /// The report of all that was taken in, with these judgements of cases.
-    pub fn finish(mut self, cases: Vec<CaseResult>, planned: Option<u64>) -> Report {
+    pub fn finish(mut self, mut cases: Vec<CaseResult>, planned: Option<u64>) -> Report {
+        self.judge_sweeps(&mut cases);
         for row in &mut self.rows {
             let checks = cases.iter().filter(|case| row.is_of(case)).flat_map(|case| &case.checks);
             let unmet = checks.filter(|check| !check.held);
@@ -272,13 +293,16 @@ impl Report {
     pub fn plan(&mut self, runs: u64) {
         self.planned = Some(runs);
         for row in &mut self.rows {
-            row.lacks_runs = self.runs < runs && row.case_verdict.is_none();
+            row.set_lacks_runs(self.runs < runs && row.case_verdict.is_none());
         }
     }
 
     /// How a row ends: as its case was judged, which may expect a broken run, or else as its runs
     /// were. While runs are missing, it is inconclusive at best.
     pub fn verdict_of(&self, row: &Row) -> Status {
+        if row.is_swept() {
+            return row.status;
+        }
         let verdict = self.case_of(row).map_or(row.verdict(), |case| case.status);
         if row.lacks_runs { verdict.max(Status::Inconclusive) } else { verdict }
     }
@@ -305,6 +329,22 @@ fn rank_as_example(row: &Row) -> (u8, u128) {
         _ => 1,
     };
     (rank, row[Quantity::Duplicates].total)
+}
+
+/// The status of a row as the verdict on its case.
+fn verdict_of_runs(row: &Row) -> CaseResult {
+    let runs = row.by_status.iter();
+    CaseResult {
+        format_version: FORMAT_VERSION,
+        scenario: row.scenario.clone(),
+        case: row.case.clone(),
+        strategy: row.strategy.clone(),
+        status: row.status,
+        runs: runs
+            .map(|(status, runs)| (crate::words::status(*status).to_owned(), *runs))
+            .collect(),
+        checks: Vec::new(),
+    }
 }
 
 /// The judgement of a row's case. Merged records may have several, of different seeds; a broken

@@ -10,6 +10,8 @@ use crate::format::record::{
 use crate::format::step::{Step, Stepping};
 use crate::summary::history_runs::HistoryRuns;
 use crate::summary::spread::Spread;
+use crate::summary::step_table::StepTable;
+use crate::summary::swept_runs::{SweptRuns, is_swept};
 use crate::summary::system_runs::SystemRuns;
 use crate::summary::worst_runs::WorstRuns;
 use crate::words::outcome::{NO_GUARANTEE, Outcome};
@@ -93,6 +95,8 @@ pub struct Row {
     pub history: Option<Box<HistoryRuns>>,
     /// Set if the runs have a `[system]`; [`crate::text::systems`] compares such rows.
     pub system: Option<Box<SystemRuns>>,
+    /// Set if the runs are those of the sweep of a cluster: see [`Row::step_table`].
+    swept: Option<Box<SweptRuns>>,
     /// The identity of the first run.
     first: RunIdentity,
     /// The first runs, with the numbers by which the most typical one is chosen.
@@ -195,6 +199,22 @@ impl Row {
     /// number of runs without a violation.
     pub fn is_real(&self) -> bool {
         self.first.is_real()
+    }
+
+    /// Whether its runs are those of the sweep of a cluster.
+    pub fn is_swept(&self) -> bool {
+        self.swept.is_some()
+    }
+
+    /// The table of steps of a swept case, which reports show in place of means over the runs.
+    pub fn step_table(&self) -> Option<StepTable<'_>> {
+        self.swept.as_ref().map(|runs| runs.table())
+    }
+
+    /// Notes whether runs of its case are missing. A sweep knows that from the plan in its records,
+    /// whichever shards they come from.
+    pub fn set_lacks_runs(&mut self, lacks_runs: bool) {
+        self.lacks_runs = self.step_table().map_or(lacks_runs, |table| table.is_incomplete());
     }
 
     /// Whether its times are wall-clock times.
@@ -354,6 +374,7 @@ impl Row {
             faults: Vec::new(),
             history: None,
             system: None,
+            swept: is_swept(record).then(Box::default),
             first: record.run.clone(),
             candidates: Vec::new(),
             traffic: BTreeMap::new(),
@@ -372,6 +393,9 @@ impl Row {
         self.add_numbers(record);
         if let Some(history) = &record.history {
             self.history.get_or_insert_default().add(record, history);
+            if let Some(swept) = &mut self.swept {
+                swept.add(record, history);
+            }
         }
         if let Some(system) = &record.system {
             self.system.get_or_insert_default().add(record, system);

@@ -11,7 +11,8 @@ const TEXT_ROOM: usize = 24;
 /// The lines that a wrapped line of a cell counts for, when layouts are compared.
 const WRAP_COST: usize = 2;
 
-const GAP: usize = 2;
+/// The spaces between two columns.
+pub(crate) const GAP: usize = 2;
 
 /// How a column is laid out.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -91,6 +92,35 @@ pub fn layout(
     indent: usize,
     screen: Screen,
 ) -> String {
+    let grid = prepare(columns, rows, indent, screen);
+    let all: Vec<usize> = (0..columns.len()).collect();
+    let plain = grid.write(&all, Names::Beside);
+    if (plain.overflow == 0 && plain.wraps == 0) || grid.names >= all.len() {
+        return plain.text;
+    }
+    let layouts = [plain, grid.write(&all[grid.names..], Names::Above), grid.split()];
+    let best = layouts.into_iter().min_by_key(|layout| {
+        (layout.overflow, layout.text.lines().count() + WRAP_COST * layout.wraps)
+    });
+    best.map(|layout| layout.text).unwrap_or_default()
+}
+
+/// As [`layout`], for a table that is read down its columns. Each name stays beside its row, however
+/// many cells wrap, and the columns are divided only if they cannot fit otherwise.
+pub(crate) fn layout_as_matrix(
+    columns: &[(&str, Column)],
+    rows: &[Vec<Stack>],
+    indent: usize,
+    screen: Screen,
+) -> String {
+    let grid = prepare(columns, rows, indent, screen);
+    let all: Vec<usize> = (0..columns.len()).collect();
+    let plain = grid.write(&all, Names::Beside);
+    if plain.overflow == 0 || grid.names >= all.len() { plain.text } else { grid.split().text }
+}
+
+/// Cleans the cells, and finds the columns that name a row.
+fn prepare(columns: &[(&str, Column)], rows: &[Vec<Stack>], indent: usize, screen: Screen) -> Grid {
     let titles = columns.iter().map(|(title, _)| title_lines(title)).collect();
     let mut rows = [&[titles], rows].concat();
     for cell in rows.iter_mut().flatten().flatten() {
@@ -102,18 +132,8 @@ pub fn layout(
     let words =
         grid.kinds[names.min(columns.len())..].iter().take_while(|kind| **kind == Column::Text);
     let most = (names + words.count()).min(columns.len().saturating_sub(1));
-    let names = (names..=most).find(|count| grid.tells_rows_apart(*count)).unwrap_or(names);
-    grid.names = names;
-    let all: Vec<usize> = (0..columns.len()).collect();
-    let plain = grid.write(&all, Names::Beside);
-    if (plain.overflow == 0 && plain.wraps == 0) || names >= all.len() {
-        return plain.text;
-    }
-    let layouts = [plain, grid.write(&all[names..], Names::Above), grid.split()];
-    let best = layouts.into_iter().min_by_key(|layout| {
-        (layout.overflow, layout.text.lines().count() + WRAP_COST * layout.wraps)
-    });
-    best.map(|layout| layout.text).unwrap_or_default()
+    grid.names = (names..=most).find(|count| grid.tells_rows_apart(*count)).unwrap_or(names);
+    grid
 }
 
 /// A title may have several lines.

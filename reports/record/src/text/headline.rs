@@ -24,6 +24,9 @@ struct Group<'a> {
 /// One sentence about what differs between the rows of a scenario, and more about the rest: their
 /// outcomes or numbers, the worst line, and rejected inputs.
 pub fn headline(rows: &[Row]) -> (String, Option<String>) {
+    if !rows.is_empty() && rows.iter().all(Row::is_swept) {
+        return (crate::text::step_table::headline_of_cases(rows), None);
+    }
     if rows.iter().any(|row| row.history.is_some()) {
         return crate::text::history_summary::headline(rows);
     }

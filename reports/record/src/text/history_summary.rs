@@ -7,6 +7,7 @@ use crate::format::record::Status;
 pub use crate::summary::history_runs::{AnomalyTotal, HistoryRuns, ListedRun};
 use crate::summary::row::Row;
 use crate::text::harm::most_broken;
+use crate::text::timed_crashes;
 use crate::words::history::unacknowledged_phrase;
 pub use crate::words::history::{
     SERVES_AGAIN, anomaly_phrase, claimed, duration, exits, failover, failure, finding_phrase,
@@ -185,10 +186,11 @@ pub fn headline(rows: &[Row]) -> (String, Option<String>) {
         [noun] => format!("with {noun}: "),
         _ => "with faults: ".to_owned(),
     };
+    let but = timed_crashes::reservation(rows);
     if let [row] = rows {
         let expected = if is_broken_as_expected(row) { ", as the scenario expects" } else { "" };
         let unexpected = is_unexpected(row).then(|| capital(&format!("{}.", verdict(row))));
-        return (capital(&format!("{with}{}{expected}.", outcome(row))), unexpected);
+        return (capital(&format!("{with}{}{expected}{but}.", outcome(row))), unexpected);
     }
     let mut parts = Vec::new();
     let endings = ["held", "broken as expected", "broken", "not as expected", "inconclusive"];
@@ -210,7 +212,7 @@ pub fn headline(rows: &[Row]) -> (String, Option<String>) {
         format!("{}: {what}.", name(row, rows))
     });
     let details = sentences.reduce(|a, b| format!("{a} {b}"));
-    (capital(&format!("{with}{}.", parts.join(", "))), details)
+    (capital(&format!("{with}{}{but}.", parts.join(", "))), details)
 }
 
 /// Whether a row fails because of its expectations, which its findings do not show.
@@ -274,8 +276,11 @@ fn client_note(row: &Row) -> Option<String> {
 /// The notes of a row without [`busy_note`].
 pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
     let Some(runs) = &row.history else { return Vec::new() };
-    let mut notes: Vec<String> =
-        partial_note(row).or_else(|| client_note(row)).into_iter().collect();
+    let mut notes = timed_crashes::notes(row);
+    if runs.ended_a_sweep {
+        notes.push("the sweep tried no step, because its run without faults did not hold".into());
+    }
+    notes.extend(partial_note(row).or_else(|| client_note(row)));
     let down = &row[Quantity::Stopped];
     let slow = &row[Quantity::NormalAgain];
     let down_again = &row[Quantity::DowntimeAfterHealing];

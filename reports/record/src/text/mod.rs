@@ -9,6 +9,8 @@
 //! | the columns of a table | [`columns`] |
 //! | the cells and notes of rows that have a reference run | [`cells`], [`harm`] |
 //! | the cells and notes of rows that are judged by their histories | [`history_summary`] |
+//! | the table of steps of a swept cluster; the calls around a fault | [`step_table`], [`sequence`] |
+//! | the note on crashes that missed the steps of a program | [`timed_crashes`] |
 //! | the worst run beside a mean; an operator's units | [`worst`], [`operations`] |
 //! | the times and costs on the page; the phases of a recovery | [`gauges`], [`phases`] |
 //! | the conditions below a table; all sentences there | [`caveats`], [`remarks`] |
@@ -43,8 +45,11 @@ pub mod operations;
 pub mod phases;
 pub mod remarks;
 pub mod screen;
+pub mod sequence;
 mod spread;
+pub mod step_table;
 pub mod steps;
 pub mod systems;
 pub mod table;
+pub mod timed_crashes;
 pub mod worst;

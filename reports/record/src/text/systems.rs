@@ -104,7 +104,8 @@ impl<'a> Systems<'a> {
         let mut groups: Vec<Group<'a>> = Vec::new();
         let mut unnamed = 0;
         for case in by_scenario(&report.rows).into_iter().flat_map(by_case) {
-            for row in case {
+            // The runs of a sweep have different faults, so their means compare with nothing.
+            for row in case.iter().filter(|row| !row.is_swept()) {
                 let Some(runs) = row.system.as_deref() else {
                     unnamed += 1;
                     continue;

@@ -9,6 +9,7 @@
 
 pub(crate) mod history;
 pub mod outcome;
+pub mod step_run;
 mod transactions;
 
 use crate::format::quantity::{Quantity, Unit};

@@ -7,6 +7,7 @@ mod leaders;
 mod timeline;
 mod witness;
 
+use super::sequence::sequence;
 use crate::scene::Scene;
 use crate::sections::case_name;
 use aftermath_record::history_summary::{self, witness_meaning};
@@ -29,6 +30,8 @@ pub(crate) struct CaseScenes<'a> {
     /// `None`: the run has no operations.
     pub timeline: Option<Scene>,
     pub witnesses: Vec<Scene>,
+    /// The calls around a fault at a step, if the run has one.
+    pub sequence: Option<Scene>,
 }
 
 /// The figures of the cases of a scenario, or of the worst [`LINES_MAX`] cases.
@@ -71,7 +74,13 @@ fn case<'a>(row: &'a Row, rows: &[Row]) -> Option<CaseScenes<'a>> {
             cycle::cycle(anomaly, &title, witness_meaning(anomaly))
         }
     });
-    Some(CaseScenes { row, record, timeline, witnesses: witnesses.collect() })
+    Some(CaseScenes {
+        row,
+        record,
+        timeline,
+        witnesses: witnesses.collect(),
+        sequence: sequence(record),
+    })
 }
 
 /// At most `most` rows, in their order. Those that fail are chosen first, then inconclusive ones,

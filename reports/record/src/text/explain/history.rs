@@ -4,6 +4,7 @@ use super::{Explanation, effects};
 use crate::format::history::History;
 use crate::format::record::{Fault, REAL, Record, Status, Time};
 use crate::text::grid::clean;
+use crate::text::sequence;
 use crate::words::history::{self, counted, duration, is_as_expected, witness_meaning};
 use crate::words::{self, amount, failed_check, full_run_name, run_name, seconds, time};
 
@@ -20,6 +21,8 @@ pub fn explain(record: &Record, history: &History) -> Explanation {
         claimed: history::claimed(history),
         observed: words::observed(record),
         happened: words::happened(record),
+        finding: words::step_run::finding(record),
+        sequence: sequence::as_text(record),
         reasons: record.reasons.clone(),
         evidence: history::evidence(history),
         repeated: history.repeated.map(repeated),
@@ -49,6 +52,13 @@ fn fault(fault: &Fault, downtime: Time) -> String {
 pub fn in_full(record: &Record, history: &History) -> String {
     let mut lines = vec![(0, full_run_name(&record.run)), (2, words::happened(record))];
     lines.extend(measurements(history).into_iter().map(|line| (2, line)));
+    let sequence = sequence::as_text(record);
+    let finding = words::step_run::finding(record);
+    if finding.is_some() || !sequence.is_empty() {
+        lines.push((0, String::new()));
+        lines.extend(finding.map(|finding| (2, finding)));
+        lines.extend(sequence.into_iter().map(|line| (4, line)));
+    }
     let timeline = timeline(record, history);
     if !timeline.is_empty() {
         lines.push((0, String::new()));

@@ -25,6 +25,10 @@ pub struct Explanation {
     pub observed: String,
     /// What was observed, with its numbers.
     pub happened: String,
+    /// Where a fault at a step came and what it did, if the run has one and did not hold.
+    pub finding: Option<String>,
+    /// The calls of the node around each fault at a step, one line each.
+    pub sequence: Vec<String>,
     /// The reasons for its status.
     pub reasons: Vec<String>,
     pub evidence: Vec<String>,
@@ -54,6 +58,8 @@ pub fn explain(record: &Record) -> Explanation {
         },
         observed: words::observed(record),
         happened: words::happened(record),
+        finding: None,
+        sequence: Vec::new(),
         reasons: record.reasons.clone(),
         evidence: record.witnesses.iter().map(words::witness).collect(),
         repeated: None,

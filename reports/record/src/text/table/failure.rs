@@ -33,6 +33,8 @@ pub(super) fn write(failure: &Failure<'_>, folder: &Path, colour: bool) -> Strin
     // One line however long: it is there to be pasted.
     let replay = format!("    {}\n", clean(&run.replay));
     if let Some(history) = &record.history {
+        text.extend(run.finding.iter().map(|finding| fact("finding", finding)));
+        text.extend(run.sequence.iter().map(|line| paragraph(line, 14, "", colour)));
         text.extend(run.faults.iter().map(|fault| fact("fault", fault)));
         text.extend(run.reasons.iter().map(|reason| fact("reason", reason)));
         text += &witnesses(history, colour);

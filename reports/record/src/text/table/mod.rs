@@ -1,11 +1,12 @@
-//! The report for the terminal: the results of each scenario, in the form for stream jobs, services
-//! or histories; then expectations, and broken runs with the command that repeats each.
+//! The report for the terminal: the results of each scenario, in the form for stream jobs, services,
+//! histories or sweeps; then expectations, and broken runs with the command that repeats each.
 
 mod dataflow;
 mod failure;
 mod history;
 mod services;
 mod streams;
+mod swept;
 mod systems;
 mod text;
 
@@ -44,8 +45,11 @@ pub fn render_in(report: &Report, folder: &Path, screen: Screen) -> String {
     let mut text =
         Systems::of(report).map_or_else(String::new, |compared| systems::render(&compared, screen));
     for rows in by_scenario(&report.rows) {
-        let (histories, outputs): (Vec<Row>, Vec<Row>) =
-            rows.iter().cloned().partition(|row| row.history.is_some());
+        let (histories, outputs): (Vec<Row>, Vec<Row>) = rows
+            .iter()
+            .filter(|row| !row.is_swept())
+            .cloned()
+            .partition(|row| row.history.is_some());
         if outputs.iter().any(Row::is_of_service) {
             text += &(heading(&outputs, colour) + &services::results(report, &outputs, screen));
         } else if !outputs.is_empty() {
@@ -55,7 +59,12 @@ pub fn render_in(report: &Report, folder: &Path, screen: Screen) -> String {
             text += &(heading(&histories, colour) + &history::results(&histories, folder, screen));
         }
         text.push_str(&coverage(report, &rows[0].scenario, colour));
-        text.push('\n');
+        if !outputs.is_empty() || !histories.is_empty() {
+            text.push('\n');
+        }
+        for row in rows {
+            text.extend(row.step_table().map(|table| swept::render(row, &table, screen)));
+        }
     }
     text.push_str(&checks(&report.cases, screen));
     text.push_str(&failures(report, folder, colour));
@@ -122,9 +131,10 @@ fn checks(cases: &[CaseResult], screen: Screen) -> String {
     format!("{title}\n{}\n", write(&table, screen))
 }
 
-/// The rows that broke a guarantee, each with one broken run.
+/// The rows that broke a guarantee, each with one broken run. A sweep has its findings instead.
 fn failures(report: &Report, folder: &Path, colour: bool) -> String {
-    let rows: Vec<&Row> = report.rows.iter().filter(|row| row.status == Status::Broken).collect();
+    let rows = report.rows.iter().filter(|row| row.status == Status::Broken && !row.is_swept());
+    let rows: Vec<&Row> = rows.collect();
     let shown = rows.iter().take(BROKEN_MAX).filter_map(|row| Failure::of(report, row));
     let mut text: String = shown.map(|failure| failure::write(&failure, folder, colour)).collect();
     if rows.len() > BROKEN_MAX {

@@ -1,0 +1,149 @@
+//! The table of steps of a swept case: what was planned at each step, and how those runs ended.
+//!
+//! The runs of a sweep are no sample, because each has a fault of its own. A mean or a share of
+//! broken runs would therefore mislead, and one run cannot make up for another: the case holds only
+//! if every planned run is there and has held.
+
+use crate::format::record::{Record, Status};
+use crate::words::step_run::{Effect, Ending, LOST_REPLY};
+
+/// The usual faults of a sweep, in the order of their columns. Any other follows them.
+const COLUMN_ORDER: [&str; 5] =
+    ["process-crash", LOST_REPLY, "power-loss", "pause", "machine-loss"];
+
+/// The plan of a sweep with its results. [`Row::step_table`](super::Row::step_table) makes one.
+pub struct StepTable<'a> {
+    /// The run without faults that listed the steps.
+    pub first_run: Option<&'a Record>,
+    /// The steps with the runs that have one fault: role by role, in the order of the program.
+    pub singles: Vec<StepRow<'a>>,
+    /// The runs that have two faults, by the step of the second.
+    pub pairs: Vec<StepRow<'a>>,
+    /// The number of planned runs with two faults that have no record.
+    pub missing_pairs: u64,
+    /// Whether the first run of a seed is missing, so that it is unknown what else is.
+    pub lacks_plan: bool,
+    /// What no shard tries, as clauses.
+    pub left_out: Vec<String>,
+    /// The number of runs that differed when they were made again.
+    pub unrepeated: u64,
+    /// The notes that only runs with faults have, each with its number of runs, the most frequent
+    /// first.
+    pub notes: Vec<(&'a str, u64)>,
+}
+
+/// One step of a role.
+pub struct StepRow<'a> {
+    pub role: &'a str,
+    pub name: &'a str,
+    /// How often the role made the step without faults; `None` if no plan has the step.
+    pub count: Option<u64>,
+    /// The faults that apply to the step.
+    pub cells: Vec<StepCell<'a>>,
+}
+
+/// The runs with one fault at one step.
+pub struct StepCell<'a> {
+    pub fault: &'a str,
+    /// The number of runs in all shards; 0 if an option has left them out.
+    pub planned: u64,
+    /// The kinds of outcome, the worst first.
+    pub outcomes: Vec<&'a StepOutcome>,
+}
+
+/// The runs of a cell that ended alike, apart from their numbers.
+#[derive(Clone, PartialEq, Debug)]
+pub struct StepOutcome {
+    pub ending: Ending,
+    pub runs: u64,
+    /// The run that stands for them: the one with the largest effects.
+    pub record: Record,
+    /// The effects in that run.
+    pub(crate) effects: Vec<Effect>,
+}
+
+impl<'a> StepTable<'a> {
+    /// All cells, those of pairs last.
+    pub fn cells(&self) -> impl Iterator<Item = &StepCell<'a>> {
+        self.singles.iter().chain(&self.pairs).flat_map(|row| &row.cells)
+    }
+
+    /// The number of runs with this ending.
+    pub fn count(&self, ending: Ending) -> u64 {
+        let outcomes = self.cells().flat_map(|cell| &cell.outcomes);
+        outcomes.filter(|outcome| outcome.ending == ending).map(|outcome| outcome.runs).sum()
+    }
+
+    /// The number of runs with a fault that have a record.
+    pub fn runs(&self) -> u64 {
+        self.cells().map(StepCell::runs).sum()
+    }
+
+    /// The number of planned runs that have no record.
+    pub fn missing_runs(&self) -> u64 {
+        self.cells().map(StepCell::missing_runs).fold(self.missing_pairs, u64::saturating_add)
+    }
+
+    /// The number of cells that got no run, although their fault was tried at other steps.
+    pub fn untried_cells(&self) -> u64 {
+        let columns = columns(&self.singles);
+        self.cells().filter(|cell| cell.planned == 0 && columns.contains(&cell.fault)).count()
+            as u64
+    }
+
+    /// Whether a cell lacks runs, or may lack them.
+    pub fn is_incomplete(&self) -> bool {
+        self.lacks_plan || self.missing_runs() > 0 || self.untried_cells() > 0
+    }
+
+    /// The verdict on the case. A sweep without a single fault has tested nothing.
+    pub fn status(&self) -> Status {
+        let outcomes = self.cells().flat_map(|cell| &cell.outcomes);
+        match outcomes.map(|outcome| outcome.ending.status()).max() {
+            Some(Status::Broken) => Status::Broken,
+            Some(worst) if !self.is_incomplete() => worst,
+            _ => Status::Inconclusive,
+        }
+    }
+
+    /// The outcomes that did not hold: the broken ones, then the stuck ones, then the other
+    /// inconclusive ones, each in the order of the table.
+    pub fn findings(&self) -> Vec<&'a StepOutcome> {
+        let outcomes = self.cells().flat_map(|cell| &cell.outcomes).copied();
+        let mut findings: Vec<&StepOutcome> =
+            outcomes.filter(|outcome| outcome.ending.status() != Status::Held).collect();
+        findings.sort_by_key(|outcome| outcome.ending);
+        findings
+    }
+}
+
+/// The faults that have a planned run in any of these rows, in the order of their columns.
+pub fn columns<'a>(rows: &[StepRow<'a>]) -> Vec<&'a str> {
+    let in_use = rows.iter().flat_map(|row| &row.cells).filter(|cell| cell.planned > 0);
+    let mut faults: Vec<&str> = in_use.map(|cell| cell.fault).collect();
+    faults.sort_by_key(|fault| {
+        let usual = COLUMN_ORDER.iter().position(|known| known == fault);
+        (usual.unwrap_or(COLUMN_ORDER.len()), *fault)
+    });
+    faults.dedup();
+    faults
+}
+
+impl<'a> StepRow<'a> {
+    /// The cell of a fault; `None` if the fault does not apply to the step.
+    pub fn cell(&self, fault: &str) -> Option<&StepCell<'a>> {
+        self.cells.iter().find(|cell| cell.fault == fault)
+    }
+}
+
+impl StepCell<'_> {
+    /// The number of runs that have a record.
+    pub fn runs(&self) -> u64 {
+        self.outcomes.iter().map(|outcome| outcome.runs).sum()
+    }
+
+    /// The number of planned runs that have no record.
+    pub fn missing_runs(&self) -> u64 {
+        self.planned - self.runs()
+    }
+}

@@ -1,0 +1,208 @@
+//! The words for one run with a fault at a step: where the fault came, and what it did.
+//!
+//! Together they make a finding: "crashed after XACK orders, before INSERT payments: value 7 lost".
+
+use super::history::{counted, failure, finding_phrase};
+use super::{amount, list};
+use crate::format::evidence::Unproven;
+use crate::format::history::{Anomaly, History, kind};
+use crate::format::program_steps::{StepFault, TriedStep};
+use crate::format::record::{Record, Status};
+
+/// The name of the fault that keeps a reply from its node. Every other fault comes after a point.
+pub(crate) const LOST_REPLY: &str = "lost-reply";
+
+/// How a run with a fault at a step ended. The worst ending comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Ending {
+    Broken,
+    /// The run is inconclusive, because the system still held work at its end.
+    Stuck,
+    /// The run is inconclusive for another reason.
+    Inconclusive,
+    /// The run held, with anomalies that the claimed guarantee allows.
+    Allowed,
+    Held,
+}
+
+impl Ending {
+    pub(crate) fn of(record: &Record, history: &History) -> Ending {
+        match record.status {
+            Status::Broken => Ending::Broken,
+            Status::Inconclusive if history.stuck.is_some() => Ending::Stuck,
+            Status::Inconclusive | Status::NotCovered => Ending::Inconclusive,
+            Status::Held if history.anomalies.is_empty() => Ending::Held,
+            Status::Held => Ending::Allowed,
+        }
+    }
+
+    /// The status of a run with this ending.
+    pub fn status(self) -> Status {
+        match self {
+            Ending::Broken => Status::Broken,
+            Ending::Stuck | Ending::Inconclusive => Status::Inconclusive,
+            Ending::Allowed | Ending::Held => Status::Held,
+        }
+    }
+}
+
+/// One thing that a fault did to a run.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Effect {
+    /// What effects that differ only in their size have in common.
+    pub kind: String,
+    /// A count, or ns for split brain; 0 if the effect has no size.
+    pub size: u64,
+    /// The words for a cell of a table: "1 lost".
+    pub short: String,
+    /// The words for a sentence: "value 7 lost".
+    pub full: String,
+}
+
+impl Effect {
+    fn without_size(words: &str) -> Effect {
+        Effect { kind: words.to_owned(), size: 0, short: words.to_owned(), full: words.to_owned() }
+    }
+
+    fn of_anomaly(anomaly: &Anomaly, history: &History) -> Effect {
+        let size = history.size_of(anomaly);
+        let phrase = finding_phrase(anomaly, size as f64);
+        let short = match &*anomaly.kind {
+            kind::LOST => format!("{} lost", amount(size as f64)),
+            _ => phrase.clone(),
+        };
+        let full = with_values(anomaly, phrase);
+        Effect { kind: anomaly.kind.clone(), size, short, full }
+    }
+}
+
+/// What the faults of a run did, or why that is not known. The list is empty only if the run held
+/// without an anomaly.
+pub(crate) fn effects(record: &Record, history: &History) -> Vec<Effect> {
+    let describe = |anomaly| Effect::of_anomaly(anomaly, history);
+    match Ending::of(record, history) {
+        Ending::Broken => {
+            let mut effects: Vec<Effect> = history.violations().map(describe).collect();
+            effects.extend(failure(record).map(Effect::without_size));
+            if record.checks.iter().any(|check| !check.held) {
+                effects.push(Effect::without_size("an expectation failed"));
+            }
+            if effects.is_empty() {
+                // Only a demanded guarantee breaks a run whose anomalies are all allowed.
+                effects.push(Effect::without_size("the demanded guarantee was missed"));
+            }
+            effects.extend(stuck(record, history));
+            effects
+        }
+        Ending::Stuck => stuck(record, history).into_iter().collect(),
+        Ending::Inconclusive => vec![Effect::without_size(missing_evidence(record, history))],
+        Ending::Allowed | Ending::Held => history.anomalies.iter().map(describe).collect(),
+    }
+}
+
+/// The work that the system still held at the end. A broker can hold work although no write is
+/// missing, as when a worker has done a job and never acknowledged it.
+fn stuck(record: &Record, history: &History) -> Option<Effect> {
+    let items = history.stuck?;
+    let (size, noun) = match record.counts.pending {
+        0 => (items, "work item"),
+        writes => (writes, "write"),
+    };
+    let short = format!("{} stuck", amount(size as f64));
+    let full = format!("{} stuck", counted(size as f64, noun));
+    Some(Effect { kind: "stuck".to_owned(), size, short, full })
+}
+
+/// Why a run is inconclusive, in a few words. Its reasons say more.
+fn missing_evidence(record: &Record, history: &History) -> &'static str {
+    let lacks_fault = history.steps.faults.len() < history.steps.trial.len();
+    match record.unproven {
+        Some(Unproven::Failed) => "the run failed",
+        _ if lacks_fault => "the step never came",
+        Some(Unproven::Pending) => "work still pending",
+        Some(Unproven::NoRecovery) => "no recovery seen",
+        None if record.faults.iter().all(|fault| fault.met.is_empty()) => "no effect",
+        _ => "inconclusive",
+    }
+}
+
+/// "values 7 and 9 lost" if the record has all values of an anomaly, or else its `phrase` with
+/// those that it has.
+fn with_values(anomaly: &Anomaly, phrase: String) -> String {
+    let verb = match &*anomaly.kind {
+        kind::LOST => "lost",
+        kind::DUPLICATED => "duplicated",
+        _ => return phrase,
+    };
+    let values = list(anomaly.values.clone());
+    let noun = if anomaly.values.len() == 1 { "value" } else { "values" };
+    match anomaly.values.len() as u64 {
+        0 => phrase,
+        known if known == anomaly.count => format!("{noun} {values} {verb}"),
+        _ => format!("{phrase} (including {noun} {values})"),
+    }
+}
+
+/// Where the faults of a run came and what they did; `None` if it held or has no fault at a step.
+pub fn finding(record: &Record) -> Option<String> {
+    let history = record.history.as_deref().filter(|_| record.status != Status::Held)?;
+    let cause = cause(&history.steps.faults, &history.steps.trial)?;
+    let effects = effects(record, history).into_iter().map(|effect| effect.full);
+    Some(format!("{cause}: {}", list(effects.collect())))
+}
+
+/// "crashed after A, before B, and again after C". The faults of `trial` that never started follow
+/// those that did.
+fn cause(faults: &[StepFault], trial: &[TriedStep]) -> Option<String> {
+    let mut clauses = Vec::new();
+    let mut previous: Option<&StepFault> = None;
+    for fault in faults {
+        clauses.push(match previous {
+            None => place(fault),
+            Some(previous) => later_place(fault, previous),
+        });
+        previous = Some(fault);
+    }
+    for planned in trial.iter().skip(faults.len()) {
+        clauses.push(format!("{} was planned at {}", planned.fault, planned.step));
+    }
+    (!clauses.is_empty()).then(|| clauses.join(", and "))
+}
+
+/// "crashed after XACK orders, before INSERT payments", "lost the reply to XREADGROUP orders".
+fn place(fault: &StepFault) -> String {
+    if fault.fault == LOST_REPLY {
+        return format!("lost the reply to {}", fault.after);
+    }
+    format!("{} {}", verb(&fault.fault), between(fault))
+}
+
+/// The place of a fault that follows another: "again after C", "then lost power after C".
+fn later_place(fault: &StepFault, previous: &StepFault) -> String {
+    if fault.node != previous.node {
+        format!("then {} {}", fault.node, place(fault))
+    } else if fault.fault == previous.fault && fault.fault != LOST_REPLY {
+        format!("again {}", between(fault))
+    } else {
+        format!("then {}", place(fault))
+    }
+}
+
+fn between(fault: &StepFault) -> String {
+    match &fault.before {
+        Some(before) => format!("after {}, before {before}", fault.after),
+        None => format!("after {}", fault.after),
+    }
+}
+
+/// What a fault does to its node, in the past tense.
+pub(crate) fn verb(fault: &str) -> String {
+    match fault {
+        "process-crash" => "crashed".to_owned(),
+        "power-loss" => "lost power".to_owned(),
+        "machine-loss" => "lost its machine".to_owned(),
+        "pause" => "paused".to_owned(),
+        LOST_REPLY => "lost the reply".to_owned(),
+        other => format!("triggered {other}"),
+    }
+}

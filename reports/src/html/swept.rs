@@ -1,0 +1,91 @@
+//! The values of `templates/swept.html`, the section of a scenario whose cases were swept step by
+//! step.
+
+use super::history::links;
+use super::svg;
+use crate::figures::sequence::{DIAGRAMS_MAX, sequence};
+use aftermath_record::cells::verdict_badge;
+use aftermath_record::explain::explain;
+use aftermath_record::files::RenderError;
+use aftermath_record::record::Status;
+use aftermath_record::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable, columns};
+use aftermath_record::summary::{Report, Row};
+use aftermath_record::text::step_table::{self as words, PAIRS_TITLE, by_role};
+use aftermath_record::words::shown_case;
+use minijinja::context;
+use minijinja::value::{Serde, Value};
+
+pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
+    let mut cases = Vec::new();
+    for row in rows {
+        if let Some(table) = row.step_table() {
+            cases.push(case(report, row, &table)?);
+        }
+    }
+    Ok(context! {
+        swept => cases,
+        pairs_title => PAIRS_TITLE,
+        // A page with a comparison of systems folds the sections that have neither.
+        alerts => rows.iter().any(|row| row.status == Status::Broken),
+        inconclusive => rows.iter().any(|row| row.status == Status::Inconclusive),
+    })
+}
+
+fn case(report: &Report, row: &Row, table: &StepTable) -> Result<Value, RenderError> {
+    let findings = table.findings();
+    let mut shown = Vec::new();
+    for (nth, outcome) in findings.iter().enumerate() {
+        shown.push(finding(row, outcome, nth < DIAGRAMS_MAX)?);
+    }
+    Ok(context! {
+        name => shown_case(&row.case).to_owned(),
+        badge => Serde(verdict_badge(report, row)),
+        headline => words::headline(table),
+        singles => steps(&table.singles, &findings),
+        pairs => steps(&table.pairs, &findings),
+        legend => words::legend(table),
+        notes => words::notes(table),
+        not_tried => words::not_tried(table),
+        findings => shown,
+    })
+}
+
+/// A table, with its rows by role; `None` if it has no rows.
+fn steps(rows: &[StepRow], findings: &[&StepOutcome]) -> Option<Value> {
+    let faults = columns(rows);
+    let mut roles = Vec::new();
+    for of_role in by_role(rows) {
+        let lines: Vec<Value> = of_role.iter().map(|row| line(row, &faults, findings)).collect();
+        roles.push(context! { name => of_role[0].role.to_owned(), lines });
+    }
+    let faults: Vec<String> = faults.into_iter().map(str::to_owned).collect();
+    let has_counts = rows.iter().any(|row| row.count.is_some());
+    (!rows.is_empty()).then(|| context! { faults, has_counts, roles })
+}
+
+fn line(row: &StepRow, faults: &[&str], findings: &[&StepOutcome]) -> Value {
+    let cells: Vec<Value> = faults.iter().map(|fault| cell(row.cell(fault), findings)).collect();
+    context! { name => row.name.to_owned(), count => words::count_text(row), cells }
+}
+
+/// The lines of a cell, and the number of its worst finding, to which it links.
+fn cell(cell: Option<&StepCell>, findings: &[&StepOutcome]) -> Value {
+    let worst = cell.and_then(|cell| cell.outcomes.first());
+    let finding = worst.and_then(|worst| {
+        findings.iter().position(|finding| finding.record.run == worst.record.run)
+    });
+    context! { marks => Serde(words::marks(cell)), finding => finding.map(|at| at + 1) }
+}
+
+fn finding(row: &Row, outcome: &StepOutcome, has_diagram: bool) -> Result<Value, RenderError> {
+    let record = &outcome.record;
+    let diagram = if has_diagram { sequence(record) } else { None };
+    let history = record.history.as_deref();
+    Ok(context! {
+        mark => Serde(words::finding(outcome)),
+        runs => outcome.runs,
+        told => Serde(explain(record)),
+        diagram => diagram.as_ref().map(svg).transpose()?,
+        links => history.map(|history| links(row, history.folder.as_deref(), &history.nodes)),
+    })
+}

@@ -1,0 +1,77 @@
+//! The table of steps of a swept case as Markdown, with its findings and what was not tried.
+
+use super::text::{ROWS_MAX, escaped, fenced, item, other_rows, write};
+use aftermath_record::fields::{Field, Table};
+use aftermath_record::summary::Row;
+use aftermath_record::summary::step_table::{StepOutcome, StepRow, StepTable, columns};
+use aftermath_record::text::sequence;
+use aftermath_record::text::step_table::{self as words, PAIRS_TITLE};
+use aftermath_record::words::{capital, shown_case};
+
+/// The parts of the text about the swept cases of a scenario. What was not tried stands before the
+/// findings, so that it is never the part that a full page drops.
+pub(super) fn render(rows: &[Row]) -> Vec<String> {
+    let mut parts = Vec::new();
+    for row in rows {
+        let Some(table) = row.step_table() else { continue };
+        parts.push(format!("#### {}\n\n", escaped(shown_case(&row.case))));
+        // The headline of a single case is that of its scenario.
+        if rows.len() > 1 {
+            parts.push(format!("{}\n\n", escaped(&words::headline(&table))));
+        }
+        parts.push(tables(&table) + &not_tried(&table));
+        parts.extend(table.findings().into_iter().map(finding));
+    }
+    parts
+}
+
+fn tables(table: &StepTable) -> String {
+    let mut text = steps(&table.singles);
+    if !table.pairs.is_empty() {
+        text += &format!("{}:\n\n{}", capital(PAIRS_TITLE), steps(&table.pairs));
+    }
+    let legend = words::legend(table);
+    if !legend.is_empty() {
+        text += &format!("Signs: {}.\n\n", escaped(&legend));
+    }
+    text.extend(words::notes(table).iter().map(|note| item(note)));
+    text + "\n"
+}
+
+fn steps(rows: &[StepRow]) -> String {
+    let faults = columns(rows);
+    let has_counts = rows.iter().any(|row| row.count.is_some());
+    let mut table = Table::new();
+    for row in rows.iter().take(ROWS_MAX) {
+        let mut fields = vec![
+            Field::text("role", row.role.to_owned()),
+            Field::text("step", row.name.to_owned()),
+        ];
+        if has_counts {
+            fields.push(Field::number("times", words::count_text(row)));
+        }
+        let cells =
+            faults.iter().map(|fault| Field::text(fault, words::cell_text(row.cell(fault))));
+        fields.extend(cells);
+        table.push(fields);
+    }
+    format!("{}\n{}", write(&table), other_rows(rows.len()))
+}
+
+fn not_tried(table: &StepTable) -> String {
+    let items: String = words::not_tried(table).iter().map(|clause| item(clause)).collect();
+    if items.is_empty() { items } else { format!("**Not tried**\n\n{items}\n") }
+}
+
+fn finding(outcome: &StepOutcome) -> String {
+    let record = &outcome.record;
+    let mut text = format!("**{}**\n\n", escaped(words::finding(outcome).to_string().trim_end()));
+    if let Some(reason) = words::reason(outcome) {
+        text += &format!("{}\n", item(reason));
+    }
+    let sequence = sequence::as_text(record);
+    if !sequence.is_empty() {
+        text += &format!("{}\n", fenced("text", &sequence));
+    }
+    text + &format!("{}\n", fenced("sh", std::slice::from_ref(&record.replay)))
+}
