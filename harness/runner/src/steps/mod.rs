@@ -76,7 +76,7 @@ pub struct Step {
 /// The steps of a run.
 pub struct Steps<'a> {
     pub points: &'a [Point],
-    /// Those of one role are in the order of its program.
+    /// Role by role, each in the order of its program.
     pub list: Vec<Step>,
     /// For each point, the index of the step that has it among its own points.
     own_step: Vec<Option<usize>>,
@@ -96,6 +96,11 @@ impl<'a> Key<'a> {
     fn request(&self) -> Option<Key<'a>> {
         let Action::Reply(request, _) = &self.action else { return None };
         Some(Key { action: Action::Send(request.clone()), ..*self })
+    }
+
+    /// Whether a step with this key brings work.
+    fn is_input(&self) -> bool {
+        matches!(self.action, Action::Receive(_) | Action::Reply(_, Content::Data))
     }
 
     /// The key of the empty replies to the same request, if this is that of a reply.
@@ -125,7 +130,11 @@ impl<'a> Steps<'a> {
         };
         let own = (0..points.len()).filter(|index| !scratch.contains(index));
         let own = own.filter(|index| is_own_step(&keys[*index]));
-        let order = program_order(own.map(|index| (points[index].node.as_str(), &keys[index])));
+        let mut order = program_order(own.map(|index| (points[index].node.as_str(), &keys[index])));
+        order.sort_by_key(|key| key.role);
+        for of_role in order.chunk_by_mut(|one, next| one.role == next.role) {
+            start_at_input(of_role, |key| by_key[key].len());
+        }
 
         let mut replies: BTreeMap<Key, Vec<usize>> = BTreeMap::new();
         for (index, key) in keys.iter().enumerate() {
@@ -143,10 +152,7 @@ impl<'a> Steps<'a> {
             list.push(Step {
                 role: key.role.to_string(),
                 name: name(key, indices.iter().map(|index| &points[*index])),
-                is_input: matches!(
-                    key.action,
-                    Action::Receive(_) | Action::Reply(_, Content::Data)
-                ),
+                is_input: key.is_input(),
                 points: indices,
                 replies: replies.remove(key).unwrap_or_default(),
             });
@@ -202,9 +208,9 @@ fn awaited_replies<'k>(points: &[Point], keys: &[Key<'k>]) -> BTreeSet<Key<'k>> 
         if matches!(key.action, Action::Send(_)) {
             sent_at.insert((&point.node, key.clone()), point.at_ns);
         } else if let Some(request) = key.request() {
-            // A request that is not listed was sent before the first point.
+            // A request that is not listed was sent before the load, at an unknown time.
             let sent_ns = sent_at.get(&(point.node.as_str(), request));
-            if sent_ns.is_none_or(|sent_ns| point.at_ns - sent_ns >= WAIT_NS) {
+            if sent_ns.is_some_and(|sent_ns| point.at_ns - sent_ns >= WAIT_NS) {
                 awaited.insert(key.clone());
             }
         }
@@ -255,6 +261,18 @@ fn program_order<'r, 'k>(points: impl Iterator<Item = (&'r str, &'r Key<'k>)>) -
         order.insert(reply.or(after.map(|place| place + 1)).unwrap_or(order.len()), key);
     }
     order
+}
+
+/// Turns the loop of a role so that it starts with its most frequent input, or with the request for
+/// that input. The load may have begun anywhere in the loop.
+fn start_at_input(order: &mut [&Key], count: impl Fn(&Key) -> usize) {
+    // Counts that differ by one come from the ends of the load, so the earlier input wins then.
+    let inputs = || order.iter().copied().filter(|key| key.is_input());
+    let most = inputs().map(&count).max().unwrap_or(0);
+    let Some(input) = inputs().find(|key| count(key) + 1 >= most) else { return };
+    let request = input.request();
+    let start = order.iter().position(|key| *key == input || Some(*key) == request.as_ref());
+    order.rotate_left(start.unwrap_or(0));
 }
 
 fn name<'p>(key: &Key, points: impl Iterator<Item = &'p Point> + Clone) -> String {

@@ -48,8 +48,10 @@ impl Worker {
 #[test]
 fn steps_stand_in_the_order_of_the_program_with_a_rare_one_at_its_branch() {
     let mut worker = Worker::default();
-    // The first request was sent before the load.
-    worker.reply("POP", Content::Data, 0);
+    // The load begins in the middle of an order.
+    worker.reply("ACK", Content::Data, 0);
+    worker.send("POP");
+    worker.reply("POP", Content::Data, 50);
     for order in 0..10 {
         worker.call("INSERT", 1);
         if order == 7 {
