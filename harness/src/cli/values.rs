@@ -102,10 +102,11 @@ pub fn mebibytes(text: &str) -> Result<u64, String> {
     text.parse().or_else(|_| parse_size(text).map(|bytes| bytes.div_ceil(1 << 20)))
 }
 
-/// The kinds of faults that a sweep of strategies or of a service can inject.
-pub fn swept_faults() -> impl TypedValueParser<Value = FaultKind> {
+/// The names of the faults that a sweep of strategies, of a service or of a cluster can inject.
+pub fn swept_faults() -> impl TypedValueParser<Value = &'static str> {
     let kinds = FAULTS.into_iter().chain([FaultKind::PowerLoss]);
-    one_of(kinds.map(|kind| (aftermath_core::faults::of(kind).name, kind)).collect())
+    let names = kinds.map(|kind| aftermath_core::faults::of(kind).name).chain(["lost-reply"]);
+    one_of(names.map(|name| (name, name)).collect())
 }
 
 /// Accepts the names of these values, and lists them in `--help`.

@@ -1,7 +1,9 @@
 //! Sweeps as tables. The runs of a strategy are forked in [`aftermath_runner::dataflow::sweep`]. A
-//! [`service`] cannot be forked, so its sweep makes every run from the start.
+//! [`service`] cannot be forked, so its sweep makes every run from the start, and so does that of a
+//! [`cluster`].
 
 mod cells;
+pub mod cluster;
 pub mod service;
 
 pub use cells::{Gathered, cells, cells_of};

@@ -36,6 +36,8 @@ pub struct ServiceSweep<'a> {
     seed: u64,
     references: ReferenceCache,
     points: Vec<CrashPoint>,
+    /// The numbers of the points that this shard runs.
+    own: Vec<usize>,
     /// The number of crash points before the limit.
     all: usize,
 }
@@ -66,22 +68,29 @@ impl<'a> ServiceSweep<'a> {
             return Err(format!("{place}: no host sends, writes a file or sets a mark"));
         }
         points.truncate(limit.map_or(all, |limit| limit.saturating_mul(kinds.len())));
-        Ok(ServiceSweep { scenario, case, seed, references, points, all })
+        let own = (0..points.len()).collect();
+        Ok(ServiceSweep { scenario, case, seed, references, points, own, all })
     }
 
-    /// The number of runs of the whole sweep.
+    /// Only the runs of one shard, which is given by its index and the number of shards.
+    #[must_use]
+    pub fn in_shard(self, (index, shards): (usize, usize)) -> Self {
+        ServiceSweep { own: (index..self.points.len()).step_by(shards).collect(), ..self }
+    }
+
+    /// The number of runs of the sweep, or of its shard.
     pub fn runs(&self) -> usize {
-        self.points.len()
+        self.own.len()
     }
 
     /// Makes the runs in the order of their points, until `stop` is set. Calls `done` after each.
     pub fn run(&self, jobs: usize, stop: &AtomicBool, done: &(dyn Fn() + Sync)) -> Vec<Record> {
-        let run = |nth| {
-            let record = self.with_subject(nth, |subject, id| subject.run(id).record);
+        let run = |place: usize| {
+            let record = self.with_subject(self.own[place], |subject, id| subject.run(id).record);
             done();
             record
         };
-        in_order(self.points.len(), jobs, run, |_| stop.load(Ordering::Relaxed))
+        in_order(self.own.len(), jobs, run, |_| stop.load(Ordering::Relaxed))
     }
 
     /// The timeline of a run, if it is of this sweep and has one.
@@ -102,7 +111,8 @@ impl<'a> ServiceSweep<'a> {
 
     /// The table of the records that [`ServiceSweep::run`] returned.
     pub fn table(&self, records: &[Record]) -> CrashTable<'_> {
-        let crashes = self.points.iter().zip(records).map(|(point, record)| Crash {
+        let points = self.own.iter().map(|nth| &self.points[*nth]);
+        let crashes = points.zip(records).map(|(point, record)| Crash {
             point: &point.kind,
             fault: point.fault.settings.entry().name,
             status: record.status,

@@ -94,7 +94,7 @@ pub enum Format {
 }
 
 /// The description of `--deterministic`.
-const DETERMINISTIC: &str =
+pub const DETERMINISTIC: &str =
     "Run a cluster in virtual time, where a seed gives the same run every time";
 
 /// The description of `--world`.

@@ -1,8 +1,8 @@
 //! The options and the help of `aftermath sweep`.
 
-use super::shared::{Cases, Strategies};
-use crate::cli::values::{at_least_one, jobs, seed, swept_faults};
-use aftermath_systems::claim::FaultKind;
+use super::shared::{Cases, DETERMINISTIC, Strategies};
+use crate::cli::values::{at_least_one, jobs, seed, shard, swept_faults};
+use crate::records::Shard;
 use aftermath_systems::options::{parse_duration, parse_percent};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -20,20 +20,39 @@ pub struct SweepArgs {
     /// The seed; default: the scenario's first
     #[arg(long, value_name = "N", value_parser = seed)]
     pub seed: Option<u64>,
-    /// The kinds of failures, with commas; default: process-crash and machine-loss, or
-    /// process-crash and power-loss for a service
+    /// The kinds of failures, with commas; default: process-crash, lost-reply and power-loss for a
+    /// cluster, process-crash and power-loss for a service, and process-crash and machine-loss for
+    /// a strategy
     #[arg(long, value_name = "KIND", value_delimiter = ',', value_parser = swept_faults())]
-    pub faults: Vec<FaultKind>,
+    pub faults: Vec<&'static str>,
     /// The kinds of the first of two failures; default: those of --faults, or without it
-    /// process-crash, machine-loss and pause
+    /// process-crash, machine-loss and pause for a strategy; for a cluster, those that kill
     #[arg(long = "first-faults", value_name = "KIND", value_delimiter = ',',
         value_parser = swept_faults())]
-    pub first_faults: Vec<FaultKind>,
-    /// Let sources fail too
+    pub first_faults: Vec<&'static str>,
+    /// Only this role or node of a cluster; repeatable. Default: all roles but those that only
+    /// answer another role, as its database does
+    #[arg(long = "role", value_name = "NAME")]
+    pub roles: Vec<String>,
+    /// Only the steps of a cluster whose names contain this text; repeatable
+    #[arg(long = "step", value_name = "TEXT")]
+    pub steps: Vec<String>,
+    /// Also pause the node of a cluster for this long at each step, so that it outlives its lease
+    #[arg(long = "pause", value_name = "SPAN", value_parser = parse_duration)]
+    pub pause_ns: Option<u64>,
+    /// Try a step of a cluster every time that it is made, and not only once on each path
+    #[arg(long)]
+    pub every_point: bool,
+    /// Keep the faults of a cluster's scenario in every run
+    #[arg(long)]
+    pub keep_faults: bool,
+    #[arg(long, help = DETERMINISTIC)]
+    pub deterministic: bool,
+    /// Let the sources of a strategy fail too
     #[arg(long)]
     pub sources: bool,
-    /// Duration of a failure; default: the detection time plus two redirects, or 300ms for a
-    /// service
+    /// Duration of a failure; default: the `restart` of a cluster's role or else 1s, 300ms for a
+    /// service, and the detection time plus two redirects for a strategy
     #[arg(long = "for", value_name = "SPAN", value_parser = parse_duration)]
     pub for_ns: Option<u64>,
     /// Duration of the first of two failures; default: that of the second. Long ones find bugs in
@@ -57,6 +76,9 @@ pub struct SweepArgs {
     /// Parallel runs; default: the number of cores
     #[arg(long, value_name = "N", value_parser = jobs)]
     pub jobs: Option<u16>,
+    /// Only shard I of N, counted from 1; each shard gets some runs of every case
+    #[arg(long, value_name = "I/N", value_parser = shard)]
+    pub shard: Option<Shard>,
     /// Folder for the results, the report, and scenarios that reproduce violations
     #[arg(long, value_name = "DIR", default_value = "aftermath-out")]
     pub out: PathBuf,
@@ -67,10 +89,16 @@ pub struct SweepArgs {
 
 /// Below `aftermath sweep --help`.
 const AFTER_HELP: &str = "\
-A protocol point lies between any two effects of a handler on a machine that may fail: a replica
-of a protected operator, or a coordinator. At each point, one run crashes the process and another
-loses the machine, which later returns. A run ends early once it has converged with the reference
-run. Each cell of the table shows the worst outcome and its number of runs:
+For a deterministic cluster, a run without faults lists the steps of its programs: their
+requests, inputs, changes of files and syncs. Each step then gets a crash, a lost reply if it has
+a reply, and a power loss if its node writes files. The table shows what each fault lost,
+duplicated or left stuck, and each finding gets a scenario in points/. `aftermath report` merges
+the folders of shards.
+
+For a strategy, a protocol point lies between any two effects of a handler on a machine that may
+fail: a replica of a protected operator, or a coordinator. At each point, one run crashes the
+process and another loses the machine, which later returns. A run ends early once it has converged
+with the reference run. Each cell of the table shows the worst outcome and its number of runs:
   held, duplicated, lost, wrong (a value or a final state), stuck
   ?        some of these runs are outside the strategy's fault model
   BROKEN   this many runs broke the claimed guarantee; a scenario for the first one is written

@@ -1,8 +1,10 @@
 //! `aftermath sweep`: injects a failure at every point of each selected case.
 //!
 //! This file selects the cases and works through them. What a point is, and what is printed and
-//! written, depends on the subject: `strategies` and `service` each implement [`Sweeper`].
+//! written, depends on the subject: `strategies`, `service` and `cluster` each implement
+//! [`Sweeper`].
 
+mod cluster;
 mod service;
 mod strategies;
 
@@ -11,16 +13,29 @@ use super::exit::Exit;
 use super::folder::Folder;
 use super::interrupt;
 use super::output::{Output, UsageError, complain, wrong};
-use super::selection::{CaseFilter, jobs, known, load, require};
+use super::selection::{CaseFilter, jobs, known, load, require, set_mode};
+use crate::records::Shard;
 use aftermath_core::Registry;
+use aftermath_core::faults;
 use aftermath_core::hosts::Feature;
 use aftermath_record::files::write_whole;
 use aftermath_scenario::config::{AnyCase, Scenario};
+use aftermath_systems::claim::FaultKind;
+use aftermath_systems::options::format_duration;
+use aftermath_systems::protocol::{Nanos, SECOND};
+use cluster::ClusterSweeper;
 use indicatif::ProgressBar;
 use service::ServiceSweeper;
+use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use strategies::StrategySweeper;
+
+/// The default of `--pairs`.
+const PAIRS: usize = 200_000;
+
+/// The longest time for which a host of a service or a cluster fails, ns.
+const DOWN_MAX: Nanos = 600 * SECOND;
 
 /// What the user asked for.
 struct Request<'a> {
@@ -39,7 +54,7 @@ struct Session<'a> {
     output: Output,
 }
 
-/// The part of a sweep that differs between strategies and services.
+/// The part of a sweep that differs between strategies, services and clusters.
 trait Sweeper {
     /// The number of selected cases. A case counts once for each strategy or variant.
     fn case_count(&self) -> usize;
@@ -66,7 +81,8 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
     if !args.second && args.pairs.is_some() {
         complain("warning: --pairs has no effect without --second\n");
     }
-    let scenarios = load(std::slice::from_ref(&args.scenario), &args.cases.names, registry)?;
+    let mut scenarios = load(std::slice::from_ref(&args.scenario), &args.cases.names, registry)?;
+    set_mode(&mut scenarios, args.deterministic)?;
     known(&args.strategies.names, &scenarios, registry)?;
     require(&scenarios, Feature::Sweep)?;
     let scenario = &scenarios[0];
@@ -77,7 +93,16 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
         seed: args.seed.unwrap_or(scenario.seeds.start),
     };
     let is_of_strategies = scenario.services.is_empty();
-    let mut sweeper: Box<dyn Sweeper> = if is_of_strategies {
+    let is_of_cluster = scenario.every_case().any(|case| case.cluster().is_some());
+    if !is_of_cluster && let Some(option) = option_of_clusters(args) {
+        let path = &scenario.path;
+        return Err(wrong(format!(
+            "{path}: {option} is for clusters, which have [[nodes]]; omit it"
+        )));
+    }
+    let mut sweeper: Box<dyn Sweeper> = if is_of_cluster {
+        Box::new(ClusterSweeper::new(&request).map_err(wrong)?)
+    } else if is_of_strategies {
         Box::new(StrategySweeper::new(&request).map_err(wrong)?)
     } else {
         Box::new(ServiceSweeper::new(&request).map_err(wrong)?)
@@ -88,6 +113,34 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
         return Ok(Exit::NothingRan);
     }
     sweep_cases(sweeper.as_mut(), jobs(args.jobs))
+}
+
+/// The first option that was given and that only the sweep of a cluster has.
+fn option_of_clusters(args: &SweepArgs) -> Option<&'static str> {
+    let mut kinds = args.faults.iter().chain(&args.first_faults);
+    let options = [
+        ("--role", !args.roles.is_empty()),
+        ("--step", !args.steps.is_empty()),
+        ("--pause", args.pause_ns.is_some()),
+        ("--every-point", args.every_point),
+        ("--keep-faults", args.keep_faults),
+        ("the fault lost-reply", kinds.any(|name| *name == "lost-reply")),
+    ];
+    options.into_iter().find(|(_, is_given)| *is_given).map(|(option, _)| option)
+}
+
+/// The kinds of the faults with these names, for strategies and services.
+fn fault_kinds(names: &[&str]) -> Vec<FaultKind> {
+    let named = |name: &&str| faults::ALL.iter().find(|entry| entry.name == *name);
+    names.iter().filter_map(named).map(|entry| entry.kind).collect()
+}
+
+/// Checks the value of an option that says how long a host of a service or a cluster fails.
+fn down_ns(option: &str, value: Option<Nanos>) -> Result<Option<Nanos>, String> {
+    if value.is_some_and(|ns| !(1..=DOWN_MAX).contains(&ns)) {
+        return Err(format!("{option} must be above 0 and at most {}", format_duration(DOWN_MAX)));
+    }
+    Ok(value)
 }
 
 /// Sweeps one case after the other, until all are done or the user interrupts.
@@ -111,6 +164,17 @@ fn sweep_cases(sweeper: &mut dyn Sweeper, jobs: usize) -> Result<Exit, UsageErro
 }
 
 impl Request<'_> {
+    /// The index of the shard, from 0, and the number of shards.
+    fn shard(&self) -> (usize, usize) {
+        let Shard { number, of } = self.args.shard.unwrap_or(Shard::WHOLE);
+        (number as usize - 1, of as usize)
+    }
+
+    /// The most pairs of faults, over all cases.
+    fn pairs(&self) -> usize {
+        self.args.pairs.map_or(PAIRS, NonZeroUsize::get)
+    }
+
     /// Whether `--case` and `--strategy` select this case.
     fn selects(&self, case: AnyCase) -> bool {
         let strategies = &self.args.strategies.names;

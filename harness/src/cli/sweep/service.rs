@@ -1,6 +1,6 @@
 //! The sweep of a service: a crash at every send, file operation and mark, reported as by `run`.
 
-use super::{Request, Session, Sweeper, write_scenario};
+use super::{Request, Session, Sweeper, down_ns, fault_kinds, write_scenario};
 use crate::cli::args::SweepArgs;
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
@@ -22,13 +22,9 @@ use aftermath_runner::judge::record::path_word;
 use aftermath_scenario::config::{AnyCase, ServiceCase};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::format_duration;
-use aftermath_systems::protocol::{Nanos, SECOND};
 use indicatif::ProgressBar;
 use std::io::Write;
 use std::num::NonZeroUsize;
-
-/// The longest `--for`, ns.
-const DOWN_MAX: Nanos = 600 * SECOND;
 
 /// The kinds of crashes without `--faults`.
 const DEFAULT_KINDS: [FaultKind; 2] = [FaultKind::ProcessCrash, FaultKind::PowerLoss];
@@ -52,7 +48,8 @@ impl<'a> ServiceSweeper<'a> {
         let crashes = crashes(request.args)?;
         let mut sweeps = Vec::new();
         for case in cases {
-            sweeps.push(ServiceSweep::new(request.scenario, case, request.seed, &crashes)?);
+            let sweep = ServiceSweep::new(request.scenario, case, request.seed, &crashes)?;
+            sweeps.push(sweep.in_shard(request.shard()));
         }
         Ok(ServiceSweeper { request, sweeps, records: Vec::new(), verdicts: Vec::new() })
     }
@@ -93,7 +90,7 @@ impl Sweeper for ServiceSweeper<'_> {
         write_replays(self.request, index, sweep, &mut records)?;
         session.print(&harmless(&sweep.table(&records).render(rows_max(self.request.args.all))));
         let is_complete = records.len() == sweep.runs();
-        if is_complete {
+        if is_complete && !records.is_empty() {
             let expected = Expected::default();
             let mut verdict = CaseVerdict::default();
             for record in &records {
@@ -108,6 +105,10 @@ impl Sweeper for ServiceSweeper<'_> {
     fn finish(&self, session: &mut Session, is_interrupted: bool) -> Result<Exit, UsageError> {
         let out = &self.request.args.out;
         let output = &mut session.output;
+        if self.planned_runs() == 0 {
+            complain("nothing ran: this shard has no run; use fewer shards\n");
+            return Ok(Exit::NothingRan);
+        }
         let report = self.report();
         output.print(&table::render_in(&report, out, screen()));
         let lines = |file: &mut dyn Write| file.write_all(records_jsonl(&self.records).as_bytes());
@@ -128,14 +129,16 @@ impl Sweeper for ServiceSweeper<'_> {
 fn selected_cases<'a>(request: &Request<'a>) -> Result<Vec<&'a ServiceCase>, String> {
     let args = request.args;
     if args.second {
-        return Err("--second is for strategies; for a service, write the first fault as \
+        return Err(
+            "--second is for strategies and clusters; for a service, write the first fault as \
                     [[fault]], and the sweep adds the second"
-            .into());
+                .into(),
+        );
     }
     if args.sources {
         return Err("--sources is for strategies; the sweep of a service crashes its nodes".into());
     }
-    if let Some(kind) = args.faults.iter().find(|kind| !kind.kills()) {
+    if let Some(kind) = fault_kinds(&args.faults).iter().find(|kind| !kind.kills()) {
         return Err(format!(
             "a sweep of a service cannot inject {}; choose from process-crash, power-loss and \
              machine-loss, or write it as [[fault]]",
@@ -156,16 +159,14 @@ fn selected_cases<'a>(request: &Request<'a>) -> Result<Vec<&'a ServiceCase>, Str
 
 /// The kinds of crashes, each once.
 fn kinds(args: &SweepArgs) -> Vec<&'static FaultEntry> {
-    let chosen = if args.faults.is_empty() { &DEFAULT_KINDS[..] } else { &args.faults };
+    let named = fault_kinds(&args.faults);
+    let chosen = if named.is_empty() { &DEFAULT_KINDS[..] } else { &named };
     let all = DEFAULT_KINDS.into_iter().chain([FaultKind::MachineLoss]);
     all.filter(|kind| chosen.contains(kind)).map(faults::of).collect()
 }
 
 fn crashes(args: &SweepArgs) -> Result<Crashes, String> {
-    let down_ns = args.for_ns.unwrap_or(DOWN_NS);
-    if !(1..=DOWN_MAX).contains(&down_ns) {
-        return Err(format!("--for must be above 0 and at most {}", format_duration(DOWN_MAX)));
-    }
+    let down_ns = down_ns("--for", args.for_ns)?.unwrap_or(DOWN_NS);
     Ok(Crashes { kinds: kinds(args), down_ns, limit: args.limit.map(NonZeroUsize::get) })
 }
 
@@ -187,7 +188,8 @@ fn write_replays(
         let names: Vec<&str> = kinds(args).iter().map(|kind| kind.name).collect();
         down += &format!(" --faults {}", names.join(","));
     }
-    for (nth, record) in records.iter_mut().enumerate() {
+    for record in records {
+        let nth = record.run.stratum.unwrap_or(0) as usize;
         record.replay = format!("{program} sweep {file} --seed {}{down}", record.run.seed);
         if record.status != Status::Broken && !record.casts_doubt() {
             continue;

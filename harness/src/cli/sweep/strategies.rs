@@ -1,6 +1,6 @@
 //! The sweep of strategies: a failure at every protocol point, summed up in a table and a heat map.
 
-use super::{Request, Session, Sweeper, write_scenario};
+use super::{Request, Session, Sweeper, fault_kinds, write_scenario};
 use crate::cli::args::SweepArgs;
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
@@ -28,8 +28,6 @@ use std::path::Path;
 
 /// Disagreements that are printed.
 const SHOWN: usize = 5;
-/// The default of `--pairs`.
-const PAIRS: usize = 200_000;
 
 /// The selected cases, and their results so far.
 pub struct StrategySweeper<'a> {
@@ -62,7 +60,7 @@ impl Sweeper for StrategySweeper<'_> {
     fn sweep_case(&mut self, index: usize, session: &mut Session) -> Result<bool, UsageError> {
         let Request { args, seed, .. } = *self.request;
         let case = &drawn_case(self.cases[index], seed);
-        let pairs = args.pairs.map_or(PAIRS, NonZeroUsize::get);
+        let pairs = self.request.pairs();
         let sweep = Sweep {
             case,
             seed,
@@ -73,8 +71,12 @@ impl Sweeper for StrategySweeper<'_> {
             jobs: session.jobs,
         };
         sweep.check_size().map_err(wrong)?;
-        let swept = sweep.run_with(&self.faults, session.stop, &|| session.bar.inc(1));
+        let shard = self.request.shard();
+        let swept = sweep.run_shard(&self.faults, shard, session.stop, &|| session.bar.inc(1));
         session.print(&account(&sweep, &self.faults, &swept));
+        if let Some(shard) = args.shard {
+            session.print(&format!("  these are the runs of shard {shard} only\n"));
+        }
         self.add(&sweep, &swept)?;
         Ok(!swept.interrupted)
     }
@@ -194,10 +196,12 @@ impl<'a> StrategySweeper<'a> {
 
 /// The kinds of failures to inject.
 fn faults(args: &SweepArgs) -> Result<Faults, String> {
-    let first = if args.first_faults.is_empty() { &args.faults } else { &args.first_faults };
+    let last = fault_kinds(&args.faults);
+    let first = fault_kinds(&args.first_faults);
+    let first = if first.is_empty() { &last } else { &first };
     let first = if args.second { first.as_slice() } else { &[] };
-    let faults = Faults::new(first, &args.faults, args.sources)?;
-    check_length(&args.faults, "--for", args.for_ns)?;
+    let faults = Faults::new(first, &last, args.sources)?;
+    check_length(&last, "--for", args.for_ns)?;
     let flag = if args.first_for_ns.is_some() { "--first-for" } else { "--for" };
     let first_ns = args.first_for_ns.or(args.for_ns);
     check_length(first, flag, first_ns)?;

@@ -1,0 +1,290 @@
+//! The sweep of a deterministic cluster: a fault at every step, reported as a table of steps.
+
+use super::{Request, Session, Sweeper, down_ns, write_scenario};
+use crate::cli::args::SweepArgs;
+use crate::cli::exit::Exit;
+use crate::cli::folder::Folder;
+use crate::cli::output::{UsageError, check_real_runs, complain, screen, wrong};
+use crate::cli::progress;
+use crate::sweep::cluster::{ClusterSweep, Kind, Plan, Scope, Settings, Trial};
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_record::files::records_jsonl;
+use aftermath_record::record::{Record, Status};
+use aftermath_record::summary::Report;
+use aftermath_record::table;
+use aftermath_reports::write;
+use aftermath_runner::dataflow::sweep::part;
+use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_runner::judge::record::{path_word, quote};
+use aftermath_runner::threads::in_order;
+use aftermath_scenario::config::AnyCase;
+use aftermath_tables::diagnostic::suggest;
+use indicatif::ProgressBar;
+use std::collections::BTreeSet;
+use std::io::Write;
+use std::num::NonZeroUsize;
+use std::sync::atomic::Ordering;
+
+/// The selected cases, and their results so far.
+pub struct ClusterSweeper<'a> {
+    request: &'a Request<'a>,
+    sweeps: Vec<ClusterSweep<'a>>,
+    folders: RealRuns,
+    records: Vec<Record>,
+    /// The cases in which no step was found to try, each as a message.
+    without_steps: Vec<String>,
+}
+
+/// A run to make.
+struct Job<'t> {
+    /// One fault, or two.
+    trials: Vec<&'t Trial>,
+    /// It is the same in every shard.
+    stratum: u32,
+}
+
+impl<'a> ClusterSweeper<'a> {
+    /// # Errors
+    /// If the options do not fit a cluster, or a case cannot be run on this machine.
+    pub fn new(request: &'a Request<'a>) -> Result<Self, String> {
+        let Request { args, scenario, seed, .. } = *request;
+        if args.sources {
+            return Err("--sources is for strategies; for a cluster, use --role".into());
+        }
+        let mut sweeps = Vec::new();
+        for case in scenario.services.iter().filter(|case| request.selects(AnyCase::Service(case)))
+        {
+            let Some(spec) = &case.config.cluster else { continue };
+            sweeps.push(ClusterSweep::new(scenario, case, seed, settings(args, spec)?)?);
+        }
+        let folders = RealRuns::in_folder(&args.out);
+        Ok(ClusterSweeper {
+            request,
+            sweeps,
+            folders,
+            records: Vec::new(),
+            without_steps: Vec::new(),
+        })
+    }
+
+    /// Makes the runs of the case with this index, until the user interrupts. Returns the second
+    /// faults for each run that was made.
+    fn run_jobs(
+        &mut self,
+        index: usize,
+        plan: &Plan,
+        jobs: &[Job],
+        session: &Session,
+    ) -> Result<Vec<Vec<Trial>>, UsageError> {
+        let sweep = &self.sweeps[index];
+        session.bar.inc_length(jobs.len() as u64);
+        let is_over = || session.stop.load(Ordering::Relaxed) || self.folders.cannot_write();
+        let run = |place: usize| {
+            let Job { trials, stratum } = &jobs[place];
+            let tried =
+                (!is_over()).then(|| sweep.try_faults(plan, trials, *stratum, &self.folders));
+            session.bar.inc(1);
+            // Ctrl-C also ends the processes of a run, which then shows nothing about the system.
+            tried.filter(|_| !session.stop.load(Ordering::Relaxed))
+        };
+        let results = in_order(jobs.len(), session.jobs, run, Option::is_none);
+        let mut seconds = Vec::new();
+        for (job, mut tried) in jobs.iter().zip(results.into_iter().flatten()) {
+            tried.record.replay = self.replay(index, job, tried.record.status)?;
+            self.records.push(tried.record);
+            seconds.push(tried.seconds);
+        }
+        Ok(seconds)
+    }
+
+    /// The command that repeats a run. For a run that has not held, it writes a scenario.
+    fn replay(&self, index: usize, job: &Job, status: Status) -> Result<String, UsageError> {
+        let Request { args, scenario, seed, .. } = *self.request;
+        let program = scenario.registry.program();
+        let sweep = &self.sweeps[index];
+        if status == Status::Held {
+            let file = path_word(&scenario.path);
+            let case = quote(sweep.case_name());
+            return Ok(format!(
+                "{program} sweep {file} --case {case} --seed {seed} --deterministic"
+            ));
+        }
+        let directory = args.out.join("points");
+        let _folder = Folder::make(&directory)?;
+        let path = directory.join(format!("{}-{}.toml", index + 1, job.stratum));
+        write_scenario(&path, &sweep.to_toml(&job.trials, &directory))?;
+        Ok(format!("{program} replay {}", path_word(&path.to_string_lossy())))
+    }
+
+    /// The runs with one fault that `--limit` and `--shard` leave.
+    fn single_jobs<'t>(&self, plan: &'t Plan) -> Vec<Job<'t>> {
+        let args = self.request.args;
+        let limit = args.limit.map_or(usize::MAX, NonZeroUsize::get);
+        let mut jobs: Vec<Job> = Vec::new();
+        for (trial, stratum) in plan.trials.iter().zip(1..) {
+            let of_kind = jobs.iter().filter(|job| job.trials[0].kind == trial.kind);
+            if limit == usize::MAX || of_kind.count() < limit {
+                jobs.push(Job { trials: vec![trial], stratum });
+            }
+        }
+        let (shard, shards) = self.request.shard();
+        jobs.into_iter().skip(shard).step_by(shards).collect()
+    }
+
+    /// The runs that add a second fault to these runs, as far as `--pairs` allows.
+    fn pair_jobs<'t>(
+        &self,
+        plan: &Plan,
+        firsts: &[Job<'t>],
+        seconds: &'t [Vec<Trial>],
+    ) -> Vec<Job<'t>> {
+        let singles = plan.trials.len();
+        let of_case = self.request.pairs() / self.sweeps.len();
+        let mut jobs = Vec::new();
+        for (first, seconds) in firsts.iter().zip(seconds) {
+            let most = part(of_case, first.stratum as usize - 1, singles);
+            for (second, round) in seconds.iter().take(most).zip(1..) {
+                let stratum = first.stratum + round * singles as u32;
+                jobs.push(Job { trials: vec![first.trials[0], second], stratum });
+            }
+        }
+        jobs
+    }
+
+    /// Says why a case has no trial.
+    fn no_steps(&self, case: &str) -> String {
+        let args = self.request.args;
+        let why = if !args.steps.is_empty() {
+            "no step has such a name, or the chosen faults apply to none; see the steps without --step"
+        } else if !args.roles.is_empty() || !args.faults.is_empty() {
+            "the chosen faults apply to no step of the chosen nodes; change --faults or --role"
+        } else {
+            "no node sends to another host or changes a file during the load; raise `workload.length`"
+        };
+        format!("nothing ran in case {}: {why}\n", quote(case))
+    }
+}
+
+impl Sweeper for ClusterSweeper<'_> {
+    fn case_count(&self) -> usize {
+        self.sweeps.len()
+    }
+
+    fn make_folders(&self) -> Result<Vec<Folder>, UsageError> {
+        Ok(vec![Folder::of_report(&self.request.args.out)?])
+    }
+
+    fn progress_bar(&self) -> ProgressBar {
+        progress::bar(self.sweeps.len() as u64)
+    }
+
+    fn sweep_case(&mut self, index: usize, session: &mut Session) -> Result<bool, UsageError> {
+        let (mut record, plan) = self.sweeps[index].survey(&self.folders);
+        session.bar.inc(1);
+        if session.stop.load(Ordering::Relaxed) {
+            return Ok(false);
+        }
+        if plan.trials.is_empty() && record.status == Status::Held {
+            self.without_steps.push(self.no_steps(self.sweeps[index].case_name()));
+            return Ok(true);
+        }
+        record.replay =
+            self.replay(index, &Job { trials: Vec::new(), stratum: 0 }, record.status)?;
+        self.records.push(record);
+        let singles = self.single_jobs(&plan);
+        let seconds = self.run_jobs(index, &plan, &singles, session)?;
+        let pairs = self.pair_jobs(&plan, &singles, &seconds);
+        let made = self.run_jobs(index, &plan, &pairs, session)?.len();
+        Ok(seconds.len() == singles.len() && made == pairs.len())
+    }
+
+    fn finish(&self, session: &mut Session, is_interrupted: bool) -> Result<Exit, UsageError> {
+        let out = &self.request.args.out;
+        let output = &mut session.output;
+        if !self.records.is_empty() {
+            let report = Report::of(&self.records, &[]);
+            output.print(&table::render_in(&report, out, screen()));
+            let lines =
+                |file: &mut dyn Write| file.write_all(records_jsonl(&self.records).as_bytes());
+            let page = write::write_report(out, &report, lines).map_err(wrong)?;
+            output.print(&format!("\nreport: {}\n", page.display()));
+        }
+        check_real_runs(&self.folders)?;
+        complain(&self.without_steps.concat());
+        if is_interrupted {
+            let done = self.records.len();
+            complain(&format!("interrupted: {done} runs were written to {}\n", out.display()));
+            return Ok(Exit::Interrupted);
+        }
+        let has = |status| self.records.iter().any(|record| record.status == status);
+        let is_trial = |record: &Record| record.run.stratum != Some(0);
+        let exit = if has(Status::Broken) {
+            Exit::Broken
+        } else if has(Status::Inconclusive) {
+            Exit::Inconclusive
+        } else if !self.without_steps.is_empty() {
+            Exit::NothingRan
+        } else if !self.records.iter().any(is_trial) {
+            complain("nothing ran: this shard has no run; use fewer shards\n");
+            Exit::NothingRan
+        } else {
+            Exit::Held
+        };
+        Ok(output.exit(exit))
+    }
+}
+
+fn settings(args: &SweepArgs, spec: &ClusterSpec) -> Result<Settings, String> {
+    let mut kinds = kinds_named(&args.faults)?;
+    let is_default = kinds.is_empty();
+    if is_default {
+        kinds.extend(Kind::DEFAULT);
+    }
+    kinds.extend(args.pause_ns.map(|_| Kind::Pause));
+    let killing: BTreeSet<Kind> = kinds.iter().copied().filter(|kind| kind.kills()).collect();
+    let mut first_kinds = BTreeSet::new();
+    let mut second_kinds = BTreeSet::new();
+    if args.second {
+        second_kinds = if is_default { killing.clone() } else { kinds.clone() };
+        first_kinds = kinds_named(&args.first_faults)?;
+        if first_kinds.is_empty() {
+            first_kinds = if killing.is_empty() { BTreeSet::from([Kind::Crash]) } else { killing };
+        }
+        kinds.extend(&first_kinds);
+    }
+    let nodes = nodes_named(&args.roles, spec)?;
+    Ok(Settings {
+        scope: Scope { nodes, steps: args.steps.clone(), kinds, every_point: args.every_point },
+        keeps_faults: args.keep_faults,
+        down_ns: down_ns("--for", args.for_ns)?,
+        first_down_ns: down_ns("--first-for", args.first_for_ns)?,
+        pause_ns: down_ns("--pause", args.pause_ns)?,
+        first_kinds,
+        second_kinds,
+    })
+}
+
+fn kinds_named(names: &[&str]) -> Result<BTreeSet<Kind>, String> {
+    let mut kinds = BTreeSet::new();
+    for name in names {
+        let Some(kind) = Kind::ALL.into_iter().find(|kind| kind.name() == *name) else {
+            return Err(format!(
+                "a sweep of a cluster cannot inject {name}; choose from {}, or write it as \
+                 [[fault]] and add --keep-faults",
+                Kind::ALL.map(Kind::name).join(", ")
+            ));
+        };
+        kinds.insert(kind);
+    }
+    Ok(kinds)
+}
+
+/// The nodes that the values of `--role` stand for.
+fn nodes_named(names: &[String], spec: &ClusterSpec) -> Result<BTreeSet<String>, String> {
+    if let Some(unknown) = names.iter().find(|name| !spec.has_name(name)) {
+        let roles = spec.roles.iter().map(|role| role.name.as_str());
+        let hint = suggest(unknown, roles, "roles").unwrap_or_default();
+        return Err(format!("--role: the cluster has no role or node `{unknown}`; {hint}"));
+    }
+    Ok(names.iter().flat_map(|name| spec.expand(name)).collect())
+}

@@ -1,0 +1,197 @@
+//! Chooses a few points of a step that stand for all of them.
+//!
+//! A program makes the same step for every input, and a fault there mostly has the same outcome.
+//! It can have another if the program has come by another path, or if more work is waiting. So each
+//! point gets a list of such circumstances, and points are chosen until every circumstance of the
+//! step has been met once.
+
+use aftermath_core::points::{Action, Content};
+use aftermath_runner::steps::sizes::SizeClasses;
+use aftermath_runner::steps::{Steps, WAIT_NS};
+use aftermath_systems::protocol::Nanos;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// If the messages of a step have more classes of sizes, the sizes come from the data and do not
+/// tell the paths of the program apart.
+const SIZE_CLASSES_MAX: usize = 3;
+
+/// Calls with one name may do different things, as the debit and the credit of a transfer do. So
+/// many of them after one input are told apart, and any more are taken for a loop.
+const ROUNDS_MAX: usize = 3;
+
+/// Something about a point that may change the outcome of a fault there. Steps are given by their
+/// indices.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Circumstance<'a> {
+    Node(&'a str),
+    /// The point is the step itself, or the reply to it with this content.
+    Position(Option<Content>),
+    Previous(usize),
+    Next(usize),
+    /// The number of the path that its node takes from one input to the next, and how often the
+    /// node has made the same step on it so far.
+    Place(usize, usize),
+    /// Whether the next input is there without a wait.
+    Backlog(bool),
+    /// The class of its size: two statements with one name usually differ in length.
+    Size(u64),
+}
+
+/// The circumstances of all points of a run.
+pub struct Circumstances<'a> {
+    steps: &'a Steps<'a>,
+    of_point: Vec<Vec<Circumstance<'a>>>,
+}
+
+/// The points that were chosen among some candidates.
+pub struct Chosen {
+    /// The most telling one comes first.
+    pub points: Vec<usize>,
+    /// Whether they meet every circumstance of the candidates.
+    pub is_complete: bool,
+}
+
+impl<'a> Circumstances<'a> {
+    pub fn of(steps: &'a Steps<'a>) -> Circumstances<'a> {
+        let mut all = Circumstances { steps, of_point: vec![Vec::new(); steps.points.len()] };
+        let mut by_node: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        for (index, point) in steps.points.iter().enumerate() {
+            by_node.entry(&point.node).or_default().push(index);
+        }
+        let sizes = size_classes(steps);
+        let mut paths = BTreeMap::new();
+        for (node, indices) in by_node {
+            let own: Vec<(usize, usize)> =
+                indices.iter().filter_map(|index| Some((*index, steps.step_of(*index)?))).collect();
+            all.add_neighbours(&own, &sizes);
+            all.add_paths(&own, &sizes, &mut paths);
+            all.add_backlogs(&indices);
+            all.add_positions(node, &indices);
+        }
+        all
+    }
+
+    /// Stops telling points apart by their backlog. A node that restarts always has one, until it has caught up.
+    pub fn ignore_backlogs(&mut self) {
+        for circumstances in &mut self.of_point {
+            circumstances.retain(|one| !matches!(one, Circumstance::Backlog(_)));
+        }
+    }
+
+    /// Chooses at most `most` of the candidates. Among equals it takes a request before a reply,
+    /// and then the one nearest to `near_ns`.
+    pub fn choose(&self, candidates: &[usize], most: usize, near_ns: Nanos) -> Chosen {
+        let points = self.steps.points;
+        let mut unmet: BTreeSet<&Circumstance> =
+            candidates.iter().flat_map(|index| &self.of_point[*index]).collect();
+        let mut chosen = Vec::new();
+        while chosen.len() < most && !unmet.is_empty() {
+            let merit = |index: &usize| {
+                let gain = self.of_point[*index].iter().filter(|one| unmet.contains(one)).count();
+                let is_own = self.steps.step_of(*index).is_some();
+                (gain, is_own, Reverse(points[*index].at_ns.abs_diff(near_ns)))
+            };
+            let Some(best) = candidates.iter().copied().max_by_key(merit) else { break };
+            for circumstance in &self.of_point[best] {
+                unmet.remove(circumstance);
+            }
+            chosen.push(best);
+        }
+        Chosen { points: chosen, is_complete: unmet.is_empty() }
+    }
+
+    /// `own` has the points of one node that belong to a step, each with that step.
+    fn add_neighbours(&mut self, own: &[(usize, usize)], sizes: &BTreeMap<usize, u64>) {
+        for pair in own.windows(2) {
+            let (earlier, earlier_step) = pair[0];
+            let (later, later_step) = pair[1];
+            self.of_point[earlier].push(Circumstance::Next(later_step));
+            self.of_point[later].push(Circumstance::Previous(earlier_step));
+        }
+        for (index, _) in own {
+            self.of_point[*index].extend(sizes.get(index).copied().map(Circumstance::Size));
+        }
+    }
+
+    /// A path has each of its steps once, so that the size of a batch does not matter. The points
+    /// before the first input and after the last lie on no whole path.
+    fn add_paths(
+        &mut self,
+        own: &[(usize, usize)],
+        sizes: &BTreeMap<usize, u64>,
+        numbers: &mut BTreeMap<Vec<(usize, Option<u64>)>, usize>,
+    ) {
+        let is_input = |place: &usize| self.steps.list[own[*place].1].is_input;
+        let inputs: Vec<usize> = (0..own.len()).filter(is_input).collect();
+        for ends in inputs.windows(2) {
+            let stretch = &own[ends[0]..ends[1]];
+            let mut path = Vec::new();
+            for (index, step) in stretch {
+                let stop = (*step, sizes.get(index).copied());
+                if !path.contains(&stop) {
+                    path.push(stop);
+                }
+            }
+            let unused = numbers.len();
+            let number = *numbers.entry(path).or_insert(unused);
+            let mut rounds: BTreeMap<usize, usize> = BTreeMap::new();
+            for (index, step) in stretch {
+                let round = rounds.entry(*step).or_default();
+                *round = ROUNDS_MAX.min(*round + 1);
+                self.of_point[*index].push(Circumstance::Place(number, *round));
+            }
+        }
+    }
+
+    /// `indices` has all points of one node.
+    fn add_backlogs(&mut self, indices: &[usize]) {
+        let Steps { points, list, .. } = self.steps;
+        let mut has_backlog = None;
+        for pair in indices.windows(2).rev() {
+            let (earlier, later) = (pair[0], pair[1]);
+            if self.steps.step_of(later).is_some_and(|step| list[step].is_input) {
+                has_backlog = Some(points[later].at_ns - points[earlier].at_ns < WAIT_NS);
+            }
+            if self.steps.step_of(earlier).is_some() {
+                self.of_point[earlier].extend(has_backlog.map(Circumstance::Backlog));
+            }
+        }
+    }
+
+    /// A reply that came at once has the circumstances of the point before it.
+    fn add_positions(&mut self, node: &'a str, indices: &[usize]) {
+        let mut inherited = Vec::new();
+        for index in indices {
+            let own = &mut self.of_point[*index];
+            if self.steps.step_of(*index).is_some() {
+                inherited.clone_from(own);
+            } else {
+                own.clone_from(&inherited);
+            }
+            let content = match self.steps.points[*index].action {
+                Action::Reply(_, content) => Some(content),
+                _ => None,
+            };
+            own.extend([Circumstance::Node(node), Circumstance::Position(content)]);
+        }
+    }
+}
+
+/// The class of the size of each send, for the steps whose sends have a few classes.
+fn size_classes(steps: &Steps) -> BTreeMap<usize, u64> {
+    let size_of = |index: &usize| {
+        let point = &steps.points[*index];
+        let peer = point.peer.as_ref().filter(|_| point.action.has_effect())?;
+        Some((*index, peer.bytes))
+    };
+    let mut of_point = BTreeMap::new();
+    for step in &steps.list {
+        let sizes: Vec<(usize, u64)> = step.points.iter().filter_map(size_of).collect();
+        let classes = SizeClasses::of(sizes.iter().map(|(_, size)| *size).collect());
+        if classes.count() <= SIZE_CLASSES_MAX {
+            of_point.extend(sizes.iter().map(|(index, size)| (*index, classes.smallest(*size))));
+        }
+    }
+    of_point
+}

@@ -1,0 +1,236 @@
+//! The sweep of a deterministic cluster: a fault at every step of its programs.
+//!
+//! A first run without faults lists the points of all nodes. Each trial then repeats that run from
+//! the start, with one fault at one point. A second fault is planned in the same way, from the
+//! points of the run with the first.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `plan` | decides which faults are tried at which steps, and says what is left out |
+//! | `choice` | chooses the points of a step that stand for all of them |
+
+mod choice;
+mod plan;
+#[cfg(test)]
+mod tests;
+
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::faults;
+use aftermath_core::points::Points;
+use aftermath_core::seed::Seed;
+use aftermath_record::program_steps::{ProgramSteps, TriedStep};
+use aftermath_record::record::{Record, Status};
+use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_runner::judge::record::RunId;
+use aftermath_runner::plan::settled_service;
+use aftermath_runner::plan::swarm::hosts::host;
+use aftermath_runner::steps::Roles;
+use aftermath_runner::subject::Subject;
+use aftermath_runner::subject::generated::{of_seed, with_faults};
+use aftermath_runner::subject::references::ReferenceCache;
+use aftermath_runner::subject::workload::WorkloadSubject;
+use aftermath_scenario::config::{Expect, FaultAt, FaultConfig, PointNodes, Scenario, ServiceCase};
+use aftermath_scenario::{Heading, write_service};
+use aftermath_systems::protocol::{Nanos, SECOND};
+pub use plan::{Kind, Plan, Scope, Trial};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// How long a crashed node stays down, unless its role has `restart`, ns.
+const DOWN_NS: Nanos = SECOND;
+
+/// How long a pause lasts by default, ns. The usual leases and session timeouts are shorter.
+const PAUSE_NS: Nanos = 60 * SECOND;
+
+/// What a sweep does with each case.
+#[derive(Clone, Default)]
+pub struct Settings {
+    pub scope: Scope,
+    /// Whether the faults of the scenario stay in every run.
+    pub keeps_faults: bool,
+    /// How long a crashed node stays down, ns.
+    pub down_ns: Option<Nanos>,
+    /// The same for the first of two faults.
+    pub first_down_ns: Option<Nanos>,
+    pub pause_ns: Option<Nanos>,
+    /// The kinds of the first and of the second of two faults; both are empty for single faults.
+    pub first_kinds: BTreeSet<Kind>,
+    pub second_kinds: BTreeSet<Kind>,
+}
+
+/// The sweep of one case.
+pub struct ClusterSweep<'a> {
+    scenario: &'a Scenario,
+    /// It has the faults that stay in every run, and no expectation: that is about the written run.
+    case: ServiceCase,
+    spec: &'a ClusterSpec,
+    seed: u64,
+    settings: Settings,
+    /// Whether the case has faults that the runs leave out.
+    drops_faults: bool,
+}
+
+/// A run with one or two faults at steps.
+pub struct Tried {
+    pub record: Record,
+    /// The second faults to add to its fault, if it has one and has held.
+    pub seconds: Vec<Trial>,
+}
+
+impl<'a> ClusterSweep<'a> {
+    /// # Errors
+    /// Returns why the case cannot be run on this machine.
+    pub fn new(
+        scenario: &'a Scenario,
+        case: &'a ServiceCase,
+        seed: u64,
+        settings: Settings,
+    ) -> Result<Self, String> {
+        let spec = case.config.cluster.as_ref().ok_or("only a cluster has steps")?;
+        let drawn = of_seed(scenario, case, seed, &ReferenceCache::default());
+        let mut faults = settled_service(&drawn.config, Seed(seed), 0);
+        let drops_faults = !settings.keeps_faults && !faults.is_empty();
+        if drops_faults {
+            faults.clear();
+        }
+        let case =
+            ServiceCase { expect: Expect::default(), ..with_faults(scenario, &drawn, faults) };
+        let sweep = ClusterSweep { scenario, case, spec, seed, settings, drops_faults };
+        let checked = sweep.subject(&sweep.case).preflight(sweep.id(0));
+        checked.map_err(|why| why.to_string())?;
+        Ok(sweep)
+    }
+
+    pub fn case_name(&self) -> &str {
+        &self.case.name
+    }
+
+    /// Makes the first run, and plans the trials. Unless that run has held, there are none: a
+    /// trial could not tell what its own fault has done.
+    pub fn survey(&self, folders: &RealRuns) -> (Record, Plan) {
+        let (mut record, points) = self.run(&self.case, 0, folders);
+        let mut plan = Plan::new(&points, &Roles::of(self.spec), &self.settings.scope);
+        if record.status != Status::Held {
+            plan.trials.clear();
+        }
+        if self.settings.second_kinds.is_empty() {
+            plan.table.not_tried.push("the steps of a restart: add --second".to_string());
+        }
+        if self.drops_faults {
+            plan.table.not_tried.push("the scenario's own faults: add --keep-faults".to_string());
+        }
+        if let Some(steps) = steps_of(&mut record) {
+            steps.sweep = Some(plan.table.clone());
+        }
+        (record, plan)
+    }
+
+    /// Makes the run with these faults, in their order. `stratum` tells it from the other runs.
+    pub fn try_faults(
+        &self,
+        plan: &Plan,
+        trials: &[&Trial],
+        stratum: u32,
+        folders: &RealRuns,
+    ) -> Tried {
+        let (mut record, points) = self.run(&self.case_with(trials), stratum, folders);
+        let seconds = match trials {
+            [first] if record.status == Status::Held && self.is_first_of_pairs(first) => {
+                let kinds = &self.settings.second_kinds;
+                plan.second_trials(&points, &Roles::of(self.spec), &first.point, kinds)
+            }
+            _ => Vec::new(),
+        };
+        let is_as_planned = |trial: &&Trial| points.triggers.values().any(|at| *at == trial.point);
+        if !trials.iter().all(is_as_planned)
+            && let Some(history) = &mut record.history
+        {
+            history.notes.push(NOT_REPEATED.to_string());
+        }
+        if let Some(steps) = steps_of(&mut record) {
+            describe(steps, trials);
+            steps.second_runs = seconds.len() as u64;
+        }
+        Tried { record, seconds }
+    }
+
+    /// A scenario that repeats the run with these faults, for a file in `directory`.
+    pub fn to_toml(&self, trials: &[&Trial], directory: &Path) -> String {
+        let seeds = self.seed..self.seed.saturating_add(1);
+        let heading = Heading { about: "", seeds, expect: &Expect::default(), directory };
+        write_service(&heading, &self.case_with(trials).config)
+    }
+
+    /// A fault at the reply leaves what one at its request leaves, so only that one gets seconds.
+    fn is_first_of_pairs(&self, trial: &Trial) -> bool {
+        let is_at_step = !trial.is_at_reply || trial.kind == Kind::LostReply;
+        self.settings.first_kinds.contains(&trial.kind) && is_at_step
+    }
+
+    fn run(&self, case: &ServiceCase, stratum: u32, folders: &RealRuns) -> (Record, Points) {
+        let subject = self.subject(case);
+        let id = self.id(stratum);
+        let run = subject.run_with_history(id, folders.relative_folder(&subject, id));
+        folders.keep(&subject, id, &run);
+        (run.record, run.result.map(|recorded| recorded.points).unwrap_or_default())
+    }
+
+    fn subject<'s>(&'s self, case: &'s ServiceCase) -> WorkloadSubject<'s> {
+        let subject = WorkloadSubject::of(self.scenario, case);
+        subject.expect("a cluster has a workload").listing_points()
+    }
+
+    fn id(&self, stratum: u32) -> RunId {
+        RunId { seed: self.seed, stratum: Some(stratum) }
+    }
+
+    fn case_with(&self, trials: &[&Trial]) -> ServiceCase {
+        let mut case = self.case.clone();
+        for (place, trial) in trials.iter().enumerate() {
+            case.config.faults.push(self.fault(trial, place == 0));
+        }
+        case
+    }
+
+    fn fault(&self, trial: &Trial, is_first: bool) -> FaultConfig {
+        let Trial { kind, point, role, .. } = trial;
+        let entry = faults::ALL.iter().find(|entry| entry.name == kind.name());
+        let settings = (entry.expect("each kind names a fault").default)();
+        let Settings { down_ns, first_down_ns, pause_ns, .. } = self.settings;
+        let chosen_ns = first_down_ns.filter(|_| is_first).or(down_ns);
+        let own_role = self.spec.roles.iter().find(|own| own.name == *role);
+        let restart_ns = own_role.and_then(|role| role.restart_ns).filter(|ns| *ns > 0);
+        let for_ns = match kind {
+            Kind::LostReply => None,
+            Kind::Pause => Some(pause_ns.or(chosen_ns).unwrap_or(PAUSE_NS)),
+            Kind::Crash | Kind::PowerLoss | Kind::MachineLoss => {
+                Some(chosen_ns.or(restart_ns).unwrap_or(DOWN_NS))
+            }
+        };
+        let node = PointNodes::default();
+        let at = FaultAt::Step { step: point.name(), node, nth: Some(point.nth) };
+        FaultConfig { settings, place: host(&point.node), at, for_ns, draws: None }
+    }
+}
+
+/// The note of a trial whose step did not come at the instant at which it was planned.
+const NOT_REPEATED: &str = "the run differed from the one that it was planned from before its \
+    fault came, so the cluster does not repeat exactly, and a replay may differ too";
+
+fn steps_of(record: &mut Record) -> Option<&mut ProgramSteps> {
+    record.history.as_mut().map(|history| &mut history.steps)
+}
+
+/// Adds what only the sweep knows: the row of each fault, and what its node would have done next.
+fn describe(steps: &mut ProgramSteps, trials: &[&Trial]) {
+    for Trial { kind, point, role, step, before, .. } in trials {
+        let fault = kind.name().to_string();
+        steps.trial.push(TriedStep { role: role.clone(), step: step.clone(), fault });
+        let name = point.name();
+        for injected in &mut steps.faults {
+            if (&injected.node, &injected.step, injected.nth) == (&point.node, &name, point.nth) {
+                injected.before.clone_from(before);
+            }
+        }
+    }
+}

@@ -1,0 +1,253 @@
+//! Tests of the plan of a sweep, on models of workers whose outcomes can be computed.
+//!
+//! A worker takes orders from a queue, and runs a list of operations for each. An order that was
+//! not acknowledged is delivered again after a crash. A request whose reply is lost is sent again.
+
+use super::*;
+use aftermath_core::points::{Action, Content, FileChange, Message, Peer, Point, Side};
+use aftermath_systems::protocol::MILLISECOND;
+use proptest::prelude::*;
+use std::collections::BTreeMap;
+
+const ORDERS: u64 = 20;
+
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Operation {
+    Acknowledge,
+    Insert,
+    /// An insert that does nothing if the row exists. It has the name of a plain one.
+    InsertOnce,
+    /// Sets a marker, and skips the inserts if it was set before.
+    Mark,
+    Log,
+}
+
+impl Operation {
+    /// The name and the size of its request.
+    fn request(self) -> (&'static str, u64) {
+        match self {
+            Operation::Acknowledge => ("XACK orders", 60),
+            Operation::Insert => ("INSERT payments", 40),
+            Operation::InsertOnce => ("INSERT payments", 90),
+            Operation::Mark => ("SETNX seen:N", 30),
+            Operation::Log => ("INCR handled", 30),
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+struct Worker {
+    usual: Vec<Operation>,
+    /// The operations for one order in ten.
+    rare: Vec<Operation>,
+    /// For each order, whether it is waiting when the worker asks for it.
+    backlog: Vec<bool>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+enum Outcome {
+    Held,
+    Lost,
+    Duplicated,
+}
+
+/// What the servers know of one order.
+#[derive(Default)]
+struct Order {
+    rows: u32,
+    is_marked: bool,
+    is_acknowledged: bool,
+}
+
+impl Order {
+    fn handle(&mut self, operations: &[Operation]) {
+        let mut skips = false;
+        for operation in operations {
+            match operation {
+                Operation::Acknowledge => self.is_acknowledged = true,
+                Operation::Insert if !skips => self.rows += 1,
+                Operation::InsertOnce if !skips => self.rows = self.rows.max(1),
+                Operation::Mark => skips = std::mem::replace(&mut self.is_marked, true),
+                Operation::Insert | Operation::InsertOnce | Operation::Log => {}
+            }
+        }
+    }
+}
+
+/// The outcome of a fault after the first `done` operations of an order.
+fn outcome(operations: &[Operation], done: usize, kind: Kind) -> Outcome {
+    let mut order = Order::default();
+    if kind == Kind::LostReply && done > 0 {
+        order.handle(&[&operations[..done], &operations[done - 1..]].concat());
+    } else {
+        order.handle(&operations[..done]);
+        if !order.is_acknowledged {
+            order.handle(operations);
+        }
+    }
+    match order.rows {
+        0 => Outcome::Lost,
+        1 => Outcome::Held,
+        _ => Outcome::Duplicated,
+    }
+}
+
+/// The points of a run, each with its order and the number of operations done for that order.
+#[derive(Default)]
+struct Run {
+    points: Points,
+    places: BTreeMap<Nanos, (u64, usize)>,
+    now_ns: Nanos,
+}
+
+impl Run {
+    fn pass(&mut self, node: &str, action: Action, peer: Option<Peer>) {
+        self.now_ns += 10_000;
+        let mut point = Point { at_ns: self.now_ns, node: node.into(), action, peer, nth: 0 };
+        let is_same = |other: &&Point| other.node == node && other.name() == point.name();
+        point.nth = 1 + self.points.list.iter().filter(is_same).count() as u64;
+        self.points.list.push(point);
+    }
+
+    fn call(&mut self, (name, bytes): (&str, u64), wait_ns: Nanos, place: (u64, usize)) {
+        let peer = |host: &str, side| Some(Peer { host: host.into(), side, bytes });
+        let request = Message::Named(name.into());
+        self.pass("worker1", Action::Send(request.clone()), peer("db1", Side::Server));
+        self.places.insert(self.now_ns, place);
+        self.now_ns += wait_ns;
+        self.pass("db1", Action::Answer(name.into()), peer("worker1", Side::Client));
+        self.pass("worker1", Action::Reply(request, Content::Data), peer("db1", Side::Server));
+        self.places.insert(self.now_ns, place);
+    }
+}
+
+impl Worker {
+    fn operations(&self, order: u64) -> &[Operation] {
+        if order % 10 == 7 { &self.rare } else { &self.usual }
+    }
+
+    fn run(&self) -> Run {
+        let mut run = Run::default();
+        for order in 0..ORDERS {
+            let wait_ns = if self.backlog[order as usize] { 0 } else { 50 * MILLISECOND };
+            run.call(("XREADGROUP orders", 100), wait_ns, (order, 0));
+            for (operation, done) in self.operations(order).iter().zip(1..) {
+                run.call(operation.request(), 0, (order, done));
+            }
+        }
+        run
+    }
+
+    /// The kinds of outcome that a sweep finds for each kind of fault, and its number of runs.
+    fn sweep(&self, every_point: bool) -> (BTreeSet<(Kind, Outcome)>, usize) {
+        let run = self.run();
+        let plan = Plan::new(&run.points, &roles(), &Scope { every_point, ..default_scope() });
+        let found = plan.trials.iter().map(|trial| {
+            let (order, done) = run.places[&trial.point.at_ns];
+            (trial.kind, outcome(self.operations(order), done, trial.kind))
+        });
+        (found.collect(), plan.trials.len())
+    }
+}
+
+fn roles() -> Roles {
+    let nodes = [("worker1", "worker"), ("db1", "db")];
+    nodes.into_iter().map(|(node, role)| (node.to_string(), role.to_string())).collect()
+}
+
+fn default_scope() -> Scope {
+    Scope { kinds: Kind::DEFAULT.into(), ..Scope::default() }
+}
+
+fn steady(usual: &[Operation], rare: &[Operation]) -> Worker {
+    Worker { usual: usual.to_vec(), rare: rare.to_vec(), backlog: vec![false; ORDERS as usize] }
+}
+
+/// Operations that write one row if nothing fails, in any order.
+fn operations() -> impl Strategy<Value = Vec<Operation>> {
+    let insert = prop_oneof![Just(Operation::Insert), Just(Operation::InsertOnce)];
+    let parts = (insert, any::<bool>(), 0..4_usize);
+    let listed = parts.prop_map(|(insert, has_marker, logs)| {
+        let mut operations = vec![insert, Operation::Acknowledge];
+        operations.extend(has_marker.then_some(Operation::Mark));
+        operations.extend(vec![Operation::Log; logs]);
+        operations
+    });
+    listed.prop_shuffle()
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 60, failure_persistence: None, ..Default::default() })]
+
+    #[test]
+    fn the_default_sweep_finds_every_kind_of_outcome_that_all_points_have(
+        usual in operations(),
+        rare in operations(),
+        backlog in proptest::collection::vec(proptest::bool::weighted(0.3), ORDERS as usize),
+    ) {
+        let worker = Worker { usual, rare, backlog };
+        let (of_all_points, all_runs) = worker.sweep(true);
+        let (of_default, runs) = worker.sweep(false);
+        prop_assert_eq!(of_default, of_all_points);
+        prop_assert!(3 * runs < all_runs, "{runs} of {all_runs} runs");
+    }
+}
+
+#[test]
+fn a_rare_path_is_tried_although_its_steps_have_the_usual_names() {
+    use Operation::{Acknowledge, Insert, InsertOnce};
+    let correct = [InsertOnce, Acknowledge];
+    let after_crashes = |rare: &[Operation]| -> Vec<Outcome> {
+        let found = steady(&correct, rare).sweep(false).0.into_iter();
+        found.filter(|(kind, _)| *kind == Kind::Crash).map(|(_, outcome)| outcome).collect()
+    };
+    assert_eq!(after_crashes(&correct), [Outcome::Held]);
+    assert_eq!(after_crashes(&[Acknowledge, InsertOnce]), [Outcome::Held, Outcome::Lost]);
+    assert_eq!(after_crashes(&[Insert, Acknowledge]), [Outcome::Held, Outcome::Duplicated]);
+}
+
+#[test]
+fn a_backing_service_is_left_out_unless_it_is_named() {
+    let operations = [Operation::Insert, Operation::Acknowledge];
+    let points = steady(&operations, &operations).run().points;
+    let plan = Plan::new(&points, &roles(), &default_scope());
+    assert!(plan.trials.iter().all(|trial| trial.role == "worker"));
+    assert_eq!(plan.table.not_tried[0], "3 steps of db: add --role db");
+
+    let scope = Scope { nodes: ["db1".to_string()].into(), ..default_scope() };
+    let plan = Plan::new(&points, &roles(), &scope);
+    let tried: BTreeSet<_> = plan.trials.iter().map(|trial| (&*trial.role, trial.kind)).collect();
+    assert_eq!(tried, [("db", Kind::Crash), ("db", Kind::LostReply)].into());
+}
+
+#[test]
+fn only_a_node_that_writes_to_its_disk_loses_power() {
+    let loses_power = |path: &str| {
+        let mut run = Run::default();
+        run.call(("POP", 10), 0, (0, 0));
+        run.pass("worker1", Action::File(FileChange::Write, path.into()), None);
+        let plan = Plan::new(&run.points, &roles(), &default_scope());
+        plan.trials.iter().any(|trial| trial.kind == Kind::PowerLoss)
+    };
+    assert!(loses_power("journal"));
+    assert!(!loses_power("/tmp/cache"));
+}
+
+#[test]
+fn second_faults_come_in_the_recovery_and_not_in_the_work_after_it() {
+    let operations = [Operation::Insert, Operation::Acknowledge];
+    let mut run = steady(&operations, &operations).run();
+    let plan = Plan::new(&run.points, &roles(), &default_scope());
+    let first = run.points.list.last().expect("a point").clone();
+    run.now_ns += SECOND;
+    run.call(("XPENDING orders", 50), 0, (0, 0));
+    run.call(Operation::Acknowledge.request(), 0, (0, 0));
+    run.call(("XREADGROUP orders", 100), 50 * MILLISECOND, (0, 0));
+    run.call(Operation::Insert.request(), 0, (0, 0));
+
+    let seconds = plan.second_trials(&run.points, &roles(), &first, &[Kind::Crash].into());
+    let steps: BTreeSet<&str> = seconds.iter().map(|trial| trial.step.as_str()).collect();
+    let expected = ["XPENDING orders to db1", "XACK orders to db1", "XREADGROUP orders to db1"];
+    assert_eq!(steps, expected.into());
+    assert!(seconds.iter().all(|trial| trial.point.at_ns > first.at_ns));
+}
