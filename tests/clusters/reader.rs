@@ -188,6 +188,52 @@ fn faults_that_a_cluster_cannot_have_are_rejected() {
     rejects(&unprobed(format!("{CLUSTER}single_leader = true")), "without a leader probe");
 }
 
+/// The cluster with one fault, whose `at` has these keys.
+fn at_step(fault: &str, keys: &str) -> String {
+    format!("{CLUSTER}[[fault]]\n{fault}\nat = {{ {keys} }}\n")
+}
+
+#[test]
+fn a_fault_at_a_step_waits_for_its_targets_unless_it_names_another_node() {
+    let trigger = |nodes: &[&str], nth| HostAt::Step {
+        name: "COMMIT to n1".into(),
+        nodes: nodes.iter().map(ToString::to_string).collect(),
+        nth,
+    };
+    let starts = |fault: &str, keys: &str| -> Vec<HostAt> {
+        let plan = plan(&at_step(fault, keys), 0);
+        assert!(plan.follows_steps);
+        plan.faults.into_iter().map(|fault| fault.at).collect()
+    };
+    assert_eq!(
+        starts("process-crash = { node = \"worker\" }", "step = \"COMMIT to n1\", nth = 3"),
+        [trigger(&["worker1", "worker2"], 3), HostAt::After(0)]
+    );
+    assert_eq!(
+        starts("power-loss = { node = \"n1\" }", "step = \"COMMIT to n1\", node = \"worker2\""),
+        [trigger(&["worker2"], 1)]
+    );
+}
+
+#[test]
+fn a_fault_at_a_step_needs_a_node_that_is_known_before_the_run() {
+    let step = "step = \"COMMIT to n1\"";
+    let on_worker = "step = \"COMMIT to n1\", node = \"worker1\"";
+    for (fault, keys, expected) in [
+        ("pause = { node = \"n1\" }", "step = \" \"", "the name of the step is empty"),
+        ("pause = { node = \"leader\" }", on_worker, "cannot target `leader`"),
+        ("pause = { node = \"random\" }", step, "which node makes the step"),
+        ("partition = { between = [\"n1\", \"n2\"] }", step, "which node makes the step"),
+        ("pause = { node = \"n1\" }", "step = \"x\", node = \"wroker\"", "did you mean `worker`?"),
+        ("lost-reply = { node = \"n1\" }", "between = [\"1s\", \"2s\"]", "needs the step"),
+        ("lost-reply = { node = \"worker\" }", step, "`lost-reply` hits one node"),
+        ("lost-reply = { node = \"n1\" }", on_worker, "remove `node` from `at`"),
+        ("lost-reply = { node = \"n1\" }\nfor = \"1s\"", step, "has no duration"),
+    ] {
+        rejects(&at_step(fault, keys), expected);
+    }
+}
+
 #[test]
 fn hints_for_a_fault_name_only_what_the_cluster_has() {
     let pause = |more: &str| with_fault(&format!("pause = {{ node = \"n1\" }}\n{more}"));
