@@ -21,7 +21,7 @@ pub fn is_idle(points: &[Point], history: &[Operation]) -> bool {
     2 * waits.iter().filter(|has_waited| **has_waited).count() > waits.len()
 }
 
-fn is_empty_reply(point: &Point) -> bool {
+pub(super) fn is_empty_reply(point: &Point) -> bool {
     matches!(point.action, Action::Reply(_, Content::Empty))
 }
 

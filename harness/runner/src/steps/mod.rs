@@ -13,10 +13,14 @@
 //!
 //! | module | contents |
 //! |---|---|
+//! | `key` | what the points of one step have in common |
+//! | `order` | puts the steps into the order of the program |
 //! | `sizes` | merges the sizes of messages that differ by a few bytes |
 //! | `idle` | tells whether a node was only waiting for an input |
 
 mod idle;
+mod key;
+mod order;
 pub mod sizes;
 #[cfg(test)]
 mod tests;
@@ -25,6 +29,8 @@ use aftermath_core::cluster::{CLIENTS, ClusterSpec};
 use aftermath_core::points::{Action, Content, FileChange, Message, Point};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 pub use idle::is_idle;
+use key::Key;
+use order::program_order;
 use sizes::SizeClasses;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -67,6 +73,8 @@ pub struct Step {
     pub name: String,
     /// Whether it is a receipt that brings work.
     pub is_input: bool,
+    /// Whether it is a request that sometimes brings nothing.
+    pub is_poll: bool,
     /// Its own points, as indices into the list of the run.
     pub points: Vec<usize>,
     /// If it is a request: all replies to it, including those that are steps of their own.
@@ -80,34 +88,6 @@ pub struct Steps<'a> {
     pub list: Vec<Step>,
     /// For each point, the index of the step that has it among its own points.
     own_step: Vec<Option<usize>>,
-}
-
-/// What the points of one step have in common.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Key<'a> {
-    role: &'a str,
-    peer: Option<&'a str>,
-    /// A size in it is the smallest of its class.
-    action: Action,
-}
-
-impl<'a> Key<'a> {
-    /// The key of the request, if this is that of a reply.
-    fn request(&self) -> Option<Key<'a>> {
-        let Action::Reply(request, _) = &self.action else { return None };
-        Some(Key { action: Action::Send(request.clone()), ..*self })
-    }
-
-    /// Whether a step with this key brings work.
-    fn is_input(&self) -> bool {
-        matches!(self.action, Action::Receive(_) | Action::Reply(_, Content::Data))
-    }
-
-    /// The key of the empty replies to the same request, if this is that of a reply.
-    fn empty_reply(&self) -> Option<Key<'a>> {
-        let Action::Reply(request, _) = &self.action else { return None };
-        Some(Key { action: Action::Reply(request.clone(), Content::Empty), ..*self })
-    }
 }
 
 impl<'a> Steps<'a> {
@@ -130,11 +110,8 @@ impl<'a> Steps<'a> {
         };
         let own = (0..points.len()).filter(|index| !scratch.contains(index));
         let own = own.filter(|index| is_own_step(&keys[*index]));
-        let mut order = program_order(own.map(|index| (points[index].node.as_str(), &keys[index])));
-        order.sort_by_key(|key| key.role);
-        for of_role in order.chunk_by_mut(|one, next| one.role == next.role) {
-            start_at_input(of_role, |key| by_key[key].len());
-        }
+        let passed = own.map(|index| (points[index].node.as_str(), &keys[index]));
+        let order = program_order(passed, |key| by_key[key].len());
 
         let mut replies: BTreeMap<Key, Vec<usize>> = BTreeMap::new();
         for (index, key) in keys.iter().enumerate() {
@@ -149,12 +126,14 @@ impl<'a> Steps<'a> {
             for index in &indices {
                 own_step[*index] = Some(list.len());
             }
+            let replies = replies.remove(key).unwrap_or_default();
             list.push(Step {
                 role: key.role.to_string(),
                 name: name(key, indices.iter().map(|index| &points[*index])),
                 is_input: key.is_input(),
+                is_poll: replies.iter().any(|reply| idle::is_empty_reply(&points[*reply])),
                 points: indices,
-                replies: replies.remove(key).unwrap_or_default(),
+                replies,
             });
         }
         Steps { points, list, own_step }
@@ -243,36 +222,6 @@ fn scratch_files(points: &[Point]) -> BTreeSet<usize> {
         }
     }
     scratch
-}
-
-/// Puts each step after the one that its node made before its first point, and each request before
-/// its replies. The step of a rare path thus stands where that path branches off.
-fn program_order<'r, 'k>(points: impl Iterator<Item = (&'r str, &'r Key<'k>)>) -> Vec<&'r Key<'k>> {
-    let mut order: Vec<&Key> = Vec::new();
-    let mut known = BTreeSet::new();
-    let mut last: BTreeMap<&str, &Key> = BTreeMap::new();
-    for (node, key) in points {
-        let previous = last.insert(node, key);
-        if !known.insert(key) {
-            continue;
-        }
-        let reply = order.iter().position(|other| other.request().as_ref() == Some(key));
-        let after = previous.and_then(|previous| order.iter().position(|other| *other == previous));
-        order.insert(reply.or(after.map(|place| place + 1)).unwrap_or(order.len()), key);
-    }
-    order
-}
-
-/// Turns the loop of a role so that it starts with its most frequent input, or with the request for
-/// that input. The load may have begun anywhere in the loop.
-fn start_at_input(order: &mut [&Key], count: impl Fn(&Key) -> usize) {
-    // Counts that differ by one come from the ends of the load, so the earlier input wins then.
-    let inputs = || order.iter().copied().filter(|key| key.is_input());
-    let most = inputs().map(&count).max().unwrap_or(0);
-    let Some(input) = inputs().find(|key| count(key) + 1 >= most) else { return };
-    let request = input.request();
-    let start = order.iter().position(|key| *key == input || Some(*key) == request.as_ref());
-    order.rotate_left(start.unwrap_or(0));
 }
 
 fn name<'p>(key: &Key, points: impl Iterator<Item = &'p Point> + Clone) -> String {

@@ -66,6 +66,25 @@ fn steps_stand_in_the_order_of_the_program_with_a_rare_one_at_its_branch() {
 }
 
 #[test]
+fn polls_of_another_thread_do_not_disturb_the_order() {
+    let mut worker = Worker::default();
+    for _ in 0..5 {
+        for request in ["Produce", "EndTxn", "OffsetCommit"] {
+            worker.call("Fetch", 20);
+            worker.call(request, 0);
+        }
+    }
+    let expected = [
+        "Fetch to db1",
+        "reply to Fetch from db1",
+        "Produce to db1",
+        "EndTxn to db1",
+        "OffsetCommit to db1",
+    ];
+    assert_eq!(worker.steps(), expected);
+}
+
+#[test]
 fn a_poll_that_never_waits_has_an_input_if_it_can_be_empty() {
     let mut worker = Worker::default();
     worker.send("POP");
