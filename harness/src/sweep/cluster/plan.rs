@@ -259,13 +259,28 @@ impl<'a> Survey<'a> {
         }
     }
 
+    /// The next point after one of a step at which its node changes anything. A poll that is far
+    /// more frequent than the step runs beside the work, and is passed over.
+    fn next_effect(&self, step: &Step, index: usize) -> Option<&Point> {
+        let Steps { points, list, .. } = self.steps;
+        let is_work = |later: &usize| {
+            let Some(other) = self.steps.step_of(*later).map(|other| &list[other]) else {
+                return false;
+            };
+            let runs_beside = other.is_poll && other.points.len() > 3 * step.points.len();
+            points[*later].node == points[index].node
+                && points[*later].action.has_effect()
+                && !runs_beside
+        };
+        (index + 1..points.len()).find(is_work).map(|later| &points[later])
+    }
+
     fn trials(&self, step: &Step, kind: Kind, chosen: &[usize]) -> Vec<Trial> {
         let points = self.steps.points;
         let mut trials = Vec::new();
         for (rank, index) in chosen.iter().enumerate() {
             let point = &points[*index];
-            let mut later = points[index + 1..].iter().filter(|later| later.node == point.node);
-            let next = later.find(|later| later.action.has_effect());
+            let next = self.next_effect(step, *index);
             trials.push(Trial {
                 kind,
                 point: point.clone(),
