@@ -29,7 +29,9 @@ use aftermath_runner::subject::Subject;
 use aftermath_runner::subject::generated::{of_seed, with_faults};
 use aftermath_runner::subject::references::ReferenceCache;
 use aftermath_runner::subject::workload::WorkloadSubject;
-use aftermath_scenario::config::{Expect, FaultAt, FaultConfig, PointNodes, Scenario, ServiceCase};
+use aftermath_scenario::config::{
+    Expect, FaultAt, FaultConfig, PointNodes, Scenario, ServiceCase, ServiceConfig,
+};
 use aftermath_scenario::{Heading, write_service};
 use aftermath_systems::protocol::{Nanos, SECOND};
 pub use plan::{Kind, Plan, Scope, Trial};
@@ -93,8 +95,11 @@ impl<'a> ClusterSweep<'a> {
         if drops_faults {
             faults.clear();
         }
-        let case =
-            ServiceCase { expect: Expect::default(), ..with_faults(scenario, &drawn, faults) };
+        // Records describe the setting of this case, so it must not have faults that are dropped.
+        let config = ServiceConfig { faults: faults.clone(), swarm: None, ..drawn.config.clone() };
+        let expect = Expect::default();
+        let written = ServiceCase { config, expect, draws: None, generated: None, ..case.clone() };
+        let case = with_faults(scenario, &written, faults);
         let sweep = ClusterSweep { scenario, case, spec, seed, settings, drops_faults };
         let checked = sweep.subject(&sweep.case).preflight(sweep.id(0));
         checked.map_err(|why| why.to_string())?;
