@@ -119,6 +119,27 @@ mod wide {
     use proptest::prelude::*;
     use std::collections::BTreeSet;
 
+    #[test]
+    #[ignore = "wide"]
+    fn each_wrong_design_of_the_recipe_breaks_at_its_step_in_few_runs() {
+        let scratch = Scratch::new("sweep-orders");
+        for (case, expected) in [
+            ("acknowledge first", Some("XACK orders to queue1")),
+            ("marker first", Some("SETNX seen:N to queue1")),
+            ("plain insert", Some("INSERT payments to db1")),
+            ("idempotent insert", None),
+        ] {
+            let out = scratch.at(case);
+            let ran = sweep("scenarios/clusters/orders.toml", &out, &["--case", case]);
+            ran.exits(expected.is_some().into());
+            let records = records_in(&out);
+            let broken: BTreeSet<&str> =
+                steps_with(&records, Status::Broken).concat().into_iter().collect();
+            assert_eq!(broken, expected.into_iter().collect(), "{case}");
+            assert!(records.len() <= 25, "{case}: {} runs", records.len());
+        }
+    }
+
     /// The operations of a worker that writes one row for each order if nothing fails.
     fn program() -> impl Strategy<Value = String> {
         let insert = prop_oneof![Just("insert"), Just("insert-once")];
