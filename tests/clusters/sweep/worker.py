@@ -23,6 +23,10 @@ def handle(order):
 
 def recover():
     """Puts back the orders that an earlier start took and never acknowledged."""
+    # A slow start ends after the load would, unless the sweep lengthens the load.
+    if os.path.exists("started"):
+        time.sleep(float(os.environ["RESTART_S"]))
+    open("started", "w").close()
     if os.environ["RECOVERY"] == "atomic":
         while redis.call("LMOVE", "taken", "orders", "LEFT", "LEFT") is not None:
             pass

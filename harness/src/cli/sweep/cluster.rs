@@ -33,6 +33,10 @@ pub struct ClusterSweeper<'a> {
     records: Vec<Record>,
     /// The cases in which no step was found to try, each as a message.
     without_steps: Vec<String>,
+    /// The number of runs with two faults.
+    pairs: usize,
+    /// Whether a part of some recovery came too late for a second fault.
+    misses_recovery: bool,
 }
 
 /// A run to make.
@@ -64,6 +68,8 @@ impl<'a> ClusterSweeper<'a> {
             folders,
             records: Vec::new(),
             without_steps: Vec::new(),
+            pairs: 0,
+            misses_recovery: false,
         })
     }
 
@@ -92,17 +98,19 @@ impl<'a> ClusterSweeper<'a> {
         for (job, mut tried) in jobs.iter().zip(results.into_iter().flatten()) {
             tried.record.replay = self.replay(index, job, tried.record.status)?;
             self.records.push(tried.record);
+            self.misses_recovery |= tried.misses_recovery;
             seconds.push(tried.seconds);
         }
         Ok(seconds)
     }
 
-    /// The command that repeats a run. For a run that has not held, it writes a scenario.
+    /// The command that repeats a run. For a trial that has not held, it writes a scenario. The first
+    /// run has no fault at a step, so only a sweep makes it in the same way.
     fn replay(&self, index: usize, job: &Job, status: Status) -> Result<String, UsageError> {
         let Request { args, scenario, seed, .. } = *self.request;
         let program = scenario.registry.program();
         let sweep = &self.sweeps[index];
-        if status == Status::Held {
+        if status == Status::Held || job.trials.is_empty() {
             let file = path_word(&scenario.path);
             let case = quote(sweep.case_name());
             return Ok(format!(
@@ -131,20 +139,23 @@ impl<'a> ClusterSweeper<'a> {
         jobs.into_iter().skip(shard).step_by(shards).collect()
     }
 
-    /// The runs that add a second fault to these runs, as far as `--pairs` allows.
+    /// The runs that add a second fault to these runs of the case with this index. `--pairs` is
+    /// shared out over the first faults of all shards.
     fn pair_jobs<'t>(
         &self,
+        index: usize,
         plan: &Plan,
-        firsts: &[Job<'t>],
+        singles: &[Job<'t>],
         seconds: &'t [Vec<Trial>],
     ) -> Vec<Job<'t>> {
-        let singles = plan.trials.len();
-        let of_case = self.request.pairs() / self.sweeps.len();
+        let is_first = |trial: &&Trial| self.sweeps[index].is_first_of_pairs(trial);
+        let firsts = plan.trials.iter().filter(is_first).count();
+        let of_case = part(self.request.pairs(), index, self.sweeps.len());
         let mut jobs = Vec::new();
-        for (first, seconds) in firsts.iter().zip(seconds) {
-            let most = part(of_case, first.stratum as usize - 1, singles);
-            for (second, round) in seconds.iter().take(most).zip(1..) {
-                let stratum = first.stratum + round * singles as u32;
+        for (first, seconds) in singles.iter().zip(seconds).filter(|(_, all)| !all.is_empty()) {
+            let earlier = plan.trials[..first.stratum as usize - 1].iter().filter(is_first).count();
+            for (second, round) in seconds.iter().take(part(of_case, earlier, firsts)).zip(1..) {
+                let stratum = first.stratum + round * plan.trials.len() as u32;
                 jobs.push(Job { trials: vec![first.trials[0], second], stratum });
             }
         }
@@ -193,8 +204,9 @@ impl Sweeper for ClusterSweeper<'_> {
         self.records.push(record);
         let singles = self.single_jobs(&plan);
         let seconds = self.run_jobs(index, &plan, &singles, session)?;
-        let pairs = self.pair_jobs(&plan, &singles, &seconds);
+        let pairs = self.pair_jobs(index, &plan, &singles, &seconds);
         let made = self.run_jobs(index, &plan, &pairs, session)?.len();
+        self.pairs += made;
         Ok(seconds.len() == singles.len() && made == pairs.len())
     }
 
@@ -220,12 +232,15 @@ impl Sweeper for ClusterSweeper<'_> {
         let is_trial = |record: &Record| record.run.stratum != Some(0);
         let exit = if has(Status::Broken) {
             Exit::Broken
-        } else if has(Status::Inconclusive) {
+        } else if has(Status::Inconclusive) || self.misses_recovery {
             Exit::Inconclusive
         } else if !self.without_steps.is_empty() {
             Exit::NothingRan
         } else if !self.records.iter().any(is_trial) {
             complain("nothing ran: this shard has no run; use fewer shards\n");
+            Exit::NothingRan
+        } else if self.request.args.second && self.pairs == 0 {
+            complain("nothing ran: no second fault was injected; raise --pairs or --limit\n");
             Exit::NothingRan
         } else {
             Exit::Held
@@ -254,7 +269,13 @@ fn settings(args: &SweepArgs, spec: &ClusterSpec) -> Result<Settings, String> {
     }
     let nodes = nodes_named(&args.roles, spec)?;
     Ok(Settings {
-        scope: Scope { nodes, steps: args.steps.clone(), kinds, every_point: args.every_point },
+        scope: Scope {
+            nodes,
+            steps: args.steps.clone(),
+            kinds,
+            has_named_kinds: !is_default,
+            every_point: args.every_point,
+        },
         keeps_faults: args.keep_faults,
         down_ns: down_ns("--for", args.for_ns)?,
         first_down_ns: down_ns("--first-for", args.first_for_ns)?,

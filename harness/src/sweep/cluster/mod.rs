@@ -6,13 +6,21 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | `plan` | decides which faults are tried at which steps, and says what is left out |
+//! | `plan` | decides which faults are tried at which steps |
+//! | `recovery` | does the same for a second fault |
+//! | `survey` | finds the points at which a kind of fault can come |
 //! | `choice` | chooses the points of a step that stand for all of them |
+//! | `not_tried` | says what is left out |
+//! | `trial` | the types that these share |
 
 mod choice;
+mod not_tried;
 mod plan;
+mod recovery;
+mod survey;
 #[cfg(test)]
 mod tests;
+mod trial;
 
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults;
@@ -34,15 +42,22 @@ use aftermath_scenario::config::{
 };
 use aftermath_scenario::{Heading, write_service};
 use aftermath_systems::protocol::{Nanos, SECOND};
-pub use plan::{Kind, Plan, Scope, Trial};
+pub use plan::Plan;
+use recovery::Recovery;
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::path::Path;
+pub use trial::{Kind, Scope, Trial};
 
 /// How long a crashed node stays down, unless its role has `restart`, ns.
 const DOWN_NS: Nanos = SECOND;
 
 /// How long a pause lasts by default, ns. The usual leases and session timeouts are shorter.
 const PAUSE_NS: Nanos = 60 * SECOND;
+
+/// If a recovery outlasts the load, the run is made again with each of these values of
+/// `workload.after` that is higher than the last, ns.
+const LONGER_AFTER_NS: [Nanos; 3] = [5 * SECOND, 20 * SECOND, 80 * SECOND];
 
 /// What a sweep does with each case.
 #[derive(Clone, Default)]
@@ -77,6 +92,8 @@ pub struct Tried {
     pub record: Record,
     /// The second faults to add to its fault, if it has one and has held.
     pub seconds: Vec<Trial>,
+    /// Whether a part of its recovery came too late for a second fault.
+    pub misses_recovery: bool,
 }
 
 impl<'a> ClusterSweep<'a> {
@@ -124,8 +141,8 @@ impl<'a> ClusterSweep<'a> {
         if self.drops_faults {
             plan.table.not_tried.push("the scenario's own faults: add --keep-faults".to_string());
         }
-        if let Some(steps) = steps_of(&mut record) {
-            steps.sweep = Some(plan.table.clone());
+        if let Some(history) = &mut record.history {
+            history.steps.sweep = Some(plan.table.clone());
         }
         (record, plan)
     }
@@ -138,25 +155,48 @@ impl<'a> ClusterSweep<'a> {
         stratum: u32,
         folders: &RealRuns,
     ) -> Tried {
-        let (mut record, points) = self.run(&self.case_with(trials), stratum, folders);
-        let seconds = match trials {
-            [first] if record.status == Status::Held && self.is_first_of_pairs(first) => {
-                let kinds = &self.settings.second_kinds;
-                plan.second_trials(&points, &Roles::of(self.spec), &first.point, kinds)
-            }
-            _ => Vec::new(),
-        };
-        let is_as_planned = |trial: &&Trial| points.triggers.values().any(|at| *at == trial.point);
-        if !trials.iter().all(is_as_planned)
-            && let Some(history) = &mut record.history
+        let (record, points) = self.run(&self.case_with(trials), stratum, folders);
+        let mut tried = Tried { record, seconds: Vec::new(), misses_recovery: false };
+        if let [first] = trials
+            && tried.record.status == Status::Held
+            && self.is_first_of_pairs(first)
         {
-            history.notes.push(NOT_REPEATED.to_string());
+            self.plan_seconds(plan, first, &points, &mut tried);
         }
-        if let Some(steps) = steps_of(&mut record) {
-            describe(steps, trials);
-            steps.second_runs = seconds.len() as u64;
+        let is_as_planned = |trial: &&Trial| points.triggers.values().any(|at| *at == trial.point);
+        if let Some(history) = &mut tried.record.history {
+            if !trials.iter().all(is_as_planned) {
+                history.notes.push(NOT_REPEATED.to_string());
+            }
+            if tried.misses_recovery {
+                history.notes.push(LATE_RECOVERY.to_string());
+            }
+            describe(&mut history.steps, trials);
+            history.steps.second_runs = tried.seconds.len() as u64;
         }
-        Tried { record, seconds }
+        tried
+    }
+
+    /// Finds the second faults for the run with `first`, which had these points. A fault can only
+    /// come during the load, so the load is lengthened until it covers the recovery.
+    fn plan_seconds(&self, plan: &Plan, first: &Trial, points: &Points, tried: &mut Tried) {
+        let Settings { scope, second_kinds, .. } = &self.settings;
+        let roles = Roles::of(self.spec);
+        let mut after_ns = self.case.config.workload.as_ref().map_or(0, |load| load.after_ns);
+        let mut points = Cow::Borrowed(points);
+        loop {
+            let recovery = Recovery::new(plan, &points, &roles, &first.point);
+            tried.misses_recovery = recovery.outlasts_load();
+            let longer_ns = LONGER_AFTER_NS.into_iter().find(|longer_ns| *longer_ns > after_ns);
+            let Some(longer_ns) = longer_ns.filter(|_| tried.misses_recovery) else {
+                let trials = recovery.trials(scope, second_kinds).into_iter();
+                tried.seconds = trials.map(|trial| Trial { after_ns, ..trial }).collect();
+                return;
+            };
+            after_ns = longer_ns;
+            let case = self.case_with(&[&Trial { after_ns, ..first.clone() }]);
+            points = Cow::Owned(self.run(&case, 0, &RealRuns::default()).1);
+        }
     }
 
     /// A scenario that repeats the run with these faults, for a file in `directory`.
@@ -166,8 +206,9 @@ impl<'a> ClusterSweep<'a> {
         write_service(&heading, &self.case_with(trials).config)
     }
 
-    /// A fault at the reply leaves what one at its request leaves, so only that one gets seconds.
-    fn is_first_of_pairs(&self, trial: &Trial) -> bool {
+    /// Whether a trial gets second faults if it holds. A crash at a reply leaves what one at its
+    /// request leaves, so only that one does.
+    pub fn is_first_of_pairs(&self, trial: &Trial) -> bool {
         let is_at_step = !trial.is_at_reply || trial.kind == Kind::LostReply;
         self.settings.first_kinds.contains(&trial.kind) && is_at_step
     }
@@ -193,6 +234,9 @@ impl<'a> ClusterSweep<'a> {
         let mut case = self.case.clone();
         for (place, trial) in trials.iter().enumerate() {
             case.config.faults.push(self.fault(trial, place == 0));
+            if let Some(workload) = &mut case.config.workload {
+                workload.after_ns = workload.after_ns.max(trial.after_ns);
+            }
         }
         case
     }
@@ -222,9 +266,9 @@ impl<'a> ClusterSweep<'a> {
 const NOT_REPEATED: &str = "the run differed from the one that it was planned from before its \
     fault came, so the cluster does not repeat exactly, and a replay may differ too";
 
-fn steps_of(record: &mut Record) -> Option<&mut ProgramSteps> {
-    record.history.as_mut().map(|history| &mut history.steps)
-}
+/// The note of a trial whose recovery has outlasted the longest load.
+const LATE_RECOVERY: &str = "the node was not back at work, or made new steps, when the load had \
+    ended, so no second fault tried that part of the recovery; raise `workload.after`";
 
 /// Adds what only the sweep knows: the row of each fault, and what its node would have done next.
 fn describe(steps: &mut ProgramSteps, trials: &[&Trial]) {

@@ -230,7 +230,8 @@ fn only_a_node_that_writes_to_its_disk_loses_power() {
         plan.trials.iter().any(|trial| trial.kind == Kind::PowerLoss)
     };
     assert!(loses_power("journal"));
-    assert!(!loses_power("/tmp/cache"));
+    assert!(loses_power("/tmp/state"));
+    assert!(!loses_power("$RUN/lock"));
 }
 
 #[test]
@@ -239,13 +240,16 @@ fn second_faults_come_in_the_recovery_and_not_in_the_work_after_it() {
     let mut run = steady(&operations, &operations).run();
     let plan = Plan::new(&run.points, &roles(), &default_scope());
     let first = run.points.list.last().expect("a point").clone();
+    assert!(Recovery::new(&plan, &run.points, &roles(), &first).outlasts_load());
     run.now_ns += SECOND;
     run.call(("XPENDING orders", 50), 0, (0, 0));
     run.call(Operation::Acknowledge.request(), 0, (0, 0));
     run.call(("XREADGROUP orders", 100), 50 * MILLISECOND, (0, 0));
     run.call(Operation::Insert.request(), 0, (0, 0));
 
-    let seconds = plan.second_trials(&run.points, &roles(), &first, &[Kind::Crash].into());
+    let recovery = Recovery::new(&plan, &run.points, &roles(), &first);
+    assert!(!recovery.outlasts_load());
+    let seconds = recovery.trials(&default_scope(), &[Kind::Crash].into());
     let steps: BTreeSet<&str> = seconds.iter().map(|trial| trial.step.as_str()).collect();
     let expected = ["XPENDING orders to db1", "XACK orders to db1", "XREADGROUP orders to db1"];
     assert_eq!(steps, expected.into());

@@ -1,0 +1,93 @@
+//! Plans the second faults of `--second`, from the points of a run with the first.
+//!
+//! They come at each step that the run without faults did not have, and at each step of the failed
+//! node until it waits for work again. Those steps may have their usual names, and still belong to
+//! code that runs only after a restart.
+
+use super::not_tried::work_after_load;
+use super::plan::Plan;
+use super::survey::Survey;
+use super::trial::{Kind, Scope, Trial};
+use aftermath_core::points::{Point, Points};
+use aftermath_runner::steps::{Roles, Steps, WAIT_NS};
+use std::collections::BTreeSet;
+
+/// A second fault is tried at no more than so many points of a step, since its runs multiply with
+/// those of the first.
+const POINTS_OF_STEP_MAX: usize = 2;
+
+/// A run after its first fault.
+pub struct Recovery<'a> {
+    plan: &'a Plan,
+    points: &'a Points,
+    steps: Steps<'a>,
+    /// The point of the first fault.
+    first: &'a Point,
+}
+
+impl<'a> Recovery<'a> {
+    pub fn new(plan: &'a Plan, points: &'a Points, roles: &Roles, first: &'a Point) -> Self {
+        Recovery { plan, points, steps: Steps::of(&points.list, roles), first }
+    }
+
+    /// Whether the recovery went on after the load, when no second fault can come. A node that is
+    /// slow to start may not even have begun it.
+    pub fn outlasts_load(&self) -> bool {
+        let mut late = work_after_load(self.points, &self.plan.nodes);
+        let is_back = self.later().any(|(_, point)| self.is_usual_step_of_failed_node(point));
+        !is_back || late.any(|point| !self.plan.knows(point))
+    }
+
+    /// The trials of these kinds of fault. The first of every step comes before the second of any.
+    pub fn trials(&self, scope: &Scope, kinds: &BTreeSet<Kind>) -> Vec<Trial> {
+        let mut survey = Survey::new(self.points, &self.steps, &self.plan.nodes, scope);
+        survey.circumstances.ignore_backlogs();
+        let recovery = self.own_points();
+        let mut trials = Vec::new();
+        for step in &self.steps.list {
+            for kind in kinds {
+                let mut candidates = survey.candidates(step, *kind);
+                // A crash at the reply seldom differs from one at its request.
+                let is_kept = |index: usize| !kind.kills() || self.steps.step_of(index).is_some();
+                candidates.retain(|index| recovery.contains(index) && is_kept(*index));
+                // The earliest one finds what the first fault has left behind.
+                let Some(earliest) = candidates.first().copied() else { continue };
+                let mut chosen =
+                    survey.circumstances.choose(&candidates, POINTS_OF_STEP_MAX, 0).points;
+                chosen.retain(|index| *index != earliest);
+                chosen.insert(0, earliest);
+                chosen.truncate(POINTS_OF_STEP_MAX);
+                trials.extend(survey.trials(step, *kind, &chosen));
+            }
+        }
+        trials.sort_by_key(|trial| trial.rank);
+        trials
+    }
+
+    /// The points after the first fault, with their indices.
+    fn later(&self) -> impl Iterator<Item = (usize, &'a Point)> {
+        self.points.list.iter().enumerate().filter(|(_, point)| point.at_ns > self.first.at_ns)
+    }
+
+    fn is_usual_step_of_failed_node(&self, point: &Point) -> bool {
+        point.node == self.first.node && self.plan.knows(point)
+    }
+
+    /// The indices of the points that belong to the recovery.
+    fn own_points(&self) -> BTreeSet<usize> {
+        let new = self.later().filter(|(_, point)| !self.plan.knows(point));
+        let mut own: BTreeSet<usize> = new.map(|(index, _)| index).collect();
+        let mut previous_ns = None;
+        for (index, point) in self.later().filter(|(_, point)| point.node == self.first.node) {
+            let step = self.steps.step_of(index);
+            let is_input = step.is_some_and(|step| self.steps.list[step].is_input);
+            let has_waited = previous_ns.is_some_and(|at_ns| point.at_ns - at_ns >= WAIT_NS);
+            if is_input && has_waited && self.plan.knows(point) {
+                break;
+            }
+            own.insert(index);
+            previous_ns = Some(point.at_ns);
+        }
+        own
+    }
+}
