@@ -6,7 +6,7 @@
 
 use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// What the nodes of a cluster did in one run.
@@ -14,6 +14,8 @@ use std::fmt;
 pub struct Points {
     /// The points during the load, in their order.
     pub list: Vec<Point>,
+    /// The indices of the sends of servers that their clients did not read during the load.
+    pub unread: BTreeSet<usize>,
     /// Whether the load had more points than a run keeps.
     pub is_cut: bool,
     /// The first point of each step that a node made only after the load.

@@ -41,7 +41,7 @@ pub fn run(
     let hosts = nodes.iter().map(|(host, _)| host).chain(clients.iter().map(|(host, _)| host));
     let hosts =
         Vec::from_iter(hosts.map(|it| Host { name: it.name().into(), address: it.address }));
-    let watch = Rc::new(RefCell::new(Watch::new(plan, &hosts, nodes.len())));
+    let watch = Rc::new(RefCell::new(Watch::new(spec, plan, &hosts)));
     let faults = Faults {
         watch: Rc::clone(&watch),
         watches_points: watches_points(spec, plan),

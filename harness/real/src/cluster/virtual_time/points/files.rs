@@ -9,8 +9,8 @@ use std::path::{Component, Path, PathBuf};
 const VOLATILE: [&str; 4] = ["/dev", "/proc", "/sys", "/run"];
 
 /// The name of a file in a step; `None` if its changes are no points. A sync of many files has no
-/// path.
-pub fn name(node: &str, path: Option<&Path>) -> Option<String> {
+/// path. The `private` folders are on the node's disk, wherever they are mounted.
+pub fn name(node: &str, private: &[String], path: Option<&Path>) -> Option<String> {
     let Some(path) = path else { return Some("files".to_string()) };
     let path: PathBuf = path.components().filter(|part| *part != Component::CurDir).collect();
     let below = |folder: &str| path.strip_prefix(layout::inside(folder)).ok();
@@ -20,7 +20,9 @@ pub fn name(node: &str, path: Option<&Path>) -> Option<String> {
         ("/", private)
     } else if let Some(shared) = below(layout::SHARED) {
         ("$RUN/", shared)
-    } else if VOLATILE.iter().any(|folder| path.starts_with(folder)) {
+    } else if VOLATILE.iter().any(|folder| path.starts_with(folder))
+        && !private.iter().any(|folder| path.starts_with(folder))
+    {
         return None;
     } else {
         ("", path.as_path())
@@ -33,7 +35,7 @@ mod tests {
     use super::*;
 
     fn named(path: &str) -> Option<String> {
-        name("n1", Some(Path::new(path)))
+        name("n1", &["/run/store".to_string()], Some(Path::new(path)))
     }
 
     #[test]
@@ -43,6 +45,7 @@ mod tests {
         assert_eq!(named("/run/aftermath/n1").as_deref(), Some("$DIR"));
         assert_eq!(named("/run/aftermath/shared/lock").as_deref(), Some("$RUN/lock"));
         assert_eq!(named("/tmp/state").as_deref(), Some("/tmp/state"));
+        assert_eq!(named("/run/store/log").as_deref(), Some("/run/store/log"));
     }
 
     #[test]

@@ -20,13 +20,14 @@ mod files;
 mod sockets;
 mod triggers;
 
+use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::InjectedFault;
 use aftermath_core::points::{Action, Peer, Point, Points, Side};
 use aftermath_core::workload::WorkloadPlan;
 use aftermath_lockstep::{Event, Host, Reaction, Transfer};
 use sockets::Sockets;
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use triggers::Triggers;
 
 /// A run keeps at most so many points.
@@ -55,23 +56,29 @@ pub struct Watch {
     /// The names and addresses of the nodes, and then of the clients.
     hosts: Vec<(String, Ipv4Addr)>,
     nodes: usize,
+    /// The `private` folders of all roles.
+    private: Vec<String>,
     phase: Phase,
     sockets: Sockets,
     /// How often each node has made each step since the load began.
     counts: BTreeMap<(usize, String), u64>,
+    /// For the address of each client's end, the indices of its server's sends since its last read.
+    unread: BTreeMap<SocketAddr, Vec<usize>>,
     points: Points,
     pub triggers: Triggers,
 }
 
 impl Watch {
-    /// The first `nodes` of the hosts are nodes.
-    pub fn new(plan: &WorkloadPlan, hosts: &[Host], nodes: usize) -> Watch {
+    /// `hosts` has the nodes of the cluster, and then its clients.
+    pub fn new(spec: &ClusterSpec, plan: &WorkloadPlan, hosts: &[Host]) -> Watch {
         Watch {
             hosts: hosts.iter().map(|host| (host.name.clone(), host.address)).collect(),
-            nodes,
+            nodes: spec.nodes().count(),
+            private: spec.roles.iter().flat_map(|role| role.private.clone()).collect(),
             phase: Phase::Startup,
             sockets: Sockets::default(),
             counts: BTreeMap::new(),
+            unread: BTreeMap::new(),
             points: Points::default(),
             triggers: Triggers::new(plan),
         }
@@ -100,7 +107,8 @@ impl Watch {
                 self.pass_transfer(host, now_ns, &transfer, can_be_lost)
             }
             Event::File { change, path } if host < self.nodes => {
-                let Some(name) = files::name(&self.hosts[host].0, path.as_deref()) else {
+                let Some(name) = files::name(&self.hosts[host].0, &self.private, path.as_deref())
+                else {
                     return Reaction::GoOn;
                 };
                 match self.add(host, now_ns, Action::File(change, name), None) {
@@ -132,6 +140,13 @@ impl Watch {
         let point = action.and_then(|action| self.add(host, now_ns, action, Some(named_peer)));
         if !matches!(self.phase, Phase::Load { .. }) {
             return Reaction::GoOn;
+        }
+        match (transfer.side, transfer.is_sent) {
+            (Side::Server, true) if point.is_some() && !self.points.is_cut => {
+                self.unread.entry(transfer.peer).or_default().push(self.points.list.len() - 1);
+            }
+            (Side::Client, false) => _ = self.unread.remove(&transfer.local),
+            _ => {}
         }
         let mut reaction = Reaction::GoOn;
         if let Some(point) = &point {
@@ -178,6 +193,7 @@ impl Watch {
     pub fn take_points(&mut self, plan: &WorkloadPlan, faults: &[InjectedFault]) -> Points {
         let mut points = std::mem::take(&mut self.points);
         if plan.follows_steps {
+            points.unread = self.unread.values().flatten().copied().collect();
             points.triggers = self.triggers.points();
             return points;
         }
