@@ -10,6 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A step that is made fewer times than this belongs to no loop.
 const LOOP_MIN: usize = 3;
 
+/// The step before another in its loop is looked for among so many points.
+const LOOK_BACK: usize = 1_000;
+
 /// The steps of all roles, role by role. `points` has the node and the step of each point, and
 /// `count` says how many points a step has.
 pub fn program_order<'r, 'k>(
@@ -46,15 +49,23 @@ fn predecessor<'r, 'k>(
 ) -> Option<&'r Key<'k>> {
     let own = count(key);
     let is_of_loop = |other: &&Key| own >= LOOP_MIN && count(other).abs_diff(own) <= 1 + own / 4;
-    earlier.iter().copied().rfind(is_of_loop).or(earlier.last().copied())
+    earlier.iter().rev().take(LOOK_BACK).copied().find(is_of_loop).or(earlier.last().copied())
 }
 
 fn with_replies_after_requests<'r, 'k>(order: &[&'r Key<'k>]) -> Vec<&'r Key<'k>> {
-    let has_request = |key: &Key| key.request().is_some_and(|request| order.contains(&&request));
+    let all: BTreeSet<&Key> = order.iter().copied().collect();
+    let mut replies: BTreeMap<Key, Vec<&Key>> = BTreeMap::new();
+    let mut others = Vec::new();
+    for key in order.iter().copied() {
+        match key.request().filter(|request| all.contains(request)) {
+            Some(request) => replies.entry(request).or_default().push(key),
+            None => others.push(key),
+        }
+    }
     let mut joined = Vec::new();
-    for key in order.iter().copied().filter(|key| !has_request(key)) {
+    for key in others {
         joined.push(key);
-        joined.extend(order.iter().filter(|reply| reply.request().as_ref() == Some(key)));
+        joined.extend(replies.remove(key).unwrap_or_default());
     }
     joined
 }
