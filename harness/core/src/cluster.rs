@@ -63,6 +63,21 @@ pub struct ClusterSpec {
     pub deterministic: bool,
     /// Whether the result must say who led when. In real time that is always observed.
     pub needs_leaders: bool,
+    /// After which faults the system is not meant to recover by itself.
+    pub needs_operator: NeedsOperator,
+}
+
+/// After which faults a system needs an operator in order to serve again.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum NeedsOperator {
+    // The system recovers by itself from every fault that has healed.
+    #[default]
+    Never,
+    // The system may stay down once half of its members or more were down at the same time.
+    AfterMajorityDown,
+    // The system may stay down after any fault.
+    AfterAnyFault,
 }
 
 /// Nodes that run the same commands.
@@ -132,7 +147,8 @@ pub enum Blindness {
 impl ClusterSpec {
     /// Whether both start the same processes in the same way, whatever they observe.
     pub fn starts_like(&self, other: &ClusterSpec) -> bool {
-        *self == ClusterSpec { needs_leaders: self.needs_leaders, ..other.clone() }
+        let ClusterSpec { needs_leaders, needs_operator, .. } = *self;
+        *self == ClusterSpec { needs_leaders, needs_operator, ..other.clone() }
     }
 
     /// Whether a role or a node has this name. It then hides a word such as [`RANDOM`].

@@ -5,8 +5,16 @@ use aftermath_tables::diagnostic::Problem;
 use std::fmt;
 
 /// The keys of a run that only clusters have.
-const CLUSTER_KEYS: &[&str] =
-    &["nodes", "client", "vars", "needs", "here", "deterministic", "observe_leaders"];
+const CLUSTER_KEYS: &[&str] = &[
+    "nodes",
+    "client",
+    "vars",
+    "needs",
+    "here",
+    "deterministic",
+    "observe_leaders",
+    "needs_operator",
+];
 
 /// Rejects the keys of clusters and workloads in a file about strategies.
 pub fn reject_workload(settings: &Settings) {

@@ -14,6 +14,7 @@ use crate::version::FORMAT_VERSION;
 use crate::workload_sections::{Client, Nodes, Vars, Workload};
 use crate::worlds::Worlds;
 use aftermath_core::claims::Claims;
+use aftermath_core::cluster::NeedsOperator;
 use aftermath_systems::plan::Dedup;
 use aftermath_systems::protocol::Nanos;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -140,6 +141,9 @@ pub struct Run {
     /// Whether a deterministic cluster polls `leads` throughout the run, which is slow. It does so
     /// anyway for `workload.single_leader`, or if `expect` has `split_brain`.
     pub observe_leaders: bool,
+    /// After which faults a cluster needs an operator in order to serve again. A deterministic run
+    /// that stays down after such faults is inconclusive instead of broken.
+    pub needs_operator: NeedsOperator,
     /// The programs or files that a cluster needs, each with how to install it.
     pub needs: BTreeMap<String, String>,
     /// The input that the source emits.

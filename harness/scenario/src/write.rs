@@ -214,6 +214,7 @@ pub(super) fn service_keys(
         run.vars.0.extend(spec.vars.iter().map(|(name, text)| (name.clone(), (**text).into())));
         run.needs = spec.needs.clone();
         run.deterministic = spec.deterministic;
+        run.needs_operator = spec.needs_operator;
         // Probes are part of the run, and the expectation that asked for them may not be written.
         run.observe_leaders = spec.deterministic && spec.needs_leaders && !workload.single_leader;
     }

@@ -24,6 +24,7 @@ pub const KEYS: &[&str] = &[
     "here",
     "deterministic",
     "observe_leaders",
+    "needs_operator",
     "workload",
     "fault",
     "faults",
@@ -75,6 +76,7 @@ pub fn read(settings: &Settings, reader: &Reader) -> Option<ClusterSpec> {
         version_from,
         deterministic: is_on("deterministic"),
         needs_leaders: is_on("observe_leaders") || is_on("workload.single_leader"),
+        needs_operator: settings.read("needs_operator").unwrap_or_default(),
     };
     has_distinct_names(settings, &spec).then_some(spec)
 }

@@ -59,6 +59,7 @@ impl Fixture {
             version_from: None,
             deterministic: false,
             needs_leaders: true,
+            needs_operator: Default::default(),
         };
         let workload = Workload {
             model: Model::Set,
