@@ -3,6 +3,7 @@
 //!
 //! Late is not lost, so the reads are repeated while an acknowledged write is missing or the client
 //! reports pending work. A write counts as lost only if successful reads missed it for some time.
+//! Pending work counts as stuck only if neither its amount nor the reads changed for some time.
 
 use crate::workload::WorkloadPlan;
 use aftermath_check::{Call, DataType, Generator, Model, Operation, Outcome, Value, is_complete};
@@ -32,6 +33,8 @@ pub struct FinalPhase {
     stable_after_ns: Option<Nanos>,
     /// An incomplete result proves a loss once reads this far apart have returned it.
     settled_after_ns: Nanos,
+    /// Pending work is stuck once nothing has changed for this long.
+    stuck_after_ns: Nanos,
     /// A complete read is repeated once, this much later.
     confirm_after_ns: Option<Nanos>,
     pause_ns: Nanos,
@@ -43,7 +46,11 @@ pub struct FinalPhase {
     changed_at_ns: Nanos,
     /// Why the last round proves no loss, although it was incomplete.
     unsettled: Option<&'static str>,
+    /// The work that the client reported in the last finished round.
     pending: u64,
+    pending_changed_at_ns: Nanos,
+    is_stuck: bool,
+    has_written: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -54,6 +61,8 @@ enum Stage {
     Round {
         calls: Vec<Call>,
         results: Vec<Value>,
+        /// The most work that a read of this round has reported.
+        pending: u64,
     },
     Done,
 }
@@ -66,6 +75,7 @@ impl FinalPhase {
             deadline_ns: start_ns.saturating_add(plan.drain_ns),
             stable_after_ns: plan.default_drain.then_some(plan.drain_ns / 3),
             settled_after_ns: plan.drain_ns / 6,
+            stuck_after_ns: plan.drain_ns / 3,
             confirm_after_ns: None,
             pause_ns: FIRST_PAUSE_NS,
             longest_pause_ns: (plan.drain_ns / PAUSES).max(FIRST_PAUSE_NS),
@@ -75,6 +85,9 @@ impl FinalPhase {
             changed_at_ns: start_ns,
             unsettled: None,
             pending: 0,
+            pending_changed_at_ns: start_ns,
+            is_stuck: false,
+            has_written: false,
         }
     }
 
@@ -109,14 +122,17 @@ impl FinalPhase {
                     self.stage = if calls.is_empty() {
                         Stage::Done
                     } else {
-                        Stage::Round { calls, results: Vec::new() }
+                        Stage::Round { calls, results: Vec::new(), pending: 0 }
                     };
                 }
-                Stage::Round { calls, results } => {
+                Stage::Round { calls, results, pending } => {
                     if let Some(call) = calls.get(results.len()) {
                         return Step::Call(call.clone());
                     }
                     let results = std::mem::take(results);
+                    if std::mem::replace(&mut self.pending, *pending) != *pending {
+                        self.pending_changed_at_ns = now_ns;
+                    }
                     self.end_round(now_ns, results, is_complete(self.model, history));
                 }
             }
@@ -129,17 +145,28 @@ impl FinalPhase {
         let Outcome::Ok(value) = &operation.outcome else {
             return self.retry(operation.completed_ns);
         };
-        if let Stage::Round { results, .. } = &mut self.stage {
+        if let Stage::Round { results, pending: most_pending, .. } = &mut self.stage {
             let mut value = value.clone();
             if let Value::List(values) = &mut value {
                 values.sort();
             }
             results.push(value);
-            self.pending = pending;
+            *most_pending = pending.max(*most_pending);
         } else {
+            self.has_written = true;
             self.stage = Stage::BeforeRound;
             self.pause_ns = FIRST_PAUSE_NS;
         }
+    }
+
+    /// Whether the write has succeeded, which shows that the system serves again.
+    pub fn has_written(&self) -> bool {
+        self.has_written
+    }
+
+    /// The pending work if it has stopped moving, and otherwise 0, for `Recorded::stuck`.
+    pub fn stuck(&self) -> u64 {
+        if self.is_stuck { self.pending } else { 0 }
     }
 
     /// The evidence that missing writes may still have come, for `Recorded::pending`.
@@ -167,6 +194,8 @@ impl FinalPhase {
             self.deadline_ns = self.deadline_ns.max(now_ns.saturating_add(self.settled_after_ns));
         }
         let unchanged_ns = now_ns - self.changed_at_ns;
+        let at_rest_ns = unchanged_ns.min(now_ns - self.pending_changed_at_ns);
+        self.is_stuck = at_rest_ns >= self.stuck_after_ns;
         self.unsettled = if is_complete || unchanged_ns >= self.settled_after_ns {
             None
         } else if has_changed || now_ns >= self.deadline_ns {
@@ -324,6 +353,23 @@ mod tests {
         let history = drive(&mut changing, 0, |now, _| (vec![Value::Int(-(now as i64))], 0));
         assert_eq!(seconds(&history), 30);
         assert_eq!(changing.pending().as_deref(), Some("the final read was still changing"));
+    }
+
+    #[test]
+    fn pending_work_is_stuck_only_if_nothing_moves() {
+        let mut stuck = phase(true);
+        drive(&mut stuck, 0, |_, _| (Vec::new(), 2));
+        assert_eq!(stuck.stuck(), 2);
+
+        // A worker needs 8 s for each job, and has finished none in the last 6 s.
+        let mut draining = phase(true);
+        drive(&mut draining, 0, |now, _| (Vec::new(), 100 - now / (8 * SECOND)));
+        assert_eq!(draining.stuck(), 0);
+        assert_eq!(draining.pending().as_deref(), Some("the client reported 97 pending items"));
+
+        let mut changing = phase(true);
+        drive(&mut changing, 0, |now, _| (vec![Value::Int(-(now as i64))], 2));
+        assert_eq!(changing.stuck(), 0);
     }
 
     #[test]

@@ -53,6 +53,8 @@ pub struct Evidence {
     pub after_healing: AfterHealing,
     /// The work that was left at the end, as a clause.
     pub pending: Option<String>,
+    /// The work that the system still held and no longer moved, as a whole reason.
+    pub stuck: Option<String>,
     /// Why a checker of the history or an expectation reached no verdict.
     pub undecided: Vec<String>,
 }
@@ -91,6 +93,7 @@ impl Evidence {
             delivered: counts.delivered,
             after_healing: AfterHealing::Served,
             pending: None,
+            stuck: None,
             undecided: Vec::new(),
         }
     }
@@ -122,6 +125,7 @@ impl Evidence {
             let why = format!("still pending when the run ended: {work}; raise `drain_within`");
             (Unproven::Pending, why)
         }));
+        missing.extend(self.stuck.map(|why| (Unproven::Pending, why)));
         missing.extend(self.reference_problem.map(|why| (Unproven::Reference, why)));
         match self.after_healing {
             AfterHealing::Served => {}

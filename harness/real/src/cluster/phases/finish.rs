@@ -106,7 +106,11 @@ fn write_and_read(run: &Run, start_ns: u64) -> Result<Option<usize>> {
             Step::Done => break,
         }
     }
-    run.recorded.lock().pending = phase.pending();
+    let mut recorded = run.recorded.lock();
+    recorded.stuck = phase.stuck();
+    if recorded.stuck == 0 {
+        recorded.pending = phase.pending();
+    }
     Ok(reader)
 }
 

@@ -2,6 +2,7 @@
 
 use super::anomalies::{Checked, shorten};
 use super::load::Load;
+use super::stuck;
 use crate::judge::status::{AfterHealing, Evidence};
 use aftermath_core::check::Operation;
 use aftermath_core::hosts::{Capabilities, HostEnd, RunError};
@@ -27,6 +28,7 @@ pub fn collect(
         delivered: recorded.history.iter().filter(|operation| operation.is_ok()).count() as u64,
         after_healing: after_healing(load, backend),
         pending: recorded.pending.clone(),
+        stuck: stuck::count(recorded).map(stuck::reason),
         undecided: checked.undecided.clone(),
     };
     match result {

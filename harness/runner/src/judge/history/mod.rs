@@ -4,6 +4,7 @@
 //! | question | file |
 //! |---|---|
 //! | Which anomalies does the history have? | `anomalies` |
+//! | Which of the missing writes does the system still hold? | `stuck` |
 //! | What is missing for the run to hold? | `evidence` |
 //! | What were throughput and latency? | `load` |
 //! | How long was the whole service down? | `downtime` |
@@ -23,6 +24,7 @@ mod parts;
 mod recovery;
 mod stalls;
 mod steps;
+mod stuck;
 mod tally;
 #[cfg(test)]
 mod tests;
@@ -71,7 +73,11 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
     let recorded =
         result.as_ref().ok().filter(|recorded| recorded.impossible.is_none()).unwrap_or(&nothing);
     let load = Load::new(plan, recorded);
-    let checked = Checked::new(&load, custom.as_ref());
+    let mut checked = Checked::new(&load, custom.as_ref());
+    let stuck = stuck::count(recorded);
+    if let Some(stuck) = stuck {
+        stuck::deduct(&mut checked, stuck);
+    }
     let evidence = evidence::collect(&load, result, backend, &checked);
     let faults = faults(plan, recorded);
     let unreached = unreached(&plan.faults, &recorded.faults);
@@ -86,10 +92,12 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         nodes: result.as_ref().map(|recorded| recorded.nodes.clone()).unwrap_or_default(),
         folder: run.folder.clone(),
         steps: steps::describe(plan, recorded, case.config.cluster.as_ref()),
+        stuck,
         ..measure(&load, &faults, backend.is_simulated())
     };
     let mut history = History { stale: history.count(kind::STALE), ..history };
-    if history.count(kind::LOST) > Some(0) {
+    // Beside stuck writes, nobody knows which of the missing ones are lost.
+    if history.count(kind::LOST) > Some(0) && stuck.is_none() {
         mark_lost(&mut history, &load);
     }
     let count = |kind| history.count(kind).unwrap_or(0);
