@@ -9,6 +9,9 @@
 //!  c2  {1}        {1, 2}   {1, 2, 3}            caught up
 //!  c3  {1, 3}     {1, 3}   {1, 3}     {1, 3}    stays behind, so the checker finds 2 lost
 //! ```
+//!
+//! Any client may know of pending work that the first has not reported. It then reads again too, and
+//! if the counts still differ at the end, no missing write counts as lost.
 
 use super::load::{self, perform_aside};
 use super::reads::{self, final_call, values};
@@ -32,8 +35,7 @@ pub fn compare(run: &Run, first: usize, others: &[usize], deadline: Instant) -> 
         Replicas::Converge => converge(run, first, others, deadline),
         Replicas::CatchUp => catch_up(run, others, deadline),
         Replicas::ReadOnce => {
-            let calls = run.workload.lock().generator.final_calls();
-            others.iter().try_for_each(|client| read_all(run, *client, &calls, deadline))
+            others.iter().try_for_each(|client| read_until(run, *client, deadline, || true))
         }
     }
 }
@@ -83,39 +85,75 @@ fn report_failure(run: &Run, read: &Operation) {
     }
 }
 
-/// Makes the final calls with one client, and repeats each until it succeeds.
-fn read_all(run: &Run, client: usize, calls: &[Call], deadline: Instant) -> Result<()> {
+/// Records the pending work in the last read of a client. If that differs from what the first reader
+/// found stuck, the work has moved or each node has its own, and its amount is not known.
+fn record_pending(run: &Run, client: usize, pending: u64) {
+    let client = run.describe_client(client);
+    let mut recorded = run.recorded.lock();
+    let stuck = recorded.stuck;
+    if pending != stuck && recorded.pending.is_none() {
+        let why =
+            format!("{client}, reported `pending` as {pending}, and another client as {stuck}");
+        recorded.pending = Some(why);
+        recorded.stuck = 0;
+    }
+}
+
+/// Makes the final calls with one client, and repeats each until it succeeds. Returns the pending
+/// work; `None` if a call has failed for good.
+fn read_all(run: &Run, client: usize, calls: &[Call], deadline: Instant) -> Result<Option<u64>> {
     let may_fail = is_turned_away(run, client);
+    let mut most_pending = 0;
     for call in calls {
-        let read = reads::repeat(run, (client, call), deadline, |read, _| {
+        let read = reads::repeat(run, (client, call), deadline, |read, pending| {
+            most_pending = most_pending.max(pending);
             // An unknown read of a queue may have consumed values.
             load::record(run, read.clone());
             read.is_ok() || may_fail
         })?;
         if !read.is_ok() {
             report_failure(run, &read);
-            break;
+            return Ok(None);
         }
     }
+    Ok(Some(most_pending))
+}
+
+/// Lets a client read until `is_done`, and until it has no more work pending than is known to be
+/// stuck.
+fn read_until(
+    run: &Run,
+    client: usize,
+    deadline: Instant,
+    is_done: impl Fn() -> bool,
+) -> Result<()> {
+    let calls = run.workload.lock().generator.final_calls();
+    let stuck = run.recorded.lock().stuck;
+    let mut pause = FIRST_PAUSE;
+    let mut pending = read_all(run, client, &calls, deadline)?;
+    while (pending > Some(stuck) || !is_done()) && Instant::now() < deadline {
+        std::thread::sleep(pause);
+        pause = (2 * pause).min(LONGEST_PAUSE);
+        pending = read_all(run, client, &calls, deadline)?.or(pending);
+    }
+    if let Some(pending) = pending {
+        record_pending(run, client, pending);
+    }
     Ok(())
+}
+
+fn has_all_writes(run: &Run) -> bool {
+    is_complete(run.plan.workload.model, &run.workload.lock().history)
 }
 
 /// Lets one client after the other read until it has all writes. One that lacks some stays the last,
 /// because the checker judges by that one.
 fn catch_up(run: &Run, others: &[usize], deadline: Instant) -> Result<()> {
-    let calls = run.workload.lock().generator.final_calls();
-    let is_complete = || is_complete(run.plan.workload.model, &run.workload.lock().history);
     for client in others {
-        if !is_complete() {
+        if !has_all_writes(run) {
             break;
         }
-        let mut pause = FIRST_PAUSE;
-        read_all(run, *client, &calls, deadline)?;
-        while !is_complete() && Instant::now() < deadline {
-            std::thread::sleep(pause);
-            pause = (2 * pause).min(LONGEST_PAUSE);
-            read_all(run, *client, &calls, deadline)?;
-        }
+        read_until(run, *client, deadline, || has_all_writes(run))?;
     }
     Ok(())
 }
@@ -124,6 +162,8 @@ fn catch_up(run: &Run, others: &[usize], deadline: Instant) -> Result<()> {
 struct Readers<'r> {
     run: &'r Run,
     served: BTreeMap<usize, Operation>,
+    /// The work that each client reported in that read.
+    pending: BTreeMap<usize, u64>,
     /// Those whose last attempt failed.
     failed: BTreeMap<usize, Operation>,
     /// Values that were written aside, and that the history must not see.
@@ -135,16 +175,14 @@ struct Readers<'r> {
 }
 
 impl Readers<'_> {
-    /// Makes one round of reads. Returns whether a client has reported pending work.
-    fn read(&mut self, clients: &[usize]) -> Result<bool> {
-        let mut has_pending = false;
+    /// Makes one round of reads.
+    fn read(&mut self, clients: &[usize]) -> Result<()> {
         let begun_ns = self.run.now_ns();
         for read in in_parallel(clients, |client| perform_aside(self.run, *client, final_call())) {
             let (mut read, pending) = read?;
             // The reads of a round overlap, so that the checker takes none for merely late.
             read.invoked_ns = begun_ns;
             let client = read.client as usize;
-            has_pending |= pending > 0;
             if let Outcome::Ok(Value::List(values)) = &mut read.outcome {
                 values.retain(|value| !self.hidden.contains(value));
             }
@@ -155,11 +193,27 @@ impl Readers<'_> {
             let before = self.lacks();
             self.failed.remove(&client);
             self.served.insert(client, read);
+            self.pending.insert(client, pending);
             if self.lacks() != before {
                 self.changed = Instant::now();
             }
         }
-        Ok(has_pending)
+        Ok(())
+    }
+
+    /// The clients that have reported pending work.
+    fn busy(&self) -> Vec<usize> {
+        self.pending
+            .iter()
+            .filter(|(_, pending)| **pending > 0)
+            .map(|(client, _)| *client)
+            .collect()
+    }
+
+    /// Whether all clients have reported the work that the first one found stuck, and no other.
+    fn agree_on_pending(&self) -> bool {
+        let stuck = self.run.recorded.lock().stuck;
+        self.pending.values().all(|pending| *pending == stuck)
     }
 
     /// Puts the last read of each client into the history.
@@ -215,15 +269,17 @@ fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Res
     let last =
         run.workload.lock().history.iter().rfind(|op| op.is_ok() && op.call.f == "final").cloned();
     let Some(last) = last else { return Ok(()) };
+    let stuck = run.recorded.lock().stuck;
     let mut readers = Readers {
         run,
         served: [(first, last.clone())].into(),
+        pending: [(first, stuck)].into(),
         failed: BTreeMap::new(),
         hidden: Vec::new(),
         recorded: vec![last],
         changed: Instant::now(),
     };
-    let mut has_pending = readers.read(others)?;
+    readers.read(others)?;
     // Reads that share no value suggest that the first one has taken the values away.
     let disjoint = readers.disjoint_from(first);
     if !disjoint.is_empty() {
@@ -234,73 +290,77 @@ fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Res
             return Ok(());
         }
     }
-    has_pending = wait_for_agreement(&mut readers, has_pending, deadline)?;
+    wait_for_agreement(&mut readers, deadline)?;
     readers.record();
-    has_pending |= read_last_rounds(&mut readers)?;
-    record_differences(&readers, has_pending);
+    read_last_rounds(&mut readers)?;
+    record_differences(&readers);
+    // Work that seemed stuck may have been done since.
+    if readers.busy().is_empty() && has_all_writes(run) {
+        run.recorded.lock().stuck = 0;
+    }
+    for (client, pending) in &readers.pending {
+        record_pending(run, *client, *pending);
+    }
     for read in readers.failed.values() {
         report_failure(run, read);
     }
     Ok(())
 }
 
-/// Repeats the reads that have failed or lack writes. With the default drain time, it gives up on
-/// missing writes once nothing has changed for a third of that time. Returns whether work was
-/// pending in the last round.
-fn wait_for_agreement(
-    readers: &mut Readers,
-    mut has_pending: bool,
-    deadline: Instant,
-) -> Result<bool> {
+/// Repeats the reads that have failed, lack writes or report other pending work. With the default
+/// drain time, it gives up on missing writes once nothing has changed for a third of that time.
+fn wait_for_agreement(readers: &mut Readers, deadline: Instant) -> Result<()> {
     let run = readers.run;
     let drain = Duration::from_nanos(run.plan.drain_ns);
     let mut pause = FIRST_PAUSE;
     loop {
+        let has_pending = !readers.busy().is_empty();
         let is_stable =
             run.plan.default_drain && readers.changed.elapsed() >= drain / 3 && !has_pending;
         let mut again = BTreeSet::new();
         if !is_stable {
             again.extend(readers.behind());
         }
+        if !readers.agree_on_pending() {
+            again.extend(readers.busy());
+        }
         again.extend(readers.failed.keys().filter(|client| !is_turned_away(run, **client)));
         if again.is_empty() || Instant::now() >= deadline {
-            return Ok(has_pending);
+            return Ok(());
         }
         std::thread::sleep(pause);
         pause = (2 * pause).min(LONGEST_PAUSE);
         let clients: Vec<usize> = again.into_iter().collect();
-        has_pending = readers.read(&clients)?;
+        readers.read(&clients)?;
     }
 }
 
 /// Lets the clients that are still behind read once more. The checker judges by the last reads of
 /// the history, so those must be the incomplete ones. A write of unknown outcome is lost only if a
-/// read has seen it before they began. Returns whether work was pending.
-fn read_last_rounds(readers: &mut Readers) -> Result<bool> {
-    let mut has_pending = false;
+/// read has seen it before they began.
+fn read_last_rounds(readers: &mut Readers) -> Result<()> {
     for _ in 0..LAST_ROUNDS {
         let behind = readers.behind();
         if behind.is_empty() {
             break;
         }
         std::thread::sleep(FIRST_PAUSE);
-        has_pending |= readers.read(&behind)?;
+        readers.read(&behind)?;
         readers.record();
         if !readers.has_failed(&behind) {
             break;
         }
     }
-    Ok(has_pending)
+    Ok(())
 }
 
 /// Records how many writes each client lacks, and whether they might still have arrived.
-fn record_differences(readers: &Readers, has_pending: bool) {
+fn record_differences(readers: &Readers) {
     let run = readers.run;
     let behind = readers.behind();
     let Some(first_behind) = behind.first() else { return };
     let drain = Duration::from_nanos(run.plan.drain_ns);
-    let is_unsettled =
-        has_pending || readers.changed.elapsed() < drain / 6 || readers.has_failed(&behind);
+    let is_unsettled = readers.changed.elapsed() < drain / 6 || readers.has_failed(&behind);
     let lacks = readers.lacks();
     let mut recorded = run.recorded.lock();
     recorded.replicas = lacks.into_iter().collect();
