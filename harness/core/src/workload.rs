@@ -5,7 +5,7 @@ use crate::injection::{HostEnd, HostFault, InjectedFault};
 use crate::points::Points;
 use aftermath_check::{Isolation, Model, Operation, Rules, Tenure};
 use aftermath_record::record::Computer;
-use aftermath_units::Nanos;
+use aftermath_units::{Nanos, SECOND};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -87,6 +87,8 @@ pub struct Recorded {
     pub ended: Vec<HostEnd>,
     /// Nodes that should be up at the end, and did not become ready in time.
     pub not_ready: Vec<String>,
+    /// Set if a deterministic cluster acknowledged no write within the drain time after its faults.
+    pub long_outage: Option<LongOutage>,
     /// The node of each exit during the run that no signal of a fault caused.
     pub exits: Vec<String>,
     /// The times during which a node ran and its leader probe observed nothing.
@@ -104,9 +106,10 @@ pub struct Recorded {
     /// The bytes that nodes had sent to each other by certain times, as (ns, total). There is a
     /// sample at the start of the load, at the start of each fault and at the end of the load.
     pub peer_bytes: Vec<(Nanos, u64)>,
-    /// The work that the system still had at the last final read, as a clause.
+    /// The work that the system still had at the last final read and that may have been moving, as
+    /// a clause.
     pub pending: Option<String>,
-    /// The amount of that work, as the client has counted it.
+    /// The work that the system still held and that had stopped moving, as the client counted it.
     pub stuck: u64,
     /// The points of a deterministic cluster: all of them if the plan follows steps, and otherwise
     /// the last ones of each node that crashed.
@@ -119,6 +122,22 @@ pub struct Recorded {
     pub harness_ns: Nanos,
     /// The logs of nodes and clients, by file name. Long logs are cut in the middle.
     pub logs: Vec<(String, Vec<u8>)>,
+}
+
+/// What became of an outage that outlasted the drain time.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum LongOutage {
+    /// A new client was served at this time, and the final reads followed.
+    Ended { at_ns: Nanos },
+    /// All nodes ran, and a new client was still not served after [`LongOutage::AMPLE_NS`].
+    Permanent,
+    /// The system may not be to blame. The text says why, and what to do.
+    Excused(String),
+}
+
+impl LongOutage {
+    /// The least virtual time that a cluster gets to recover, from the healing of its last fault.
+    pub const AMPLE_NS: Nanos = 15 * 60 * SECOND;
 }
 
 /// A client of a run.

@@ -13,6 +13,7 @@
 //! | module | contents |
 //! |---|---|
 //! | `preflight` | checks a scenario and this machine before any run |
+//! | `reference` | repeats a run that never recovered, without its faults |
 //! | `controller/` | builds the cluster, watches its nodes, and writes the result |
 //! | `phases/` | the course of a run, from the start of the nodes to the final reads |
 //! | `faults/` | injects and heals faults |
@@ -38,6 +39,7 @@ mod phases;
 mod preflight;
 #[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
 mod protocols;
+mod reference;
 mod run;
 pub mod sandbox;
 mod threads;
@@ -72,7 +74,10 @@ fn workload(request: &Request) -> Result<&WorkloadPlan, RunError> {
 impl Hosts for Cluster {
     fn execute(&self, request: &Request) -> Result<Response, RunError> {
         self.check(request)?;
-        Ok(Response::Workload(sandbox::run(&self.0, workload(request)?)?))
+        let plan = workload(request)?;
+        let mut recorded = sandbox::run(&self.0, plan)?;
+        reference::check_outage(&self.0, plan, &mut recorded)?;
+        Ok(Response::Workload(recorded))
     }
 
     fn check(&self, request: &Request) -> Result<(), RunError> {

@@ -36,6 +36,8 @@ pub struct Run {
     /// The results of a self-test so far.
     pub controls: Lock<Vec<Control>>,
     pub is_load_over: AtomicBool,
+    /// Set while the run waits out a long outage, in which threads should poll less.
+    pub is_waiting_out: AtomicBool,
     pub cpu_before_load_ns: OnceLock<u64>,
     /// Set when the run has finished, or at the first error in any thread.
     pub ending: OnceLock<Result<()>>,
@@ -99,6 +101,11 @@ impl Run {
     /// "c2, the client of n2".
     pub fn describe_client(&self, client: usize) -> String {
         format!("c{}, the client of {}", client + 1, self.nodes[self.clients[client].node].name())
+    }
+
+    /// A message with `$HERE` for the folder of the scenario. Records name no path of the machine.
+    pub fn without_folder(&self, message: &str) -> String {
+        message.replace(&format!("{}/", self.spec.folder.display()), "$HERE/")
     }
 
     /// The clients whose nodes are running.

@@ -58,6 +58,7 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
         first_reads: Default::default(),
         controls: Default::default(),
         is_load_over: Default::default(),
+        is_waiting_out: Default::default(),
         cpu_before_load_ns: Default::default(),
         ending: Default::default(),
     })

@@ -125,9 +125,7 @@ fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Resu
     let error = validity::check_tracers(run).and(ending).err();
     let busy = begun.elapsed();
     let mut recorded = collect(run, &delays);
-    // Records name no path of the machine.
-    let here = format!("{}/", spec.folder.display());
-    recorded.impossible = error.map(|error| error.to_string().replace(&here, "$HERE/"));
+    recorded.impossible = error.map(|error| run.without_folder(&error.to_string()));
     exchange::write_response(Response { recorded, busy, controls: run.controls.lock().clone() })
 }
 

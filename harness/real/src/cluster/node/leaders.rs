@@ -41,6 +41,20 @@ impl Drop for Interest<'_> {
     }
 }
 
+/// Keeps probes that otherwise always run from running.
+pub struct Suspension<'l>(&'l Leaders);
+
+impl Drop for Suspension<'_> {
+    fn drop(&mut self) {
+        let mut state = self.0.state.lock();
+        state.interests += 1;
+        // Nobody knows who led meanwhile, so no term may continue across the gap.
+        state.latest.clear();
+        state.valid_from = Some(Instant::now());
+        self.0.demanded.notify_all();
+    }
+}
+
 #[derive(Default)]
 struct State {
     interests: u32,
@@ -110,6 +124,15 @@ impl Leaders {
             });
         }
         Interest(self)
+    }
+
+    /// Stops the probes for as long as the result is kept; `None` if they run only on demand.
+    pub fn suspend(&self) -> Option<Suspension<'_>> {
+        if !self.are_always_watched {
+            return None;
+        }
+        self.state.lock().interests -= 1;
+        Some(Suspension(self))
     }
 
     /// Whether a probe has told what this node is now.

@@ -2,8 +2,9 @@
 //!
 //! The cluster gets the drain time of the plan for this. Once its nodes are ready and one leader
 //! remains, one client shows that it serves again and makes the final read. Then all others read.
+//! A deterministic cluster that does not serve in that time gets much longer, from [`outage`].
 
-use super::{load, reads, replicas};
+use super::{load, outage, reads, replicas};
 use crate::cluster::faults::Family;
 use crate::cluster::node::setup::wait_until_ready;
 use crate::cluster::run::Run;
@@ -11,22 +12,52 @@ use crate::cluster::threads::{in_parallel, poll_until, sleep_until};
 use crate::error::Result;
 use aftermath_core::cluster::FinalRead;
 use aftermath_core::final_phase::{FinalPhase, Step};
+use aftermath_core::workload::LongOutage;
 use std::time::Instant;
 
 /// TCP waits at most this long between two retransmissions, ns.
 const BACKOFF_MAX_NS: u64 = 120_000_000_000;
 
+/// How far the first write and the first final read have got.
+enum Reached {
+    Nothing,
+    Write,
+    /// This client has made the last successful read.
+    Read(usize),
+}
+
 pub fn finish(run: &Run) -> Result<()> {
     let settled_ns = settled_ns(run);
-    let drain_ns = run.plan.drain_ns;
     sleep_until(run.instant(settled_ns));
+    if drain(run, settled_ns)? {
+        return Ok(());
+    }
+    let long_outage = outage::wait_out(run)?;
+    run.recorded.lock().long_outage.clone_from(&long_outage);
+    match long_outage {
+        // A cluster that is back late may have lost writes too.
+        Some(LongOutage::Ended { at_ns }) => _ = drain(run, at_ns)?,
+        Some(LongOutage::Permanent) => await_nodes(run, Instant::now()),
+        Some(LongOutage::Excused(_)) | None => {}
+    }
+    Ok(())
+}
+
+/// Gives the cluster its drain time from `settled_ns` on, and makes all final reads. Returns whether
+/// a write has succeeded.
+fn drain(run: &Run, settled_ns: u64) -> Result<bool> {
+    let drain_ns = run.plan.drain_ns;
     let deadline = run.instant(settled_ns + drain_ns);
     await_nodes(run, deadline);
     wait_for_one_leader(run, deadline);
 
     // If the waiting has used up the time, the reads still get a third of it.
     let start_ns = settled_ns.max(run.now_ns().saturating_sub(drain_ns - drain_ns / 3));
-    let Some(first) = write_and_read(run, start_ns)? else { return Ok(()) };
+    let first = match write_and_read(run, start_ns)? {
+        Reached::Nothing => return Ok(false),
+        Reached::Write => return Ok(true),
+        Reached::Read(client) => client,
+    };
     if run.spec.client.final_read == FinalRead::Every {
         replicas::compare(run, first, &other_readers(run, first), deadline)?;
     }
@@ -39,7 +70,7 @@ pub fn finish(run: &Run) -> Result<()> {
     if run.recorded.lock().not_ready.is_empty() {
         await_nodes(run, deadline.max(run.instant(run.now_ns() + drain_ns / 6)));
     }
-    Ok(())
+    Ok(true)
 }
 
 /// The clients other than `first` whose nodes are running and ready.
@@ -80,8 +111,7 @@ fn await_nodes(run: &Run, deadline: Instant) {
 }
 
 /// Makes the calls that [`FinalPhase`] asks for, and changes the client after each error.
-/// Returns the client that has made the last read, if one succeeded.
-fn write_and_read(run: &Run, start_ns: u64) -> Result<Option<usize>> {
+fn write_and_read(run: &Run, start_ns: u64) -> Result<Reached> {
     let mut phase = FinalPhase::new(&run.plan, start_ns);
     let mut client = choose_client(run, 0);
     let mut errors = 0;
@@ -111,7 +141,11 @@ fn write_and_read(run: &Run, start_ns: u64) -> Result<Option<usize>> {
     if recorded.stuck == 0 {
         recorded.pending = phase.pending();
     }
-    Ok(reader)
+    Ok(match reader {
+        Some(client) => Reached::Read(client),
+        None if phase.has_written() => Reached::Write,
+        None => Reached::Nothing,
+    })
 }
 
 fn wait_for_one_leader(run: &Run, deadline: Instant) {

@@ -23,12 +23,16 @@
 //! | `load` | performs the operations of the clients, and keeps the history |
 //! | `schedule` | decides when faults start and heal, and when the load ends |
 //! | `finish` | lets the cluster recover, and makes the first of the final reads |
+//! | `outage` | waits for 15 virtual minutes if the cluster does not serve again |
+//! | `operator` | decides whether a correct system could need an operator after these faults |
 //! | `replicas` | makes the final reads of the other clients, and compares them |
 //! | `reads` | makes the reads that stay out of the history |
 //! | `self_test` | takes the place of the load and of finish, to test the recipe's client |
 
 mod finish;
 mod load;
+mod operator;
+mod outage;
 mod reads;
 mod replicas;
 mod schedule;
@@ -39,6 +43,7 @@ use super::run::Run;
 use super::sandbox::exchange::Purpose;
 use super::{faults, validity};
 use crate::error::Result;
+use aftermath_core::workload::LongOutage;
 use std::thread;
 use std::time::Instant;
 
@@ -57,6 +62,12 @@ pub fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<()
         return self_test::self_test(run);
     }
     load_with_faults(run)?;
+    if purpose == Purpose::Reference {
+        if !outage::serves_new_clients(run)? {
+            run.recorded.lock().long_outage = Some(LongOutage::Permanent);
+        }
+        return Ok(());
+    }
 
     finish::finish(run)?;
     validity::check_successes_while_down(run);

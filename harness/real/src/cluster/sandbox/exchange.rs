@@ -26,6 +26,8 @@ pub enum Request {
 pub enum Purpose {
     Workload,
     SelfTest,
+    /// The load without faults, and then only the question whether a new client is served.
+    Reference,
 }
 
 #[derive(Default, Serialize, Deserialize)]

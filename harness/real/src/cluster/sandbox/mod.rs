@@ -78,7 +78,12 @@ pub fn self_test(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Vec<Control>
     }
 }
 
-fn respond(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> Result<Response> {
+/// Makes one run, and returns all that its controller has written.
+pub(super) fn respond(
+    spec: &ClusterSpec,
+    plan: &WorkloadPlan,
+    purpose: Purpose,
+) -> Result<Response> {
     let guard = launch(&Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), purpose))?;
     let response = exchange::read_response(guard.folder());
     response.map_err(|error| Error::Harness(format!("cannot read the result of the run: {error}")))

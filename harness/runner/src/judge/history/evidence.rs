@@ -6,7 +6,7 @@ use super::stuck;
 use crate::judge::status::{AfterHealing, Evidence};
 use aftermath_core::check::Operation;
 use aftermath_core::hosts::{Capabilities, HostEnd, RunError};
-use aftermath_core::workload::Recorded;
+use aftermath_core::workload::{LongOutage, Recorded};
 use aftermath_record::words::{list, seconds, time};
 
 pub fn collect(
@@ -70,6 +70,14 @@ fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
     };
     let last = writes(load).filter(is_late).last();
     let is_served = last.is_some_and(|write| plan.workload.model.is_acknowledged_write(write));
+    if let Some(LongOutage::Ended { at_ns }) = recorded.long_outage {
+        return AfterHealing::NotSeen(format!(
+            "the faults healed at {}, and no write was acknowledged within `drain_within`; a new \
+             client was served {} after healing; raise `drain_within`, or let the client reconnect",
+            seconds(healed),
+            time(at_ns.saturating_sub(healed) as f64)
+        ));
+    }
     if is_served && recorded.not_ready.is_empty() {
         return AfterHealing::Served;
     }
@@ -96,13 +104,27 @@ fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
         time(waited as f64),
         shorten(last.to_string())
     );
-    // Real time is too short to tell a slow recovery from none, and a cluster gets the same verdict
-    // in virtual time. The write that is in flight when the load ends may be the last to succeed,
-    // hence the margin.
+    match &recorded.long_outage {
+        Some(LongOutage::Permanent) => return never_recovered(recorded, &symptom),
+        Some(LongOutage::Excused(why)) => {
+            return AfterHealing::NotSeen(format!("{symptom}; {why}"));
+        }
+        Some(LongOutage::Ended { .. }) | None => {}
+    }
+    // Real time is too short to tell a slow recovery from none. The write that is in flight when
+    // the load ends may be the last to succeed, hence the margin.
     let is_ample = waited.saturating_add(plan.timeout_ns) >= AfterHealing::AMPLE_NS;
     if backend.is_simulated() && is_ample && acknowledged.is_some() && load.healed_ns.is_some() {
         AfterHealing::Never(format!("the service never recovered: {symptom}"))
     } else {
         AfterHealing::NotSeen(format!("{symptom}; if recovery is only slow, raise `drain_within`"))
     }
+}
+
+fn never_recovered(recorded: &Recorded, symptom: &str) -> AfterHealing {
+    let mut why = format!("the cluster never recovered, not even for a new client: {symptom}");
+    if !recorded.not_ready.is_empty() {
+        why += &format!("; {} did not get ready", list(recorded.not_ready.clone()));
+    }
+    AfterHealing::Never(why)
 }
