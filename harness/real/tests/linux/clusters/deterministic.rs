@@ -13,7 +13,7 @@ const CASES: &str =
 const SCRIPT_WITHIN: f64 = 0.002;
 
 /// A folder with a copy of one scenario and of the client.
-struct Project(Place);
+pub(super) struct Project(Place);
 
 /// A line of the merged log.
 #[derive(Debug)]
@@ -24,7 +24,7 @@ struct Line {
 }
 
 impl Project {
-    fn new(test: &str, scenario: &str) -> Project {
+    pub(super) fn new(test: &str, scenario: &str) -> Project {
         let place = Place::new(&format!("deterministic-{test}"));
         for name in [scenario, "client.sh"] {
             let text = std::fs::read_to_string(Path::new(CASES).join(name)).expect("a case");
@@ -35,7 +35,7 @@ impl Project {
 
     /// Runs the command, which must exit with `code` and leave nothing. Returns its stdout.
     #[track_caller]
-    fn command(&self, arguments: &str, code: i32) -> String {
+    pub(super) fn command(&self, arguments: &str, code: i32) -> String {
         let Project(place) = self;
         // A replay inherits a descriptor, which must not change its run.
         let extra = if arguments.starts_with("replay") { "5</dev/null" } else { "" };
@@ -51,16 +51,21 @@ impl Project {
 
     /// The record of a command that makes one run.
     #[track_caller]
-    fn record(&self, arguments: &str, code: i32) -> Value {
+    pub(super) fn record(&self, arguments: &str, code: i32) -> Value {
         let text = self.command(&format!("{arguments} --out out --format json"), code);
         serde_json::from_str(&text).expect("one record")
     }
 
+    /// A file by its path from the project's folder.
+    pub(super) fn read(&self, path: &str) -> String {
+        let Project(place) = self;
+        std::fs::read_to_string(place.0.join(path)).expect(path)
+    }
+
     /// A file in the folder of a run.
     fn file(&self, record: &Value, name: &str) -> String {
-        let Project(place) = self;
         let folder = record["history"]["folder"].as_str().expect("the run has a folder");
-        std::fs::read_to_string(place.0.join("out").join(folder).join(name)).expect(name)
+        self.read(&format!("out/{folder}/{name}"))
     }
 
     fn merged_log(&self, record: &Value) -> Vec<Line> {
@@ -82,7 +87,7 @@ fn printed(log: &[Line], host: &str, label: &str) -> Vec<(f64, f64)> {
     log.iter().filter(|line| line.host == host).filter_map(parse).collect()
 }
 
-fn faults(record: &Value) -> Vec<(&str, &str)> {
+pub(super) fn faults(record: &Value) -> Vec<(&str, &str)> {
     let faults = record["faults"].as_array().expect("a list").iter();
     faults.map(|it| it["kind"].as_str().zip(it["node"].as_str()).expect("a fault")).collect()
 }

@@ -6,6 +6,7 @@ mod fixture;
 mod isolation;
 mod machine;
 mod peer;
+mod recovery;
 mod setups;
 mod verdicts;
 
@@ -63,6 +64,14 @@ pub fn tests() -> Vec<Test> {
         slow(deterministic::leaders_are_probed_only_when_needed_and_faults_still_hit_them),
         slow(deterministic::a_shrunk_scenario_has_only_the_fault_that_matters_and_replays),
         slow(deterministic::a_cluster_passes_its_own_baseline_until_it_gets_slower),
+        quick(recovery::a_cluster_that_serves_no_new_client_for_15_minutes_is_broken),
+        slow(recovery::wide::an_outage_is_a_failure_whatever_the_nodes_do_meanwhile),
+        slow(recovery::a_late_recovery_is_inconclusive_unless_it_shows_a_loss),
+        slow(recovery::wide::a_broken_client_is_no_failure_of_the_cluster),
+        slow(recovery::a_cluster_that_may_need_an_operator_is_inconclusive),
+        slow(recovery::wide::a_campaign_counts_and_shrinks_a_run_that_never_recovers),
+        slow(recovery::work_that_the_system_holds_is_stuck_and_only_the_rest_is_lost),
+        slow(recovery::pending_work_counts_whichever_client_reports_it),
     ];
     let mut tests = vec![quick(setups::bad_plans_and_missing_programs_are_rejected_before_a_run)];
     tests.extend(with_cluster.map(|test| test.needs(machine::can_run_clusters)));
