@@ -30,6 +30,10 @@ pub struct HistoryRuns {
     pub anomalies: Vec<AnomalyTotal>,
     /// Failures that are no anomalies, such as "a node failed", each with its number of runs.
     pub failures: Vec<(&'static str, u64)>,
+    /// The writes that the system still held, in the runs that had any.
+    pub stuck: Spread,
+    /// The missing writes that may still have been on their way, in the other runs that had any.
+    pub pending: Spread,
     /// The status that the scenario expects of each run, if it names one.
     pub expected_status: Option<String>,
     /// The number of runs that did not meet an expectation about a quantity.
@@ -136,6 +140,11 @@ impl HistoryRuns {
             let total = self.total_of(anomaly);
             total.has_unacknowledged |= anomaly.has_unacknowledged();
             total.size.add(Number::Exactly(history.size_of(anomaly)));
+        }
+        if let Some(stuck) = history.stuck {
+            self.stuck.add(Number::Exactly(stuck));
+        } else if record.counts.pending > 0 {
+            self.pending.add(Number::Exactly(record.counts.pending));
         }
         if let Some(failure) = words::history::failure(record) {
             match self.failures.iter_mut().find(|(known, _)| *known == failure) {

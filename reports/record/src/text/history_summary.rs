@@ -72,11 +72,12 @@ pub fn findings(row: &Row) -> Vec<Finding> {
     for total in runs.anomalies.iter().filter(|total| total.allowed) {
         found.push(finding('+', anomaly_words(total, row), "more"));
     }
-    let pending = &row[Quantity::Pending];
-    if pending.above_zero > 0 {
-        let writes = counted((pending.total as f64 / pending.above_zero as f64).round(), "write");
-        let words = format!("{writes} still pending{}", share(pending.above_zero, row));
-        found.push(finding('?', words, "more"));
+    for (writes, state) in [(&runs.stuck, "stuck"), (&runs.pending, "still pending")] {
+        if let Some(mean) = writes.mean() {
+            let words =
+                format!("{} {state}{}", counted(mean.round(), "write"), share(writes.n, row));
+            found.push(finding('?', words, "more"));
+        }
     }
     found
 }

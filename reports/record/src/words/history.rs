@@ -138,7 +138,9 @@ pub(crate) fn happened(record: &Record, history: &History) -> String {
         found.push(if anomaly.allowed { format!("{phrase} (allowed)") } else { phrase });
     }
     found.extend(failure(record).map(str::to_owned));
-    if record.counts.pending > 0 {
+    if let Some(stuck) = history.stuck {
+        found.push(format!("{} stuck", counted(stuck as f64, "write")));
+    } else if record.counts.pending > 0 {
         found.push(format!("{} still pending", counted(record.counts.pending as f64, "write")));
     }
     let found = if found.is_empty() { observed(record, history) } else { list(found) };

@@ -5,9 +5,12 @@ use crate::cluster::node::Node;
 use crate::cluster::run::Run;
 use crate::error::Error;
 use aftermath_core::hosts::{self, HostEnd};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 const PERIOD: Duration = Duration::from_millis(10);
+/// The period while a run waits out a long outage, where polling would be most of its cost.
+const SLOW_PERIOD: Duration = Duration::from_millis(250);
 
 pub fn supervise(run: &Run) -> ! {
     loop {
@@ -20,7 +23,8 @@ pub fn supervise(run: &Run) -> ! {
                 }
             }
         }
-        std::thread::sleep(PERIOD);
+        let is_waiting_out = run.is_waiting_out.load(Ordering::SeqCst);
+        std::thread::sleep(if is_waiting_out { SLOW_PERIOD } else { PERIOD });
     }
 }
 
