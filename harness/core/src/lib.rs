@@ -16,6 +16,7 @@ pub mod points;
 mod registry;
 pub mod seed;
 pub mod sorting;
+pub mod survival;
 pub mod units;
 pub mod workload;
 

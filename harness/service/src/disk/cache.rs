@@ -5,8 +5,8 @@
 //! Bytes that a surviving truncation removed never come back.
 
 use super::content::{Content, pieces};
-use super::survival::Survival;
 use aftermath_core::seed::Draw;
+use aftermath_core::survival::Survival;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::sync::Arc;

@@ -1,10 +1,10 @@
 //! fsync, and what is left after a crash.
 
 use super::content::WHOLE;
-use super::survival::Survival;
 use super::tree::{Body, Ino, Tree};
 use super::types::{Handle, fail};
 use super::{Disk, State, reseed};
+use aftermath_core::survival::Survival;
 use std::collections::BTreeSet;
 use std::io::Result;
 use std::ops::Range;

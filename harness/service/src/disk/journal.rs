@@ -3,8 +3,8 @@
 //! A transaction is atomic. It reaches the device only with the earlier ones that it depends on,
 //! so that a power loss never leaves a file system that is inconsistent or loses a renamed file.
 
-use super::survival::Survival;
 use aftermath_core::seed::Draw;
+use aftermath_core::survival::Survival;
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 

@@ -17,7 +17,6 @@ mod lookup;
 mod mappings;
 mod mirror;
 mod names;
-mod survival;
 #[cfg(test)]
 mod tests;
 mod tree;

@@ -1,9 +1,14 @@
-//! How much of what was not fsynced survives one power loss.
+//! How much of what was not synced survives one power loss, for services and for real servers.
+//!
+//! A kernel may write any change back at any time, so a power loss can leave none, some or all of
+//! the unsynced changes. Names and data take different ways to the device, so each has its own
+//! [`Survival`]. The disks apply it: `harness/service/src/disk` and `harness/real/src/disk`.
 
-use aftermath_core::seed::Draw;
+use crate::seed::Draw;
 
+/// How much of one kind of unsynced change has reached the device.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Survival {
+pub enum Survival {
     Nothing,
     /// Changes up to a random one, each with this probability in percent.
     Part(u64),
@@ -13,12 +18,12 @@ pub(super) enum Survival {
 use Survival::{All, Nothing, Part};
 
 impl Survival {
-    /// For directory entries. `All` is likely, since it exposes a rename before its data.
+    /// For the directory entries of a service. `All` is likely, since it exposes a rename before its data.
     pub fn of_names(draw: &mut Draw) -> Survival {
         pick(draw, &[Nothing, Nothing, Nothing, Part(50), Part(100), All, All])
     }
 
-    /// For file contents. On a device that `tears`, `All` is not drawn.
+    /// For the file contents of a service. On a device that `tears`, `All` is not drawn.
     pub fn of_data(draw: &mut Draw, tears: bool) -> Survival {
         let choices = [Nothing, Nothing, Part(50), Part(90), Part(100), All];
         pick(draw, &choices[usize::from(tears)..choices.len() - usize::from(tears)])
