@@ -2,7 +2,7 @@
 
 use crate::tap::Transfer;
 use aftermath_core::points::FileChange;
-use aftermath_interpose::trace::{Clock, SyncCall};
+use aftermath_interpose::trace::{Begun, Clock, Cut, SyncCall};
 use aftermath_service::network::Network;
 use std::io;
 use std::net::Ipv4Addr;
@@ -34,11 +34,23 @@ pub trait Supervisor {
     /// Learns that the socket with this number is gone.
     fn forget_socket(&mut self, socket: u64);
 
-    /// How much longer than usual a sync takes, ns.
-    fn delay(&mut self, host: usize, sync: &SyncCall) -> u64;
+    /// Takes the start of a sync of a process whose files are under `root`.
+    fn begin_sync(&mut self, host: usize, root: &Path, sync: &SyncCall) -> io::Result<Begun>;
 
-    /// Takes a sync of a process whose files are under `root`. Returns whether it succeeds.
-    fn sync(&mut self, host: usize, root: &Path, sync: &SyncCall) -> io::Result<bool>;
+    /// Takes the end of the sync with this [`Begun::ticket`], just before its call returns.
+    fn end_sync(&mut self, host: usize, ticket: u64) -> io::Result<()>;
+
+    /// Takes a call that has set the length of a file.
+    fn note_cut(&mut self, host: usize, cut: &Cut) -> io::Result<()>;
+}
+
+/// The syncs that the supervisor has begun for a blocked call.
+#[derive(Clone)]
+pub struct Syncing {
+    pub syncs: Vec<Begun>,
+    pub takes_ns: i64,
+    /// The result of the call, unless a sync fails.
+    pub result: i64,
 }
 
 /// The effect of a message.

@@ -1,19 +1,19 @@
 //! The tracer as a process of its own: around an engine that can lose power, and as a trial of
 //! whether this machine allows tracing.
 
-use crate::disk::{Durable, Model};
+use crate::disk::{Device, Durable, Model};
 use crate::error::{Error, Result};
 use crate::os::identity::Identity;
 use crate::os::spawn::subprocess;
-use aftermath_interpose::trace::{Clock, Observer, SyncCall, Tracer, Watch};
+use aftermath_interpose::trace::{Begun, Clock, Cut, Observer, SyncCall, Tracer, Watch};
 use nix::sys::signal::{SigSet, Signal};
 use std::ffi::OsString;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 use std::sync::mpsc::{Sender, channel};
-use std::sync::{Arc, Mutex, OnceLock};
-use std::time::{Duration, UNIX_EPOCH};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::time::UNIX_EPOCH;
 use std::{fs, io, thread};
 
 pub const PART: &str = "real-tracer";
@@ -21,6 +21,9 @@ pub const PART: &str = "real-tracer";
 const TRY_SYNCS: &str = "--try-syncs";
 const TRY_CLOCKS: &str = "--try-clocks";
 const TRIAL_STEP_S: u64 = 1_000_000;
+
+/// The folders that are never on the disk of a server, unless its own folders lie in them.
+const OTHER_FILE_SYSTEMS: [&str; 5] = ["/dev", "/proc", "/run", "/sys", "/tmp"];
 
 /// Makes the tracer of an engine flush its files.
 pub const FLUSH: rustix::process::Signal = rustix::process::Signal::USR1;
@@ -67,34 +70,61 @@ pub fn around(command: &Command, data: &Path, store: &Path) -> io::Result<Comman
     Ok(traced)
 }
 
-/// Whether a sync concerns a file in one of these folders.
+/// Whether a sync concerns the disk that has these folders.
 pub fn is_within(sync: &SyncCall, folders: &[PathBuf]) -> bool {
-    let (SyncCall::File(path, _) | SyncCall::Writes(path)) = sync else { return true };
-    match if path.starts_with("/proc") { fs::read_link(path) } else { Ok(path.clone()) } {
-        Ok(target) => folders.iter().any(|folder| target.starts_with(folder)),
+    let path = match sync {
+        SyncCall::File { path, .. }
+        | SyncCall::Unlinked { path, .. }
+        | SyncCall::AsyncWrite(path)
+        | SyncCall::FileSystem(path) => path,
+        SyncCall::Everything => return true,
+    };
+    let target = match resolve(path) {
+        Ok(target) => target,
         // Copying it then ends the run with this error. Ignoring the sync would accuse the server.
-        Err(error) => error.kind() == io::ErrorKind::PermissionDenied,
-    }
+        Err(error) => return error.kind() == io::ErrorKind::PermissionDenied,
+    };
+    // On a real machine, the data may share its file system with any folder but these.
+    let shares_file_system = matches!(sync, SyncCall::FileSystem(_))
+        && target.is_absolute()
+        && !OTHER_FILE_SYSTEMS.iter().any(|folder| target.starts_with(folder));
+    shares_file_system || folders.iter().any(|folder| target.starts_with(folder))
+}
+
+/// The path of a file as the traced process sees it, if `path` is the link of a descriptor.
+pub fn resolve(path: &Path) -> io::Result<PathBuf> {
+    if path.starts_with("/proc") { fs::read_link(path) } else { Ok(path.into()) }
 }
 
 struct Engine {
-    /// The durable state with its folder; a trial has none.
-    disk: Option<(Arc<Mutex<Durable>>, PathBuf)>,
+    /// The disk with its folder; a trial has none.
+    disk: Option<(Arc<Mutex<Device>>, PathBuf)>,
     exits: Sender<io::Result<(u32, ExitStatus)>>,
 }
 
+impl Engine {
+    fn device(&self) -> Option<MutexGuard<'_, Device>> {
+        self.disk.as_ref().map(|(device, _)| device.lock().expect("no panic"))
+    }
+}
+
 impl Observer for Engine {
-    fn delay(&mut self, _sync: &SyncCall) -> Duration {
-        Duration::ZERO
+    fn begin_sync(&mut self, sync: &SyncCall) -> io::Result<Begun> {
+        let ticket = match &self.disk {
+            Some((device, data)) if is_within(sync, std::slice::from_ref(data)) => {
+                device.lock().expect("no panic").begin_sync(sync, Model::Ext4)?
+            }
+            _ => None,
+        };
+        Ok(Begun { ticket, ..Begun::default() })
     }
 
-    fn sync(&mut self, sync: &SyncCall) -> io::Result<bool> {
-        match &self.disk {
-            Some((disk, data)) if is_within(sync, std::slice::from_ref(data)) => {
-                disk.lock().expect("no panic").sync(sync, Model::Ext4).map(|()| true)
-            }
-            _ => Ok(true),
-        }
+    fn end_sync(&mut self, ticket: u64) -> io::Result<()> {
+        self.device().map_or(Ok(()), |mut device| device.end_sync(ticket))
+    }
+
+    fn note_cut(&mut self, cut: &Cut) -> io::Result<()> {
+        self.device().map_or(Ok(()), |mut device| device.note_cut(cut))
     }
 
     fn exited(&mut self, id: u32, status: ExitStatus) {
@@ -123,7 +153,8 @@ pub fn main(mut arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
 fn run_engine(command: &mut Command, data: PathBuf, store: &Path) -> io::Result<ExitStatus> {
     let signals = SigSet::from_iter([Signal::SIGINT, Signal::SIGUSR1]);
     signals.thread_block()?;
-    let disk = Arc::new(Mutex::new(Durable::open(vec![data.clone()], store.into())?));
+    let durable = Durable::open(vec![data.clone()], store.into())?;
+    let disk = Arc::new(Mutex::new(Device::new(durable)));
     let (exits, exited) = channel();
     let observer = Engine { disk: Some((Arc::clone(&disk), data)), exits: exits.clone() };
     let tracer =

@@ -9,7 +9,7 @@ use std::io;
 /// What the tracer looks at. Each costs time, so ask only for what is needed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Watch {
-    /// The calls that make files durable.
+    /// The calls that make files durable, and those that cut them.
     pub syncs: bool,
     /// Reading the clock, and waiting until a time of the wall clock.
     pub clocks: bool,
@@ -39,10 +39,14 @@ fn sync_rules() -> Vec<Vec<sock_filter>> {
     vec![
         stop(&[SYS_fsync, SYS_fdatasync, SYS_sync, SYS_syncfs, SYS_io_submit, SYS_openat2], &[]),
         stop(&[SYS_msync], &[has_flag(2, MS_SYNC)]),
-        stop(&[SYS_openat], &[has_flag(2, O_DSYNC)]),
+        stop(&[SYS_openat], &[has_flag(2, O_DSYNC | O_TRUNC)]),
         #[cfg(target_arch = "x86_64")]
-        stop(&[SYS_open], &[has_flag(1, O_DSYNC)]),
-        stop(&[SYS_pwritev2], &[has_flag(5, super::syncs::SYNCED_WRITE)]),
+        stop(&[SYS_open], &[has_flag(1, O_DSYNC | O_TRUNC)]),
+        #[cfg(target_arch = "x86_64")]
+        stop(&[SYS_creat], &[]),
+        stop(&[SYS_truncate, SYS_ftruncate], &[]),
+        // A filter cannot see whether a descriptor has `O_DSYNC`, so every write must stop.
+        stop(&super::changes::WRITES, &[]),
     ]
 }
 

@@ -8,11 +8,13 @@
 //! | `threads` | the tracer's loop |
 //! | `tracee` | the registers and the memory of a stopped thread |
 //! | `syncs` | the calls that make files durable |
+//! | `changes` | the writes that are syncs too, and the calls that cut files |
 //! | `clock`, `vdso`, `waits` | a clock of the processes' own: its value, reading it, waiting for it |
 //! | `step/` | the means for a tracer that runs one thread at a time, in virtual time |
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "it runs in real time")]
 
+mod changes;
 mod clock;
 mod filter;
 #[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
@@ -23,9 +25,10 @@ mod tracee;
 mod vdso;
 mod waits;
 
+pub use changes::{Cut, SynchronousWrite};
 pub use clock::Clock;
 pub use filter::Watch;
-pub use syncs::SyncCall;
+pub use syncs::{Begun, Scope, SyncCall};
 pub use threads::Observer;
 
 use std::io::{self, Read, Write};

@@ -1,8 +1,9 @@
 //! The tracer's loop, which takes each stop of a traced thread and lets it go on.
 
+use super::changes::{self, Cut, SynchronousWrite};
 use super::clock::Clock;
 use super::filter::Watch;
-use super::syncs::{self, Entered, SyncCall};
+use super::syncs::{self, Begun, Entered, SyncCall};
 use super::tracee::{Call, Tracee};
 use super::vdso::Vdso;
 use super::waits;
@@ -15,7 +16,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::sync::mpsc::Receiver;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 pub(super) const OPTIONS: c_int = PTRACE_O_TRACEEXEC
     | PTRACE_O_TRACEFORK
@@ -34,14 +35,17 @@ static ALARM: AtomicI32 = AtomicI32::new(-1);
 
 /// Gets what the traced processes do. It runs on the tracer's thread, which waits for it.
 pub trait Observer: Send + 'static {
-    /// How long a sync is held before it is made.
-    fn delay(&mut self, sync: &SyncCall) -> Duration;
-
-    /// Takes a sync just before it is made. Returns whether it succeeds; if not, it fails with `EIO`.
+    /// Takes the start of a sync, which covers what has been written until now.
     ///
     /// # Errors
-    /// An error of its own, which is passed to [`Observer::failed`].
-    fn sync(&mut self, sync: &SyncCall) -> io::Result<bool>;
+    /// An error of its own, which is passed to [`Observer::failed`], as for the next two methods.
+    fn begin_sync(&mut self, sync: &SyncCall) -> io::Result<Begun>;
+
+    /// Takes the end of the sync with this [`Begun::ticket`], just before its call returns.
+    fn end_sync(&mut self, ticket: u64) -> io::Result<()>;
+
+    /// Takes a call that has set the length of a file.
+    fn note_cut(&mut self, cut: &Cut) -> io::Result<()>;
 
     /// A traced thread, or another child of this process, has ended.
     fn exited(&mut self, id: u32, status: ExitStatus);
@@ -59,10 +63,16 @@ pub(super) enum Order {
 /// Where a thread is.
 enum State {
     Running,
-    /// It stays stopped until this time, before these syncs.
-    Held(Instant, Vec<SyncCall>),
-    /// In a call that opens a file for synchronous writes.
-    Opening,
+    /// In a call that makes these syncs.
+    Syncing(Vec<Begun>),
+    /// At the end of such a call, where it stays until this time.
+    Held(Instant, Vec<Begun>),
+    /// In a write that must be durable when it returns.
+    Writing(SynchronousWrite),
+    /// In a call that opens a file with these flags.
+    Opening(c_int),
+    /// In a call that sets the length of a file.
+    Cutting(Cut),
     /// In a call that takes or returns a time.
     Timed(Call),
 }
@@ -72,6 +82,8 @@ pub(super) struct Threads<O> {
     clock: Clock,
     /// Set if clocks are watched.
     vdso: Option<Vdso>,
+    /// Whether a file has ever been opened with `O_DSYNC`. Until then, writes need no closer look.
+    has_synchronous_files: bool,
     observer: O,
 }
 
@@ -105,7 +117,7 @@ impl<O: Observer> Threads<O> {
                 return Err(io::Error::last_os_error());
             }
         }
-        Ok(Threads { all: BTreeMap::new(), clock, vdso, observer })
+        Ok(Threads { all: BTreeMap::new(), clock, vdso, has_synchronous_files: false, observer })
     }
 
     pub fn run(mut self, orders: &Receiver<Order>) -> ! {
@@ -159,8 +171,8 @@ impl<O: Observer> Threads<O> {
                 return Some(due);
             }
             if let Some(State::Held(_, syncs)) = self.all.insert(tracee, State::Running) {
-                let made = self.make(tracee, &syncs);
-                self.check(tracee, made);
+                let ended = self.end_syncs(tracee, &syncs);
+                self.check(tracee, ended);
                 let _ = tracee.request(PTRACE_CONT, 0, 0);
             }
         }
@@ -177,7 +189,7 @@ impl<O: Observer> Threads<O> {
         let after = match (event, before) {
             (PTRACE_EVENT_EXEC, _) => self.give_clock(tracee, true),
             (PTRACE_EVENT_SECCOMP, _) => self.enter(tracee),
-            (0, Some(state)) if signal == RETURNED => self.leave(tracee, &state),
+            (0, Some(state)) if signal == RETURNED => self.leave(tracee, state),
             (_, Some(state)) => Ok(state),
             // A fork may have copied the clock just before it changed.
             (_, None) => self.give_clock(tracee, false),
@@ -188,7 +200,11 @@ impl<O: Observer> Threads<O> {
             // It was stopped by a signal, and stays so until SIGCONT.
             _ if event == EVENT_STOP && signal != SIGTRAP => Some(PTRACE_LISTEN),
             State::Running => Some(PTRACE_CONT),
-            State::Opening | State::Timed(_) => Some(PTRACE_SYSCALL),
+            State::Syncing(_)
+            | State::Writing(_)
+            | State::Opening(_)
+            | State::Cutting(_)
+            | State::Timed(_) => Some(PTRACE_SYSCALL),
         };
         self.all.insert(tracee, state);
         let delivered = if event == 0 && signal != RETURNED { signal } else { 0 };
@@ -210,38 +226,75 @@ impl<O: Observer> Threads<O> {
         if call.arch != AUDIT_ARCH {
             return Err(io::Error::other("a 32-bit program cannot be traced"));
         }
+        let number = call.number as c_long;
+        if changes::WRITES.contains(&number) {
+            if !self.has_synchronous_files && number != SYS_pwritev2 {
+                return Ok(State::Running);
+            }
+            let write = SynchronousWrite::enter(tracee, number, call.args)?;
+            return Ok(write.map_or(State::Running, State::Writing));
+        }
+        if let Some(cut) = Cut::enter(tracee, number, call.args)? {
+            return Ok(State::Cutting(cut));
+        }
         match syncs::enter(tracee, &call)? {
-            Entered::Opens => Ok(State::Opening),
+            Entered::Opens => Ok(State::Opening(changes::open_flags(tracee, &call)?)),
             Entered::Other => waits::enter(tracee, &call, self.clock).map(|()| State::Timed(call)),
             Entered::Syncs(syncs) => {
-                let delay = syncs.iter().map(|sync| self.observer.delay(sync)).max();
-                match delay.filter(|delay| !delay.is_zero()) {
-                    Some(delay) => Ok(State::Held(Instant::now() + delay, syncs)),
-                    None => self.make(tracee, &syncs).map(|()| State::Running),
+                let mut begun = Vec::new();
+                for sync in &syncs {
+                    begun.push(self.observer.begin_sync(sync)?);
                 }
+                if begun.iter().any(|sync| sync.fails) {
+                    tracee.fail(EIO)?;
+                }
+                Ok(State::Syncing(begun))
             }
         }
     }
 
-    fn make(&mut self, tracee: Tracee, syncs: &[SyncCall]) -> io::Result<()> {
-        for sync in syncs {
-            if !self.observer.sync(sync)? {
-                return tracee.fail(EIO);
-            }
-        }
-        Ok(())
-    }
-
-    fn leave(&mut self, tracee: Tracee, state: &State) -> io::Result<State> {
+    fn leave(&mut self, tracee: Tracee, state: State) -> io::Result<State> {
         let result = tracee.call()?.number;
         match state {
-            State::Opening if result >= 0 => {
-                self.observer.sync(&SyncCall::Writes(syncs::descriptor(tracee, result)))?;
+            State::Syncing(syncs) if result >= 0 || syncs.iter().any(|sync| sync.fails) => {
+                return self.hold(tracee, syncs);
             }
-            State::Timed(call) => waits::leave(tracee, call, result, self.clock)?,
+            State::Writing(write) if result > 0 => {
+                let begun = self.observer.begin_sync(&write.leave(result as u64)?)?;
+                return self.hold(tracee, vec![begun]);
+            }
+            State::Opening(flags) if result >= 0 => {
+                self.has_synchronous_files |= flags & O_DSYNC != 0;
+                if flags & O_TRUNC != 0 {
+                    let path = syncs::descriptor(tracee, result);
+                    self.observer.note_cut(&Cut { path, length: 0 })?;
+                }
+            }
+            State::Cutting(cut) if result == 0 => self.observer.note_cut(&cut)?,
+            State::Timed(call) => waits::leave(tracee, &call, result, self.clock)?,
             _ => {}
         }
         Ok(State::Running)
+    }
+
+    /// Keeps a thread at the end of its call for as long as a slow disk delays these syncs.
+    fn hold(&mut self, tracee: Tracee, syncs: Vec<Begun>) -> io::Result<State> {
+        let delay = syncs.iter().map(|sync| sync.delay).max().unwrap_or_default();
+        if delay.is_zero() {
+            self.end_syncs(tracee, &syncs)?;
+            return Ok(State::Running);
+        }
+        Ok(State::Held(Instant::now() + delay, syncs))
+    }
+
+    fn end_syncs(&mut self, tracee: Tracee, syncs: &[Begun]) -> io::Result<()> {
+        if syncs.iter().any(|sync| sync.fails) {
+            return tracee.set_result((-EIO).into());
+        }
+        for ticket in syncs.iter().filter_map(|sync| sync.ticket) {
+            self.observer.end_sync(ticket)?;
+        }
+        Ok(())
     }
 
     /// Reports an error, unless the thread has died meanwhile or has passed a bad pointer.

@@ -3,7 +3,6 @@
 //! The kernel stamps a file with the real date, which differs between runs. So the virtual date of
 //! each change is noted, and reported in place of the real one.
 
-use super::descriptors::copy_fd;
 use crate::call::{
     Call, MICROSECOND, MILLISECOND, NANOSECOND, Outcome, Result, SECOND, time_words,
 };
@@ -12,7 +11,6 @@ use crate::time::{START_NS, real_date};
 use crate::world::World;
 use aftermath_interpose::trace::step::EPOCH_NS;
 use libc::*;
-use rustix::fs::{Timespec, Timestamps};
 
 /// The kernel's stamps lag behind the clock by less than this.
 const STAMP_LAG_NS: i64 = 20 * MILLISECOND;
@@ -115,18 +113,9 @@ impl World {
     }
 
     /// Notes the virtual date of a change to a file.
-    ///
-    /// It also makes the real date exact. A loss of power goes by whether a change came before a
-    /// sync, and one tick of the kernel's coarse stamps can hold many of both.
-    pub(super) fn stamp(&mut self, call: &Call, fd: c_int, inode: Inode) -> Result<()> {
+    pub(super) fn stamp(&mut self, call: &Call, fd: c_int, inode: Inode) {
         self.modified.insert(inode, self.time.wall(call.host));
         self.wait_state(call).changed_fd = Some(fd);
-        let [tv_sec, tv_nsec] = time_words(real_date(), NANOSECOND);
-        let now = Timespec { tv_sec, tv_nsec };
-        let times = Timestamps { last_access: now, last_modification: now };
-        // This fails for a file of another user, which is on no disk of a node.
-        let _ = rustix::fs::futimens(copy_fd(call, fd)?, &times);
-        Ok(())
     }
 
     /// Sets the dates of access and modification of a file. If `times` is null, the kernel would

@@ -3,15 +3,19 @@
 //! The kernel makes the changes. Other threads can see them, so they are scheduled. A sync never
 //! reaches the real disk: it takes virtual time, and the supervisor notes what it has made durable.
 
-use super::descriptors::proc_path;
+use super::descriptors::{copy_fd, proc_path};
 use crate::call::{Call, Failure, MILLISECOND, OnSignal, Outcome, Result, fail};
 use crate::file::Kind;
+use crate::supervisor::Syncing;
 use crate::world::World;
-use aftermath_interpose::trace::SyncCall;
+use aftermath_interpose::trace::{Cut, SyncCall, SynchronousWrite};
 use libc::*;
+use rustix::fs::fcntl_getfl;
 
 /// A sync takes between this and three times as long.
 const SYNC_NS: i64 = MILLISECOND / 2;
+
+const PAGE: u64 = 4096;
 
 /// Whether a single write asks to be durable when it returns.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -38,61 +42,117 @@ impl World {
         }
     }
 
-    /// Makes all files durable, or with `msync` those that are mapped at some addresses. Every
-    /// kind of sync ends here, and blocks in two stages:
-    ///
-    /// ```text
-    /// call ── delay of a slow disk, if any ──▶ data is durable ── 0.5 to 1.5 ms ──▶ return
-    /// ```
-    ///
-    /// What other threads write during the second stage is not covered by this sync.
+    /// Makes all files durable, or with `msync` those that are mapped at some addresses.
     ///
     /// ```c
     /// void sync(void);
     /// int msync(void *addr, size_t length, int flags);
     /// ```
     pub(super) fn sys_sync(&mut self, call: &Call) -> Result {
-        let Some(host) = call.host else { return Ok(Outcome::Pass) };
-        if !self.wait_state(call).has_synced {
-            let syncs = call.thread.syncs(call.number, call.args).map_err(Failure::untraceable)?;
-            // The first attempt fixes the deadline, so later ones need not ask for the delay.
-            let mut delay_ns = 0;
-            if !self.thread(call.thread).is_blocked {
-                for sync in &syncs {
-                    delay_ns = self.supervisor.delay(host, sync).max(delay_ns);
-                }
-            }
-            if !self.has_timed_out(call, Some(delay_ns as i64)) {
-                return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
-            }
-            for sync in &syncs {
-                self.make_durable(call, sync)?;
-            }
-            let wait = self.wait_state(call);
-            wait.has_synced = true;
-            wait.deadline = None;
+        if call.host.is_none() {
+            return Ok(Outcome::Pass);
         }
-        let duration_ns = SYNC_NS + self.schedule.below(2 * SYNC_NS as u64) as i64;
-        if self.has_timed_out(call, Some(duration_ns)) {
-            Ok(Outcome::Done(0))
-        } else {
-            Ok(Outcome::Blocked(OnSignal::KeepsWaiting))
+        if self.is_syncing(call) {
+            return self.await_syncs(call);
         }
+        if call.number == SYS_msync && !call.pointer(0).is_multiple_of(PAGE) {
+            return fail(EINVAL);
+        }
+        let syncs = call.thread.syncs(call.number, call.args).map_err(Failure::untraceable)?;
+        self.begin_syncs(call, &syncs, 0)
     }
 
-    /// Tells the supervisor what is durable from now on. If a fault makes the disk fail, so does
-    /// the call, with `EIO`.
-    fn make_durable(&mut self, call: &Call, sync: &SyncCall) -> Result<()> {
-        let Some(host) = call.host else { return Ok(()) };
+    /// Starts the syncs of a call that will end with this `result`. Every kind of sync comes here:
+    ///
+    /// ```text
+    /// call ── 0.5 to 1.5 ms, and the delay of a slow disk ──▶ data is durable, and the call returns
+    /// ```
+    ///
+    /// What other threads write in that time is not covered.
+    fn begin_syncs(&mut self, call: &Call, syncs: &[SyncCall], result: i64) -> Result {
+        let Some(host) = call.host else { return Ok(Outcome::Done(result)) };
         let root = call.thread.file("root");
-        let has_succeeded =
-            self.supervisor.sync(host, root.as_ref(), sync).map_err(Failure::untraceable)?;
-        if has_succeeded { Ok(()) } else { fail(EIO) }
+        let mut begun = Vec::new();
+        for sync in syncs {
+            let started = self.supervisor.begin_sync(host, root.as_ref(), sync);
+            begun.push(started.map_err(Failure::untraceable)?);
+        }
+        let delay = begun.iter().map(|sync| sync.delay).max().unwrap_or_default();
+        let usual_ns = SYNC_NS + self.schedule.below(2 * SYNC_NS as u64) as i64;
+        let takes_ns = usual_ns.saturating_add(delay.as_nanos() as i64);
+        let wait = self.wait_state(call);
+        wait.deadline = None;
+        wait.syncing = Some(Syncing { syncs: begun, takes_ns, result });
+        self.await_syncs(call)
     }
 
-    /// Tells the supervisor that the writes to a file are synchronous.
-    fn make_writes_durable(&mut self, call: &Call, fd: c_int) -> Result<()> {
-        self.make_durable(call, &SyncCall::Writes(proc_path(call, fd).into()))
+    /// Whether an earlier attempt at this call has begun its syncs.
+    pub(super) fn is_syncing(&mut self, call: &Call) -> bool {
+        self.wait_state(call).syncing.is_some()
+    }
+
+    /// Blocks a call until its syncs end. If a fault makes the disk fail, so does the call.
+    pub(super) fn await_syncs(&mut self, call: &Call) -> Result {
+        let syncing = self.wait_state(call).syncing.clone().expect("its syncs have begun");
+        if !self.has_timed_out(call, Some(syncing.takes_ns)) {
+            return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
+        }
+        if syncing.syncs.iter().any(|sync| sync.fails) {
+            return fail(EIO);
+        }
+        if let Some(host) = call.host {
+            for ticket in syncing.syncs.iter().filter_map(|sync| sync.ticket) {
+                self.supervisor.end_sync(host, ticket).map_err(Failure::untraceable)?;
+            }
+        }
+        Ok(Outcome::Done(syncing.result))
+    }
+
+    /// Looks at a call that the kernel has yet to make on the file `fd`. Returns it as a write that
+    /// must be durable when it returns, if it is one.
+    pub(super) fn synchronous_write(
+        &mut self,
+        call: &Call,
+        fd: c_int,
+        mode: WriteMode,
+    ) -> Result<Option<SynchronousWrite>> {
+        if call.host.is_none() || !matches!(self.file(call, fd)?.kind, Kind::Disk(_)) {
+            return Ok(None);
+        }
+        // `O_SYNC` includes this bit.
+        let has_dsync = fcntl_getfl(copy_fd(call, fd)?)?.bits() & O_DSYNC as u32 != 0;
+        if mode == WriteMode::Buffered && !has_dsync {
+            return Ok(None);
+        }
+        Ok(SynchronousWrite::enter(call.thread, call.number, call.args)?)
+    }
+
+    /// Ends a write that the kernel has made with this `result`, or starts its sync.
+    pub(super) fn finish_write(
+        &mut self,
+        call: &Call,
+        write: Option<SynchronousWrite>,
+        result: i64,
+    ) -> Result {
+        let Some(write) = write.filter(|_| result > 0) else { return Ok(Outcome::Done(result)) };
+        let sync = write.leave(result as u64).map_err(Failure::untraceable)?;
+        self.begin_syncs(call, &[sync], result)
+    }
+
+    /// Lets the kernel make a call, and tells the supervisor if that has set the length of a file.
+    fn run_and_note_cut(&mut self, call: &Call) -> Result<i64> {
+        let result = self.run_in_kernel(call)?;
+        if result == 0
+            && let Some(cut) = Cut::enter(call.thread, call.number, call.args)?
+        {
+            self.note_cut(call, &cut)?;
+        }
+        Ok(result)
+    }
+
+    fn note_cut(&mut self, call: &Call, cut: &Cut) -> Result<()> {
+        let Some(host) = call.host else { return Ok(()) };
+        self.supervisor.note_cut(host, cut).map_err(Failure::untraceable)
     }
 
     /// Schedules a call that changes the names in a folder, such as `rename`, or a file by its
@@ -104,7 +164,7 @@ impl World {
         if self.yields_first(call) {
             return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
         }
-        Ok(Outcome::Done(self.run_in_kernel(call)?))
+        Ok(Outcome::Done(self.run_and_note_cut(call)?))
     }
 
     /// Opens a file. The filter stops this call only if it may create the file, empty it, or make
@@ -148,11 +208,11 @@ impl World {
             && let Kind::Disk(inode) = self.file(call, fd)?.kind
         {
             if changes_file {
-                self.stamp(call, fd, inode)?;
+                self.stamp(call, fd, inode);
             }
-            // `O_SYNC` includes this bit.
-            if flags & O_DSYNC != 0 {
-                self.make_writes_durable(call, fd)?;
+            // With `O_PATH`, the kernel ignores the other flags.
+            if flags & (O_TRUNC | O_PATH) == O_TRUNC {
+                self.note_cut(call, &Cut { path: proc_path(call, fd).into(), length: 0 })?;
             }
         }
         Ok(if call.host.is_some() { Outcome::Done(result) } else { Outcome::Unscheduled(result) })
@@ -183,8 +243,11 @@ impl World {
     }
 
     /// Schedules a call that changes the contents of the file `fd`, lets the kernel make it, and
-    /// gives the file the virtual date.
+    /// gives the file the virtual date. A synchronous write then waits for its sync.
     pub(super) fn change_contents(&mut self, call: &Call, fd: c_int, mode: WriteMode) -> Result {
+        if self.is_syncing(call) {
+            return self.await_syncs(call);
+        }
         let Kind::Disk(inode) = self.file(call, fd)?.kind else { return Ok(Outcome::Pass) };
         if call.host.is_none() {
             return Ok(Outcome::Pass);
@@ -192,14 +255,12 @@ impl World {
         if self.yields_first(call) {
             return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
         }
-        if mode == WriteMode::Synchronous {
-            self.make_writes_durable(call, fd)?;
-        }
-        let result = self.run_in_kernel(call)?;
+        let write = self.synchronous_write(call, fd, mode)?;
+        let result = self.run_and_note_cut(call)?;
         if result >= 0 {
-            self.stamp(call, fd, inode)?;
+            self.stamp(call, fd, inode);
             self.thread(call.thread).idle_calls = 0;
         }
-        Ok(Outcome::Done(result))
+        self.finish_write(call, write, result)
     }
 }

@@ -70,8 +70,12 @@ impl World {
         let len = call.size(4);
         let flags = call.uint(FLAGS);
 
+        if self.is_syncing(call) {
+            return self.await_syncs(call);
+        }
         let source = self.held_file(call, fd_in)?;
         let target = self.file(call, fd_out)?;
+        let write = self.synchronous_write(call, fd_out, WriteMode::Buffered)?;
         let moved = match (&source.kind, &target.kind) {
             (Kind::Socket(_), Kind::Stream(_)) | (Kind::Stream(_), Kind::Socket(_)) => {
                 relay(&source, &target, len)
@@ -93,7 +97,7 @@ impl World {
         match moved {
             Ok(result) => {
                 self.count_moved(call, result.max(0) as usize);
-                Ok(Outcome::Done(result))
+                self.finish_write(call, write, result)
             }
             // If the target has room, the source must have been empty.
             Err(Failure::Errno(EAGAIN)) if target.events(None) & WRITABLE != 0 => {

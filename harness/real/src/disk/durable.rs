@@ -1,19 +1,18 @@
-//! The store of what is durable: one file with all names, and a copy of each file's data.
+//! The store of what is durable: one file with all names, and a copy of each file's data. It also
+//! keeps what a loss of power must know and cannot see in the folders, such as unsynced truncations.
 
-use super::names::{Id, Kind, Lister, Names, Tree, unless_gone};
+use super::names::{Id, Lister, Names, Tree, unless_gone};
 use super::pages::{PAGE, differences};
-use aftermath_interpose::trace::SyncCall;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fs::{self, File, Metadata};
 use std::io;
-use std::ops::Range;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
 
 const NAMES: &str = "names";
-const COMMITTED: &str = "committed";
-const ALL: Range<u64> = 0..u64::MAX;
+const CUTS: &str = "cuts";
 
 /// A rename between two folders may escape one listing, so it is repeated up to so often.
 const LISTINGS_MAX: usize = 5;
@@ -21,11 +20,21 @@ const LISTINGS_MAX: usize = 5;
 /// What a file system promises beyond the data of a synced file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Model {
-    /// Any sync commits the journal, and so all names. A file that replaces another has its data
-    /// written first. An append is never longer than its data.
+    /// A sync that needs the journal commits it, and so all names and truncations. A file that
+    /// replaces another has its data written first. An append is never longer than its data.
     Ext4,
     /// Only what POSIX promises: a name is durable once its own folder is synced.
     Harsh,
+}
+
+/// A truncation that is not durable yet.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(super) struct UnsyncedCut {
+    pub file: Id,
+    pub length: u64,
+    /// The sync in flight that covers it. Such a sync does not outlive its tracer.
+    #[serde(skip)]
+    pub ticket: Option<u64>,
 }
 
 /// The durable state of some folders.
@@ -34,23 +43,16 @@ pub struct Durable {
     pub(super) store: PathBuf,
     /// `None` until the first [`Durable::flush`]. Syncs before that need no copies.
     pub(super) names: Option<Names>,
+    pub(super) cuts: Vec<UnsyncedCut>,
     pub(super) lister: Lister,
-    /// Whether the tracer dates each change to the nanosecond, where the kernel would round down.
-    pub has_exact_dates: bool,
 }
 
 impl Durable {
     pub fn open(roots: Vec<PathBuf>, store: PathBuf) -> io::Result<Durable> {
         fs::create_dir_all(&store)?;
-        let names = unless_gone(fs::read(store.join(NAMES)))?;
-        let names = names.map(|bytes| postcard::from_bytes(&bytes).map_err(io::Error::other));
-        Ok(Durable {
-            roots,
-            store,
-            names: names.transpose()?,
-            lister: Lister::default(),
-            has_exact_dates: false,
-        })
+        let names = read(&store.join(NAMES))?;
+        let cuts = read(&store.join(CUTS))?.unwrap_or_default();
+        Ok(Durable { roots, store, names, cuts, lister: Lister::default() })
     }
 
     /// Whether a store has been flushed.
@@ -61,75 +63,82 @@ impl Durable {
     /// Makes everything durable, as time does. Scripts that set a server up do not sync.
     pub fn flush(&mut self) -> io::Result<()> {
         let tree = self.settled_tree()?;
-        for (folder, name, _) in tree.entries().filter(|(_, _, entry)| entry.kind == Kind::File) {
-            unless_gone(self.save(&tree.path(folder, name), ALL))?;
+        for path in tree.files().values() {
+            unless_gone(self.overwrite(path))?;
         }
         self.record(tree.names)
     }
 
-    /// Takes a sync of a file within the folders.
-    pub fn sync(&mut self, call: &SyncCall, model: Model) -> io::Result<()> {
-        match call {
-            SyncCall::Writes(path) => {
-                let id = self.lister.identify(path, &fs::metadata(path)?)?;
-                File::create(self.synchronous(id))?;
-                self.sync(&SyncCall::File(path.clone(), ALL), model)
-            }
-            _ if self.names.is_none() => Ok(()),
-            SyncCall::Everything => self.flush(),
-            SyncCall::File(path, bytes) => {
-                let about = fs::metadata(path)?;
-                if about.is_file() {
-                    self.save(path, bytes.clone())?;
-                }
-                match model {
-                    Model::Ext4 => self.commit(),
-                    Model::Harsh if about.is_dir() => {
-                        let mut names = self.names.clone().unwrap_or_default();
-                        names.extend([self.lister.folder(path)?]);
-                        self.write(names)
-                    }
-                    Model::Harsh => Ok(()),
-                }
-            }
-        }
-    }
-
     /// Makes the present contents of one file durable, and nothing else.
     pub fn overwrite(&mut self, path: &Path) -> io::Result<()> {
-        self.save(path, ALL)
-    }
-
-    pub(super) fn copy(&self, id: Id) -> PathBuf {
-        self.store.join(id.to_string())
-    }
-
-    /// Exists if each write to the file is durable.
-    pub(super) fn synchronous(&self, id: Id) -> PathBuf {
-        self.copy(id).with_extension("sync")
-    }
-
-    /// Whether the journal has been committed since a file was last changed. A date that the server
-    /// has set does not tell. The answer is then yes, since ext4 may commit at any time.
-    pub(super) fn is_committed(&self, file: &Metadata) -> bool {
-        let changed = |file: &Metadata| (file.mtime(), file.mtime_nsec());
-        let is_postdated = file.mtime() > file.ctime() + 1;
-        let commit = fs::metadata(self.store.join(COMMITTED));
-        commit.is_ok_and(|commit| is_postdated || changed(file) <= changed(&commit))
-    }
-
-    fn save(&mut self, path: &Path, bytes: Range<u64>) -> io::Result<()> {
         let file = File::open(path)?;
         let about = file.metadata()?;
         let id = self.lister.identify(path, &about)?;
-        let mut options = File::options();
-        let copy = options.read(true).write(true).create(true).open(self.copy(id))?;
-        let bytes = bytes.start..bytes.end.min(about.len());
-        differences([&file, &copy], bytes, PAGE, |at, page| copy.write_all_at(page, at))?;
-        copy.set_len(about.len())
+        let copy = self.open_copy(id)?;
+        differences([&file, &copy], 0..about.len(), PAGE, |at, page| copy.write_all_at(page, at))?;
+        copy.set_len(about.len())?;
+        self.remove_cuts(|cut| cut.file == id)
     }
 
-    fn settled_tree(&mut self) -> io::Result<Tree> {
+    /// Notes that a file has been synced which lies in memory, where a loss of power takes it anyway.
+    pub fn note_synced_in_memory(&self, file: &Metadata) -> io::Result<()> {
+        File::create(self.memory_mark(file)).map(drop)
+    }
+
+    pub fn was_synced_in_memory(&self, file: &Metadata) -> bool {
+        self.memory_mark(file).exists()
+    }
+
+    fn memory_mark(&self, file: &Metadata) -> PathBuf {
+        self.store.join(format!("{:x}-{:x}.memory", file.dev(), file.ino()))
+    }
+
+    /// Lets a loss of power keep all writes to a file, because its synchronous ones cannot be seen.
+    pub(super) fn keep_writes(&self, file: Id) -> io::Result<()> {
+        File::create(self.copy(file).with_extension("sync")).map(drop)
+    }
+
+    pub(super) fn keeps_writes(&self, file: Id) -> bool {
+        self.copy(file).with_extension("sync").exists()
+    }
+
+    pub(super) fn copy(&self, file: Id) -> PathBuf {
+        self.store.join(file.to_string())
+    }
+
+    /// Opens the copy of a file, which is empty if the file has never been synced.
+    pub(super) fn open_copy(&self, file: Id) -> io::Result<File> {
+        File::options().read(true).write(true).create(true).truncate(false).open(self.copy(file))
+    }
+
+    pub(super) fn has_name(&self, file: Id) -> bool {
+        let folders = self.names.iter().flat_map(Names::values);
+        folders.flat_map(|folder| folder.values()).any(|entry| entry.id == file)
+    }
+
+    /// The least length to which a file has been cut without a sync.
+    pub(super) fn shortest_cut(&self, file: Id) -> Option<u64> {
+        self.cuts.iter().filter(|cut| cut.file == file).map(|cut| cut.length).min()
+    }
+
+    pub(super) fn add_cut(&mut self, file: Id, length: u64) -> io::Result<()> {
+        match self.cuts.iter_mut().find(|cut| cut.file == file && cut.ticket.is_none()) {
+            Some(earlier) if earlier.length <= length => return Ok(()),
+            Some(earlier) => earlier.length = length,
+            None => self.cuts.push(UnsyncedCut { file, length, ticket: None }),
+        }
+        write(&self.store.join(CUTS), &self.cuts)
+    }
+
+    pub(super) fn remove_cuts(&mut self, is_over: impl Fn(&UnsyncedCut) -> bool) -> io::Result<()> {
+        if !self.cuts.iter().any(&is_over) {
+            return Ok(());
+        }
+        self.cuts.retain(|cut| !is_over(cut));
+        write(&self.store.join(CUTS), &self.cuts)
+    }
+
+    pub(super) fn settled_tree(&mut self) -> io::Result<Tree> {
         let mut tree = self.lister.tree(&self.roots)?;
         for _ in 1..LISTINGS_MAX {
             if self.names.as_ref() == Some(&tree.names) {
@@ -143,42 +152,30 @@ impl Durable {
         Ok(tree)
     }
 
-    /// Makes all names durable.
-    pub(super) fn commit(&mut self) -> io::Result<()> {
-        let mut options = File::options();
-        let marker = options.write(true).create(true).open(self.store.join(COMMITTED))?;
-        marker.write_all_at(b"\n", 0)?;
-        if self.has_exact_dates {
-            marker.set_modified(UNIX_EPOCH + UNIX_EPOCH.elapsed().unwrap_or_default())?;
-        }
-        let tree = self.settled_tree()?;
-        let Some(old) = self.names.as_ref().filter(|old| **old != tree.names) else {
-            return Ok(());
-        };
-        let replacing = tree.entries().filter(|(folder, name, entry)| {
-            let replaced = old.get(folder).and_then(|folder| folder.get(*name));
-            entry.kind == Kind::File && replaced.is_some_and(|replaced| replaced.id != entry.id)
-        });
-        for path in Vec::from_iter(replacing.map(|(folder, name, _)| tree.path(folder, name))) {
-            unless_gone(self.save(&path, ALL))?;
-        }
-        self.record(tree.names)
-    }
-
-    /// Writes the names, and removes the copies of files that have lost their last one.
-    fn record(&mut self, names: Names) -> io::Result<()> {
-        let ids = |names: &Names| -> BTreeSet<Id> {
-            names.values().flat_map(|folder| folder.values().map(|entry| entry.id)).collect()
-        };
+    /// Makes these names durable, and forgets the files that have lost their last one.
+    pub(super) fn record(&mut self, names: Names) -> io::Result<()> {
         let gone = &self.names.as_ref().map(ids).unwrap_or_default() - &ids(&names);
-        self.write(names)?;
-        gone.into_iter().try_for_each(|id| unless_gone(fs::remove_file(self.copy(id))).map(drop))
-    }
-
-    fn write(&mut self, names: Names) -> io::Result<()> {
-        let draft = self.store.join(NAMES).with_extension("new");
-        fs::write(&draft, postcard::to_allocvec(&names).map_err(io::Error::other)?)?;
+        write(&self.store.join(NAMES), &names)?;
         self.names = Some(names);
-        fs::rename(draft, self.store.join(NAMES))
+        for id in &gone {
+            unless_gone(fs::remove_file(self.copy(*id)))?;
+        }
+        self.remove_cuts(|cut| gone.contains(&cut.file))
     }
+}
+
+fn ids(names: &Names) -> BTreeSet<Id> {
+    names.values().flat_map(|folder| folder.values().map(|entry| entry.id)).collect()
+}
+
+fn read<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
+    let bytes = unless_gone(fs::read(path))?;
+    bytes.map(|bytes| postcard::from_bytes(&bytes).map_err(io::Error::other)).transpose()
+}
+
+/// Replaces a file of the store in one step, because its writer may be killed at any time.
+fn write(path: &Path, value: &impl Serialize) -> io::Result<()> {
+    let draft = path.with_extension("new");
+    fs::write(&draft, postcard::to_allocvec(value).map_err(io::Error::other)?)?;
+    fs::rename(draft, path)
 }

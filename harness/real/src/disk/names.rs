@@ -4,7 +4,7 @@
 #![allow(clippy::disallowed_types, reason = "the times of files are dates")]
 
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fmt;
 use std::fs::{self, File, Metadata};
@@ -24,6 +24,10 @@ impl Id {
     pub fn of(file: &Metadata) -> io::Result<Id> {
         let born = file.created()?.duration_since(UNIX_EPOCH).unwrap_or_default();
         Ok(Id(file.dev(), file.ino(), born.as_nanos() as u64))
+    }
+
+    pub fn inode(self) -> u64 {
+        self.1
     }
 }
 
@@ -54,10 +58,31 @@ pub type Folder = BTreeMap<OsString, Entry>;
 
 pub type Names = BTreeMap<Id, Folder>;
 
+/// The folders that can be reached from these, each with its path relative to its root. Their order
+/// depends only on the names, and not on inode numbers, which differ between runs.
+pub fn reachable(names: &Names, roots: &[Id]) -> Vec<(Id, PathBuf)> {
+    let mut found = Vec::new();
+    let mut seen = BTreeSet::new();
+    let mut open: Vec<(Id, PathBuf)> = roots.iter().map(|root| (*root, PathBuf::new())).collect();
+    while let Some((id, path)) = open.pop() {
+        if !seen.insert(id) {
+            continue;
+        }
+        for (name, entry) in names.get(&id).into_iter().flatten() {
+            if entry.kind == Kind::Folder {
+                open.push((entry.id, path.join(name)));
+            }
+        }
+        found.push((id, path));
+    }
+    found
+}
+
 /// The folders as they are now.
 #[derive(Default, PartialEq)]
 pub struct Tree {
     pub names: Names,
+    pub roots: Vec<Id>,
     /// The paths of the folders.
     paths: BTreeMap<Id, PathBuf>,
 }
@@ -72,6 +97,21 @@ impl Tree {
 
     pub fn path(&self, folder: Id, name: &OsString) -> PathBuf {
         self.paths[&folder].join(name)
+    }
+
+    /// The regular files, each with one of its paths.
+    pub fn files(&self) -> BTreeMap<Id, PathBuf> {
+        let files = self.entries().filter(|(_, _, entry)| entry.kind == Kind::File);
+        files.map(|(folder, name, entry)| (entry.id, self.path(folder, name))).collect()
+    }
+
+    /// The files that have taken the name of another since the folders had the `earlier` names.
+    pub fn replacing(&self, earlier: &Names) -> Vec<PathBuf> {
+        let replacing = self.entries().filter(|(folder, name, entry)| {
+            let replaced = earlier.get(folder).and_then(|folder| folder.get(*name));
+            entry.kind == Kind::File && replaced.is_some_and(|replaced| replaced.id != entry.id)
+        });
+        replacing.map(|(folder, name, _)| self.path(folder, name)).collect()
     }
 }
 
@@ -103,6 +143,9 @@ impl Lister {
             let Some((id, folder)) = unless_gone(self.folder(&path))? else { continue };
             let folders = folder.iter().filter(|(_, entry)| entry.kind == Kind::Folder);
             open.extend(folders.map(|(name, _)| path.join(name)));
+            if roots.contains(&path) {
+                tree.roots.push(id);
+            }
             tree.names.insert(id, folder);
             tree.paths.insert(id, path);
         }

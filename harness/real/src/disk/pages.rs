@@ -10,8 +10,8 @@ use std::os::unix::fs::FileExt;
 pub const PAGE: u64 = 4096;
 const CHUNK: u64 = 32 * PAGE;
 
-/// The parts of two files in which either has data, as whole pages and in order.
-fn extents(files: [&File; 2], within: &Range<u64>) -> Vec<Range<u64>> {
+/// The parts in which any of the files has data, as whole pages and in order.
+fn extents(files: &[&File], within: &Range<u64>) -> Vec<Range<u64>> {
     let mut all: Vec<Range<u64>> = Vec::new();
     for file in files {
         let mut at = within.start;
@@ -27,6 +27,12 @@ fn extents(files: [&File; 2], within: &Range<u64>) -> Vec<Range<u64>> {
         overlaps
     });
     all
+}
+
+/// The offsets of the pages in which a file may have data.
+pub fn allocated(file: &File, within: &Range<u64>) -> Vec<u64> {
+    let extents = extents(&[file], within).into_iter();
+    extents.flat_map(|extent| extent.step_by(PAGE as usize)).collect()
 }
 
 /// Fills a buffer, with zeros after the end of the file.
@@ -51,7 +57,7 @@ pub fn differences(
     files.into_iter().for_each(|file| _ = fadvise(file, 0, None, Advice::Random));
     let mut first = Vec::new();
     let mut second = Vec::new();
-    for extent in extents(files, &within) {
+    for extent in extents(&files, &within) {
         for start in extent.clone().step_by(CHUNK as usize) {
             for (file, buffer) in files.into_iter().zip([&mut first, &mut second]) {
                 buffer.resize(CHUNK.min(extent.end - start) as usize, 0);

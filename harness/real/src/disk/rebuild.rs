@@ -2,10 +2,13 @@
 //! under their durable names, so they keep their owners, attributes and hard links.
 
 use super::durable::{Durable, Model};
-use super::names::{Entry, Id, Kind, Names, unless_gone};
+use super::entries::Changes;
+use super::names::{Entry, Id, Kind, unless_gone};
 use super::pages::{PAGE, differences};
+use super::remains::Remains;
 use crate::os::guard::{empty_folder, remove_folder};
 use aftermath_core::seed::Draw;
+use aftermath_core::survival::Survival;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, Permissions};
 use std::io;
@@ -17,29 +20,36 @@ const SECTOR: u64 = 512;
 /// The files wait in this folder of their root, which is on the same file system.
 const ASIDE: &str = ".aftermath-rebuild";
 
-/// Takes from the folders what was not durable, and makes the rest so. In half of the cases a part
-/// of the unsynced data survives. Returns the paths that have changed, relative to their root.
-pub fn lose_power(disk: &mut Durable, model: Model, draw: &mut Draw) -> io::Result<Vec<PathBuf>> {
-    let now = disk.lister.tree(&disk.roots)?;
-    let present: BTreeSet<Id> = now.entries().map(|(_, _, entry)| entry.id).collect();
-    let durable = disk.names.iter().flat_map(Names::values).flat_map(|folder| folder.values());
-    let mut gone = durable.map(|entry| entry.id).filter(|id| !present.contains(id));
-    // The last writes to such a file have no copy, so it cannot come back.
-    if gone.any(|id| disk.synchronous(id).exists()) {
-        disk.commit()?;
-    }
-    let mut changed = BTreeSet::new();
-    let keeps_some = draw.below(2) == 0;
+/// The paths that had unsynced changes, relative to their root.
+#[derive(Default, PartialEq, Eq, Debug)]
+pub struct Unsynced {
+    /// Those that have lost some or all of their changes.
+    pub lost: BTreeSet<PathBuf>,
+    /// Those that have kept some or all of their changes.
+    pub kept: BTreeSet<PathBuf>,
+}
+
+/// Takes from the folders what was not durable and is not among the `remains`, and makes the rest
+/// durable.
+pub fn lose_power(
+    disk: &mut Durable,
+    model: Model,
+    remains: Remains,
+    draw: &mut Draw,
+) -> io::Result<Unsynced> {
+    let kept = keep_names(disk, model, remains.names, draw)?;
+    let mut unsynced = Unsynced { kept, ..Unsynced::default() };
     for root in disk.roots.clone() {
         let tree = disk.lister.tree(std::slice::from_ref(&root))?;
         let aside = root.join(ASIDE);
         let mut rebuild = Rebuild {
             disk,
             model,
-            draw: keeps_some.then_some(&mut *draw),
+            remains,
+            draw,
             before: BTreeMap::new(),
             placed: BTreeSet::new(),
-            changed: Vec::new(),
+            unsynced: Unsynced::default(),
             aside: &aside,
         };
         fs::create_dir(&aside)?;
@@ -56,25 +66,54 @@ pub fn lose_power(disk: &mut Durable, model: Model, draw: &mut Draw) -> io::Resu
             if entry.kind == Kind::Folder { remove_folder(&path)? } else { fs::remove_file(path)? }
         }
         rebuild.folder(id, &root)?;
-        let all = rebuild.changed.into_iter().chain(rebuild.before.into_keys());
-        changed.extend(all.filter_map(|path| Some(path.strip_prefix(&root).ok()?.to_path_buf())));
+        let relative = |path: PathBuf| Some(path.strip_prefix(&root).ok()?.to_path_buf());
+        let lost = rebuild.unsynced.lost.into_iter().chain(rebuild.before.into_keys());
+        unsynced.lost.extend(lost.filter_map(relative));
+        unsynced.kept.extend(rebuild.unsynced.kept.into_iter().filter_map(relative));
         remove_folder(&aside)?;
     }
     empty_folder(&disk.store)?;
     disk.flush()?;
-    Ok(changed.into_iter().collect())
+    Ok(unsynced)
+}
+
+/// Makes the unsynced changes of names durable that survive, and returns their paths.
+fn keep_names(
+    disk: &mut Durable,
+    model: Model,
+    survival: Survival,
+    draw: &mut Draw,
+) -> io::Result<BTreeSet<PathBuf>> {
+    let tree = disk.lister.tree(&disk.roots)?;
+    let durable = disk.names.clone().unwrap_or_default();
+    let files = tree.files();
+    // The last writes to such a file have no copy, so it cannot come back.
+    let mut entries = durable.values().flat_map(|folder| folder.values());
+    let must_stay_gone =
+        entries.any(|entry| !files.contains_key(&entry.id) && disk.keeps_writes(entry.id));
+    let survival = if must_stay_gone { Survival::All } else { survival };
+    if model == Model::Ext4 && survival == Survival::All {
+        // ext4 writes the data of a file before it commits that the file replaces another.
+        for path in tree.replacing(&durable) {
+            disk.overwrite(&path)?;
+        }
+    }
+    let changes = Changes::between(&durable, &tree).surviving(survival, draw);
+    let paths = changes.paths();
+    disk.record(changes.apply_to(durable))?;
+    Ok(paths)
 }
 
 struct Rebuild<'a> {
     disk: &'a Durable,
     model: Model,
-    /// Set if some unsynced data survives.
-    draw: Option<&'a mut Draw>,
+    remains: Remains,
+    draw: &'a mut Draw,
     aside: &'a Path,
     /// The paths that the server had, and that have not come back yet.
     before: BTreeMap<PathBuf, Entry>,
     placed: BTreeSet<Id>,
-    changed: Vec<PathBuf>,
+    unsynced: Unsynced,
 }
 
 impl Rebuild<'_> {
@@ -90,7 +129,9 @@ impl Rebuild<'_> {
             let kept = self.aside.join(entry.id.to_string());
             let live = self.before.remove(&path).filter(|live| live.id == entry.id);
             let is_first = self.placed.insert(entry.id);
-            let mut has_changed = live.is_none();
+            if live.is_none() {
+                self.unsynced.lost.insert(path.clone());
+            }
             match &entry.kind {
                 // A folder that has moved may be in the listings of both parents.
                 Kind::Folder if is_first => {
@@ -100,72 +141,103 @@ impl Rebuild<'_> {
                 }
                 Kind::Link(target) => symlink(target, &path)?,
                 Kind::File => {
-                    has_changed |= is_first && self.file(&kept, entry)?;
+                    if is_first {
+                        self.file(&kept, entry, &path)?;
+                    }
                     fs::hard_link(&kept, &path)?;
                 }
                 Kind::Other if kept.exists() => fs::hard_link(&kept, &path)?,
                 Kind::Folder | Kind::Other => {}
             }
-            self.changed.extend(has_changed.then_some(path));
         }
         Ok(())
     }
 
-    /// Gives a file its durable contents. Returns whether that changed it.
-    fn file(&mut self, kept: &Path, entry: &Entry) -> io::Result<bool> {
-        let copy = self.disk.copy(entry.id);
-        let durable = File::options().read(true).append(true).create(true).open(&copy)?;
+    /// Gives the file that waits at `kept` the contents that survive. Its name will be `path`.
+    fn file(&mut self, kept: &Path, entry: &Entry, path: &Path) -> io::Result<()> {
+        let durable = self.disk.open_copy(entry.id)?;
         let Some(about) = unless_gone(fs::metadata(kept))? else {
-            fs::copy(copy, kept)?;
-            return set_attributes(kept, entry).map(|()| true);
+            fs::copy(self.disk.copy(entry.id), kept)?;
+            return set_attributes(kept, entry);
         };
-        // The journal has the length. A file that was cut and written again is flushed when closed.
-        let is_cut = about.len() < durable.metadata()?.len() && self.disk.is_committed(&about);
-        if is_cut && self.model == Model::Ext4 || self.disk.synchronous(entry.id).exists() {
-            return Ok(false);
+        if self.disk.keeps_writes(entry.id) {
+            return Ok(());
+        }
+        let mut data = self.remains.data;
+        let cut = self.disk.shortest_cut(entry.id).unwrap_or(u64::MAX).min(about.len());
+        if cut < durable.metadata()?.len() {
+            if self.remains.names.keeps(self.draw) {
+                durable.set_len(cut)?;
+                self.unsynced.kept.insert(path.into());
+            } else {
+                // What follows a lost truncation went to blocks that the inode does not have.
+                data = Survival::Nothing;
+            }
         }
         fs::set_permissions(kept, Permissions::from_mode(0o600))?;
         let file = File::options().read(true).write(true).open(kept)?;
-        let has_changed = self.revert(&file, &durable)?;
-        file.set_permissions(about.permissions())?;
-        Ok(has_changed)
+        self.revert(&file, &durable, data, path)?;
+        file.set_permissions(about.permissions())
     }
 
-    fn revert(&mut self, file: &File, durable: &File) -> io::Result<bool> {
+    /// Takes from a file the part of its unsynced data that does not survive.
+    fn revert(
+        &mut self,
+        file: &File,
+        durable: &File,
+        data: Survival,
+        path: &Path,
+    ) -> io::Result<()> {
         let synced = durable.metadata()?.len();
         let newest = file.metadata()?.len();
+        let length = self.surviving_length(synced, newest, data);
         let unit = if self.model == Model::Harsh { SECTOR } else { PAGE };
-        // ext4 gives a file that was cut new blocks, so its old and new contents do not mix.
-        let mut draw =
-            self.draw.as_mut().filter(|_| self.model == Model::Harsh || newest >= synced);
-        let length = match (&mut draw, self.model) {
-            (None, _) => synced,
-            (Some(draw), Model::Harsh) => [synced, newest][draw.below(2) as usize],
-            (Some(_), Model::Ext4) if newest == synced => synced,
-            (Some(draw), Model::Ext4) => {
-                ((synced + draw.below(newest - synced)) / PAGE * PAGE).max(synced)
-            }
-        };
         let mut last = None;
         differences([durable, file], 0..length, unit, |at, _| {
             last = Some(at);
             Ok(())
         })?;
-        let mut has_changed = length != newest;
+        let mut has_lost = length != newest;
+        let mut has_kept = length != synced;
         differences([durable, file], 0..length, unit, |at, old| {
+            // On ext4, a file grows only over data that has been written.
             let is_appended = self.model == Model::Ext4 && length > synced && at + unit > synced;
-            // The last block is always lost, so that each loss of power tests something.
-            let survives = draw.as_mut().is_some_and(|draw| Some(at) != last && draw.below(2) == 0);
-            if is_appended || survives {
+            // Unless all survives, the last block is lost, so that the loss tests something.
+            let may_survive = data == Survival::All || Some(at) != last;
+            if is_appended || may_survive && data.keeps(self.draw) {
+                has_kept = true;
                 return Ok(());
             }
-            has_changed = true;
+            has_lost = true;
             file.write_all_at(old, at)
         })?;
         if length != newest {
             file.set_len(length)?;
         }
-        Ok(has_changed)
+        if has_lost {
+            self.unsynced.lost.insert(path.into());
+        }
+        if has_kept {
+            self.unsynced.kept.insert(path.into());
+        }
+        Ok(())
+    }
+
+    /// The length that survives of a file which has grown from `synced` to `newest` bytes.
+    fn surviving_length(&mut self, synced: u64, newest: u64, data: Survival) -> u64 {
+        let cut_off_at = |unit: u64, draw: &mut Draw| {
+            ((synced + draw.below(newest - synced)) / unit * unit).max(synced)
+        };
+        match (data, self.model) {
+            _ if newest <= synced => synced,
+            (Survival::Nothing, _) => synced,
+            (Survival::All, _) => newest,
+            // The length is in the journal, which has been committed only if the names survive.
+            (Survival::Part(_), Model::Ext4) if self.remains.names != Survival::All => synced,
+            (Survival::Part(_), Model::Ext4) => cut_off_at(PAGE, self.draw),
+            (Survival::Part(_), Model::Harsh) if self.draw.below(2) == 0 => newest,
+            (Survival::Part(_), Model::Harsh) => cut_off_at(SECTOR, self.draw),
+        }
     }
 }
 

@@ -3,17 +3,27 @@
 use super::*;
 use crate::os::guard::{new_folder, remove_folder};
 use aftermath_core::seed::Seed;
-use aftermath_interpose::trace::SyncCall;
+use aftermath_core::survival::Survival;
+use aftermath_interpose::trace::{Cut, Scope, SyncCall};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::Write;
+use std::ops::Range;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::PathBuf;
-use std::time::{Duration, UNIX_EPOCH};
+
+const MODELS: [Model; 2] = [Model::Ext4, Model::Harsh];
+const WHOLE: Range<u64> = 0..u64::MAX;
+
+/// What a kill leaves.
+const EVERYTHING: Remains = Remains { names: Survival::All, data: Survival::All };
+const ONLY_NAMES: Remains = Remains { names: Survival::All, data: Survival::Nothing };
+const TORN_DATA: Remains = Remains { names: Survival::All, data: Survival::Part(50) };
+const SOME_NAMES: Remains = Remains { names: Survival::Part(50), data: Survival::Nothing };
 
 struct Server {
     root: PathBuf,
-    disk: Durable,
+    device: Device,
     model: Model,
 }
 
@@ -23,9 +33,13 @@ impl Server {
         let root = new_folder().unwrap().join("data");
         fs::create_dir(&root).unwrap();
         fs::write(root.join("a"), "old").unwrap();
-        let mut disk = Durable::open(vec![root.clone()], root.with_file_name("store")).unwrap();
-        disk.flush().unwrap();
-        Server { root, disk, model }
+        let mut durable = Durable::open(vec![root.clone()], root.with_file_name("store")).unwrap();
+        durable.flush().unwrap();
+        Server { root, device: Device::new(durable), model }
+    }
+
+    fn open(&self, name: &str) -> File {
+        File::options().write(true).open(self.root.join(name)).unwrap()
     }
 
     fn append(&self, name: &str, data: &[u8]) {
@@ -33,23 +47,77 @@ impl Server {
         file.unwrap().write_all(data).unwrap();
     }
 
+    fn write_at(&self, name: &str, offset: u64, data: &[u8]) {
+        self.open(name).write_all_at(data, offset).unwrap();
+    }
+
+    fn cut(&mut self, name: &str, length: u64) {
+        self.open(name).set_len(length).unwrap();
+        self.device.note_cut(&Cut { path: self.root.join(name), length }).unwrap();
+    }
+
     fn rename(&self, from: &str, to: &str) {
         fs::rename(self.root.join(from), self.root.join(to)).unwrap();
     }
 
-    fn sync(&mut self, name: &str) {
-        self.disk.sync(&SyncCall::File(self.root.join(name), 0..u64::MAX), self.model).unwrap();
+    fn remove(&self, name: &str) {
+        fs::remove_file(self.root.join(name)).unwrap();
     }
 
-    /// The store is read again, as by the process that rebuilds.
-    fn lose_power(&mut self, seed: u64) -> Vec<PathBuf> {
+    fn create_folder(&self, name: &str) {
+        fs::create_dir(self.root.join(name)).unwrap();
+    }
+
+    fn begin(&mut self, call: &SyncCall) -> u64 {
+        self.device.begin_sync(call, self.model).unwrap().unwrap()
+    }
+
+    fn begin_fsync(&mut self, name: &str) -> u64 {
+        let path = self.root.join(name);
+        self.begin(&SyncCall::File { path, bytes: WHOLE, scope: Scope::Inode })
+    }
+
+    fn end(&mut self, ticket: u64) {
+        self.device.end_sync(ticket).unwrap();
+    }
+
+    fn complete(&mut self, call: &SyncCall) {
+        let ticket = self.begin(call);
+        self.end(ticket);
+    }
+
+    fn fsync(&mut self, name: &str) {
+        let ticket = self.begin_fsync(name);
+        self.end(ticket);
+    }
+
+    fn sync_data(&mut self, name: &str, bytes: Range<u64>) {
+        self.complete(&SyncCall::File { path: self.root.join(name), bytes, scope: Scope::Data });
+    }
+
+    /// The tracer dies with the server, so the store is read again.
+    fn kill(&mut self) {
         let store = self.root.with_file_name("store");
-        self.disk = Durable::open(vec![self.root.clone()], store).unwrap();
-        lose_power(&mut self.disk, self.model, &mut Seed(seed).stream("test")).unwrap()
+        self.device = Device::new(Durable::open(vec![self.root.clone()], store).unwrap());
+    }
+
+    fn lose_power(&mut self, remains: Remains, seed: u64) -> Unsynced {
+        self.kill();
+        let mut draw = Seed(seed).stream("test");
+        lose_power(&mut self.device.durable, self.model, remains, &mut draw).unwrap()
     }
 
     fn read(&self, name: &str) -> Option<String> {
         fs::read(self.root.join(name)).ok().map(|bytes| String::from_utf8(bytes).unwrap())
+    }
+
+    /// The files with data, as in "a=old d/b=new".
+    fn files(&self) -> String {
+        let names = data_files(&self.root, "*").unwrap();
+        let names = names.iter().map(|name| name.to_str().unwrap());
+        let files: Vec<String> =
+            names.map(|name| format!("{name}={}", self.read(name).unwrap())).collect();
+        files.join(" ")
     }
 }
 
@@ -59,72 +127,153 @@ impl Drop for Server {
     }
 }
 
-/// The contents of `a` after these steps and a loss of power, over many seeds.
-fn outcomes(model: Model, steps: impl Fn(&mut Server)) -> BTreeSet<Option<String>> {
-    let outcome = |seed| {
-        let mut server = Server::new(model);
-        steps(&mut server);
-        server.lose_power(seed);
-        server.read("a")
-    };
-    (0..24).map(outcome).collect()
+/// The files after these steps and a loss of power.
+fn left(model: Model, remains: Remains, steps: impl Fn(&mut Server)) -> String {
+    left_by_seed(model, remains, 0, &steps)
 }
 
-fn only(text: &str) -> BTreeSet<Option<String>> {
-    [Some(text.to_string())].into()
+fn left_by_seed(model: Model, remains: Remains, seed: u64, steps: &dyn Fn(&mut Server)) -> String {
+    let mut server = Server::new(model);
+    steps(&mut server);
+    server.lose_power(remains, seed);
+    server.files()
+}
+
+/// The files that these steps have made durable.
+fn synced(model: Model, steps: impl Fn(&mut Server)) -> String {
+    left(model, Remains::SYNCED, steps)
+}
+
+/// The same as [`left`], over many seeds.
+fn outcomes(model: Model, remains: Remains, steps: impl Fn(&mut Server)) -> Vec<String> {
+    let all: BTreeSet<String> =
+        (0..24).map(|seed| left_by_seed(model, remains, seed, &steps)).collect();
+    all.into_iter().collect()
 }
 
 #[test]
-fn synced_data_survives_and_an_append_keeps_at_most_whole_pages() {
-    let left = outcomes(Model::Ext4, |server| {
+fn data_is_at_risk_until_its_sync_ends() {
+    let start = |server: &mut Server| {
+        server.append("a", b" new");
+        server.begin_fsync("a");
+    };
+    for model in MODELS {
+        assert_eq!(synced(model, start), "a=old");
+        assert_eq!(left(model, EVERYTHING, start), "a=old new");
+    }
+}
+
+#[test]
+fn a_sync_covers_no_data_name_or_cut_that_follows_its_start() {
+    let steps = |server: &mut Server| {
+        server.append("a", b" early");
+        let tickets = [server.begin_fsync("a"), server.begin_fsync(".")];
+        server.cut("a", 1);
+        server.append("a", b" late and longer");
+        server.rename("a", "b");
+        for ticket in tickets {
+            server.end(ticket);
+        }
+    };
+    for model in MODELS {
+        assert_eq!(synced(model, steps), "a=old early");
+        assert_eq!(left(model, ONLY_NAMES, steps), "b=o");
+    }
+}
+
+#[test]
+fn overlapping_syncs_leave_the_newer_state_in_whichever_order_they_end() {
+    for order in [[0, 1], [1, 0]] {
+        let steps = |server: &mut Server| {
+            server.write_at("a", 0, b"new");
+            server.rename("a", "b");
+            let first = server.begin_fsync("b");
+            // The file equals its copy again, until the first sync changes that copy.
+            server.write_at("b", 0, b"old");
+            server.rename("b", "c");
+            let tickets = [first, server.begin_fsync("c")];
+            for index in order {
+                server.end(tickets[index]);
+            }
+        };
+        assert_eq!(synced(Model::Ext4, steps), "c=old");
+        assert_eq!(synced(Model::Harsh, steps), "a=old");
+    }
+}
+
+#[test]
+fn a_torn_append_keeps_whole_pages_on_ext4() {
+    let left = outcomes(Model::Ext4, TORN_DATA, |server| {
         server.append("a", b" synced");
-        server.sync("a");
+        server.fsync("a");
         server.append("a", &[b'x'; 9000]);
+        server.begin_fsync("a");
     });
     let whole = format!("old synced{}", "x".repeat(9000));
-    assert_eq!(left, [10, 4096, 8192].map(|length| Some(whole[..length].to_string())).into());
+    assert_eq!(left, [10, 4096, 8192].map(|length| format!("a={}", &whole[..length])));
 }
 
 #[test]
 fn the_harsh_model_leaves_zeros_in_an_append() {
-    let left = outcomes(Model::Harsh, |server| server.append("a", &[b'x'; 2000]));
-    assert!(left.iter().flatten().all(|text| text.starts_with("old")));
-    assert!(left.iter().flatten().any(|text| text.contains("\0x")));
+    let left = outcomes(Model::Harsh, TORN_DATA, |server| server.append("a", &[b'x'; 2000]));
+    assert!(left.iter().all(|text| text.starts_with("a=old")));
+    assert!(left.iter().any(|text| text.contains("\0x")));
 }
 
 #[test]
-fn an_unsynced_overwrite_or_truncation_is_undone() {
-    let overwrite = |server: &mut Server| {
-        let file = File::options().write(true).open(server.root.join("a")).unwrap();
-        file.write_all_at(b"new", 0).unwrap();
+fn an_unsynced_overwrite_survives_only_with_all_data() {
+    let overwrite = |server: &mut Server| server.write_at("a", 0, b"new");
+    assert_eq!(outcomes(Model::Ext4, TORN_DATA, overwrite), ["a=old"]);
+    assert_eq!(left(Model::Ext4, EVERYTHING, overwrite), "a=new");
+}
+
+#[test]
+fn an_unsynced_cut_may_survive_without_the_data_that_follows_it() {
+    let rewrite = |server: &mut Server| {
+        server.cut("a", 0);
+        server.append("a", b"old and new");
+        // The cut is still known to the next tracer.
+        server.kill();
     };
-    assert_eq!(outcomes(Model::Ext4, overwrite), only("old"));
-    assert_eq!(outcomes(Model::Ext4, |it| fs::write(it.root.join("a"), "").unwrap()), only("old"));
-}
-
-#[test]
-fn on_ext4_a_sync_of_another_file_makes_a_truncation_durable() {
-    let cut = |server: &mut Server| {
-        File::options().write(true).open(server.root.join("a")).unwrap().set_len(1).unwrap();
-        server.append("b", b"new");
-        server.sync("b");
-    };
-    assert_eq!(outcomes(Model::Ext4, cut), only("o"));
-    assert!(outcomes(Model::Harsh, cut).contains(&Some("old".to_string())));
-}
-
-#[test]
-fn a_durable_truncation_stays_whatever_date_the_server_gives_the_file() {
-    for years in [10, 130] {
-        let cut = |server: &mut Server| {
-            let file = File::options().write(true).open(server.root.join("a")).unwrap();
-            file.set_len(1).unwrap();
-            file.set_modified(UNIX_EPOCH + Duration::from_secs(years * 365 * 86_400)).unwrap();
-            server.append("b", b"new");
-            server.sync("b");
-        };
-        assert_eq!(outcomes(Model::Ext4, cut), only("o"), "{years} years after 1970");
+    for model in MODELS {
+        assert_eq!(synced(model, rewrite), "a=old");
+        assert_eq!(left(model, ONLY_NAMES, rewrite), "");
+        assert_eq!(left(model, EVERYTHING, rewrite), "a=old and new");
     }
+}
+
+#[test]
+fn a_synced_rewrite_keeps_the_bytes_that_it_has_written_again() {
+    let rewrite = |server: &mut Server| {
+        server.cut("a", 0);
+        server.append("a", b"old");
+        server.fsync("a");
+    };
+    for model in MODELS {
+        assert_eq!(left(model, ONLY_NAMES, rewrite), "a=old");
+    }
+}
+
+#[test]
+fn on_ext4_a_commit_for_another_file_makes_a_cut_durable() {
+    let cut = |server: &mut Server| {
+        server.cut("a", 1);
+        server.append("b", b"new");
+        server.fsync("b");
+        server.append("a", b"later");
+    };
+    assert_eq!(synced(Model::Ext4, cut), "a=o b=new");
+    assert_eq!(synced(Model::Harsh, cut), "a=old");
+}
+
+#[test]
+fn on_ext4_a_commit_has_the_data_of_a_file_that_was_emptied_and_written() {
+    let rewrite = |server: &mut Server| {
+        server.cut("a", 0);
+        server.append("a", b"rewritten");
+        server.fsync(".");
+    };
+    assert_eq!(synced(Model::Ext4, rewrite), "a=rewritten");
 }
 
 #[test]
@@ -132,64 +281,186 @@ fn a_replacement_needs_a_sync_of_the_folder_and_in_the_harsh_model_one_of_the_fi
     let replace = |syncs_file: bool, syncs_folder: bool| {
         move |server: &mut Server| {
             server.append("b", b"new");
-            syncs_file.then(|| server.sync("b"));
+            if syncs_file {
+                server.fsync("b");
+            }
             server.rename("b", "a");
-            syncs_folder.then(|| server.sync("."));
+            if syncs_folder {
+                server.fsync(".");
+            }
         }
     };
-    for model in [Model::Ext4, Model::Harsh] {
-        assert_eq!(outcomes(model, replace(true, true)), only("new"));
-        assert_eq!(outcomes(model, replace(true, false)), only("old"));
+    for model in MODELS {
+        assert_eq!(synced(model, replace(true, true)), "a=new");
+        assert!(synced(model, replace(true, false)).starts_with("a=old"));
+        assert_eq!(left(model, ONLY_NAMES, replace(true, false)), "a=new");
     }
-    assert_eq!(outcomes(Model::Ext4, replace(false, true)), only("new"));
-    assert_eq!(outcomes(Model::Harsh, replace(false, true)), &only("") | &only("\0\0\0"));
+    assert_eq!(synced(Model::Ext4, replace(false, true)), "a=new");
+    assert_eq!(left(Model::Ext4, ONLY_NAMES, replace(false, false)), "a=new");
+    assert_eq!(synced(Model::Harsh, replace(false, true)), "");
+}
+
+#[test]
+fn an_unsynced_removal_may_survive_without_the_rename_that_was_to_follow() {
+    let remove = |server: &mut Server| {
+        server.append("b", b"new");
+        server.fsync("b");
+        server.remove("a");
+    };
+    assert_eq!(synced(Model::Ext4, remove), "a=old b=new");
+    assert_eq!(left(Model::Ext4, ONLY_NAMES, remove), "b=new");
+    // POSIX does not even order the removal after the creation.
+    assert_eq!(outcomes(Model::Harsh, SOME_NAMES, remove), ["", "a=old", "a=old b=new", "b=new"]);
+}
+
+#[test]
+fn a_renamed_file_has_exactly_one_of_its_names() {
+    let move_between_folders = |server: &mut Server| {
+        server.create_folder("d");
+        server.rename("a", "d/a");
+        server.device.flush().unwrap();
+        server.create_folder("e");
+        server.rename("d/a", "e/a");
+    };
+    let then_remove_folder = |server: &mut Server| {
+        move_between_folders(server);
+        fs::remove_dir(server.root.join("d")).unwrap();
+    };
+    assert_eq!(outcomes(Model::Harsh, SOME_NAMES, then_remove_folder), ["d/a=old", "e/a=old"]);
+    for folder in ["d", "e"] {
+        let then_sync = |server: &mut Server| {
+            move_between_folders(server);
+            server.fsync(folder);
+        };
+        assert_eq!(synced(Model::Harsh, then_sync), "e/a=old", "after a sync of {folder}");
+    }
 }
 
 #[test]
 fn a_synced_file_has_its_name_only_on_ext4() {
-    for (model, expected) in [(Model::Ext4, Some("new".to_string())), (Model::Harsh, None)] {
-        let mut server = Server::new(model);
-        fs::create_dir(server.root.join("d")).unwrap();
+    let create = |server: &mut Server| {
+        server.create_folder("d");
         server.append("d/b", b"new");
-        server.sync("d/b");
-        server.lose_power(0);
-        assert_eq!(server.read("d/b"), expected);
-    }
+        server.fsync("d/b");
+    };
+    assert_eq!(synced(Model::Ext4, create), "a=old d/b=new");
+    let then_sync_parent = |server: &mut Server| {
+        create(server);
+        server.fsync(".");
+    };
+    assert_eq!(synced(Model::Harsh, then_sync_parent), "a=old");
+}
+
+#[test]
+fn on_ext4_a_sync_commits_a_rename_only_if_it_needs_the_journal() {
+    let commits = |sync: fn(&mut Server)| {
+        let files = synced(Model::Ext4, |server| {
+            server.append("log", &[&b"12"[..], &[0; 5000]].concat());
+            server.fsync("log");
+            server.rename("a", "b");
+            sync(server);
+        });
+        files.starts_with("b=old")
+    };
+    assert!(!commits(|server| server.fsync("log")));
+    assert!(commits(|server| server.fsync("b")));
+    assert!(!commits(|server| server.sync_data("b", WHOLE)));
+    assert!(!commits(|server| {
+        server.write_at("log", 2, b"3");
+        server.sync_data("log", WHOLE);
+    }));
+    assert!(commits(|server| {
+        server.write_at("log", 2, b"3");
+        server.fsync("log");
+    }));
+    assert!(commits(|server| {
+        server.write_at("log", 4096, b"a new block");
+        server.sync_data("log", WHOLE);
+    }));
+    assert!(commits(|server| {
+        server.append("log", b"3");
+        server.sync_data("log", 5002..5003);
+    }));
 }
 
 #[test]
 fn a_removed_file_comes_back_and_its_successor_gets_none_of_its_data() {
     let mut server = Server::new(Model::Ext4);
-    for text in ["first", "second"] {
-        fs::remove_file(server.root.join("a")).unwrap();
-        server.append("a", text.as_bytes());
-        (text == "first").then(|| server.sync("a"));
-    }
+    server.remove("a");
+    server.append("a", b"first");
+    server.fsync("a");
+    server.remove("a");
+    server.append("a", b"second");
     server.append("b", b"unsynced");
-    assert_eq!(server.lose_power(0), ["a", "b"].map(PathBuf::from));
-    assert_eq!((server.read("a").as_deref(), server.read("b")), (Some("first"), None));
-    assert_eq!(server.lose_power(1), Vec::<PathBuf>::new());
+    let lost = ["a", "b"].map(PathBuf::from).into();
+    assert_eq!(server.lose_power(Remains::SYNCED, 0), Unsynced { lost, kept: BTreeSet::new() });
+    assert_eq!(server.files(), "a=first");
+    assert_eq!(server.lose_power(Remains::SYNCED, 0), Unsynced::default());
 }
 
 #[test]
-fn synchronous_writes_and_links_survive() {
+fn changes_that_survive_are_still_reported_as_unsynced() {
+    let mut server = Server::new(Model::Ext4);
+    server.append("a", b" new");
+    server.append("b", b"new");
+    let kept = ["a", "b"].map(PathBuf::from).into();
+    assert_eq!(server.lose_power(EVERYTHING, 0), Unsynced { lost: BTreeSet::new(), kept });
+}
+
+#[test]
+fn asynchronous_writes_that_sync_and_links_survive() {
     let mut server = Server::new(Model::Ext4);
     fs::hard_link(server.root.join("a"), server.root.join("b")).unwrap();
     std::os::unix::fs::symlink("a", server.root.join("c")).unwrap();
-    server.disk.sync(&SyncCall::Writes(server.root.join("a")), Model::Ext4).unwrap();
+    server.complete(&SyncCall::AsyncWrite(server.root.join("a")));
     server.append("a", b" and new");
-    server.lose_power(0);
+    server.lose_power(Remains::SYNCED, 0);
     assert_eq!(server.read("c").as_deref(), Some("old and new"));
     assert_eq!(fs::metadata(server.root.join("b")).unwrap().nlink(), 2);
 }
 
 #[test]
-fn a_sync_of_a_range_covers_no_other_page() {
-    let mut server = Server::new(Model::Ext4);
-    server.append("a", &[b'x'; 8189]);
-    server.disk.sync(&SyncCall::File(server.root.join("a"), 0..4096), Model::Ext4).unwrap();
-    server.lose_power(0);
-    assert_eq!(server.read("a"), Some(format!("old{}{}", "x".repeat(4093), "\0".repeat(4096))));
+fn a_sync_of_a_range_covers_the_whole_pages_that_it_touches_and_no_other() {
+    let left = synced(Model::Ext4, |server| {
+        server.append("a", &[b'x'; 8189]);
+        server.sync_data("a", 8..12);
+    });
+    assert_eq!(left, format!("a=old{}{}", "x".repeat(4093), "\0".repeat(4096)));
+}
+
+#[test]
+fn a_mapped_file_is_synced_under_the_name_that_it_still_has() {
+    let left = synced(Model::Ext4, |server| {
+        let path = server.root.join("a");
+        let inode = fs::metadata(&path).unwrap().ino();
+        fs::hard_link(&path, server.root.join("b")).unwrap();
+        server.remove("a");
+        server.fsync(".");
+        server.write_at("b", 0, b"new");
+        server.complete(&SyncCall::Unlinked { path, inode, bytes: 0..4096 });
+    });
+    assert_eq!(left, "b=new");
+}
+
+#[test]
+fn syncfs_reaches_the_disk_only_from_its_file_system() {
+    let folders = [PathBuf::from("/run/aftermath/n1")];
+    let reaches =
+        |path: &str| crate::tracer::is_within(&SyncCall::FileSystem(path.into()), &folders);
+    assert_eq!(["/run/aftermath/n1/log", "/", "/var"].map(reaches), [true; 3]);
+    assert_eq!(
+        ["/dev/shm/a", "/tmp", "/run/aftermath/shared", "pipe:[7]"].map(reaches),
+        [false; 4]
+    );
+}
+
+#[test]
+fn the_first_seeds_all_lose_data_and_a_later_one_leaves_what_a_kill_leaves() {
+    let outcomes: Vec<Remains> =
+        (0..20).map(|seed| Remains::of_seed(seed, 0, Model::Ext4)).collect();
+    assert_eq!(outcomes[..4], [Remains::SYNCED, TORN_DATA, Remains::SYNCED, ONLY_NAMES]);
+    assert!(outcomes[..19].iter().all(|remains| remains.data != Survival::All));
+    assert_eq!(outcomes[19], EVERYTHING);
 }
 
 #[test]

@@ -4,13 +4,12 @@ use crate::cluster::host::protocol::{self, Config, Reply, Trace};
 use crate::cluster::host::syncs::{Syncs, folders};
 use crate::cluster::sandbox::layout;
 use crate::cluster::threads::Lock;
-use aftermath_interpose::trace::{Observer, SyncCall, Tracer};
+use aftermath_interpose::trace::{Begun, Cut, Observer, SyncCall, Tracer};
 use std::io;
 use std::path::Path;
 use std::process::{Command, ExitStatus};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::time::Duration;
 
 pub struct Traced {
     tracer: Tracer,
@@ -50,20 +49,23 @@ impl Traced {
 }
 
 impl Observer for Watcher {
-    fn delay(&mut self, sync: &SyncCall) -> Duration {
-        let delay_ns = self.state.lock().delay(sync);
-        if delay_ns > 0 {
+    fn begin_sync(&mut self, sync: &SyncCall) -> io::Result<Begun> {
+        let begun = self.state.lock().begin(sync, Path::new("/"))?;
+        if !begun.delay.is_zero() {
             protocol::reply(&Reply::SyncDelayed);
         }
-        Duration::from_nanos(delay_ns)
-    }
-
-    fn sync(&mut self, sync: &SyncCall) -> io::Result<bool> {
-        let succeeds = self.state.lock().make(sync, Path::new("/"))?;
-        if !succeeds {
+        if begun.fails {
             protocol::reply(&Reply::SyncFailed);
         }
-        Ok(succeeds)
+        Ok(begun)
+    }
+
+    fn end_sync(&mut self, ticket: u64) -> io::Result<()> {
+        self.state.lock().disk.end_sync(ticket)
+    }
+
+    fn note_cut(&mut self, cut: &Cut) -> io::Result<()> {
+        self.state.lock().disk.note_cut(cut)
     }
 
     fn exited(&mut self, id: u32, status: ExitStatus) {

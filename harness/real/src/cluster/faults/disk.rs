@@ -6,8 +6,10 @@ use super::target::Target;
 use crate::cluster::node::Node;
 use crate::cluster::node::disk::Damage;
 use crate::cluster::node::traced_fault::TracedFault;
-use crate::disk::Model;
+use crate::disk::{Model, Remains, Unsynced};
 use crate::error::Result;
+use crate::os::text::printable;
+use aftermath_core::hosts::HostAt;
 use std::path::PathBuf;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -146,9 +148,13 @@ pub fn after_crash(loss: Loss, target: &Target) -> Result<()> {
         Loss::Nothing if tearing_faults.is_empty() => {}
         // Under `storage-tear`, even the crash of a process tears what was not synced.
         Loss::Nothing | Loss::Unsynced => {
+            if loss == Loss::Unsynced {
+                report_synced_in_memory(&disk.synced_in_memory()?, target);
+            }
             let model = if tearing_faults.is_empty() { Model::Ext4 } else { Model::Harsh };
-            let changed = disk.lose_power(model, &mut target.disk_draw())?;
-            target.report(&describe_loss(&changed));
+            let remains = choose_remains(model, target);
+            let unsynced = disk.lose_power(model, remains, &mut target.disk_draw())?;
+            target.report(&describe_loss(&unsynced));
             let mut recorded = target.run.recorded.lock();
             for tear in tearing_faults {
                 let effect = format!("applied to a crash of {}", target.node.name());
@@ -165,12 +171,44 @@ pub fn after_crash(loss: Loss, target: &Target) -> Result<()> {
     Ok(())
 }
 
-fn describe_loss(changed: &[PathBuf]) -> String {
-    match changed {
-        [] => "had nothing unsynced".to_string(),
-        [file] => format!("lost unsynced changes to {}", file.display()),
-        [file, more @ ..] => {
-            format!("lost unsynced changes to {} and {} more", file.display(), more.len())
+fn choose_remains(model: Model, target: &Target) -> Remains {
+    let plan = &target.run.plan;
+    // A sweep has one seed and few power losses after a step, so each takes all that it can. The
+    // crash after the same step shows what happens if everything is kept.
+    if model == Model::Ext4 && matches!(plan.faults[target.fault].at, HostAt::Step { .. }) {
+        return Remains::SYNCED;
+    }
+    Remains::of_seed(plan.seed, target.fault + target.node.host.number, model)
+}
+
+/// Names the synced files that are lost with the node's memory. The server has done nothing wrong
+/// there, and its reader must not take the lost writes for a missing sync.
+fn report_synced_in_memory(files: &[PathBuf], target: &Target) {
+    let Some(files) = describe_files(files.iter()) else { return };
+    target.report(&format!("lost the synced {files} with its memory"));
+    target.run.note(format!(
+        "{} synced {files}, but a power loss empties /tmp and /dev/shm; keep the data in $DIR, or \
+         list its folder in `private`",
+        target.node.name()
+    ));
+}
+
+fn describe_loss(unsynced: &Unsynced) -> String {
+    match (describe_files(unsynced.lost.iter()), describe_files(unsynced.kept.iter())) {
+        (None, None) => "had nothing unsynced".to_string(),
+        (Some(lost), None) => format!("lost unsynced changes to {lost}"),
+        (None, Some(kept)) => format!("kept its unsynced changes to {kept}"),
+        (Some(lost), Some(kept)) => {
+            format!("lost unsynced changes to {lost}, and kept some to {kept}")
         }
     }
+}
+
+/// The first file and the number of the others, as in "log and 2 more"; `None` if there is none.
+fn describe_files<'a>(mut files: impl Iterator<Item = &'a PathBuf>) -> Option<String> {
+    let first = printable(&files.next()?.display().to_string());
+    Some(match files.count() {
+        0 => first,
+        more => format!("{first} and {more} more"),
+    })
 }

@@ -44,6 +44,8 @@ pub struct Trace {
     pub failing_ppm: u32,
     /// Whether syncs make only that durable which POSIX promises.
     pub is_harsh: bool,
+    /// Whether syncs succeed without making anything durable.
+    pub drops_syncs: bool,
     pub seed: u64,
 }
 

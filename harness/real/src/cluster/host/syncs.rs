@@ -2,16 +2,17 @@
 
 use super::protocol::{Config, Trace};
 use crate::cluster::sandbox::layout;
-use crate::disk::{Durable, Model};
-use crate::tracer::is_within;
+use crate::disk::{Device, Durable, Model};
+use crate::tracer::{is_within, resolve};
 use aftermath_core::seed::{Draw, Seed};
-use aftermath_interpose::trace::SyncCall;
+use aftermath_interpose::trace::{Begun, SyncCall};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 pub struct Syncs {
     pub trace: Trace,
-    pub disk: Durable,
+    pub disk: Device,
     folders: Vec<PathBuf>,
     draw: Draw,
 }
@@ -31,30 +32,55 @@ impl Syncs {
         locate: fn(&str) -> String,
     ) -> io::Result<Syncs> {
         let roots = layout::disk(node).map(|folder| locate(&folder).into()).to_vec();
-        let disk = Durable::open(roots, locate(&layout::durable(node)).into())?;
+        let disk = Device::new(Durable::open(roots, locate(&layout::durable(node)).into())?);
         Ok(Syncs { trace, disk, folders, draw: Seed(trace.seed).stream(&format!("syncs/{node}")) })
     }
 
-    /// How long a sync is held, ns.
-    pub fn delay(&self, sync: &SyncCall) -> u64 {
-        let is_slow = self.trace.sync_delay_ns > 0 && !matches!(sync, SyncCall::Writes(_));
-        if is_slow && is_within(sync, &self.folders) { self.trace.sync_delay_ns } else { 0 }
-    }
-
-    /// Returns whether the sync succeeds. The tracer finds the node's file system under `root`.
-    pub fn make(&mut self, sync: &SyncCall, root: &Path) -> io::Result<bool> {
-        if !self.trace.watch.syncs || !is_within(sync, &self.folders) {
-            return Ok(true);
+    /// Takes the start of a sync. The tracer finds the node's file system under `root`.
+    pub fn begin(&mut self, sync: &SyncCall, root: &Path) -> io::Result<Begun> {
+        if !self.trace.watch.syncs {
+            return Ok(Begun::default());
+        }
+        if !is_within(sync, &self.folders) {
+            self.note_if_in_memory(sync, root)?;
+            return Ok(Begun::default());
         }
         let mut sync = sync.clone();
-        if let SyncCall::File(path, _) = &mut sync {
-            if self.draw.below(1_000_000) < self.trace.failing_ppm.into() {
-                return Ok(false);
-            } else if !path.starts_with("/proc") {
-                *path = root.join(path.strip_prefix("/").unwrap_or(path));
-            }
+        let mut begun = Begun::default();
+        // Holding the submission of an asynchronous write would hold up its thread, too.
+        if !matches!(sync, SyncCall::AsyncWrite(_)) {
+            begun.delay = Duration::from_nanos(self.trace.sync_delay_ns);
         }
-        let model = if self.trace.is_harsh { Model::Harsh } else { Model::Ext4 };
-        self.disk.sync(&sync, model).map(|()| true)
+        if let SyncCall::File { path, .. } = &mut sync {
+            begun.fails = self.draw.below(1_000_000) < self.trace.failing_ppm.into();
+            *path = openable(path, root);
+        }
+        if !begun.fails && !self.trace.drops_syncs {
+            let model = if self.trace.is_harsh { Model::Harsh } else { Model::Ext4 };
+            begun.ticket = self.disk.begin_sync(&sync, model)?;
+        }
+        Ok(begun)
+    }
+
+    /// Remembers a sync of a file in a folder such as /tmp, so that a loss of power can name it.
+    fn note_if_in_memory(&self, sync: &SyncCall, root: &Path) -> io::Result<()> {
+        let (SyncCall::File { path, .. } | SyncCall::AsyncWrite(path)) = sync else {
+            return Ok(());
+        };
+        let is_in_memory = resolve(path)
+            .is_ok_and(|target| layout::LASTING.iter().any(|folder| target.starts_with(folder)));
+        match std::fs::metadata(openable(path, root)) {
+            Ok(file) if is_in_memory => self.disk.durable.note_synced_in_memory(&file),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The path by which the tracer opens the file of a sync.
+fn openable(path: &Path, root: &Path) -> PathBuf {
+    if path.starts_with("/proc") {
+        path.into()
+    } else {
+        root.join(path.strip_prefix("/").unwrap_or(path))
     }
 }

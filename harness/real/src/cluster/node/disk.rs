@@ -1,12 +1,12 @@
 //! The disk of a node, from the controller: its folders, and what faults do to them.
 
 use crate::cluster::sandbox::{layout, mounts};
-use crate::disk::{self, Durable, Model};
+use crate::disk::{self, Durable, Model, Remains, Unsynced};
 use crate::error::{Error, Result};
 use crate::os::guard::empty_folder;
 use aftermath_core::seed::Draw;
 use nix::sys::statvfs::statvfs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 /// A folder that is not full may take this much of the memory, as by default.
@@ -30,6 +30,8 @@ pub enum Damage {
 pub struct Disk {
     roots: [String; 2],
     store: String,
+    /// The folder that holds the node's /tmp and /dev/shm.
+    memory: PathBuf,
     /// Whether it can lose power, so that durable copies are kept.
     pub has_copies: bool,
     /// The number of faults that keep it full.
@@ -43,7 +45,8 @@ impl Disk {
         let store = layout::outside(&layout::durable(node));
         roots.iter().chain([&store]).try_for_each(fs::create_dir_all)?;
         roots.iter().filter(|_| can_fill).try_for_each(|root| mounts::mount_memory(root))?;
-        Ok(Disk { roots, store, has_copies, fillings: 0 })
+        let memory = layout::outside(&layout::memory(node)).into();
+        Ok(Disk { roots, store, memory, has_copies, fillings: 0 })
     }
 
     /// A script may have replaced a folder with a link, whose target a fault must not touch.
@@ -71,9 +74,24 @@ impl Disk {
         Ok(())
     }
 
-    /// Returns the paths that have changed. The node must be down.
-    pub fn lose_power(&self, model: Model, draw: &mut Draw) -> Result<Vec<PathBuf>> {
-        self.with_room(|| Ok(disk::lose_power(&mut self.durable()?, model, draw)?))
+    /// Takes what was not synced and is not among the `remains`. The node must be down.
+    pub fn lose_power(&self, model: Model, remains: Remains, draw: &mut Draw) -> Result<Unsynced> {
+        self.with_room(|| Ok(disk::lose_power(&mut self.durable()?, model, remains, draw)?))
+    }
+
+    /// The files with data in the node's /tmp and /dev/shm that it has synced since it last lost
+    /// power. The node must be down.
+    pub fn synced_in_memory(&self) -> Result<Vec<PathBuf>> {
+        let mut synced = Vec::new();
+        if self.memory.is_dir() {
+            let durable = self.durable()?;
+            for file in disk::data_files(&self.memory, "*")? {
+                if durable.was_synced_in_memory(&fs::metadata(self.memory.join(&file))?) {
+                    synced.push(Path::new("/").join(file));
+                }
+            }
+        }
+        Ok(synced)
     }
 
     /// Empties it. Returns whether there were any files.

@@ -14,7 +14,7 @@ use crate::error::Result;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::workload::WorkloadPlan;
-use aftermath_interpose::trace::SyncCall;
+use aftermath_interpose::trace::{Begun, Cut, SyncCall};
 use aftermath_lockstep::{Answer, Ending, Event, Host, Network, Reaction, Supervisor};
 use std::cell::RefCell;
 use std::io::{self, ErrorKind};
@@ -107,12 +107,14 @@ impl Supervisor for Faults {
         match postcard::from_bytes(message).map_err(io::Error::other)? {
             Order::Enter(name) => {
                 let host = self.disks.iter().position(|disk| disk.host == name);
-                return Ok(Answer::Enter(host.ok_or(ErrorKind::NotFound)?));
+                let host = host.ok_or(ErrorKind::NotFound)?;
+                // A fault may have changed the store since the last start of this host.
+                self.disks[host].syncs = None;
+                return Ok(Answer::Enter(host));
             }
             Order::Watch(folders, trace) => {
                 let disk = own?;
-                let syncs = Syncs::open(&disk.host, folders, trace, layout::outside)?;
-                disk.syncs.insert(syncs).disk.has_exact_dates = true;
+                disk.syncs = Some(Syncs::open(&disk.host, folders, trace, layout::outside)?);
                 return Ok(Answer::SetClock(trace.clock));
             }
             Order::Retrace(trace) => {
@@ -166,21 +168,24 @@ impl Supervisor for Faults {
         self.watch.borrow_mut().forget_socket(socket);
     }
 
-    fn delay(&mut self, host: usize, sync: &SyncCall) -> u64 {
+    fn begin_sync(&mut self, host: usize, root: &Path, sync: &SyncCall) -> io::Result<Begun> {
         let disk = &mut self.disks[host];
-        let ns = disk.syncs.as_ref().map_or(0, |syncs| syncs.delay(sync));
-        disk.delayed += u64::from(ns > 0);
-        ns
+        let Some(syncs) = &mut disk.syncs else { return Ok(Begun::default()) };
+        let begun = match syncs.begin(sync, root) {
+            // A mapped file may have been removed.
+            Err(error) if error.kind() == ErrorKind::NotFound => Begun::default(),
+            begun => begun?,
+        };
+        disk.delayed += u64::from(!begun.delay.is_zero());
+        disk.failed += u64::from(begun.fails);
+        Ok(begun)
     }
 
-    fn sync(&mut self, host: usize, root: &Path, sync: &SyncCall) -> io::Result<bool> {
-        let disk = &mut self.disks[host];
-        let succeeds = match disk.syncs.as_mut().map_or(Ok(true), |syncs| syncs.make(sync, root)) {
-            // A mapped file may have been removed.
-            Err(error) if error.kind() == ErrorKind::NotFound => true,
-            made => made?,
-        };
-        disk.failed += u64::from(!succeeds);
-        Ok(succeeds)
+    fn end_sync(&mut self, host: usize, ticket: u64) -> io::Result<()> {
+        self.disks[host].syncs.as_mut().map_or(Ok(()), |syncs| syncs.disk.end_sync(ticket))
+    }
+
+    fn note_cut(&mut self, host: usize, cut: &Cut) -> io::Result<()> {
+        self.disks[host].syncs.as_mut().map_or(Ok(()), |syncs| syncs.disk.note_cut(cut))
     }
 }

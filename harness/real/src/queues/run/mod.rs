@@ -64,7 +64,7 @@ pub fn run<E: Engine>(
         let faults = plan.faults.iter().map(Fault::new).collect::<Result<Vec<_>, _>>();
         let faults = faults.map_err(io::Error::other)?;
         let loses_power = faults.iter().any(|fault| fault.action == Action::CutPower);
-        let power = loses_power.then(|| Seed(plan.seed).stream("power"));
+        let power = loses_power.then_some(Seed(plan.seed));
         let started = Processes::<E>::start(claim, power, timeouts.start, options, program).await;
         let (processes, sink) = started?;
         let cpu_before_ns = processes.cpu_ns();

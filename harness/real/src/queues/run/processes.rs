@@ -2,7 +2,7 @@
 
 use super::drain::SECOND;
 use super::fault::{Link, Part};
-use crate::disk::{self, Durable, Model};
+use crate::disk::{self, Durable, Model, Remains};
 use crate::os::guard::Guard;
 use crate::os::identity::Identity;
 use crate::os::process::Process;
@@ -13,7 +13,7 @@ use crate::queues::sink::{Row, Sink};
 use crate::tracer;
 use aftermath_core::claims::Claims;
 use aftermath_core::hosts::Exit;
-use aftermath_core::seed::Draw;
+use aftermath_core::seed::Seed;
 use aftermath_core::{Options, Program};
 use rustix::process::Signal;
 use std::io;
@@ -51,7 +51,8 @@ pub struct Processes<'p, E: Engine> {
     /// CPU time of processes that were killed, ns.
     spent_ns: u64,
     /// Set if the engine can lose its power: it decides which unsynced data survives.
-    power: Option<Draw>,
+    power: Option<Seed>,
+    power_losses: usize,
     /// The last one that is dropped.
     guard: Guard,
 }
@@ -60,7 +61,7 @@ impl<'p, E: Engine> Processes<'p, E> {
     /// Starts the engine and the consumer, and waits until they are connected.
     pub async fn start(
         claim: Claims,
-        power: Option<Draw>,
+        power: Option<Seed>,
         timeout_ns: u64,
         options: &'p Options,
         program: Option<&'p Program>,
@@ -83,6 +84,7 @@ impl<'p, E: Engine> Processes<'p, E> {
             claim,
             spent_ns: 0,
             power,
+            power_losses: 0,
             guard,
         };
         let sink = Sink::create(&all.sink()).map_err(io::Error::other)?;
@@ -236,9 +238,13 @@ impl<'p, E: Engine> Processes<'p, E> {
     pub fn cut_power(&mut self) -> io::Result<()> {
         self.kill_engine();
         let mut durable = Durable::open(vec![self.data()], self.store())?;
-        self.power
-            .iter_mut()
-            .try_for_each(|draw| disk::lose_power(&mut durable, Model::Ext4, draw).map(drop))
+        if let Some(seed) = self.power {
+            let remains = Remains::of_seed(seed.0, self.power_losses, Model::Ext4);
+            let mut draw = seed.stream(&format!("power/{}", self.power_losses));
+            self.power_losses += 1;
+            disk::lose_power(&mut durable, Model::Ext4, remains, &mut draw)?;
+        }
+        Ok(())
     }
 
     pub fn start_consumer(&mut self) -> io::Result<()> {
