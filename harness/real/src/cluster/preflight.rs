@@ -9,7 +9,8 @@ use crate::tracer;
 use aftermath_core::cluster::{
     ClusterSpec, FOLLOWER, HOSTS_MAX, LEADER, MAJORITY, MINORITY, OTHERS, RANDOM,
 };
-use aftermath_core::hosts::{Capabilities, Feature, HostFault, HostPlace};
+use aftermath_core::faults::FaultSettings;
+use aftermath_core::hosts::{Capabilities, Feature, HostAt, HostFault, HostPlace};
 use aftermath_core::workload::WorkloadPlan;
 use aftermath_interpose::trace::REWRITES;
 use std::collections::BTreeSet;
@@ -35,6 +36,19 @@ pub fn check_machine(plan: &WorkloadPlan) -> Result<()> {
         })?;
     }
     Ok(())
+}
+
+/// Gives the plan of a self-test a power loss for each role, if this machine can inject one. These
+/// faults never start. They only make the nodes keep durable copies.
+pub fn ready_for_power_loss(spec: &ClusterSpec, plan: WorkloadPlan) -> WorkloadPlan {
+    let faults = spec.roles.iter().map(|role| HostFault {
+        settings: FaultSettings::PowerLoss(Default::default()),
+        place: HostPlace::Host(role.name.clone()),
+        at: HostAt::After(0),
+        for_ns: None,
+    });
+    let ready = WorkloadPlan { faults: faults.collect(), ..plan.clone() };
+    if check_machine(&ready).is_ok() { ready } else { plan }
 }
 
 fn check_tracer(needs: Needs) -> Result<()> {

@@ -15,12 +15,15 @@ pub enum TracedFault {
     FailingSyncs { millionths: u32 },
     /// A sync makes only that durable which POSIX promises.
     Tear,
+    /// A sync succeeds and makes nothing durable. Only the self-test does that.
+    DroppedSyncs,
 }
 
 /// The orders for a tracer while exactly these faults are on. Steps, rates and delays add up, and
 /// the highest share of failing syncs applies.
 pub fn combine(before: Trace, faults: impl Iterator<Item = TracedFault>) -> Trace {
-    let mut trace = Trace { sync_delay_ns: 0, failing_ppm: 0, is_harsh: false, ..before };
+    let mut trace =
+        Trace { sync_delay_ns: 0, failing_ppm: 0, is_harsh: false, drops_syncs: false, ..before };
     let mut step_ns = 0i64;
     let mut rate_ppm = 0;
     for fault in faults {
@@ -32,6 +35,7 @@ pub fn combine(before: Trace, faults: impl Iterator<Item = TracedFault>) -> Trac
                 trace.failing_ppm = trace.failing_ppm.max(millionths);
             }
             TracedFault::Tear => trace.is_harsh = true,
+            TracedFault::DroppedSyncs => trace.drops_syncs = true,
         }
     }
     trace.clock = trace.clock.with_rate(rate_ppm);

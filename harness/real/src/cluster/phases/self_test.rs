@@ -6,26 +6,34 @@
 //! | one value is written twice | the final read has it twice |
 //! | all nodes are powered off | no operation succeeds |
 //! | all nodes start again on empty disks | the earlier writes are missing |
+//! | all syncs are dropped, and all nodes lose power | the writes since then are missing |
 
 use super::load::{self, perform_aside};
 use super::reads::{self, final_call};
 use super::{finish, startup};
-use crate::cluster::node::Node;
+use crate::cluster::node::traced_fault::TracedFault;
+use crate::cluster::node::{Node, setup};
 use crate::cluster::run::Run;
 use crate::cluster::threads::in_parallel;
 use crate::cluster::validity;
+use crate::disk::{Model, Remains};
 use crate::error::Result;
-use aftermath_core::check::{self, Budget, DataType, Rules, Verdict};
+use aftermath_core::check::{self, Budget, DataType, Rules, Value, Verdict};
 use aftermath_core::cluster::{Blindness, Control};
+use aftermath_core::seed::Seed;
 use std::time::{Duration, Instant};
 
-/// The writes that are made before all machines are lost.
+/// The writes that are made before all nodes go down.
 const WRITES: usize = 10;
 
 /// The operations of each client while all nodes are dead.
 const ATTEMPTS: usize = 2;
 
-/// What a read shows of the writes that were made before all machines were lost.
+/// The number under which syncs are dropped: that of the power loss for which the plan of a self-test
+/// has prepared the nodes.
+const POWER_LOSS: usize = 0;
+
+/// What a read shows of the writes that were made before all nodes went down.
 enum EarlierWrites {
     Missing,
     Kept,
@@ -48,7 +56,12 @@ pub fn self_test(run: &Run) -> Result<()> {
     if !DataType::of(model).shows_total_loss {
         return Ok(());
     }
-    check_loss_shows(run, outside)
+    let place = outside.unwrap_or_else(|| "$RUN, the client, or a folder of this machine".into());
+    let serves_again = check_loss_shows(run, &place)?;
+    if serves_again {
+        check_dropped_syncs_show(run, &place)?;
+    }
+    Ok(())
 }
 
 /// Records the result of one control. `blindness` is `None` if the client has noticed the failure.
@@ -109,15 +122,13 @@ fn check_downtime_shows(run: &Run) -> Result<()> {
     Ok(())
 }
 
-/// `outside` is a file outside its disk that a node was writing, if there was one.
-fn check_loss_shows(run: &Run, outside: Option<String>) -> Result<()> {
+/// `place` is where data outside the disks may be. Returns whether the cluster serves again.
+fn check_loss_shows(run: &Run, place: &str) -> Result<bool> {
     match read_after_loss(run)? {
         EarlierWrites::Missing => {
             report(run, None, "with all machines lost, the writes were missing");
         }
         EarlierWrites::Kept => {
-            let place =
-                outside.unwrap_or_else(|| "$RUN, the client, or a folder of this machine".into());
             let text = format!(
                 "with all machines lost, writes were still read, so the loss of a disk cannot show; \
                  they may be in {place}; keep them in $DIR or a `private` folder"
@@ -128,8 +139,34 @@ fn check_loss_shows(run: &Run, outside: Option<String>) -> Result<()> {
             let text =
                 format!("with all machines lost and set up again, the final read failed: {why}");
             report(run, Some(Blindness::Misleading), &text);
+            return Ok(false);
         }
     }
+    Ok(true)
+}
+
+/// `place` is where data outside the disks may be.
+fn check_dropped_syncs_show(run: &Run, place: &str) -> Result<()> {
+    if !run.nodes.iter().all(|node| node.disk.lock().has_copies) {
+        let text = "no syncs were dropped, because this machine cannot inject `power-loss`";
+        report(run, Some(Blindness::Reported), text);
+        return Ok(());
+    }
+    let (blindness, result) = match read_after_dropped_syncs(run)? {
+        EarlierWrites::Missing => (None, "the writes were missing".to_string()),
+        EarlierWrites::Kept => (
+            Some(Blindness::Misleading),
+            format!(
+                "writes were still read, so a missing sync cannot show; they may be in {place}; keep \
+                 them in $DIR or a `private` folder"
+            ),
+        ),
+        // A run in which that happens does not hold either.
+        EarlierWrites::Unreadable(why) => {
+            (Some(Blindness::Reported), format!("lost writes could not be counted: {why}"))
+        }
+    };
+    report(run, blindness, &format!("with all syncs dropped and the power lost, {result}"));
     Ok(())
 }
 
@@ -164,6 +201,70 @@ fn read_after_loss(run: &Run) -> Result<EarlierWrites> {
     let nodes: Vec<&Node> = run.nodes.iter().collect();
     startup::await_nodes(run, &nodes)?;
     startup::wait_for_leader(run)?;
+    read_earlier_writes(run)
+}
+
+/// Writes while no sync has an effect, takes the power of all nodes, and reads. Returns what became
+/// of those writes.
+fn read_after_dropped_syncs(run: &Run) -> Result<EarlierWrites> {
+    for node in &run.nodes {
+        node.add_traced_fault(POWER_LOSS, TracedFault::DroppedSyncs);
+        // The agent obeys in order, so the end of the flush shows that it drops syncs.
+        setup::flush(node)?;
+    }
+    let client = finish::choose_client(run, 0);
+    write_values(run, client)?;
+    if acknowledged(run) == 0 {
+        return Ok(EarlierWrites::Unreadable("no write was acknowledged".into()));
+    }
+    // A store of keys or of a sum has no list of the writes, so its reads are compared instead.
+    let stores_values = run.plan.workload.model.stores_values();
+    let before = if stores_values { Ok(Vec::new()) } else { read_state(run, client)? };
+
+    in_parallel(&run.nodes, |node| (node.hold(), node.power_off()));
+    let mut draw = Seed(run.plan.seed).stream("self-test");
+    for node in &run.nodes {
+        node.remove_traced_fault(POWER_LOSS);
+        node.disk.lock().lose_power(Model::Ext4, Remains::SYNCED, &mut draw)?;
+        node.release()?;
+    }
+    let deadline = Instant::now() + run.ready_within();
+    for node in &run.nodes {
+        if setup::wait_until_ready(node, deadline).is_err() || node.running().is_none() {
+            return Ok(EarlierWrites::Unreadable(format!("{} did not get ready", node.name())));
+        }
+    }
+    if startup::wait_for_leader(run).is_err() {
+        return Ok(EarlierWrites::Unreadable("no single node became the leader".into()));
+    }
+    if stores_values {
+        return read_earlier_writes(run);
+    }
+    Ok(match (before, read_state(run, finish::choose_client(run, 0))?) {
+        (Ok(before), Ok(after)) if before == after => EarlierWrites::Kept,
+        (Ok(_), Ok(_)) => EarlierWrites::Missing,
+        (Err(why), _) | (_, Err(why)) => EarlierWrites::Unreadable(why),
+    })
+}
+
+/// The results of all final reads, or the error of one that keeps failing.
+fn read_state(run: &Run, client: usize) -> Result<Result<Vec<Value>, String>> {
+    let deadline = Instant::now() + run.ready_within();
+    let calls = run.workload.lock().generator.final_calls();
+    let mut results = Vec::new();
+    for call in calls {
+        let read = reads::repeat(run, (client, &call), deadline, |read, _| read.is_ok())?;
+        match read.result() {
+            Some(result) => results.push(result.clone()),
+            None => return Ok(Err(reads::error(&read).to_string())),
+        }
+    }
+    Ok(Ok(results))
+}
+
+/// Reads from a cluster that has just started again. Returns what became of the writes in the
+/// history.
+fn read_earlier_writes(run: &Run) -> Result<EarlierWrites> {
     let model = run.plan.workload.model;
     let deadline = Instant::now() + run.ready_within();
     // A table or a topic may exist only after a write.

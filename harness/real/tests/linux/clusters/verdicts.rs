@@ -103,11 +103,16 @@ pub fn the_self_test_names_what_a_recipe_cannot_see() {
                 &[
                     "= with all nodes dead",
                     "= with all machines lost",
+                    "= with all syncs dropped and the power lost, the writes were missing",
                     "duplicates are not measured",
                 ],
             ),
             ("always-ok", 3, &["? with all nodes dead, 2 operations succeeded"]),
-            ("data-elsewhere", 3, &["? with all machines lost", "$HERE/elsewhere.log"]),
+            (
+                "data-elsewhere",
+                3,
+                &["? with all machines lost", "? with all syncs dropped", "$HERE/elsewhere.log"],
+            ),
         ],
     );
 }
