@@ -1,6 +1,7 @@
 //! What the tracer knows of a thread and of a process.
 
 use crate::file::File;
+use crate::supervisor::Syncing;
 use crate::time::Deadline;
 use crate::watchers::lock;
 use aftermath_interpose::trace::step::{Registers, Tracee};
@@ -44,7 +45,7 @@ pub struct Wait {
     pub mask_at: u64,
     /// Where an interrupted call reports the time that was left, and in which unit.
     pub left_at: Option<(u64, i64)>,
-    pub has_synced: bool,
+    pub syncing: Option<Syncing>,
     pub futex: Option<Futex>,
     /// The descriptor of the file that it has created or changed.
     pub changed_fd: Option<i32>,

@@ -93,7 +93,7 @@ impl Hosts for Cluster {
     fn self_test(&self, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
         let plan = WorkloadPlan { faults: Vec::new(), follows_steps: false, ..plan.clone() };
         self.check(&Request::Workload(plan.clone()))?;
-        sandbox::self_test(&self.0, &plan)
+        sandbox::self_test(&self.0, &preflight::ready_for_power_loss(&self.0, plan))
     }
 
     fn capabilities(&self) -> Capabilities {

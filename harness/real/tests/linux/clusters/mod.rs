@@ -6,6 +6,7 @@ mod fixture;
 mod isolation;
 mod machine;
 mod peer;
+mod power;
 mod recovery;
 mod setups;
 mod verdicts;
@@ -44,6 +45,7 @@ pub fn tests() -> Vec<Test> {
         slow(verdicts::no_correct_store_is_accused_and_notes_say_what_is_unclear).alone(),
         slow(verdicts::faults_of_disks_and_of_drawn_targets_have_their_effects).alone(),
         slow(verdicts::the_self_test_names_what_a_recipe_cannot_see),
+        slow(power::only_what_an_ended_sync_covers_is_safe_in_real_time).alone(),
         slow(faults::delays_add_up_and_loss_drops_packets).alone(),
         slow(faults::an_exit_is_the_effect_of_a_command_only_until_a_second_after_it).alone(),
         slow(faults::a_node_that_does_not_come_back_is_reported).alone(),
@@ -55,6 +57,8 @@ pub fn tests() -> Vec<Test> {
     ];
     let in_virtual_time = [
         quick(deterministic::a_crash_loses_the_same_writes_in_every_replay),
+        slow(power::only_what_an_ended_sync_covers_is_safe_in_virtual_time),
+        slow(power::a_power_loss_during_a_sync_can_keep_a_cut_without_its_data),
         slow(deterministic::a_seed_repeats_its_run_and_another_seed_does_not),
         slow(deterministic::the_merged_log_has_the_lines_of_all_hosts_in_order),
         slow(deterministic::clocks_jump_and_drift_by_the_given_amounts),
