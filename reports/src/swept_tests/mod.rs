@@ -296,7 +296,7 @@ fn a_finding_says_where_the_fault_came_and_what_it_did() {
     );
     assert_eq!(said(&|run| violate(run, kind::STALE, 2, &[])), "2 stale reads");
     assert_eq!(said(&|run| stick(run, 1)), "1 write stuck");
-    assert_eq!(said(&|run| stick(run, 0)), "1 work item stuck");
+    assert_eq!(said(&|run| stick(run, 0)), "1 write stuck");
     let lose_and_stick = |run: &mut Record| {
         violate(run, kind::LOST, 2, &[]);
         stick(run, 1);

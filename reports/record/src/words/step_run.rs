@@ -91,25 +91,20 @@ pub(crate) fn effects(record: &Record, history: &History) -> Vec<Effect> {
                 // Only a demanded guarantee breaks a run whose anomalies are all allowed.
                 effects.push(Effect::without_size("the demanded guarantee was missed"));
             }
-            effects.extend(stuck(record, history));
+            effects.extend(stuck(history));
             effects
         }
-        Ending::Stuck => stuck(record, history).into_iter().collect(),
+        Ending::Stuck => stuck(history).into_iter().collect(),
         Ending::Inconclusive => vec![Effect::without_size(missing_evidence(record, history))],
         Ending::Allowed | Ending::Held => history.anomalies.iter().map(describe).collect(),
     }
 }
 
-/// The work that the system still held at the end. A broker can hold work although no write is
-/// missing, as when a worker has done a job and never acknowledged it.
-fn stuck(record: &Record, history: &History) -> Option<Effect> {
-    let items = history.stuck?;
-    let (size, noun) = match record.counts.pending {
-        0 => (items, "work item"),
-        writes => (writes, "write"),
-    };
+/// The work that the system still held at the end, if any.
+fn stuck(history: &History) -> Option<Effect> {
+    let size = history.stuck?;
     let short = format!("{} stuck", amount(size as f64));
-    let full = format!("{} stuck", counted(size as f64, noun));
+    let full = format!("{} stuck", counted(size as f64, "write"));
     Some(Effect { kind: "stuck".to_owned(), size, short, full })
 }
 
