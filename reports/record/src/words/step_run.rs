@@ -88,8 +88,7 @@ pub(crate) fn effects(record: &Record, history: &History) -> Vec<Effect> {
                 effects.push(Effect::without_size("an expectation failed"));
             }
             if effects.is_empty() {
-                // Only a demanded guarantee breaks a run whose anomalies are all allowed.
-                effects.push(Effect::without_size("the demanded guarantee was missed"));
+                effects.push(Effect::without_size("a guarantee was broken"));
             }
             effects.extend(stuck(history));
             effects
