@@ -109,7 +109,7 @@ fn add_fault(record: &mut Record, fault: &str, request: usize) {
     let before = calls(start_ns, 2 * (REQUESTS.len() + request) + if is_crash { 1 } else { 2 });
     let at_ns = before[before.len() - 1].at_ns;
     let healed_ns = if is_crash { at_ns + DOWN_NS } else { at_ns };
-    let met = if is_crash { "was killed" } else { "lost a reply" };
+    let met = if is_crash { "worker1 was killed" } else { "worker1 lost a reply" };
     record.faults.push(Fault {
         kind: fault.into(),
         node: "worker1".into(),
@@ -122,7 +122,10 @@ fn add_fault(record: &mut Record, fault: &str, request: usize) {
         point: None,
     });
     let history = history(record);
-    history.events.push(Event { at_ns, node: "worker1".into(), what: met.into() });
+    if !is_crash {
+        let what = "exited with status 1 and was restarted".into();
+        history.events.push(Event { at_ns: at_ns + 10 * MS, node: "worker1".into(), what });
+    }
     history.steps.points.extend(before.into_iter().chain(calls(healed_ns + 80 * MS, 6)));
     history.steps.faults.push(StepFault {
         fault: fault.into(),

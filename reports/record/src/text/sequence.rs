@@ -69,13 +69,11 @@ pub fn entries(record: &Record) -> Vec<Entry<'_>> {
     };
     let mut entries: Vec<Entry> =
         steps.points.iter().map(|point| of_point(point, &steps.faults)).collect();
-    let mut injected = Vec::new();
     for fault in &steps.faults {
         entries.push(Entry::new(fault.at_ns, &fault.node, EntryKind::Fault, verb(&fault.fault)));
-        injected.extend(injected_for(fault, record));
+        entries.extend(injected_for(fault, record).and_then(healing));
     }
-    entries.extend(injected.iter().filter_map(|fault| healing(fault)));
-    entries.extend(events(history, first_point.at_ns, &injected));
+    entries.extend(events(history, first_point.at_ns));
     // The sort is stable, so a fault stays behind its point, which has the same time.
     entries.sort_by_key(|entry| entry.at_ns);
     for entry in &mut entries {
@@ -118,7 +116,7 @@ fn healing(fault: &Fault) -> Option<Entry<'_>> {
 
 /// The events of the shown nodes from `from_ns` on. They end with the last point, unless none
 /// follows the last fault: then they may say why.
-fn events<'a>(history: &'a History, from_ns: u64, injected: &[&Fault]) -> Vec<Entry<'a>> {
+fn events(history: &History, from_ns: u64) -> Vec<Entry<'_>> {
     let steps = &history.steps;
     let last_fault_ns = steps.faults.last().map_or(0, |fault| fault.at_ns);
     let last_point_ns = steps.points.last().map_or(0, |point| point.at_ns);
@@ -126,11 +124,7 @@ fn events<'a>(history: &'a History, from_ns: u64, injected: &[&Fault]) -> Vec<En
     let mut entries = Vec::new();
     for event in &history.events {
         let is_shown_node = steps.faults.iter().any(|fault| fault.node == event.node);
-        // The first effect of a fault, such as "was killed", only repeats its mark.
-        let repeats_mark = injected
-            .iter()
-            .any(|fault| fault.node == event.node && fault.met.first() == Some(&event.what));
-        if is_shown_node && !repeats_mark && (from_ns..=until_ns).contains(&event.at_ns) {
+        if is_shown_node && (from_ns..=until_ns).contains(&event.at_ns) {
             let text = event.what.lines().next().unwrap_or_default().to_owned();
             entries.push(Entry::new(event.at_ns, &event.node, EntryKind::Event, text));
         }
