@@ -44,7 +44,7 @@ fn case(report: &Report, row: &Row, table: &StepTable) -> Result<Value, RenderEr
         singles => steps(&table.singles, &findings),
         pairs => steps(&table.pairs, &findings),
         legend => words::legend(table),
-        notes => words::notes(table),
+        notes => words::notes(row, table),
         not_tried => words::not_tried(table),
         findings => shown,
     })

@@ -19,13 +19,13 @@ pub(super) fn render(rows: &[Row]) -> Vec<String> {
         if rows.len() > 1 {
             parts.push(format!("{}\n\n", escaped(&words::headline(&table))));
         }
-        parts.push(tables(&table) + &not_tried(&table));
+        parts.push(tables(row, &table) + &not_tried(&table));
         parts.extend(table.findings().into_iter().map(finding));
     }
     parts
 }
 
-fn tables(table: &StepTable) -> String {
+fn tables(row: &Row, table: &StepTable) -> String {
     let mut text = steps(&table.singles);
     if !table.pairs.is_empty() {
         text += &format!("{}:\n\n{}", capital(PAIRS_TITLE), steps(&table.pairs));
@@ -34,7 +34,7 @@ fn tables(table: &StepTable) -> String {
     if !legend.is_empty() {
         text += &format!("Signs: {}.\n\n", escaped(&legend));
     }
-    text.extend(words::notes(table).iter().map(|note| item(note)));
+    text.extend(words::notes(row, table).iter().map(|note| item(note)));
     text + "\n"
 }
 

@@ -274,6 +274,15 @@ fn client_note(row: &Row) -> Option<String> {
         .then(|| format!("one client was out for {time}; downtime omits those of failed nodes"))
 }
 
+/// The note on lost writes of a cluster whose scenario does not say how long to wait for them.
+pub(crate) fn late_note(row: &Row) -> Option<String> {
+    let may_be_late = row.is_real() && row.history.as_ref()?.may_be_late;
+    let mut keys = row.setting.iter().flat_map(|setting| setting.values().flatten());
+    let waits_in_full = keys.any(|key| key.starts_with("drain_within"));
+    (may_be_late && !waits_in_full && !is_broken_as_expected(row))
+        .then(|| "if the lost writes may only be late, set a longer `drain_within`".to_owned())
+}
+
 /// The notes of a row without [`busy_note`].
 pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
     let Some(runs) = &row.history else { return Vec::new() };
@@ -304,13 +313,7 @@ pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
         let broken = plural(row.count(Status::Broken), "broken run");
         notes.push(format!("{} of {broken} did not repeat from the same seed", runs.unrepeated));
     }
-    if row.is_real() && runs.may_be_late {
-        let waits_in_full = row.setting.iter().flat_map(|setting| setting.values().flatten());
-        let waits_in_full = waits_in_full.into_iter().any(|key| key.starts_with("drain_within"));
-        if !waits_in_full && !is_broken_as_expected(row) {
-            notes.push("if the lost writes may only be late, set a longer `drain_within`".into());
-        }
-    }
+    notes.extend(late_note(row));
     if let Some(why) = &row.inconclusive {
         let count = row.count(Status::Inconclusive);
         let because = if count > 1 { ", for example because " } else { ": " };

@@ -5,6 +5,7 @@ use crate::format::history::kind;
 use crate::format::record::Status;
 use crate::summary::row::Row;
 use crate::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable, columns};
+use crate::text::history_summary::late_note;
 use crate::words::step_run::{self, Ending};
 use crate::words::{self, distinct, list, plural};
 use serde::Serialize;
@@ -209,7 +210,7 @@ pub fn reason(outcome: &StepOutcome) -> Option<&str> {
 }
 
 /// What "held" means in a table, and what else its reader should know.
-pub fn notes(table: &StepTable) -> Vec<String> {
+pub fn notes(row: &Row, table: &StepTable) -> Vec<String> {
     let mut notes = Vec::new();
     if let Some(history) = table.first_run.and_then(|record| record.history.as_deref()) {
         notes.push(format!("checked in each run: {}", words::history::claimed(history)));
@@ -219,6 +220,7 @@ pub fn notes(table: &StepTable) -> Vec<String> {
     for (note, runs) in table.notes.iter().take(NOTES_MAX) {
         notes.push(format!("in {}: {note}", plural(*runs, "run")));
     }
+    notes.extend(late_note(row));
     if table.unrepeated > 0 {
         let runs = plural(table.unrepeated, "run");
         notes.push(format!("{runs} did not repeat from the same seed, so a replay may differ"));

@@ -40,7 +40,7 @@ pub(super) fn render(row: &Row, table: &StepTable, screen: Screen) -> String {
         // Wrapping comes first, so that each sign stays with its meaning.
         text += &screen.fit(&paragraph(&legend, 2, DIM, colour)).replace('\u{a0}', " ");
     }
-    for note in words::notes(table) {
+    for note in words::notes(row, table) {
         text += &lines(&format!("* {note}"), 2, DIM, colour);
     }
     let findings = table.findings();
