@@ -170,9 +170,16 @@ pub fn headline(table: &StepTable) -> String {
     format!("{opening}{runs} at {}: {endings}{}.", scope(table), allowed(table))
 }
 
-/// "4 steps of worker", or "3 of the 4 steps of worker" if an option has left some out.
+/// "4 steps of worker and 7 steps of a recovery".
 fn scope(table: &StepTable) -> String {
-    let rows = if table.singles.is_empty() { &table.pairs } else { &table.singles };
+    let singles = (!table.singles.is_empty()).then(|| steps_of_roles(&table.singles));
+    let pairs = (!table.pairs.is_empty())
+        .then(|| format!("{} of a recovery", plural(table.pairs.len() as u64, "step")));
+    list(singles.into_iter().chain(pairs).collect())
+}
+
+/// "4 steps of worker", or "3 of the 4 steps of worker" if an option has left some out.
+fn steps_of_roles(rows: &[StepRow]) -> String {
     let tried = rows.iter().filter(|row| row.cells.iter().any(|cell| cell.planned > 0)).count();
     let steps = plural(rows.len() as u64, "step");
     let roles = list(distinct(rows.iter().map(|row| row.role.to_owned())));
