@@ -1,5 +1,5 @@
 //! The calls that go to the kernel without a stop, because they neither wait nor tell anything that
-//! differs between runs. A call that is not listed here or answered in `calls/` ends the run.
+//! differs between runs. All other calls are answered in `calls/`.
 
 use aftermath_interpose::trace::step::Filter;
 use libc::*;
@@ -47,8 +47,9 @@ pub const FILTER: Filter = Filter {
         (SYS_msync, 2, BPF_JSET, MS_SYNC),
         (SYS_rt_sigaction, 0, BPF_JEQ, SIGSEGV),
     ],
-    // Many kernels and containers lack these, so programs do without.
-    missing: &[SYS_rseq, SYS_io_uring_setup, SYS_openat2, SYS_perf_event_open, SYS_userfaultfd],
+    // Many kernels and containers lack these, and a program does the same without them. Other
+    // optional calls stop, so that the result can name them.
+    missing: &[SYS_rseq, SYS_openat2, SYS_perf_event_open, SYS_userfaultfd],
 };
 
 /// A call that is not simulated, or that has blocked in the kernel, for a message.
@@ -62,6 +63,8 @@ pub fn describe(number: c_long) -> String {
         SYS_settimeofday SYS_clock_settime SYS_fanotify_init SYS_keyctl SYS_add_key
         SYS_request_key SYS_syslog SYS_reboot SYS_kcmp SYS_name_to_handle_at
         SYS_landlock_create_ruleset SYS_move_pages SYS_vmsplice SYS_tee SYS_ioctl
+        SYS_io_uring_setup SYS_io_submit SYS_migrate_pages SYS_process_madvise SYS_memfd_secret
+        SYS_open_tree SYS_fsopen SYS_mount_setattr SYS_quotactl
     };
     match names.iter().find(|(known, _)| *known == number) {
         Some((_, name)) => format!("the system call `{}`", name.trim_start_matches("SYS_")),

@@ -8,7 +8,7 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `world`, `thread`, `call`, `supervisor` | the state of a run, and its interface |
+//! | `world`, `thread`, `call`, `supervisor`, `notes` | the state of a run, and its interface |
 //! | `schedule`, `stops` | who runs next; running a thread to its next stop |
 //! | `family`, `signals`, `timers`, `time`, `counter` | births and deaths; signals; timers; clocks |
 //! | `file`, `socket`, `stream`, `watchers`, `procfs` | what a descriptor stands for |
@@ -26,6 +26,7 @@ mod counter;
 mod family;
 mod file;
 mod filter;
+mod notes;
 mod points;
 mod procfs;
 mod schedule;

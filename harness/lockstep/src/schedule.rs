@@ -56,7 +56,9 @@ impl World {
         self.watchdog.watch(None);
         self.hash.write_u64(self.network.hash);
         let hash = self.hash.finish();
-        Ok(Ending { hash, refusal: self.refusal, has_succeeded: self.status == Some(0) })
+        let has_succeeded = self.status == Some(0);
+        let notes = self.notes.into_sentences();
+        Ok(Ending { hash, refusal: self.refusal, notes, has_succeeded })
     }
 
     fn deliver_due(&mut self) -> io::Result<()> {

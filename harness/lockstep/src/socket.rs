@@ -2,23 +2,45 @@
 //! wait seconds for a name server that its host does not have. So a closed local port refuses.
 
 use crate::tap::Tap;
-use crate::watchers::Watchers;
+use crate::watchers::{Watchers, lock};
 use aftermath_interpose::sockets::{Address, Received};
 use aftermath_service::network::IpSocket;
+use std::collections::BTreeSet;
 use std::io::{ErrorKind, IoSlice, IoSliceMut, Result};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::task::Waker;
 
 pub struct Socket {
     pub ip: IpSocket,
     tap: Option<Tap>,
+    /// The levels and names of the options that are on, among those that only the tracer follows.
+    options: Mutex<BTreeSet<(i32, i32)>>,
     was_refused: AtomicBool,
     watchers: Watchers,
 }
 
 impl Socket {
     pub fn new(ip: IpSocket, tap: Option<Tap>) -> Socket {
-        Socket { ip, tap, was_refused: false.into(), watchers: Watchers::default() }
+        let options = Mutex::default();
+        Socket { ip, tap, options, was_refused: false.into(), watchers: Watchers::default() }
+    }
+
+    pub fn follow_option(&self, level: i32, name: i32, is_on: bool) {
+        if is_on {
+            lock(&self.options).insert((level, name));
+        } else {
+            lock(&self.options).remove(&(level, name));
+        }
+    }
+
+    pub fn has_option(&self, level: i32, name: i32) -> bool {
+        lock(&self.options).contains(&(level, name))
+    }
+
+    /// Whether [`Socket::has_option`] is true of any option.
+    pub fn follows_options(&self) -> bool {
+        !lock(&self.options).is_empty()
     }
 
     pub fn take_refusal(&self) -> Result<()> {

@@ -2,6 +2,7 @@
 
 use crate::call::Call;
 use crate::file::{Inode, PassedSocket};
+use crate::notes::Notes;
 use crate::procfs;
 use crate::stream::Streams;
 use crate::supervisor::{Host, Supervisor};
@@ -59,6 +60,7 @@ pub struct World {
     pub randomness: Draw,
     pub hash: TraceHash,
     pub refusal: Option<String>,
+    pub notes: Notes,
     serial: u64,
 }
 
@@ -99,6 +101,7 @@ impl World {
             randomness: seed.stream("randomness"),
             hash: TraceHash::default(),
             refusal: None,
+            notes: Notes::default(),
             serial: 0,
             first: step::spawn(command)?,
         };

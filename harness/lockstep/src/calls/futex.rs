@@ -96,6 +96,7 @@ impl World {
             FUTEX_LOCK_PI => self.futex_lock_pi(call, &args),
             // Nobody waits in the kernel, so these only change the word.
             FUTEX_UNLOCK_PI | FUTEX_TRYLOCK_PI => Ok(Outcome::Pass),
+            FUTEX_LOCK_PI2 => self.lack(call, "`FUTEX_LOCK_PI2`", ENOSYS),
             operation => refuse(&format!("the futex operation {operation}")),
         }
     }

@@ -206,6 +206,37 @@ impl Message {
         }
         Ok(controls)
     }
+
+    /// Gives control messages to a call that has received its data. What does not fit into its
+    /// buffer is cut off, and the call then gets the flag `MSG_CTRUNC`.
+    pub fn write_controls(&self, call: &Call, controls: &[Control]) -> Result<()> {
+        if self.header_at == 0 || controls.is_empty() {
+            return Ok(());
+        }
+        let capacity = if self.control.at == 0 { 0 } else { self.control.length };
+        let flags_at = self.header_at + offset_of!(msghdr, msg_flags) as u64;
+        let mut flags = call.read_int(flags_at)?;
+        let mut bytes = Vec::new();
+        for Control { level, kind, data } in controls {
+            let Some(room) = (capacity - bytes.len()).checked_sub(size_of::<cmsghdr>()) else {
+                flags |= MSG_CTRUNC;
+                break;
+            };
+            if room < data.len() {
+                flags |= MSG_CTRUNC;
+            }
+            let data = &data[..room.min(data.len())];
+            bytes.extend((size_of::<cmsghdr>() + data.len()).to_ne_bytes());
+            bytes.extend(level.to_ne_bytes());
+            bytes.extend(kind.to_ne_bytes());
+            bytes.extend(data);
+            bytes.resize(bytes.len().next_multiple_of(8).min(capacity), 0);
+        }
+        call.thread.write_bytes(self.control.at, &bytes)?;
+        let length_at = self.header_at + offset_of!(msghdr, msg_controllen) as u64;
+        call.write_words(length_at, &[bytes.len() as i64])?;
+        call.write_int(flags_at, flags)
+    }
 }
 
 /// Reads an array of `count` buffers.

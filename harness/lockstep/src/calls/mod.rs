@@ -12,6 +12,7 @@
 //! | [`Outcome::Done`] | The call has this result. It takes 2 µs, and the turn of the thread ends. |
 //! | [`Outcome::Blocked`] | The thread stays stopped. When it is woken, the handler runs again. |
 //! | `fail(EINVAL)` | The call is done, and fails with this error. |
+//! | `self.lack(call, "…", ENOSYS)` | The same, and the result notes that a feature was missing. |
 //! | `refuse("…")` | The call cannot be simulated, so the run ends without a verdict. |
 //!
 //! A handler never waits. For example, thread A reads from a socket that has no data yet:
@@ -37,6 +38,7 @@
 //! - It is named `sys_` and its call, and names the arguments first. The C signatures here are the
 //!   kernel's for x86_64, which differ from those of libc for a few calls.
 
+mod ancillary;
 mod clock;
 mod dates;
 mod descriptors;
@@ -44,6 +46,8 @@ mod disk;
 mod futex;
 mod machine;
 mod message;
+mod optional;
+mod options;
 mod readiness;
 mod relay;
 mod signals;
@@ -54,7 +58,6 @@ mod unix;
 mod waits;
 
 use crate::call::{Call, Failure, OnSignal, Outcome, Result, refuse};
-use crate::filter::describe;
 use crate::stops::sends_signal;
 use crate::supervisor::Answer;
 use crate::thread::Origin;
@@ -161,7 +164,7 @@ impl World {
             SYS_statfs | SYS_fstatfs => self.sys_statfs(call),
 
             ASK => self.ask_supervisor(call),
-            number => refuse(&describe(number)),
+            _ => self.answer_unknown(call),
         }
     }
 

@@ -1,5 +1,6 @@
 //! The calls on TCP and UDP sockets, which the network model of services answers.
 
+use super::ancillary;
 use super::message::Message;
 use crate::call::{Call, Failure, Outcome, Result, fail, refuse};
 use crate::file::{File, Kind, WRITABLE};
@@ -17,12 +18,10 @@ use std::net::{IpAddr, Ipv4Addr};
 /// The bits of a socket's type that are not flags, such as `SOCK_NONBLOCK`.
 const TYPE_MASK: c_int = 0xf;
 
-/// The state of an open connection in `struct tcp_info`.
-const TCP_ESTABLISHED: u8 = 1;
-
 impl World {
     /// Creates a socket. TCP and UDP are simulated, and sockets that stay within the host are the
-    /// kernel's. Any other could bypass the simulated network, so it ends the run.
+    /// kernel's. Any other could bypass the simulated network. Every kernel has raw sockets, so they
+    /// end the run, and the rest fail as on a kernel that was built without them.
     ///
     /// ```c
     /// int socket(int domain, int type, int protocol);
@@ -43,11 +42,16 @@ impl World {
             (AF_UNIX, ..) | (AF_NETLINK, _, NETLINK_ROUTE | NETLINK_AUDIT) => Ok(Outcome::Pass),
             // Go tries multipath TCP first, and falls back to TCP after this error.
             (_, _, IPPROTO_MPTCP) => fail(EPROTONOSUPPORT),
-            (AF_NETLINK, ..) => refuse(&format!("a netlink socket of protocol {protocol}")),
-            (AF_PACKET, ..) | (_, SOCK_RAW, _) => refuse("a raw socket"),
-            _ => {
-                refuse(&format!("a socket of family {domain}, type {kind} and protocol {protocol}"))
+            // `ss` then reads the same facts from /proc/net.
+            (AF_NETLINK, _, NETLINK_SOCK_DIAG) => fail(EPROTONOSUPPORT),
+            // This is how a firewall is changed.
+            (AF_NETLINK, _, NETLINK_NETFILTER) => refuse("a netlink socket for netfilter"),
+            (AF_PACKET, ..) | (AF_INET | AF_INET6, SOCK_RAW, _) => refuse("a raw socket"),
+            (AF_INET | AF_INET6 | AF_NETLINK, ..) => {
+                let what = format!("a socket of family {domain} and protocol {protocol}");
+                self.lack(call, &what, EPROTONOSUPPORT)
             }
+            _ => self.lack(call, &format!("a socket of family {domain}"), EAFNOSUPPORT),
         }
     }
 
@@ -68,11 +72,11 @@ impl World {
             SYS_accept | SYS_accept4 => self.sys_accept(call, &file, socket),
             SYS_shutdown => sys_shutdown(call, socket),
             SYS_getsockname | SYS_getpeername => sys_getsockname(call, socket),
-            SYS_setsockopt => sys_setsockopt(call, socket),
-            SYS_getsockopt => sys_getsockopt(call, socket),
-            SYS_sendmmsg | SYS_recvmmsg => self.sys_sendmmsg_or_recvmmsg(call, &file),
+            SYS_setsockopt => self.sys_setsockopt(call, socket),
+            SYS_getsockopt => self.sys_getsockopt(call, socket),
+            SYS_sendmmsg | SYS_recvmmsg => self.sys_sendmmsg_or_recvmmsg(call, &file, socket),
             // These are `sendto`, `sendmsg`, `recvfrom` and `recvmsg`.
-            _ => self.send_or_receive(call, &file, &Message::of(call)?),
+            _ => self.send_or_receive(call, &file, socket, &Message::of(call)?),
         }
     }
 
@@ -85,8 +89,15 @@ impl World {
         let addr = call.pointer(1);
         let addrlen = call.uint(2) as usize;
 
-        socket.ip.bind(self.read_address(call, addr, addrlen, EADDRNOTAVAIL)?)?;
-        Ok(Outcome::Done(0))
+        let address = self.read_address(call, addr, addrlen, EADDRNOTAVAIL);
+        let binds_freely = socket.has_option(IPPROTO_IP, IP_FREEBIND)
+            || socket.has_option(IPPROTO_IPV6, IPV6_FREEBIND);
+        match address.and_then(|address| Ok(socket.ip.bind(address)?)) {
+            Err(Failure::Errno(EADDRNOTAVAIL)) if binds_freely => {
+                refuse("`IP_FREEBIND` for an address that its host does not have")
+            }
+            bound => bound.map(|()| Outcome::Done(0)),
+        }
     }
 
     /// Connects a socket to `addr`. The first attempt starts the handshake of TCP. A blocking call
@@ -151,7 +162,7 @@ impl World {
     ///              struct timespec *timeout);
     /// struct mmsghdr { struct msghdr msg_hdr; unsigned int msg_len; };
     /// ```
-    fn sys_sendmmsg_or_recvmmsg(&mut self, call: &Call, file: &File) -> Result {
+    fn sys_sendmmsg_or_recvmmsg(&mut self, call: &Call, file: &File, socket: &Socket) -> Result {
         let msgvec = call.pointer(1);
         let vlen = call.int(2).clamp(0, UIO_MAXIOV) as u64;
         let flags = call.int(3);
@@ -160,7 +171,7 @@ impl World {
             let entry = msgvec + index * size_of::<mmsghdr>() as u64;
             let entry_flags = if index == 0 { flags } else { flags | MSG_DONTWAIT };
             let message = Message::from_header(call, entry, entry_flags)?;
-            match self.send_or_receive(call, file, &message) {
+            match self.send_or_receive(call, file, socket, &message) {
                 Ok(Outcome::Done(length)) => {
                     call.write_int(entry + offset_of!(mmsghdr, msg_len) as u64, length as c_int)?;
                 }
@@ -174,25 +185,43 @@ impl World {
     }
 
     /// Sends or receives one message, unless it asks for something that the model lacks.
-    fn send_or_receive(&mut self, call: &Call, file: &File, message: &Message) -> Result {
-        if message.has(MSG_OOB) || message.has(MSG_FASTOPEN) {
-            return refuse("`MSG_OOB` or `MSG_FASTOPEN`");
-        }
+    fn send_or_receive(
+        &mut self,
+        call: &Call,
+        file: &File,
+        socket: &Socket,
+        message: &Message,
+    ) -> Result {
+        let host = call.host.map_or(Ipv4Addr::LOCALHOST, |host| self.hosts[host].address);
         if matches!(call.number, SYS_recvfrom | SYS_recvmsg | SYS_recvmmsg) {
             // The queue of errors is always empty.
             if message.has(MSG_ERRQUEUE) {
                 return fail(EAGAIN);
             }
-            return self.receive(call, file, message);
+            // Nobody can have sent urgent data.
+            if message.has(MSG_OOB) && socket.ip.is_tcp() {
+                return fail(EINVAL);
+            }
+            let controls = ancillary::of_next_datagram(socket, host);
+            let outcome = self.receive(call, file, message)?;
+            if matches!(outcome, Outcome::Done(_)) {
+                message.write_controls(call, &controls)?;
+            }
+            return Ok(outcome);
         }
-        if !message.controls(call)?.is_empty() {
-            return refuse("a control message on a TCP or UDP socket");
+        if message.has(MSG_OOB) {
+            return refuse("urgent data (`MSG_OOB`)");
         }
-        if message.name_at == 0 || message.name_length == 0 {
-            return self.send(call, file, message, None);
+        if message.has(MSG_FASTOPEN) && socket.ip.is_tcp() {
+            return self.lack(call, "TCP Fast Open (`MSG_FASTOPEN`)", EOPNOTSUPP);
         }
-        let to = self.read_address(call, message.name_at, message.name_length, ENETUNREACH)?;
-        self.send(call, file, message, Some(&to))
+        let mut to = None;
+        if message.name_at != 0 && message.name_length != 0 {
+            to =
+                Some(self.read_address(call, message.name_at, message.name_length, ENETUNREACH)?);
+        }
+        ancillary::check_sent(call, message, socket, host, to.as_ref())?;
+        self.send(call, file, message, to.as_ref())
     }
 
     /// Reads a `sockaddr`. An address outside the network of the hosts fails with `if_outside`.
@@ -263,69 +292,5 @@ fn sys_getsockname(call: &Call, socket: &Socket) -> Result {
         _ => socket.ip.peer_address()?,
     };
     call.write_sized(addr, addrlen, &encode(&address))?;
-    Ok(Outcome::Done(0))
-}
-
-/// Sets an option of a socket. A harmless one that the model lacks goes to the unused real socket,
-/// from which `getsockopt` can read it back.
-///
-/// ```c
-/// int setsockopt(int sockfd, int level, int optname, const void *optval, socklen_t optlen);
-/// ```
-fn sys_setsockopt(call: &Call, socket: &Socket) -> Result {
-    let level = call.int(1);
-    let optname = call.int(2);
-    let optval = call.pointer(3);
-    let optlen = call.uint(4) as usize;
-
-    if is_harmless(level, optname) {
-        return Ok(Outcome::Pass);
-    }
-    socket.ip.set_option(level, optname, &call.read_bytes(optval, optlen)?)?;
-    Ok(Outcome::Done(0))
-}
-
-/// Whether the model lacks an option, and the option would change nothing on its network.
-fn is_harmless(level: c_int, optname: c_int) -> bool {
-    matches!(
-        (level, optname),
-        (SOL_SOCKET, SO_OOBINLINE | SO_RCVBUFFORCE | SO_SNDBUFFORCE | SO_BUSY_POLL)
-            | (IPPROTO_TCP, TCP_CONGESTION | TCP_SYNCNT | TCP_LINGER2 | TCP_FASTOPEN_CONNECT)
-            | (IPPROTO_IP, IP_RECVERR | IP_MULTICAST_ALL | IP_MULTICAST_TTL | IP_MULTICAST_LOOP)
-            | (IPPROTO_IPV6, IPV6_RECVERR | IPV6_MULTICAST_ALL | IPV6_MULTICAST_HOPS)
-    )
-}
-
-/// Stores an option of a socket in `optval`. `*optlen` is the room there, and becomes the length
-/// that was stored. The unused real socket answers for the options that the model lacks.
-///
-/// ```c
-/// int getsockopt(int sockfd, int level, int optname, void *optval, socklen_t *optlen);
-/// ```
-fn sys_getsockopt(call: &Call, socket: &Socket) -> Result {
-    let level = call.int(1);
-    let optname = call.int(2);
-    let optval = call.pointer(3);
-    let optlen = call.pointer(4);
-
-    let room = call.read_int(optlen)? as usize;
-    let mut value = match (level, optname) {
-        // A datagram was sent to a closed port. Reading the error clears it.
-        (SOL_SOCKET, SO_ERROR) if socket.take_refusal().is_err() => {
-            ECONNREFUSED.to_ne_bytes().to_vec()
-        }
-        // The state is the first byte, and all statistics are 0.
-        (IPPROTO_TCP, TCP_INFO) if socket.ip.peer_address().is_ok() => {
-            let mut info = vec![0; size_of::<tcp_info>()];
-            info[0] = TCP_ESTABLISHED;
-            info
-        }
-        _ => match socket.ip.option(level, optname) {
-            Ok(value) => value,
-            Err(_) => return Ok(Outcome::Pass),
-        },
-    };
-    value.truncate(room);
-    call.write_sized(optval, optlen, &value)?;
     Ok(Outcome::Done(0))
 }

@@ -228,7 +228,7 @@ impl World {
     }
 
     /// Arms or disarms a timerfd, and reports its old setting. `TFD_TIMER_CANCEL_ON_SET` asks to be
-    /// told when the wall clock jumps, which is not simulated.
+    /// told when the wall clock jumps, and fails as it did before Linux 3.0.
     ///
     /// ```c
     /// int timerfd_settime(int fd, int flags,
@@ -241,7 +241,7 @@ impl World {
         let old_value = call.pointer(3);
 
         if flags & TFD_TIMER_CANCEL_ON_SET != 0 {
-            return refuse("`TFD_TIMER_CANCEL_ON_SET`");
+            return self.lack(call, "`TFD_TIMER_CANCEL_ON_SET`", EINVAL);
         }
         let key = self.timerfd_timer(call, fd)?;
         let setting = Setting::read(call, new_value, NANOSECOND, flags)?;
