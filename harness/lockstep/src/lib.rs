@@ -11,7 +11,7 @@
 //! | `world`, `thread`, `call`, `supervisor`, `notes` | the state of a run, and its interface |
 //! | `schedule`, `stops` | who runs next; running a thread to its next stop |
 //! | `family`, `signals`, `timers`, `time`, `counter` | births and deaths; signals; timers; clocks |
-//! | `file`, `socket`, `stream`, `watchers`, `procfs` | what a descriptor stands for |
+//! | `file`, `socket`, `stream`, `watchers`, `procfs`, `socket_list` | what a descriptor stands for |
 //! | `filter`, `calls/` | which calls stop, and their answers |
 //! | `points`, `tap` | what programs send, receive and do to files; halting them there |
 //! | `watchdog`, `cores` | the two parts that live in real time |
@@ -32,6 +32,7 @@ mod procfs;
 mod schedule;
 mod signals;
 mod socket;
+mod socket_list;
 mod stops;
 mod stream;
 mod supervisor;

@@ -20,8 +20,15 @@ pub enum Volatile {
     Mounts,
     ProcessStat,
     ProcessStatus,
-    /// The kernel's list of sockets, which lacks the simulated ones.
-    Sockets,
+    /// A list of sockets. The kernel's lacks the simulated ones.
+    Sockets(SocketList),
+}
+
+/// One of the files `tcp`, `tcp6`, `udp` and `udp6` in /proc/net.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct SocketList {
+    pub is_tcp: bool,
+    pub is_ipv6: bool,
 }
 
 impl Volatile {
@@ -39,7 +46,10 @@ impl Volatile {
                 Volatile::Fixed("0af7e23a-7400-4000-8000-000000000001\n")
             }
             ["proc", "sys", .., "file-nr"] => Volatile::Fixed("1024\t0\t1048576\n"),
-            ["proc", .., "net", "tcp" | "tcp6" | "udp" | "udp6"] => Volatile::Sockets,
+            ["proc", .., "net", name @ ("tcp" | "tcp6" | "udp" | "udp6")] => {
+                let is_tcp = name.starts_with("tcp");
+                Volatile::Sockets(SocketList { is_tcp, is_ipv6: name.ends_with('6') })
+            }
             ["proc", .., "mountinfo" | "mounts"] => Volatile::Mounts,
             ["proc", .., "stat"] => Volatile::ProcessStat,
             ["proc", .., "status"] => Volatile::ProcessStatus,
@@ -57,13 +67,13 @@ impl Volatile {
         })
     }
 
-    /// What a program reads in place of the real text; `None` if there is no right answer.
-    pub fn text(self, real: &str, uptime_s: i64, draw: &mut Draw) -> Option<String> {
+    /// What a program reads in place of the real text. Of a list of sockets, this is the heading.
+    pub fn text(self, real: &str, uptime_s: i64, draw: &mut Draw) -> String {
         let by_line = |change: &dyn Fn(&str, &str) -> Option<String>| {
             let changed = |line| change(str::split(line, ':').next()?.trim(), line);
             real.lines().map(|line| changed(line).unwrap_or(line.into()) + "\n").collect()
         };
-        Some(match self {
+        match self {
             Volatile::Fixed(text) => text.into(),
             Volatile::Counters => by_line(&|_, line| Some(with_numbers(line, 0))),
             Volatile::Processors => {
@@ -100,8 +110,8 @@ impl Volatile {
                 _ if key.ends_with("switches") => Some(with_numbers(line, 0)),
                 _ => line.ends_with("kB").then(|| with_numbers(line, 16_384)),
             }),
-            Volatile::Sockets => return None,
-        })
+            Volatile::Sockets(_) => real.split_inclusive('\n').take(1).collect(),
+        }
     }
 }
 
@@ -166,7 +176,7 @@ mod tests {
     use aftermath_core::seed::Seed;
 
     fn shown(path: &str, real: &str) -> Option<String> {
-        Volatile::of(path)?.text(real, 7, &mut Seed(1).stream("test"))
+        Some(Volatile::of(path)?.text(real, 7, &mut Seed(1).stream("test")))
     }
 
     #[test]

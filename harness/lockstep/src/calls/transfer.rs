@@ -6,7 +6,7 @@
 use super::descriptors::{copy_fd, proc_path};
 use super::disk::WriteMode;
 use super::message::Message;
-use crate::call::{Call, Failure, OnSignal, Outcome, Result, SECOND, fail, refuse};
+use crate::call::{Call, Failure, OnSignal, Outcome, Result, SECOND, fail};
 use crate::file::{File, Kind, Level};
 use crate::procfs::Volatile;
 use crate::world::World;
@@ -71,9 +71,10 @@ impl World {
         let Ok(real) = std::fs::read(proc_path(call, fd)) else { return fail(ESRCH) };
         let real = String::from_utf8_lossy(&real);
         let uptime_s = self.time.monotonic(call.host) / SECOND;
-        let Some(text) = volatile.text(&real, uptime_s, &mut self.randomness) else {
-            return refuse("the list of sockets in /proc/net");
-        };
+        let mut text = volatile.text(&real, uptime_s, &mut self.randomness);
+        if let Volatile::Sockets(list) = volatile {
+            text += &self.list_sockets(call.host, list);
+        }
         let own_fd = copy_fd(call, fd)?;
         let start = match offset {
             Some(offset) => offset,
