@@ -10,6 +10,7 @@
 //! |---|---|
 //! | `world`, `thread`, `call`, `supervisor`, `notes` | the state of a run, and its interface |
 //! | `schedule`, `stops` | who runs next; running a thread to its next stop |
+//! | `spins`, `memory` | preempting a thread that makes no system call |
 //! | `family`, `signals`, `timers`, `time`, `counter` | births and deaths; signals; timers; clocks |
 //! | `file`, `socket`, `stream`, `watchers`, `procfs`, `socket_list` | what a descriptor stands for |
 //! | `filter`, `calls/` | which calls stop, and their answers |
@@ -26,6 +27,7 @@ mod counter;
 mod family;
 mod file;
 mod filter;
+mod memory;
 mod notes;
 mod points;
 mod procfs;
@@ -33,6 +35,7 @@ mod schedule;
 mod signals;
 mod socket;
 mod socket_list;
+mod spins;
 mod stops;
 mod stream;
 mod supervisor;

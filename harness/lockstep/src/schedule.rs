@@ -127,7 +127,8 @@ impl World {
             Err(Failure::Errno(number)) => Outcome::Done((-number).into()),
             outcome => outcome?,
         };
-        let mut outcome = self.after_call(&call, outcome);
+        let outcome = self.after_call(&call, outcome);
+        let mut outcome = self.schedule_if_polling(id, outcome);
         if let Outcome::Blocked(on_signal) = outcome {
             let Some(result) = self.interrupt(&call, on_signal)? else {
                 let thread = self.thread(id);

@@ -33,9 +33,13 @@ impl World {
         process.pending = process.threads.first().map_or(Ok(0), |any| any.pending_signals(true))?;
         let mut all = process.pending;
         for id in &process.threads {
-            let pending = id.pending_signals(false)?;
-            self.threads.entry(*id).and_modify(|thread| thread.pending = pending);
-            all |= pending;
+            let Some(thread) = self.threads.get_mut(id) else { continue };
+            thread.pending = id.pending_signals(false)?;
+            // The watchdog's signal comes at no fixed time, so it must have no effect on the run.
+            if thread.is_interrupted {
+                thread.pending &= !bit(SIGSTOP);
+            }
+            all |= thread.pending;
         }
         Ok(all)
     }

@@ -1,6 +1,8 @@
 //! Runs one thread to its next stop, and has the kernel make calls in its name.
 
 use crate::call::{Call, Failure, Result, refuse};
+use crate::signals::bit;
+use crate::thread::Stepped;
 use crate::world::World;
 use aftermath_interpose::trace::Clock;
 use aftermath_interpose::trace::step::{self, Registers, Stop, Tracee};
@@ -59,27 +61,30 @@ impl World {
     pub fn run_to_call(&mut self, id: Tracee) -> Result<bool> {
         let mut may_end_others = may_end_threads(self.thread(id).registers.orig_rax as c_long);
         let mut signal = 0;
+        let mut stepped = self.continue_spin(id)?;
         loop {
-            id.resume(signal)?;
-            let stop = self.next_stop(id, may_end_others)?;
+            let stop = match std::mem::replace(&mut stepped, Stepped::Free) {
+                Stepped::Parked => return Ok(false),
+                Stepped::Stopped(stop) => stop,
+                Stepped::Free => {
+                    id.resume(std::mem::take(&mut signal))?;
+                    self.next_stop(id, may_end_others)?
+                }
+            };
             if stop == Stop::Loaded {
                 return self.replace_program(id).map(|()| false);
             }
-            let registers = id.registers()?;
-            let thread = self.thread(id);
-            let Some(read) = step::lent_time(&thread.registers, &registers) else {
-                return refuse("the GS register");
-            };
-            thread.registers = registers;
-            thread.is_at_entry = stop == Stop::Entered;
-            self.time.now = self.time.now.max(read);
+            let registers = self.take_registers(id)?;
+            self.thread(id).is_at_entry = stop == Stop::Entered;
             match stop {
                 // Only `syscall` leaves its return address there.
                 Stop::Entered if registers.rcx == registers.rip => {
-                    if !self.restore_fault_handler(id)? {
+                    if !self.postpone_if_interrupted(id)? && !self.restore_fault_handler(id)? {
                         return Ok(true);
                     }
-                    signal = 0;
+                }
+                Stop::Signal(SIGSTOP) if std::mem::take(&mut self.thread(id).is_interrupted) => {
+                    stepped = self.look_for_spin(id)?;
                 }
                 Stop::Cloned => return self.adopt_child(id).map(|()| false),
                 Stop::Signal(SIGSEGV) if self.read_counter(id)? => return Ok(false),
@@ -93,7 +98,36 @@ impl World {
         }
     }
 
-    fn next_stop(&mut self, id: Tracee, may_end_others: bool) -> Result<Stop> {
+    /// Stores the registers of a thread that has run, and counts its readings of the clock.
+    pub fn take_registers(&mut self, id: Tracee) -> Result<Registers> {
+        let registers = id.registers()?;
+        let thread = self.thread(id);
+        let Some(read) = step::lent_time(&thread.registers, &registers) else {
+            return refuse("the GS register");
+        };
+        thread.registers = registers;
+        self.time.now = self.time.now.max(read);
+        Ok(registers)
+    }
+
+    /// Keeps the watchdog's signal from interrupting the call that a thread has entered meanwhile.
+    /// Returns whether that was needed. The thread then takes the signal, and enters the call again.
+    fn postpone_if_interrupted(&mut self, id: Tracee) -> Result<bool> {
+        let thread = self.thread(id);
+        // SIGCONT discards a pending SIGSTOP.
+        thread.is_interrupted =
+            thread.is_interrupted && id.pending_signals(false)? & bit(SIGSTOP) != 0;
+        if thread.is_interrupted {
+            let registers = &mut thread.registers;
+            registers.rip -= SYSCALL_BYTES;
+            registers.rax = std::mem::replace(&mut registers.orig_rax, u64::MAX);
+            id.set_registers(registers)?;
+        }
+        Ok(thread.is_interrupted)
+    }
+
+    /// Waits until a thread that runs has stopped.
+    pub fn next_stop(&mut self, id: Tracee, may_end_others: bool) -> Result<Stop> {
         loop {
             let (stopped, stop) =
                 step::wait((!may_end_others).then_some(id)).map_err(Failure::untraceable)?;
@@ -102,13 +136,14 @@ impl World {
                 continue;
             }
             let Stop::Ended(status) = stop else {
-                return self
-                    .watchdog
-                    .finding()
-                    .map_or(Ok(stop), |what| Err(Failure::Refused(what)));
+                let report = self.watchdog.after_stop();
+                self.thread(id).is_interrupted |= report.has_interrupted;
+                return report.finding.map_or(Ok(stop), |what| Err(Failure::Refused(what)));
             };
             self.ended.insert(stopped, status);
             if stopped == id {
+                // The watchdog's report must not be taken for one about the next thread.
+                self.watchdog.after_stop();
                 return Err(Failure::Gone);
             }
         }

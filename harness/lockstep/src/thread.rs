@@ -4,7 +4,7 @@ use crate::file::File;
 use crate::supervisor::Syncing;
 use crate::time::Deadline;
 use crate::watchers::lock;
-use aftermath_interpose::trace::step::{Registers, Tracee};
+use aftermath_interpose::trace::step::{Registers, Stop, Tracee};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::task::{Wake, Waker};
@@ -29,8 +29,33 @@ pub struct Thread {
     pub pending: u64,
     /// Its calls since it last waited or moved data.
     pub idle_calls: i64,
+    /// Its unscheduled calls since the last other call that stopped.
+    pub unscheduled_calls: u32,
+    /// Whether the watchdog has sent it a signal that it has not taken yet.
+    pub is_interrupted: bool,
+    /// Set while it is parked in a loop.
+    pub spin: Option<Spin>,
     /// The real core to which it is bound.
     pub core: Option<usize>,
+}
+
+/// A loop in which a thread waits for another without a system call.
+#[derive(Clone, Copy)]
+pub struct Spin {
+    /// The length of one round.
+    pub instructions: usize,
+    /// How long the thread is parked before its next turn.
+    pub pause_ns: i64,
+}
+
+/// How single-stepping has left a thread.
+pub enum Stepped {
+    /// It spins, and its turn has ended.
+    Parked,
+    /// It is not known to spin, and may run at full speed.
+    Free,
+    /// It has stopped for another reason than a step, and that stop is yet to be handled.
+    Stopped(Stop),
 }
 
 /// What is kept between the attempts of one call.
@@ -83,6 +108,9 @@ impl Thread {
             lent_to: None,
             pending: 0,
             idle_calls: 0,
+            unscheduled_calls: 0,
+            is_interrupted: false,
+            spin: None,
             core: None,
         }
     }

@@ -1,0 +1,60 @@
+// Threads that wait for another in a loop, without a call that would let it run.
+#include "probe.h"
+
+static atomic_int flag;
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_spinlock_t spinlock;
+
+static void set_flag_with_mutex(void) {
+    nap();
+    pthread_mutex_lock(&mutex);
+    flag = 1;
+    pthread_mutex_unlock(&mutex);
+}
+
+PROBE(spin_with_mutex) {
+    start(set_flag_with_mutex);
+    while (!flag) {
+        pthread_mutex_lock(&mutex);
+        pthread_mutex_unlock(&mutex);
+    }
+    see("flag", flag);
+}
+
+static void set_flag_with_spinlock(void) {
+    nap();
+    pthread_spin_lock(&spinlock);
+    flag = 1;
+    pthread_spin_unlock(&spinlock);
+}
+
+// The other thread starves if this one is always preempted while it has the lock.
+PROBE(spin_with_spinlock) {
+    pthread_spin_init(&spinlock, PTHREAD_PROCESS_PRIVATE);
+    start(set_flag_with_spinlock);
+    while (!flag) {
+        pthread_spin_lock(&spinlock);
+        pthread_spin_unlock(&spinlock);
+    }
+    see("flag", flag);
+}
+
+// Single-stepping raises SIGTRAP, which must leave no trace.
+PROBE(spin_on_shared_memory) {
+    atomic_int *word = shared(sizeof *word);
+    count_signal(SIGTRAP, 0);
+    sigset_t trap = block(SIGTRAP), mask;
+    WAKER(*word = 1);
+    while (!*word) {}
+    MUST(sigprocmask(SIG_UNBLOCK, &trap, &mask));
+    see_if("blocked", sigismember(&mask, SIGTRAP));
+    raise(SIGTRAP);
+    see("caught", caught);
+}
+
+PROBE(spin_on_stat) {
+    struct stat status;
+    WAKER(MUST(mkdir("done", 0700)));
+    while (stat("done", &status)) {}
+    see_if("folder", S_ISDIR(status.st_mode));
+}
