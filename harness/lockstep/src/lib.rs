@@ -12,6 +12,7 @@
 //! | `schedule`, `stops` | who runs next; running a thread to its next stop |
 //! | `spins`, `memory` | preempting a thread that makes no system call |
 //! | `family`, `signals`, `timers`, `time`, `counter` | births and deaths; signals; timers; clocks |
+//! | `reaping` | ending hosts so that their CPU time is counted |
 //! | `file`, `socket`, `stream`, `watchers`, `procfs`, `socket_list` | what a descriptor stands for |
 //! | `filter`, `calls/` | which calls stop, and their answers |
 //! | `points`, `tap` | what programs send, receive and do to files; halting them there |
@@ -31,6 +32,7 @@ mod memory;
 mod notes;
 mod points;
 mod procfs;
+mod reaping;
 mod schedule;
 mod signals;
 mod socket;

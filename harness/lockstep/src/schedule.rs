@@ -57,6 +57,7 @@ impl World {
         self.hash.write_u64(self.network.hash);
         let hash = self.hash.finish();
         let has_succeeded = self.status == Some(0);
+        self.end_all_processes()?;
         let notes = self.notes.into_sentences();
         Ok(Ending { hash, refusal: self.refusal, notes, has_succeeded })
     }

@@ -134,7 +134,8 @@ impl World {
             SYS_utime | SYS_utimes | SYS_futimesat => self.sys_utimes(call),
             SYS_utimensat => self.sys_utimensat(call),
 
-            SYS_execve | SYS_execveat | SYS_exit_group => Ok(Outcome::Pass),
+            SYS_execve | SYS_execveat => Ok(Outcome::Pass),
+            SYS_exit_group => self.sys_exit_group(call),
             SYS_exit => self.sys_exit(call),
             SYS_wait4 => self.sys_wait4(call),
             SYS_waitid => self.sys_waitid(call),
