@@ -21,6 +21,13 @@ PROBE(optional_calls) {
     see("unassigned", syscall(999));
 }
 
+// Netty tries whether these calls exist in this way.
+PROBE(negative_descriptor) {
+    see("sendmmsg", sendmmsg(-1, NULL, 0, 0));
+    see("recvmmsg", recvmmsg(-1, NULL, 0, 0, NULL));
+    see("read", read(-1, scratch, 1));
+}
+
 PROBE(optional_sockets) {
     see_or_absent("sctp", socket(AF_INET, SOCK_STREAM, IPPROTO_SCTP), EPROTONOSUPPORT);
     see_or_absent("diag", socket(AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG), EPROTONOSUPPORT);

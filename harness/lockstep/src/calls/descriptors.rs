@@ -229,6 +229,10 @@ impl World {
 
 /// Gives the tracer a descriptor of its own for an open file of the caller. Both share the offset.
 pub fn copy_fd(call: &Call, fd: c_int) -> Result<OwnedFd> {
+    // Programs try whether a call exists by passing it -1, at which rustix would panic.
+    if fd < 0 {
+        return fail(EBADF);
+    }
     // The first thread of the process may have ended, so the calling thread is asked. Linux before
     // 6.9 rejects that, and knows only the first.
     let of_thread = PidfdFlags::from_bits_retain(PIDFD_THREAD);
