@@ -18,8 +18,8 @@ use aftermath_interpose::trace::step::{Registers, Stop, Tracee};
 use libc::SIGTRAP;
 use std::collections::BTreeSet;
 
-/// The most instructions that a round may have.
-const ROUND_MAX: usize = 5_000;
+/// The most instructions that a round may have. A short loop of a shell script has over 5,000.
+const ROUND_MAX: usize = 20_000;
 
 /// How long a thread is parked at first. The time doubles while it goes on spinning.
 const FIRST_PAUSE_NS: i64 = 50 * MICROSECOND;
@@ -122,7 +122,7 @@ impl Stepper<'_> {
             return Ok(None);
         }
         // Reading all memory is slow, so the registers are compared first.
-        let Some(round) = self.record_round(ROUND_MAX)? else { return Ok(None) };
+        let Some(round) = self.record_round()? else { return Ok(None) };
         let Some(before) = self.other_state() else { return Ok(None) };
         let has_no_effect = self.repeat(&round, round.len())? && self.other_state() == Some(before);
         if has_no_effect && self.repeat(&round, canonical_index(&round))? {
@@ -152,9 +152,9 @@ impl Stepper<'_> {
     }
 
     /// The places through which the thread goes until it is back at its present one.
-    fn record_round(&mut self, most: usize) -> Result<Option<Vec<Place>>> {
+    fn record_round(&mut self) -> Result<Option<Vec<Place>>> {
         let mut round = vec![self.place];
-        while round.len() <= most && self.step()? {
+        while round.len() <= ROUND_MAX && self.step()? {
             if self.place == round[0] {
                 return Ok(Some(round));
             }

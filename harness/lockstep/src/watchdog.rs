@@ -21,7 +21,7 @@ const SPINS_AFTER: u64 = 10;
 
 /// The CPU time that a thread may spend in its own code without a stop before it is interrupted,
 /// ms. It doubles with each interruption in a turn, because looking for a spin takes time too.
-const INTERRUPTS_AFTER: u64 = 40;
+const INTERRUPTS_AFTER: u64 = 100;
 
 /// The periods for which a thread may sleep, or be dead without being reported.
 const SLEEPS_MAX: u32 = 12;

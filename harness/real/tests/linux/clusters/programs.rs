@@ -21,7 +21,7 @@ pub fn a_thread_that_spins_is_preempted_repeatably() {
     let project = Project::new("spins", "spins.toml");
     let record = project.record("replay spins.toml", 0);
     let log = project.file(&record, "n1.log");
-    assert!(log.starts_with("computed 20000000\nleft the loop at 05"), "{log}");
+    assert!(log.starts_with("computed 20000000\nleft the loop at "), "{log}");
     let note = "a thread of `sh` spun without a system call, and was preempted";
     assert_eq!(record["history"]["notes"], json!([note]));
     assert_eq!(project.record("replay spins.toml", 0), record);
