@@ -98,6 +98,8 @@ pub struct Ending {
     pub hash: u64,
     /// The first thing that could not be simulated: "`etcd` on n1 used …".
     pub refusal: Option<String>,
+    /// What the reader of the result should know: "`mariadbd` ran as on a kernel without …".
+    pub notes: Vec<String>,
     /// Whether the command has exited with status 0.
     pub has_succeeded: bool,
 }

@@ -50,12 +50,12 @@ pub fn run(
         disks: hosts.iter().map(|it| Disk { host: it.name.clone(), ..Disk::default() }).collect(),
     };
     let ending = aftermath_lockstep::run(controller, hosts, plan.seed, Box::new(faults));
-    let Ending { hash, refusal, has_succeeded } = ending.unwrap_or_else(|error| {
+    let Ending { hash, refusal, notes, has_succeeded } = ending.unwrap_or_else(|error| {
         let why = format!(
             "aftermath cannot trace its own children ({error}): it needs Linux 5.11 with seccomp and \
              ptrace, and no debugger around it"
         );
-        Ending { hash: 0, refusal: Some(why), has_succeeded: false }
+        Ending { hash: 0, refusal: Some(why), notes: Vec::new(), has_succeeded: false }
     });
     let mut response = match refusal {
         _ if has_succeeded => exchange::read_response(Path::new("."))?,
@@ -67,6 +67,7 @@ pub fn run(
         Some(why) => response.recorded.impossible = Some(format!("{why}; {HINT}")),
         None => response.recorded.hash = Some(hash),
     }
+    response.recorded.notes.extend(notes);
     response.recorded.points = watch.borrow_mut().take_points(plan, &response.recorded.faults);
     exchange::write_response(response)
 }

@@ -63,7 +63,7 @@ impl Project {
     }
 
     /// A file in the folder of a run.
-    fn file(&self, record: &Value, name: &str) -> String {
+    pub(super) fn file(&self, record: &Value, name: &str) -> String {
         let folder = record["history"]["folder"].as_str().expect("the run has a folder");
         self.read(&format!("out/{folder}/{name}"))
     }

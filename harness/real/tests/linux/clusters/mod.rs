@@ -7,6 +7,7 @@ mod isolation;
 mod machine;
 mod peer;
 mod power;
+mod programs;
 mod recovery;
 mod setups;
 mod verdicts;
@@ -64,6 +65,9 @@ pub fn tests() -> Vec<Test> {
         slow(deterministic::clocks_jump_and_drift_by_the_given_amounts),
         slow(deterministic::a_call_that_is_not_simulated_is_inconclusive),
         slow(deterministic::a_thread_that_spins_is_inconclusive),
+        slow(programs::a_thread_that_spins_is_preempted_repeatably),
+        slow(programs::a_feature_that_a_program_does_without_is_noted_once),
+        slow(programs::the_cpu_time_of_the_command_includes_its_servers).alone(),
         slow(deterministic::a_wait_in_the_kernel_is_inconclusive),
         slow(deterministic::leaders_are_probed_only_when_needed_and_faults_still_hit_them),
         slow(deterministic::a_shrunk_scenario_has_only_the_fault_that_matters_and_replays),
