@@ -78,7 +78,7 @@ pub fn tests() -> Vec<Test> {
         slow(recovery::wide::a_broken_client_is_no_failure_of_the_cluster),
         slow(recovery::a_cluster_that_may_need_an_operator_is_inconclusive),
         slow(recovery::wide::a_campaign_counts_and_shrinks_a_run_that_never_recovers),
-        slow(recovery::work_that_the_system_holds_is_stuck_and_only_the_rest_is_lost),
+        slow(recovery::work_that_the_system_holds_is_stuck_and_never_lost),
         slow(recovery::pending_work_counts_whichever_client_reports_it),
     ];
     let mut tests = vec![quick(setups::bad_plans_and_missing_programs_are_rejected_before_a_run)];

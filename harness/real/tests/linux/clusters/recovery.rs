@@ -63,13 +63,14 @@ pub fn a_cluster_that_may_need_an_operator_is_inconclusive() {
     }
 }
 
-pub fn work_that_the_system_holds_is_stuck_and_only_the_rest_is_lost() {
+pub fn work_that_the_system_holds_is_stuck_and_never_lost() {
     let record = replay("pending.toml", "one-stuck", "inconclusive", "1 write stuck");
     assert_eq!(record["history"]["stuck"], 1);
     assert_eq!(record["counts"]["lost"], 0);
-    let record = replay("pending.toml", "two-lost-and-one-stuck", "broken", "at least 2 writes");
+    let record = replay("pending.toml", "one-stuck-batch", "inconclusive", "stuck");
     assert_eq!(record["history"]["stuck"], 1);
-    assert_eq!(record["counts"]["lost"], 2);
+    assert_eq!(record["counts"]["lost"], 0);
+    assert_eq!(record["counts"]["pending"], 3);
 }
 
 pub fn pending_work_counts_whichever_client_reports_it() {

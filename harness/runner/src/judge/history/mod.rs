@@ -75,8 +75,8 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
     let load = Load::new(plan, recorded);
     let mut checked = Checked::new(&load, custom.as_ref());
     let stuck = stuck::count(recorded);
-    if let Some(stuck) = stuck {
-        stuck::deduct(&mut checked, stuck);
+    if stuck.is_some() {
+        stuck::excuse_missing(&mut checked);
     }
     let evidence = evidence::collect(&load, result, backend, &checked);
     let faults = faults(plan, recorded);
@@ -96,8 +96,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         ..measure(&load, &faults, backend.is_simulated())
     };
     let mut history = History { stale: history.count(kind::STALE), ..history };
-    // Beside stuck writes, nobody knows which of the missing ones are lost.
-    if history.count(kind::LOST) > Some(0) && stuck.is_none() {
+    if history.count(kind::LOST) > Some(0) {
         mark_lost(&mut history, &load);
     }
     let count = |kind| history.count(kind).unwrap_or(0);

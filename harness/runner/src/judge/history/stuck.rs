@@ -1,8 +1,8 @@
 //! Tells stuck writes from lost ones.
 //!
 //! A write that a broker still holds is missing from the final read, and is not lost. The client
-//! reports only how many the broker holds, so the numbers decide. For example, if 5 writes are missing
-//! and the broker holds 2, then 2 are stuck and at least 3 are lost, and nobody knows which.
+//! reports only an amount of work, which may count batches of writes. So while any is stuck, no
+//! missing write is known to be lost.
 
 use super::anomalies::Checked;
 use aftermath_core::workload::Recorded;
@@ -25,27 +25,10 @@ pub fn reason(stuck: u64) -> String {
     )
 }
 
-/// Moves as many of the missing writes from lost to pending as the system still holds.
-pub fn deduct(checked: &mut Checked, stuck: u64) {
-    let Some(position) = checked.anomalies.iter().position(|found| found.kind == kind::LOST) else {
-        return;
-    };
-    let loss = &mut checked.anomalies[position];
-    let missing = loss.count;
-    checked.pending += missing.min(stuck);
-    if missing <= stuck {
-        checked.anomalies.remove(position);
+/// Counts the missing writes as pending instead of lost.
+pub fn excuse_missing(checked: &mut Checked) {
+    if let Some(position) = checked.anomalies.iter().position(|found| found.kind == kind::LOST) {
+        checked.pending += checked.anomalies.remove(position).count;
         checked.counted.retain(|name| name != kind::LOST);
-        return;
     }
-    loss.count = missing - stuck;
-    loss.values.clear();
-    loss.text = format!(
-        "at least {} lost: {missing} are missing, and the client reported only {stuck} as pending",
-        if loss.count == 1 {
-            "1 write was".to_string()
-        } else {
-            format!("{} writes were", loss.count)
-        }
-    );
 }

@@ -160,19 +160,16 @@ fn missing_values_are_pending_while_the_system_has_work() {
 }
 
 #[test]
-fn missing_values_are_lost_only_beyond_those_that_are_stuck() {
-    for (missing, stuck, pending) in [(3, 3, 3), (1, 2, 1), (0, 1, 0)] {
+fn missing_values_are_not_lost_while_work_is_stuck() {
+    // One stuck job may be a batch of three writes.
+    for (missing, stuck, pending) in [(3, 3, 3), (3, 1, 3), (1, 2, 1), (0, 1, 0)] {
         let record = judged(Recorded { stuck, ..losing(missing) });
         assert_inconclusive(&record, Some(Unproven::Pending), "stuck");
         assert_eq!((record.counts.lost, record.counts.pending), (0, pending));
         assert_eq!(record.history.unwrap().stuck, Some(stuck));
     }
-    let record = judged(Recorded { stuck: 1, ..losing(3) });
-    assert_broken(&record, "at least 2 writes were lost: 3 are missing");
-    assert_eq!((record.counts.lost, record.counts.pending), (2, 1));
-    assert!(words::happened(&record).starts_with("2 acknowledged writes lost and 1 write stuck"));
 
-    // A node that is still starting may have the other two.
+    // A node that is still starting may have them too.
     let not_ready = vec!["n1".to_string()];
     let record = judged(Recorded { stuck: 1, not_ready, hash: Some(0), ..losing(3) });
     assert_eq!((record.status, record.counts.pending), (Status::Inconclusive, 3));
