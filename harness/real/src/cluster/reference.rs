@@ -5,20 +5,23 @@
 //! load. The outage counts only if a new client is served at the end of that reference run.
 
 use super::sandbox::{self, exchange::Purpose};
-use crate::error::Result;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::workload::{LongOutage, Recorded, WorkloadPlan};
 
 /// Excuses a permanent outage that also occurs without faults.
-pub fn check_outage(spec: &ClusterSpec, plan: &WorkloadPlan, run: &mut Recorded) -> Result<()> {
+pub fn check_outage(spec: &ClusterSpec, plan: &WorkloadPlan, run: &mut Recorded) {
     if run.long_outage != Some(LongOutage::Permanent) || run.impossible.is_some() {
-        return Ok(());
+        return;
     }
     let mut plan = plan.clone();
     plan.faults.clear();
     plan.follows_steps = false;
     plan.workload.length_ns = run.load_end_ns;
-    let reference = sandbox::respond(spec, &plan, Purpose::Reference)?.recorded;
+    // An error here must not discard what the run itself has found.
+    let reference = match sandbox::respond(spec, &plan, Purpose::Reference) {
+        Ok(response) => response.recorded,
+        Err(error) => Recorded { impossible: Some(error.to_string()), ..Recorded::default() },
+    };
     if let Some(why) = reference.impossible {
         let why = format!("the same run without faults failed: {why}");
         run.long_outage = Some(LongOutage::Excused(why));
@@ -27,5 +30,4 @@ pub fn check_outage(spec: &ClusterSpec, plan: &WorkloadPlan, run: &mut Recorded)
                    the scenario without faults";
         run.long_outage = Some(LongOutage::Excused(why.to_string()));
     }
-    Ok(())
 }

@@ -127,8 +127,15 @@ fn write(run: &Run, client: usize) -> Result<bool> {
 
 /// A client may talk only to its own node. It then never reaches a new leader that has no client.
 fn leader_without_client(run: &Run) -> Option<String> {
-    let leader = run.leader()?;
-    let could_have_client = leader < run.spec.roles[0].count as usize;
+    let first_role = &run.spec.roles[0];
+    let Some(leader) = run.leader() else {
+        let is_unknown =
+            first_role.leads.is_none() && run.clients.len() < first_role.count as usize;
+        let why = "some nodes have no client, and no probe says which one leads, so the clients may \
+                   only have asked the wrong nodes; remove `client.count`, or add `leads`";
+        return is_unknown.then(|| why.to_string());
+    };
+    let could_have_client = leader < first_role.count as usize;
     let has_client = run.clients.iter().any(|slot| slot.node == leader);
     (could_have_client && !has_client).then(|| {
         format!(
