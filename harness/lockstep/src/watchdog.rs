@@ -114,15 +114,18 @@ impl Watchdog {
             let mut times = fields.split(' ').skip(11).flat_map(str::parse::<u64>);
             let user_ticks = times.next().unwrap_or(0);
             let ticks = user_ticks + times.next().unwrap_or(0);
+            let ticks_per_s = rustix::param::clock_ticks_per_second();
+            let user_ms = user_ticks * 1000 / ticks_per_s;
             if turn != state.turns {
                 turn = state.turns;
                 ticks_before = ticks;
                 sleeps = 0;
+                // Another thread may have the turn now, although none has stopped in between.
+                stretch.user_ms_before = user_ms;
                 stretch.allowed_ms = INTERRUPTS_AFTER;
             }
             sleeps = if fields.starts_with(['S', 'Z']) { sleeps + 1 } else { 0 };
             assert!(sleeps < 20 * SLEEPS_MAX, "a traced process was killed from outside the run");
-            let ticks_per_s = rustix::param::clock_ticks_per_second();
             if ticks.saturating_sub(ticks_before) / ticks_per_s >= SPINS_AFTER {
                 state.report.finding = Some(format!(
                     "spins: one thread used {SPINS_AFTER} s of CPU time without waiting or reading \
@@ -133,9 +136,7 @@ impl Watchdog {
             {
                 state.report.finding =
                     Some(format!("waits in {call}, where waiting is not simulated"));
-            } else if stretch.is_too_long(state.stops, user_ticks * 1000 / ticks_per_s)
-                && !would_lose_sigcont(thread)
-            {
+            } else if stretch.is_too_long(state.stops, user_ms) && !would_lose_sigcont(thread) {
                 state.report.has_interrupted = true;
             } else {
                 continue;
