@@ -196,3 +196,19 @@ fn trial(clocks: bool) -> io::Result<()> {
         Err(_) => Err(io::Error::other("`date` did not run")),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn syncfs_reaches_the_disk_only_from_its_file_system() {
+        let folders = [PathBuf::from("/run/aftermath/n1")];
+        let reaches = |path: &str| is_within(&SyncCall::FileSystem(path.into()), &folders);
+        assert_eq!(["/run/aftermath/n1/log", "/", "/var"].map(reaches), [true; 3]);
+        assert_eq!(
+            ["/dev/shm/a", "/tmp", "/run/aftermath/shared", "pipe:[7]"].map(reaches),
+            [false; 4]
+        );
+    }
+}

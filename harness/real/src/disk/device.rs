@@ -29,6 +29,8 @@ pub struct Device {
     /// In the order of their starts.
     in_flight: Vec<Snapshot>,
     last_ticket: u64,
+    /// The files whose length was set since the journal was last committed.
+    resized: BTreeSet<Id>,
 }
 
 /// What one sync covers.
@@ -63,7 +65,7 @@ struct Dirty {
 
 impl Device {
     pub fn new(durable: Durable) -> Device {
-        Device { durable, in_flight: Vec::new(), last_ticket: 0 }
+        Device { durable, in_flight: Vec::new(), last_ticket: 0, resized: BTreeSet::new() }
     }
 
     /// Makes everything durable at once.
@@ -78,18 +80,25 @@ impl Device {
     pub fn note_cut(&mut self, cut: &Cut) -> io::Result<()> {
         // A file that has no identity has no copy either.
         match fs::metadata(&cut.path).and_then(|file| Id::of(&file)) {
-            Ok(id) => self.note_length(id, cut.length),
+            Ok(id) => {
+                self.resized.insert(id);
+                self.note_length(id, cut.length)
+            }
             Err(_) => Ok(()),
         }
     }
 
     /// Notes a truncation, if a file has become shorter than the syncs so far make it.
     fn note_length(&mut self, id: Id, length: u64) -> io::Result<()> {
-        let synced = match self.contents_in_flight(id).last() {
+        if length < self.synced_length(id)? { self.durable.add_cut(id, length) } else { Ok(()) }
+    }
+
+    /// The length that the copy of a file will have when the syncs in flight have ended.
+    fn synced_length(&self, id: Id) -> io::Result<u64> {
+        Ok(match self.contents_in_flight(id).last() {
             Some(contents) => contents.length,
             None => unless_gone(fs::metadata(self.durable.copy(id)))?.map_or(0, |copy| copy.len()),
-        };
-        if length < synced { self.durable.add_cut(id, length) } else { Ok(()) }
+        })
     }
 
     /// Takes the start of a sync within the folders. Returns the ticket for [`Device::end_sync`],
@@ -184,8 +193,48 @@ impl Device {
                 unless_gone(self.cover_file(snapshot, path, &WHOLE_FILE))?;
             }
         }
+        self.cover_reserved_lengths(snapshot, &tree)?;
         snapshot.commit = Some(Commit { tree, folder: None });
         Ok(())
+    }
+
+    /// Adds the lengths of the new and resized files that have space reserved at their end. Such a
+    /// length is in the journal, and waits for no data.
+    fn cover_reserved_lengths(&mut self, snapshot: &mut Snapshot, tree: &Tree) -> io::Result<()> {
+        let resized = std::mem::take(&mut self.resized);
+        let Some(names) = &self.durable.names else { return Ok(()) };
+        if resized.is_empty() && *names == tree.names {
+            return Ok(());
+        }
+        let entries = names.values().flat_map(|folder| folder.values());
+        let named: BTreeSet<Id> = entries.map(|entry| entry.id).collect();
+        for (id, path) in tree.files() {
+            if named.contains(&id) && !resized.contains(&id) {
+                continue;
+            }
+            let Some(length) = pages::reserved_length(&path) else { continue };
+            if let Some(contents) = snapshot.files.iter_mut().rfind(|contents| contents.id == id) {
+                contents.length = length;
+            } else if length > self.synced_length(id)? {
+                snapshot.files.push(Contents { id, pages: BTreeMap::new(), length });
+            }
+        }
+        Ok(())
+    }
+
+    /// The length of a file that a sync of its bytes up to `end` makes durable. The length on the
+    /// disk follows the data, so it stops where appended data beyond the range begins.
+    fn covered_length(&self, id: Id, files: [&File; 2], end: u64, length: u64) -> io::Result<u64> {
+        let synced = self.synced_length(id)?;
+        if end >= length || synced >= length || self.durable.shortest_cut(id).is_some() {
+            return Ok(length);
+        }
+        let mut covered = length;
+        differences(files, end.max(synced) / PAGE * PAGE..length, PAGE, |at, _| {
+            covered = covered.min(at.max(synced));
+            Ok(())
+        })?;
+        Ok(covered)
     }
 
     /// Adds the length of a file, and the pages that these bytes touch.
@@ -204,6 +253,7 @@ impl Device {
         let copy = self.durable.open_copy(id)?;
         let end = bytes.end.min(length).next_multiple_of(PAGE).min(length);
         let within = bytes.start / PAGE * PAGE..end;
+        let length = self.covered_length(id, [&file, &copy], end, length)?;
         let mut has_new_layout =
             length != copy.metadata()?.len() || self.durable.shortest_cut(id).is_some();
         let mut pages = BTreeMap::new();

@@ -6,6 +6,7 @@ use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
+use std::path::Path;
 
 pub const PAGE: u64 = 4096;
 const CHUNK: u64 = 32 * PAGE;
@@ -33,6 +34,15 @@ fn extents(files: &[&File], within: &Range<u64>) -> Vec<Range<u64>> {
 pub fn allocated(file: &File, within: &Range<u64>) -> Vec<u64> {
     let extents = extents(&[file], within).into_iter();
     extents.flat_map(|extent| extent.step_by(PAGE as usize)).collect()
+}
+
+/// The length of a file if it ends in a hole. No write leaves one there, so `ftruncate` or
+/// `fallocate` has set that length.
+pub fn reserved_length(path: &Path) -> Option<u64> {
+    let file = File::open(path).ok()?;
+    let length = file.metadata().ok()?.len();
+    let last_page = length.checked_sub(1)? / PAGE * PAGE;
+    seek(&file, SeekFrom::Data(last_page)).is_err().then_some(length)
 }
 
 /// Fills a buffer, with zeros after the end of the file.

@@ -4,7 +4,7 @@
 use super::durable::{Durable, Model};
 use super::entries::Changes;
 use super::names::{Entry, Id, Kind, unless_gone};
-use super::pages::{PAGE, differences};
+use super::pages::{PAGE, differences, reserved_length};
 use super::remains::Remains;
 use crate::os::guard::{empty_folder, remove_folder};
 use aftermath_core::seed::Draw;
@@ -175,6 +175,13 @@ impl Rebuild<'_> {
             }
         }
         fs::set_permissions(kept, Permissions::from_mode(0o600))?;
+        // A reserved length is in ext4's journal, so it survives with the names.
+        let has_journal = self.model == Model::Ext4 && self.remains.names == Survival::All;
+        if let Some(length) = reserved_length(kept).filter(|_| has_journal)
+            && length > durable.metadata()?.len()
+        {
+            durable.set_len(length)?;
+        }
         let file = File::options().read(true).write(true).open(kept)?;
         self.revert(&file, &durable, data, path)?;
         file.set_permissions(about.permissions())

@@ -425,7 +425,23 @@ fn a_sync_of_a_range_covers_the_whole_pages_that_it_touches_and_no_other() {
         server.append("a", &[b'x'; 8189]);
         server.sync_data("a", 8..12);
     });
-    assert_eq!(left, format!("a=old{}{}", "x".repeat(4093), "\0".repeat(4096)));
+    assert_eq!(left, format!("a=old{}", "x".repeat(4093)));
+}
+
+#[test]
+fn a_reserved_length_survives_with_the_names() {
+    let reserve = |server: &mut Server| {
+        server.append("new", b"");
+        server.cut("new", 8192);
+        server.rename("new", "b");
+    };
+    let reserved = format!("a=old b={}", "\0".repeat(8192));
+    assert_eq!(left(Model::Ext4, ONLY_NAMES, reserve), reserved);
+    let left = synced(Model::Ext4, |server| {
+        reserve(server);
+        server.fsync(".");
+    });
+    assert_eq!(left, reserved);
 }
 
 #[test]
@@ -440,18 +456,6 @@ fn a_mapped_file_is_synced_under_the_name_that_it_still_has() {
         server.complete(&SyncCall::Unlinked { path, inode, bytes: 0..4096 });
     });
     assert_eq!(left, "b=new");
-}
-
-#[test]
-fn syncfs_reaches_the_disk_only_from_its_file_system() {
-    let folders = [PathBuf::from("/run/aftermath/n1")];
-    let reaches =
-        |path: &str| crate::tracer::is_within(&SyncCall::FileSystem(path.into()), &folders);
-    assert_eq!(["/run/aftermath/n1/log", "/", "/var"].map(reaches), [true; 3]);
-    assert_eq!(
-        ["/dev/shm/a", "/tmp", "/run/aftermath/shared", "pipe:[7]"].map(reaches),
-        [false; 4]
-    );
 }
 
 #[test]
