@@ -17,7 +17,7 @@ mod collect;
 pub mod fence;
 mod supervisor;
 
-use super::faults::Family;
+use super::faults::{Family, nodes_with_copies};
 use super::host::topology::node_address;
 use super::network::Network;
 use super::network::switch::Switch;
@@ -92,7 +92,9 @@ fn probe_network() -> io::Result<()> {
 fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<()> {
     let links = plan.faults.iter().map(|fault| Family::of(fault).link());
     let link_effects = links.map(|link| link.map(|link| link.effect())).collect();
-    simulator::run(subprocess(SIMULATED).stdin(Stdio::null()), spec, plan, link_effects)
+    let with_copies = nodes_with_copies(spec, plan);
+    let mut controller = subprocess(SIMULATED);
+    simulator::run(controller.stdin(Stdio::null()), spec, plan, link_effects, &with_copies)
 }
 
 /// Makes one run, in real or in virtual time, and writes its result.

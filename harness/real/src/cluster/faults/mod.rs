@@ -64,8 +64,18 @@ pub fn planned_place(place: &HostPlace) -> String {
 /// sweep must be equal until their faults start, so all of them are ready for a power loss.
 pub fn needs_of_node(spec: &ClusterSpec, plan: &WorkloadPlan, node: &str) -> Needs {
     let loss = if plan.follows_steps { disk::Loss::Unsynced } else { disk::Loss::Nothing };
+    needs_of_faults(spec, plan, node).union(disk::needs_for_loss(loss))
+}
+
+/// The nodes whose disks a fault of the plan can take back to what was synced.
+pub fn nodes_with_copies(spec: &ClusterSpec, plan: &WorkloadPlan) -> Vec<String> {
+    let nodes = spec.nodes().map(|(node, _)| node);
+    nodes.filter(|node| needs_of_faults(spec, plan, node).durable_copies).collect()
+}
+
+fn needs_of_faults(spec: &ClusterSpec, plan: &WorkloadPlan, node: &str) -> Needs {
     let faults = plan.faults.iter().filter(|fault| may_hit(spec, &fault.place, node));
-    faults.map(|fault| Family::of(fault).needs()).fold(disk::needs_for_loss(loss), Needs::union)
+    faults.map(|fault| Family::of(fault).needs()).fold(Needs::default(), Needs::union)
 }
 
 /// Whether a fault in this place may hit the node. A name such as `leader` is resolved only when

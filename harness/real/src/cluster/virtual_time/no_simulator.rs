@@ -24,6 +24,7 @@ pub fn run(
     _: &ClusterSpec,
     _: &WorkloadPlan,
     _: Vec<Option<LinkEffect>>,
+    _: &[String],
 ) -> io::Result<()> {
     join()
 }

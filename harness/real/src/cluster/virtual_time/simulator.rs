@@ -30,24 +30,31 @@ pub fn check() -> Result<()> {
 }
 
 /// Runs the controller, and adds to its response the hash and what could not be simulated.
-/// `link_effects` has, for each fault of the plan, what it does to packets.
+/// `link_effects` has, for each fault of the plan, what it does to packets. Only the nodes in
+/// `with_copies` get durable copies of their files, which the others cannot notice.
 pub fn run(
     controller: &mut Command,
     spec: &ClusterSpec,
     plan: &WorkloadPlan,
     link_effects: Vec<Option<LinkEffect>>,
+    with_copies: &[String],
 ) -> io::Result<()> {
     let Topology { nodes, clients } = Topology::new(spec, plan.seed);
     let hosts = nodes.iter().map(|(host, _)| host).chain(clients.iter().map(|(host, _)| host));
     let hosts =
         Vec::from_iter(hosts.map(|it| Host { name: it.name().into(), address: it.address }));
     let watch = Rc::new(RefCell::new(Watch::new(spec, plan, &hosts)));
+    let disk = |host: &Host| Disk {
+        host: host.name.clone(),
+        has_copies: with_copies.contains(&host.name),
+        ..Disk::default()
+    };
     let faults = Faults {
         watch: Rc::clone(&watch),
         watches_points: watches_points(spec, plan),
         link_effects,
         nodes: nodes.len(),
-        disks: hosts.iter().map(|it| Disk { host: it.name.clone(), ..Disk::default() }).collect(),
+        disks: hosts.iter().map(disk).collect(),
     };
     let ending = aftermath_lockstep::run(controller, hosts, plan.seed, Box::new(faults));
     let Ending { hash, refusal, notes, has_succeeded } = ending.unwrap_or_else(|error| {
@@ -87,6 +94,8 @@ struct Disk {
     host: String,
     /// Set if a fault needs it.
     syncs: Option<Syncs>,
+    /// Whether its files are copied. Copying starts with the first flush.
+    has_copies: bool,
     delayed: u64,
     failed: u64,
 }
@@ -122,7 +131,12 @@ impl Supervisor for Faults {
                 own?.syncs.iter_mut().for_each(|syncs| syncs.trace = trace);
                 return Ok(Answer::SetClock(trace.clock));
             }
-            Order::Flush => own?.syncs.iter_mut().try_for_each(|syncs| syncs.disk.flush())?,
+            Order::Flush => {
+                let disk = own?;
+                if let (Some(syncs), true) = (&mut disk.syncs, disk.has_copies) {
+                    syncs.disk.flush()?;
+                }
+            }
             Order::Plug(host) => network.plug(host),
             Order::Unplug(host) => network.unplug(host),
             Order::AddRule(fault, links) => {
