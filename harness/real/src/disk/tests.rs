@@ -206,10 +206,10 @@ fn a_torn_append_keeps_whole_pages_on_ext4() {
     let left = outcomes(Model::Ext4, TORN_DATA, |server| {
         server.append("a", b" synced");
         server.fsync("a");
-        server.append("a", &[b'x'; 9000]);
+        server.append("a", &[b'x'; 12_000]);
         server.begin_fsync("a");
     });
-    let whole = format!("old synced{}", "x".repeat(9000));
+    let whole = format!("old synced{}", "x".repeat(12_000));
     assert_eq!(left, [10, 4096, 8192].map(|length| format!("a={}", &whole[..length])));
 }
 
