@@ -45,12 +45,18 @@ pub fn inject_all(run: &'static Run) -> Result<()> {
         let schedule = Arc::clone(&schedule);
         thread::spawn(move || follow_steps(&schedule));
     }
-    let is_timed = |number: &usize| matches!(faults[*number].at, HostAt::Instant(_));
-    let timed: Vec<usize> = (0..faults.len()).filter(is_timed).collect();
+    let timed: Vec<usize> =
+        (0..faults.len()).filter(|last| !is_in_chain(&faults[..=*last])).collect();
     schedule.run_groups(&timed);
     end_load(&schedule, !timed.is_empty());
     let unhealed = std::mem::take(&mut *schedule.unhealed.lock());
     unhealed.into_iter().try_for_each(heal)
+}
+
+/// Whether the last of these faults waits for a step, or follows one that does.
+fn is_in_chain(faults: &[HostFault]) -> bool {
+    let first = faults.iter().rfind(|fault| !matches!(fault.at, HostAt::After(_)));
+    first.is_some_and(|fault| matches!(fault.at, HostAt::Step { .. }))
 }
 
 /// Starts each chain when its step comes. This one thread waits for all steps, however many faults
@@ -90,7 +96,8 @@ impl Schedule {
 /// Whether two faults differ in their target only, as those of one role do.
 fn are_one_group(one: &HostFault, next: &HostFault) -> bool {
     let is_same_instant = matches!(one.at, HostAt::Instant(_)) && one.at == next.at;
-    (is_same_instant || next.at == HostAt::After(0))
+    let follows_at_once = next.at == HostAt::After(0) && one.place != next.place;
+    (is_same_instant || follows_at_once)
         && one.settings == next.settings
         && one.for_ns == next.for_ns
 }
