@@ -430,18 +430,17 @@ fn a_sync_of_a_range_covers_the_whole_pages_that_it_touches_and_no_other() {
 
 #[test]
 fn a_reserved_length_survives_with_the_names() {
-    let reserve = |server: &mut Server| {
+    for (remains, syncs_folder) in [(ONLY_NAMES, false), (Remains::SYNCED, true)] {
+        let mut server = Server::new(Model::Ext4);
         server.append("new", b"");
         server.cut("new", 8192);
         server.rename("new", "b");
-    };
-    let reserved = format!("a=old b={}", "\0".repeat(8192));
-    assert_eq!(left(Model::Ext4, ONLY_NAMES, reserve), reserved);
-    let left = synced(Model::Ext4, |server| {
-        reserve(server);
-        server.fsync(".");
-    });
-    assert_eq!(left, reserved);
+        if syncs_folder {
+            server.fsync(".");
+        }
+        server.lose_power(remains, 0);
+        assert_eq!(server.read("b"), Some("\0".repeat(8192)), "{syncs_folder}");
+    }
 }
 
 #[test]
