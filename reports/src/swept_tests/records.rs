@@ -131,6 +131,7 @@ fn add_fault(record: &mut Record, fault: &str, request: usize) {
         fault: fault.into(),
         at_ns,
         node: "worker1".into(),
+        target: None,
         step: step_name(request),
         nth: 2,
         after: REQUESTS[request].0.into(),

@@ -43,7 +43,9 @@ fn a_bug_on_a_rare_path_is_found_at_its_step_and_replays() {
     // The worker exits after a lost reply, and is restarted although its role has no `restart`.
     assert_eq!(steps_with(&records, Status::Broken), [["LREM taken to queue1"]; 2]);
     assert!(steps_with(&records, Status::Inconclusive).is_empty());
-    assert!(records.iter().all(|record| record.history.as_ref().unwrap().notes.is_empty()));
+    // A trial that had differed from the first run before its fault would have a note.
+    let mut trials = records.iter().filter(|record| !steps(record).trial.is_empty());
+    assert!(trials.all(|record| record.history.as_ref().unwrap().notes.is_empty()));
 
     let found = records.iter().find(|record| record.status == Status::Broken).unwrap();
     let file = found.replay.strip_prefix("aftermath replay ").unwrap();
@@ -82,10 +84,28 @@ fn a_run_says_that_its_crashes_met_an_idle_worker() {
 #[ignore = "gate"]
 fn a_step_that_never_comes_is_no_pass() {
     let scratch = Scratch::new("sweep-never");
-    let fault = "fault = [{ process-crash = { node = 'worker1' }, at = { step = 'SADD paid' } }]";
+    let fault =
+        "fault = [{ process-crash = { node = 'worker1' }, at = { step = 'SADD payd to queue1' } }]";
     let file = variant(&scratch, fault);
     let ran = aftermath(&["run", &file, "--case", "variant", "--out", &scratch.at("out")]).exits(3);
     assert!(ran.unwrapped().contains("never injected"), "{}", ran.stdout);
+    assert!(ran.unwrapped().contains("did you mean \"SADD paid to queue1\"?"), "{}", ran.stdout);
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_step_of_one_node_starts_a_fault_of_another() {
+    let scratch = Scratch::new("sweep-other");
+    let at = "{ step = 'answer SADD paid from worker1', node = 'queue1', nth = 7 }";
+    let fault =
+        format!("fault = [{{ process-crash = {{ node = 'worker1' }}, at = {at}, for = '1s' }}]");
+    let file = variant(&scratch, &fault);
+    let out = scratch.at("out");
+    aftermath(&["run", &file, "--case", "variant", "--out", &out]).exits(0);
+    let records = records_in(&out);
+    let fault = &steps(&records[0]).faults[0];
+    assert_eq!((&*fault.node, fault.target.as_deref()), ("queue1", Some("worker1")));
+    assert_eq!(records[0].faults[0].met, ["worker1 was killed"]);
 }
 
 #[test]

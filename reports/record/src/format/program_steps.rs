@@ -50,6 +50,9 @@ pub struct StepFault {
     pub at_ns: u64,
     /// The node that passed the point.
     pub node: String,
+    /// What the fault hit, if that is not this node: other nodes, or a link.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub target: Option<String>,
     /// The name of the point, as in `at = { step = "…" }`.
     pub step: String,
     /// How often the node had passed a point of that name, this one included.

@@ -70,8 +70,14 @@ pub fn entries(record: &Record) -> Vec<Entry<'_>> {
     let mut entries: Vec<Entry> =
         steps.points.iter().map(|point| of_point(point, &steps.faults)).collect();
     for fault in &steps.faults {
-        entries.push(Entry::new(fault.at_ns, &fault.node, EntryKind::Fault, verb(&fault.fault)));
-        entries.extend(injected_for(fault, record).and_then(healing));
+        let text = match &fault.target {
+            Some(target) => format!("triggered {} of {target}", fault.fault),
+            None => verb(&fault.fault),
+        };
+        entries.push(Entry::new(fault.at_ns, &fault.node, EntryKind::Fault, text));
+        if fault.target.is_none() {
+            entries.extend(injected_for(fault, record).and_then(healing));
+        }
     }
     entries.extend(events(history, first_point.at_ns));
     // The sort is stable, so a fault stays behind its point, which has the same time.

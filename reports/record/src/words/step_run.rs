@@ -165,6 +165,9 @@ fn cause(faults: &[StepFault], trial: &[TriedStep]) -> Option<String> {
 
 /// "crashed after XACK orders, before INSERT payments", "lost the reply to XREADGROUP orders".
 fn place(fault: &StepFault) -> String {
+    if let Some(target) = &fault.target {
+        return format!("{} of {target} {} on {}", fault.fault, between(fault), fault.node);
+    }
     if fault.fault == LOST_REPLY {
         return format!("lost the reply to {}", fault.after);
     }
@@ -173,7 +176,9 @@ fn place(fault: &StepFault) -> String {
 
 /// The place of a fault that follows another: "again after C", "then lost power after C".
 fn later_place(fault: &StepFault, previous: &StepFault) -> String {
-    if fault.node != previous.node {
+    if fault.target.is_some() || previous.target.is_some() && fault.node == previous.node {
+        format!("then {}", place(fault))
+    } else if fault.node != previous.node {
         format!("then {} {}", fault.node, place(fault))
     } else if fault.fault == previous.fault && fault.fault != LOST_REPLY {
         format!("again {}", between(fault))

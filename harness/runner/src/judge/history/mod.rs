@@ -240,6 +240,7 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool) -> History {
             .iter()
             .cloned()
             .chain(commits::wrong_interval(load, faults))
+            .chain(steps::hints(load.plan, recorded))
             .collect(),
         startup_ns: recorded.startup_ns,
         harness_ns: recorded.harness_ns,

@@ -3,13 +3,16 @@
 use crate::steps::{Roles, Steps, is_idle};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::{ClusterEffect, Effect};
+use aftermath_core::hosts::{HostAt, HostFault};
 use aftermath_core::points::{Action, Point};
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_record::program_steps::{
     PointAction, ProgramSteps, ShownPoint, StepFault, TimedCrash,
 };
+use aftermath_record::words::plural;
 use aftermath_systems::protocol::Nanos;
+use aftermath_tables::diagnostic::nearest;
 use std::collections::BTreeSet;
 
 /// A diagram has so many points of a node up to its fault, and so many after it.
@@ -39,6 +42,7 @@ pub fn describe(
             fault: settings.entry().name.to_string(),
             at_ns: point.at_ns,
             node: point.node.clone(),
+            target: other_target(plan, recorded, *number, &point.node),
             step: point.name(),
             nth: point.nth,
             after: if is_lost_reply { request_of(&point.action) } else { point.action.phrase() },
@@ -52,6 +56,48 @@ pub fn describe(
     sort_by_key(&mut faults, |fault| fault.at_ns);
     let points = shown.into_iter().map(|index| show(&points[index])).collect();
     ProgramSteps { faults, points, ..ProgramSteps::default() }
+}
+
+/// What the fault with this number hit, unless that is only `node`. The other nodes of its role
+/// follow it in the plan.
+fn other_target(
+    plan: &WorkloadPlan,
+    recorded: &Recorded,
+    number: usize,
+    node: &str,
+) -> Option<String> {
+    let settings = &plan.faults[number].settings;
+    let is_same = |next: &&HostFault| next.at == HostAt::After(0) && next.settings == *settings;
+    let others = plan.faults[number + 1..].iter().take_while(is_same).count();
+    let hit = recorded.faults[number..=number + others].iter().map(|fault| fault.place.as_str());
+    Some(hit.collect::<Vec<_>>().join(", ")).filter(|target| target != node)
+}
+
+/// Says, for each fault whose step never came, what the nodes did instead.
+pub fn hints(plan: &WorkloadPlan, recorded: &Recorded) -> Vec<String> {
+    let points = &recorded.points.list;
+    let mut hints = Vec::new();
+    for (fault, injected) in plan.faults.iter().zip(&recorded.faults) {
+        let (HostAt::Step { name, nodes, .. }, None) = (&fault.at, injected.at) else { continue };
+        let (own, others): (Vec<&Point>, Vec<&Point>) =
+            points.iter().partition(|point| nodes.contains(&point.node));
+        let is_named = |point: &&&Point| point.name() == *name;
+        let own_names: BTreeSet<String> = own.iter().map(|point| point.name()).collect();
+        hints.push(if let Some(last) = own.iter().filter(is_named).max_by_key(|point| point.nth) {
+            let times = plural(last.nth, "time");
+            format!(
+                "{} made the step \"{name}\" only {times} during the load; lower `nth`",
+                last.node
+            )
+        } else if let Some(Point { node, .. }) = others.iter().find(is_named) {
+            format!("it is {node} that makes the step \"{name}\"; add node = \"{node}\" to `at`")
+        } else if let Some(near) = nearest(name, own_names.iter().map(String::as_str)) {
+            format!("no node made the step \"{name}\"; did you mean \"{near}\"?")
+        } else {
+            format!("no node made the step \"{name}\"; `aftermath sweep` lists the steps")
+        });
+    }
+    hints
 }
 
 /// The request whose reply is lost at a point. A message that answers none stands for itself.

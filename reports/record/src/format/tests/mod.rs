@@ -5,6 +5,10 @@ use crate::format::conditions::{
 };
 use crate::format::coverage::{Covered, RunCoverage};
 use crate::format::grounds::{Grounds, Property, Violation};
+use crate::format::program_steps::{
+    PlannedFault, PlannedStep, PointAction, ProgramSteps, ShownPoint, StepFault, SweepPlan,
+    TimedCrash, TriedStep,
+};
 use crate::format::record::{
     BackPressure, CaseResult, Check, Checker, Claimed, Computer, Demanded, Rate, Record, Rescaling,
     Time, Unreached, Witness,
@@ -129,6 +133,9 @@ fn full() -> Vec<Record> {
         .cycle
         .push(crate::format::history::Dependency { kind: text(), text: text() });
     history.intervals[0].lost = 1;
+    history.anomalies[0].values.push(text());
+    history.stuck = Some(1);
+    history.steps = program_steps();
     history.repeated = Some(true);
     history.failover = Some(true);
     history.lost_after_healing = true;
@@ -136,6 +143,32 @@ fn full() -> Vec<Record> {
     record.history = Some(history);
     let not_covered = Record { claimed: Claimed::NotCovered(text()), ..record.clone() };
     vec![record, not_covered]
+}
+
+fn program_steps() -> ProgramSteps {
+    let text = String::new;
+    let fault = StepFault {
+        fault: text(),
+        at_ns: 1,
+        node: text(),
+        target: Some(text()),
+        step: text(),
+        nth: 1,
+        after: text(),
+        before: Some(text()),
+    };
+    let action = PointAction::Send;
+    let point = ShownPoint { at_ns: 1, node: text(), action, peer: Some(text()), text: text() };
+    let faults = vec![PlannedFault { fault: text(), runs: 1 }];
+    let step = PlannedStep { role: text(), name: text(), count: 1, faults };
+    ProgramSteps {
+        faults: vec![fault],
+        points: vec![point],
+        timed_crashes: vec![TimedCrash { role: text(), after: None, was_idle: true, steps: 1 }],
+        sweep: Some(SweepPlan { steps: vec![step], not_tried: vec![text()] }),
+        trial: vec![TriedStep { role: text(), step: text(), fault: text() }],
+        second_runs: 1,
+    }
 }
 
 fn check() -> Check {
