@@ -47,6 +47,10 @@ impl Checked {
         if !recorded.history.is_empty() {
             checked.check_operations(load, custom, kinds);
         }
+        // A client that may hide duplicates has shown one, so the claim against them was tested.
+        if checked.anomalies.iter().any(|found| found.kind == kind::DUPLICATED) {
+            checked.guarantees = guarantees(workload, &detectable(workload));
+        }
         checked.check_leaders(workload, recorded);
         checked.undecided.extend(recorded.doubts.iter().cloned());
         checked
