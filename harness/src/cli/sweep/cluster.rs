@@ -25,6 +25,9 @@ use std::io::Write;
 use std::num::NonZeroUsize;
 use std::sync::atomic::Ordering;
 
+const NO_PAIR: &str = "no second fault was injected: it follows only a first fault that has held, \
+    and that --limit, --pairs and --shard leave\n";
+
 /// The selected cases, and their results so far.
 pub struct ClusterSweeper<'a> {
     request: &'a Request<'a>,
@@ -228,6 +231,10 @@ impl Sweeper for ClusterSweeper<'_> {
             complain(&format!("interrupted: {done} runs were written to {}\n", out.display()));
             return Ok(Exit::Interrupted);
         }
+        let has_no_pair = self.request.args.second && self.pairs == 0;
+        if has_no_pair {
+            complain(NO_PAIR);
+        }
         let has = |status| self.records.iter().any(|record| record.status == status);
         let is_trial = |record: &Record| record.run.stratum != Some(0);
         let exit = if has(Status::Broken) {
@@ -239,8 +246,7 @@ impl Sweeper for ClusterSweeper<'_> {
         } else if !self.records.iter().any(is_trial) {
             complain("nothing ran: this shard has no run; use fewer shards\n");
             Exit::NothingRan
-        } else if self.request.args.second && self.pairs == 0 {
-            complain("nothing ran: no second fault was injected; raise --pairs or --limit\n");
+        } else if has_no_pair {
             Exit::NothingRan
         } else {
             Exit::Held

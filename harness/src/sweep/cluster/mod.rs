@@ -24,8 +24,9 @@ mod trial;
 
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults;
-use aftermath_core::points::Points;
+use aftermath_core::points::{Action, Points};
 use aftermath_core::seed::Seed;
+use aftermath_record::history::kind;
 use aftermath_record::program_steps::{ProgramSteps, TriedStep};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::explore::real_runs::RealRuns;
@@ -132,7 +133,8 @@ impl<'a> ClusterSweep<'a> {
     pub fn survey(&self, folders: &RealRuns) -> (Record, Plan) {
         let (mut record, points) = self.run(&self.case, 0, folders);
         let mut plan = Plan::new(&points, &Roles::of(self.spec), &self.settings.scope);
-        if record.status != Status::Held {
+        let is_held = record.status == Status::Held;
+        if !is_held {
             plan.trials.clear();
         }
         if self.settings.second_kinds.is_empty() {
@@ -143,6 +145,11 @@ impl<'a> ClusterSweep<'a> {
         }
         if let Some(history) = &mut record.history {
             history.steps.sweep = Some(plan.table.clone());
+            let stores_values =
+                self.case.config.workload.iter().any(|load| load.model.stores_values());
+            if is_held && stores_values && history.count(kind::DUPLICATED).is_none() {
+                history.notes.push(HIDDEN_DUPLICATES.to_string());
+            }
         }
         (record, plan)
     }
@@ -262,6 +269,10 @@ impl<'a> ClusterSweep<'a> {
     }
 }
 
+/// The note of a first run that could not show that duplicates are visible.
+const HIDDEN_DUPLICATES: &str = "a value that is written twice is read once, so the system removes \
+    duplicates or the client hides them; one that is read still counts";
+
 /// The note of a trial whose step did not come at the instant at which it was planned.
 const NOT_REPEATED: &str = "the run differed from the one that it was planned from before its \
     fault came, so the cluster does not repeat exactly, and a replay may differ too";
@@ -272,13 +283,17 @@ const LATE_RECOVERY: &str = "the node was not back at work, or made new steps, w
 
 /// Adds what only the sweep knows: the row of each fault, and what its node would have done next.
 fn describe(steps: &mut ProgramSteps, trials: &[&Trial]) {
-    for Trial { kind, point, role, step, before, .. } in trials {
+    for Trial { kind, point, role, step, before, is_at_reply, .. } in trials {
         let fault = kind.name().to_string();
         steps.trial.push(TriedStep { role: role.clone(), step: step.clone(), fault });
         let name = point.name();
         for injected in &mut steps.faults {
             if (&injected.node, &injected.step, injected.nth) == (&point.node, &name, point.nth) {
                 injected.before.clone_from(before);
+                // A reply that came at once is a part of its request's step.
+                if let (Action::Reply(request, _), true) = (&point.action, is_at_reply) {
+                    injected.after = request.to_string();
+                }
             }
         }
     }
