@@ -31,7 +31,7 @@ impl Settings<'_> {
 }
 
 /// A message shows an example of each form of a value if there are no more forms.
-const FORMS_MAX: usize = 9;
+const FORMS_MAX: usize = 10;
 
 /// The tables that their own readers check.
 const OWN_READERS: [&str; 5] =
