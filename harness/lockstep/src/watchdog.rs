@@ -7,7 +7,6 @@
 #![allow(clippy::disallowed_methods, reason = "it runs in real time")]
 
 use crate::cores::Cores;
-use crate::signals::bit;
 use crate::watchers::lock;
 use crate::{filter, procfs};
 use aftermath_interpose::trace::step::Tracee;
@@ -22,6 +21,9 @@ const SPINS_AFTER: u64 = 10;
 /// The CPU time that a thread may spend in its own code without a stop before it is interrupted,
 /// ms. It doubles with each interruption in a turn, because looking for a spin takes time too.
 const INTERRUPTS_AFTER: u64 = 100;
+
+/// SIGCONT in a set of signals, as /proc lists them.
+const SIGCONT_BIT: u64 = 1 << (libc::SIGCONT - 1);
 
 /// The periods for which a thread may sleep, or be dead without being reported.
 const SLEEPS_MAX: u32 = 12;
@@ -149,7 +151,7 @@ impl Watchdog {
 /// Whether SIGCONT is pending for a thread or its process. Sending SIGSTOP would discard it.
 fn would_lose_sigcont(thread: Tracee) -> bool {
     let pending = |key| u64::from_str_radix(&procfs::status(thread, key), 16).unwrap_or(0);
-    (pending("SigPnd") | pending("ShdPnd")) & bit(libc::SIGCONT) != 0
+    (pending("SigPnd") | pending("ShdPnd")) & SIGCONT_BIT != 0
 }
 
 /// An exit may take long, and ends by itself.
