@@ -7,6 +7,10 @@
 mod calls;
 mod disk;
 mod globals;
+mod leaks;
+mod libraries;
 mod limits;
+mod outliving;
 mod services_only;
 mod store;
+mod threads;

@@ -1,0 +1,1 @@
+//! Services that leak a resource whenever a client goes away.

@@ -1,0 +1,1 @@
+//! Services and tests that use common crates in their usual way.

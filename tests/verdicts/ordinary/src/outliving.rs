@@ -1,0 +1,1 @@
+//! Services whose state lives in the test, where no fault can reach it.

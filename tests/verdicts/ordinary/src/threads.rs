@@ -1,0 +1,1 @@
+//! Services whose threads race, spin or hang.
