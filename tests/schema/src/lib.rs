@@ -28,8 +28,9 @@ fn scenarios(folder: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut open = vec![root().join(folder)];
     while let Some(path) = open.pop() {
-        // Baselines of `aftermath check` are no scenarios, nor are files of installed programs.
-        if ["baselines", ".tools", "node_modules"].iter().any(|name| path.ends_with(name)) {
+        // Baselines of `aftermath check` are no scenarios, nor are the files of programs.
+        let others = ["baselines", ".tools", "node_modules", "target", "Cargo.toml"];
+        if others.iter().any(|name| path.ends_with(name)) {
             continue;
         }
         if path.is_dir() {
