@@ -3,7 +3,7 @@
 import json
 from dataclasses import dataclass
 
-from common import OUT, ROOT, aftermath, chosen
+from common import OUT, ROOT, aftermath, chosen, records
 
 
 @dataclass
@@ -17,6 +17,8 @@ class Example:
     broken: list[tuple[str, str]]
     held: list[tuple[str, str]]
     options: tuple[str, ...] = ()
+    # A case that the scenario's own fault must break, with the output and the kind of anomaly.
+    broken_by_own_fault: tuple[str, tuple[str, str]] | None = None
 
 
 def both_faults(step):
@@ -57,6 +59,16 @@ EXAMPLES = {
         held=[],
         options=("--step", "Produce", "--step", "Txn", "--faults", "process-crash", "--limit", "5"),
     ),
+    "rust-postgres": Example(
+        "warehouse.toml",
+        buggy_case="key after commit",
+        correct_case="key in transaction",
+        anomaly=("reservations", "duplicated"),
+        broken=both_faults("COMMIT to db1") + both_faults("prepare INSERT requests to db1"),
+        held=both_faults("INSERT reservations to db1") + both_faults("INSERT requests to db1"),
+        options=("--case", "key after commit", "--case", "key in transaction"),
+        broken_by_own_fault=("asynchronous commit", ("reservations", "lost")),
+    ),
 }
 
 
@@ -71,13 +83,13 @@ def runs_by_cell(out, case):
     return cells
 
 
-def violations(records):
-    anomalies = [anomaly for record in records for anomaly in record["history"]["anomalies"]]
+def violations(runs):
+    anomalies = [anomaly for record in runs for anomaly in record["history"]["anomalies"]]
     return {(anomaly["output"], anomaly["kind"]) for anomaly in anomalies if not anomaly["allowed"]}
 
 
-def statuses(records):
-    return {record["status"] for record in records}
+def statuses(runs):
+    return {record["status"] for record in runs}
 
 
 def check(example, out):
@@ -87,8 +99,17 @@ def check(example, out):
         assert violations(buggy[cell]) == {example.anomaly}, f"{out}: {cell}: {violations(buggy[cell])}"
     for cell in example.held:
         assert statuses(buggy[cell]) == {"held"}, f"{out}: {cell} has not held"
-    for cell, records in runs_by_cell(out, example.correct_case).items():
-        assert statuses(records) == {"held"}, f"{out}: the correct case has not held at {cell}"
+    for cell, runs in runs_by_cell(out, example.correct_case).items():
+        assert statuses(runs) == {"held"}, f"{out}: the correct case has not held at {cell}"
+
+
+def check_own_fault(example, scenario, out):
+    broken_case, anomaly = example.broken_by_own_fault
+    runs = records(out, "run", scenario, codes=(1,))
+    broken = runs.pop((broken_case, 0))
+    assert broken["status"] == "broken", f"{out}: {broken_case} is not broken"
+    assert violations([broken]) == {anomaly}, f"{out}: {broken_case}: {violations([broken])}"
+    assert statuses(runs.values()) == {"held"}, f"{out}: another case has not held"
 
 
 if __name__ == "__main__":
@@ -96,3 +117,5 @@ if __name__ == "__main__":
         scenario = ROOT / "scenarios/applications" / name / example.scenario
         print(aftermath(OUT / name, "sweep", scenario, *example.options, codes=(1,)), flush=True)
         check(example, OUT / name)
+        if example.broken_by_own_fault:
+            check_own_fault(example, scenario, OUT / f"{name}-own-fault")
