@@ -7,7 +7,7 @@ use aftermath_record::history::kind;
 use aftermath_record::program_steps::TimedCrash;
 use aftermath_record::record::{Record, Status};
 
-const POINTER: &str = "`aftermath sweep FILE` crashes it after each step";
+const POINTER: &str = "`aftermath sweep FILE --role worker` crashes it after each step";
 
 /// One run for each letter, with a crash of a worker that has four steps. The letter names the step
 /// before the crash, and is a capital if the worker was idle.

@@ -27,7 +27,9 @@ pub(crate) fn notes(row: &Row) -> Vec<String> {
         } else {
             partly_tested(role, crashes)
         };
-        notes.push(format!("{missed}; `aftermath sweep FILE` crashes it after each step"));
+        // A sweep leaves servers out unless `--role` names them.
+        let command = format!("aftermath sweep FILE --role {role}");
+        notes.push(format!("{missed}; `{command}` crashes it after each step"));
     }
     notes
 }
