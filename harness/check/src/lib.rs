@@ -29,6 +29,7 @@ mod memory;
 mod model;
 mod options;
 mod order;
+mod total_loss;
 mod transaction;
 mod value;
 mod verdict;
@@ -46,6 +47,7 @@ pub use history::{Call, Operation, Outcome, Tenure};
 pub use isolation::Isolation;
 pub use json::{JsonError, json_fields};
 pub use options::{Budget, CheckOptions, Rules, StaleReads};
+pub use total_loss::{LosableStore, survives_total_loss};
 pub use value::Value;
 pub use verdict::{
     Anomaly, AnomalyKind, Checker, Dependency, DependencyKind, Explained, Report, Verdict,

@@ -11,6 +11,7 @@ mod limits;
 mod log;
 mod properties;
 mod system;
+mod total_loss;
 mod transactions;
 mod workloads;
 
