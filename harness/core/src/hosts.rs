@@ -66,6 +66,15 @@ impl Request {
     }
 }
 
+/// A control run, in which every host is lost with its disk.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct LossControl {
+    /// A run without faults, from which the control takes its variant, settings and inputs.
+    pub request: Request,
+    /// Whether each input must have its output once, which a service may ensure by remembering it.
+    pub forbids_duplicates: bool,
+}
+
 /// The result of a [`Request`] of the same kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[allow(clippy::large_enum_variant, reason = "a run has one, and released programs match on it")]
@@ -107,6 +116,12 @@ pub trait Hosts: Send + Sync {
     /// If the system cannot be set up, or the backend has no such test.
     fn self_test(&self, _plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
         Err(RunError::unsupported("only clusters have a self-test"))
+    }
+
+    /// Makes a control run. If acknowledged data survives it, returns why no crash of this system
+    /// proves anything, with a hint. Many runs ask for the same one, so a backend should keep it.
+    fn outliving_state(&self, _control: &LossControl) -> Option<String> {
+        None
     }
 
     /// The reference run, which has no faults. A backend may compute it if its outputs follow from

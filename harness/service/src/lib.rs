@@ -57,6 +57,7 @@ pub mod net;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 #[doc(hidden)]
 pub mod network;
+mod outliving;
 mod panics;
 mod process;
 mod program;

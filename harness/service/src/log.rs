@@ -154,7 +154,7 @@ impl Entries {
 pub struct Inputs {
     log: Log,
     next: usize,
-    /// Inputs that are sent again because of a fault: when, and which.
+    /// Inputs that are sent again, because of a fault or in the control run: when, and which.
     again: BTreeSet<(Nanos, usize)>,
     /// The handle for reporting which inputs the service accepted. Clone it for a task that reads
     /// responses.
@@ -162,8 +162,8 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    pub(crate) fn new(log: Log) -> Inputs {
-        Inputs { answers: Answers(log.clone()), log, next: 0, again: BTreeSet::new() }
+    pub(crate) fn new(log: Log, again: BTreeSet<(Nanos, usize)>) -> Inputs {
+        Inputs { answers: Answers(log.clone()), log, next: 0, again }
     }
 
     /// Waits until the next input is due. `None` after the last. Under the fault `redelivery` some

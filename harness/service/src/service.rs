@@ -1,10 +1,13 @@
 //! Runs a service, each time in a new subprocess.
 
 use crate::difference::difference;
+use crate::outliving::Controls;
 use crate::subprocess::{self, Transferable, Wanted, Way};
 use crate::watch::{self, Progress};
 use crate::{System, globals, panics, run};
-use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError, RunResult, Survey};
+use aftermath_core::hosts::{
+    Capabilities, Hosts, LossControl, Request, Response, RunError, RunResult, Survey,
+};
 use aftermath_core::{OptionDoc, Options};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -28,6 +31,7 @@ pub struct Service {
     way: Way,
     options: &'static [OptionDoc],
     warning: fn(&Options) -> Option<String>,
+    controls: Arc<Controls>,
 }
 
 impl Service {
@@ -48,11 +52,14 @@ impl Service {
     ) -> Service {
         let way = Way::here(name);
         let Some((given, wanted, request)) = way.asked() else {
-            return Service { way, options, warning: |_| None };
+            return Service { way, options, warning: |_| None, controls: Arc::default() };
         };
         let describe = move |system: &mut System| {
             system.options = Options::resolve(options, &given);
             describe(system);
+            if let Wanted::Control { ignores_sharing: true, .. } = wanted {
+                system.fresh_globals().sharing = Default::default();
+            }
         };
         let run_of = match &request {
             Request::Inputs(plan) => (plan.variant.clone(), plan.seed),
@@ -66,6 +73,9 @@ impl Service {
             (Wanted::Survey, Request::Inputs(plan)) => perform(describe, run_of, plan, run::survey),
             (Wanted::Survey, Request::Workload(plan)) => {
                 perform(describe, run_of, plan, run::survey_workload)
+            }
+            (Wanted::Control { forbids_duplicates, .. }, request) => {
+                perform(describe, run_of, LossControl { request, forbids_duplicates }, run::control)
             }
         }
     }
@@ -114,6 +124,10 @@ impl Hosts for Service {
         self.way.run(Wanted::Survey, request)
     }
 
+    fn outliving_state(&self, control: &LossControl) -> Option<String> {
+        self.controls.outliving_state(&self.way, control)
+    }
+
     fn options(&self) -> &'static [OptionDoc] {
         self.options
     }
@@ -121,7 +135,7 @@ impl Hosts for Service {
     fn with_options(&self, options: &Options) -> Option<Arc<dyn Hosts>> {
         let mut way = self.way.clone();
         way.options = options.iter().map(|(name, value)| (name.into(), value.into())).collect();
-        Some(Arc::new(Service { way, ..*self }))
+        Some(Arc::new(Service { way, controls: Arc::clone(&self.controls), ..*self }))
     }
 
     fn warning(&self) -> Option<String> {
@@ -129,7 +143,10 @@ impl Hosts for Service {
     }
 
     fn note(&self) -> Option<String> {
-        self.way.shares_globals.load(Relaxed).then(|| globals::SHARED_NOTE.to_string())
+        if self.way.shares_globals.load(Relaxed) {
+            return Some(globals::SHARED_NOTE.to_string());
+        }
+        self.controls.note()
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -144,6 +161,7 @@ impl Hosts for Service {
 fn described(describe: impl Fn(&mut System), variant: String) -> Result<System, String> {
     let mut system = System { variant, ..System::default() };
     describe(&mut system);
+    system.check_durable_mocks()?;
     crate::linux::install();
     globals::install(system.globals, &system.sharing)?;
     Ok(system)

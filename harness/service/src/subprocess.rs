@@ -13,6 +13,7 @@
 //! [`Service::new`]: crate::Service::new
 
 use crate::repeat::Needs;
+use crate::run::ControlResult;
 use crate::{exit, globals};
 use aftermath_core::hosts::{Request, RunError, RunResult, Survey};
 use aftermath_core::workload::Recorded;
@@ -50,6 +51,8 @@ pub(crate) enum Wanted {
     Result,
     /// A [`Survey`].
     Survey,
+    /// A [`ControlResult`]. With `ignores_sharing`, hosts have fresh globals and share none.
+    Control { forbids_duplicates: bool, ignores_sharing: bool },
 }
 
 /// The result of a run.
@@ -75,6 +78,12 @@ impl Transferable for Recorded {
 
 impl Transferable for Survey {
     fn impossible(why: String) -> Result<Survey, RunError> {
+        Err(why.into())
+    }
+}
+
+impl Transferable for ControlResult {
+    fn impossible(why: String) -> Result<ControlResult, RunError> {
         Err(why.into())
     }
 }
@@ -153,7 +162,7 @@ impl Way {
         };
         let (stdout, excused) = exit::split(&output.stdout[..end.unwrap_or(output.stdout.len())]);
         let text = stdout + &String::from_utf8_lossy(&output.stderr);
-        if std::env::var_os(ONE_SEED).is_some() {
+        if std::env::var_os(ONE_SEED).is_some() && !matches!(wanted, Wanted::Control { .. }) {
             let (seed, faults) = match request {
                 Request::Inputs(plan) => (plan.seed, &plan.faults),
                 Request::Workload(plan) => (plan.seed, &plan.faults),

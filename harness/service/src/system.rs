@@ -32,6 +32,7 @@ pub struct System {
     pub(crate) options: Options,
     pub(crate) globals: Globals,
     pub(crate) sharing: Sharing,
+    pub(crate) durable_mocks: Vec<String>,
     pub(crate) must_reach: Vec<String>,
     pub(crate) hosts: Vec<(String, Main)>,
     pub(crate) source: Option<(String, Client)>,
@@ -78,6 +79,17 @@ impl System {
     /// for all C and C++ code that is linked into the program.
     pub fn share_named(&mut self, name: &str) -> &mut System {
         self.sharing.names.push(name.to_string());
+        self
+    }
+
+    /// Declares that the values which this host captures are a mock of a durable store, such as a
+    /// map that stands for a database. They survive every fault, so the test says nothing about
+    /// whether that store keeps its data.
+    ///
+    /// Without this call, a test is inconclusive if acknowledged data survives the loss of every
+    /// host with its disk. To let a mock be lost with its machine, use [`Host::kept`] instead.
+    pub fn durable_mock(&mut self, host: &str) -> &mut System {
+        self.durable_mocks.push(host.to_string());
         self
     }
 
@@ -244,6 +256,24 @@ impl System {
     {
         self.clients.push(Group::new(name, count, create));
         self
+    }
+
+    /// Whether the test has said that its hosts share some or all of their globals.
+    pub(crate) fn shares_on_purpose(&self) -> bool {
+        let Sharing { addresses, names, .. } = &self.sharing;
+        self.globals == Globals::Shared || !addresses.is_empty() || !names.is_empty()
+    }
+
+    pub(crate) fn check_durable_mocks(&self) -> Result<(), String> {
+        let hosts: Vec<&str> = self.hosts.iter().map(|(name, _)| name.as_str()).collect();
+        match self.durable_mocks.iter().find(|mock| !hosts.contains(&mock.as_str())) {
+            Some(mock) => Err(format!(
+                "`durable_mock({mock:?})` names no host of the service; give the host that captures \
+                 the mock, which is one of: {}",
+                hosts.join(", ")
+            )),
+            None => Ok(()),
+        }
     }
 }
 

@@ -1,7 +1,9 @@
 //! Attaches a custom checker to a service.
 
 use aftermath_core::check::{Checker, Operation, Verdict};
-use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError, Survey};
+use aftermath_core::hosts::{
+    Capabilities, Hosts, LossControl, Request, Response, RunError, Survey,
+};
 use aftermath_core::{OptionDoc, Options, ServiceEntry};
 use std::sync::Arc;
 
@@ -38,6 +40,10 @@ impl Hosts for Checked {
 
     fn survey(&self, request: &Request) -> Result<Survey, RunError> {
         self.hosts.survey(request)
+    }
+
+    fn outliving_state(&self, control: &LossControl) -> Option<String> {
+        self.hosts.outliving_state(control)
     }
 
     fn note(&self) -> Option<String> {

@@ -26,8 +26,13 @@ fn one_tampered_output_breaks_the_run() {
     let plan = &subject.plan(id, reference);
     let status = |run: RunResult| {
         let after_healing = AfterHealing::Served;
-        record(&ServiceRun { scenario, case, plan, run: &Ok(run), reference, after_healing }, id)
-            .status
+        let run = &Ok(run);
+        let outliving_state = None;
+        record(
+            &ServiceRun { scenario, case, plan, run, reference, after_healing, outliving_state },
+            id,
+        )
+        .status
     };
     let run = entry.hosts.run(plan).expect("a run");
     assert_eq!(status(run.clone()), Status::Held);

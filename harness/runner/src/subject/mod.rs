@@ -15,6 +15,7 @@ mod application;
 pub mod generated;
 mod liveness;
 pub mod masking;
+mod outliving;
 mod preflight;
 pub mod references;
 pub mod service;

@@ -1,6 +1,7 @@
 //! A service or an engine with inputs, whose hosts run their own code.
 
 use super::liveness::after_healing;
+use super::outliving;
 use super::preflight::{located, require_faults};
 use super::references::{ReferenceCache, ReferenceRun};
 use super::service_trace::trace;
@@ -127,7 +128,10 @@ impl ServiceSubject<'_> {
             }
             _ => AfterHealing::Untested("the run was not observed".to_string()),
         };
-        ServiceRun { scenario: self.scenario, case: self.case, plan, run, reference, after_healing }
+        let ServiceSubject { scenario, case, .. } = *self;
+        let injected = run.as_ref().map_or(&[][..], |run| &run.faults);
+        let outliving_state = outliving::with_inputs(&case.config, &plan.faults, injected);
+        ServiceRun { scenario, case, plan, run, reference, after_healing, outliving_state }
     }
 
     /// Runs a seed twice and traces it. `stretch` is the time range of the timeline, and `shown`

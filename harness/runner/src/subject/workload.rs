@@ -3,6 +3,7 @@
 
 use super::application::ApplicationCase;
 use super::masking::mask_record;
+use super::outliving;
 use super::preflight::{located, require_faults};
 use super::{Cleared, JudgedRun, Size, Subject};
 use crate::judge::history::{HistoryRun, record};
@@ -107,7 +108,10 @@ impl<'a> WorkloadSubject<'a> {
         let (mut record, result) = match self.application() {
             Some(application) => application.run(plan, id, folder),
             None => {
-                let result = case.config.service.hosts.record(plan);
+                let mut result = case.config.service.hosts.record(plan);
+                if let Ok(run) = &mut result {
+                    run.doubts.extend(outliving::with_workload(&case.config, plan, &run.faults));
+                }
                 (record(&HistoryRun { scenario, case, plan, result: &result, folder }, id), result)
             }
         };

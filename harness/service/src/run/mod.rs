@@ -6,6 +6,7 @@
 //! packet can be late, while the sockets behave as those of any TCP.
 
 mod clients;
+mod control;
 mod crash;
 mod drain;
 mod executor;
@@ -21,6 +22,7 @@ mod targets;
 pub(crate) mod wire;
 mod workload;
 
+pub(crate) use control::{ControlResult, Survivor, control};
 pub(crate) use workload::{record, survey_workload};
 
 use crate::kernel::{self, Kernel, Names};
@@ -39,6 +41,7 @@ use fault::Fault;
 use leaders::Leaders;
 use machine::{Machine, Role};
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::mem::ManuallyDrop;
 use std::sync::Arc;
 use std::time::Duration;
@@ -85,11 +88,29 @@ pub(crate) fn survey(
 }
 
 fn simulate<'p>(
-    system: System,
+    mut system: System,
     plan: HostsPlan,
     progress: &'p Progress,
     points: Option<&PointLog>,
 ) -> Result<ManuallyDrop<World<'p>>, String> {
+    let must_reach = std::mem::take(&mut system.must_reach);
+    let hosts = with_source_and_sink(system, BTreeSet::new())?;
+    // The process ends with the run, so nothing has to be taken down.
+    let mut world = ManuallyDrop::new(World::new(hosts, plan, progress, points)?);
+    world.log.lock().must_reach.extend(must_reach);
+    while !world.is_over() {
+        let limit = world.last_ms();
+        world.skip_idle_time(limit);
+        world.step()?;
+    }
+    Ok(world)
+}
+
+/// The hosts of a system with inputs. The source sends each of the `repeats` again at its time.
+fn with_source_and_sink(
+    system: System,
+    repeats: BTreeSet<(Nanos, usize)>,
+) -> Result<Vec<HostSpec>, String> {
     if !system.clients.is_empty() {
         return Err("the system has clients, but the scenario has no workload for them: call \
                     `.workload(Model::Set)`, or add `[workload]` to the file"
@@ -99,17 +120,9 @@ fn simulate<'p>(
     let (source, client): (_, Client) = system.source.ok_or_else(|| missing("source"))?;
     let (sink, watch): (_, Watch) = system.sink.ok_or_else(|| missing("sink"))?;
     let mut hosts = nodes(system.hosts);
-    hosts.push((source, Role::Source, once(|log| client(Inputs::new(log.clone())))));
+    hosts.push((source, Role::Source, once(|log| client(Inputs::new(log.clone(), repeats)))));
     hosts.push((sink, Role::Sink, once(|log| watch(Sink(log.clone())))));
-    // The process ends with the run, so nothing has to be taken down.
-    let mut world = ManuallyDrop::new(World::new(hosts, plan, progress, points)?);
-    world.log.lock().must_reach.extend(system.must_reach);
-    while !world.is_over() {
-        let limit = world.last_ms();
-        world.skip_idle_time(limit);
-        world.step()?;
-    }
-    Ok(world)
+    Ok(hosts)
 }
 
 struct World<'p> {

@@ -11,6 +11,7 @@ mod leaks;
 mod libraries;
 mod limits;
 mod outliving;
+mod outliving_inputs;
 mod services_only;
 mod store;
 mod threads;

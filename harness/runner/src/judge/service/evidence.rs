@@ -22,6 +22,7 @@ pub fn collect(
         rejection: run.rejection_from(0).map(|(_, why)| client_error(why)),
         after_healing: judged.after_healing.clone(),
         reference_problem: reference_problem(judged, reference, counts),
+        undecided: judged.outliving_state.iter().cloned().collect(),
         ..Evidence::of_stream(counts)
     };
     for (result, prefix) in [(judged.run, ""), (judged.reference, IN_REFERENCE)] {

@@ -53,6 +53,8 @@ pub struct ServiceRun<'a> {
     pub run: &'a Result<RunResult, RunError>,
     pub reference: &'a Result<RunResult, RunError>,
     pub after_healing: AfterHealing,
+    /// Why the crashes of the run prove nothing, if the state of the service lives in its test.
+    pub outliving_state: Option<String>,
 }
 
 impl ServiceRun<'_> {

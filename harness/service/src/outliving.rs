@@ -1,0 +1,93 @@
+//! Decides from control runs whether the state of a service lives in its test, and words the advice.
+
+use crate::run::{ControlResult, Survivor};
+use crate::subprocess::{Given, Wanted, Way};
+use aftermath_core::hosts::LossControl;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, OnceLock};
+
+const SHARED_NOTE: &str = "acknowledged data survived the loss of every host with its disk. That is \
+    as intended if the globals that the test shares hold it, and hides every loss if a captured \
+    value does";
+
+/// The findings of the control runs of one service, each of which is made once.
+#[derive(Debug, Default)]
+pub(crate) struct Controls {
+    known: Mutex<Vec<Known>>,
+    /// Whether data has survived that may be in globals which the test shares on purpose.
+    may_be_shared: AtomicBool,
+}
+
+#[derive(Debug)]
+struct Known {
+    options: Given,
+    control: LossControl,
+    reason: Arc<OnceLock<Option<String>>>,
+}
+
+impl Controls {
+    /// Why no crash of this service proves anything; `None` if the control finds no reason.
+    pub fn outliving_state(&self, way: &Way, control: &LossControl) -> Option<String> {
+        let mut known = self.known.lock().expect("no run panicked");
+        let same =
+            known.iter().find(|entry| entry.options == way.options && entry.control == *control);
+        let reason = match same {
+            Some(entry) => Arc::clone(&entry.reason),
+            None => {
+                let reason = Arc::default();
+                let options = way.options.clone();
+                known.push(Known {
+                    options,
+                    control: control.clone(),
+                    reason: Arc::clone(&reason),
+                });
+                reason
+            }
+        };
+        drop(known);
+        // Whoever wants a control that another thread makes waits for it here.
+        reason.get_or_init(|| self.find(way, control)).clone()
+    }
+
+    pub fn note(&self) -> Option<String> {
+        self.may_be_shared.load(Relaxed).then(|| SHARED_NOTE.to_string())
+    }
+
+    fn find(&self, way: &Way, control: &LossControl) -> Option<String> {
+        let run = |ignores_sharing| {
+            let forbids_duplicates = control.forbids_duplicates;
+            let wanted = Wanted::Control { forbids_duplicates, ignores_sharing };
+            way.run::<ControlResult>(wanted, &control.request)
+        };
+        let mut result = run(false).ok()?;
+        result.survivor?;
+        if result.shares_on_purpose {
+            // Data that is in shared globals is lost once they are no longer shared.
+            match run(true) {
+                Ok(isolated) => result = isolated,
+                Err(_) => {
+                    self.may_be_shared.store(true, Relaxed);
+                    return None;
+                }
+            }
+        }
+        Some(reason(result.survivor?, &result.hosts, way.shares_globals.load(Relaxed)))
+    }
+}
+
+fn reason(survivor: Survivor, hosts: &[String], shares_globals: bool) -> String {
+    let what = match survivor {
+        Survivor::Data => "acknowledged data",
+        Survivor::ProcessedIds => "the service's record of processed inputs",
+    };
+    let globals = if shares_globals { ", and call `system.fresh_globals()`" } else { "" };
+    let mock = match hosts {
+        [only] => format!("`system.durable_mock({only:?})`"),
+        _ => "`system.durable_mock` with the name of its host".to_string(),
+    };
+    format!(
+        "{what} survived a control run that lost every host with its disk, so it lives in the test, \
+         where no crash reaches it. Create the state and open its files inside the host's `main`\
+         {globals}. If a captured value is a mock of a durable store, call {mock}"
+    )
+}
