@@ -404,6 +404,12 @@ const NO_CLOCKS: FaultLimit =
     FaultLimit::Kind { why: "only services and the nodes of a cluster have clocks of their own" };
 const NO_SCRIPTS: FaultLimit = FaultLimit::Kind { why: "only the nodes of a cluster run scripts" };
 const NO_CLUSTER: FaultLimit = FaultLimit::Kind { why: "only real clusters have this fault" };
+const NO_ABORTS: FaultLimit = FaultLimit::Setting {
+    key: "abort",
+    usage: "with `abort` or `after`",
+    why: "it needs the simulated sockets of a service",
+    hint: "remove `abort` and `after`",
+};
 
 /// Rejects the options that only the disk of a service has.
 fn needs_page_cache(effect: Effect) -> Option<FaultLimit> {
@@ -433,6 +439,7 @@ fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
                 hint: "remove `port`: it applies only to services",
             })
         }
+        Effect::Link(LinkEffect::Reset { abort: Some(_), .. }) => Some(NO_ABORTS),
         Effect::Terminate { .. } => Some(NO_SIGTERM),
         Effect::Clock(_) => Some(NO_CLOCKS),
         Effect::Command => Some(NO_SCRIPTS),
@@ -464,6 +471,14 @@ fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
 
 fn service_limit(effect: Effect) -> Option<FaultLimit> {
     match effect {
+        Effect::Link(LinkEffect::Reset { told: false, abort: Some(_) }) => {
+            Some(FaultLimit::Setting {
+                key: "told",
+                usage: "with both `told = \"nobody\"` and an abort",
+                why: "a client that aborts a request tells its server",
+                hint: "remove `told`, or remove `abort` and `after`",
+            })
+        }
         Effect::Command => Some(NO_SCRIPTS),
         Effect::Cluster(_) => Some(NO_CLUSTER),
         Effect::Pause { .. } | Effect::Link(LinkEffect::LoseHeartbeats { .. }) => {
@@ -512,6 +527,7 @@ fn process_limit(effect: Effect) -> Option<FaultLimit> {
             why: "a process decides for itself when it reads its connections",
             hint: "remove `reads_late`",
         }),
+        Effect::Link(LinkEffect::Reset { abort: Some(_), .. }) => Some(NO_ABORTS),
         Effect::Terminate { .. } => Some(NO_SIGTERM),
         Effect::Clock(_) => Some(NO_CLOCKS),
         Effect::Command => Some(NO_SCRIPTS),
@@ -561,10 +577,10 @@ fn real_engine_limit(effect: Effect) -> Option<FaultLimit> {
         | Effect::Link(
             LinkEffect::Cut
             | LinkEffect::Hold
-            | LinkEffect::Reset { told: true }
+            | LinkEffect::Reset { told: true, .. }
             | LinkEffect::LoseHeartbeats { .. },
         ) => return engine_limit(effect),
-        Effect::Link(LinkEffect::Reset { told: false }) => {
+        Effect::Link(LinkEffect::Reset { told: false, .. }) => {
             return Some(FaultLimit::Setting {
                 key: "told",
                 usage: "with `told = \"nobody\"`",

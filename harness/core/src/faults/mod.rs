@@ -146,6 +146,11 @@ impl FaultSettings {
         self
     }
 
+    /// A `connection-reset` that aborts requests.
+    pub fn aborting(abort: Abort) -> FaultSettings {
+        FaultSettings::ConnectionReset(connection_reset::ConnectionReset::aborting(abort))
+    }
+
     /// Turns on the options for the disk of a service. Kinds without any stay as they are.
     pub fn with_disk_options(mut self) -> FaultSettings {
         match &mut self {
@@ -344,7 +349,20 @@ pub enum LinkEffect {
         within_ns: Nanos,
     },
     /// Frames in flight during the fault are lost. The ends may be notified when it starts.
-    Reset { told: bool },
+    Reset {
+        told: bool,
+        /// If set, no frame is lost, and clients abort their requests instead. Services only.
+        abort: Option<Abort>,
+    },
+}
+
+/// How a client gives up on a request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Abort {
+    /// The time from the last bytes that the client has sent, ns.
+    pub after_ns: Nanos,
+    /// Whether the client closes its connection with a FIN. Otherwise it resets it.
+    pub closes: bool,
 }
 
 impl LinkEffect {

@@ -165,7 +165,7 @@ impl World<'_> {
             (Effect::Link(LinkEffect::Cut | LinkEffect::Hold), _) => {
                 self.wire.cut(self.now, number, &mut self.faults);
             }
-            (Effect::Link(LinkEffect::Reset { told }), _) => {
+            (Effect::Link(LinkEffect::Reset { told, abort: None }), _) => {
                 self.wire.cut(self.now, number, &mut self.faults);
                 self.break_connections(number, told);
             }
@@ -176,7 +176,7 @@ impl World<'_> {
                 self.log.lock().again = Some(Again { millionths, within_ns, inputs: 0 });
             }
             // These need no preparation: the world asks `Fault::stops` before each turn of a host,
-            // and the wire asks `Fault::on_link` about each packet.
+            // and `Fault::on_link` about each packet.
             (Effect::SlowServices { .. }, Some(_)) => {}
             (
                 Effect::Link(

@@ -192,6 +192,8 @@ impl Wire {
                 continue;
             }
             match effect {
+                // The link stays up while clients abort their requests.
+                LinkEffect::Reset { abort: Some(_), .. } => {}
                 LinkEffect::Cut | LinkEffect::Reset { .. } if !tcp => {
                     fault.had("packets lost", 1);
                     return Fate::Dropped;

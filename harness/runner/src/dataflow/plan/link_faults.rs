@@ -111,7 +111,7 @@ impl RunPlan {
     /// The peers from which a fault cuts `node` off by a reset that both ends notice.
     pub fn severed(&self, fault: usize, node: NodeId) -> Vec<NodeId> {
         let planned = &self.faults[fault];
-        let (PlannedPlace::Links { pairs, .. }, Effect::Link(LinkEffect::Reset { told: true })) =
+        let (PlannedPlace::Links { pairs, .. }, Effect::Link(LinkEffect::Reset { told: true, .. })) =
             (&planned.place, planned.effect)
         else {
             return Vec::new();

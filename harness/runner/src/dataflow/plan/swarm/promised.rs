@@ -159,7 +159,7 @@ impl<'p> Promised<'p> {
             Effect::Crash { .. } => fault.at,
             Effect::Pause { .. } if long => waits,
             // A reset connection looks like a crash at once.
-            Effect::Link(LinkEffect::Reset { told: true }) => waits,
+            Effect::Link(LinkEffect::Reset { told: true, .. }) => waits,
             Effect::Link(effect) if late(effect).is_some_and(|late| late >= least) => {
                 waits.saturating_add(late(effect).unwrap_or(0))
             }

@@ -1,0 +1,64 @@
+//! Aborts requests while their handlers run, for a `connection-reset` with `abort`.
+//!
+//! A request is whatever the end that has opened a connection sends. That end gives up a fixed time
+//! after its last bytes. Its FIN or RST takes the same way as those bytes, so the server gets it
+//! that long after the request.
+
+use super::{World, ms};
+use crate::kernel::{EndId, Packet};
+use aftermath_core::faults::LinkEffect;
+use std::collections::BTreeMap;
+
+/// The aborts that are not due yet, by the client's end of each connection.
+pub(super) type Aborts = BTreeMap<EndId, PendingAbort>;
+
+pub(super) struct PendingAbort {
+    due_ms: u64,
+    /// The number of the client's host.
+    host: usize,
+    /// The number of the fault.
+    fault: usize,
+    closes: bool,
+}
+
+impl World<'_> {
+    /// Plans the abort of the request that a packet belongs to, if a fault on its link asks for one.
+    pub(super) fn plan_abort(&mut self, from: usize, to: usize, packet: &Packet) {
+        let Some(sender) = packet.tcp.map(|header| header.receiver.peer()) else { return };
+        if !sender.is_client() || packet.payload.is_empty() {
+            return;
+        }
+        for (number, fault) in self.faults.iter().enumerate() {
+            if let Some(LinkEffect::Reset { abort: Some(abort), .. }) = fault.on_link(from, to) {
+                let due_ms = self.now + ms(abort.after_ns);
+                let closes = abort.closes;
+                self.aborts
+                    .insert(sender, PendingAbort { due_ms, host: from, fault: number, closes });
+            }
+        }
+    }
+
+    /// Lets the clients give up whose aborts are due. Returns whether they have packets to send.
+    pub(super) fn abort_requests(&mut self) -> bool {
+        let mut has_aborted = false;
+        self.aborts.retain(|end, abort| {
+            let fault = &mut self.faults[abort.fault];
+            if !fault.is_on() {
+                return false;
+            }
+            if abort.due_ms > self.now {
+                return true;
+            }
+            let machine = &mut self.machines[abort.host];
+            let tcp = &mut machine.kernel.stack().tcp;
+            if tcp.is_open(*end) && tcp.connection(*end).give_up(abort.closes) {
+                let by = if abort.closes { "closing the connection" } else { "a reset" };
+                fault.had(&format!("requests that their client aborted by {by}"), 1);
+                machine.has_packets = true;
+                has_aborted = true;
+            }
+            false
+        });
+        has_aborted
+    }
+}
