@@ -303,9 +303,34 @@ pub enum FaultAt {
         #[schemars(range(min = 0), example = 2)]
         effect: u64,
     },
+    Repeated {
+        /// Injects the fault several times, the first time at this instant. Services only.
+        #[schemars(example = &"1s")]
+        first: Ticks,
+        /// The time from one start of a repeated fault to the next. It must be longer than `for`.
+        #[schemars(example = &"100ms")]
+        every: Positive,
+        /// The number of times that a repeated fault is injected.
+        #[schemars(range(min = 1, max = 1_000), example = 40)]
+        times: u32,
+    },
 }
 
 impl FaultAt {
+    /// The time from the first start of the fault to each of its starts, ns.
+    pub fn repetitions(&self) -> impl Iterator<Item = Nanos> + use<> {
+        let (every_ns, times) = match self {
+            FaultAt::Repeated { every, times, .. } => (every.ns(), *times),
+            _ => (0, 1),
+        };
+        (0..u64::from(times)).map(move |nth| nth.saturating_mul(every_ns))
+    }
+
+    /// The time from the first start of the fault to its last, ns.
+    pub fn repeats_for(&self) -> Nanos {
+        self.repetitions().last().unwrap_or(0)
+    }
+
     /// Whether it waits for a machine, and so has no instant before the run.
     pub fn is_awaited(&self) -> bool {
         self.feature().is_some()
@@ -318,7 +343,8 @@ impl FaultAt {
             | FaultAt::Between { .. }
             | FaultAt::After { .. }
             | FaultAt::Strata { .. }
-            | FaultAt::Stepped { .. } => None,
+            | FaultAt::Stepped { .. }
+            | FaultAt::Repeated { .. } => None,
             FaultAt::Point { .. } => Some(Feature::AtPoint),
             FaultAt::Mark { .. } => Some(Feature::AtMark),
             FaultAt::Step { .. } => Some(Feature::AtStep),

@@ -32,7 +32,9 @@ pub(super) fn each_with_instant(
         let instant = instants.next(fault);
         // A fault that follows a trigger waits as well.
         let waits = instant == Nanos::MAX;
-        let at = if waits { fault.at.clone() } else { FaultAt::Instant(Time(instant)) };
+        let is_repeated = matches!(fault.at, FaultAt::Repeated { .. });
+        let at =
+            if waits || is_repeated { fault.at.clone() } else { FaultAt::Instant(Time(instant)) };
         (instant, FaultConfig { at, ..fault.clone() })
     };
     written.iter().map(settle).collect()
@@ -86,7 +88,7 @@ impl Instants {
         let number = fault.draws.unwrap_or(self.number);
         self.number += 1;
         self.previous = match fault.at {
-            FaultAt::Instant(at) => at.ns(),
+            FaultAt::Instant(at) | FaultAt::Repeated { first: at, .. } => at.ns(),
             FaultAt::Between { between: [Time(from), Time(to)] } => {
                 let mut draw = self.seed.stream(&format!("faults/{number}"));
                 from + draw.below(to.saturating_sub(from) + 1)

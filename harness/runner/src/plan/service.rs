@@ -56,7 +56,8 @@ pub fn service_run(
     for fault in &config.faults {
         let instant = instants.next(fault);
         let ends = if instant == Nanos::MAX { 0 } else { instant };
-        let ends = ends.saturating_add(fault.for_ns.unwrap_or(0));
+        let ends =
+            ends.saturating_add(fault.at.repeats_for()).saturating_add(fault.for_ns.unwrap_or(0));
         let grace_ns = match fault.settings.effect() {
             Effect::Terminate { grace_ns } => grace_ns,
             _ => 0,
@@ -101,7 +102,8 @@ pub fn workload_run(
     plan
 }
 
-/// The faults of a run, one for each host or link. `hosts` resolves the name of a target.
+/// The faults of a run, one for each host or link and for each repetition. `hosts` resolves the
+/// name of a target.
 fn faults(
     config: &ServiceConfig,
     seed: Seed,
@@ -111,15 +113,17 @@ fn faults(
     let mut instants = instants_of(config, seed, stratum);
     let mut faults = Vec::new();
     for fault in &config.faults {
-        let instant = instants.next(fault);
-        for (nth, place) in places(fault, &hosts).into_iter().enumerate() {
-            // Hosts of one fault are hit at the same instant. A cluster knows that instant, unless
-            // the fault waits for a step.
-            let follows = nth > 0 && (config.cluster.is_none() || instant == Nanos::MAX);
-            let at = if follows { HostAt::After(0) } else { at(config, fault, instant) };
-            let settings = fault.settings.clone();
-            let for_ns = fault.for_ns;
-            faults.push(HostFault { settings, place, at, for_ns });
+        let first = instants.next(fault);
+        for instant in fault.at.repetitions().map(|delay| first.saturating_add(delay)) {
+            for (nth, place) in places(fault, &hosts).into_iter().enumerate() {
+                // Hosts of one fault are hit at the same instant. A cluster knows that instant, unless
+                // the fault waits for a step.
+                let follows = nth > 0 && (config.cluster.is_none() || instant == Nanos::MAX);
+                let at = if follows { HostAt::After(0) } else { at(config, fault, instant) };
+                let settings = fault.settings.clone();
+                let for_ns = fault.for_ns;
+                faults.push(HostFault { settings, place, at, for_ns });
+            }
         }
     }
     faults

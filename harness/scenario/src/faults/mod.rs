@@ -11,7 +11,7 @@ pub use context::FaultContext;
 pub use place::reject_groups;
 pub use stepped::check as check_stepped;
 pub use swarm::{of_cluster as cluster_swarm, of_service as service_swarm};
-pub use when::instant;
+pub use when::{instant, reject_repetition};
 
 use crate::config::{FaultAt, FaultConfig};
 use crate::settings::Settings;
@@ -114,6 +114,7 @@ pub fn far_away(fault: &FaultConfig, number: usize, stream_ns: Option<Nanos>) ->
         FaultAt::Strata { start, span, .. } => start.ns().saturating_add(span.ns()),
         FaultAt::Stepped { stepped_from, .. } => stepped_from.ns(),
         FaultAt::After { after } => after.ns(),
+        FaultAt::Repeated { first, .. } => first.ns().saturating_add(fault.at.repeats_for()),
         _ => 0,
     };
     let last = start.saturating_add(fault.for_ns.unwrap_or(0));

@@ -54,9 +54,20 @@ pub fn read(
                 return None;
             }
         }
+        FaultAt::Repeated { .. } => {
+            reject_repetition(settings, &path);
+            return None;
+        }
         _ => return instant(settings, number, said, false),
     }
     Some(said)
+}
+
+/// Reports a repeated fault in a file that is not about a service. `path` is that of its `at`.
+pub fn reject_repetition(settings: &Settings, path: &str) {
+    let wrong = Problem::new("only the faults of a service can be repeated");
+    let help = "write one [[fault]] for each time, with at = { after = \"1s\" }";
+    settings.key_error(&format!("{path}.first"), wrong.help(help));
 }
 
 /// Checks an instant that waits for no machine. `may_wait`: the fault before may wait for one.

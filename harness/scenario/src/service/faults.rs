@@ -2,7 +2,7 @@
 
 use super::{Subject, application, nodes, step, targets};
 use crate::config::{FaultAt, FaultConfig, FaultPlace};
-use crate::faults::{far_away, instant, reject_groups};
+use crate::faults::{far_away, instant, reject_groups, reject_repetition};
 use crate::settings::Settings;
 use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER};
 use aftermath_core::faults::{ALL, Effect};
@@ -97,6 +97,18 @@ fn fault(
         let help = "spread the fault with at = { strata = 20, start = \"1s\", span = \"1s\" }";
         settings.key_error(&format!("{path}.at.stepped_from"), wrong.help(help));
         return None;
+    }
+    if let FaultAt::Repeated { every, .. } = said.at {
+        if Subject::of(settings) != Subject::Service {
+            reject_repetition(settings, &format!("{path}.at"));
+            return None;
+        }
+        if said.for_ns.is_none_or(|length| length >= every.ns()) {
+            let wrong = Problem::new("a repeated fault must end before it starts again");
+            let help = "give it a `for` that is shorter than `every`";
+            settings.key_error(&format!("{path}.at.every"), wrong.help(help));
+            return None;
+        }
     }
     if let Some(spec) = cluster.filter(|_| are_hosts) {
         step::check(settings, &path, &said, spec)?;

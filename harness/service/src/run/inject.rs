@@ -39,7 +39,10 @@ impl World<'_> {
     pub(super) fn begin_and_end_faults(&mut self) {
         for number in 0..self.faults.len() {
             self.enforce_grace_period(number);
-            let rest_is_over = self.load_until <= self.now && !awaited(&self.faults);
+            // Only a fault that is on can end, and `awaited` looks at all faults.
+            let rest_is_over = self.faults[number].is_on()
+                && self.load_until <= self.now
+                && !awaited(&self.faults);
             if self.faults[number].ends(self.now, rest_is_over) {
                 self.end(number);
             }
@@ -139,6 +142,7 @@ impl World<'_> {
             self.machines[host].hit_by = Some(number);
         }
         self.note_excused();
+        self.renew_restarts(number);
         let now = self.time();
         let fault = &mut self.faults[number];
         match (fault.effect, fault.host()) {
@@ -185,11 +189,26 @@ impl World<'_> {
                     | LinkEffect::LoseHeartbeats { .. }
                     | LinkEffect::Copy { .. }
                     | LinkEffect::Delay { .. }
-                    | LinkEffect::Again { .. },
+                    | LinkEffect::Again { .. }
+                    | LinkEffect::Reset { abort: Some(_), .. },
                 ),
                 _,
             ) => {}
             (Effect::Command | Effect::Cluster(_), _) | (_, None) => unreachable!("{REJECTED}"),
+        }
+    }
+
+    /// Gives every host its restarts back when a crash is repeated. A host that rightly exits
+    /// whenever another one crashes would otherwise use them up, and be accused.
+    fn renew_restarts(&mut self, number: usize) {
+        let fault = &self.faults[number];
+        let is_same = |other: &Fault| other.effect == fault.effect && other.host() == fault.host();
+        if matches!(fault.effect, Effect::Crash { .. } | Effect::Terminate { .. })
+            && self.faults[..number].iter().any(is_same)
+        {
+            for machine in &mut self.machines {
+                machine.exits = 0;
+            }
         }
     }
 

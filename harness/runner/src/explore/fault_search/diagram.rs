@@ -10,6 +10,9 @@ use aftermath_systems::protocol::{MILLISECOND, Nanos};
 /// The number of events that are shown before and after the start and the end of a fault.
 const AROUND: usize = 6;
 
+/// The longest series of one fault that is shown in full. A longer one shows its first and last.
+const REPETITIONS_SHOWN: usize = 4;
+
 struct Event {
     at: Nanos,
     shape: Shape,
@@ -69,6 +72,17 @@ pub fn draw(activity: &Activity, faults: &[Fault]) -> String {
     text
 }
 
+fn without_repetitions(faults: &[Fault]) -> Vec<&Fault> {
+    let mut shown = Vec::new();
+    for series in faults.chunk_by(|one, next| one.kind == next.kind && one.node == next.node) {
+        match series {
+            [first, .., last] if series.len() > REPETITIONS_SHOWN => shown.extend([first, last]),
+            _ => shown.extend(series),
+        }
+    }
+    shown
+}
+
 /// All events, in the order of time.
 fn events(activity: &Activity, faults: &[Fault]) -> Vec<Event> {
     let index = |name: &str| activity.hosts.iter().position(|host| host == name);
@@ -80,7 +94,7 @@ fn events(activity: &Activity, faults: &[Fault]) -> Vec<Event> {
     // Within a millisecond, faults start and end before the hosts run, but for those at a point.
     let mut events = Vec::new();
     let mut at_points = Vec::new();
-    for fault in faults {
+    for fault in without_repetitions(faults) {
         match &fault.point {
             Some(point) => {
                 at_points.push(event(fault, fault.at_ns, 'X', &format!("at the {point}")))

@@ -1,6 +1,6 @@
 //! Explains a run that is judged by its history.
 
-use super::{Explanation, application, effects};
+use super::{Explanation, application, effects, fold_repetitions};
 use crate::format::history::History;
 use crate::format::record::{Fault, REAL, Record, Status, Time};
 use crate::text::grid::clean;
@@ -15,6 +15,7 @@ pub fn explain(record: &Record, history: &History) -> Explanation {
     let times = history.times();
     let downtimes = times.downtimes.iter().copied().chain(std::iter::repeat(Time::None));
     let faults = record.faults.iter().zip(downtimes).map(|(one, downtime)| fault(one, downtime));
+    let faults = fold_repetitions(&record.faults, faults).into_iter();
     Explanation {
         name: run_name(&record.run),
         faults: faults.chain(record.unreached.iter().map(words::not_injected)).collect(),

@@ -15,6 +15,9 @@ use crate::words::outcome::Outcome;
 use crate::words::{self, full_run_name, milliseconds, run_name, time};
 use serde::Serialize;
 
+/// The longest series of one fault in which each repetition gets a line.
+const REPETITIONS_LISTED: usize = 4;
+
 /// A run as sentences, in the order in which a person reads them.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Explanation {
@@ -46,7 +49,7 @@ pub fn explain(record: &Record) -> Explanation {
     if let Some(history) = &record.history {
         return history::explain(record, history);
     }
-    let faults = record.faults.iter().map(fault);
+    let faults = fold_repetitions(&record.faults, record.faults.iter().map(fault)).into_iter();
     Explanation {
         name: run_name(&record.run),
         faults: faults.chain(record.unreached.iter().map(words::unreached)).collect(),
@@ -67,6 +70,30 @@ pub fn explain(record: &Record) -> Explanation {
         logs: None,
         replay: record.replay.clone(),
     }
+}
+
+/// The lines of the faults, in which a long series of one fault has only its first line and a
+/// summary of the rest. `lines` has one line for each fault.
+fn fold_repetitions(faults: &[Fault], mut lines: impl Iterator<Item = String>) -> Vec<String> {
+    let mut folded = Vec::new();
+    for series in faults.chunk_by(|one, next| one.kind == next.kind && one.node == next.node) {
+        let mut own: Vec<String> = lines.by_ref().take(series.len()).collect();
+        if let [_, rest @ ..] = series
+            && let Some(last) = rest.last().filter(|_| series.len() > REPETITIONS_LISTED)
+        {
+            let with_effect = rest.iter().filter(|fault| !fault.met.is_empty()).count();
+            own.truncate(1);
+            own.push(format!(
+                "{} of {} {} more times until {}, {with_effect} of them with an effect",
+                last.kind,
+                last.node,
+                rest.len(),
+                words::seconds(last.healed_ns)
+            ));
+        }
+        folded.append(&mut own);
+    }
+    folded
 }
 
 /// "process-crash of count/0/0 from 120 ms to 300 ms: stopped the active replica".

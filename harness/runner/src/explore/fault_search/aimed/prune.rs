@@ -40,7 +40,7 @@ pub(in super::super) fn prune(search: &Search, found: &Run, budget: u32) -> (Opt
 }
 
 fn has_trigger(fault: &FaultConfig) -> bool {
-    !matches!(fault.at, FaultAt::Instant(_))
+    fault.at.is_awaited()
 }
 
 /// The faults but one. Each was aimed in the run with those before it, and is so again. The second
