@@ -13,6 +13,7 @@ pub mod final_phase;
 pub mod hash;
 pub mod hosts;
 mod injection;
+pub mod operator;
 pub mod points;
 mod registry;
 pub mod seed;

@@ -34,12 +34,19 @@ impl<E: Display> From<E> for ClientError {
     }
 }
 
+/// What the run asks of a client.
+pub(crate) enum Command {
+    Perform(Call),
+    /// Drop the client's function with its connections, and create a new one for the next call.
+    Replace,
+}
+
 /// The client's end of its connection to the run.
 pub(crate) struct Calls {
     /// The client's number within its group.
     pub number: usize,
     pub timeout: Duration,
-    pub calls: UnboundedReceiver<Call>,
+    pub calls: UnboundedReceiver<Command>,
     pub outcomes: Sender<Outcome>,
 }
 
@@ -71,7 +78,11 @@ where
     C: AsyncFnMut(Call) -> Result<Value, ClientError>,
 {
     let mut kept = None;
-    while let Some(call) = run.calls.recv().await {
+    while let Some(command) = run.calls.recv().await {
+        let Command::Perform(call) = command else {
+            kept = None;
+            continue;
+        };
         let client = kept.get_or_insert_with(|| create(run.number));
         let outcome = match timeout(run.timeout, client(call)).await {
             Ok(Ok(value)) => Outcome::Ok(value),

@@ -26,7 +26,7 @@ async fn has_crashed() -> io::Result<bool> {
 }
 
 #[test]
-fn a_service_that_never_serves_again_is_broken_if_it_had_enough_time() {
+fn a_service_that_never_serves_again_is_broken_whatever_drain_within_is() {
     let scenario = references_with_defaults(|system, hangs| {
         add_clients(system.host("store", move |host: Host| async move {
             if has_crashed().await? && hangs {
@@ -40,7 +40,7 @@ fn a_service_that_never_serves_again_is_broken_if_it_had_enough_time() {
     let results = scenario.run();
     assert_status(&results, "correct", Status::Held);
     assert_status(&results, "buggy", Status::Broken);
-    assert_status(&scenario.drain_within(ms(1000)).run(), "buggy", Status::Inconclusive);
+    assert_status(&scenario.drain_within(ms(1000)).run(), "buggy", Status::Broken);
 }
 
 #[test]

@@ -3,9 +3,15 @@
 //! Usually the end of the stream shows it. If not, the inputs may simply have ended before a slow
 //! recovery. A simulated run is then repeated with extra inputs long after healing, the probes.
 //! They answer this one question and appear in no record.
+//!
+//! A run with a workload waits for the service itself, and [`check_outage`] confirms its finding.
 
 use crate::judge::status::AfterHealing;
-use aftermath_core::hosts::{Capabilities, Hosts, HostsPlan, Input, RunResult, Sent};
+use aftermath_core::hosts::{
+    Capabilities, Hosts, HostsPlan, Input, OUTSIDE, PacketKind, RunResult, Sent,
+};
+use aftermath_core::operator::Damage;
+use aftermath_core::workload::{LongOutage, Recorded, WorkloadPlan};
 use aftermath_record::words::{client_error, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 
@@ -103,7 +109,11 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &RunResult, healed: Nanos) ->
     if hosts.run(&soon).is_ok_and(|result| Response::of(&result) == Response::FULL) {
         return AfterHealing::Served;
     }
-    let at = end.saturating_add(AfterHealing::AMPLE_NS.max(plan.quiet_ns));
+    let nodes = &run.hosts[..run.hosts.len().saturating_sub(OUTSIDE)];
+    let damage = Damage { planned: &plan.faults, injected: &run.faults, nodes };
+    let operator = damage.why_operator_is_needed();
+    let clock_steps_ns = if operator.is_some() { 0 } else { damage.clock_steps_ns() };
+    let at = end.saturating_add(AfterHealing::AMPLE_NS.max(plan.quiet_ns) + clock_steps_ns);
     let late = with_probes(plan, run, at);
     let result = match hosts.run(&late) {
         Ok(result) => result,
@@ -140,6 +150,14 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &RunResult, healed: Nanos) ->
         ))
     } else if let Some(why) = &result.impossible {
         AfterHealing::NotSeen(why.clone())
+    } else if let Some(why) = operator {
+        AfterHealing::NotSeen(format!("{when} were not all served; {why}"))
+    } else if accepted == 0 && has_client_stopped(&result, healed, at) {
+        AfterHealing::NotSeen(format!(
+            "{when} were rejected ({}), but the client neither sent them nor opened a new \
+             connection; let it reconnect",
+            client_error(rejection)
+        ))
     } else if accepted == 0 {
         AfterHealing::Never(format!("{NEVER}: {when} were rejected ({})", client_error(rejection)))
     } else if result.pending.is_some() {
@@ -151,6 +169,42 @@ fn probe(hosts: &dyn Hosts, plan: &HostsPlan, run: &RunResult, healed: Nanos) ->
             "no full recovery was seen: {when} were served only in part (of {TAIL}, {accepted} \
              accepted and {delivered} with an output)"
         ))
+    }
+}
+
+/// Whether the client, which has used the network, opened no connection after healing and sent none
+/// of the last probes. It then keeps a dead connection, and the service was never asked.
+fn has_client_stopped(result: &RunResult, healed: Nanos, probes_from: Nanos) -> bool {
+    let client = result.hosts.len().saturating_sub(OUTSIDE);
+    let tail_from = probes_from + (PROBES - TAIL) as u64 * PROBE_INTERVAL;
+    let mut sent = result.packets.iter().filter(|packet| usize::from(packet.from.0) == client);
+    sent.clone().next().is_some()
+        && !sent.any(|packet| match packet.kind {
+            PacketKind::Syn => packet.at >= healed,
+            PacketKind::Data | PacketKind::DataAndFin | PacketKind::Datagram => {
+                packet.at >= tail_from
+            }
+            PacketKind::SynAck | PacketKind::Ack | PacketKind::Fin | PacketKind::Reset => false,
+        })
+}
+
+/// Excuses a permanent outage of a simulated service that also occurs without faults. A store that
+/// is full after the hundredth write looks exactly like one that never recovers, so the run is made
+/// again without its faults and with an equally long load.
+pub fn check_outage(hosts: &dyn Hosts, plan: &WorkloadPlan, run: &mut Recorded) {
+    if run.long_outage != Some(LongOutage::Permanent) || !hosts.capabilities().is_simulated() {
+        return;
+    }
+    let mut plan = WorkloadPlan { faults: Vec::new(), ..plan.clone() };
+    plan.workload.length_ns = run.load_end_ns.saturating_sub(plan.start_ns);
+    let is_served = hosts.record(&plan).is_ok_and(|control| {
+        let last = control.history.iter().filter(|call| call.invoked_ns >= control.load_end_ns);
+        last.filter(|operation| operation.is_ok()).any(|ok| plan.workload.model.writes(&ok.call))
+    });
+    if !is_served {
+        let why = "without faults no write succeeds after an equally long load either, so check the \
+                   client and the limits of the service";
+        run.long_outage = Some(LongOutage::Excused(why.to_string()));
     }
 }
 

@@ -2,6 +2,7 @@
 //! reference run. An application is run in the same way, and has reference runs.
 
 use super::application::ApplicationCase;
+use super::liveness::check_outage;
 use super::masking::mask_record;
 use super::outliving;
 use super::preflight::{located, require_faults};
@@ -108,9 +109,12 @@ impl<'a> WorkloadSubject<'a> {
         let (mut record, result) = match self.application() {
             Some(application) => application.run(plan, id, folder),
             None => {
-                let mut result = case.config.service.hosts.record(plan);
-                if let Ok(run) = &mut result {
-                    run.doubts.extend(outliving::with_workload(&case.config, plan, &run.faults));
+                let hosts = &*case.config.service.hosts;
+                let mut result = hosts.record(plan);
+                if let Ok(recorded) = &mut result {
+                    check_outage(hosts, plan, recorded);
+                    let outliving = outliving::with_workload(&case.config, plan, &recorded.faults);
+                    recorded.doubts.extend(outliving);
                 }
                 (record(&HistoryRun { scenario, case, plan, result: &result, folder }, id), result)
             }

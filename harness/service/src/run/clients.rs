@@ -2,7 +2,7 @@
 
 use super::machine::Role;
 use super::{HostSpec, once};
-use crate::client::{Calls, Group};
+use crate::client::{Calls, Command, Group};
 use aftermath_core::check::{Call, Operation, Outcome};
 use aftermath_units::Nanos;
 use std::rc::Rc;
@@ -18,10 +18,16 @@ pub(super) struct Clients {
 }
 
 struct Client {
-    calls: UnboundedSender<Call>,
+    calls: UnboundedSender<Command>,
     outcomes: Receiver<Outcome>,
     /// The index in the history of its operation in flight.
     in_flight: Option<usize>,
+}
+
+impl Client {
+    fn send(&self, command: Command) {
+        self.calls.send(command).expect("a run ends when one of its clients does");
+    }
 }
 
 impl Clients {
@@ -54,11 +60,18 @@ impl Clients {
         (0..self.count()).all(|client| self.is_idle(client))
     }
 
+    /// Replaces every client by a new one, which has no connection yet.
+    pub fn replace_all(&self) {
+        for client in &self.clients {
+            client.send(Command::Replace);
+        }
+    }
+
     /// Starts an operation of an idle client.
     pub fn invoke(&mut self, client: usize, call: Call, now_ns: Nanos) {
         let own = &mut self.clients[client];
         own.in_flight = Some(self.history.len());
-        own.calls.send(call.clone()).expect("a run ends when one of its clients does");
+        own.send(Command::Perform(call.clone()));
         self.history.push(Operation {
             client: client as u64,
             call,

@@ -1,5 +1,7 @@
 //! Runs a workload: the load with its faults, and then the final phase.
 
+mod outage;
+
 use super::clients::Clients;
 use super::machine::Role;
 use super::targets::Targets;
@@ -7,11 +9,11 @@ use super::{HostSpec, World, ms, nodes};
 use crate::System;
 use crate::process::PointLog;
 use crate::watch::Progress;
-use aftermath_core::check::Generator;
+use aftermath_core::check::{Call, Generator, Operation};
 use aftermath_core::final_phase::{FinalPhase, Step};
 use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, Survey};
 use aftermath_core::seed::{Draw, Seed};
-use aftermath_core::workload::{Client, Recorded, WorkloadPlan};
+use aftermath_core::workload::{Client, LongOutage, Recorded, WorkloadPlan};
 use aftermath_units::{MILLISECOND, Nanos};
 use std::mem::{ManuallyDrop, take};
 use std::time::Duration;
@@ -29,7 +31,7 @@ pub(crate) fn record(
 ) -> Result<Recorded, String> {
     // The process ends with the run, so nothing has to be taken down.
     let mut run = ManuallyDrop::new(Run::new(system, plan, progress, None)?);
-    let impossible = match run.load().and_then(|()| run.final_phase()) {
+    let impossible = match run.load().and_then(|()| run.after_load()) {
         Ok(()) => run.missing_leaders().or_else(|| run.unknown_target()),
         Err(Stop::Impossible(why)) => Some(why),
         Err(Stop::Error(why)) => return Err(why),
@@ -74,6 +76,7 @@ struct Run<'p> {
     generator: Generator,
     load_end_ns: Nanos,
     pending: Option<String>,
+    long_outage: Option<LongOutage>,
 }
 
 impl<'p> Run<'p> {
@@ -106,7 +109,16 @@ impl<'p> Run<'p> {
         world.log.lock().must_reach.extend(system.must_reach);
         let workload = &plan.workload;
         let generator = Generator::new(workload.model, plan.seed, workload.reads, workload.keys);
-        Ok(Run { world, plan, nodes, clients, generator, load_end_ns: 0, pending: None })
+        Ok(Run {
+            world,
+            plan,
+            nodes,
+            clients,
+            generator,
+            load_end_ns: 0,
+            pending: None,
+            long_outage: None,
+        })
     }
 
     fn now_ns(&self) -> Nanos {
@@ -167,7 +179,35 @@ impl<'p> Run<'p> {
         self.step()
     }
 
-    fn final_phase(&mut self) -> Result<(), Stop> {
+    fn wait_until(&mut self, until_ns: Nanos) -> Result<(), Stop> {
+        while self.now_ns() < until_ns {
+            self.idle(until_ns)?;
+        }
+        Ok(())
+    }
+
+    /// Lets a client perform a call while the others are idle, and waits for its outcome.
+    fn perform(&mut self, client: usize, call: Call) -> Result<&Operation, Stop> {
+        self.world.drain.be_exact();
+        self.clients.invoke(client, call, self.now_ns());
+        self.await_clients()?;
+        Ok(self.clients.history.last().expect("it was just invoked"))
+    }
+
+    fn after_load(&mut self) -> Result<(), Stop> {
+        if self.final_phase()? {
+            return Ok(());
+        }
+        self.long_outage = self.wait_out()?;
+        // A service that has recovered late may also have lost writes.
+        if let Some(LongOutage::Ended { .. }) = self.long_outage {
+            self.final_phase()?;
+        }
+        Ok(())
+    }
+
+    /// Makes the last write and the final reads. Returns whether that write has succeeded.
+    fn final_phase(&mut self) -> Result<bool, Stop> {
         self.world.drain.wait_from(self.world.now);
         let give_up_ns = self.now_ns().saturating_add(self.plan.drain_ns);
         while self.world.leaders.count() > 1 && self.now_ns() < give_up_ns {
@@ -182,26 +222,19 @@ impl<'p> Run<'p> {
             let history = &self.clients.history;
             match phase.next(now_ns, client as u64, &mut self.generator, history) {
                 Step::Call(call) => {
-                    self.world.drain.be_exact();
-                    self.clients.invoke(client, call, now_ns);
-                    self.await_clients()?;
-                    let operation = self.clients.history.last().expect("it was just invoked");
+                    let operation = self.perform(client, call)?;
                     phase.observe(operation, 0);
                     // The node of this client may be a follower that rejects the call.
                     if operation.result().is_none() {
                         client = (client + 1) % self.clients.count();
                     }
                 }
-                Step::WaitUntil(until_ns) => {
-                    while self.now_ns() < until_ns {
-                        self.idle(until_ns)?;
-                    }
-                }
+                Step::WaitUntil(until_ns) => self.wait_until(until_ns)?,
                 Step::Done => break,
             }
         }
         self.pending = phase.pending();
-        Ok(())
+        Ok(phase.has_written())
     }
 
     fn missing_leaders(&self) -> Option<String> {
@@ -270,6 +303,7 @@ impl<'p> Run<'p> {
             ended: take(&mut world.ended),
             peer_bytes,
             pending: self.pending.take(),
+            long_outage: self.long_outage.take(),
             load_end_ns: self.load_end_ns,
             length_ns,
             startup_ns: self.plan.start_ns,

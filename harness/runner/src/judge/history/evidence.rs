@@ -106,7 +106,7 @@ fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
         shorten(last.to_string())
     );
     match &recorded.long_outage {
-        Some(LongOutage::Permanent) => return never_recovered(recorded, &symptom),
+        Some(LongOutage::Permanent) => return never_recovered(recorded, backend, &symptom),
         Some(LongOutage::Excused(why)) => {
             return AfterHealing::NotSeen(format!("{symptom}; {why}"));
         }
@@ -122,8 +122,9 @@ fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
     }
 }
 
-fn never_recovered(recorded: &Recorded, symptom: &str) -> AfterHealing {
-    let mut why = format!("the cluster never recovered, not even for a new client: {symptom}");
+fn never_recovered(recorded: &Recorded, backend: Capabilities, symptom: &str) -> AfterHealing {
+    let system = if backend.is_simulated() { "service" } else { "cluster" };
+    let mut why = format!("the {system} never recovered, not even for a new client: {symptom}");
     if !recorded.not_ready.is_empty() {
         why += &format!("; {} did not get ready", list(recorded.not_ready.clone()));
     }
