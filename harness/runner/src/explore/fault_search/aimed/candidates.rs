@@ -30,6 +30,10 @@ pub enum Aim {
     Recovery,
     /// Each of the remaining kinds of fault, while its target is busy.
     Other,
+    /// A client gives up while its request is being handled.
+    Request,
+    /// One fault comes many times, so that a leak uses up a pool.
+    Repetition,
 }
 
 impl Aim {
@@ -43,6 +47,8 @@ impl Aim {
             Aim::Reconnect => "after a reconnect",
             Aim::Recovery => "at the recovery from a fault",
             Aim::Other => "with another kind of fault",
+            Aim::Request => "with an aborted request",
+            Aim::Repetition => "with one fault many times",
         }
     }
 }

@@ -9,12 +9,16 @@
 //! | rate the faults that could start at each | `candidates` |
 //! | choose the next one | `queue`, one for each aim |
 //! | add it to the faults of that run | `schedule` |
+//! | list the requests of the first run, and the steps of their handlers | `requests` |
+//! | end each round with aborted requests and repeated faults | `leaks` |
 //! | remove the faults that a failure does not need | `prune` |
 
 mod candidates;
+mod leaks;
 mod moments;
 mod prune;
 mod queue;
+mod requests;
 mod schedule;
 #[cfg(test)]
 mod tests;
@@ -32,7 +36,7 @@ use aftermath_systems::protocol::{Nanos, SECOND};
 use candidates::{Aim, Candidate, Offer, Source};
 use queue::Queue;
 use schedule::Base;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 /// The aims of the first runs.
@@ -49,6 +53,10 @@ const CYCLE: [Aim; 12] = {
 const RANDOM: usize = 4;
 /// The fewest and the most runs of a round. Between them, a round adds a quarter to the runs.
 const ROUND: (usize, usize) = (8, 64);
+/// A round ends with one search for leaks for every so many of its other runs, while any is left.
+const RUNS_PER_LEAK_SEARCH: usize = 4;
+/// The aims of those runs. No later run adds a fault to them, so they never change the other runs.
+const LEAK_AIMS: [Aim; 2] = [Aim::Request, Aim::Repetition];
 /// The seeds that join the search in each round.
 const SEEDS_PER_ROUND: usize = 2;
 /// How long after the planned end of the load a fault may start, if the service is still busy.
@@ -59,12 +67,17 @@ pub(super) fn runs(search: &Search, budget: &Budget) -> (Vec<Run>, Tried) {
     let mut aimer = Aimer::new(search.swarm, search.seed);
     let mut seeds = search.seeds();
     let mut runs = Vec::<Run>::new();
-    let mut aims = Vec::new();
+    let mut aims = Vec::<Option<Aim>>::new();
     let mut studied = 0;
+    let mut leak_searches = VecDeque::new();
+    // The number of runs without the searches for leaks.
+    let mut ordinary = 0;
     let mut random = (0..).map(|nth| search.random(nth));
     while runs.len() < budget.runs && !runs.last().is_some_and(Run::is_broken) {
         let plain = seeds.by_ref().take(SEEDS_PER_ROUND).map(|seed| (seed, &[][..], &[][..]));
-        let open = runs[studied..].iter().filter(|run| {
+        let new = runs.iter().zip(&aims).skip(studied);
+        let new = new.filter(|(_, aim)| aim.is_none_or(|aim| !LEAK_AIMS.contains(&aim)));
+        let open = new.map(|(run, _)| run).filter(|run| {
             run.record.status == Status::Held && run.faults.len() < search.swarm.most as usize
         });
         let open = open.map(|run| (run.record.run.seed, &run.faults[..], &run.record.faults[..]));
@@ -74,17 +87,29 @@ pub(super) fn runs(search: &Search, budget: &Budget) -> (Vec<Run>, Tried) {
             let survey = |index: usize| search.survey(bases[index].0, bases[index].1);
             let surveys = in_order(bases.len(), budget.jobs, survey, |_| false);
             for ((seed, faults, injected), activity) in bases.iter().zip(surveys) {
-                activity.iter().for_each(|run| aimer.study(*seed, faults, injected, run));
+                let Some(run) = activity else { continue };
+                aimer.study(*seed, faults, injected, &run);
+                if *seed == search.seed && faults.is_empty() {
+                    let latency_ns = search.fault_free.config.latency_ns;
+                    leak_searches = leaks::faults(&run, search.swarm, latency_ns);
+                }
             }
         }
         studied = runs.len();
-        let end = (studied + (studied / 4).clamp(ROUND.0, ROUND.1)).min(budget.runs);
+        let left = budget.runs - runs.len();
+        let size = (ordinary / 4).clamp(ROUND.0, ROUND.1).min(left);
         let mut round = Vec::new();
-        for nth in studied..end {
+        for nth in ordinary..ordinary + size {
             let is_random = nth >= OPENING.len() && (nth + 1).is_multiple_of(RANDOM);
             let (aim, schedule) = if is_random { None } else { aimer.next() }.unzip();
             aims.push(aim);
             round.extend(schedule.or_else(|| random.next().map(with_disk_options)));
+        }
+        ordinary += size;
+        let added = (size / RUNS_PER_LEAK_SEARCH).min(left - size).min(leak_searches.len());
+        for (aim, fault) in leak_searches.drain(..added) {
+            aims.push(Some(aim));
+            round.push((search.seed, vec![fault]));
         }
         let run = |index: usize| search.run(round[index].0, round[index].1.clone());
         runs.extend(in_order(round.len(), budget.jobs, run, Run::is_broken));
@@ -175,8 +200,10 @@ impl Aimer<'_> {
     fn tried(&self, aims: &[Option<Aim>]) -> Tried {
         let count = |aim: Aim| aims.iter().filter(|of_run| **of_run == Some(aim)).count();
         let situations = self.queues.values().map(Queue::tried);
+        let leak_aims = LEAK_AIMS.iter().filter(|aim| count(**aim) > 0);
+        let all_aims = self.queues.keys().chain(leak_aims);
         Tried::Aims {
-            runs: self.queues.keys().map(|aim| (aim.words(), count(*aim))).collect(),
+            runs: all_aims.map(|aim| (aim.words(), count(*aim))).collect(),
             situations: situations.fold((0, 0), |sum, part| (sum.0 + part.0, sum.1 + part.1)),
         }
     }
