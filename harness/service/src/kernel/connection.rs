@@ -36,6 +36,8 @@ pub(crate) struct Connection {
     error: Option<ErrorKind>,
     /// Whether no process has it, and no listener.
     orphan: bool,
+    /// Whether a fault has ended it for its process, which can neither read nor write any more.
+    given_up: bool,
     /// A segment that must leave even if there is no payload.
     owed: Option<Flag>,
     outgoing: Outgoing,
@@ -135,7 +137,7 @@ impl Connection {
 
     /// The unread bytes of a readable connection, or after them its error.
     pub fn read(&mut self) -> Result<&[u8]> {
-        if self.incoming.unread.is_empty() && !self.incoming.fin_received {
+        if self.incoming.unread.is_empty() && (self.given_up || !self.incoming.fin_received) {
             self.take_error()?;
         }
         Ok(self.unread())
@@ -213,6 +215,7 @@ impl Connection {
             state,
             error: None,
             orphan: !id.is_client(),
+            given_up: false,
             owed: Some(first),
             outgoing: Outgoing::default(),
             incoming: Incoming::default(),
@@ -233,6 +236,25 @@ impl Connection {
         }
     }
 
+    /// Ends the connection under its process, whose next call fails. The peer gets a FIN if `closes`
+    /// is set, and otherwise a reset. Returns false if an end has finished with it already.
+    pub fn give_up(&mut self, closes: bool) -> bool {
+        if self.orphan || self.given_up || self.is_broken() || self.incoming.fin_received {
+            return false;
+        }
+        self.given_up = true;
+        if closes {
+            self.incoming.unread.clear();
+            self.shut_down();
+            self.shut_down_reads();
+            self.outgoing.writers.wake();
+        } else {
+            self.reset();
+        }
+        self.error = Some(ErrorKind::ConnectionReset);
+        true
+    }
+
     pub(super) fn receive(&mut self, header: Header, payload: &[u8]) {
         match (self.state, header.flag) {
             (State::Broken, _) | (_, Flag::Syn) => return,
@@ -251,6 +273,10 @@ impl Connection {
                 self.outgoing.writers.wake();
             }
             (State::Established, _) if self.orphan && !payload.is_empty() => return self.abort(),
+            (State::Established, _) if self.given_up && !payload.is_empty() => {
+                self.owed = Some(Flag::Reset);
+                return;
+            }
             (State::Established, _) => {}
         }
         self.probe_at = None;

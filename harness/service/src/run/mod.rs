@@ -5,6 +5,7 @@
 //! and the packets that it has sent go on their way. So a process can be dropped or left out, and a
 //! packet can be late, while the sockets behave as those of any TCP.
 
+mod abort;
 mod clients;
 mod control;
 mod crash;
@@ -135,6 +136,7 @@ struct World<'p> {
     addresses: Arc<Names>,
     wire: Wire,
     faults: Vec<Fault>,
+    aborts: abort::Aborts,
     packets: Vec<Packet>,
     /// Empty; kept for its memory.
     leaving: Vec<kernel::Packet>,
@@ -199,6 +201,7 @@ impl<'p> World<'p> {
             machines,
             wire: Wire::new(ms(plan.latency_ns).max(1), seed.stream("loss")),
             faults,
+            aborts: abort::Aborts::new(),
             // About as many as a connection for each input makes.
             packets: Vec::with_capacity(10 * inputs),
             leaving: Vec::new(),
@@ -254,6 +257,9 @@ impl<'p> World<'p> {
             self.turn(host)?;
         }
         self.send();
+        if self.abort_requests() {
+            self.send();
+        }
         self.crash_dead_processes();
         self.now += 1;
         process::refusal().map_or(Ok(()), |error| Err(error.to_string()))
@@ -346,6 +352,7 @@ impl<'p> World<'p> {
             bytes: packet.size(),
             hash: packet.hash(),
         });
+        self.plan_abort(from, to, &packet);
         self.wire.send(self.now, (from, to), packet, &mut self.faults);
     }
 

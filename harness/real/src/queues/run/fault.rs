@@ -86,7 +86,7 @@ pub fn action(fault: &HostFault) -> Result<Action> {
             ))),
         },
         Effect::Pause { .. } => part(&fault.place).map(Action::Pause),
-        Effect::Link(LinkEffect::Reset { told: true }) => {
+        Effect::Link(LinkEffect::Reset { told: true, .. }) => {
             link(&fault.place).map(|(link, _)| Action::Reset(link))
         }
         Effect::Link(LinkEffect::Cut | LinkEffect::Hold) => {
@@ -94,7 +94,7 @@ pub fn action(fault: &HostFault) -> Result<Action> {
         }
         effect @ (Effect::Crash { leaves: Left::SizeOrData | Left::Nothing, .. }
         | Effect::Link(
-            LinkEffect::Reset { told: false }
+            LinkEffect::Reset { told: false, .. }
             | LinkEffect::Slow { .. }
             | LinkEffect::Lose { .. }
             | LinkEffect::LoseHeartbeats { .. }
