@@ -23,6 +23,11 @@ pub fn has_escaped() -> bool {
     false
 }
 
+/// Always false here.
+pub fn has_spun() -> bool {
+    false
+}
+
 /// Always `None` here.
 pub fn refusal() -> Option<crate::Refusal> {
     None
@@ -46,6 +51,22 @@ pub fn with_fixed_addresses<T>(start: impl FnOnce() -> T) -> T {
 /// Ends the real process.
 pub fn end_program(status: i32) -> ! {
     std::process::exit(status)
+}
+
+pub(crate) mod counter {
+    /// Always false here.
+    pub fn is_used() -> bool {
+        false
+    }
+
+    /// Does nothing here.
+    pub fn simulate() {}
+
+    /// # Errors
+    /// Never here, since the clocks are real too.
+    pub fn check() -> Result<(), crate::Refusal> {
+        Ok(())
+    }
 }
 
 pub(crate) mod globals {

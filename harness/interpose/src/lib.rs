@@ -7,6 +7,7 @@
 //! |---|---|---|
 //! | `getrandom`, `/dev/urandom` | `HashMap`, `rand`, `uuid` | from the seed |
 //! | `clock_gettime`, `gettimeofday`, `time` | `Instant`, `SystemTime` | virtual time |
+//! | the instruction `rdtsc` | `quanta`, `governor` | see [`counter`] |
 //! | threads, futexes, sleeps | `std::thread`, `spawn_blocking` | see [`threads`] |
 //! | signals, `getpid` | `tokio::signal` | see [`signals`] |
 //! | sockets, pipes, epoll, `getaddrinfo` | `std::net`, `tokio::net` | see [`sockets`] |
@@ -60,6 +61,8 @@ mod system;
 ))]
 mod bpf;
 
+pub mod counter;
+
 pub mod date;
 
 pub mod files;
@@ -77,8 +80,8 @@ pub mod trace;
 
 #[cfg(unix)]
 pub use system::{
-    REPLACES, begin, blocking_call, end_program, guard_other_threads, has_escaped, next_child,
-    refusal, set_now, unsimulated, with_fixed_addresses,
+    REPLACES, begin, blocking_call, end_program, guard_other_threads, has_escaped, has_spun,
+    next_child, refusal, set_now, unsimulated, with_fixed_addresses,
 };
 
 /// A call that the simulation does not support. It fails the run.

@@ -67,6 +67,9 @@ pub trait Scheduler: Sync {
     /// Sleeps for a time on the monotonic clock.
     fn sleep(&self, time: Duration);
 
+    /// Lets a little time pass, because the current thread reads the clock in a loop.
+    fn spin(&self, time: Duration);
+
     /// Lets other threads run.
     fn yield_now(&self);
 

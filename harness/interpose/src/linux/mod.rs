@@ -3,6 +3,7 @@
 mod addresses;
 mod children;
 mod clock;
+pub(crate) mod counter;
 mod dispatch;
 mod files;
 mod filter;
@@ -22,7 +23,7 @@ mod vdso;
 
 pub use addresses::with_fixed_addresses;
 pub use children::next_child;
-pub use clock::set_now;
+pub use clock::{has_spun, set_now};
 pub use gate::{refusal, unsimulated};
 pub use outside::has_escaped;
 pub use threads::{
@@ -125,7 +126,7 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, to: *mut timespec) -> c_int
         // SAFETY: the caller keeps the promises of `clock_gettime`.
         return unsafe { (real().clock_gettime)(clock, to) };
     }
-    let now = clock::now(clock);
+    let now = clock::read(clock, clock::Source::Clock);
     let time = timespec { tv_sec: now.as_secs() as i64, tv_nsec: now.subsec_nanos().into() };
     // SAFETY: the caller gives a place for the time.
     unsafe { to.write(time) };

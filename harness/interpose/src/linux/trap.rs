@@ -7,8 +7,9 @@ use super::gate::{self, real};
 use super::{children, filter, signals, unsupported};
 use libc::{c_int, c_long, c_void, siginfo_t, ucontext_t};
 
-/// SIGSYS in the kernel's signal mask.
-const SIGSYS_BIT: u64 = 1 << (libc::SIGSYS - 1);
+/// The signals with which the simulation traps calls and instructions, as a mask of the kernel. A
+/// trap would kill the process while its signal is blocked.
+const TRAP_SIGNALS: u64 = 1 << (libc::SIGSYS - 1) | 1 << (libc::SIGSEGV - 1);
 
 /// Installs the handler, for the whole process, and unblocks its signal in this thread.
 pub(super) fn install() -> bool {
@@ -21,7 +22,7 @@ pub(super) fn install() -> bool {
             return false;
         }
     }
-    unblock_sigsys();
+    unblock_traps();
     true
 }
 
@@ -39,7 +40,7 @@ unsafe extern "C" fn handle(_: c_int, info: *mut siginfo_t, context: *mut c_void
         let result = if number == libc::SYS_rt_sigprocmask {
             let result = real(number, args);
             // The return from the handler installs the mask that the context holds.
-            (&raw mut (*context).uc_sigmask).cast::<u64>().write(unblock_sigsys());
+            (&raw mut (*context).uc_sigmask).cast::<u64>().write(unblock_traps());
             result
         } else if number == libc::SYS_tgkill {
             // glibc's `abort` and `pthread_kill`, which pass what `getpid` has told them.
@@ -54,14 +55,14 @@ unsafe extern "C" fn handle(_: c_int, info: *mut siginfo_t, context: *mut c_void
     }
 }
 
-/// Unblocks SIGSYS in this thread, and returns the resulting mask.
-fn unblock_sigsys() -> u64 {
-    let set = SIGSYS_BIT;
+/// Unblocks the signals of traps in this thread, and returns the resulting mask.
+fn unblock_traps() -> u64 {
+    let set = TRAP_SIGNALS;
     let mut old = 0_u64;
     let args = [libc::SIG_UNBLOCK as usize, &raw const set as _, &raw mut old as _, 8, 0, 0];
     // SAFETY: both masks have the kernel's size of 8 bytes.
     unsafe { real(libc::SYS_rt_sigprocmask, args) };
-    old & !SIGSYS_BIT
+    old & !TRAP_SIGNALS
 }
 
 /// # Safety

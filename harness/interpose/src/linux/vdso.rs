@@ -14,7 +14,7 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
     let [first, to, room, ..] = args;
     match number {
         libc::SYS_clock_gettime if to != 0 => {
-            let now = clock::now(first as clockid_t);
+            let now = clock::read(first as clockid_t, clock::Source::Clock);
             let now = timespec { tv_sec: now.as_secs() as i64, tv_nsec: now.subsec_nanos().into() };
             // SAFETY: the caller gives a place for the time.
             unsafe { (to as *mut timespec).write(now) };

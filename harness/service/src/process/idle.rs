@@ -37,6 +37,11 @@ impl Process {
         matches!(*lock(&self.0.probe), Probe::Wanted | Probe::Parking(_))
     }
 
+    /// Whether the runtime's own code executes for a probe, during which no time may pass.
+    pub(super) fn is_parking_for_probe(&self) -> bool {
+        self.0.probe.try_lock().map_or(true, |probe| matches!(*probe, Probe::Parking(_)))
+    }
+
     /// The result of the probe; `None` if the process was not idle.
     pub fn end_probe(&self) -> Option<Idle> {
         match std::mem::take(&mut *lock(&self.0.probe)) {

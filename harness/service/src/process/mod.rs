@@ -10,6 +10,7 @@ mod end;
 mod host;
 mod idle;
 mod scheduler;
+mod spin;
 mod threads;
 mod time;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
@@ -19,6 +20,7 @@ pub(crate) use aftermath_core::hosts::PointKind as Point;
 pub(crate) use host::{HostState, PointLog};
 pub(crate) use idle::Idle;
 pub(crate) use scheduler::install;
+pub(crate) use spin::with_counter;
 
 use crate::disk::Disk;
 use crate::kernel::Kernel;

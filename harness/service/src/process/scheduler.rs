@@ -77,6 +77,10 @@ impl Scheduler for Cooperative {
         current().sleep(time);
     }
 
+    fn spin(&self, time: Duration) {
+        current().spin(time);
+    }
+
     fn unwinds(&self) {
         (self.on_unwind)(&current(), false);
     }

@@ -26,14 +26,16 @@ pub(super) struct Variable {
     pub stored: Option<&'static [u8]>,
 }
 
-pub(super) struct Program {
+pub(in crate::system) struct Program {
     pub data: Vec<Range<usize>>,
     /// In the order of their addresses.
-    pub variables: Vec<Variable>,
+    pub(super) variables: Vec<Variable>,
     /// The offsets of the thread-locals in which `parking_lot` queues a thread.
     pub parkers: Vec<Range<usize>>,
     /// The offset of [`ANCHOR`] among the thread-locals.
     pub anchor: usize,
+    #[cfg(target_arch = "x86_64")]
+    pub symbols: super::functions::Symbols,
 }
 
 thread_local! {
@@ -42,7 +44,7 @@ thread_local! {
 }
 
 /// The running program; `None` if it is stripped or cannot be read.
-pub(super) fn program() -> Option<&'static Program> {
+pub(in crate::system) fn program() -> Option<&'static Program> {
     static PROGRAM: OnceLock<Option<Program>> = OnceLock::new();
     PROGRAM.get_or_init(|| Elf::open(images::loaded().first()?)?.program()).as_ref()
 }
@@ -106,7 +108,8 @@ impl Elf {
         let (table, _) = sections.iter().find(|(section, _)| section.sh_type == SHT_SYMTAB)?;
         let (strings, _) = sections.get(table.sh_link as usize)?;
         let count = table.sh_size as usize / size_of::<Elf64_Sym>();
-        let mut rest: &[Elf64_Sym] = self.table(table.sh_offset, count)?;
+        let entries: &[Elf64_Sym] = self.table(table.sh_offset, count)?;
+        let mut rest = entries;
         let mut variables = Vec::new();
         let mut parkers = Vec::new();
         let mut anchor = None;
@@ -145,6 +148,17 @@ impl Elf {
         variables.dedup_by_key(|variable| variable.memory.start);
         // A program without local symbols has a table that lacks even our own.
         let has_locals = variables.iter().any(|it| it.symbol.contains("3elf7program7PROGRAM"));
-        has_locals.then_some(Program { data: self.data()?, variables, parkers, anchor: anchor? })
+        has_locals.then_some(Program {
+            data: self.data()?,
+            variables,
+            parkers,
+            anchor: anchor?,
+            #[cfg(target_arch = "x86_64")]
+            symbols: super::functions::Symbols {
+                entries,
+                names: self.bytes.get(strings.sh_offset as usize..)?,
+                base: self.base,
+            },
+        })
     }
 }

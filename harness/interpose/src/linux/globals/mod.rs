@@ -2,8 +2,13 @@
 
 mod copies;
 mod elf;
+#[cfg(target_arch = "x86_64")]
+mod functions;
 mod names;
 mod private;
+
+#[cfg(target_arch = "x86_64")]
+pub(super) use elf::program;
 
 use super::images;
 use crate::globals::{IsolationError, Owner, Sharing, Statics};
@@ -40,6 +45,37 @@ fn below(parents: &[&str]) -> impl Iterator<Item = &'static Variable> {
     let is_below = |path: &str| parents.iter().any(|parent| names::is_below(path, parent));
     let variables = elf::program().into_iter().flat_map(|program| &program.variables);
     variables.filter(move |variable| variable.path.as_deref().is_some_and(is_below))
+}
+
+/// Whether the program has a static below one of these paths.
+pub(super) fn exist(parents: &[&str]) -> bool {
+    below(parents).next().is_some()
+}
+
+/// Whether a static below these paths has lost its initial value, which must contain no pointer.
+#[cfg(target_arch = "x86_64")]
+pub(super) fn have_changed(parents: &[&str]) -> bool {
+    below(parents).any(|Variable { memory, stored, .. }| {
+        // SAFETY: the symbol table says that a static lies there.
+        let bytes = unsafe { std::slice::from_raw_parts(memory.start as *const u8, memory.len()) };
+        stored.map_or(bytes.iter().any(|byte| *byte != 0), |stored| stored != bytes)
+    })
+}
+
+/// Gives the statics below these paths their initial values, which must contain no pointer.
+///
+/// # Safety
+/// No code may be using them, or rely on their current values.
+pub(super) unsafe fn reset(parents: &[&str]) {
+    for Variable { memory, stored, .. } in below(parents) {
+        // SAFETY: the symbol table says that a mutable static lies there, and nothing is using it.
+        let bytes =
+            unsafe { std::slice::from_raw_parts_mut(memory.start as *mut u8, memory.len()) };
+        match stored {
+            Some(stored) => bytes.copy_from_slice(stored),
+            None => bytes.fill(0),
+        }
+    }
 }
 
 /// From now on, each process has its own copy of these statics. The current values stay with the

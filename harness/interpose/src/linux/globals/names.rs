@@ -12,7 +12,7 @@ struct Segments<'a> {
 /// `None` for a symbol of C or C++.
 fn segments(symbol: &str) -> Option<Segments<'_>> {
     match symbol.as_bytes() {
-        [b'_', b'R', b'N', ..] => Some(Segments { rest: &symbol[2..], is_legacy: false }),
+        [b'_', b'R', b'N' | b'I', ..] => Some(Segments { rest: &symbol[2..], is_legacy: false }),
         [b'_', b'Z', b'N', ..] => {
             let (rest, hash) = symbol[3..].rsplit_once("17h")?;
             let (hash, end) = hash.split_at_checked(16)?;
@@ -66,6 +66,15 @@ pub(super) fn path(symbol: &str) -> Option<String> {
     Some(path)
 }
 
+/// The identifiers of a function's path, without allocating. For the method of a trait, they begin
+/// with the path of the type, or with that of the trait if the type is a parameter.
+#[cfg(any(target_arch = "x86_64", test))]
+pub(super) fn identifiers(symbol: &str) -> impl Iterator<Item = &str> {
+    segments(symbol).into_iter().flatten().flat_map(|segment| {
+        segment.split('$').find(|part| part.contains("..")).unwrap_or(segment).split("..")
+    })
+}
+
 /// Whether `path` is `parent` or lies within it.
 pub(super) fn is_below(path: &str, parent: &str) -> bool {
     path.strip_prefix(parent).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
@@ -90,6 +99,19 @@ mod tests {
             ("sqlite3Config", None),
         ] {
             assert_eq!(path(symbol).as_deref(), expected, "{symbol}");
+        }
+    }
+
+    #[test]
+    fn the_identifiers_of_a_function_begin_with_its_crate() {
+        for (symbol, expected) in [
+            ("_ZN3std4sync14Mutex$LT$T$GT$4lock17h0123456789abcdefE", "std sync"),
+            ("_ZN26_$LT$a..B$u20$as$u20$C$GT$4poll17h0123456789abcdefE", "a B"),
+            ("_ZN26_$LT$F$u20$as$u20$c..D$GT$4poll17h0123456789abcdefE", "c D"),
+            ("_RINvNtCs7qp2U7fqm6G_4core4sync3casmE", "core sync"),
+            ("sqlite3_step", ""),
+        ] {
+            assert_eq!(identifiers(symbol).take(2).collect::<Vec<_>>().join(" "), expected);
         }
     }
 
