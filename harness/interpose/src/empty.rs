@@ -43,6 +43,11 @@ pub fn blocking_call() -> Option<String> {
     None
 }
 
+/// Always `None` here.
+pub fn stuck_stack() -> Option<&'static std::backtrace::Backtrace> {
+    None
+}
+
 /// Runs `start`.
 pub fn with_fixed_addresses<T>(start: impl FnOnce() -> T) -> T {
     start()

@@ -81,7 +81,7 @@ pub mod trace;
 #[cfg(unix)]
 pub use system::{
     REPLACES, begin, blocking_call, end_program, guard_other_threads, has_escaped, has_spun,
-    next_child, refusal, set_now, unsimulated, with_fixed_addresses,
+    next_child, refusal, set_now, stuck_stack, unsimulated, with_fixed_addresses,
 };
 
 /// A call that the simulation does not support. It fails the run.

@@ -1,7 +1,10 @@
 //! Finds the host that never yields: a task that blocks, or loops without awaiting anything.
 //! Virtual time then stops, and the run would never end.
 
+mod frames;
+
 use aftermath_core::hosts::RunError;
+use std::backtrace::Backtrace;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed};
 
@@ -9,10 +12,22 @@ static ABORTED: OnceLock<RunError> = OnceLock::new();
 
 /// Fails the run from a call that cannot return. The watching thread reports the error.
 pub(crate) fn abort(error: RunError) -> ! {
-    ABORTED.get_or_init(|| error);
+    ABORTED.get_or_init(|| {
+        aftermath_interpose::unsimulated(|| with_place(error, Some(&Backtrace::force_capture())))
+    });
     loop {
         aftermath_interpose::unsimulated(std::thread::park);
     }
+}
+
+/// Adds the frames of the service's code to an error, if the stack has any.
+fn with_place(error: RunError, stack: Option<&Backtrace>) -> RunError {
+    let frames = stack.map(|stack| frames::of_service(&stack.to_string())).unwrap_or_default();
+    if frames.is_empty() {
+        return error;
+    }
+    let text = format!("{error}. The thread is in:\n  {}", frames.join("\n  "));
+    if error.is_unsupported() { RunError::unsupported(text) } else { text.into() }
 }
 
 /// The error of a run that has called [`abort`].
@@ -46,8 +61,14 @@ impl Progress {
         self.turns.load(Relaxed)
     }
 
-    /// The error for a host that has not yielded for this long.
+    /// The error for a host that has not yielded for this long, with the place where it is.
     pub fn stuck(&self, seconds: u64) -> RunError {
+        // The cause comes first, because capturing the stack may interrupt a system call.
+        let cause = self.cause(seconds);
+        with_place(cause, aftermath_interpose::stuck_stack())
+    }
+
+    fn cause(&self, seconds: u64) -> RunError {
         let host = self.hosts.get().and_then(|hosts| hosts.get(self.host.load(Relaxed)));
         let Some(host) = host else {
             return format!(

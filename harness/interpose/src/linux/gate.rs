@@ -186,11 +186,12 @@ unsafe extern "C" fn enter(
     std::arch::naked_asm!("mov x8, x6", "b {}", sym instruction);
 }
 
-/// Begins with the one system call instruction that the filter exempts.
+/// Begins with the one system call instruction that the filter exempts. The directives let a
+/// backtrace pass through it.
 #[unsafe(naked)]
 unsafe extern "C" fn instruction() {
     #[cfg(target_arch = "x86_64")]
-    std::arch::naked_asm!("syscall", "ret");
+    std::arch::naked_asm!(".cfi_startproc", "syscall", "ret", ".cfi_endproc");
     #[cfg(target_arch = "aarch64")]
-    std::arch::naked_asm!("svc 0", "ret");
+    std::arch::naked_asm!(".cfi_startproc", "svc 0", "ret", ".cfi_endproc");
 }

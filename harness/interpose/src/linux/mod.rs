@@ -28,7 +28,7 @@ pub use gate::{refusal, unsimulated};
 pub use outside::has_escaped;
 pub use threads::{
     MainThread, Thread, blocking_call, end_program, halt, is_helper, run_exit_handlers,
-    spawn_local, suspend,
+    spawn_local, stuck_stack, suspend,
 };
 
 use libc::{c_char, c_int, c_void, clockid_t, timespec};

@@ -12,8 +12,8 @@ mod main_thread;
 mod pthread;
 mod unwind;
 
-pub use blocked::blocking_call;
 pub(super) use blocked::note_thread;
+pub use blocked::{blocking_call, stuck_stack};
 pub use exit::{end_program, run_exit_handlers};
 pub use handover::{Thread, is_helper, suspend};
 pub use main_thread::{MainThread, halt, spawn_local};
