@@ -32,7 +32,7 @@ pub(crate) fn difference(first: &RunResult, second: &RunResult) -> Option<String
 }
 
 fn told(seen: &RunResult, packet: Option<&Packet>) -> String {
-    let Some(Packet { at, from, to, bytes, hash, .. }) = packet else {
+    let Some(Packet { at, from, to, bytes, kind, hash }) = packet else {
         return "no more packets".to_string();
     };
     let end = |(host, port): &(u16, u16)| {
@@ -40,6 +40,7 @@ fn told(seen: &RunResult, packet: Option<&Packet>) -> String {
     };
     let from = end(from);
     let to = end(to);
-    let ms = at / 1_000_000;
-    format!("at {ms} ms, {from} -> {to}, {bytes} bytes, content {:08x}", *hash as u32)
+    // Every field is shown, so that two different packets never read the same.
+    let ms = *at as f64 / 1e6;
+    format!("at {ms} ms, {from} -> {to}, {bytes} bytes, {kind:?}, content {hash:016x}")
 }

@@ -12,6 +12,7 @@
 
 pub mod activity;
 mod application;
+mod difference;
 pub mod generated;
 mod liveness;
 pub mod masking;
