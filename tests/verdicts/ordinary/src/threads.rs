@@ -1,1 +1,4 @@
-//! Services whose threads race, spin or hang.
+//! Loops that wait for the clock, threads that hang, and races between locks.
+
+mod clocks;
+mod hangs;
