@@ -17,6 +17,8 @@ pub(crate) struct Needs {
     /// Whether threads wait for a lock of `parking_lot` in a static, so that each process needs its
     /// own table of waiters. Only a shared table lets a host wake a thread of another.
     pub own_parking_lot: bool,
+    /// Whether the service may tell the time by the processor's time stamp counter.
+    pub virtual_counter: bool,
 }
 
 impl Needs {

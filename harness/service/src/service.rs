@@ -160,7 +160,7 @@ impl Hosts for Service {
 
 fn described(describe: impl Fn(&mut System), variant: String) -> Result<System, String> {
     let mut system = System { variant, ..System::default() };
-    describe(&mut system);
+    crate::process::with_counter(|| describe(&mut system))?;
     system.check_durable_mocks()?;
     crate::linux::install();
     globals::install(system.globals, &system.sharing)?;

@@ -146,7 +146,8 @@ impl Way {
                 self.service
             ))));
         }
-        let mut needs = Needs::default();
+        let virtual_counter = aftermath_interpose::counter::is_used();
+        let mut needs = Needs { virtual_counter, ..Needs::default() };
         let (output, end) = loop {
             let output = match self.start(wanted, request, &needs) {
                 Ok(output) => output,

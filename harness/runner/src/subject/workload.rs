@@ -215,12 +215,7 @@ fn operation(run: &Recorded, operation: &Operation) -> String {
 
 /// Describes how two runs of one plan differ.
 fn difference(first: &Recorded, second: &Recorded) -> String {
-    let mut pairs = first.history.iter().zip(&second.history);
-    let detail = pairs.find(|(a, b)| a != b).map_or(String::new(), |(a, b)| {
-        let one = operation(first, a);
-        let other = operation(second, b);
-        format!(", first in `{one}` at {} ns and `{other}` at {} ns", a.invoked_ns, b.invoked_ns)
-    });
+    let detail = super::difference::first_in_histories(&first.history, &second.history);
     format!(
         "two runs of one seed differ{detail}; the usual causes are threads, the system's clock or \
          randomness, and state that outlives a run"

@@ -232,6 +232,7 @@ impl<'p> World<'p> {
     fn start(&mut self, host: usize) {
         let now = self.time();
         self.note_excused();
+        self.progress.turn(host, self.now);
         self.machines[host].start(&self.log, now);
     }
 
