@@ -69,6 +69,7 @@ mod spans;
 mod subprocess;
 mod system;
 mod task;
+mod tokio_panics;
 mod watch;
 
 pub use client::ClientError;

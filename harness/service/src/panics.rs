@@ -3,10 +3,10 @@
 
 use crate::process::Process;
 use crate::repeat::Needs;
+use crate::tokio_panics::Call;
 use aftermath_core::hash::TraceHash;
 use aftermath_core::hosts::Exit;
 use aftermath_interpose::threads::is_helper;
-use std::any::Any;
 use std::backtrace::Backtrace;
 use std::cell::Cell;
 use std::hash::{Hash, Hasher};
@@ -18,9 +18,6 @@ pub(crate) struct Panic {
     pub site: u64,
     pub text: String,
 }
-
-/// The panic of `block_in_place`.
-const NEEDS_WORKERS: &str = "can call blocking only when running on the multi-threaded runtime";
 
 type Hook = Box<dyn Fn(&PanicHookInfo) + Send + Sync>;
 
@@ -70,13 +67,21 @@ pub(crate) fn note_if_hidden(process: &Process, exits: bool) {
     if !stack.contains("panic_with_hook") {
         return;
     }
-    if !is_helper() && stack.contains("worker::block_in_place") {
-        check_runtime(process, NEEDS_WORKERS);
+    if !is_helper() && stack.lines().any(is_block_in_place) {
+        allow(process, Call::BlockInPlace);
     }
     if !exits {
         let text = "panicked under a panic hook of the service".to_string();
         record(process, Panic { site: 0, text });
     }
+}
+
+/// Whether a line of a backtrace, such as "7: tokio::task::block_in_place", is that function's.
+fn is_block_in_place(line: &str) -> bool {
+    let function = line.split_whitespace().nth(1).unwrap_or_default();
+    // Type arguments may name functions of the service.
+    let path = function.split('<').next().unwrap_or_default();
+    path.starts_with("tokio::") && path.split("::").any(|name| name == "block_in_place")
 }
 
 fn record(process: &Process, panic: Panic) {
@@ -89,16 +94,35 @@ fn record(process: &Process, panic: Panic) {
 
 /// Handles the panics that the simulation's runtime causes, and that of production would not.
 pub(crate) fn check_runtime(process: &Process, text: &str) {
-    if text.contains(NEEDS_WORKERS) {
-        if aftermath_interpose::REPLACES {
-            Needs::add(|needs| _ = needs.multi_thread.insert(process.name().to_string()));
+    if Needs::known().tokio_panics.is_none() {
+        Needs::add(|needs| needs.asks_for_tokio_panics = true);
+    }
+    if let Some(call) = Needs::known().tokio_panics.as_ref().and_then(|known| known.call_in(text)) {
+        allow(process, call);
+    }
+}
+
+/// Repeats the run with a runtime that allows the call, or else refuses it. A call that would
+/// panic in production too is left to the judge.
+fn allow(process: &Process, call: Call) {
+    match call {
+        Call::BlockInPlace => {
+            if aftermath_interpose::REPLACES {
+                Needs::add(|needs| _ = needs.multi_thread.insert(process.name().to_string()));
+            }
+            process.refuse("`block_in_place`", "It needs Linux with glibc. Use `spawn_blocking`");
         }
-        process.refuse("`block_in_place`", "It needs Linux with glibc. Use `spawn_blocking`");
-    } else if text.contains("Cannot start a runtime from within") && process.is_starting_the_run() {
-        process.refuse(
+        Call::NestedBlockOn if process.is_starting_the_run() => process.refuse(
             "`block_on` or a `#[tokio::main]` function within its runtime",
             "Add such a host with `system.program(name, |_| main())`",
-        );
+        ),
+        Call::Io if !aftermath_interpose::REPLACES => process.refuse(
+            "a socket of tokio or `tokio::signal`",
+            "In this build, use `aftermath::net` instead of `tokio::net`, and await \
+             `Host::terminated` instead of a signal. A library that opens sockets itself needs \
+             Linux with glibc",
+        ),
+        Call::NestedBlockOn | Call::Io => {}
     }
 }
 
@@ -116,10 +140,4 @@ pub(crate) fn last_here() -> Option<Panic> {
 pub(crate) fn exit(panic: Option<Panic>) -> (Exit, String) {
     let Panic { site, text } = panic.unwrap_or(Panic { site: 0, text: "panicked".to_string() });
     (Exit::Panic { site }, text)
-}
-
-/// The message of a panic that was caught.
-pub(crate) fn message(payload: &(dyn Any + Send)) -> &str {
-    let text = payload.downcast_ref::<String>().map(String::as_str);
-    text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message")
 }

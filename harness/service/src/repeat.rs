@@ -1,6 +1,7 @@
 //! Needs of a service that show only while it runs. The run then starts again, in a new process.
 
 use crate::exit;
+use crate::tokio_panics::TokioPanics;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
@@ -19,6 +20,11 @@ pub(crate) struct Needs {
     pub own_parking_lot: bool,
     /// Whether the service may tell the time by the processor's time stamp counter.
     pub virtual_counter: bool,
+    /// Whether a host has panicked while `tokio_panics` was unknown. The next process finds them
+    /// out instead of making the run.
+    pub asks_for_tokio_panics: bool,
+    /// The panics that are no bug of the service.
+    pub tokio_panics: Option<TokioPanics>,
 }
 
 impl Needs {
@@ -27,8 +33,14 @@ impl Needs {
         KNOWN.get_or_init(Needs::default)
     }
 
+    /// Call it in the process of a run, before the run begins.
     pub fn install(self) {
-        KNOWN.get_or_init(|| self);
+        if KNOWN.get_or_init(|| self).asks_for_tokio_panics {
+            Needs::add(|needs| {
+                needs.asks_for_tokio_panics = false;
+                needs.tokio_panics = Some(TokioPanics::provoke());
+            });
+        }
     }
 
     /// Ends this process and has the run repeated, unless the need is known.

@@ -4,7 +4,7 @@ use crate::difference::difference;
 use crate::outliving::Controls;
 use crate::subprocess::{self, Transferable, Wanted, Way};
 use crate::watch::{self, Progress};
-use crate::{System, globals, panics, run};
+use crate::{System, globals, panics, run, tokio_panics};
 use aftermath_core::hosts::{
     Capabilities, Hosts, LossControl, Request, Response, RunError, RunResult, Survey,
 };
@@ -209,7 +209,8 @@ fn run_here<T: Transferable>(
             }
             Err(RecvTimeoutError::Disconnected) => {
                 let panic = run.join().expect_err("the thread ended without a result");
-                return Err(format!("the run panicked: {}", panics::message(&*panic)).into());
+                let message = tokio_panics::message(&*panic).unwrap_or("no message");
+                return Err(format!("the run panicked: {message}").into());
             }
         }
     }

@@ -14,6 +14,7 @@
 
 use crate::repeat::Needs;
 use crate::run::ControlResult;
+use crate::tokio_panics::TokioPanics;
 use crate::{exit, globals};
 use aftermath_core::hosts::{Request, RunError, RunResult, Survey};
 use aftermath_core::workload::Recorded;
@@ -27,8 +28,8 @@ use std::net::Shutdown;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::process::{Command, Output, Stdio};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, OnceLock};
 use std::thread;
 
 /// Tells a process that it is asked for a run, and of which service.
@@ -40,6 +41,9 @@ const ONE_SEED: &str = "AFTERMATH_SEED";
 /// Stands between the output of the service and the answer. It is not UTF-8, so that no text of a
 /// host is taken for it.
 const ANSWER: &[u8] = b"\n\xffaftermath run:";
+
+/// They are the same for every run of this program, so only the first that panics asks for them.
+static TOKIO_PANICS: OnceLock<TokioPanics> = OnceLock::new();
 
 /// Values of options, by name.
 pub(crate) type Given = BTreeMap<String, String>;
@@ -147,7 +151,11 @@ impl Way {
             ))));
         }
         let virtual_counter = aftermath_interpose::counter::is_used();
-        let mut needs = Needs { virtual_counter, ..Needs::default() };
+        let mut needs = Needs {
+            virtual_counter,
+            tokio_panics: TOKIO_PANICS.get().cloned(),
+            ..Needs::default()
+        };
         let (output, end) = loop {
             let output = match self.start(wanted, request, &needs) {
                 Ok(output) => output,
@@ -161,6 +169,9 @@ impl Way {
                 _ => break (output, end),
             }
         };
+        if let Some(known) = needs.tokio_panics {
+            TOKIO_PANICS.get_or_init(|| known);
+        }
         let (stdout, excused) = exit::split(&output.stdout[..end.unwrap_or(output.stdout.len())]);
         let text = stdout + &String::from_utf8_lossy(&output.stderr);
         if std::env::var_os(ONE_SEED).is_some() && !matches!(wanted, Wanted::Control { .. }) {

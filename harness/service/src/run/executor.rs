@@ -6,9 +6,9 @@
 //!
 //! Most turns would find nothing to do. They are left out while the process is known to be idle.
 
-use crate::panics;
 use crate::process::{Idle, Process};
 use crate::task::{Task, outcome};
+use crate::{panics, tokio_panics};
 use aftermath_core::hosts::Exit;
 use std::future::poll_fn;
 use std::pin::pin;
@@ -203,7 +203,11 @@ impl Executor {
             Ok(result) => Some(End::Exited(outcome(result))),
             Err(error) => {
                 // A panic hook of the service may have hidden it.
-                panics::check_runtime(process, &error.to_string());
+                if let Ok(payload) = error.try_into_panic()
+                    && let Some(message) = tokio_panics::message(&*payload)
+                {
+                    panics::check_runtime(process, message);
+                }
                 Some(End::Panicked)
             }
         }

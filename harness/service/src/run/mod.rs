@@ -288,7 +288,9 @@ impl<'p> World<'p> {
         }
         self.begin_armed_faults();
         let mut panics = panics::take();
-        self.check_calls(host, &panics)?;
+        if let Some(error) = process::refusal() {
+            return Err(error.to_string());
+        }
         let end = ended.map(|end| match end {
             End::Exited(exit) => exit,
             End::Panicked => panics::exit(panics.pop()),
@@ -300,36 +302,6 @@ impl<'p> World<'p> {
             self.end_process(host, exit, why);
         }
         Ok(())
-    }
-
-    /// # Errors
-    /// When the process has made a call that does not work in a simulated run.
-    fn check_calls(&self, host: usize, panics: &[panics::Panic]) -> Result<(), String> {
-        if let Some(error) = process::refusal() {
-            return Err(error.to_string());
-        }
-        if !aftermath_interpose::REPLACES
-            && panics.iter().any(|panic| panic.text.contains("signal driver"))
-        {
-            let host = &self.names[host];
-            return Err(format!(
-                "host `{host}` used `tokio::signal`, which needs Linux with glibc. In this build, \
-                 await `Host::terminated` instead"
-            ));
-        }
-        // Without interposition the runtime has no I/O driver, and tokio panics this way.
-        if aftermath_interpose::REPLACES
-            || !panics.iter().any(|panic| panic.text.contains("IO is disabled"))
-        {
-            return Ok(());
-        }
-        let host = &self.names[host];
-        let now = self.now;
-        Err(format!(
-            "host `{host}` used a socket of tokio at {now} ms of virtual time. In this build, hosts \
-             reach each other only through `aftermath::net`. Use it instead of `tokio::net`; a \
-             library that opens sockets itself needs Linux with glibc"
-        ))
     }
 
     /// Packets that have left a host go on their way.
