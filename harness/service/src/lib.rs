@@ -69,6 +69,8 @@ mod spans;
 mod subprocess;
 mod system;
 mod task;
+mod test_name;
+mod test_runtime;
 mod tokio_panics;
 mod watch;
 

@@ -20,6 +20,8 @@ pub(crate) struct Needs {
     pub own_parking_lot: bool,
     /// Whether the service may tell the time by the processor's time stamp counter.
     pub virtual_counter: bool,
+    /// Whether the test has built a tokio runtime of its own before the run.
+    pub has_test_runtime: bool,
     /// Whether a host has panicked while `tokio_panics` was unknown. The next process finds them
     /// out instead of making the run.
     pub asks_for_tokio_panics: bool,

@@ -4,7 +4,7 @@ use crate::difference::difference;
 use crate::outliving::Controls;
 use crate::subprocess::{self, Transferable, Wanted, Way};
 use crate::watch::{self, Progress};
-use crate::{System, globals, panics, run, tokio_panics};
+use crate::{System, globals, panics, run, test_runtime, tokio_panics};
 use aftermath_core::hosts::{
     Capabilities, Hosts, LossControl, Request, Response, RunError, RunResult, Survey,
 };
@@ -102,6 +102,7 @@ fn perform<P: Send + 'static, T: Transferable>(
         let result = run(described(describe, variant)?, plan, progress);
         globals::finish().and(result)
     };
+    test_runtime::await_workers();
     let result = run_here(seed, PATIENCE_S, run);
     let result = if aftermath_interpose::has_escaped() {
         Err(RunError::unsupported(ESCAPED))
@@ -164,6 +165,7 @@ fn described(describe: impl Fn(&mut System), variant: String) -> Result<System, 
     system.check_durable_mocks()?;
     crate::linux::install();
     globals::install(system.globals, &system.sharing)?;
+    test_runtime::isolate_signals();
     Ok(system)
 }
 

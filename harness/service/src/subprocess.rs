@@ -15,13 +15,13 @@
 use crate::repeat::Needs;
 use crate::run::ControlResult;
 use crate::tokio_panics::TokioPanics;
-use crate::{exit, globals};
+use crate::{exit, globals, test_name};
 use aftermath_core::hosts::{Request, RunError, RunResult, Survey};
 use aftermath_core::workload::Recorded;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io::{Read, Write};
 use std::net::Shutdown;
@@ -29,7 +29,7 @@ use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::process::{Command, Output, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread;
 
 /// Tells a process that it is asked for a run, and of which service.
@@ -96,7 +96,10 @@ impl Transferable for ControlResult {
 #[derive(Clone, Debug)]
 pub(crate) struct Way {
     service: String,
-    arguments: Vec<OsString>,
+    /// The arguments of that process, or why there are none that lead to the service.
+    arguments: Result<Vec<OsString>, String>,
+    /// Whether the service was described within a tokio runtime.
+    has_test_runtime: bool,
     /// The values of the service's options, which go with each request.
     pub options: Given,
     /// Whether the hosts of a run have shared their globals, without the test saying so.
@@ -106,21 +109,14 @@ pub(crate) struct Way {
 impl Way {
     /// The way to a service that is described now, by this thread.
     pub fn here(name: &str) -> Way {
-        thread_local! {
-            static DESCRIBED: Cell<u32> = const { Cell::new(0) };
-        }
-        DESCRIBED.set(DESCRIBED.get() + 1);
-        // libtest and nextest name the thread of a test by the test.
-        let thread = thread::current();
-        let arguments = match thread.name() {
-            Some(test) if test != "main" => {
-                ["--exact", test, "--include-ignored", "--nocapture"].map(OsString::from).to_vec()
-            }
-            _ => std::env::args_os().skip(1).collect(),
-        };
+        let service = format!("`{name}` ({})", count_description());
+        // The process of a run starts no further one.
+        let is_run = std::env::var_os(ASKED).is_some();
+        let arguments = if is_run { Ok(Vec::new()) } else { test_name::arguments() };
         Way {
-            service: format!("`{name}` ({})", DESCRIBED.get()),
-            arguments,
+            arguments: arguments.and_then(|arguments| check_unique(name, &service, arguments)),
+            service,
+            has_test_runtime: tokio::runtime::Handle::try_current().is_ok(),
             options: Given::new(),
             shares_globals: Arc::default(),
         }
@@ -150,14 +146,14 @@ impl Way {
                 self.service
             ))));
         }
-        let virtual_counter = aftermath_interpose::counter::is_used();
+        let arguments = self.arguments.as_ref().map_err(RunError::unsupported)?;
         let mut needs = Needs {
-            virtual_counter,
+            has_test_runtime: self.has_test_runtime,
             tokio_panics: TOKIO_PANICS.get().cloned(),
             ..Needs::default()
         };
         let (output, end) = loop {
-            let output = match self.start(wanted, request, &needs) {
+            let output = match self.start(arguments, wanted, request, &needs) {
                 Ok(output) => output,
                 Err(error) => {
                     return T::impossible(format!("cannot start a process for the run: {error}"));
@@ -199,11 +195,17 @@ impl Way {
         }
     }
 
-    fn start(&self, wanted: Wanted, request: &Request, needs: &Needs) -> std::io::Result<Output> {
+    fn start(
+        &self,
+        arguments: &[OsString],
+        wanted: Wanted,
+        request: &Request,
+        needs: &Needs,
+    ) -> std::io::Result<Output> {
         let (stdin, theirs) = UnixStream::pair()?;
         let mut command = Command::new(std::env::current_exe()?);
         command
-            .args(&self.arguments)
+            .args(arguments)
             .env(ASKED, &self.service)
             // Otherwise glibc asks the system for each page of memory that the run needs.
             .env("MALLOC_ARENA_MAX", "1")
@@ -235,6 +237,38 @@ impl Way {
             output
         })
     }
+}
+
+/// Counts the services that this thread has described. A task counts its own instead, because it
+/// may get another thread of tokio's pool in the next process.
+fn count_description() -> u32 {
+    thread_local! {
+        static TASK: Cell<Option<tokio::task::Id>> = const { Cell::new(None) };
+        static DESCRIBED: Cell<u32> = const { Cell::new(0) };
+    }
+    let task = test_name::task_on_pool();
+    let earlier = if TASK.replace(task) == task { DESCRIBED.get() } else { 0 };
+    DESCRIBED.set(earlier + 1);
+    earlier + 1
+}
+
+/// Returns the arguments, unless they also lead to an earlier service with this name and number,
+/// which would make the runs of this one. Only tasks on tokio's pool are checked for that.
+fn check_unique(
+    name: &str,
+    service: &str,
+    arguments: Vec<OsString>,
+) -> Result<Vec<OsString>, String> {
+    static WAYS: Mutex<BTreeSet<(String, Vec<OsString>)>> = Mutex::new(BTreeSet::new());
+    let mut ways = WAYS.lock().unwrap_or_else(PoisonError::into_inner);
+    if ways.insert((service.to_string(), arguments.clone())) || test_name::task_on_pool().is_none()
+    {
+        return Ok(arguments);
+    }
+    Err(format!(
+        "two tasks of this test describe a service called `{name}`, and a run cannot tell them \
+         apart. Describe all services in one place, before the first of them runs"
+    ))
 }
 
 /// Tells the process that asked for a run how it went, and ends.

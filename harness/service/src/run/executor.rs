@@ -8,7 +8,7 @@
 
 use crate::process::{Idle, Process};
 use crate::task::{Task, outcome};
-use crate::{panics, tokio_panics};
+use crate::{panics, test_runtime, tokio_panics};
 use aftermath_core::hosts::Exit;
 use std::future::poll_fn;
 use std::pin::pin;
@@ -106,7 +106,7 @@ impl Executor {
         if aftermath_interpose::REPLACES {
             builder.enable_io();
         }
-        let runtime = builder.build().expect("a runtime needs nothing from the real system");
+        let runtime = builder.build().unwrap_or_else(|error| test_runtime::recover(&error));
         let (start, turn) = runtime.block_on(async {
             // Timers count whole milliseconds from here.
             sleep(Duration::from_millis(1)).await;
