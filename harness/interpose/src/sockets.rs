@@ -15,6 +15,11 @@ pub type Fd = i32;
 /// The descriptors that [`Sockets`] may return. The kernel knows none this high.
 pub const DESCRIPTORS: Range<Fd> = 1 << 20..1 << 24;
 
+/// The advice for a call that is not simulated. The caller may be a library that the user cannot change.
+pub const LEAVE_OUT: &str = "It is not simulated. Leave it out in tests. If a library makes the \
+    call, turn off the setting that asks for it, or test the program as a real process: see \
+    docs/clusters.md";
+
 pub(crate) static INSTALLED: OnceLock<&'static dyn Sockets> = OnceLock::new();
 
 /// Sets the implementation for this program. Only the first call has an effect.
@@ -127,6 +132,19 @@ pub struct Received {
     pub truncated: usize,
     /// The sender of a datagram.
     pub from: Option<Address>,
+    /// The control messages that the socket has asked for.
+    pub controls: Vec<Control>,
+}
+
+/// A control message of `sendmsg` or `recvmsg`.
+#[derive(Debug)]
+pub struct Control {
+    /// `cmsg_level`.
+    pub level: i32,
+    /// `cmsg_type`.
+    pub kind: i32,
+    /// The bytes after the header, without padding.
+    pub data: Vec<u8>,
 }
 
 /// An `epoll_event`.
@@ -204,6 +222,14 @@ pub trait Sockets: Sync {
     /// `write`, `send` and their relatives.
     fn send(&self, fd: Fd, parts: &mut [IoSlice], to: Option<Address>, flags: i32)
     -> Result<usize>;
+    /// `sendmsg` with at least one control message.
+    fn send_with_controls(
+        &self,
+        fd: Fd,
+        parts: &[IoSlice],
+        to: Option<Address>,
+        controls: &[Control],
+    ) -> Result<usize>;
     /// `read`, `recv` and their relatives.
     fn receive(&self, fd: Fd, parts: &mut [IoSliceMut], flags: i32) -> Result<Received>;
 

@@ -2,6 +2,7 @@
 
 use super::filter::{self, CHANGING, ON_DESCRIPTOR, SIGNAL_WAITS, UNSIMULATED};
 use super::gate::{self, FIRST_SOCKET, fail};
+use crate::sockets::LEAVE_OUT;
 use libc::{c_int, c_long};
 
 /// Fails the run by name, and the call with `EPERM`.
@@ -15,7 +16,6 @@ pub(super) fn refuse(what: &'static str, hint: &'static str) -> isize {
 /// # Safety
 /// The arguments must be valid for this system call.
 pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> {
-    const AVOID: &str = "This call is not simulated. Leave it out in tests";
     const ORDINARY_IO: &str = "It is not simulated. Configure the service to use ordinary reads \
                                and writes";
     const SELECT: (&str, &str) = (
@@ -37,7 +37,7 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
         _ if args[0] as c_int >= FIRST_SOCKET
             && (CHANGING.contains(&number) || ON_DESCRIPTOR.contains(&number)) =>
         {
-            by_name(number, " on a simulated descriptor", AVOID)
+            by_name(number, " on a simulated descriptor", LEAVE_OUT)
         }
         // Tests without fresh globals have always reached the machine with these.
         libc::SYS_getitimer | libc::SYS_timer_gettime | libc::SYS_shmget | libc::SYS_semget | libc::SYS_msgget | libc::SYS_mq_open
@@ -65,7 +65,7 @@ pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> 
         libc::SYS_pidfd_open => {
             by_name(number, ", as `tokio::process` does,", "Use `std::process::Command`")
         }
-        _ if UNSIMULATED.contains(&number) => by_name(number, "", AVOID),
+        _ if UNSIMULATED.contains(&number) => by_name(number, "", LEAVE_OUT),
         _ => new_process(number, args),
     }
 }

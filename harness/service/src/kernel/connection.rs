@@ -397,7 +397,7 @@ impl Connection {
             window_end: self.incoming.advertised,
         };
         self.outgoing.sent += payload.len() as u64 + u64::from(flag == Flag::Fin);
-        Packet { from: self.local, to: self.peer, tcp: Some(header), payload }
+        Packet { from: self.local, to: self.peer, tcp: Some(header), tos: 0, payload }
     }
 
     fn fail(&mut self, why: ErrorKind) {

@@ -149,6 +149,7 @@ impl Stack {
         &mut self,
         from: SocketAddrV4,
         to: SocketAddrV4,
+        tos: u8,
         bytes: &[u8],
     ) -> Result<()> {
         if bytes.len() > DATAGRAM_BYTES_MAX {
@@ -156,7 +157,8 @@ impl Stack {
             return Err(Error::new(ErrorKind::InvalidInput, why));
         }
         let [from, to] = self.route_from(from, to)?;
-        self.leaving.push(Packet { from, to, tcp: None, payload: Bytes::copy_from_slice(bytes) });
+        let payload = Bytes::copy_from_slice(bytes);
+        self.leaving.push(Packet { from, to, tcp: None, tos, payload });
         Ok(())
     }
 

@@ -11,6 +11,8 @@ pub(crate) struct Packet {
     pub to: SocketAddrV4,
     /// `None` in a datagram of UDP.
     pub tcp: Option<Header>,
+    /// The type of service of a datagram, with its ECN bits. It changes nothing on the way.
+    pub tos: u8,
     pub payload: Bytes,
 }
 
@@ -63,7 +65,7 @@ impl Packet {
     pub fn reset(from: SocketAddrV4, to: SocketAddrV4, receiver: EndId) -> Packet {
         let header =
             Header { receiver, flag: Flag::Reset, sequence: 0, acknowledged: 0, window_end: 0 };
-        Packet { from, to, tcp: Some(header), payload: Bytes::new() }
+        Packet { from, to, tcp: Some(header), tos: 0, payload: Bytes::new() }
     }
 
     pub fn kind(&self) -> PacketKind {

@@ -259,7 +259,7 @@ impl UdpSocket {
     pub async fn send_to(&self, bytes: &[u8], to: impl ToSocketAddrs) -> Result<usize> {
         let Common { process, local, .. } = &self.common;
         let to = resolve(process.kernel(), &to)?;
-        stack(process).await?.send_datagram(*local, to, bytes)?;
+        stack(process).await?.send_datagram(*local, to, 0, bytes)?;
         if record_send(process, bytes.len(), to).is_pending() {
             return pending().await;
         }

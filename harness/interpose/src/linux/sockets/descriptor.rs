@@ -1,7 +1,7 @@
 //! The calls that work on any descriptor: `close`, `dup`, `fcntl`, `ioctl` and `stat`.
 
 use super::error;
-use crate::sockets::{Fd, Sockets};
+use crate::sockets::{Fd, LEAVE_OUT, Sockets};
 use crate::system::gate::refuse;
 use libc::{c_int, c_long};
 use std::io::Result;
@@ -42,7 +42,7 @@ pub(super) unsafe fn call(
 }
 
 fn unsupported(what: &'static str) -> Result<usize> {
-    refuse(what, "It is not simulated. Leave it out in tests");
+    refuse(what, LEAVE_OUT);
     error(libc::EINVAL)
 }
 

@@ -1,5 +1,6 @@
 //! Decodes the system calls on sockets, pipes, eventfds, timers and epoll instances for [`Sockets`].
 
+mod control;
 mod descriptor;
 mod memory;
 mod names;

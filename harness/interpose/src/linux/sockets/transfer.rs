@@ -1,9 +1,8 @@
 //! The calls that send and receive bytes.
 
 use super::memory::{bytes, items, read_address, write_address};
-use super::{error, is_simulated};
+use super::{control, error, is_simulated};
 use crate::sockets::{Address, Fd, Received, Sockets};
-use crate::system::gate::refuse;
 use libc::{c_int, c_long, iovec, mmsghdr, msghdr};
 use std::io::{IoSlice, IoSliceMut, Result};
 
@@ -101,21 +100,16 @@ unsafe fn send_message(
     message: &msghdr,
     flags: c_int,
 ) -> Result<usize> {
-    if message.msg_controllen != 0 {
-        // SAFETY: the caller's promise.
-        let first = unsafe { libc::CMSG_FIRSTHDR(message).as_ref() };
-        let what = match first.map(|first| (first.cmsg_level, first.cmsg_type)) {
-            Some((libc::SOL_SOCKET, libc::SCM_RIGHTS)) => "`sendmsg` with `SCM_RIGHTS`",
-            Some((libc::SOL_SOCKET, libc::SCM_CREDENTIALS)) => "`sendmsg` with `SCM_CREDENTIALS`",
-            _ => "`sendmsg` with control messages",
-        };
-        refuse(what, "Control messages are not simulated. Send without them");
-        return error(libc::EOPNOTSUPP);
-    }
     // SAFETY: the caller's promise.
     unsafe {
         let to = destination(message.msg_name as usize, message.msg_namelen as usize)?;
-        sockets.send(fd, &mut sources(message.msg_iov as usize, message.msg_iovlen), to, flags)
+        let mut parts = sources(message.msg_iov as usize, message.msg_iovlen);
+        let controls = control::read(message)?;
+        if controls.is_empty() {
+            sockets.send(fd, &mut parts, to, flags)
+        } else {
+            sockets.send_with_controls(fd, &parts, to, &controls)
+        }
     }
 }
 
@@ -131,7 +125,7 @@ unsafe fn receive_message(
         let mut parts = targets(message.msg_iov as usize, message.msg_iovlen);
         let received = receive(&mut parts, flags)?;
         message.msg_flags = if received.truncated > 0 { libc::MSG_TRUNC } else { 0 };
-        message.msg_controllen = 0;
+        control::write(&received.controls, message);
         let sender = message.msg_name as usize;
         let length = &raw mut message.msg_namelen as usize;
         Ok(report(&received, flags, sender, length))
@@ -223,7 +217,8 @@ mod tests {
             waits.push(flags & libc::MSG_DONTWAIT == 0);
             let mut datagram = queue.next().map_or_else(|| error(libc::EAGAIN), Ok)?;
             let count = datagram.read_vectored(parts)?;
-            Ok(Received { count, truncated: datagram.len(), from: Some(Address::Ip(address)) })
+            let from = Some(Address::Ip(address));
+            Ok(Received { count, truncated: datagram.len(), from, controls: Vec::new() })
         };
         // SAFETY: `batch` passes valid messages.
         let simulated = batch(|messages| unsafe {

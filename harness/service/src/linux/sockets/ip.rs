@@ -1,6 +1,7 @@
 //! A TCP or UDP socket on the network stack of its host.
 
 use super::address::{from_stack, to_stack};
+use super::control::{self, Sending};
 use super::options::Options;
 use super::{BACKLOG_MAX, CLOSED, FAILED, READ_CLOSED, READABLE, WRITABLE};
 use super::{check_owner, error, lock, scatter, unsupported, when};
@@ -9,7 +10,7 @@ use crate::kernel::{
 };
 use crate::net::record_send;
 use crate::process::Process;
-use aftermath_interpose::sockets::{Address, Received, errno};
+use aftermath_interpose::sockets::{Address, Control, Received, errno};
 use std::io::{ErrorKind, IoSlice, IoSliceMut, Result};
 use std::net::SocketAddrV4;
 use std::sync::{Mutex, MutexGuard};
@@ -289,8 +290,21 @@ impl IpSocket {
     }
 
     pub fn send(&self, parts: &[IoSlice], to: Option<&Address>) -> Result<usize> {
-        let (count, to) =
-            if self.is_tcp() { self.send_stream(parts)? } else { self.send_datagram(parts, to)? };
+        self.send_with_controls(parts, to, &[])
+    }
+
+    /// Only a UDP socket takes control messages.
+    pub(super) fn send_with_controls(
+        &self,
+        parts: &[IoSlice],
+        to: Option<&Address>,
+        controls: &[Control],
+    ) -> Result<usize> {
+        let (count, to) = if self.is_tcp() {
+            self.send_stream(parts)?
+        } else {
+            self.send_datagram(parts, to, controls)?
+        };
         if (count > 0 || !self.is_tcp())
             && let Owner::Process(owner) = &self.owner
             && record_send(owner, count, to).is_pending()
@@ -318,6 +332,7 @@ impl IpSocket {
         &self,
         parts: &[IoSlice],
         to: Option<&Address>,
+        controls: &[Control],
     ) -> Result<(usize, SocketAddrV4)> {
         let to = to.map(|to| to_stack(self.domain, to)).transpose()?;
         let bytes: Vec<u8> = parts.iter().flat_map(|part| part.iter().copied()).collect();
@@ -328,8 +343,16 @@ impl IpSocket {
         let Some(to) = to.or_else(|| self.peer(&state, &mut stack)) else {
             return error(libc::EDESTADDRREQ);
         };
-        let from = self.take_port(&mut state, &mut stack, ANY_ADDRESS)?;
-        stack.send_datagram(from, to, &bytes).map(|()| (bytes.len(), to))
+        let sending = Sending::new(&lock(&self.options), controls, to)?;
+        let mut from = self.take_port(&mut state, &mut stack, ANY_ADDRESS)?;
+        if let Some(source) = sending.source {
+            from.set_ip(source);
+            stack.check_own(from).or_else(|_| error(libc::ENETUNREACH))?;
+        }
+        for datagram in sending.datagrams(&bytes)? {
+            stack.send_datagram(from, to, sending.tos, datagram)?;
+        }
+        Ok((bytes.len(), to))
     }
 
     pub fn receive(&self, parts: &mut [IoSliceMut], peek: bool) -> Result<Received> {
@@ -340,7 +363,9 @@ impl IpSocket {
             let datagram = datagram.ok_or(ErrorKind::WouldBlock)?;
             let count = scatter(&datagram.payload, parts);
             let from = Some(self.reported(datagram.from));
-            return Ok(Received { count, truncated: datagram.payload.len() - count, from });
+            let truncated = datagram.payload.len() - count;
+            let controls = control::of_datagram(&lock(&self.options), &datagram);
+            return Ok(Received { count, truncated, from, controls });
         }
         let connection = stack.tcp.connection(state.connection.ok_or(ErrorKind::NotConnected)?);
         if !connection.readiness().readable {

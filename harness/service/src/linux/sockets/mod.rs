@@ -6,6 +6,7 @@
 
 mod address;
 mod alarm;
+mod control;
 mod epoll;
 mod ip;
 mod options;
@@ -17,7 +18,8 @@ mod unix;
 use crate::process::{Idle, Process};
 use aftermath_interpose::Refusal;
 use aftermath_interpose::sockets::{
-    Address, Alarm, DESCRIPTORS, Event, Fd, Inheritable, Received, Setting, Sockets, Status, errno,
+    Address, Alarm, Control, DESCRIPTORS, Event, Fd, Inheritable, Received, Setting, Sockets,
+    Status, errno,
 };
 pub use epoll::{Epoll, Watched};
 pub use ip::IpSocket;
@@ -271,6 +273,20 @@ impl Sockets for Simulated {
                 return Ok(total);
             }
         }
+    }
+
+    fn send_with_controls(
+        &self,
+        fd: Fd,
+        parts: &[IoSlice],
+        to: Option<Address>,
+        controls: &[Control],
+    ) -> Result<usize> {
+        let open = table::get(fd)?;
+        if !matches!(&open.object, Object::Ip(socket) if !socket.is_tcp()) {
+            return control::refuse(&controls[0]);
+        }
+        open.ip()?.send_with_controls(parts, to.as_ref(), controls)
     }
 
     fn receive(&self, fd: Fd, mut parts: &mut [IoSliceMut], flags: i32) -> Result<Received> {

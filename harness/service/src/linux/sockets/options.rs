@@ -2,7 +2,12 @@
 
 use super::{error, unsupported};
 use crate::kernel::{KeepAlive, TcpOptions};
-use libc::{IPPROTO_IP as IP, IPPROTO_IPV6 as IPV6, IPPROTO_TCP as TCP, SOL_SOCKET as SOCKET};
+use crate::process::Process;
+use aftermath_interpose::sockets::LEAVE_OUT;
+use libc::{
+    IPPROTO_IP as IP, IPPROTO_IPV6 as IPV6, IPPROTO_TCP as TCP, IPPROTO_UDP as UDP,
+    SOL_SOCKET as SOCKET,
+};
 use std::collections::BTreeMap;
 use std::io::Result;
 use std::time::Duration;
@@ -35,21 +40,58 @@ fn default(level: i32, name: i32) -> Result<Vec<u8>> {
         (IP, libc::IP_ADD_MEMBERSHIP) | (IPV6, libc::IPV6_ADD_MEMBERSHIP) => {
             return unsupported("a multicast group", "It is not simulated. Send to each host");
         }
-        _ => {
-            let name = unsupported_name(level, name).map_or(name.to_string(), str::to_string);
-            let level = match level {
-                SOCKET => "SOL_SOCKET".to_string(),
-                TCP => "IPPROTO_TCP".to_string(),
-                libc::IPPROTO_UDP => "IPPROTO_UDP".to_string(),
-                IP => "IPPROTO_IP".to_string(),
-                IPV6 => "IPPROTO_IPV6".to_string(),
-                other => other.to_string(),
-            };
-            let what = format!("the socket option {name} of level {level}");
-            return unsupported(&what, "It is not simulated. Leave it out in tests");
-        }
+        // The tracer of a deterministic cluster has its own rules for all further options.
+        _ if Process::here().is_none() => return unsupported(&describe(level, name), LEAVE_OUT),
+        _ => return default_in_service(level, name),
     };
     Ok(number.to_ne_bytes().into())
+}
+
+/// The value of a new socket, for an option that only services have.
+fn default_in_service(level: i32, name: i32) -> Result<Vec<u8>> {
+    let number: i32 = match (level, name) {
+        // These choose control messages, or split what is sent. `UDP_GRO` allows the kernel to join
+        // datagrams, which it need not do.
+        (IP, libc::IP_PKTINFO | libc::IP_RECVTOS)
+        | (IPV6, libc::IPV6_RECVPKTINFO | libc::IPV6_RECVTCLASS)
+        | (UDP, libc::UDP_SEGMENT | libc::UDP_GRO) => 0,
+        // These tune what the simulated network lacks, such as congestion, ICMP and fragments.
+        (TCP, libc::TCP_CONGESTION) => return Ok(congestion_control(b"cubic")),
+        (SOCKET, libc::SO_BUSY_POLL | libc::SO_RCVBUFFORCE | libc::SO_SNDBUFFORCE)
+        | (TCP, libc::TCP_WINDOW_CLAMP | libc::TCP_THIN_LINEAR_TIMEOUTS)
+        | (TCP, libc::TCP_FASTOPEN_CONNECT)
+        | (IP, libc::IP_RECVERR)
+        | (IPV6, libc::IPV6_RECVERR | libc::IPV6_DONTFRAG) => 0,
+        (SOCKET, libc::SO_INCOMING_CPU) => -1,
+        (IP, libc::IP_MULTICAST_TTL | libc::IP_MULTICAST_LOOP | libc::IP_MULTICAST_ALL)
+        | (
+            IPV6,
+            libc::IPV6_MULTICAST_HOPS | libc::IPV6_MULTICAST_LOOP | libc::IPV6_MULTICAST_ALL,
+        ) => 1,
+        _ => return unsupported(&describe(level, name), LEAVE_OUT),
+    };
+    Ok(number.to_ne_bytes().into())
+}
+
+/// The value of `TCP_CONGESTION`, which is a name of any length in a buffer of 16 bytes.
+fn congestion_control(name: &[u8]) -> Vec<u8> {
+    let mut value = name.to_vec();
+    value.resize(16, 0);
+    value
+}
+
+/// "the socket option SO_OOBINLINE of level SOL_SOCKET".
+fn describe(level: i32, name: i32) -> String {
+    let name = unsupported_name(level, name).map_or(name.to_string(), str::to_string);
+    let level = match level {
+        SOCKET => "SOL_SOCKET".to_string(),
+        TCP => "IPPROTO_TCP".to_string(),
+        UDP => "IPPROTO_UDP".to_string(),
+        IP => "IPPROTO_IP".to_string(),
+        IPV6 => "IPPROTO_IPV6".to_string(),
+        other => other.to_string(),
+    };
+    format!("the socket option {name} of level {level}")
 }
 
 /// The name of a common option that is not simulated.
@@ -64,15 +106,12 @@ fn unsupported_name(level: i32, name: i32) -> Option<&'static str> {
     }
     names! {
         SOL_SOCKET: SO_OOBINLINE SO_PASSCRED SO_PEERCRED SO_PEERSEC SO_BINDTODEVICE SO_DONTROUTE
-            SO_RCVLOWAT SO_SNDLOWAT SO_TIMESTAMP SO_TIMESTAMPNS SO_TIMESTAMPING SO_BUSY_POLL
-            SO_ATTACH_FILTER SO_RCVBUFFORCE SO_SNDBUFFORCE SO_PEEK_OFF;
-        IPPROTO_TCP: TCP_INFO TCP_CONGESTION TCP_SYNCNT TCP_LINGER2 TCP_WINDOW_CLAMP TCP_ULP
-            TCP_FASTOPEN_CONNECT TCP_MD5SIG;
-        IPPROTO_UDP: UDP_SEGMENT UDP_GRO UDP_CORK;
-        IPPROTO_IP: IP_PKTINFO IP_RECVTOS IP_RECVTTL IP_RECVERR IP_FREEBIND IP_TRANSPARENT IP_MTU
-            IP_MULTICAST_IF IP_MULTICAST_TTL IP_MULTICAST_LOOP;
-        IPPROTO_IPV6: IPV6_RECVPKTINFO IPV6_RECVTCLASS IPV6_RECVERR IPV6_DONTFRAG IPV6_MTU
-            IPV6_MULTICAST_IF IPV6_MULTICAST_HOPS IPV6_MULTICAST_LOOP;
+            SO_RCVLOWAT SO_SNDLOWAT SO_TIMESTAMP SO_TIMESTAMPNS SO_TIMESTAMPING SO_TXTIME
+            SO_ATTACH_FILTER SO_PEEK_OFF;
+        IPPROTO_TCP: TCP_INFO TCP_SYNCNT TCP_LINGER2 TCP_ULP TCP_MD5SIG;
+        IPPROTO_UDP: UDP_CORK;
+        IPPROTO_IP: IP_RECVTTL IP_FREEBIND IP_TRANSPARENT IP_MTU IP_MULTICAST_IF;
+        IPPROTO_IPV6: IPV6_RECVHOPLIMIT IPV6_MTU IPV6_MULTICAST_IF;
     }
 }
 
@@ -82,13 +121,19 @@ impl Options {
     }
 
     pub fn set(&mut self, level: i32, name: i32, value: &[u8]) -> Result<()> {
-        let Some(value) = value.get(..default(level, name)?.len()) else {
+        let length = default(level, name)?.len();
+        if (level, name) == (TCP, libc::TCP_CONGESTION) {
+            self.0.insert((level, name), congestion_control(value));
+            return Ok(());
+        }
+        let Some(value) = value.get(..length) else {
             return error(libc::EINVAL);
         };
         let allowed = match (level, name) {
             (TCP, libc::TCP_KEEPIDLE | libc::TCP_KEEPINTVL) => 1..=32_767,
             (TCP, libc::TCP_KEEPCNT) => 1..=127,
             (TCP, libc::TCP_USER_TIMEOUT) => 0..=i32::MAX,
+            (UDP, libc::UDP_SEGMENT) => 0..=u16::MAX.into(),
             _ => i32::MIN..=i32::MAX,
         };
         if !allowed.contains(&first_number(value)) {
@@ -100,7 +145,12 @@ impl Options {
 
     /// Whether an option that is off by default is on.
     pub fn is_on(&self, level: i32, name: i32) -> bool {
-        self.0.get(&(level, name)).is_some_and(|value| first_number(value) != 0)
+        self.number(level, name) != 0
+    }
+
+    /// The value of an option that is 0 by default.
+    pub fn number(&self, level: i32, name: i32) -> i32 {
+        self.0.get(&(level, name)).map_or(0, |value| first_number(value))
     }
 
     /// `SO_RCVTIMEO` or `SO_SNDTIMEO`.

@@ -5,7 +5,7 @@
 use super::{READABLE, check_owner, error, lock, scatter, unsupported, when};
 use crate::kernel::Waiting;
 use crate::process::Process;
-use aftermath_interpose::sockets::Setting;
+use aftermath_interpose::sockets::{LEAVE_OUT, Setting};
 use std::io::{IoSliceMut, Result};
 use std::sync::Mutex;
 use std::task::Waker;
@@ -82,7 +82,7 @@ impl Timer {
         let is_absolute = flags & libc::TFD_TIMER_ABSTIME != 0;
         let is_wall = is_absolute && self.is_realtime;
         if is_wall && flags & libc::TFD_TIMER_CANCEL_ON_SET != 0 {
-            return unsupported("`TFD_TIMER_CANCEL_ON_SET`", "It is not simulated. Leave it out");
+            return unsupported("`TFD_TIMER_CANCEL_ON_SET`", LEAVE_OUT);
         }
         let origin = match (is_wall, is_absolute) {
             (true, _) => 0,

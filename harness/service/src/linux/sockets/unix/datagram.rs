@@ -109,7 +109,9 @@ impl UnixSocket {
             return if has_ended { Ok(Received::default()) } else { error(libc::EAGAIN) };
         };
         let count = scatter(bytes, parts);
-        let received = Received { count, truncated: bytes.len() - count, from: Some(from.clone()) };
+        let from = Some(from.clone());
+        let received =
+            Received { count, truncated: bytes.len() - count, from, controls: Vec::new() };
         if !peek {
             queue.bytes -= bytes.len();
             queue.datagrams.pop_front();
