@@ -20,6 +20,12 @@ pub const LEAVE_OUT: &str = "It is not simulated. Leave it out in tests. If a li
     call, turn off the setting that asks for it, or test the program as a real process: see \
     docs/clusters.md";
 
+/// The advice for a service that needs a server outside the simulation.
+pub const REAL_SERVERS: &str = "A simulated run cannot use a real server, such as a database in a \
+    container. Add a mock of it as a host, or test the service as an application on real servers: \
+    run `aftermath init app`, and see docs/applications.md and the example \
+    scenarios/applications/rust-postgres";
+
 pub(crate) static INSTALLED: OnceLock<&'static dyn Sockets> = OnceLock::new();
 
 /// Sets the implementation for this program. Only the first call has an effect.

@@ -58,6 +58,7 @@ pub mod net;
 #[doc(hidden)]
 pub mod network;
 mod outliving;
+mod output;
 mod panics;
 mod process;
 mod program;
@@ -72,6 +73,7 @@ mod task;
 mod test_name;
 mod test_runtime;
 mod tokio_panics;
+mod unavailable;
 mod watch;
 
 pub use client::ClientError;

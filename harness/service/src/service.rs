@@ -9,8 +9,10 @@ use aftermath_core::hosts::{
     Capabilities, Hosts, LossControl, Request, Response, RunError, RunResult, Survey,
 };
 use aftermath_core::{OptionDoc, Options};
+use aftermath_interpose::Refusal;
+use aftermath_interpose::sockets::REAL_SERVERS;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
@@ -24,6 +26,9 @@ const CHECKS_PER_S: u64 = 4;
 const ESCAPED: &str = "a thread outside the simulation tried to change a real file or to use the \
                        real network, where no fault could reach it. Start the thread in a host's \
                        `main`, and open a log before the hosts start";
+
+/// Whether the closure that describes the system has returned, in the process of a run.
+static IS_DESCRIBED: AtomicBool = AtomicBool::new(false);
 
 /// Your service, ready to be run in the simulation.
 #[derive(Debug)]
@@ -96,6 +101,10 @@ fn perform<P: Send + 'static, T: Transferable>(
 ) -> ! {
     let describe = move |system: &mut System| {
         describe(system);
+        if let Some(error) = refusal_in_closure() {
+            watch::abort(error);
+        }
+        IS_DESCRIBED.store(true, Relaxed);
         aftermath_interpose::guard_other_threads();
     };
     let run = move |progress: &_| {
@@ -105,12 +114,23 @@ fn perform<P: Send + 'static, T: Transferable>(
     test_runtime::await_workers();
     let result = run_here(seed, PATIENCE_S, run);
     let result = if aftermath_interpose::has_escaped() {
-        Err(RunError::unsupported(ESCAPED))
+        Err(RunError::unsupported(format!("{ESCAPED}. {REAL_SERVERS}")))
+    } else if !IS_DESCRIBED.load(Relaxed) {
+        // The closure may have panicked on the error of a refused call, or kept retrying it.
+        refusal_in_closure().map_or(result, Err)
     } else {
         result
     };
     // Exit handlers may write files, such as a coverage profile.
     aftermath_interpose::unsimulated(|| subprocess::answer(&result))
+}
+
+/// The error for a call of the closure that the simulation has refused, if there is one.
+fn refusal_in_closure() -> Option<RunError> {
+    let Refusal { what, hint } = aftermath_interpose::refusal()?;
+    Some(RunError::unsupported(format!(
+        "the closure that describes the system used {what}. {hint}"
+    )))
 }
 
 impl Hosts for Service {

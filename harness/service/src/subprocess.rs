@@ -12,10 +12,11 @@
 //!
 //! [`Service::new`]: crate::Service::new
 
+use crate::output::Collector;
 use crate::repeat::Needs;
 use crate::run::ControlResult;
 use crate::tokio_panics::TokioPanics;
-use crate::{exit, globals, test_name};
+use crate::{exit, globals, test_name, unavailable};
 use aftermath_core::hosts::{Request, RunError, RunResult, Survey};
 use aftermath_core::workload::Recorded;
 use serde::de::DeserializeOwned;
@@ -27,7 +28,7 @@ use std::io::{Read, Write};
 use std::net::Shutdown;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Output};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread;
@@ -66,11 +67,19 @@ pub(crate) trait Transferable: Serialize + DeserializeOwned + Send + 'static {
     /// # Errors
     /// When this kind of result cannot say so.
     fn impossible(why: String) -> Result<Self, RunError>;
+
+    /// Why the run seems to have failed for lack of a real server or a socket option, if it does.
+    /// Call it in the process of the run.
+    fn lack(&self) -> Option<String>;
 }
 
 impl Transferable for RunResult {
     fn impossible(why: String) -> Result<RunResult, RunError> {
         Ok(RunResult::impossible(why))
+    }
+
+    fn lack(&self) -> Option<String> {
+        unavailable::explain(&self.ended, !self.outputs.is_empty() || self.pending.is_some())
     }
 }
 
@@ -78,12 +87,43 @@ impl Transferable for Recorded {
     fn impossible(why: String) -> Result<Recorded, RunError> {
         Ok(Recorded { impossible: Some(why), ..Recorded::default() })
     }
+
+    fn lack(&self) -> Option<String> {
+        // The last operation is the final read. A service may answer that without its database, so
+        // one of the operations with an argument, as writes have, must have succeeded too.
+        let ends_well = self.history.last().is_some_and(|last| last.is_ok());
+        let mut writes = self.history.iter().filter(|each| !each.call.value.is_null()).peekable();
+        let has_served =
+            ends_well && (writes.peek().is_none() || writes.any(|write| write.is_ok()));
+        unavailable::explain(&self.ended, has_served)
+    }
 }
 
 impl Transferable for Survey {
     fn impossible(why: String) -> Result<Survey, RunError> {
         Err(why.into())
     }
+
+    fn lack(&self) -> Option<String> {
+        None
+    }
+}
+
+/// What the process of a run reports.
+struct Answer<T> {
+    seen: Result<T, RunError>,
+    /// See [`Transferable::lack`].
+    lack: Option<String>,
+}
+
+/// The same request without its faults; `None` if it has none.
+fn without_faults(request: &Request) -> Option<Request> {
+    let mut request = request.clone();
+    let faults = match &mut request {
+        Request::Inputs(plan) => std::mem::take(&mut plan.faults),
+        Request::Workload(plan) => std::mem::take(&mut plan.faults),
+    };
+    (!faults.is_empty()).then_some(request)
 }
 
 impl Transferable for ControlResult {
@@ -139,6 +179,21 @@ impl Way {
     /// # Errors
     /// Returns an error if the child process exits without a result, or reports an error.
     pub fn run<T: Transferable>(&self, wanted: Wanted, request: &Request) -> Result<T, RunError> {
+        let Answer { seen, lack } = self.ask::<T>(wanted, request)?;
+        let Some(lack) = lack else { return seen };
+        // A fault may be what made the service fail, and then that is a finding.
+        let lack = match without_faults(request) {
+            Some(control) => self.ask::<T>(wanted, &control)?.lack,
+            None => Some(lack),
+        };
+        lack.map_or(seen, |why| Err(RunError::unsupported(why)))
+    }
+
+    fn ask<T: Transferable>(
+        &self,
+        wanted: Wanted,
+        request: &Request,
+    ) -> Result<Answer<T>, RunError> {
         if let Ok(asked) = std::env::var(ASKED) {
             answer::<T>(&Err(RunError::unsupported(format!(
                 "the process for a run of service {asked} cannot reach it, because service {} runs \
@@ -156,7 +211,8 @@ impl Way {
             let output = match self.start(arguments, wanted, request, &needs) {
                 Ok(output) => output,
                 Err(error) => {
-                    return T::impossible(format!("cannot start a process for the run: {error}"));
+                    let why = format!("cannot start a process for the run: {error}");
+                    return Ok(Answer { seen: T::impossible(why), lack: None });
                 }
             };
             let end = output.stdout.windows(ANSWER.len()).position(|bytes| bytes == ANSWER);
@@ -179,20 +235,21 @@ impl Way {
             println!("--- {}, seed {seed}, {faults} faults:", self.service);
             println!("{text}");
         }
-        if let Some(Ok((shares_globals, answer))) =
+        if let Some(Ok((shares_globals, seen, lack))) =
             end.map(|end| postcard::from_bytes(&output.stdout[end + ANSWER.len()..]))
         {
             self.shares_globals.fetch_or(shares_globals, Relaxed);
-            return answer;
+            return Ok(Answer { seen, lack });
         }
         let status = output.status;
         let last = last_lines(&text);
-        match exit::undecided(status, &excused) {
+        let seen = match exit::undecided(status, &excused) {
             Some(why) => T::impossible(format!("{why}. Its last output:\n{last}")),
             None => Err(RunError::from(format!(
                 "the process of the run exited without a result ({status}). Its last output:\n{last}"
             ))),
-        }
+        };
+        Ok(Answer { seen, lack: None })
     }
 
     fn start(
@@ -203,6 +260,8 @@ impl Way {
         needs: &Needs,
     ) -> std::io::Result<Output> {
         let (stdin, theirs) = UnixStream::pair()?;
+        let stdout = Collector::start()?;
+        let stderr = Collector::start()?;
         let mut command = Command::new(std::env::current_exe()?);
         command
             .args(arguments)
@@ -210,10 +269,10 @@ impl Way {
             // Otherwise glibc asks the system for each page of memory that the run needs.
             .env("MALLOC_ARENA_MAX", "1")
             .stdin(OwnedFd::from(theirs))
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
+            .stdout(stdout.stream()?)
+            .stderr(stderr.stream()?);
         // Otherwise addresses stay random, so that a service that depends on them is noticed.
-        let process = if needs.own_parking_lot {
+        let mut process = if needs.own_parking_lot {
             aftermath_interpose::with_fixed_addresses(|| command.spawn())?
         } else {
             command.spawn()?
@@ -231,10 +290,10 @@ impl Way {
                     thread::spawn(child);
                 }
             });
-            let output = process.wait_with_output();
+            let status = process.wait();
             // One of those may have inherited the other end.
             let _ = stdin.shutdown(Shutdown::Both);
-            output
+            Ok(Output { status: status?, stdout: stdout.finish()?, stderr: stderr.finish()? })
         })
     }
 }
@@ -273,7 +332,8 @@ fn check_unique(
 
 /// Tells the process that asked for a run how it went, and ends.
 pub(crate) fn answer<T: Transferable>(seen: &Result<T, RunError>) -> ! {
-    let seen = postcard::to_allocvec(&(globals::are_shared_by_default(), seen))
+    let lack = seen.as_ref().ok().and_then(T::lack);
+    let seen = postcard::to_allocvec(&(globals::are_shared_by_default(), seen, lack))
         .expect("plain values can be written");
     let told = exit::write_out(&[ANSWER, &seen].concat());
     // After an aborted run, the exit handlers would meet the globals of a host.

@@ -91,5 +91,6 @@ pub(super) fn new_process(number: c_long, args: [usize; 6]) -> Option<isize> {
 pub(super) const NEW_PROCESS: (&str, &str) = (
     "a child process (fork, exec or `Command`)",
     "It would run outside the simulation. Make it a host, or start it with `Command` in a source, \
-     sink or client",
+     sink or client. For a real server, such as a database in a container, run `aftermath init app` \
+     and see docs/applications.md",
 );

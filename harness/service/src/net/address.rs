@@ -1,6 +1,7 @@
 //! The forms in which tokio takes an address, and their meaning within a run.
 
 use crate::kernel::Kernel;
+use crate::unavailable;
 use std::io::{Error, ErrorKind, Result};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
 
@@ -71,6 +72,9 @@ pub(super) fn resolve(kernel: &Kernel, address: &impl ToSocketAddrs) -> Result<S
         Parts::Text(host, port) => {
             let names = &kernel.stack().names;
             let ip = names.resolve(host).map(IpAddr::V4).or_else(|| host.parse().ok());
+            if ip.is_none() {
+                unavailable::note_unknown_name(host);
+            }
             let why = || format!("no host is called `{host}`; the hosts are {}", names.list());
             (ip.ok_or_else(|| Error::new(ErrorKind::NotFound, why()))?, port)
         }

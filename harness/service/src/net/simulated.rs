@@ -3,6 +3,7 @@
 use super::address::{ToSocketAddrs, resolve};
 use crate::kernel::{Connection, EndId, Stack};
 use crate::process::{Point, Process};
+use crate::unavailable;
 use std::borrow::Borrow;
 use std::fmt;
 use std::future::{pending, poll_fn};
@@ -89,6 +90,7 @@ impl TcpListener {
         stack.check_own(address)?;
         let local = stack.tcp.listeners.bind(address, true)?;
         stack.tcp.listeners.socket(local).backlog = Some(BACKLOG);
+        unavailable::note_listen(&process, local.port());
         Ok(TcpListener { common: Common::new(process.clone(), local) })
     }
 
@@ -133,6 +135,7 @@ impl TcpStream {
         address: impl ToSocketAddrs,
     ) -> Result<TcpStream> {
         let address = resolve(process.kernel(), &address)?;
+        unavailable::note_connect(&process, address);
         let stream = {
             let mut stack = stack(&process).await?;
             let id = stack.connect(None, address)?;

@@ -4,11 +4,12 @@ mod control;
 mod descriptor;
 mod memory;
 mod names;
+mod placeholder;
 mod readiness;
 mod timers;
 mod transfer;
 
-use super::gate::{call, fail, refuse, thin, to_libc};
+use super::gate::{call, fail, thin, to_libc};
 use crate::sockets::{DESCRIPTORS, Fd, INSTALLED, Sockets, errno};
 use libc::{c_int, c_long, c_void};
 use memory::{bytes, read_address, write_address, write_sized};
@@ -75,8 +76,11 @@ unsafe extern "C" fn on_any_thread<const NUMBER: c_long>(a: usize, b: usize, c: 
 pub(super) unsafe fn syscall(number: c_long, args: [usize; 6]) -> Option<isize> {
     let installed = INSTALLED.get().copied();
     if number == libc::SYS_socket && installed.and_then(Sockets::host_name).is_none() {
-        refuse("a socket outside the `main` of a host", "Open it in `main`");
-        return Some(fail(libc::EACCES));
+        return Some(placeholder::open());
+    }
+    // SAFETY: the arguments are valid for this system call.
+    if let Some(result) = unsafe { placeholder::syscall(number, args) } {
+        return Some(result);
     }
     let sockets = installed?;
     // SAFETY: the caller's promise.

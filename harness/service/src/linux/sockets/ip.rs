@@ -10,6 +10,7 @@ use crate::kernel::{
 };
 use crate::net::record_send;
 use crate::process::Process;
+use crate::unavailable;
 use aftermath_interpose::sockets::{Address, Control, Received, errno};
 use std::io::{ErrorKind, IoSlice, IoSliceMut, Result};
 use std::net::SocketAddrV4;
@@ -123,6 +124,9 @@ impl IpSocket {
         }
         let bound = self.take_port(&mut state, &mut stack, ANY_ADDRESS)?;
         stack.tcp.listeners.socket(bound).backlog = Some(BACKLOG_MAX.min(backlog as u32) as usize);
+        if let Owner::Process(owner) = &self.owner {
+            unavailable::note_listen(owner, bound.port());
+        }
         state.is_listening = true;
         state.watchers.wake();
         Ok(())
@@ -147,6 +151,12 @@ impl IpSocket {
     pub fn connect(&self, address: Address) -> Result<()> {
         let disconnects = address == Address::None && !self.is_tcp();
         let to = (!disconnects).then(|| to_stack(self.domain, &address)).transpose()?;
+        if self.is_tcp()
+            && let Some(to) = to
+            && let Owner::Process(owner) = &self.owner
+        {
+            unavailable::note_connect(owner, to);
+        }
         let Ok((mut state, mut stack)) = self.lock() else {
             return if self.is_tcp() { error(libc::EINPROGRESS) } else { Ok(()) };
         };

@@ -16,6 +16,7 @@ mod timer;
 mod unix;
 
 use crate::process::{Idle, Process};
+use crate::unavailable;
 use aftermath_interpose::Refusal;
 use aftermath_interpose::sockets::{
     Address, Alarm, Control, DESCRIPTORS, Event, Fd, Inheritable, Received, Setting, Sockets,
@@ -64,6 +65,9 @@ impl Sockets for Simulated {
         let names = &process.kernel().stack().names;
         // URL parsers write host names in lower case.
         let found = names.resolve(name).or_else(|| names.resolve_loosely(name)).map(IpAddr::V4);
+        if found.is_none() {
+            unavailable::note_unknown_name(name);
+        }
         let ipv6 = found.filter(IpAddr::is_loopback).map(|_| Ipv6Addr::LOCALHOST.into());
         found.into_iter().chain(ipv6).collect()
     }

@@ -3,6 +3,7 @@
 use super::{error, unsupported};
 use crate::kernel::{KeepAlive, TcpOptions};
 use crate::process::Process;
+use crate::unavailable;
 use aftermath_interpose::sockets::LEAVE_OUT;
 use libc::{
     IPPROTO_IP as IP, IPPROTO_IPV6 as IPV6, IPPROTO_TCP as TCP, IPPROTO_UDP as UDP,
@@ -68,6 +69,13 @@ fn default_in_service(level: i32, name: i32) -> Result<Vec<u8>> {
             IPV6,
             libc::IPV6_MULTICAST_HOPS | libc::IPV6_MULTICAST_LOOP | libc::IPV6_MULTICAST_ALL,
         ) => 1,
+        // Libraries try whether the kernel has these, and do without them.
+        (SOCKET, libc::SO_TIMESTAMP | libc::SO_TIMESTAMPNS | libc::SO_TIMESTAMPING)
+        | (SOCKET, libc::SO_TXTIME | libc::SO_ZEROCOPY | libc::SO_MAX_PACING_RATE)
+        | (TCP, libc::TCP_ULP) => {
+            unavailable::note_declined_option(describe(level, name));
+            return error(libc::ENOPROTOOPT);
+        }
         _ => return unsupported(&describe(level, name), LEAVE_OUT),
     };
     Ok(number.to_ne_bytes().into())
@@ -107,7 +115,7 @@ fn unsupported_name(level: i32, name: i32) -> Option<&'static str> {
     names! {
         SOL_SOCKET: SO_OOBINLINE SO_PASSCRED SO_PEERCRED SO_PEERSEC SO_BINDTODEVICE SO_DONTROUTE
             SO_RCVLOWAT SO_SNDLOWAT SO_TIMESTAMP SO_TIMESTAMPNS SO_TIMESTAMPING SO_TXTIME
-            SO_ATTACH_FILTER SO_PEEK_OFF;
+            SO_ZEROCOPY SO_MAX_PACING_RATE SO_ATTACH_FILTER SO_PEEK_OFF;
         IPPROTO_TCP: TCP_INFO TCP_SYNCNT TCP_LINGER2 TCP_ULP TCP_MD5SIG;
         IPPROTO_UDP: UDP_CORK;
         IPPROTO_IP: IP_RECVTTL IP_FREEBIND IP_TRANSPARENT IP_MTU IP_MULTICAST_IF;

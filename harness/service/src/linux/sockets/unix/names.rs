@@ -4,6 +4,7 @@ use super::Inbox;
 use crate::linux::files::socket;
 use crate::linux::sockets::{error, lock, unsupported};
 use crate::process::Process;
+use aftermath_interpose::sockets::REAL_SERVERS;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::io::Result;
@@ -66,7 +67,7 @@ pub(super) fn find(process: &Process, name: &[u8], kind: i32) -> Result<Arc<Inbo
             Some(inode) => Key::Inode(inode),
             None => {
                 let what = format!("the Unix socket `{text}` of the real machine");
-                return unsupported(&what, "No fault could reach its server. Make that a host");
+                return unsupported(&what, REAL_SERVERS);
             }
         },
     };
