@@ -70,7 +70,9 @@ pub(crate) trait Transferable: Serialize + DeserializeOwned + Send + 'static {
 
     /// Why the run seems to have failed for lack of a real server or a socket option, if it does.
     /// Call it in the process of the run.
-    fn lack(&self) -> Option<String>;
+    fn lack(&self) -> Option<String> {
+        None
+    }
 }
 
 impl Transferable for RunResult {
@@ -102,10 +104,6 @@ impl Transferable for Recorded {
 impl Transferable for Survey {
     fn impossible(why: String) -> Result<Survey, RunError> {
         Err(why.into())
-    }
-
-    fn lack(&self) -> Option<String> {
-        None
     }
 }
 
@@ -203,6 +201,7 @@ impl Way {
         }
         let arguments = self.arguments.as_ref().map_err(RunError::unsupported)?;
         let mut needs = Needs {
+            virtual_counter: aftermath_interpose::counter::is_used(),
             has_test_runtime: self.has_test_runtime,
             tokio_panics: TOKIO_PANICS.get().cloned(),
             ..Needs::default()
