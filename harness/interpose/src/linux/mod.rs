@@ -255,7 +255,7 @@ mod tests {
             assert!(std::net::UdpSocket::bind("127.0.0.1:0").is_err());
             assert_eq!(
                 refusal().map(|call| call.what),
-                Some("a socket outside the `main` of a host")
+                Some("a socket for 127.0.0.1:0 outside the `main` of a host")
             );
             assert_eq!(refusal(), None);
         };
