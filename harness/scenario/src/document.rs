@@ -1,5 +1,6 @@
 //! A TOML file as JSON, which the schema is about, with the place of each value in the text.
 
+use crate::lookalikes::Lookalike;
 use aftermath_core::hash::TraceHash;
 use aftermath_tables::diagnostic::{Diagnostic, Source};
 use serde_json::{Map, Value};
@@ -245,7 +246,7 @@ fn syntax(source: &Source, errors: &[toml::de::Error]) -> Vec<Diagnostic> {
                 "write each key and each [table] once; only [[array]] tables can be repeated";
             problem.help = Some(help.to_string());
         } else if let Some(span) = error.span() {
-            problem.help = copying_hint(source.text, span.start).map(str::to_string);
+            problem.help = copying_hint(source.text, span.start);
         }
         problem
     });
@@ -254,16 +255,14 @@ fn syntax(source: &Source, errors: &[toml::de::Error]) -> Vec<Diagnostic> {
 }
 
 /// A hint for a syntax error at byte `at`, if its line was damaged by copying or by an editor.
-fn copying_hint(text: &str, at: usize) -> Option<&'static str> {
+pub fn copying_hint(text: &str, at: usize) -> Option<String> {
     let start = text.get(..at)?.rfind('\n').map_or(0, |end| end + 1);
     let line = text[start..].lines().next()?;
-    if line.trim_start().starts_with("```") {
-        Some("this is a code fence of Markdown; remove the line")
-    } else if line.contains('\r') {
-        Some("save the file with LF or CRLF line endings")
-    } else if line.contains('\u{a0}') {
-        Some("this line has a no-break space (U+00A0); replace it with a plain space")
-    } else {
-        None
+    // A byte order mark is allowed at the start of the file.
+    let line = line.strip_prefix('\u{feff}').filter(|_| start == 0).unwrap_or(line);
+    match Lookalike::in_line(line) {
+        Some(lookalike) => Some(lookalike.hint()),
+        None if line.contains('\r') => Some("save the file with LF or CRLF line endings".into()),
+        None => None,
     }
 }

@@ -1,6 +1,7 @@
 //! All problems of a file. The file is read once for each case and strategy, so a problem may be
 //! found several times; it is reported once.
 
+use crate::lookalikes::Lookalike;
 use aftermath_tables::diagnostic::{Diagnostic, Problem, Source};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -83,7 +84,21 @@ impl Errors {
             diagnostic.help = problem.help;
             list.push(diagnostic);
         }
+        for diagnostic in &mut list {
+            note_lookalike(diagnostic);
+        }
         list
+    }
+}
+
+/// Names a lookalike in the text that an error points at, or just beside it. One elsewhere in the
+/// line may well be meant.
+fn note_lookalike(diagnostic: &mut Diagnostic) {
+    let Some(place) = &diagnostic.place else { return };
+    let marked: String = place.text.chars().skip(place.caret).take(place.width + 1).collect();
+    let Some(lookalike) = Lookalike::in_line(&marked) else { return };
+    if diagnostic.help.as_ref().is_none_or(|help| !help.contains(lookalike.fix)) {
+        diagnostic.notes.push(lookalike.hint());
     }
 }
 

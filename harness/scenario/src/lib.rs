@@ -35,6 +35,7 @@ mod graph_rules;
 pub mod help;
 mod input;
 mod length;
+pub mod lookalikes;
 mod misplaced;
 mod overrides;
 mod pace;
@@ -85,7 +86,8 @@ pub use write::{
 
 use crate::config::Scenario;
 use aftermath_core::Registry;
-use aftermath_tables::diagnostic::{Source, utf8, whole};
+use aftermath_tables::decode;
+use aftermath_tables::diagnostic::{Problem, Source, utf8, whole};
 use cases::Contents;
 use document::{Document, FILE_MAX};
 use errors::Errors;
@@ -95,6 +97,7 @@ use run::Reader;
 use schema::Schema;
 use selected::Selected;
 use std::hash::Hasher;
+use std::io::Cursor;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -186,10 +189,23 @@ pub fn load_under(path: &Path, registry: &Registry, engine: &str) -> Result<Scen
 
 fn bytes(path: &Path) -> Result<(String, Vec<u8>), Diagnostics> {
     let name = path.display().to_string();
-    match aftermath_tables::files::bytes(path, FILE_MAX) {
+    let bytes = aftermath_tables::files::bytes(path, FILE_MAX)
+        .map_err(|why| whole(&name, format!("cannot read the scenario: {why}")))?;
+    match as_utf8(bytes) {
         Ok(bytes) => Ok((name, bytes)),
-        Err(why) => Err(whole(&name, format!("cannot read the scenario: {why}")).into()),
+        Err(Problem { message, help }) => Err(Diagnostic { help, ..whole(&name, message) }.into()),
     }
+}
+
+/// Converts UTF-16, in which Windows PowerShell saves what a command prints.
+fn as_utf8(bytes: Vec<u8>) -> Result<Vec<u8>, Problem> {
+    if !matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
+        return Ok(bytes);
+    }
+    let mut chunks = decode::chunks(Cursor::new(bytes))?;
+    let mut converted = Vec::new();
+    while chunks(&mut converted)? {}
+    Ok(converted)
 }
 
 /// The paths of all settings in a scenario file, or of one case, of which there is a more and a
@@ -235,8 +251,7 @@ fn parse_with(
     }
     let errors = Errors::default();
     for path in &document.twice {
-        let wrong =
-            aftermath_tables::diagnostic::Problem::new(format!("`{path}` is written twice"));
+        let wrong = Problem::new(format!("`{path}` is written twice"));
         errors.note(&document.place(path).key, wrong);
     }
     let schema = Arc::new(Schema::new(registry));

@@ -1,6 +1,7 @@
 //! Recipes: the files that say how a server of `[servers]` is started and reached. The built-in ones
 //! are in the folder `recipes`, and users write their own in the same format.
 
+use crate::document::copying_hint;
 use crate::values::Positive;
 use aftermath_core::cluster::RESERVED_VARS;
 use aftermath_core::servers::Protocol;
@@ -83,8 +84,9 @@ impl Recipe {
                 Some(span) => source.at(span, message),
                 None => whole(file, message),
             };
+            let hint = error.span().and_then(|span| copying_hint(&text, span.start));
             let help = "`aftermath list servers postgres` prints a recipe to start from";
-            Diagnostic { help: Some(help.to_string()), ..diagnostic }
+            Diagnostic { help: hint.or_else(|| Some(help.to_string())), ..diagnostic }
         })?;
         match recipe.check() {
             Ok(()) => Ok(recipe),

@@ -3,6 +3,7 @@
 
 mod inputs;
 mod mistakes;
+mod saved;
 mod secrets;
 mod servers;
 mod written;

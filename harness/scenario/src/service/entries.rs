@@ -1,15 +1,15 @@
 //! What the entries of `[servers]`, `[inputs]` and `[outputs]` have in common: tables with free
 //! keys, keys that apply only to some entries, and files that they name.
 
+use crate::lookalikes::Lookalike;
 use crate::run::Reader;
 use crate::settings::Settings;
-use aftermath_tables::diagnostic::{Problem, list};
+use aftermath_tables::diagnostic::{Diagnostic, Problem, Source, list};
 use aftermath_tables::files::Unread;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Number, Value};
 use std::cell::Cell;
 use std::path::Path;
-use std::sync::Arc;
 
 /// The keys whose tables the schema leaves unchecked.
 const FREE_TABLES: [&str; 5] = ["settings", "reply", "values", "body", "headers"];
@@ -118,9 +118,10 @@ impl<'a> Entry<'a> {
         }
     }
 
-    /// The text of the file that a key names, relative to `folder`.
-    pub fn file(&self, key: &str, file: &str, folder: &Path, reader: &Reader) -> Option<Arc<str>> {
-        let problem = match reader.recordings.text(&folder.join(file)) {
+    /// The text of the file that a key names, relative to `folder`, without byte order marks.
+    pub fn file(&self, key: &str, file: &str, folder: &Path, reader: &Reader) -> Option<String> {
+        let path = folder.join(file);
+        let problem = match reader.recordings.text(&path).and_then(|text| cleaned(&path, &text)) {
             Ok(text) if text.trim().is_empty() => Problem::new(format!("`{file}` is empty"))
                 .help(format!("fill it in, or remove `{key}`")),
             Ok(text) => return Some(text),
@@ -138,6 +139,28 @@ impl<'a> Entry<'a> {
         self.error(key, problem);
         None
     }
+}
+
+/// Removes the byte order marks of a file, which has several if it was joined from others. Other
+/// invisible damage is an error, because it would become part of a name or a value.
+fn cleaned(path: &Path, text: &str) -> Result<String, Box<Unread>> {
+    let lines = text.split_inclusive('\n').map(|line| line.trim_start_matches('\u{feff}'));
+    let text: String = lines.collect();
+    let Some(offset) = damage(&text) else { return Ok(text) };
+    let character = text[offset..].chars().take(1).collect::<String>();
+    let Some(Lookalike { what, fix }) = Lookalike::in_line(&character) else { return Ok(text) };
+    let source = Source { file: &path.display().to_string(), text: &text };
+    let error = source.at(offset..offset, format!("this line has {what}"));
+    Err(Box::new(Unread::Content(Diagnostic { help: Some(fix.to_string()), ..error })))
+}
+
+/// The offset of an invisible first character, of a last Ctrl-Z, or of a line in UTF-16, which `>>`
+/// of Windows PowerShell appends to a file of any encoding.
+fn damage(text: &str) -> Option<usize> {
+    if text.starts_with(['\u{200b}', '\u{2060}']) {
+        return Some(0);
+    }
+    text.find("\0\n\0").or(text.strip_suffix('\u{1a}').map(str::len))
 }
 
 /// The document keeps no value of a float, so it is read from the text again. A value that JSON

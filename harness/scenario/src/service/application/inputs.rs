@@ -172,6 +172,10 @@ fn body(table: &InputTable, target: &Target, row: &InputRow) -> Result<String, L
         return template::sql(statement, row, is_mysql).map_err(at("sql"));
     }
     match (&table.body, &target.destination) {
+        (Some(Body::Text(text)), _) if has_typographic_key(text) => {
+            let problem = Problem::new("this body looks like JSON, but has typographic quotes");
+            Err(("body".to_string(), problem.help("replace them with straight ones")))
+        }
         (Some(Body::Text(text)), _) => template::body(text, row).map_err(at("body")),
         (Some(Body::Json(fields)), _) => template::object(&fields.0, row).map_err(at("body")),
         (None, Destination::Http { method, .. }) if METHODS_WITHOUT_BODY.contains(&&**method) => {
@@ -179,6 +183,12 @@ fn body(table: &InputTable, target: &Target, row: &InputRow) -> Result<String, L
         }
         (None, _) => Ok(row.json.clone()),
     }
+}
+
+/// Whether a body would be a JSON object if an editor had not replaced its quotes.
+fn has_typographic_key(body: &str) -> bool {
+    let inside = body.trim_start().strip_prefix('{');
+    inside.is_some_and(|inside| inside.trim_start().starts_with(['“', '„']))
 }
 
 fn default_headers(row: &InputRow, body: &str) -> BTreeMap<String, String> {
