@@ -79,7 +79,7 @@ impl Connector for Scripts {
             return Err(cannot_show(source));
         };
         let child = start(script, &BTreeMap::new())?;
-        Ok(rows::from_document(&self.finish(child, b"")?))
+        Ok(rows::from_document(&rows::decoded(&self.finish(child, b"")?)))
     }
 }
 

@@ -110,9 +110,10 @@ fn is_absent(error: &io::Error) -> bool {
 }
 
 fn read_file(path: &Path) -> io::Result<Vec<Row>> {
-    let bytes = fs::read(path)?;
+    let written = fs::read(path)?;
+    let bytes = rows::decoded(&written);
     match path.extension().unwrap_or_default().to_string_lossy().to_lowercase().as_str() {
-        "csv" => from_delimited(&bytes, b','),
+        "csv" => from_csv(&bytes),
         "tsv" => from_delimited(&bytes, b'\t'),
         "json" => Ok(rows::from_document(&bytes)),
         "avro" | "gz" | "orc" | "parquet" | "zst" => {
@@ -122,11 +123,28 @@ fn read_file(path: &Path) -> io::Result<Vec<Row>> {
     }
 }
 
+/// A `.csv` file may have semicolons or tabs, and above its header the line `sep=;` for Excel.
+fn from_csv(bytes: &[u8]) -> io::Result<Vec<Row>> {
+    if let [b's', b'e', b'p', b'=', delimiter, rest @ ..] = bytes
+        && matches!(rest, [] | [b'\r' | b'\n', ..])
+    {
+        return from_delimited(rest, *delimiter);
+    }
+    let mut lines = bytes.split(|byte| b"\r\n".contains(byte));
+    let header = lines.find(|line| !line.is_empty()).unwrap_or_default();
+    // Every second part of the header is between quotes, where nothing separates cells.
+    let unquoted: Vec<&[u8]> = header.split(|byte| *byte == b'"').step_by(2).collect();
+    let unquoted = unquoted.concat();
+    let delimiter = b",;\t".iter().find(|delimiter| unquoted.contains(delimiter));
+    from_delimited(bytes, delimiter.copied().unwrap_or(b','))
+}
+
 /// The rows below a header. Cells beyond the header get names such as `column_4`.
 fn from_delimited(bytes: &[u8], delimiter: u8) -> io::Result<Vec<Row>> {
     let mut reader =
         csv::ReaderBuilder::new().delimiter(delimiter).flexible(true).from_reader(bytes);
-    let mut columns: Vec<String> = reader.byte_headers()?.iter().map(rows::text_of).collect();
+    let names = reader.byte_headers()?.iter();
+    let mut columns: Vec<String> = names.map(|name| rows::text_of(name.trim_ascii())).collect();
     let mut records = Vec::new();
     for record in reader.byte_records() {
         let record = record?;

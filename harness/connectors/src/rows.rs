@@ -2,6 +2,7 @@
 
 use aftermath_core::application::Row;
 use serde_json::value::RawValue;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// The column of a record that is no JSON object.
@@ -12,11 +13,40 @@ const DEPTH_MAX: usize = 32;
 
 type Object<'a> = BTreeMap<String, &'a RawValue>;
 
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+/// What a program has written, as UTF-8 and without the byte order marks that some programs put
+/// before the first line of each start. Such a mark would make one row differ from its copies.
+/// A file can be torn anywhere, so half a character of UTF-16 is replaced, and is no error.
+pub fn decoded(bytes: &[u8]) -> Cow<'_, [u8]> {
+    let bytes = match bytes {
+        [0xff, 0xfe, ..] => Cow::Owned(from_utf16(bytes, u16::from_le_bytes)),
+        [0xfe, 0xff, ..] => Cow::Owned(from_utf16(bytes, u16::from_be_bytes)),
+        _ => Cow::Borrowed(bytes),
+    };
+    let mark = BYTE_ORDER_MARK.as_bytes();
+    if !bytes.contains(&mark[0]) {
+        return bytes;
+    }
+    let lines = bytes.split_inclusive(|byte| *byte == b'\n');
+    lines.flat_map(|line| line.strip_prefix(mark).unwrap_or(line)).copied().collect()
+}
+
+fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Vec<u8> {
+    let (pairs, half) = bytes.as_chunks();
+    let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
+    let mut text = String::from_utf16_lossy(&units);
+    if !half.is_empty() {
+        text.push(char::REPLACEMENT_CHARACTER);
+    }
+    text.into_bytes()
+}
+
 /// The row of one record: the fields of a JSON object, or else the whole text as `value`.
 pub fn from_text(bytes: &[u8]) -> Row {
     let text = text_of(bytes);
     let mut row = Row::new();
-    match object(&text) {
+    match object(text.trim_start_matches(BYTE_ORDER_MARK)) {
         Some(fields) => add_fields(&mut row, "", fields, 0),
         None => add_column(&mut row, VALUE, text),
     }
@@ -38,6 +68,7 @@ pub fn from_document(bytes: &[u8]) -> Vec<Row> {
 /// As [`from_document`], but an object whose only list has objects stands for that list, since many
 /// APIs wrap their results: `{"count": 2, "results": [{…}, {…}]}`.
 pub fn from_response(bytes: &[u8]) -> Vec<Row> {
+    let bytes = &*decoded(bytes);
     let fields = str::from_utf8(bytes).ok().and_then(object).unwrap_or_default();
     let mut lists = fields.into_values().filter_map(|value| {
         let elements: Vec<&RawValue> = serde_json::from_str(value.get()).ok()?;

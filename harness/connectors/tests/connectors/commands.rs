@@ -53,3 +53,8 @@ fn a_command_that_hangs_is_ended() {
         assert_eq!(rows, "error: the command did not end within 50ms");
     }
 }
+
+#[test]
+fn a_byte_order_mark_in_the_text_of_a_command_is_dropped() {
+    assert_eq!(read(r#"printf '\357\273\277[{"n": 1},\r\n{"n": 2}]'"#), "n=1 | n=2");
+}

@@ -39,6 +39,31 @@ fn no_cell_of_a_csv_file_is_lost() {
 }
 
 #[test]
+fn a_byte_order_mark_does_not_change_a_row() {
+    assert_eq!(rows_of("a.jsonl", "\u{feff}{\"n\":1}\n\u{feff}{\"n\":1}\n"), "n=1 | n=1");
+    assert_eq!(rows_of("a.json", "\u{feff}[{\"n\":1},\n{\"n\":2}]"), "n=1 | n=2");
+    assert_eq!(rows_of("a.csv", "\u{feff}n\n1\n\u{feff}1\n"), "n=1 | n=1");
+    assert_eq!(rows_of("a.log", "\u{feff}paid\npaid"), "value=paid | value=paid");
+}
+
+#[test]
+fn utf16_is_read_even_if_it_is_torn() {
+    let text = "\u{feff}n,who\r\n1,Zoë\r\n2,Al";
+    let bytes: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    assert_eq!(rows_of("a.csv", &bytes), "n=1 who=Zoë | n=2 who=Al");
+    assert_eq!(rows_of("a.csv", &bytes[..bytes.len() - 1]), "n=1 who=Zoë | n=2 who=A\u{fffd}");
+}
+
+#[test]
+fn the_header_of_a_csv_file_shows_its_separator() {
+    for text in ["n;sum\r\n1;2,5\r\n", "n\tsum\n1\t2,5", "sep=;\nn;sum\n1;2,5", "n, sum\n1,\"2,5\""]
+    {
+        assert_eq!(rows_of("a.csv", text), "n=1 sum=2,5", "{text}");
+    }
+    assert_eq!(rows_of("a.csv", "n;\"a,b\"\n1;2"), "a,b=2 n=1");
+}
+
+#[test]
 fn patterns_match_in_the_order_of_paths_and_skip_hidden_files() {
     let folder = Folder::new();
     for name in ["w2/out/a.txt", "w1/out/b.txt", "w1/out/.c.txt", "w1/out/d/e.txt", "shared/f.txt"]
