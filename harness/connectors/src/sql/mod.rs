@@ -30,6 +30,15 @@ trait Database {
     /// Runs statements that are separated by semicolons, and returns the results of the queries.
     fn execute(&mut self, statements: &str) -> Result<Vec<Table>, SendError>;
 
+    /// Runs the statements of a user's schema.
+    fn apply(&mut self, schema: &str) -> io::Result<()> {
+        let Err(error) = self.execute(schema) else { return Ok(()) };
+        Err(match hidden_cause(schema) {
+            Some(cause) => io::Error::other(format!("{error}. {cause}")),
+            None => error.into(),
+        })
+    }
+
     /// The result of the last query among some statements.
     fn query(&mut self, statements: &str) -> io::Result<Table> {
         let last = self.execute(statements)?.pop();
@@ -52,6 +61,22 @@ trait Database {
         }
         Ok(records)
     }
+}
+
+/// Something in a schema that a server reports only as a syntax error.
+fn hidden_cause(schema: &str) -> Option<String> {
+    schema.lines().zip(1..).find_map(|(line, number)| {
+        let what = if line.starts_with('\\') && line[1..].starts_with(char::is_alphabetic) {
+            "a backslash command, which only the server's own client knows"
+        } else if line.contains('\u{a0}') {
+            "a no-break space, which is no space in SQL"
+        } else if line.contains(['“', '‘']) {
+            "typographic quotes, which are no quotes in SQL"
+        } else {
+            return None;
+        };
+        Some(format!("Line {number} of the schema has {what}"))
+    })
 }
 
 /// Whether an SQLSTATE blames the statement or its data, so that another attempt would fail too.

@@ -133,7 +133,7 @@ impl Connector for Mysql {
     fn set_up(&mut self) -> io::Result<()> {
         let schema = self.session.server.schema.clone().unwrap_or_default();
         if !schema.trim().is_empty() {
-            self.execute(&schema)?;
+            self.apply(&schema)?;
             // A dump changes settings of its session, such as the current database.
             self.log_out();
         }

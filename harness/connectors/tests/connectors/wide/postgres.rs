@@ -14,7 +14,18 @@ fn postgres() {
     check_partitions(&running);
     check_sequences(&running);
     assert_has(running.set_up("select 1;\n\nselec 2").unwrap_err(), "on line 3");
+    check_saved_schemas(&running);
     check_passwords(&mut running);
+}
+
+fn check_saved_schemas(running: &Running) {
+    running.set_up("\\restrict aB3\nselect 1;\n\\unrestrict aB3\n").unwrap();
+    for (schema, cause) in [
+        ("\\restrict aB3\n\\connect app\n", "Line 2 of the schema has a backslash command"),
+        ("select 1;\nselect\u{a0}2", "Line 2 of the schema has a no-break space"),
+    ] {
+        assert_has(running.set_up(schema).unwrap_err(), cause);
+    }
 }
 
 fn check_partitions(running: &Running) {
