@@ -287,13 +287,20 @@ fn of_several_jobs_one_must_be_named() {
 #[test]
 fn a_job_that_cannot_be_measured_is_refused_with_the_reason() {
     type Change = fn(&mut Cluster);
-    let cases: [(&str, Change); 12] = [
+    let cases: [(&str, Change); 14] = [
         ("no running job", |cluster| {
             cluster.at("jobs/overview")["jobs"][0]["state"] = json!("FAILED")
         }),
         ("this is a batch job", |cluster| cluster.at("JOB")["plan"]["type"] = json!("BATCH")),
         ("takes no checkpoints", |cluster| {
             cluster.at("JOB/checkpoints/config")["interval"] = json!(i64::MAX);
+        }),
+        ("takes no checkpoints", |cluster| {
+            let refusal = json!({"errors": ["Checkpointing is not enabled for this job (1)."]});
+            *cluster.at("JOB/checkpoints/config") = refusal;
+        }),
+        ("taskmanagers.json has an error of Flink", |cluster| {
+            *cluster.at("taskmanagers") = json!({"errors": [format!("Not found: /{SECRET}")]});
         }),
         ("has not completed a checkpoint", |cluster| {
             cluster.at("JOB/checkpoints")["latest"]["completed"] = json!(null);

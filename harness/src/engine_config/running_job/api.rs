@@ -3,6 +3,7 @@
 use aftermath_tables::diagnostic::{Diagnostic, whole};
 use aftermath_tables::files;
 use serde::de::DeserializeOwned;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The largest response, bytes.
@@ -51,7 +52,19 @@ impl Api {
         request: &str,
     ) -> Result<Option<T>, Diagnostic> {
         let Some(text) = self.responses.text(request)? else { return Ok(None) };
-        let parsed = serde_json::from_str(text.trim_start_matches('\u{feff}'));
+        let text = text.trim_start_matches('\u{feff}');
+        if !self.is_live
+            && let Some(errors) = saved_errors(text)
+        {
+            // Flink answers so with the status 404, which `curl` does not save.
+            if errors.iter().any(|error| error.contains("Checkpointing is not enabled")) {
+                return Ok(None);
+            }
+            let path = without_query(request);
+            let help = format!("check the address, and save GET /{path} again with `curl --fail`");
+            return Err(self.error(format!("{path}.json has an error of Flink, and no data"), help));
+        }
+        let parsed = serde_json::from_str(text);
         parsed.map(Some).map_err(|wrong| self.not_understood(without_query(request), &wrong))
     }
 
@@ -68,10 +81,18 @@ impl Api {
         if self.is_live {
             self.error(format!("the response to GET /{path} is not Flink's: {cause}"), NOT_FLINK)
         } else {
-            let help = format!("save the body of the response to GET /{path}, unchanged");
+            let help = format!(
+                "save the body of the response to GET /{path}, unchanged and without headers"
+            );
             self.error(format!("{path}.json is not a response of Flink: {cause}"), help)
         }
     }
+}
+
+/// The messages in the body with which Flink refuses a request: `{"errors": ["Not found"]}`.
+fn saved_errors(text: &str) -> Option<Vec<String>> {
+    let mut fields: BTreeMap<String, Vec<String>> = serde_json::from_str(text).ok()?;
+    fields.remove("errors")
 }
 
 pub fn without_query(request: &str) -> &str {
