@@ -3,10 +3,9 @@
 use super::args::InitArgs;
 use super::exit::Exit;
 use super::output::{UsageError, harmless, print_all, wrong};
-use crate::engine_config::{ENGINES, Engine, Translated, running_job};
+use crate::engine_config::{ConfigFile, ENGINES, Engine, Translated, running_job};
 use aftermath_runner::judge::record::path_word;
-use aftermath_tables::diagnostic::{self, Diagnostic, nearest};
-use aftermath_tables::files;
+use aftermath_tables::diagnostic::nearest;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -40,9 +39,6 @@ pub struct Templates {
 }
 
 const MANIFEST: &str = "Cargo.toml";
-
-/// The largest configuration file, bytes.
-const CONFIG_MAX: u64 = 4 << 20;
 
 /// The placeholder of each package that a template can depend on, and its folder in a checkout.
 const PACKAGES: [(&str, &str); 2] =
@@ -81,12 +77,9 @@ fn write_translation(args: &InitArgs, engine: &Engine) -> Result<String, UsageEr
     if args.save.is_some() {
         return Err(wrong("--save is for a running job: write `init flink --from URL --save DIR`"));
     }
-    let read = |path: &Path| config_text(path).map(|text| (path.display().to_string(), text));
-    let config = from.map(read).transpose()?;
-    let source = config
-        .as_ref()
-        .map(|(file, text)| diagnostic::Source { file, text: text.trim_start_matches('\u{feff}') });
-    let translated = engine.translate_job(source, args.job.as_deref());
+    let config = from.map(ConfigFile::read).transpose();
+    let config = config.map_err(|error| UsageError(error.to_string()))?;
+    let translated = engine.translate_job(config.as_ref(), args.job.as_deref());
     let translated = translated.map_err(|errors| UsageError(errors.to_string()))?;
     let printed = write_scenario(args, engine, translated, Vec::new())?;
     Ok(printed + "\nThen describe your job in its [pipeline] and [input].\n")
@@ -137,16 +130,6 @@ fn write_scenario(
         translated.account,
         how_to_run(args)
     ))
-}
-
-/// Java's properties files are often in Latin-1. No key or value that counts has such a character.
-fn config_text(path: &Path) -> Result<String, UsageError> {
-    files::text(path, CONFIG_MAX).or_else(|unread| {
-        let is_small = path.metadata().is_ok_and(|it| it.is_file() && it.len() <= CONFIG_MAX);
-        let bytes = is_small.then(|| fs::read(path).ok()).flatten().filter(|it| !it.contains(&0));
-        let text = bytes.map(|bytes| bytes.into_iter().map(char::from).collect());
-        text.ok_or_else(|| UsageError(Diagnostic::from(unread).to_string()))
-    })
 }
 
 /// What precedes the command that runs a template.

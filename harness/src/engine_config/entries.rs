@@ -30,10 +30,16 @@ pub enum Form {
 }
 
 impl Entry {
+    /// As in Java, only the spaces of ASCII are trimmed.
     pub fn new(key: &str, value: &str, span: Option<Range<usize>>) -> Entry {
-        let key = key.trim().to_string();
-        let value = value.trim().to_string();
+        let key = key.trim_ascii().to_string();
+        let value = value.trim_ascii().to_string();
         Entry { key, value, span, form: Form::Plain, ignored: None }
+    }
+
+    /// An entry for a key that was written without a value.
+    pub fn without_value(key: &str, span: Option<Range<usize>>) -> Entry {
+        Entry { form: Form::Null, ignored: Some("it has no value"), ..Entry::new(key, "", span) }
     }
 }
 

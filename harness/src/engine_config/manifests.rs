@@ -2,6 +2,7 @@
 //! containers with their variables and arguments.
 
 use super::entries::Entry;
+use super::words;
 use super::yaml::{NamedMap, Node};
 use std::ops::Range;
 use std::rc::Rc;
@@ -60,7 +61,8 @@ pub fn containers<'n>(documents: &[&'n Node]) -> Vec<Container<'n>> {
             }
             let environments = ENVIRONMENTS.iter().filter_map(|key| map.node.get(key));
             let variables: Vec<Variable> = environments.flat_map(variables).collect();
-            if variables.is_empty() && map.node.get("image").is_none() {
+            let is_built = map.node.get("build").is_some() && map.node.get("command").is_some();
+            if variables.is_empty() && map.node.get("image").is_none() && !is_built {
                 continue;
             }
             let of_service = map.node.text_at("deploy.replicas").or(map.node.text_at("scale"));
@@ -90,6 +92,33 @@ fn variable<'n>(name: &'n str, value: &'n Node) -> Option<Variable<'n>> {
     Some(Variable { name, value: value.text()?, span: value.span.clone() })
 }
 
+/// The words of a variable that has options of the JVM, each with the start of its string.
+fn jvm_words(variable: &Variable) -> Vec<(String, usize)> {
+    let text = if JVM_OPTIONS.contains(&variable.name) { variable.value } else { "" };
+    words::split(text).into_iter().map(|word| (word, variable.span.start)).collect()
+}
+
+/// The settings in a variable such as `JAVA_OPTS`.
+pub fn jvm_options(variable: &Variable) -> Vec<Entry> {
+    options(&jvm_words(variable))
+}
+
+/// The settings among the words of a command: `-Dkey=value`, `-D key=value` and `--key=value`. Their
+/// spans are empty, because the rest of the command may be a secret.
+fn options(words: &[(String, usize)]) -> Vec<Entry> {
+    let mut entries = Vec::new();
+    let mut previous = "";
+    for (word, start) in words {
+        let attached = word.strip_prefix("-D").or(word.strip_prefix("--"));
+        let option = attached.or((previous == "-D").then_some(word));
+        if let Some((key, value)) = option.and_then(|option| option.split_once('=')) {
+            entries.push(Entry::new(key, value, Some(*start..*start)));
+        }
+        previous = word;
+    }
+    entries
+}
+
 impl<'n> Container<'n> {
     /// Helm values often have the repository and the tag under keys of their own.
     pub fn image(&self) -> Option<String> {
@@ -108,39 +137,21 @@ impl<'n> Container<'n> {
     }
 
     /// The words of its command line, each with the start of the string that has it.
-    pub fn words(&self) -> Vec<(&'n str, usize)> {
-        let mut strings = Vec::new();
-        for variable in &self.variables {
-            if JVM_OPTIONS.contains(&variable.name) {
-                strings.push((variable.value, variable.span.start));
-            }
-        }
+    pub fn words(&self) -> Vec<(String, usize)> {
+        let mut all: Vec<(String, usize)> = self.variables.iter().flat_map(jvm_words).collect();
         for node in COMMAND_PARTS.iter().filter_map(|key| self.node.get(key)) {
-            for string in std::iter::once(node).chain(node.items().iter().map(|item| &**item)) {
-                strings.extend(string.text().map(|text| (text, string.span.start)));
+            let split = words::split(node.text().unwrap_or_default()).into_iter();
+            all.extend(split.map(|word| (word, node.span.start)));
+            for item in node.items() {
+                all.extend(item.text().map(|word| (word.to_string(), item.span.start)));
             }
         }
-        let mut words = Vec::new();
-        for (string, start) in strings {
-            words.extend(string.split_whitespace().map(|word| (word, start)));
-        }
-        words
+        words::with_scripts_split(all)
     }
 
-    /// The settings on its command line: `-Dkey=value`, `-D key=value` and `--key=value`. Their
-    /// spans are empty, because the rest of the command may be a secret.
+    /// The settings on its command line.
     pub fn options(&self) -> Vec<Entry> {
-        let mut entries = Vec::new();
-        let mut previous = "";
-        for (word, start) in self.words() {
-            let attached = word.strip_prefix("-D").or(word.strip_prefix("--"));
-            let option = attached.or((previous == "-D").then_some(word));
-            if let Some((key, value)) = option.and_then(|option| option.split_once('=')) {
-                entries.push(Entry::new(key, value, Some(start..start)));
-            }
-            previous = word;
-        }
-        entries
+        options(&self.words())
     }
 
     /// The ConfigMaps among `documents` that it names in `envFrom`, each with the prefix that their

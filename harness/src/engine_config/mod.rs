@@ -1,6 +1,7 @@
 //! Turns the configuration of a stream engine into a scenario, for `aftermath init --from`.
 //!
-//! `yaml`, `properties`, `embedded`, `manifests` and `placeholders` read the syntax of files into
+//! `encoding` reads a file, and `damage` warns of what saving or pasting has done to it.
+//! `yaml`, `properties`, `embedded`, `manifests`, `words` and `placeholders` read its syntax into
 //! `entries`. `flink` and `kafka_streams` know where their engine's keys are and what they mean.
 //! They look them up in `settings`, which keeps the `account`. `scenario` and `stand_in` write what
 //! both have in common, and `application` a second scenario that runs the real job. Only values that
@@ -10,8 +11,10 @@
 mod account;
 mod application;
 mod choice;
+mod damage;
 mod durations;
 mod embedded;
+mod encoding;
 mod entries;
 mod flink;
 mod kafka_streams;
@@ -22,7 +25,10 @@ pub mod running_job;
 mod scenario;
 mod settings;
 mod stand_in;
+mod words;
 mod yaml;
+
+pub use encoding::ConfigFile;
 
 use aftermath_tables::diagnostic::{Diagnostic, Diagnostics, Source};
 use settings::Settings;
@@ -61,10 +67,21 @@ impl Engine {
     /// Without a file, the scenario has the engine's defaults. `job` chooses among the file's jobs.
     pub fn translate_job(
         &self,
-        file: Option<Source>,
+        file: Option<&ConfigFile>,
         job: Option<&str>,
     ) -> Result<Translated, Diagnostics> {
-        let mut settings = Settings::of_file(file.unwrap_or(Source { file: "", text: "" }));
+        let text = file.map_or("", |file| file.source().text);
+        self.translated(file, job).map_err(|errors| damage::with_lookalikes(&errors, text))
+    }
+
+    fn translated(
+        &self,
+        file: Option<&ConfigFile>,
+        job: Option<&str>,
+    ) -> Result<Translated, Diagnostics> {
+        let source = file.map_or(Source { file: "", text: "" }, ConfigFile::source);
+        let mut settings = Settings::of_file(source);
+        settings.encoding = file.map(|file| file.encoding).unwrap_or_default();
         let Some(Translation { stand_in, application }) = (self.translate)(&mut settings, job)?
         else {
             let message = format!("the file has no key of `{}`", self.name);
@@ -72,7 +89,7 @@ impl Engine {
             return Err(settings.error_of_file(message, help).into());
         };
         if file.is_some() {
-            warn_of_no_break_space(&mut settings);
+            damage::warn_of_lookalikes(&mut settings);
             settings.warn_if_nothing_was_used();
         }
         settings.assume(match stand_in.rate() {
@@ -82,17 +99,5 @@ impl Engine {
         let account = settings.account()?;
         let scenario = stand_in.job.write(&account, &stand_in.tables());
         Ok(Translated { scenario, application, account })
-    }
-}
-
-/// Text that was copied from a web page can have spaces that only look like those of the syntax.
-fn warn_of_no_break_space(settings: &mut Settings) {
-    let has_one = |line: &str| line.split('#').next().is_some_and(|code| code.contains('\u{a0}'));
-    if let Some(index) = entries::lines(settings.source.text).position(|(_, line)| has_one(line)) {
-        settings.warn(format!(
-            "Line {} has a no-break space, which is no space to the engine, so a setting may be \
-             lost. Replace it.",
-            index + 1
-        ));
     }
 }

@@ -5,6 +5,7 @@
 
 use super::account::Account;
 use super::durations::{self, HOUR};
+use super::encoding::Encoding;
 use super::entries::{Entry, Form, error_at};
 use aftermath_tables::diagnostic::{Diagnostic, Diagnostics, Source, list, whole};
 use std::collections::BTreeMap;
@@ -20,6 +21,7 @@ pub type Names<'n> = &'n [&'static str];
 
 pub struct Settings<'s> {
     pub source: Source<'s>,
+    pub encoding: Encoding,
     /// What the account calls the source.
     origin: &'static str,
     /// Of equal keys, the last counts.
@@ -35,6 +37,7 @@ impl<'s> Settings<'s> {
     pub fn of_file(source: Source<'s>) -> Settings<'s> {
         Settings {
             source,
+            encoding: Encoding::default(),
             origin: "the file",
             entries: Vec::new(),
             parsed: BTreeMap::new(),
@@ -135,14 +138,7 @@ impl<'s> Settings<'s> {
         let key = &entry.key;
         let is_placeholder = entry.form == Form::PlaceholderDefault;
         let Some(parsed) = parse(&entry.value) else {
-            let help = if is_placeholder || entry.value.contains("${") || entry.value.contains("{{")
-            {
-                "replace the placeholder with its value".to_string()
-            } else if entry.value.starts_with(['"', '\'']) {
-                "remove the quotes, which this kind of file keeps as part of the value".to_string()
-            } else {
-                format!("write {expected}")
-            };
+            let help = slip(&entry).map_or_else(|| format!("write {expected}"), str::to_string);
             self.reject(names, &format!("the value of `{key}` cannot be used"), &help);
             return default;
         };
@@ -295,6 +291,24 @@ fn title(names: Names) -> &'static str {
     names.iter().rfind(|name| names[0].ends_with(**name)).unwrap_or(&names[0])
 }
 
+/// What to do about a value that cannot be read, if it shows a usual slip.
+fn slip(entry: &Entry) -> Option<&'static str> {
+    let value = entry.value.as_str();
+    if entry.form == Form::PlaceholderDefault || value.contains("${") || value.contains("{{") {
+        Some("replace the placeholder with its value")
+    } else if value.starts_with(['"', '\'']) {
+        Some("remove the quotes, which this kind of file keeps as part of the value")
+    } else if value.contains('#') || value.contains(" //") {
+        Some("the comment counts as part of the value here; move it to a line that starts with `#`")
+    } else if value.ends_with([';', ',']) {
+        Some("remove the `;` or `,` at its end")
+    } else if value.contains('\\') || (value.is_empty() && entry.span.is_some()) {
+        Some("write the value in the line of its key, without a backslash")
+    } else {
+        None
+    }
+}
+
 /// Why an entry does not set the setting that it seems to be meant for, if it seems so.
 fn near_miss(entry: &Entry, names: Names) -> Option<&'static str> {
     for name in names {
@@ -304,8 +318,26 @@ fn near_miss(entry: &Entry, names: Names) -> Option<&'static str> {
         if is_misspelling(&entry.key, name) {
             return Some("its key is spelled differently");
         }
+        if is_inside_value(entry, name) {
+            return Some(
+                "that is only a part of another key's value. Check the separator after the name, \
+                 and remove any backslash at the end of the line above it",
+            );
+        }
     }
     None
+}
+
+/// Whether a setting has slipped into a value. In YAML, `parallelism:` above `default=4` has the value
+/// `default=4`, and in properties a path that ends with a backslash swallows the next line.
+fn is_inside_value(entry: &Entry, name: &str) -> bool {
+    // A value with several lines is a file, which may have the name under another profile.
+    if entry.value.contains('\n') {
+        return false;
+    }
+    let joined = format!("{}.{}", entry.key, entry.value);
+    let mut rests = joined.match_indices(name).map(|(start, _)| &joined[start + name.len()..]);
+    rests.any(|rest| rest.trim_start().starts_with(['=', ':']))
 }
 
 /// Whether a key differs from a name only in case, in separators, and by one slip of the fingers.

@@ -129,7 +129,7 @@ impl Node {
         let span = Some(self.span.clone());
         match &self.value {
             Value::Null if key.is_empty() => {}
-            Value::Null => entries.push(Entry { form: Form::Null, ..Entry::new(key, "", span) }),
+            Value::Null => entries.push(Entry::without_value(key, span)),
             Value::Text(text) => entries.push(Entry { form, ..Entry::new(key, text, span) }),
             Value::List(items) => {
                 for (index, item) in items.iter().enumerate() {

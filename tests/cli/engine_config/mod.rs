@@ -10,7 +10,7 @@ mod samples;
 use crate::support::{Ran, Scratch, aftermath};
 
 /// What `init` printed, and the scenario that it wrote.
-fn init(engine: &str, file: &str, text: &str) -> (Ran, String) {
+fn init(engine: &str, file: &str, text: impl AsRef<[u8]>) -> (Ran, String) {
     let scratch = Scratch::new("engine-config");
     let from = scratch.write(file, text);
     let out = scratch.at("out");
@@ -182,6 +182,28 @@ fn yaml_that_would_fill_the_memory_or_the_stack_is_refused() {
         for engine in ["flink", "kafka-streams"] {
             init(engine, "a.yaml", &text).0.exits(2).complains("too large to read");
         }
+    }
+}
+
+#[test]
+fn an_encoding_that_the_engine_does_not_read_gets_a_warning() {
+    let utf16 = |text: &str| -> Vec<u8> {
+        format!("\u{feff}{text}\r\n").encode_utf16().flat_map(u16::to_le_bytes).collect()
+    };
+    let flink = "execution.checkpointing.interval: 2s";
+    let latin1 = [b"# gr\xf6\xdfe\n", flink.as_bytes()].concat();
+    for (engine, file, bytes, warning) in [
+        ("flink", "config.yaml", utf16(flink), None),
+        ("flink", "flink-conf.yaml", utf16(flink), Some("The file is in UTF-16")),
+        ("flink", "config.yaml", latin1.clone(), Some("not in UTF-8, which Flink refuses")),
+        ("flink", "flink-conf.yaml", latin1, None),
+        ("kafka-streams", "a.properties", utf16("commit.interval.ms=2000"), Some("in UTF-16")),
+    ] {
+        let (ran, scenario) = init(engine, file, bytes);
+        assert_values(&scenario, &[("timing.interval", "2s")], file);
+        let printed = ran.unwrapped();
+        assert_eq!(printed.contains("WARNINGS"), warning.is_some(), "{printed}");
+        assert!(warning.is_none_or(|warning| printed.contains(warning)), "{printed}");
     }
 }
 

@@ -36,7 +36,7 @@ struct Sample {
 
 fn check(engine: &str, sample: &Sample) {
     let about = &sample.about;
-    let (ran, scenario) = init(engine, &sample.file, &format!("{}\n", sample.text));
+    let (ran, scenario) = init(engine, &sample.file, format!("{}\n", sample.text));
     for text in [&ran.stdout, &ran.stderr, &scenario] {
         assert!(!text.contains(SECRET), "{about}: {text}");
     }

@@ -133,7 +133,7 @@ fn version(container: &Container) -> Option<Version> {
 fn role(container: &Container) -> Option<Role> {
     let words = container.words();
     let calls = words.windows(2).filter(|pair| pair[0].0.contains("entrypoint"));
-    for word in container.first_words().into_iter().chain(calls.map(|pair| pair[1].0)) {
+    for word in container.first_words().into_iter().chain(calls.map(|pair| pair[1].0.as_str())) {
         match bare(word) {
             "jobmanager" | "standalone-job" => return Some(Role::JobManager),
             "taskmanager" => return Some(Role::TaskManager),
@@ -174,19 +174,20 @@ fn entries(source: Source, container: &Container) -> Vec<Entry> {
 }
 
 /// The words after `flink run`, if a command has that.
-fn submission<'w, 'n>(words: &'w [(&'n str, usize)]) -> Option<&'w [(&'n str, usize)]> {
+fn submission(words: &[(String, usize)]) -> Option<&[(String, usize)]> {
     let start = words.windows(2).position(|pair| {
-        bare(pair[0].0).rsplit('/').next() == Some("flink")
-            && matches!(pair[1].0, "run" | "run-application")
+        bare(&pair[0].0).rsplit('/').next() == Some("flink")
+            && matches!(pair[1].0.as_str(), "run" | "run-application")
     })?;
     Some(&words[start + 2..])
 }
 
 /// The option `-p` of `flink run`. The options end at the jar, and later ones belong to the job.
-fn submitted_parallelism(arguments: &[(&str, usize)]) -> Option<Entry> {
-    let mut arguments = arguments.iter().filter(|(word, _)| *word != "\\");
+fn submitted_parallelism(arguments: &[(String, usize)]) -> Option<Entry> {
+    let arguments = arguments.iter().map(|(word, start)| (word.as_str(), *start));
+    let mut arguments = arguments.filter(|(word, _)| *word != "\\");
     loop {
-        let &(word, start) = arguments.next().filter(|(word, _)| word.starts_with('-'))?;
+        let (word, start) = arguments.next().filter(|(word, _)| word.starts_with('-'))?;
         if SWITCHES.contains(&word) {
             continue;
         }

@@ -5,8 +5,9 @@ use super::containers::{Cluster, Containers, PROPERTIES};
 use super::syntax::{self, LEGACY_FILE, STANDARD_FILE};
 use super::version::Version;
 use crate::engine_config::choice::choose;
+use crate::engine_config::damage;
 use crate::engine_config::embedded::Embedded;
-use crate::engine_config::entries::{Entry, Form, file_name, lines};
+use crate::engine_config::entries::{Entry, file_name, lines};
 use crate::engine_config::manifests::{self, name_of};
 use crate::engine_config::settings::Settings;
 use crate::engine_config::yaml::{self, Field, NamedMap, Node};
@@ -84,9 +85,11 @@ pub fn read(settings: &mut Settings, job: Option<&str>) -> Result<Option<Found>,
             return Ok(Some(Found::default()));
         }
         blocks.extend(documents.iter().filter_map(|document| whole_document(document)));
-        if documents.len() > 1 {
+        // A last `---` starts an empty document.
+        if documents.len() > 1 || source.text.trim_end().ends_with("\n---") {
             settings.warn(SEVERAL_DOCUMENTS);
         }
+        damage::warn_of_refused_yaml(settings, "Flink");
     }
     let candidates = candidates(&blocks, &clusters);
     if candidates.is_empty() {
@@ -123,7 +126,9 @@ fn read_legacy_file(
     settings: &mut Settings,
     job: Option<&str>,
 ) -> Result<Option<Found>, Diagnostic> {
-    let entries = syntax::line_by_line(&Embedded::whole(settings.source), ": ");
+    let mut entries = syntax::line_by_line(&Embedded::whole(settings.source), ": ");
+    damage::ignore_key_after_mark(settings, &mut entries);
+    damage::warn_of_utf16(settings);
     if !entries.is_empty() && !entries.iter().any(|entry| syntax::owns(&entry.key)) {
         return Ok(None);
     }
@@ -170,7 +175,8 @@ fn has_configuration(holder: NamedMap, field: &Field) -> bool {
     let is_named =
         matches!(rest, Some("configuration" | "config" | "conf" | "confyaml" | "properties"));
     match field.node.text() {
-        Some(text) => (is_named && text.contains(": ")) || syntax::is_configuration(text),
+        Some(text) if is_named && (text.contains(": ") || syntax::has_assignments(text)) => true,
+        Some(text) => syntax::is_configuration(text),
         None => is_named && !field.node.fields().is_empty(),
     }
 }
@@ -235,7 +241,7 @@ fn read_block(settings: &mut Settings, block: Block, found: &mut Found) -> Resul
             // A chart may fill in keys that its values have at the top.
             if is_top {
                 let own = format!("{}.", field.key);
-                let entries = valued(block.document).into_iter();
+                let entries = block.document.entries().into_iter();
                 settings.extend(entries.filter(|entry| !entry.key.starts_with(&own)));
             }
             found.is_legacy = field.key == LEGACY_FILE;
@@ -248,16 +254,12 @@ fn read_block(settings: &mut Settings, block: Block, found: &mut Found) -> Resul
     Ok(())
 }
 
-fn valued(node: &Node) -> Vec<Entry> {
-    node.entries().into_iter().filter(|entry| entry.form != Form::Null).collect()
-}
-
 fn entries_of(
     settings: &mut Settings,
     source: Source,
     field: &Field,
 ) -> Result<Vec<Entry>, Diagnostic> {
-    let Some(text) = field.node.text() else { return Ok(valued(&field.node)) };
+    let Some(text) = field.node.text() else { return Ok(field.node.entries()) };
     let file = Embedded::new(source, text, &field.node.span);
     if field.key == LEGACY_FILE || field.key == PROPERTIES {
         return Ok(syntax::line_by_line(&file, ": "));
@@ -278,6 +280,12 @@ fn entries_of(
 /// The operator derives the parallelism of an application from the number of its TaskManagers. In
 /// a session cluster, that number counts only in the standalone mode.
 fn read_operator_fields(settings: &mut Settings, spec: &Node, found: &mut Found) {
+    if spec.text_at("flinkVersion").is_some_and(|text| Version::parse(text).is_none()) {
+        settings.warn("flinkVersion is not a version such as v1_20, and was left out.");
+    }
+    if spec.text_at("job").is_some_and(|text| text.contains("parallelism")) {
+        settings.warn("The `job` is a text. Write a colon and a space after `parallelism`.");
+    }
     let has_job = spec.get("job").is_some();
     for key in [JOB_PARALLELISM, UPGRADE_MODE, JOB_MANAGER_REPLICAS, TASK_MANAGER_REPLICAS] {
         if let Some(node) = spec.at(key).filter(|_| has_job) {

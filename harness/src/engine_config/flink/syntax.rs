@@ -38,6 +38,11 @@ pub fn is_configuration(text: &str) -> bool {
     lines(text).any(|(_, line)| OWN_GROUPS.contains(&group(line)) && line.contains(':'))
 }
 
+/// Whether a text has keys of Flink with `=` in place of the colon.
+pub fn has_assignments(text: &str) -> bool {
+    lines(text).any(|(_, line)| OWN_GROUPS.contains(&group(line)) && line.contains('='))
+}
+
 /// The entries of a config.yaml, with warnings of the YAML that Flink's parser refuses.
 pub fn standard(settings: &mut Settings, file: &Embedded, document: &Node) -> Vec<Entry> {
     let mut entries = document.entries();
@@ -60,16 +65,19 @@ pub fn standard(settings: &mut Settings, file: &Embedded, document: &Node) -> Ve
 /// nesting, is among them as ignored.
 pub fn line_by_line(file: &Embedded, separator: &str) -> Vec<Entry> {
     let mut entries = Vec::new();
+    let mut without_value = Vec::new();
     for (start, line) in lines(file.text) {
-        let line = line.split('#').next().unwrap_or_default().trim_end();
+        let line = line.split('#').next().unwrap_or_default().trim_ascii_end();
         let parts = line.split_once(separator);
         let Some((key, value)) = parts.or(line.split_once([':', '='])) else { continue };
         let end = start + line.len();
-        let mut entry = Entry::new(key, value, Some(end - value.trim_start().len()..end));
+        let mut entry = Entry::new(key, value, Some(end - value.trim_ascii_start().len()..end));
         if parts.is_none() {
             entry.ignored = Some("Flink needs a colon and a space after the key");
         }
-        if !entry.value.is_empty() {
+        if entry.value.is_empty() {
+            without_value.push(Entry::without_value(key, entry.span));
+        } else {
             entries.push(entry);
         }
     }
@@ -80,6 +88,8 @@ pub fn line_by_line(file: &Embedded, separator: &str) -> Vec<Entry> {
         let valued = nested.filter(|entry| entry.form != Form::Null);
         entries.extend(valued.map(|entry| Entry { ignored, ..entry }));
     }
+    // A key without a value may be the start of a map, which is the better reason and comes first.
+    entries.extend(without_value);
     file.locate(&mut entries);
     entries
 }

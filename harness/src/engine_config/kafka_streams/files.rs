@@ -3,8 +3,9 @@
 
 use super::frameworks::{self, has_own_prefix, is_of_framework, owns};
 use super::profiles::{self, ACTIVE, Profiles};
-use super::variables;
+use super::{spring, variables};
 use crate::engine_config::choice::choose;
+use crate::engine_config::damage;
 use crate::engine_config::embedded::Embedded;
 use crate::engine_config::entries::{Entry, Form, file_name, lines};
 use crate::engine_config::manifests::{self, Container, name_of};
@@ -42,8 +43,7 @@ pub fn read(settings: &mut Settings, job: Option<&str>) -> Result<bool, Diagnost
     let mut applications = applications(settings, &resources);
     let mut job = job;
     let entries = if applications.is_empty() {
-        let documents = documents(settings, name, &Embedded::whole(source))?;
-        Profiles::of(settings, &documents, &[], false).apply(settings, documents)
+        of_whole_file(settings, name)?
     } else {
         let names: Vec<&str> = applications.iter().map(|application| application.name).collect();
         // With one application, a name can only be meant for one of its functions.
@@ -79,6 +79,29 @@ pub fn read(settings: &mut Settings, job: Option<&str>) -> Result<bool, Diagnost
     }
     settings.extend(frameworks::passed_on(&entries, function));
     Ok(true)
+}
+
+/// The entries of a file that is a configuration itself, or has only variables.
+fn of_whole_file(settings: &mut Settings, name: &str) -> Result<Vec<Entry>, Diagnostic> {
+    let source = settings.source;
+    let is_yaml = is_yaml(name, source.text);
+    if !is_yaml && let Some(environment) = variables::of_env_file(source.text) {
+        settings.assume("The file has variables, and no other file of the job sets a key.");
+        return Ok(environment);
+    }
+    let mut documents = documents(settings, name, &Embedded::whole(source))?;
+    if !is_yaml {
+        damage::warn_of_utf16(settings);
+    }
+    // Spring drops a byte order mark with the other odd characters of a key.
+    if documents.iter().flatten().any(|entry| spring::reads(&entry.key)) {
+        if is_yaml {
+            damage::warn_of_refused_yaml(settings, "Spring");
+        }
+    } else if let Some(first) = documents.first_mut().filter(|_| !is_yaml) {
+        damage::ignore_key_after_mark(settings, first);
+    }
+    Ok(Profiles::of(settings, &documents, &[], false).apply(settings, documents))
 }
 
 /// Whether a text has keys of Kafka Streams, as YAML or as properties, under any profile.
@@ -119,18 +142,25 @@ fn documents(
 ) -> Result<Vec<Vec<Entry>>, Diagnostic> {
     let mut documents = if is_yaml(name, file.text) {
         let nodes = yaml::documents(file.text).map_err(|mistake| file.error(mistake))?;
-        nodes.iter().map(|node| node.entries()).collect()
+        nodes.iter().map(|node| spring::yaml_entries(node, file.text)).collect()
     } else {
+        spring::warn_of_lost_separator(settings, file);
         properties::documents(file.text)
     };
     for entries in &mut documents {
-        entries.retain(|entry| entry.form != Form::Null);
+        for entry in entries.iter_mut() {
+            spring::clean_key(entry);
+        }
         file.locate(entries);
     }
     let is_refused =
         |entry: &&Entry| entry.form == Form::Repeated && entry.key.starts_with("spring.");
     if let Some(entry) = documents.iter().flatten().find(is_refused) {
         settings.warn(format!("{} repeats a key, which Spring refuses.", settings.place(entry)));
+    }
+    if let Some(entry) = documents.iter().flatten().find(|entry| spring::is_text_for_map(entry)) {
+        let place = settings.place(entry);
+        settings.warn(format!("{place} has a text where keys belong, which Spring refuses."));
     }
     Ok(documents)
 }
@@ -237,9 +267,7 @@ fn entries_of(
 ) -> Result<Vec<Entry>, Diagnostic> {
     let mut documents = match application.files {
         None => Vec::new(),
-        Some(Files::Map(map)) => {
-            vec![map.entries().into_iter().filter(|entry| entry.form != Form::Null).collect()]
-        }
+        Some(Files::Map(map)) => vec![map.entries()],
         Some(Files::Embedded { main, .. }) => embedded_documents(settings, main)?,
     };
     let profiles = Profiles::of(settings, &documents, &application.environment, is_on_kubernetes);

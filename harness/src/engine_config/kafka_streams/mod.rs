@@ -5,6 +5,7 @@ mod application;
 mod files;
 mod frameworks;
 mod profiles;
+mod spring;
 mod variables;
 
 use super::durations::{MINUTE, SECOND};

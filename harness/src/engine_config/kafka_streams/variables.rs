@@ -1,7 +1,8 @@
-//! The variables that a job gets from its container and from ConfigMaps, as the keys that they set.
+//! The variables that a job gets from its container, from ConfigMaps or from an `.env` file, as the
+//! keys that they set.
 
-use super::frameworks::is_of_framework;
-use crate::engine_config::entries::Entry;
+use super::frameworks::{has_own_prefix, is_of_framework};
+use crate::engine_config::entries::{Entry, lines};
 use crate::engine_config::manifests::{self, Container, Variable};
 use crate::engine_config::placeholders::{names_in, relaxed, resolve_as_compose};
 use crate::engine_config::settings::Settings;
@@ -59,6 +60,37 @@ pub fn for_files(settings: &mut Settings, holder: &Node, documents: &[&Node]) ->
 pub fn of_config_map(config_map: &Node, prefix: &str) -> Vec<Entry> {
     let variables = config_map.get("data").map(manifests::variables).unwrap_or_default();
     variables.iter().map(|variable| entry_of(prefix, variable)).collect()
+}
+
+/// The variables of an `env_file` of Compose, or of a script that exports them. A text with other keys
+/// than variables, or without a variable for Kafka Streams, is no such file.
+pub fn of_env_file(text: &str) -> Option<Vec<Entry>> {
+    let mut entries = Vec::new();
+    for (start, line) in lines(text) {
+        let line = line.trim_ascii();
+        let assignment = line.strip_prefix("export ").unwrap_or(line).split_once(['=', ':']);
+        let Some((name, value)) = assignment.filter(|_| !line.starts_with('#')) else { continue };
+        if name.contains('.') {
+            return None;
+        }
+        let variable =
+            Variable { name: name.trim_ascii(), value: unquoted(value), span: start..start };
+        entries.push(entry_of("", &variable));
+        entries.extend(manifests::jvm_options(&variable));
+    }
+    entries.iter().any(|entry| has_own_prefix(&entry.key)).then_some(entries)
+}
+
+/// The value of a variable without its quotes, and without a comment after it.
+fn unquoted(value: &str) -> &str {
+    let value = value.trim_ascii();
+    for quote in ['"', '\''] {
+        if let Some((inside, _)) = value.strip_prefix(quote).and_then(|rest| rest.split_once(quote))
+        {
+            return inside;
+        }
+    }
+    value.split(" #").next().unwrap_or_default()
 }
 
 /// The frameworks read the variable `A_B` as the key `a.b`.
