@@ -8,13 +8,13 @@ use crate::generator::Generator;
 use crate::history::{Call, Operation};
 use crate::value::Value;
 
-/// The number of writes before the loss.
+/// The number of writes before the loss. With one more, their values still have one digit each.
 const WRITES: usize = 8;
 
 /// A running store that can lose everything.
 pub trait LosableStore {
     /// Performs a call, beginning with this client. It is repeated, also by other clients, until it
-    /// succeeds. Returns `None` if it does not.
+    /// succeeds. Returns the last attempt, or `None` if the store cannot be run any more.
     fn perform(&mut self, client: usize, call: &Call) -> Option<Operation>;
 
     /// Loses every host with its disk, and starts it again.
@@ -23,10 +23,24 @@ pub trait LosableStore {
 
 /// Whether the store has shown acknowledged data after it had lost everything. It is false if the
 /// store did not answer.
-pub fn survives_total_loss(model: Model, keys: u32, store: &mut dyn LosableStore) -> bool {
+///
+/// With `varies_data`, the store gets equally many calls before the loss, but other data. A
+/// comparison of the two tests shows who carries the data across the loss.
+pub fn survives_total_loss(
+    model: Model,
+    keys: u32,
+    varies_data: bool,
+    store: &mut dyn LosableStore,
+) -> bool {
     let mut generator = Generator::new(model, 0, false, keys);
-    let writes: Vec<Call> = (0..WRITES).map(|_| generator.next_write(0)).collect();
+    let mut writes: Vec<Call> = (0..WRITES).map(|_| generator.next_write(0)).collect();
+    let other_write = generator.next_write(0);
     let reads = generator.final_calls();
+    if varies_data && let Some(read) = reads.first() {
+        // All writes of a counter are equal, so it gets one fewer.
+        let last = &mut writes[WRITES - 1];
+        *last = if other_write == *last { read.clone() } else { other_write };
+    }
     let survives = match model {
         Model::Ping => None,
         Model::UniqueIds => ids_continue(store, &writes),

@@ -1,6 +1,6 @@
 //! Decides from control runs whether the state of a service lives in its test, and words the advice.
 
-use crate::run::{ControlResult, Survivor};
+use crate::run::{ControlPlan, ControlResult, Survivor};
 use crate::subprocess::{Given, Wanted, Way};
 use aftermath_core::hosts::LossControl;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -54,16 +54,20 @@ impl Controls {
     }
 
     fn find(&self, way: &Way, control: &LossControl) -> Option<String> {
-        let run = |ignores_sharing| {
-            let forbids_duplicates = control.forbids_duplicates;
-            let wanted = Wanted::Control { forbids_duplicates, ignores_sharing };
-            way.run::<ControlResult>(wanted, &control.request)
-        };
-        let mut result = run(false).ok()?;
+        let run = |plan| way.run::<ControlResult>(Wanted::Control(plan), &control.request);
+        let plan =
+            ControlPlan { forbids_duplicates: control.forbids_duplicates, ..Default::default() };
+        let mut result = run(plan).ok()?;
         result.survivor?;
+        if !result.messages.is_empty() {
+            let varied = run(ControlPlan { varies_data: true, ..plan });
+            if varied.is_ok_and(|varied| was_sent_again(&result, &varied)) {
+                return None;
+            }
+        }
         if result.shares_on_purpose {
             // Data that is in shared globals is lost once they are no longer shared.
-            match run(true) {
+            match run(ControlPlan { ignores_sharing: true, ..plan }) {
                 Ok(isolated) => result = isolated,
                 Err(_) => {
                     self.may_be_shared.store(true, Relaxed);
@@ -73,6 +77,14 @@ impl Controls {
         }
         Some(reason(result.survivor?, &result.hosts, way.shares_globals.load(Relaxed)))
     }
+}
+
+/// Whether the clients have carried the data across the loss. Two runs that differ only in their
+/// data are equal after it, until someone who still has that data sends it.
+fn was_sent_again(one: &ControlResult, other: &ControlResult) -> bool {
+    let mut pairs = one.messages.iter().zip(&other.messages);
+    let first_difference = pairs.find(|(one, other)| one != other);
+    first_difference.is_some_and(|(one, other)| one.is_from_client || other.is_from_client)
 }
 
 fn reason(survivor: Survivor, hosts: &[String], shares_globals: bool) -> String {

@@ -62,7 +62,7 @@ impl Service {
         let describe = move |system: &mut System| {
             system.options = Options::resolve(options, &given);
             describe(system);
-            if let Wanted::Control { ignores_sharing: true, .. } = wanted {
+            if matches!(wanted, Wanted::Control(control) if control.ignores_sharing) {
                 system.fresh_globals().sharing = Default::default();
             }
         };
@@ -79,8 +79,8 @@ impl Service {
             (Wanted::Survey, Request::Workload(plan)) => {
                 perform(describe, run_of, plan, run::survey_workload)
             }
-            (Wanted::Control { forbids_duplicates, .. }, request) => {
-                perform(describe, run_of, LossControl { request, forbids_duplicates }, run::control)
+            (Wanted::Control(control), request) => {
+                perform(describe, run_of, (request, control), run::control)
             }
         }
     }

@@ -14,7 +14,7 @@
 
 use crate::output::Collector;
 use crate::repeat::Needs;
-use crate::run::ControlResult;
+use crate::run::{ControlPlan, ControlResult};
 use crate::tokio_panics::TokioPanics;
 use crate::{exit, globals, test_name, unavailable};
 use aftermath_core::hosts::{Request, RunError, RunResult, Survey};
@@ -56,8 +56,8 @@ pub(crate) enum Wanted {
     Result,
     /// A [`Survey`].
     Survey,
-    /// A [`ControlResult`]. With `ignores_sharing`, hosts have fresh globals and share none.
-    Control { forbids_duplicates: bool, ignores_sharing: bool },
+    /// A [`ControlResult`].
+    Control(ControlPlan),
 }
 
 /// The result of a run.
@@ -225,7 +225,7 @@ impl Way {
         }
         let (stdout, excused) = exit::split(&output.stdout[..end.unwrap_or(output.stdout.len())]);
         let text = stdout + &String::from_utf8_lossy(&output.stderr);
-        if std::env::var_os(ONE_SEED).is_some() && !matches!(wanted, Wanted::Control { .. }) {
+        if std::env::var_os(ONE_SEED).is_some() && !matches!(wanted, Wanted::Control(_)) {
             let (seed, faults) = match request {
                 Request::Inputs(plan) => (plan.seed, &plan.faults),
                 Request::Workload(plan) => (plan.seed, &plan.faults),

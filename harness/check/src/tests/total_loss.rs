@@ -51,7 +51,7 @@ fn only_a_store_that_keeps_its_writes_is_noticed() {
     for model in Model::ALL {
         for keeps_writes in [false, true] {
             let mut store = Store { model, writes: Vec::new(), keeps_writes };
-            let is_noticed = survives_total_loss(model, 4, &mut store);
+            let is_noticed = survives_total_loss(model, 4, false, &mut store);
             assert_eq!(is_noticed, keeps_writes && model != Model::Ping, "{model:?}");
         }
     }
@@ -77,7 +77,7 @@ impl LosableStore for Stateless {
 #[test]
 fn ids_from_a_clock_and_initial_data_have_not_survived() {
     let mut clock = Stateless { now: 0, answer: Value::from };
-    assert!(!survives_total_loss(Model::UniqueIds, 1, &mut clock));
+    assert!(!survives_total_loss(Model::UniqueIds, 1, false, &mut clock));
     let initial = |_| Value::List(vec![Value::Int(-2), Value::Int(-1)]);
-    assert!(!survives_total_loss(Model::Set, 1, &mut Stateless { now: 0, answer: initial }));
+    assert!(!survives_total_loss(Model::Set, 1, false, &mut Stateless { now: 0, answer: initial }));
 }

@@ -23,7 +23,7 @@ mod targets;
 pub(crate) mod wire;
 mod workload;
 
-pub(crate) use control::{ControlResult, Survivor, control};
+pub(crate) use control::{ControlPlan, ControlResult, Survivor, control};
 pub(crate) use workload::{record, survey_workload};
 
 use crate::kernel::{self, Kernel, Names};

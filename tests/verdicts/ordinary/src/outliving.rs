@@ -175,6 +175,44 @@ fn data_that_the_client_sends_again_holds() {
     crash_the_correct_variant(system).assert_held();
 }
 
+/// The final read takes one request for each value, so it is far longer than that of an empty queue.
+#[test]
+fn a_read_of_many_requests_is_not_taken_for_data_that_is_sent_again() {
+    async fn queue(numbers: Numbers) -> R {
+        serve(async |request| {
+            let mut numbers = numbers.lock().unwrap();
+            if request != LIST {
+                numbers.push(request);
+                return Ok(Vec::new());
+            }
+            let count = numbers.len().min(1);
+            Ok(numbers.drain(..count).collect())
+        })
+        .await
+    }
+    async fn dequeue() -> Result<Option<i64>, ClientError> {
+        Ok(exchange(connect().await?, &LIST.to_be_bytes()).await?.pop())
+    }
+    async fn client(call: Call) -> Result<Value, ClientError> {
+        match call.f.as_str() {
+            "enqueue" => perform(call).await,
+            "dequeue" => Ok(dequeue().await?.map_or(Value::Null, Value::Int)),
+            _ => {
+                let mut numbers = Vec::new();
+                while let Some(number) = dequeue().await? {
+                    numbers.push(number);
+                }
+                Ok(numbers.into())
+            }
+        }
+    }
+    let scenario = pair(|system, _| {
+        let numbers = Numbers::default();
+        system.host("a", move |_| queue(numbers.clone())).clients("client", 1, |_| client);
+    });
+    lives_in_the_test(&crash(scenario.variants(&["buggy"]).workload(Model::Queue)));
+}
+
 /// Passes each write on to the host `db`. It reads from there too, unless it has a cache.
 async fn gateway(cache: Option<Numbers>) -> R {
     serve(async |request| {

@@ -14,9 +14,7 @@ use super::targets::Targets;
 use crate::System;
 use crate::watch::Progress;
 use aftermath_core::faults::FaultSettings;
-use aftermath_core::hosts::{
-    HostAt, HostFault, HostPlace, LossControl, Packet, PacketKind, Request,
-};
+use aftermath_core::hosts::{HostAt, HostFault, HostPlace, Packet, PacketKind, Request};
 use aftermath_units::MILLISECOND;
 use serde::{Deserialize, Serialize};
 
@@ -28,6 +26,23 @@ const DOWN_MS: u64 = 10;
 const START_MS: u64 = 500;
 /// The length of a fault that outlasts the run.
 const FOREVER_MS: u64 = 3_600_000;
+
+/// How a control run is made.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct ControlPlan {
+    pub forbids_duplicates: bool,
+    /// Whether the clients of a workload write other data than usual.
+    pub varies_data: bool,
+    /// Whether hosts have fresh globals and share none, whatever the test says.
+    pub ignores_sharing: bool,
+}
+
+/// A packet with bytes of an application.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct Message {
+    pub is_from_client: bool,
+    hash: u64,
+}
 
 /// What has survived the loss of every host.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -42,6 +57,8 @@ pub(crate) enum Survivor {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ControlResult {
     pub survivor: Option<Survivor>,
+    /// The messages since the loss, if the data of a workload has survived it.
+    pub messages: Vec<Message>,
     /// The hosts of the service that are not declared as mocks.
     pub hosts: Vec<String>,
     /// Whether the test shares globals on purpose.
@@ -54,21 +71,22 @@ pub(crate) struct ControlResult {
 /// Returns why the system cannot be run.
 pub(crate) fn control(
     mut system: System,
-    control: LossControl,
+    (request, control): (Request, ControlPlan),
     progress: &Progress,
 ) -> Result<ControlResult, String> {
     let shares_on_purpose = system.shares_on_purpose();
     let mocks = std::mem::take(&mut system.durable_mocks);
     let names = system.hosts.iter().map(|(name, _)| name.clone());
     let hosts: Vec<String> = names.filter(|name| !mocks.contains(name)).collect();
-    let survivor = match control.request {
-        _ if hosts.is_empty() => None,
-        Request::Inputs(plan) => {
-            inputs::survivor(system, plan, control.forbids_duplicates, &mocks, progress)?
-        }
-        Request::Workload(plan) => workload::survivor(system, &plan, &mocks, progress)?,
+    let (survivor, messages) = match request {
+        _ if hosts.is_empty() => (None, Vec::new()),
+        Request::Inputs(plan) => (
+            inputs::survivor(system, plan, control.forbids_duplicates, &mocks, progress)?,
+            Vec::new(),
+        ),
+        Request::Workload(plan) => workload::survivor(system, &plan, control, &mocks, progress)?,
     };
-    Ok(ControlResult { survivor, hosts, shares_on_purpose })
+    Ok(ControlResult { survivor, messages, hosts, shares_on_purpose })
 }
 
 /// Whether a packet carries bytes of an application.

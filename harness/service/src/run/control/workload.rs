@@ -1,19 +1,18 @@
 //! The control run of a service under a workload. The data type chooses the calls.
 //!
 //! Clients must reach the service after the loss in order to read, so they could also send their
-//! writes again. That shows in the bytes that they send: a call then takes more of them than the
-//! first calls did, when the clients had nothing to repeat.
+//! writes again. To tell that apart, the run returns its messages since the loss, which are compared
+//! with those of a run that has written other data.
 
 use super::super::clients::Clients;
 use super::super::{World, ms, nodes};
-use super::{START_MS, Survivor, has_payload};
+use super::{ControlPlan, Message, START_MS, Survivor, has_payload};
 use crate::System;
 use crate::watch::Progress;
-use aftermath_core::check::{Call, LosableStore, Model, Operation, survives_total_loss};
-use aftermath_core::hosts::{HostsPlan, Packet, PacketKind};
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::check::{Call, LosableStore, Operation, survives_total_loss};
+use aftermath_core::hosts::HostsPlan;
+use aftermath_core::workload::{Workload, WorkloadPlan};
 use aftermath_units::{MILLISECOND, Nanos, SECOND};
-use std::collections::BTreeSet;
 use std::mem::ManuallyDrop;
 use std::time::Duration;
 
@@ -23,15 +22,15 @@ const RETRY_MS: u64 = 5000;
 const PAUSE_MS: u64 = 100;
 /// How long the service gets for the work that follows its acknowledgements.
 const SETTLE_MS: u64 = 200;
-/// A call may grow by so many bytes without repeating a write, as its sequence number does.
-const GROWTH_BYTES: u64 = 6;
 
+/// Returns what has survived, and the messages since the loss.
 pub(super) fn survivor(
     system: System,
     plan: &WorkloadPlan,
+    control: ControlPlan,
     mocks: &[String],
     progress: &Progress,
-) -> Result<Option<Survivor>, String> {
+) -> Result<(Option<Survivor>, Vec<Message>), String> {
     let mut hosts = nodes(system.hosts);
     let mut clients = Clients::default();
     for group in &system.clients {
@@ -52,46 +51,29 @@ pub(super) fn survivor(
     let mut store = ManuallyDrop::new(Store {
         world: World::new(hosts, without_inputs, progress, None)?,
         clients,
-        model: plan.workload.model,
         mocks,
         start_ms: ms(plan.start_ns).max(START_MS),
-        stage: Stage::Empty,
-        traffic: Traffic::default(),
-        bytes_when_empty: 0,
-        bytes_after_loss: 0,
+        packets_before_restart: 0,
         error: None,
     });
     let start_ms = store.start_ms;
     store.world.run_until(start_ms)?;
-    let survives = survives_total_loss(plan.workload.model, plan.workload.keys, &mut *store);
-    if let Some(error) = store.error.take() {
-        return Err(error);
+    let Workload { model, keys, .. } = plan.workload;
+    let survives = survives_total_loss(model, keys, control.varies_data, &mut *store);
+    match store.error.take() {
+        Some(error) => Err(error),
+        None if survives => Ok((Some(Survivor::Data), store.messages_since_restart())),
+        None => Ok((None, Vec::new())),
     }
-    let was_sent_again = store.bytes_after_loss > store.bytes_when_empty + GROWTH_BYTES;
-    Ok((survives && !was_sent_again).then_some(Survivor::Data))
-}
-
-#[derive(Clone, Copy)]
-enum Stage {
-    /// No write has been acknowledged.
-    Empty,
-    Written,
-    Lost,
 }
 
 struct Store<'a> {
     world: World<'a>,
     clients: Clients,
-    model: Model,
     mocks: &'a [String],
     /// The time that the hosts need to start.
     start_ms: u64,
-    stage: Stage,
-    traffic: Traffic,
-    /// The most bytes that the clients have sent for one attempt, up to the first write.
-    bytes_when_empty: u64,
-    /// The same after the loss.
-    bytes_after_loss: u64,
+    packets_before_restart: usize,
     /// Why the simulation could not go on.
     error: Option<String>,
 }
@@ -101,10 +83,13 @@ impl LosableStore for Store<'_> {
         if self.error.is_some() {
             return None;
         }
-        self.repeat(client, call).unwrap_or_else(|error| {
-            self.error = Some(error);
-            None
-        })
+        match self.repeat(client, call) {
+            Ok(operation) => Some(operation),
+            Err(error) => {
+                self.error = Some(error);
+                None
+            }
+        }
     }
 
     fn lose_everything(&mut self) {
@@ -115,13 +100,13 @@ impl LosableStore for Store<'_> {
 }
 
 impl Store<'_> {
-    fn repeat(&mut self, first: usize, call: &Call) -> Result<Option<Operation>, String> {
+    fn repeat(&mut self, first: usize, call: &Call) -> Result<Operation, String> {
         let deadline = self.world.now + RETRY_MS;
         let mut client = first % self.clients.count();
-        while self.world.now < deadline {
+        loop {
             let operation = self.attempt(client, call)?;
-            if operation.is_ok() {
-                return Ok(Some(operation));
+            if operation.is_ok() || self.world.now >= deadline {
+                return Ok(operation);
             }
             // The node of this client may be a follower that rejects the call.
             client = (client + 1) % self.clients.count();
@@ -129,7 +114,6 @@ impl Store<'_> {
                 self.run_for(PAUSE_MS)?;
             }
         }
-        Ok(None)
     }
 
     fn attempt(&mut self, client: usize, call: &Call) -> Result<Operation, String> {
@@ -141,27 +125,24 @@ impl Store<'_> {
             self.clients.complete(now_ns, |_| ());
             self.check_clients()?;
         }
-        let operation = self.clients.history.last().expect("it was just invoked").clone();
-        let bytes = self.traffic.new_bytes(&self.world.packets, self.world.node_count());
-        match self.stage {
-            Stage::Empty => {
-                self.bytes_when_empty = self.bytes_when_empty.max(bytes);
-                if self.model.is_acknowledged_write(&operation) {
-                    self.stage = Stage::Written;
-                }
-            }
-            Stage::Written => {}
-            Stage::Lost => self.bytes_after_loss = self.bytes_after_loss.max(bytes),
-        }
-        Ok(operation)
+        Ok(self.clients.history.last().expect("it was just invoked").clone())
     }
 
     fn lose_and_restart(&mut self) -> Result<(), String> {
         self.run_for(SETTLE_MS)?;
         self.world.lose_every_host(self.mocks)?;
-        self.stage = Stage::Lost;
-        self.traffic = Traffic { counted: self.world.packets.len(), ..Traffic::default() };
+        self.packets_before_restart = self.world.packets.len();
         self.run_for(self.start_ms)
+    }
+
+    fn messages_since_restart(&self) -> Vec<Message> {
+        let nodes = self.world.node_count();
+        let packets = self.world.packets[self.packets_before_restart..].iter();
+        let messages = packets.filter(|packet| has_payload(packet)).map(|packet| Message {
+            is_from_client: usize::from(packet.from.0) >= nodes,
+            hash: packet.hash,
+        });
+        messages.collect()
     }
 
     fn run_for(&mut self, ms: u64) -> Result<(), String> {
@@ -175,35 +156,5 @@ impl Store<'_> {
             Some(end) => Err(format!("the client `{}` ended: {}", end.host, end.why)),
             None => Ok(()),
         }
-    }
-}
-
-/// Counts the bytes that clients send to the hosts of the service since those have started.
-#[derive(Default)]
-struct Traffic {
-    /// The number of packets that have been looked at.
-    counted: usize,
-    /// The client's end of each connection. Bytes on an older one never reach a process.
-    connections: BTreeSet<(u16, u16)>,
-}
-
-impl Traffic {
-    /// The bytes since the last question.
-    fn new_bytes(&mut self, packets: &[Packet], nodes: usize) -> u64 {
-        let is_node = |(host, _): (u16, u16)| usize::from(host) < nodes;
-        let mut bytes = 0;
-        for packet in &packets[self.counted..] {
-            if is_node(packet.from) || !is_node(packet.to) {
-                continue;
-            }
-            if matches!(packet.kind, PacketKind::Syn | PacketKind::SynAck | PacketKind::Datagram) {
-                self.connections.insert(packet.from);
-            }
-            if has_payload(packet) && self.connections.contains(&packet.from) {
-                bytes += u64::from(packet.bytes);
-            }
-        }
-        self.counted = packets.len();
-        bytes
     }
 }
