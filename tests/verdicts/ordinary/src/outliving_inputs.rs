@@ -143,3 +143,29 @@ fn a_captured_record_of_processed_inputs_is_noticed_if_duplicates_are_forbidden(
     crash(buggy.claims(Guarantee::AtLeastOnce)).assert_held();
     crash(scenario.variants(&["correct"])).assert_held();
 }
+
+/// It is silent after the control's repeated inputs, as a service that has dropped them would be.
+#[test]
+fn an_outbox_that_starts_to_forward_late_holds() {
+    async fn outbox(waiting: Ids) -> R {
+        let backlog = waiting.clone();
+        tokio::spawn(async move {
+            sleep(ms(2000)).await;
+            loop {
+                let ids = backlog.lock().unwrap().clone();
+                for id in ids {
+                    call("printer", id).await;
+                    backlog.lock().unwrap().remove(&id);
+                }
+                sleep(ms(50)).await;
+            }
+        });
+        topic(waiting).await
+    }
+    let scenario = pair(|system, _| {
+        system.host("a", |host| outbox(host.kept()));
+        system.source("client", publish).sink("printer", printer);
+    });
+    let scenario = scenario.variants(&["correct"]).inputs(20, 25).seeds(0..1);
+    scenario.fault("process-crash", "a", "800ms", "50ms").run().assert_held();
+}

@@ -27,6 +27,10 @@ const NEW: u64 = 9;
 const INTERVAL_MS: u64 = 10;
 /// How long a group of inputs gets for its responses and outputs.
 const RESPONSE_MS: u64 = 1000;
+/// Keeps the new input away from the round times at which timers expire.
+const ODD_MS: u64 = 137;
+/// The new input may take this much longer than the others did.
+const MARGIN_MS: u64 = 10;
 /// How long a sink gets after the first loss to reconnect and to poll.
 const RECONNECT_MS: u64 = 3000;
 
@@ -56,7 +60,7 @@ impl Timetable {
             first_sending,
             second_loss,
             second_sending,
-            new_input: second_sending + RESPONSE_MS,
+            new_input: second_sending + RESPONSE_MS + ODD_MS,
         }
     }
 
@@ -144,6 +148,8 @@ fn processed_ids_survive(world: &mut World, timetable: &Timetable) -> Result<boo
     {
         return Ok(false);
     }
+    let slowest_ms =
+        REPEATED.map(|id| latency_ms(world, timetable, id)).into_iter().max().flatten();
     world.lose_every_host(&[])?;
     let restart = world.packets.len();
     // Only the first response to an input counts, so the earlier ones make room.
@@ -163,7 +169,8 @@ fn processed_ids_survive(world: &mut World, timetable: &Timetable) -> Result<boo
     if !were_repeated || reached_the_sink {
         return Ok(false);
     }
-    world.run_until(timetable.new_input + RESPONSE_MS)?;
+    // A service that takes longer now may only have started late, and then forwards everything.
+    world.run_until(timetable.new_input + slowest_ms.unwrap_or(0) + MARGIN_MS)?;
     // A sink that subscribes late may tell the service where to go on.
     let mut since_restart = world.packets[restart..].iter();
     let subscribed =
@@ -177,6 +184,12 @@ fn is_accepted(world: &World, input: u64) -> bool {
 
 fn has_output(world: &World, input: u64) -> bool {
     world.log.lock().outputs.iter().any(|output| output.input == input)
+}
+
+/// The time from the first sending of an input to its first output.
+fn latency_ms(world: &World, timetable: &Timetable, input: u64) -> Option<u64> {
+    let at = world.log.lock().outputs.iter().find(|output| output.input == input)?.at;
+    Some(ms(at).saturating_sub(timetable.due(input)))
 }
 
 /// Whether a packet carries bytes from a host of the service to the sink, which is the last host.
