@@ -19,21 +19,30 @@ pub(super) struct PendingAbort {
     /// The number of the fault.
     fault: usize,
     closes: bool,
+    /// Whether the server has sent bytes since the request. The connection may then be idle.
+    is_answered: bool,
 }
 
 impl World<'_> {
     /// Plans the abort of the request that a packet belongs to, if a fault on its link asks for one.
     pub(super) fn plan_abort(&mut self, from: usize, to: usize, packet: &Packet) {
         let Some(sender) = packet.tcp.map(|header| header.receiver.peer()) else { return };
-        if !sender.is_client() || packet.payload.is_empty() {
+        if packet.payload.is_empty() {
+            return;
+        }
+        if !sender.is_client() {
+            if let Some(abort) = self.aborts.get_mut(&sender.peer()) {
+                abort.is_answered = true;
+            }
             return;
         }
         for (number, fault) in self.faults.iter().enumerate() {
             if let Some(LinkEffect::Reset { abort: Some(abort), .. }) = fault.on_link(from, to) {
                 let due_ms = self.now + ms(abort.after_ns);
                 let closes = abort.closes;
-                self.aborts
-                    .insert(sender, PendingAbort { due_ms, host: from, fault: number, closes });
+                let abort =
+                    PendingAbort { due_ms, host: from, fault: number, closes, is_answered: false };
+                self.aborts.insert(sender, abort);
             }
         }
     }
@@ -53,7 +62,12 @@ impl World<'_> {
             let tcp = &mut machine.kernel.stack().tcp;
             if tcp.is_open(*end) && tcp.connection(*end).give_up(abort.closes) {
                 let by = if abort.closes { "closing the connection" } else { "a reset" };
-                fault.had(&format!("requests that their client aborted by {by}"), 1);
+                let what = if abort.is_answered {
+                    "answered requests that their client ended"
+                } else {
+                    "requests that their client aborted"
+                };
+                fault.had(&format!("{what} by {by}"), 1);
                 machine.has_packets = true;
                 has_aborted = true;
             }
