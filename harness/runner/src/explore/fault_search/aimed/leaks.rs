@@ -52,14 +52,19 @@ pub fn faults(run: &Activity, swarm: &Swarm, latency_ns: Nanos) -> VecDeque<(Aim
     if swarm.most < Swarm::default().most {
         planner.repeated.clear();
     }
-    let mut faults = Vec::new();
-    for (aim, mut ranked) in [(Aim::Repetition, planner.repeated), (Aim::Request, planner.single)] {
-        sort_by_key(&mut ranked, |(rank, _)| *rank);
-        let turns = ranked.into_iter().enumerate();
-        faults.extend(turns.map(|(turn, (_, fault))| (turn, (aim, fault))));
+    let mut repeated = by_rank(planner.repeated);
+    let mut single = by_rank(planner.single);
+    let mut faults = VecDeque::new();
+    while !repeated.is_empty() || !single.is_empty() {
+        faults.extend(repeated.pop_front().map(|fault| (Aim::Repetition, fault)));
+        faults.extend(single.pop_front().map(|fault| (Aim::Request, fault)));
     }
-    sort_by_key(&mut faults, |(turn, _)| *turn);
-    faults.into_iter().map(|(_, fault)| fault).collect()
+    faults
+}
+
+fn by_rank(mut ranked: Vec<(usize, FaultConfig)>) -> VecDeque<FaultConfig> {
+    sort_by_key(&mut ranked, |(rank, _)| *rank);
+    ranked.into_iter().map(|(_, fault)| fault).collect()
 }
 
 /// The requests from one host to another, or from all clients of a workload to one host.
@@ -161,14 +166,16 @@ impl Planner<'_> {
                 if tried.contains(&after_ns) {
                     continue;
                 }
+                // The likeliest delays come first.
+                let rank = tried.len();
                 for closes in [false, true] {
                     let settings = FaultSettings::aborting(Abort { after_ns, closes });
                     let all = self.lasting(&settings, &route.place, &route.requests, longest);
                     let at = FaultAt::Instant(Time(request.sent_at.max(self.swarm.span().start)));
                     let one =
                         FaultConfig { at, for_ns: Some(after_ns + MILLISECOND), ..all.clone() };
-                    self.repeated.push((tried.len(), all));
-                    self.single.push((tried.len(), one));
+                    self.repeated.push((rank, all));
+                    self.single.push((rank, one));
                 }
                 tried.push(after_ns);
             }
