@@ -257,7 +257,7 @@ impl ServiceScenario {
 
     /// Ends a run when no output has arrived for `time`. By default that is 65 s of virtual time,
     /// or 130 s while an accepted input has no output. In a workload, this limits the time for the
-    /// final read, which is 130 s by default.
+    /// final read, which is 130 s by default. A service always gets 130 s to serve a new client.
     #[must_use]
     pub fn drain_within(mut self, time: Duration) -> ServiceScenario {
         self.run.set("drain_within", duration(time));

@@ -56,6 +56,7 @@ impl Exploration {
     /// Tries the likeliest faults first: just after an acknowledgement, between a write and its
     /// fsync, at a disk call, just after a reconnect, and during the recovery from an earlier fault.
     /// What a run reaches decides where later runs add a fault. A quarter of the runs stay random.
+    /// Up to two runs in ten abort requests or repeat one fault, to find leaks.
     ///
     /// Disks also fail in more ways: `power-loss` has `independent_size`, and `storage-refuse` has
     /// `partial_writes` and `drops_pages`.
@@ -77,7 +78,8 @@ impl Exploration {
         Exploration { at_most_down: nodes, ..self }
     }
 
-    /// The most faults in one run; 4 by default.
+    /// The most faults in one run; 4 by default. A repeated fault counts as one, and a value below 4
+    /// turns repetition off.
     ///
     /// # Panics
     /// If `faults` is 0.
