@@ -71,7 +71,11 @@ fn counter(system: &mut System, rounds: bool) {
 
 #[test]
 fn a_counter_that_saves_in_batches_loses_increments() {
-    assert_caught(&under_a_crash(references(counter), short(Model::Counter)), "lost");
+    let results = under_a_crash(references(counter), short(Model::Counter));
+    assert_caught(&results, "lost");
+    let message = super::failure(|| results.assert_held());
+    assert!(message.contains("A sum cannot tell which add is missing."), "{message}");
+    assert!(!message.contains("add(1)"), "{message}");
 }
 
 #[test]

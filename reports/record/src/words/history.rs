@@ -217,8 +217,14 @@ pub fn operation(operation: &Operation) -> String {
 }
 
 /// Why the operations of a witness prove its anomaly, in one sentence.
-pub fn witness_meaning(anomaly: &Anomaly) -> &'static str {
+pub fn witness_meaning(history: &History, anomaly: &Anomaly) -> &'static str {
     match &*anomaly.kind {
+        kind::LOST | kind::STALE if history.workload == "counter" => {
+            "The sum is too low for the adds before it. A sum cannot tell which add is missing."
+        }
+        kind::DUPLICATED if history.workload == "counter" => {
+            "The sum is higher than all adds together. A sum cannot tell which add is one too many."
+        }
         kind::LOST if anomaly.has_unacknowledged() => {
             "The write was acknowledged or read, and the final read does not have it."
         }
@@ -253,7 +259,7 @@ pub(crate) fn witness_lines(anomaly: &Anomaly) -> Vec<String> {
 pub(crate) fn evidence(history: &History) -> Vec<String> {
     let mut lines = Vec::new();
     for anomaly in history.violations().filter(|anomaly| !anomaly.witness.is_empty()) {
-        lines.push(witness_meaning(anomaly).to_owned());
+        lines.push(witness_meaning(history, anomaly).to_owned());
         lines.extend(witness_lines(anomaly));
     }
     lines
@@ -284,7 +290,8 @@ mod tests {
         };
         let read = lost("2 unacknowledged writes were read and then lost: 8, 9");
         assert_eq!(finding_phrase(&read, 2.0), "2 writes lost after being acknowledged or read");
-        assert!(witness_meaning(&read).starts_with("The write was acknowledged or read"));
+        let meaning = witness_meaning(&History::default(), &read);
+        assert!(meaning.starts_with("The write was acknowledged or read"));
         let acknowledged = lost("2 acknowledged writes were lost: 8, 9");
         assert_eq!(finding_phrase(&acknowledged, 2.0), "2 acknowledged writes lost");
     }

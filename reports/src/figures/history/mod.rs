@@ -71,10 +71,11 @@ fn case<'a>(row: &'a Row, rows: &[Row]) -> Option<CaseScenes<'a>> {
     let witnesses = proven.take(WITNESSES_MAX).map(|anomaly| {
         let found = history_summary::finding_phrase(anomaly, anomaly.count as f64);
         let title = format!("{title}: {found}{}", if anomaly.allowed { ", allowed" } else { "" });
+        let meaning = witness_meaning(history, anomaly);
         if anomaly.cycle.is_empty() {
-            witness::witness(&anomaly.witness, &title, witness_meaning(anomaly))
+            witness::witness(&anomaly.witness, &title, meaning)
         } else {
-            cycle::cycle(anomaly, &title, witness_meaning(anomaly))
+            cycle::cycle(anomaly, &title, meaning)
         }
     });
     Some(CaseScenes {

@@ -76,7 +76,7 @@ fn first(sentences: &[String], one: &str, several: &str, colour: bool) -> String
 fn witnesses(history: &History, colour: bool) -> String {
     let mut text = String::new();
     for anomaly in history.violations().filter(|anomaly| !anomaly.witness.is_empty()) {
-        text += &lines(&format!("witness   {}", witness_meaning(anomaly)), 4, "", colour);
+        text += &lines(&format!("witness   {}", witness_meaning(history, anomaly)), 4, "", colour);
         let most = if anomaly.cycle.is_empty() { OPERATIONS_MAX } else { usize::MAX };
         let skipped = anomaly.witness.len().saturating_sub(most);
         if skipped > 0 {
