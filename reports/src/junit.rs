@@ -167,11 +167,11 @@ fn unmet(checks: &[Check]) -> impl Iterator<Item = String> {
 /// The claimed and the observed guarantee, the checks that failed, and runs with their replay
 /// commands: the one that stands for a row with histories, or else the first broken ones.
 fn evidence(report: &Report, row: &Row) -> String {
-    let (claim, observed) = match row.history {
-        Some(_) => ("checked", history_summary::outcome(row)),
-        None => ("claimed", row.observed_words()),
+    let observed = match row.history {
+        Some(_) => history_summary::outcome(row),
+        None => row.observed_words(),
     };
-    let mut text = format!("{}\n{claim}: {}\nobserved: {observed}\n", statuses(row), claimed(row));
+    let mut text = format!("{}\nclaimed: {}\nobserved: {observed}\n", statuses(row), claimed(row));
     let checks = report.case_of(row).into_iter().flat_map(|case| unmet(&case.checks));
     text.extend(checks.map(|check| check + "\n"));
     text.extend(caveats::of_rows(std::slice::from_ref(row)).into_iter().map(|line| line + "\n"));

@@ -70,7 +70,7 @@ impl Observed {
             let common = (!is_wrong).then_some(Observed::Delivery(outcome.delivery));
             Ok(common.unwrap_or_else(|| Observed::History(row.observed_words())))
         } else if let Some(runs) = &row.history {
-            let mut words = main_guarantees(&runs.workload, &runs.checked).join(", ");
+            let mut words = main_guarantees(runs.measured()).join(", ");
             if !runs.anomalies.is_empty() {
                 words += &format!("; allowed: {}", row.observed_words());
             }

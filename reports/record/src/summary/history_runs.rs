@@ -27,6 +27,8 @@ pub struct HistoryRuns {
     pub workload: String,
     /// The guarantees that were checked.
     pub checked: Vec<String>,
+    /// Those that every run with evidence has measured; `None` if no run has evidence.
+    measured: Option<Vec<String>>,
     /// The anomalies by kind, in the order in which they first appeared.
     pub anomalies: Vec<AnomalyTotal>,
     /// Failures that are no anomalies, such as "a node failed", each with its number of runs.
@@ -101,6 +103,11 @@ impl HistoryRuns {
             self.checked.clone_from(&history.checked);
             self.expected_status.clone_from(&history.expected_status);
         }
+        if !record.is_unproven() {
+            let of_run = words::history::measured_guarantees(record, history);
+            let common = self.measured.get_or_insert_with(|| of_run.clone());
+            common.retain(|guarantee| of_run.contains(guarantee));
+        }
         self.add_findings(record, history);
         if let Some(application) = &history.application {
             self.application.get_or_insert_default().add(record, history, application);
@@ -174,6 +181,11 @@ impl HistoryRuns {
         self.unmet += u64::from(record.checks.iter().any(|check| !check.held));
         let unchecked = self.unchecked.iter().chain(&history.unchecked);
         self.unchecked = words::distinct(unchecked.cloned());
+    }
+
+    /// The guarantees that every run with evidence has measured.
+    pub(crate) fn measured(&self) -> &[String] {
+        self.measured.as_deref().unwrap_or_default()
     }
 
     /// The total that an anomaly counts towards. The first anomaly of its kind creates it.

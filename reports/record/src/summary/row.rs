@@ -284,9 +284,7 @@ impl Row {
         }
         if let Some(runs) = &self.history {
             let kinds: Vec<&str> = runs.anomalies.iter().map(|total| &*total.kind).collect();
-            let workload = &runs.workload;
-            let checked = &runs.checked;
-            return words::history::observed_kinds(&kinds, self.is_unproven(), workload, checked);
+            return words::history::observed_kinds(&kinds, self.is_unproven(), runs.measured());
         }
         if self.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&self.observed) }
     }

@@ -12,7 +12,7 @@ use crate::words::history::main_guarantees;
 use crate::words::history::unacknowledged_phrase;
 pub use crate::words::history::{
     SERVES_AGAIN, anomaly_phrase, claimed, duration, exits, failover, failure, finding_phrase,
-    guarantee_against, is_as_expected, operation, witness_meaning,
+    guarantee_against, is_as_expected, measured_guarantees, operation, witness_meaning,
 };
 use crate::words::outcome::NO_GUARANTEE;
 use crate::words::{self, application, capital, counted, distinct, list, plural};
@@ -65,7 +65,7 @@ pub fn findings(row: &Row) -> Vec<Finding> {
                 if had_effect { "a fault was not injected" } else { "no fault had an effect" };
             found.push(finding('○', why.to_owned(), "none"));
         } else {
-            let shown = main_guarantees(&runs.workload, &runs.checked).into_iter();
+            let shown = main_guarantees(runs.measured()).into_iter();
             found.extend(shown.map(|words| finding('=', words, "same")));
         }
     }

@@ -219,8 +219,11 @@ pub fn reason(outcome: &StepOutcome) -> Option<&str> {
 /// What "held" means in a table, and what else its reader should know.
 pub fn notes(row: &Row, table: &StepTable) -> Vec<String> {
     let mut notes = Vec::new();
-    if let Some(history) = table.first_run.and_then(|record| record.history.as_deref()) {
-        notes.push(format!("checked in each run: {}", words::history::claimed(history)));
+    if let Some(record) = table.first_run
+        && let Some(history) = record.history.as_deref()
+    {
+        let measured = words::history::measured_guarantees(record, history);
+        notes.push(format!("checked in each run: {}", measured.join(", ")));
         let of_first_run = words::history::notes(history).into_iter();
         notes.extend(of_first_run.map(|note| format!("without faults: {note}")));
     }

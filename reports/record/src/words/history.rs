@@ -62,19 +62,41 @@ pub fn anomaly_phrase(anomaly: &str, size: f64) -> String {
     }
 }
 
-/// The checked guarantees that a summary names. Nobody expects a set to invent or repeat values, so
-/// those checks are named only if they fail.
-pub(crate) fn main_guarantees(workload: &str, checked: &[String]) -> Vec<String> {
-    let is_minor = |phrase: &str| {
-        phrase == guarantee_against(kind::UNEXPECTED)
-            || phrase == guarantee_against(kind::OFFSET_CONFLICT)
-            || (workload == "set" && phrase == guarantee_against(kind::DUPLICATED))
-    };
-    let main: Vec<String> = checked.iter().filter(|phrase| !is_minor(phrase)).cloned().collect();
-    if main.is_empty() { checked.to_vec() } else { main }
+/// The kind of anomaly that the checker looked for, and that the run may have had nevertheless.
+fn maybe_hidden(record: &Record, history: &History) -> Option<&'static str> {
+    let has = |kind| history.count(kind) > Some(0);
+    match &*history.workload {
+        // Most sets store a repeated value once. Only a cluster writes one twice to find out.
+        "set" if !record.run.is_real() => Some(kind::DUPLICATED),
+        // In a sum, losses and duplicates make up for each other.
+        "counter" if has(kind::DUPLICATED) => Some(kind::LOST),
+        "counter" if has(kind::LOST) => Some(kind::DUPLICATED),
+        _ => None,
+    }
 }
 
-/// Everything that the run was checked for: "no acknowledged write lost, no stale reads".
+/// The claimed guarantees whose violation the run would have shown. Only these are said to hold.
+pub fn measured_guarantees(record: &Record, history: &History) -> Vec<String> {
+    let hidden = maybe_hidden(record, history).map(guarantee_against);
+    let mut measured = history.checked.clone();
+    measured.retain(|phrase| Some(phrase.as_str()) != hidden);
+    if measured.is_empty() { vec![SERVES_AGAIN.to_owned()] } else { measured }
+}
+
+/// The measured guarantees that a summary names. Nobody expects a system to invent values or to
+/// confuse offsets, so those checks are named only if they fail.
+pub(crate) fn main_guarantees(measured: &[String]) -> Vec<String> {
+    let minor = [kind::UNEXPECTED, kind::OFFSET_CONFLICT].map(guarantee_against);
+    let main = measured.iter().filter(|phrase| !minor.contains(&phrase.as_str()));
+    let main: Vec<String> = main.cloned().collect();
+    match measured {
+        [] => vec![SERVES_AGAIN.to_owned()],
+        _ if main.is_empty() => measured.to_vec(),
+        _ => main,
+    }
+}
+
+/// Everything that is claimed for the run: "no acknowledged write lost, no stale reads".
 pub fn claimed(history: &History) -> String {
     history.checked.join(", ")
 }
@@ -96,16 +118,11 @@ pub(crate) fn observed(record: &Record, history: &History) -> String {
         return application::observed(outputs.map(|output| (&*output.name, output.observed)));
     }
     let kinds: Vec<&str> = history.anomalies.iter().map(|anomaly| &*anomaly.kind).collect();
-    observed_kinds(&kinds, record.is_unproven(), &history.workload, &history.checked)
+    observed_kinds(&kinds, record.is_unproven(), &measured_guarantees(record, history))
 }
 
 /// As [`observed`], for the anomalies of one run or of several.
-pub(crate) fn observed_kinds(
-    kinds: &[&str],
-    is_unproven: bool,
-    workload: &str,
-    checked: &[String],
-) -> String {
+pub(crate) fn observed_kinds(kinds: &[&str], is_unproven: bool, measured: &[String]) -> String {
     let name = |anomaly: &&str| match *anomaly {
         kind::LOST => "acknowledged writes lost",
         kind::STALE => "stale reads",
@@ -123,7 +140,7 @@ pub(crate) fn observed_kinds(
     } else if is_unproven {
         NO_GUARANTEE.to_owned()
     } else {
-        main_guarantees(workload, checked).join(", ")
+        main_guarantees(measured).join(", ")
     }
 }
 

@@ -2,16 +2,52 @@ use super::*;
 use aftermath_core::check::Verdict;
 use aftermath_core::hosts::{Exit, HostEnd};
 use aftermath_record::quantity::{Number, Quantity};
-use aftermath_record::{record, words};
+use aftermath_record::report::Report;
+use aftermath_record::{history_summary, record, words};
 
 #[test]
 fn a_clean_failover_holds() {
     let record = judged(failover());
     assert_held(&record);
-    assert_eq!(words::happened(&record), "no acknowledged write lost; 421 writes acknowledged");
+    let happened = words::happened(&record);
+    assert_eq!(happened, "no acknowledged write lost, no duplicates; 421 writes acknowledged");
     let history = record.history.unwrap();
     assert_eq!((history.ok, history.failed, history.unknown), (422, 60, 0));
     assert_eq!((history.stale, history.split_brain_ns), (None, Some(0)));
+}
+
+#[test]
+fn no_duplicates_are_named_only_where_one_could_have_shown() {
+    let hiding = judged(Recorded { hides_duplicates: true, ..failover() });
+    let declared = Test::new("kind = 'set', idempotent = true", "").judge(failover());
+    let of_service = Test::new(SET, "").simulated().judge(failover());
+    for record in [&hiding, &declared, &of_service] {
+        assert_held(record);
+        assert_eq!(words::observed(record), "no acknowledged write lost");
+    }
+    let measuring = judged(failover());
+    let outcome = |records: &[Record]| history_summary::outcome(&Report::of(records, &[]).rows[0]);
+    let expected = "no acknowledged write lost and no duplicates";
+    assert_eq!(outcome(std::slice::from_ref(&measuring)), expected);
+    let mut second = hiding;
+    second.run.seed = 1;
+    assert_eq!(outcome(&[measuring, second]), "no acknowledged write lost");
+}
+
+#[test]
+fn a_sum_with_duplicates_does_not_show_that_nothing_was_lost() {
+    let outcome = |claims: &str, sum: i64| {
+        let mut recorded = with_final(|_| Outcome::Ok(sum.into()));
+        for add in recorded.history.iter_mut().filter(|operation| operation.call.f == "add") {
+            add.call.value = 1.into();
+        }
+        let test = Test::new(&format!("kind = 'counter', claims = '{claims}'"), "");
+        history_summary::outcome(&Report::of(&[test.judge(recorded)], &[]).rows[0])
+    };
+    assert_eq!(outcome("exactly-once", 421), "no acknowledged write lost and no duplicates");
+    assert_eq!(outcome("at-least-once", 421), "no acknowledged write lost");
+    assert_eq!(outcome("at-least-once", 423), "serves after healing and 2 duplicates (allowed)");
+    assert!(outcome("at-most-once", 419).starts_with("serves after healing and 2 acknowledged"));
 }
 
 #[test]
