@@ -4,7 +4,7 @@ use super::effect::Effect;
 use super::nature::place;
 use super::tolerance::Tolerance;
 use super::value::{HASHES, Value, is_held, quantity, shown, title, unit};
-use super::verdict::read_guarantee;
+use super::verdict::{agree_on_no_findings, read_guarantee};
 use super::{Definitions, Row, Rows, Run};
 use aftermath_record::quantity::{Number, Quantity, Unit};
 use aftermath_record::record::{CaseName, ValueClass};
@@ -95,8 +95,9 @@ pub fn compare(compared: &Compared) -> Vec<Change> {
             Some(old) if old.definitions == Definitions::Earlier => {
                 let as_before = row.under_earlier_definitions();
                 changes.extend(of_row(name, old, &as_before, tolerances));
-                let differs = |name: &&String| as_before.values.get(*name) != row.values.get(*name);
-                redefined.extend(old.values.keys().filter(differs).map(String::as_str));
+                let is_redefined =
+                    |name: &&String| as_before.values.get(*name) != row.values.get(*name);
+                redefined.extend(old.values.keys().filter(is_redefined).map(String::as_str));
             }
             Some(old) => match old.by_seed().zip(row.by_seed()) {
                 Some((old, row)) => changes.extend(of_row(name, &old, &row, tolerances)),
@@ -178,7 +179,8 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
             let is_never = never_ends(quantity, before, *old) && never_ends(quantity, now, *new);
             let old = value(before, *old);
             let new = value(now, *new);
-            let effect = (old != new).then(|| Effect::of(quantity, &old, &new, tolerances))?;
+            let effect =
+                differs(&old, &new).then(|| Effect::of(quantity, &old, &new, tolerances))?;
             let effect = if is_never { effect.min(Effect::Derived) } else { effect };
             Some(Differ { run: *run, old, new, effect })
         });
@@ -202,6 +204,13 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
         changes.push(Change::of_case(name, text, Effect::Note));
     }
     changes
+}
+
+fn differs(old: &Value, new: &Value) -> bool {
+    match (old, new) {
+        (Value::Text(old), Value::Text(new)) if agree_on_no_findings(old, new) => false,
+        _ => old != new,
+    }
 }
 
 /// Whether this is a recovery time of a run whose values stay wrong. Its number then depends on when

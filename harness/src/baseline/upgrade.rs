@@ -5,7 +5,7 @@
 
 use super::Row;
 use super::value::Value;
-use super::verdict::{self, NOT_COVERED};
+use super::verdict::{self, Measured, NOT_COVERED};
 use aftermath_record::record::ValueClass::{self, Converges, Diverges, Same};
 
 /// Quantities that both releases measured, and that a run may lack.
@@ -63,7 +63,7 @@ pub fn reword_history(row: &mut Row) {
         if let Value::Text(text) = value
             && let Some(observed) = verdict::read_guarantee(text)
         {
-            *text = verdict::findings(&observed);
+            *text = verdict::findings(&observed, Measured::ALL);
         }
     }
 }
