@@ -3,7 +3,9 @@
 //!
 //! Late is not lost, so the reads are repeated while an acknowledged write is missing or the client
 //! reports pending work. A write counts as lost only if successful reads missed it for some time.
-//! Pending work counts as stuck only if neither its amount nor the reads changed for some time.
+//! That time starts again when pending work ends, because a read may have waited behind that work, as
+//! behind an open transaction. Pending work counts as stuck only if neither its amount nor the reads
+//! changed for some time.
 
 use crate::workload::WorkloadPlan;
 use aftermath_check::{Call, DataType, Generator, Model, Operation, Outcome, Value, is_complete};
@@ -193,11 +195,12 @@ impl FinalPhase {
         if self.previous.is_none() && !is_complete {
             self.deadline_ns = self.deadline_ns.max(now_ns.saturating_add(self.settled_after_ns));
         }
-        let unchanged_ns = now_ns - self.changed_at_ns;
-        let at_rest_ns = unchanged_ns.min(now_ns - self.pending_changed_at_ns);
+        let at_rest_ns = now_ns - self.changed_at_ns.max(self.pending_changed_at_ns);
         self.is_stuck = at_rest_ns >= self.stuck_after_ns;
-        self.unsettled = if is_complete || unchanged_ns >= self.settled_after_ns {
+        self.unsettled = if is_complete || at_rest_ns >= self.settled_after_ns {
             None
+        } else if self.pending_changed_at_ns > self.changed_at_ns {
+            Some("pending work ended only just before the last final read")
         } else if has_changed || now_ns >= self.deadline_ns {
             Some("the final read was still changing")
         } else {
@@ -206,7 +209,7 @@ impl FinalPhase {
         };
         self.previous = Some(results);
         self.stage = Stage::BeforeRound;
-        let is_stable = self.stable_after_ns.is_some_and(|after| unchanged_ns >= after);
+        let is_stable = self.stable_after_ns.is_some_and(|after| at_rest_ns >= after);
         if self.pending > 0 || !(is_complete || is_stable) {
             self.retry(now_ns);
         } else if let Some(after) = self.confirm_after_ns.take() {
@@ -371,6 +374,23 @@ mod tests {
         let mut changing = phase(true);
         drive(&mut changing, 0, |now, _| (vec![Value::Int(-(now as i64))], 2));
         assert_eq!(changing.stuck(), 0);
+    }
+
+    #[test]
+    fn reads_that_waited_behind_pending_work_prove_no_loss() {
+        // A transaction is open until `ends_s`, and the records behind it show at `shows_s`.
+        let run = |ends_s: u64, shows_s: u64| {
+            let mut phase = phase(true);
+            let history = drive(&mut phase, 0, |now, added| {
+                let values = if now < shows_s * SECOND { Vec::new() } else { added.to_vec() };
+                (values, u64::from(now < ends_s * SECOND))
+            });
+            (seconds(&history), phase.pending())
+        };
+        assert_eq!(run(15, 17), (17, None));
+        assert_eq!(run(15, 99), (25, None));
+        let reason = "pending work ended only just before the last final read";
+        assert_eq!(run(28, 99), (30, Some(reason.to_string())));
     }
 
     #[test]
