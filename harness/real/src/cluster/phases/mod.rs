@@ -26,6 +26,7 @@
 //! | `outage` | waits for 15 virtual minutes if the cluster does not serve again |
 //! | `operator` | decides whether a correct system could need an operator after these faults |
 //! | `replicas` | makes the final reads of the other clients, and compares them |
+//! | `missing_writes` | counts the writes that each of them lacks |
 //! | `reads` | makes the reads that stay out of the history |
 //! | `self_test` | takes the place of the load and of finish, to test the recipe's client |
 //! | `application/` | takes the place of the workload and of finish, with inputs and outputs |
@@ -33,6 +34,7 @@
 mod application;
 mod finish;
 mod load;
+mod missing_writes;
 mod operator;
 mod outage;
 mod reads;

@@ -27,12 +27,7 @@ pub fn final_call() -> Call {
     Call::new("final", ())
 }
 
-/// The values that a final read has returned.
-pub fn values(read: &Operation) -> &[Value] {
-    read.result().and_then(Value::as_list).unwrap_or_default()
-}
-
-/// The same without what surrounds them, such as their offsets.
+/// The values that a final read has returned, without what surrounds them, such as their offsets.
 pub fn written<'r>(run: &Run, read: &'r Operation) -> Vec<&'r Value> {
     read.result().into_iter().flat_map(|all| run.plan.workload.model.values(all)).collect()
 }
@@ -143,19 +138,19 @@ pub fn shows_duplicates(run: &Run, client: usize) -> Result<Option<bool>> {
 /// sees one that another has read. Also returns the values that were written.
 pub fn consumes(run: &Run, first: usize, others: &[usize]) -> Result<(bool, Vec<Value>)> {
     // A broker may deal them out to all subscribers in turn.
-    let written = (0..2 * run.clients.len()).map(|_| Ok(write_new(run, first, 1)?.0));
-    let written = written.collect::<Result<Vec<_>>>()?;
+    let new = (0..2 * run.clients.len()).map(|_| Ok(write_new(run, first, 1)?.0));
+    let new = new.collect::<Result<Vec<_>>>()?;
     let deadline = Instant::now() + DEALT_WITHIN;
-    let is_new = |value: &&Value| written.contains(value);
+    let is_new = |value: &&Value| new.contains(value);
     let mut taken = Vec::new();
     for client in others {
-        let has_new = |read: &Operation, _| values(read).iter().any(|value| is_new(&value));
+        let has_new = |read: &Operation, _| written(run, read).iter().any(is_new);
         let read = repeat(run, (*client, &final_call()), deadline, has_new)?;
-        taken.extend(values(&read).iter().filter(is_new).cloned());
+        taken.extend(written(run, &read).into_iter().filter(is_new).cloned());
     }
-    let sees = |read: &Operation| taken.iter().any(|value| values(read).contains(value));
+    let sees = |read: &Operation| written(run, read).iter().any(|value| taken.contains(value));
     let deadline = Instant::now() + shows_within(run);
     let read =
         repeat(run, (first, &final_call()), deadline, |read, _| taken.is_empty() || sees(read))?;
-    Ok((!taken.is_empty() && read.is_ok() && !sees(&read), written))
+    Ok((!taken.is_empty() && read.is_ok() && !sees(&read), new))
 }

@@ -10,15 +10,19 @@
 //!  c3  {1, 3}     {1, 3}   {1, 3}     {1, 3}    stays behind, so the checker finds 2 lost
 //! ```
 //!
+//! All reads of transactions go into the history, because a late one may break their isolation.
+//!
 //! Any client may know of pending work that the first has not reported. It then reads again too, and
 //! if the counts still differ at the end, no missing write counts as lost.
 
 use super::load::{self, perform_aside};
-use super::reads::{self, final_call, values};
+use super::{missing_writes, reads};
 use crate::cluster::run::Run;
 use crate::cluster::threads::in_parallel;
 use crate::error::Result;
-use aftermath_core::check::{Call, DataType, Operation, Outcome, Replicas, Value, is_complete};
+use aftermath_core::check::{
+    Call, DataType, Model, Operation, Outcome, Replicas, Value, is_complete,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
@@ -32,10 +36,9 @@ pub fn compare(run: &Run, first: usize, others: &[usize], deadline: Instant) -> 
     let deadline = deadline.max(Instant::now() + Duration::from_nanos(run.plan.drain_ns / 3));
     match DataType::of(run.plan.workload.model).replicas {
         _ if others.is_empty() => Ok(()),
-        Replicas::Converge => converge(run, first, others, deadline),
-        Replicas::CatchUp => catch_up(run, others, deadline),
+        Replicas::Converge | Replicas::CatchUp => converge(run, first, others, deadline),
         Replicas::ReadOnce => {
-            others.iter().try_for_each(|client| read_until(run, *client, deadline, || true))
+            others.iter().try_for_each(|client| read_once(run, *client, deadline))
         }
     }
 }
@@ -119,19 +122,13 @@ fn read_all(run: &Run, client: usize, calls: &[Call], deadline: Instant) -> Resu
     Ok(Some(most_pending))
 }
 
-/// Lets a client read until `is_done`, and until it has no more work pending than is known to be
-/// stuck.
-fn read_until(
-    run: &Run,
-    client: usize,
-    deadline: Instant,
-    is_done: impl Fn() -> bool,
-) -> Result<()> {
+/// Lets a client read until it has no more work pending than is known to be stuck.
+fn read_once(run: &Run, client: usize, deadline: Instant) -> Result<()> {
     let calls = run.workload.lock().generator.final_calls();
     let stuck = run.recorded.lock().stuck;
     let mut pause = FIRST_PAUSE;
     let mut pending = read_all(run, client, &calls, deadline)?;
-    while (pending > Some(stuck) || !is_done()) && Instant::now() < deadline {
+    while pending > Some(stuck) && Instant::now() < deadline {
         std::thread::sleep(pause);
         pause = (2 * pause).min(LONGEST_PAUSE);
         pending = read_all(run, client, &calls, deadline)?.or(pending);
@@ -146,57 +143,92 @@ fn has_all_writes(run: &Run) -> bool {
     is_complete(run.plan.workload.model, &run.workload.lock().history)
 }
 
-/// Lets one client after the other read until it has all writes. One that lacks some stays the last,
-/// because the checker judges by that one.
-fn catch_up(run: &Run, others: &[usize], deadline: Instant) -> Result<()> {
-    for client in others {
-        if !has_all_writes(run) {
-            break;
-        }
-        read_until(run, *client, deadline, || has_all_writes(run))?;
-    }
-    Ok(())
-}
-
-/// The last final read of each client.
+/// The last final reads of each client.
 struct Readers<'r> {
     run: &'r Run,
-    served: BTreeMap<usize, Operation>,
-    /// The work that each client reported in that read.
+    /// The calls that together read everything.
+    calls: Vec<Call>,
+    /// For each client, a read for each of those calls.
+    served: BTreeMap<usize, Vec<Operation>>,
+    /// For each of those clients, the number of writes that it lacks.
+    lacks: BTreeMap<usize, u64>,
+    /// The work that each client reported in those reads.
     pending: BTreeMap<usize, u64>,
     /// Those whose last attempt failed.
     failed: BTreeMap<usize, Operation>,
     /// Values that were written aside, and that the history must not see.
     hidden: Vec<Value>,
-    /// The reads that are in the history.
-    recorded: Vec<Operation>,
+    /// The clients whose last reads are not yet in the history.
+    unrecorded: BTreeSet<usize>,
     /// When it last changed which client lacks how many writes.
     changed: Instant,
 }
 
-impl Readers<'_> {
-    /// Makes one round of reads.
+impl<'r> Readers<'r> {
+    /// Starts with the reads that `first` has made; `None` if one of them has never succeeded.
+    fn new(run: &'r Run, first: usize) -> Option<Readers<'r>> {
+        let stuck = run.recorded.lock().stuck;
+        let workload = run.workload.lock();
+        let calls = workload.generator.final_calls();
+        let last_read =
+            |call: &Call| workload.history.iter().rfind(|read| read.is_ok() && read.call == *call);
+        let reads = calls.iter().map(|call| last_read(call).cloned()).collect::<Option<_>>()?;
+        Some(Readers {
+            run,
+            calls,
+            served: [(first, reads)].into(),
+            lacks: [(first, 0)].into(),
+            pending: [(first, stuck)].into(),
+            failed: BTreeMap::new(),
+            hidden: Vec::new(),
+            unrecorded: BTreeSet::new(),
+            changed: Instant::now(),
+        })
+    }
+
+    /// Makes one round of reads. A client whose read fails keeps those of its last whole round.
     fn read(&mut self, clients: &[usize]) -> Result<()> {
-        let begun_ns = self.run.now_ns();
-        for read in in_parallel(clients, |client| perform_aside(self.run, *client, final_call())) {
-            let (mut read, pending) = read?;
-            // The reads of a round overlap, so that the checker takes none for merely late.
-            read.invoked_ns = begun_ns;
-            let client = read.client as usize;
-            if let Outcome::Ok(Value::List(values)) = &mut read.outcome {
-                values.retain(|value| !self.hidden.contains(value));
+        let run = self.run;
+        let model = run.plan.workload.model;
+        let records_all = DataType::of(model).replicas == Replicas::CatchUp;
+        let mut round: BTreeMap<usize, (Vec<Operation>, u64)> =
+            clients.iter().map(|client| (*client, Default::default())).collect();
+        for call in &self.calls {
+            let begun_ns = run.now_ns();
+            let perform = |client: &usize| perform_aside(run, *client, call.clone());
+            for answer in in_parallel(round.keys(), perform) {
+                let (mut read, pending) = answer?;
+                // The reads of a round overlap, so that the checker takes none for merely late.
+                read.invoked_ns = begun_ns;
+                if let Outcome::Ok(Value::List(items)) = &mut read.outcome {
+                    items.retain(|item| !is_hidden(model, &self.hidden, item));
+                }
+                if records_all {
+                    load::record(run, read.clone());
+                }
+                let client = read.client as usize;
+                if read.is_ok() {
+                    let (reads, most_pending) = round.entry(client).or_default();
+                    reads.push(read);
+                    *most_pending = pending.max(*most_pending);
+                } else {
+                    round.remove(&client);
+                    self.failed.insert(client, read);
+                }
             }
-            if !read.is_ok() {
-                self.failed.insert(client, read);
-                continue;
-            }
-            let before = self.lacks();
+        }
+        for (client, (reads, pending)) in round {
             self.failed.remove(&client);
-            self.served.insert(client, read);
+            self.served.insert(client, reads);
             self.pending.insert(client, pending);
-            if self.lacks() != before {
-                self.changed = Instant::now();
+            if !records_all {
+                self.unrecorded.insert(client);
             }
+        }
+        let lacks = missing_writes::count(model, &run.workload.lock().history, &self.served);
+        if lacks != self.lacks {
+            self.lacks = lacks;
+            self.changed = Instant::now();
         }
         Ok(())
     }
@@ -216,68 +248,48 @@ impl Readers<'_> {
         self.pending.values().all(|pending| *pending == stuck)
     }
 
-    /// Puts the last read of each client into the history.
+    /// Puts the last reads of each client into the history.
     fn record(&mut self) {
-        for read in self.served.values() {
-            if !self.recorded.contains(read) {
+        for client in std::mem::take(&mut self.unrecorded) {
+            for read in &self.served[&client] {
                 load::record(self.run, read.clone());
-                self.recorded.push(read.clone());
             }
         }
     }
 
-    /// For each client, the writes that another has read and it has not.
-    fn lacks(&self) -> BTreeMap<usize, u64> {
-        let sum = |read: &Operation| read.result().and_then(Value::as_int).unwrap_or(0);
-        let highest = self.served.values().map(sum).max().unwrap_or(0);
-        let workload = self.run.workload.lock();
-        let model = self.run.plan.workload.model;
-        let operations = workload.history.iter();
-        let writes = operations
-            .filter(|operation| model.is_write(&operation.call.f) && !operation.is_fail());
-        let written: BTreeSet<&Value> = writes.map(|write| &write.call.value).collect();
-        let shown = |read| &BTreeSet::from_iter(values(read)) & &written;
-        let all: BTreeSet<&Value> = self.served.values().flat_map(shown).collect();
-        let lacks = |read| (all.len() - shown(read).len()) as u64 + highest.abs_diff(sum(read));
-        self.served.iter().map(|(client, read)| (*client, lacks(read))).collect()
-    }
-
     /// The clients that lack a write.
     fn behind(&self) -> Vec<usize> {
-        self.lacks().into_iter().filter(|(_, lacks)| *lacks > 0).map(|(client, _)| client).collect()
+        self.lacks.iter().filter(|(_, lacks)| **lacks > 0).map(|(client, _)| *client).collect()
     }
 
     fn has_failed(&self, clients: &[usize]) -> bool {
         clients.iter().any(|client| self.failed.contains_key(client))
     }
 
+    /// The written values that a client has read.
+    fn values(&self, client: usize) -> BTreeSet<&Value> {
+        self.served[&client].iter().flat_map(|read| reads::written(self.run, read)).collect()
+    }
+
     /// The clients that share no value with this one.
     fn disjoint_from(&self, first: usize) -> Vec<usize> {
-        let own = BTreeSet::from_iter(values(&self.served[&first]));
-        let is_disjoint =
-            |read| !own.is_empty() && !values(read).iter().any(|value| own.contains(value));
-        self.served
-            .iter()
-            .filter(|(_, read)| is_disjoint(read))
-            .map(|(client, _)| *client)
-            .collect()
+        let own = self.values(first);
+        let clients = self.served.keys().copied();
+        clients.filter(|client| !own.is_empty() && own.is_disjoint(&self.values(*client))).collect()
     }
+}
+
+/// Whether an item of a final read stands for one of the `hidden` values.
+fn is_hidden(model: Model, hidden: &[Value], item: &Value) -> bool {
+    !hidden.is_empty()
+        && model.values(&Value::List(vec![item.clone()])).any(|value| hidden.contains(value))
 }
 
 /// Reads until all clients have the same writes, or nothing changes any more.
 fn converge(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Result<()> {
-    let last =
-        run.workload.lock().history.iter().rfind(|op| op.is_ok() && op.call.f == "final").cloned();
-    let Some(last) = last else { return Ok(()) };
-    let stuck = run.recorded.lock().stuck;
-    let mut readers = Readers {
-        run,
-        served: [(first, last.clone())].into(),
-        pending: [(first, stuck)].into(),
-        failed: BTreeMap::new(),
-        hidden: Vec::new(),
-        recorded: vec![last],
-        changed: Instant::now(),
+    let Some(mut readers) = Readers::new(run, first) else {
+        run.doubt("no client read everything, so the nodes could not be compared".into());
+        return Ok(());
     };
     readers.read(others)?;
     // Reads that share no value suggest that the first one has taken the values away.
@@ -361,9 +373,8 @@ fn record_differences(readers: &Readers) {
     let Some(first_behind) = behind.first() else { return };
     let drain = Duration::from_nanos(run.plan.drain_ns);
     let is_unsettled = readers.changed.elapsed() < drain / 6 || readers.has_failed(&behind);
-    let lacks = readers.lacks();
     let mut recorded = run.recorded.lock();
-    recorded.replicas = lacks.into_iter().collect();
+    recorded.replicas = readers.lacks.clone().into_iter().collect();
     if is_unsettled {
         let client = run.describe_client(*first_behind);
         recorded.pending = Some(format!("the final read of {client}, was still catching up"));

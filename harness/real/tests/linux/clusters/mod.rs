@@ -9,6 +9,7 @@ mod peer;
 mod power;
 mod programs;
 mod recovery;
+mod replicas;
 mod setups;
 mod verdicts;
 
@@ -80,6 +81,8 @@ pub fn tests() -> Vec<Test> {
         slow(recovery::wide::a_campaign_counts_and_shrinks_a_run_that_never_recovers),
         slow(recovery::work_that_the_system_holds_is_stuck_and_never_lost),
         slow(recovery::pending_work_counts_whichever_client_reports_it),
+        slow(replicas::every_replica_of_a_log_is_read_and_named),
+        slow(replicas::the_replicas_of_other_data_types_are_read_and_named),
     ];
     let mut tests = vec![quick(setups::bad_plans_and_missing_programs_are_rejected_before_a_run)];
     tests.extend(with_cluster.map(|test| test.needs(machine::can_run_clusters)));

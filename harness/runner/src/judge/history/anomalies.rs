@@ -1,6 +1,7 @@
 //! Runs the checkers on a history.
 
 use super::load::Load;
+use super::replicas;
 use crate::judge::finding::Finding;
 use aftermath_core::check::{
     self, AnomalyKind, Budget, CheckOptions, Checker, DataType, Dependency, Operation, Tenure,
@@ -10,7 +11,7 @@ use aftermath_core::workload::{Recorded, Workload};
 use aftermath_record::history::{self, Anomaly, kind};
 use aftermath_record::history_summary::{SERVES_AGAIN, guarantee_against};
 use aftermath_record::record::{self, Witness};
-use aftermath_record::words::{list, seconds};
+use aftermath_record::words::seconds;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -121,8 +122,10 @@ impl Checked {
                 let cycle = cycles.remove(&anomaly.kind).unwrap_or_default();
                 let values = values.remove(&anomaly.kind).unwrap_or_default();
                 let values = values.into_iter().map(shorten).collect();
-                self.anomalies
-                    .push(Anomaly { values, ..describe(anomaly, cycle, allowed, recorded) });
+                let nodes = replicas::differing(model, recorded, anomaly.kind);
+                let described = describe(anomaly, cycle, allowed, recorded);
+                let text = described.text + &nodes.unwrap_or_default();
+                self.anomalies.push(Anomaly { text, values, ..described });
             }
         }
         self.counted.extend(kinds.into_iter().map(str::to_string));
@@ -177,20 +180,6 @@ fn blind_spot(recorded: &Recorded, tenures: &[Tenure]) -> Option<String> {
             other.node
         ))
     })
-}
-
-/// Names the clients whose final reads differ, to follow the text of a loss.
-fn divergence(recorded: &Recorded) -> Option<String> {
-    let named = |client: usize| {
-        let client = recorded.clients.get(client)?;
-        Some(format!("{} (read by {})", client.node.as_ref()?, client.name))
-    };
-    let behind = recorded.replicas.iter().filter(|(_, lacks)| *lacks > 0);
-    let behind =
-        behind.filter_map(|(client, lacks)| Some(format!("{} lacks {lacks}", named(*client)?)));
-    let behind: Vec<String> = behind.collect();
-    (!behind.is_empty())
-        .then(|| format!("; the nodes have not converged: {} that others have", list(behind)))
 }
 
 /// The kinds of anomaly that the checker of a workload looks for.
@@ -287,14 +276,13 @@ fn describe(
         invoked_ns: operation.invoked_ns,
         completed_ns: (!operation.is_unknown()).then_some(operation.completed_ns),
     });
-    let cause = divergence(recorded).filter(|_| anomaly.kind == AnomalyKind::Lost);
     Anomaly {
         output: None,
         kind: anomaly.kind.name().to_string(),
         count: anomaly.count,
         witness: witness.collect(),
         cycle: cycle.collect(),
-        text: anomaly.text + &cause.unwrap_or_default(),
+        text: anomaly.text,
         values: Vec::new(),
         allowed,
     }

@@ -4,6 +4,7 @@
 //! | question | file |
 //! |---|---|
 //! | Which anomalies does the history have? | `anomalies` |
+//! | Which nodes lack or repeat writes? | `replicas` |
 //! | Which of the missing writes does the system still hold? | `stuck` |
 //! | What is missing for the run to hold? | `evidence` |
 //! | What were throughput and latency? | `load` |
@@ -22,6 +23,7 @@ mod evidence;
 mod load;
 mod parts;
 mod recovery;
+mod replicas;
 mod stalls;
 mod steps;
 mod stuck;

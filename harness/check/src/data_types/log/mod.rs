@@ -49,7 +49,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
         AnomalyKind::Unexpected,
     ],
     lost_writes: Some(lost_writes),
-    replicas: Replicas::CatchUp,
+    replicas: Replicas::Converge,
     shows_total_loss: true,
 };
 
@@ -93,12 +93,16 @@ fn value_of_record(record: &Value) -> Option<&Value> {
     record.as_list()?.get(2)
 }
 
-/// The sends whose values the last final read lacks.
+/// The sends whose values the last final read lacks, or one that overlaps it.
 fn lost_writes<'a>(history: &[Operation], mut writes: Vec<&'a Operation>) -> Vec<&'a Operation> {
-    let last = history.iter().rfind(|read| read.call.f == "final" && read.is_ok());
-    let records = last.and_then(|read| read.result()?.as_list()).unwrap_or_default();
-    let kept: BTreeSet<&Value> = records.iter().filter_map(value_of_record).collect();
-    writes.retain(|send| !kept.contains(&send.call.value));
+    let finals = history.iter().filter(|read| read.call.f == "final" && read.is_ok());
+    let Some(last) = finals.clone().next_back() else { return writes };
+    let reads: Vec<BTreeSet<&Value>> = finals
+        .filter(|read| read.completed_ns > last.invoked_ns || *read == last)
+        .filter_map(|read| read.result()?.as_list())
+        .map(|records| records.iter().filter_map(value_of_record).collect())
+        .collect();
+    writes.retain(|send| reads.iter().any(|read| !read.contains(&send.call.value)));
     writes
 }
 
@@ -218,8 +222,11 @@ fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     }
     log.check_offsets(&lost, !finals.is_empty(), findings);
     log.check_order(&finals, findings);
+    let mut moved = BTreeSet::new();
+    for last in &finals {
+        log.check_moves(*last, &lost, &mut moved, findings);
+    }
     if let Some(last) = finals.last() {
-        log.check_moves(*last, &lost, findings);
         log.check_polls(*last, findings);
     }
 }
@@ -359,8 +366,14 @@ impl<'a> Log<'a, '_> {
     }
 
     /// A place with two values is reported as that. One beyond the end of the final read may hold a
-    /// second copy, which a slow read has not reached.
-    fn check_moves(&self, last: usize, lost: &BTreeSet<Name>, findings: &mut Findings) {
+    /// second copy, which a slow read has not reached. `moved` has the places that were reported.
+    fn check_moves(
+        &self,
+        last: usize,
+        lost: &BTreeSet<Name>,
+        moved: &mut BTreeSet<Place<'a>>,
+        findings: &mut Findings,
+    ) {
         let records = &self.reads[&last];
         let names = BTreeSet::from_iter(records.iter().map(|record| record.name()));
         let places = BTreeSet::from_iter(records.iter().map(|record| record.place()));
@@ -370,10 +383,11 @@ impl<'a> Log<'a, '_> {
             let Some((value, claim)) = values.first_key_value() else { continue };
             let name = (*partition, *value);
             let is_due = names.contains(&name) && self.part.order.precedes(claim.by, last);
-            if !is_due || lost.contains(&name) {
+            if !is_due || lost.contains(&name) || moved.contains(place) {
                 continue;
             }
             if places.range(*place..).next().is_some_and(|later| later.0 == *partition) {
+                moved.insert(*place);
                 findings.add(MOVED, 1, named(name), &[claim.by, last]);
             } else {
                 let name = named(name);
