@@ -3,6 +3,7 @@
 import functools
 import os
 import sys
+import time
 from pathlib import Path
 
 from aftermath_client import Fail, Final, serve
@@ -14,7 +15,15 @@ from confluent_kafka import (
     Producer,
     TopicPartition,
 )
-from kafka_topics import BROKERS, CONNECTION, PARTITIONS, create, read_all, reader
+from kafka_topics import (
+    BROKERS,
+    CONNECTION,
+    PARTITIONS,
+    create,
+    high_watermarks,
+    read_all,
+    reader,
+)
 
 TOPIC = "log"
 TIMEOUT_S = float(os.environ["SEND_TIMEOUT_S"])
@@ -35,7 +44,9 @@ def producer() -> Producer:
     }
     if not ABORT_EVERY:
         return Producer(settings)
-    transactional = Producer({**settings, "transactional.id": os.environ["NAME"]})
+    settings["transactional.id"] = os.environ["NAME"]
+    settings["transaction.timeout.ms"] = int(1000 * float(os.environ["TRANSACTION_TIMEOUT_S"]))
+    transactional = Producer(settings)
     try:
         transactional.init_transactions(TIMEOUT_S)
     except KafkaException as error:
@@ -66,6 +77,7 @@ def send(partition: int, value: int) -> Record | None:
         return produce(partition, value)
     producer().begin_transaction()
     sent = produce(partition, value)
+    time.sleep(float(os.environ["COMMIT_DELAY_S"]))
     if value % ABORT_EVERY == 0:
         producer().abort_transaction(TIMEOUT_S)
         raise Fail("the transaction was aborted")
@@ -87,17 +99,19 @@ def processed() -> Final:
     group = reader(TOPIC, group_id="processor")
     try:
         commits = group.committed([TopicPartition(TOPIC, it) for it in PARTITIONS], 5)
-        lag = sum(group.get_watermark_offsets(it, 5)[1] - max(it.offset, 0) for it in commits)
     finally:
         group.close()
+    ends = high_watermarks(TOPIC)
+    lag = sum(ends[commit.partition] - max(commit.offset, 0) for commit in commits)
     lines = Path(os.environ["RUN"], "processed").read_text().split("\n")[:-1]
     return Final([[int(field) for field in line.split()] for line in lines], lag)
 
 
-def final(_: None) -> Final | list[Record]:
+def final(_: None) -> Final:
     if os.environ["COMMIT"] != "no consumer":
         return processed()
-    return [record(message) for message in read_all(TOPIC)]
+    contents = read_all(TOPIC)
+    return Final([record(message) for message in contents.messages], contents.pending)
 
 
 if sys.argv[1:] == ["create"]:

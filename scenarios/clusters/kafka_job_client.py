@@ -115,12 +115,13 @@ def is_right(count: int, right: int) -> bool:
 def final(_: None) -> Final:
     """The number of each output. A wrong count adds the negative number, which nobody wrote."""
     commits = committed()
-    outputs = [[int(field) for field in it.value().split()] for it in read_all("output")]
+    topic = read_all("output")
+    outputs = [[int(field) for field in message.value().split()] for message in topic.messages]
     numbers = [output[0] for output in outputs]
     counts: Counter[tuple[bytes, int]] = Counter()
     right: dict[int, list[int]] = {}
     pending, seen = 0, set(numbers)
-    for message in read_all("input"):
+    for message in read_all("input").messages:
         number, window = int(message.value()), (message.key(), message.timestamp()[1] // WINDOW_MS)
         counts[window] += 1
         right.setdefault(number, []).append(counts[window])
@@ -130,7 +131,8 @@ def final(_: None) -> Final:
         for number, *rest in outputs
         if rest and not any(is_right(rest[0], it) for it in right.get(number, []))
     }
-    return Final(numbers + sorted(wrong), pending)
+    # The job may have committed the offset of an input whose output waits behind a transaction.
+    return Final(numbers + sorted(wrong), max(pending, topic.pending))
 
 
 if sys.argv[1:] == ["create"]:

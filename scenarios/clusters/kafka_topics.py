@@ -2,7 +2,7 @@
 
 import os
 import time
-from typing import Any
+from typing import Any, NamedTuple
 
 from confluent_kafka import (
     Consumer,
@@ -65,20 +65,42 @@ def reader(topic: str, **settings: Any) -> Consumer:
     return consumer
 
 
-def read_all(topic: str) -> list[Message]:
-    consumer = reader(topic, enable_partition_eof=True)
-    messages, unfinished = [], set(PARTITIONS)
+def high_watermarks(topic: str) -> list[int]:
+    """The end of each partition. A `read_committed` consumer would get the last stable offset."""
+    consumer = Consumer({**CONNECTION, "group.id": "reader", "isolation.level": "read_uncommitted"})
     try:
-        while unfinished:
+        partitions = [TopicPartition(topic, partition) for partition in PARTITIONS]
+        return [consumer.get_watermark_offsets(partition, SILENCE_S)[1] for partition in partitions]
+    finally:
+        consumer.close()
+
+
+class Contents(NamedTuple):
+    """The visible messages of a topic, and the number of offsets that open transactions hide."""
+
+    messages: list[Message]
+    pending: int
+
+
+def read_all(topic: str) -> Contents:
+    """With `read_committed`, a partition seems to end at its first open transaction. That also hides
+    the committed records of other producers, until the broker aborts the transaction."""
+    ends = high_watermarks(topic)
+    consumer = reader(topic, enable_partition_eof=True)
+    messages = []
+    reached: dict[int, int] = {}
+    try:
+        while len(reached) < len(PARTITIONS):
             message = consumer.poll(SILENCE_S)
             if message is None:
                 raise TimeoutError(f"{topic} was not read to its end")
             if not message.error():
                 messages.append(message)
             elif message.error().code() == KafkaError._PARTITION_EOF:
-                unfinished.discard(message.partition())
+                reached[message.partition()] = message.offset()
             else:
                 raise KafkaException(message.error())
     finally:
         consumer.close()
-    return messages
+    pending = sum(max(ends[partition] - reached[partition], 0) for partition in PARTITIONS)
+    return Contents(messages, pending)

@@ -33,6 +33,13 @@ impl Project {
         Project(place)
     }
 
+    /// Adds a copy of a file, whose path starts at the folder of the scenarios.
+    pub(super) fn copy(&self, path: &str) {
+        let Project(place) = self;
+        let text = std::fs::read_to_string(Path::new(CASES).join(path)).expect(path);
+        place.write(path.rsplit('/').next().unwrap_or(path), &text);
+    }
+
     /// Runs the command, which must exit with `code` and leave nothing. Returns its stdout.
     #[track_caller]
     pub(super) fn command(&self, arguments: &str, code: i32) -> String {

@@ -83,6 +83,7 @@ pub fn tests() -> Vec<Test> {
         slow(recovery::pending_work_counts_whichever_client_reports_it),
         slow(replicas::every_replica_of_a_log_is_read_and_named),
         slow(replicas::the_replicas_of_other_data_types_are_read_and_named),
+        slow(replicas::records_behind_an_open_transaction_are_pending_and_not_lost),
     ];
     let mut tests = vec![quick(setups::bad_plans_and_missing_programs_are_rejected_before_a_run)];
     tests.extend(with_cluster.map(|test| test.needs(machine::can_run_clusters)));

@@ -35,3 +35,17 @@ pub fn the_replicas_of_other_data_types_are_read_and_named() {
     assert_broken("registers-lack", &["n1 (read by c1) lacks 1 and n3 (read by c3) lacks 1"]);
     assert_eq!(anomalies("lists-lag", 0), "");
 }
+
+pub fn records_behind_an_open_transaction_are_pending_and_not_lost() {
+    const RECIPES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/clusters");
+    let project = Project::new("open-transaction", "open-transaction.toml");
+    project.copy("confluent_kafka.py");
+    for name in ["aftermath_client.py", "kafka_client.py", "kafka_topics.py"] {
+        project.copy(&format!("{RECIPES}/{name}"));
+    }
+    let expired = project.record("replay open-transaction.toml --case expires", 0);
+    assert_eq!(expired["status"], "held");
+    let open = project.record("replay open-transaction.toml --case stays-open", 3);
+    assert_eq!(open["counts"]["lost"], 0);
+    assert!(open["counts"]["pending"].as_u64() > Some(0), "{open}");
+}
