@@ -81,8 +81,10 @@ pub fn tests() -> Vec<Test> {
         slow(recovery::wide::a_campaign_counts_and_shrinks_a_run_that_never_recovers),
         slow(recovery::work_that_the_system_holds_is_stuck_and_never_lost),
         slow(recovery::pending_work_counts_whichever_client_reports_it),
-        slow(replicas::every_replica_of_a_log_is_read_and_named),
-        slow(replicas::the_replicas_of_other_data_types_are_read_and_named),
+        slow(replicas::an_allowed_loss_on_one_replica_hides_no_duplicate_on_the_next),
+        slow(replicas::wide::every_replica_of_a_log_is_read_and_named),
+        slow(replicas::wide::the_replicas_of_other_data_types_are_read_and_named),
+        slow(replicas::wide::a_run_holds_once_an_open_transaction_has_expired),
         slow(replicas::records_behind_an_open_transaction_are_pending_and_not_lost),
     ];
     let mut tests = vec![quick(setups::bad_plans_and_missing_programs_are_rejected_before_a_run)];
