@@ -29,8 +29,8 @@ impl Measured {
     /// What earlier releases stored for every workload.
     pub const ALL: Measured = Measured { lost: true, duplicated: true, wrong: true };
 
-    fn of(record: &Record, history: &History) -> Measured {
-        let guarantees = measured_guarantees(record, history);
+    /// `guarantees` are those that the run of this history has measured.
+    fn of(history: &History, guarantees: &[String]) -> Measured {
         let rules_out = |kind| guarantees.iter().any(|phrase| phrase == guarantee_against(kind));
         Measured {
             lost: rules_out(kind::LOST),
@@ -78,7 +78,7 @@ pub fn observed(record: &Record) -> String {
     } else if let Some(history) = &record.history
         && history.application.is_none()
     {
-        findings(&record.observed, Measured::of(record, history))
+        findings(&record.observed, Measured::of(history, &measured_guarantees(record, history)))
     } else {
         guarantee(&record.observed)
     }
@@ -163,7 +163,6 @@ pub fn outputs(gap: bool, duplicates: bool, value: ValueClass) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use aftermath_record::sample;
 
     #[test]
     fn a_history_without_findings_names_only_what_was_measured() {
@@ -175,11 +174,11 @@ mod tests {
             (&[kind::SPLIT_BRAIN], "no values checked"),
         ];
         for (kinds, expected) in cases {
-            let mut record = sample::clusters().0.remove(0);
-            let history = record.history.as_mut().expect("it is a run of a cluster");
-            history.counted = kinds.iter().map(|kind| kind.to_string()).collect();
-            history.checked = kinds.iter().map(|kind| guarantee_against(kind).into()).collect();
-            assert_eq!(observed(&record), expected);
+            let counted = kinds.iter().map(|kind| kind.to_string()).collect();
+            let history = History { counted, ..History::default() };
+            let guarantees: Vec<String> =
+                kinds.iter().map(|kind| guarantee_against(kind).into()).collect();
+            assert_eq!(Measured::of(&history, &guarantees).none_found(), expected);
             assert!(agree_on_no_findings(Measured::ALL.none_found(), expected));
         }
     }

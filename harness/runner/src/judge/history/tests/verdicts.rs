@@ -2,7 +2,7 @@ use super::*;
 use aftermath_core::check::Verdict;
 use aftermath_core::hosts::{Exit, HostEnd};
 use aftermath_record::quantity::{Number, Quantity};
-use aftermath_record::report::Report;
+use aftermath_record::summary::Report;
 use aftermath_record::{history_summary, record, words};
 
 #[test]
