@@ -317,6 +317,20 @@ fn a_service_takes_a_workload_in_place_of_an_input() {
 }
 
 #[test]
+fn consumers_are_declared_only_for_a_log_that_is_polled() {
+    let declaring = |keys: &str| {
+        let (head, _) = SERVICE.split_once("[workload]").unwrap();
+        format!("{head}[workload]\nconsumers = 'no-seek'\n{keys}")
+    };
+    assert_eq!(
+        plan(&declaring("kind = 'log'\nreads = true"), 0).workload.consumers.name(),
+        "no-seek"
+    );
+    rejects(&declaring("kind = 'log'"), "`consumers` has no effect, because no client polls");
+    rejects(&declaring("kind = 'set'\nreads = true"), "`consumers` does not apply");
+}
+
+#[test]
 fn a_written_case_is_read_back_unchanged() {
     let service = SERVICE.replace("[workload]", "patience = \"10s\"\n[workload]");
     let cluster = with_fault("partition = { between = [[\"n1\", \"n2\"], \"others\"] }").replace(

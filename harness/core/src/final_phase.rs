@@ -250,6 +250,7 @@ mod tests {
             keys: 1,
             single_leader: false,
             idempotent: false,
+            consumers: Default::default(),
             length_ns: 0,
             after_ns: 0,
             steady_ppm: 0,

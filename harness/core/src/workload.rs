@@ -4,7 +4,7 @@
 use crate::application::{ApplicationPlan, Observation};
 use crate::injection::{HostEnd, HostFault, InjectedFault};
 use crate::points::Points;
-use aftermath_check::{Isolation, Model, Operation, Rules, Tenure};
+use aftermath_check::{Consumers, Isolation, Model, Operation, Rules, Tenure};
 use aftermath_record::record::Computer;
 use aftermath_units::{Nanos, SECOND};
 use serde::{Deserialize, Serialize};
@@ -27,6 +27,8 @@ pub struct Workload {
     pub single_leader: bool,
     /// Whether writing a value twice is the same as writing it once, so that no duplicate can show.
     pub idempotent: bool,
+    /// How the consumers of a log move between two polls.
+    pub consumers: Consumers,
     /// The load lasts at least this long.
     pub length_ns: Nanos,
     /// The load continues this long after the last fault has healed. Faults without a duration

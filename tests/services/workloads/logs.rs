@@ -1,13 +1,13 @@
 //! A partitioned log as a workload.
 
 use crate::services::workloads::rpc::{request, serve};
-use crate::services::workloads::{assert_caught, references, runs, short};
-use aftermath::history::{Call, ClientError, Model, Value};
-use aftermath::{Host, System};
+use crate::services::workloads::{assert_caught, assert_status, failure, references, runs, short};
+use aftermath::history::{Call, ClientError, Consumers, Model, Value};
+use aftermath::{Host, Results, Status, System};
 use std::sync::{Arc, Mutex};
 
 /// Keeps three numbers for each record. At a restart the server loses the last `forgets` records.
-fn log(system: &mut System, forgets: usize) {
+fn server(system: &mut System, forgets: usize) {
     system.host("server", move |host: Host| {
         let log: Arc<Mutex<Vec<i64>>> = host.kept();
         let kept = log.lock().unwrap().len().saturating_sub(3 * forgets);
@@ -20,7 +20,31 @@ fn log(system: &mut System, forgets: usize) {
             Some(log[log.len() - 3..].to_vec())
         })
     });
+}
+
+fn log(system: &mut System, forgets: usize) {
+    server(system, forgets);
     system.clients("client", 2, |_| perform);
+}
+
+/// A correct log, whose clients poll from their own positions. After an error, a consumer that
+/// `resets` goes on at the end of the log, as with Kafka's `auto.offset.reset=latest`.
+fn consumers(system: &mut System, resets: bool) {
+    server(system, 0);
+    system.clients("client", 2, move |_| {
+        let mut position = Some(0);
+        async move |call: Call| {
+            if call.f != "poll" {
+                return perform(call).await;
+            }
+            let Ok(Value::List(records)) = perform(call).await else {
+                position = position.filter(|_| !resets);
+                return Err(ClientError::fail("the poll has consumed nothing"));
+            };
+            let start = position.replace(records.len()).unwrap_or(records.len());
+            Ok(Value::List(records[start..].to_vec()))
+        }
+    });
 }
 
 async fn perform(call: Call) -> Result<Value, ClientError> {
@@ -39,4 +63,30 @@ fn a_log_that_forgets_its_end_loses_records_and_reuses_their_offsets() {
     let results = scenario.fault("process-crash", "server", "1s..1200ms", "300ms").run();
     assert_caught(&results, "offset-conflict");
     assert!(runs(&results, "buggy").iter().all(|run| run.counts.lost == 4));
+}
+
+fn with_consumers(declared: Consumers) -> Results {
+    let workload = short(Model::Log).rate_per_s(50).keys(2).reads().consumers(declared);
+    let scenario = references(consumers).workload(workload);
+    scenario.fault("process-crash", "server", "1s..1200ms", "300ms").run()
+}
+
+#[test]
+fn a_consumer_that_resets_to_the_end_skips_records() {
+    let results = with_consumers(Consumers::NoSeek);
+    assert_caught(&results, "skipped");
+    let message = failure(|| results.assert_held());
+    assert!(message.contains("the consumer went past it between the two polls"), "{message}");
+    let history = runs(&results, "correct")[0].history.as_ref().unwrap();
+    assert!(history.checked.contains(&"no record skipped between polls".to_string()));
+    assert!(history.notes.is_empty(), "{:?}", history.notes);
+}
+
+#[test]
+fn skips_of_consumers_that_may_seek_are_said_to_be_unchecked() {
+    let results = with_consumers(Consumers::MaySeek);
+    assert_status(&results, "buggy", Status::Held);
+    let history = runs(&results, "buggy")[0].history.as_ref().unwrap();
+    assert_eq!(history.count("skipped"), None);
+    assert!(history.notes[0].contains("between two polls were not checked"), "{:?}", history.notes);
 }

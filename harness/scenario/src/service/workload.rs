@@ -3,7 +3,7 @@
 use crate::sections::TUPLES_MAX;
 use crate::settings::Settings;
 use crate::workload_sections as sections;
-use aftermath_core::check::{DataType, Isolation, Keys, Model, Rules};
+use aftermath_core::check::{Consumers, DataType, Isolation, Keys, Model, Rules};
 use aftermath_core::claims::Claims;
 use aftermath_core::workload::Workload;
 use aftermath_systems::protocol::SECOND;
@@ -32,6 +32,7 @@ pub fn read(settings: &Settings, claims: Claims, clients: u32) -> Option<(Worklo
         isolation: parsed.isolation.0,
         single_leader: parsed.single_leader,
         idempotent: parsed.idempotent,
+        consumers: parsed.consumers,
         length_ns: parsed.length.ns(),
         after_ns: parsed.after.ns(),
         steady_ppm: parsed.steady.0,
@@ -66,6 +67,12 @@ fn reject_unused_keys(settings: &Settings, parsed: &sections::Workload, model: M
     check("claims", has_default_claims, |data_type| data_type.settings.claims);
     check("idempotent", !parsed.idempotent, |data_type| data_type.settings.idempotent);
     check("ordered", parsed.ordered, |data_type| data_type.settings.ordered);
+    let may_seek = parsed.consumers == Consumers::MaySeek;
+    check("consumers", may_seek, |data_type| data_type.settings.consumers);
+    if !may_seek && data_type.settings.consumers && !parsed.reads {
+        let problem = Problem::new("`consumers` has no effect, because no client polls");
+        settings.key_error("workload.consumers", problem.help("add `reads = true`, or remove it"));
+    }
 }
 
 /// A history is kept in memory, so its length is limited like that of an input.

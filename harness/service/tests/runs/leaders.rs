@@ -48,6 +48,7 @@ fn leadership_gained_after_a_blocking_call_starts_after_it() {
         keys: 1,
         single_leader: true,
         idempotent: false,
+        consumers: Default::default(),
         length_ns: 200 * MS,
         after_ns: 0,
         steady_ppm: 0,

@@ -17,6 +17,7 @@ pub mod kind {
     pub const NOT_LINEARIZABLE: &str = "not-linearizable";
     pub const SPLIT_BRAIN: &str = "split-brain";
     pub const OFFSET_CONFLICT: &str = "offset-conflict";
+    pub const SKIPPED: &str = "skipped";
     pub const CUSTOM: &str = "custom";
     /// A row of an application's output that has other values than without faults.
     pub const WRONG: &str = "wrong";

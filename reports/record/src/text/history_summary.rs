@@ -11,8 +11,9 @@ use crate::text::timed_crashes;
 use crate::words::history::main_guarantees;
 use crate::words::history::unacknowledged_phrase;
 pub use crate::words::history::{
-    SERVES_AGAIN, anomaly_phrase, claimed, duration, exits, failover, failure, finding_phrase,
-    guarantee_against, is_as_expected, measured_guarantees, operation, witness_meaning,
+    NO_GAP_IN_A_POLL, SERVES_AGAIN, anomaly_phrase, claimed, duration, exits, failover, failure,
+    finding_phrase, guarantee_against, is_as_expected, measured_guarantees, operation,
+    witness_meaning,
 };
 use crate::words::outcome::NO_GUARANTEE;
 use crate::words::{self, application, capital, counted, distinct, list, plural};

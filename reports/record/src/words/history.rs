@@ -9,6 +9,9 @@ use crate::words::outcome::NO_GUARANTEE;
 /// What every workload checks, and all that `ping` does.
 pub const SERVES_AGAIN: &str = "serves after healing";
 
+/// What the absence of stale reads means in a log, whose polls may lag by any amount.
+pub const NO_GAP_IN_A_POLL: &str = "no record skipped within a poll";
+
 /// The guarantee that rules out a kind of anomaly: "no stale reads".
 pub fn guarantee_against(anomaly: &str) -> &'static str {
     match anomaly {
@@ -18,6 +21,7 @@ pub fn guarantee_against(anomaly: &str) -> &'static str {
         kind::DUPLICATED => "no duplicates",
         kind::REORDERED => "delivered in order",
         kind::OFFSET_CONFLICT => "one value per offset",
+        kind::SKIPPED => "no record skipped between polls",
         kind::NOT_LINEARIZABLE => "linearizable",
         kind::SPLIT_BRAIN => "at most one leader",
         kind::WRONG_TOTAL => "the total stays",
@@ -52,6 +56,7 @@ pub fn anomaly_phrase(anomaly: &str, size: f64) -> String {
         kind::DUPLICATED => counted(size, "duplicate"),
         kind::REORDERED => format!("{} out of order", counted(size, "value")),
         kind::OFFSET_CONFLICT => counted(size, "offset conflict"),
+        kind::SKIPPED => counted(size, "skipped record"),
         kind::NOT_LINEARIZABLE => "not linearizable".to_owned(),
         kind::SPLIT_BRAIN if size > 0.0 => format!("two leaders for {}", time(size)),
         kind::SPLIT_BRAIN => "two leaders".to_owned(),
@@ -130,6 +135,7 @@ pub(crate) fn observed_kinds(kinds: &[&str], is_unproven: bool, measured: &[Stri
         kind::DUPLICATED => "duplicates",
         kind::REORDERED => "values out of order",
         kind::OFFSET_CONFLICT => "offset conflicts",
+        kind::SKIPPED => "skipped records",
         kind::NOT_LINEARIZABLE => "not linearizable",
         kind::SPLIT_BRAIN => "two leaders",
         other => transactions::describe(other)
@@ -241,6 +247,12 @@ pub fn witness_meaning(history: &History, anomaly: &Anomaly) -> &'static str {
         }
         kind::DUPLICATED if history.workload == "counter" => {
             "The sum is higher than all adds together. A sum cannot tell which add is one too many."
+        }
+        kind::STALE if history.workload == "log" => {
+            "The final read has a record that lies between two of those that the poll returned."
+        }
+        kind::SKIPPED => {
+            "The final read has this record, and the consumer went past it between the two polls."
         }
         kind::LOST if anomaly.has_unacknowledged() => {
             "The write was acknowledged or read, and the final read does not have it."

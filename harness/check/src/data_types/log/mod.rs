@@ -1,5 +1,9 @@
 //! A partitioned log: every acknowledged record is there at the end, once, at its offset, and in the
 //! order of the sends. All partitions are one part, because a read returns records of all of them.
+//!
+//! `skips` finds the records that polls went past.
+
+mod skips;
 
 use super::declaration::{
     Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings, WholeRead,
@@ -14,7 +18,6 @@ use crate::verdict::AnomalyKind;
 use crate::workload::{Draws, Turn, Workload};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
-use std::ops::Bound::Excluded;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "log",
@@ -30,7 +33,13 @@ pub(super) static DATA_TYPE: DataType = DataType {
         Function { name: "final", role: Role::Final, argument: Argument::Any, shape: Shape::Query },
     ]),
     keys: Keys::Partitions,
-    settings: Settings { reads: true, claims: true, ordered: true, ..Settings::NONE },
+    settings: Settings {
+        reads: true,
+        claims: true,
+        ordered: true,
+        consumers: true,
+        ..Settings::NONE
+    },
     initial: None,
     final_read: FinalRead::Whole(WholeRead {
         consumes: false,
@@ -43,6 +52,7 @@ pub(super) static DATA_TYPE: DataType = DataType {
     anomalies: &[
         AnomalyKind::Lost,
         AnomalyKind::Stale,
+        AnomalyKind::Skipped,
         AnomalyKind::Duplicated,
         AnomalyKind::Reordered,
         AnomalyKind::OffsetConflict,
@@ -122,12 +132,6 @@ const DESCENDING: Violation = Violation {
     kind: AnomalyKind::Reordered,
     one: "record was returned after one with a higher offset",
     many: "records were returned after ones with higher offsets",
-};
-
-const SKIPPED: Violation = Violation {
-    kind: AnomalyKind::Stale,
-    one: "poll skipped a record",
-    many: "polls skipped records",
 };
 
 const TWO_VALUES: Violation = Violation {
@@ -227,7 +231,7 @@ fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
         log.check_moves(*last, &lost, &mut moved, findings);
     }
     if let Some(last) = finals.last() {
-        log.check_polls(*last, findings);
+        skips::check(&log, *last, &lost, options.consumers, findings);
     }
 }
 
@@ -419,21 +423,6 @@ impl<'a> Log<'a, '_> {
                     findings.add(OVERTAKEN, 1, named(record.name()), &[send, *newest, *read]);
                 }
                 *newest = std::cmp::max_by_key(*newest, send, |send| order.invoked(*send));
-            }
-        }
-    }
-
-    /// Offsets may have gaps, as for the markers of transactions, so the final read says what is there.
-    fn check_polls(&self, last: usize, findings: &mut Findings) {
-        let there = BTreeMap::from_iter(self.reads[&last].iter().map(|it| (it.place(), it.name())));
-        let is_poll = |read: usize| self.part.history[read].call.f == "poll";
-        for (poll, records) in self.reads.iter().filter(|(read, _)| is_poll(**read)) {
-            let places = Vec::from_iter(BTreeSet::from_iter(records.iter().map(|it| it.place())));
-            let mut gaps = places.windows(2).filter(|pair| pair[0].0 == pair[1].0);
-            let skipped =
-                gaps.find_map(|pair| there.range((Excluded(pair[0]), Excluded(pair[1]))).next());
-            if let Some((_, name)) = skipped {
-                findings.add(SKIPPED, 1, named(*name), &[last, *poll]);
             }
         }
     }

@@ -72,6 +72,7 @@ impl Fixture {
             keys: 1,
             single_leader: false,
             idempotent: false,
+            consumers: Default::default(),
             length_ns: 300 * MS,
             after_ns: 100 * MS,
             steady_ppm: 800_000,

@@ -4,12 +4,12 @@ use super::load::Load;
 use super::replicas;
 use crate::judge::finding::Finding;
 use aftermath_core::check::{
-    self, AnomalyKind, Budget, CheckOptions, Checker, DataType, Dependency, Operation, Tenure,
-    Verdict, check_leaders, split_brain_ns,
+    self, AnomalyKind, Budget, CheckOptions, Checker, Consumers, DataType, Dependency, Operation,
+    Tenure, Verdict, check_leaders, split_brain_ns,
 };
 use aftermath_core::workload::{Recorded, Workload};
 use aftermath_record::history::{self, Anomaly, kind};
-use aftermath_record::history_summary::{SERVES_AGAIN, guarantee_against};
+use aftermath_record::history_summary::{NO_GAP_IN_A_POLL, SERVES_AGAIN, guarantee_against};
 use aftermath_record::record::{self, Witness};
 use aftermath_record::words::seconds;
 use std::collections::BTreeMap;
@@ -19,6 +19,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 const WITNESS_MAX: usize = 50;
 /// The characters of an operation that a record keeps.
 const TEXT_MAX: usize = 160;
+
+const SKIPS_UNCHECKED: &str = "records that are skipped between two polls were not checked; if the \
+                               consumers do not seek, set `workload.consumers` to \"no-seek\"";
 
 /// What the checkers found.
 #[derive(Default)]
@@ -33,6 +36,8 @@ pub struct Checked {
     pub split_brain_ns: Option<u64>,
     /// Why there is no verdict on the history, or none on a part of it.
     pub undecided: Vec<String>,
+    /// What a reader could take to be checked, although it was not.
+    pub notes: Vec<String>,
 }
 
 impl Checked {
@@ -52,6 +57,12 @@ impl Checked {
         if checked.anomalies.iter().any(|found| found.kind == kind::DUPLICATED) {
             checked.guarantees = guarantees(workload, &detectable(workload));
         }
+        if custom.is_none()
+            && workload.consumers == Consumers::MaySeek
+            && load.data_type().could_skip_records(&recorded.history)
+        {
+            checked.notes.push(SKIPS_UNCHECKED.to_string());
+        }
         checked.check_leaders(workload, recorded);
         checked.undecided.extend(recorded.doubts.iter().cloned());
         checked
@@ -69,6 +80,7 @@ impl Checked {
             None => {
                 let mut options = CheckOptions::from(workload.rules);
                 options.isolation = workload.isolation;
+                options.consumers = workload.consumers;
                 let found = check::check_with(model, &options, Budget::default(), history);
                 cycles = found.cycles;
                 values = found.values;
@@ -188,12 +200,15 @@ fn detectable(workload: &Workload) -> Vec<&'static str> {
     let has_reads = workload.reads || !data_type.settings.reads;
     let kinds = data_type.anomalies.iter().map(|anomaly| anomaly.name());
     let kinds = kinds.filter(|name| *name != kind::STALE || has_reads);
+    let may_seek = workload.consumers == Consumers::MaySeek;
+    let kinds = kinds.filter(|name| *name != kind::SKIPPED || !may_seek);
     let isolation = data_type.has_transactions().then_some(kind::ISOLATION);
     isolation.into_iter().chain(kinds).collect()
 }
 
 fn guarantees(workload: &Workload, kinds: &[&str]) -> Vec<String> {
-    let rules = DataType::of(workload.model).applicable(workload.rules);
+    let data_type = DataType::of(workload.model);
+    let rules = data_type.applicable(workload.rules);
     let is_allowed = |name: &str| match name {
         kind::LOST => rules.may_lose,
         kind::DUPLICATED => rules.may_duplicate,
@@ -204,6 +219,7 @@ fn guarantees(workload: &Workload, kinds: &[&str]) -> Vec<String> {
     let claimed = claimed.chain(workload.single_leader.then_some(kind::SPLIT_BRAIN));
     let phrase = |name| match name {
         kind::ISOLATION => workload.isolation.name().replace('-', " "),
+        kind::STALE if data_type.settings.consumers => NO_GAP_IN_A_POLL.to_string(),
         _ => guarantee_against(name).to_string(),
     };
     let phrases: Vec<String> = claimed.map(phrase).collect();
@@ -304,7 +320,7 @@ fn checker_of(anomaly: &Anomaly) -> record::Checker {
     match &*anomaly.kind {
         kind::LOST => record::Checker::Lost,
         kind::WRONG => record::Checker::WrongValue,
-        kind::STALE => record::Checker::Stale,
+        kind::STALE | kind::SKIPPED => record::Checker::Stale,
         kind::UNEXPECTED | kind::OFFSET_CONFLICT => record::Checker::Unexpected,
         kind::DUPLICATED => record::Checker::Duplicate,
         kind::REORDERED => record::Checker::Reordered,

@@ -96,6 +96,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         ..measure(&load, &faults, backend.is_simulated(), outline(run, recorded))
     };
     let mut history = History { stale: history.count(kind::STALE), ..history };
+    history.notes.extend(checked.notes);
     if history.count(kind::LOST) > Some(0) {
         mark_lost(&mut history, &load);
     }
@@ -110,9 +111,10 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         reordered: count(kind::REORDERED),
         ..Counts::default()
     };
-    let has_wrong_results =
-        [kind::STALE, kind::UNEXPECTED, kind::NOT_LINEARIZABLE, kind::CUSTOM].map(count) != [0; 4]
-            || history.violations().any(|anomaly| kind::is_of_transactions(&anomaly.kind));
+    let wrong_results =
+        [kind::STALE, kind::SKIPPED, kind::UNEXPECTED, kind::NOT_LINEARIZABLE, kind::CUSTOM];
+    let has_wrong_results = wrong_results.into_iter().any(|kind| count(kind) > 0)
+        || history.violations().any(|anomaly| kind::is_of_transactions(&anomaly.kind));
     let claimed = claimed(plan.workload.rules);
     let observed = Guarantee {
         gap: counts.lost > 0,

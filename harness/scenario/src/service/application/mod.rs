@@ -213,6 +213,7 @@ pub fn workload(settings: &Settings, application: &Application) -> (Workload, Cl
         keys: 1,
         single_leader: false,
         idempotent: false,
+        consumers: Default::default(),
         length_ns: length_ns.max(last_ns + TAIL_NS),
         after_ns: settings.read::<Span>("workload.after").map_or(SECOND, Span::ns),
         steady_ppm: defaults.steady.0,
