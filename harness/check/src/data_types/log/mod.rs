@@ -109,7 +109,7 @@ fn lost_writes<'a>(history: &[Operation], mut writes: Vec<&'a Operation>) -> Vec
     let Some(last) = finals.clone().next_back() else { return writes };
     let reads: Vec<BTreeSet<&Value>> = finals
         .filter(|read| read.completed_ns > last.invoked_ns || *read == last)
-        .filter_map(|read| read.result()?.as_list())
+        .map(|read| read.result().and_then(Value::as_list).unwrap_or_default())
         .map(|records| records.iter().filter_map(value_of_record).collect())
         .collect();
     writes.retain(|send| reads.iter().any(|read| !read.contains(&send.call.value)));
@@ -274,8 +274,7 @@ impl<'a> Log<'a, '_> {
         };
         for (index, read) in part.operations().filter(|(_, it)| it.call.f != "send") {
             let Some(result) = read.result() else { continue };
-            let is_empty = result.is_null() && read.call.f == "poll";
-            let all = result.as_list().or(is_empty.then_some(&[]));
+            let all = result.as_list().or(result.is_null().then_some(&[]));
             match all.and_then(|all| all.iter().map(|it| Record::of(it).filter(fits)).collect()) {
                 Some(records) => self.take_read(index, records, findings),
                 None => {
