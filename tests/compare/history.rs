@@ -37,6 +37,24 @@ fn the_example_of_the_manual_prints_what_the_manual_shows() {
 }
 
 #[test]
+fn a_record_between_two_polls_is_checked_only_if_the_consumers_do_not_seek() {
+    let mut text = String::new();
+    for value in 7..=9 {
+        text += &format!("{{:process 0, :type :invoke, :f :send, :key 0, :value {value}}}\n");
+        text += "{:process 0, :type :ok, :f :send, :key 0}\n";
+    }
+    let all = "[0 0 7] [0 1 8] [0 2 9]";
+    for (f, records) in [("poll", "[0 0 7]"), ("poll", "[0 2 9]"), ("final", all)] {
+        text += &format!("{{:process 0, :type :invoke, :f :{f}}}\n");
+        text += &format!("{{:process 0, :type :ok, :f :{f}, :value [{records}]}}\n");
+    }
+    assert!(check(&text, "log").exits(0).stdout.contains("not checked: records that are skipped"));
+    let declared = check(&text, "log --consumers no-seek").exits(1).stdout;
+    assert!(declared.contains("1 record was skipped between two polls: 8 in"), "{declared}");
+    check(&text, "set --consumers no-seek").exits(2);
+}
+
+#[test]
 fn a_correct_history_of_each_model_is_valid() {
     for (model, operations) in [
         ("set", [("add", "1", "1"), ("read", "nil", "#{1}")]),

@@ -46,7 +46,7 @@ pub use generator::Generator;
 pub use history::{Call, Operation, Outcome, Tenure};
 pub use isolation::Isolation;
 pub use json::{JsonError, json_fields};
-pub use options::{Budget, CheckOptions, Rules, StaleReads};
+pub use options::{Budget, CheckOptions, Consumers, Rules, StaleReads};
 pub use total_loss::{LosableStore, survives_total_loss};
 pub use value::Value;
 pub use verdict::{

@@ -19,6 +19,8 @@ pub struct CheckOptions {
     pub initial: Value,
     /// Whether a balance may be negative.
     pub may_overdraw: bool,
+    /// How the consumers of a log move between two polls.
+    pub consumers: Consumers,
 }
 
 impl From<Rules> for CheckOptions {
@@ -38,6 +40,34 @@ pub enum StaleReads {
     Allowed,
     /// All.
     Denied,
+}
+
+/// How the consumers of a log move between two polls.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Consumers {
+    /// A consumer may seek, so the records between two polls are not checked.
+    #[default]
+    MaySeek,
+    /// Each client is one consumer, which never moves past a record that it has not returned.
+    NoSeek,
+    /// The same for all clients together, which may take partitions over from each other.
+    NoSeekGroup,
+}
+
+impl Consumers {
+    /// All kinds of consumers.
+    pub const ALL: [Consumers; 3] = [Consumers::MaySeek, Consumers::NoSeek, Consumers::NoSeekGroup];
+
+    /// The name in scenarios and on the command line, such as `no-seek`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Consumers::MaySeek => "may-seek",
+            Consumers::NoSeek => "no-seek",
+            Consumers::NoSeekGroup => "no-seek-group",
+        }
+    }
 }
 
 /// What a set, a queue or a counter may do. By default nothing is allowed.

@@ -84,6 +84,8 @@ pub enum AnomalyKind {
     NegativeValue,
     /// An offset of a log had two values, or a record did not stay at its offset.
     OffsetConflict,
+    /// A consumer that does not seek went past a record of a log between two polls.
+    Skipped,
 }
 
 impl AnomalyKind {
@@ -112,6 +114,7 @@ impl AnomalyKind {
             AnomalyKind::WrongTotal => "wrong-total",
             AnomalyKind::NegativeValue => "negative-value",
             AnomalyKind::OffsetConflict => "offset-conflict",
+            AnomalyKind::Skipped => "skipped",
         }
     }
 }

@@ -2,7 +2,7 @@
 //! `[[nodes]]`, `[client]` and `[vars]`. They work like those of [`super::sections`].
 
 use crate::values::{Positive, Share, Span, Time};
-use aftermath_core::check::{DataType, Isolation, Keys, Model};
+use aftermath_core::check::{Consumers, DataType, Isolation, Keys, Model};
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::{ClientSpec, FinalRead, HOSTS_MAX, Role};
 use aftermath_core::workload;
@@ -63,6 +63,10 @@ pub struct Workload {
         kinds_with(|data_type| data_type.settings.idempotent)
     ))]
     pub idempotent: bool,
+    /// Whether the consumers of a `log` may seek. If not, a record that is skipped between two polls
+    /// breaks the run. With "no-seek-group", all clients together are one consumer group.
+    #[schemars(with = "String", extend("enum" = Consumers::ALL.map(Consumers::name)))]
+    pub consumers: Consumers,
     /// The minimum duration of the load. In an application, the default is until 500 ms after the last
     /// message is due.
     #[default(Positive::ms(5_000))]
@@ -98,6 +102,7 @@ impl Workload {
             ordered: !workload.rules.may_reorder,
             single_leader: workload.single_leader,
             idempotent: workload.idempotent,
+            consumers: workload.consumers,
             length: Time(workload.length_ns),
             after: Time(workload.after_ns),
             steady: Share(workload.steady_ppm),

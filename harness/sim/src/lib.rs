@@ -73,9 +73,9 @@ pub mod builder {
 pub mod history {
     pub use crate::checker::with_checker;
     pub use aftermath_core::check::{
-        Anomaly, AnomalyKind, Budget, Call, CheckOptions, Dependency, DependencyKind, Explained,
-        Isolation, Model, Operation, Outcome, Report, Rules, StaleReads, Value, Verdict, check,
-        check_with,
+        Anomaly, AnomalyKind, Budget, Call, CheckOptions, Consumers, Dependency, DependencyKind,
+        Explained, Isolation, Model, Operation, Outcome, Report, Rules, StaleReads, Value, Verdict,
+        check, check_with,
     };
     pub use aftermath_service::ClientError;
 }

@@ -4,8 +4,9 @@ use super::args::{Format, HistoryArgs};
 use super::exit::Exit;
 use super::output::{Output, UsageError, wrong};
 use aftermath_core::check::{
-    Anomaly, Budget, CheckOptions, DataType, Dependency, Explained, HistoryFile, Model, Operation,
-    ReadError, Report, Rules, StaleReads, Verdict, check_with, read_history_within,
+    Anomaly, AnomalyKind, Budget, CheckOptions, Consumers, DataType, Dependency, Explained,
+    HistoryFile, Model, Operation, ReadError, Report, Rules, StaleReads, Verdict, check_with,
+    read_history_within,
 };
 use aftermath_core::claims::Claims;
 use aftermath_record::words::{list, plural};
@@ -24,18 +25,25 @@ const HISTORY_MAX_MIB: u64 = 2_048;
 /// The most operations of a witness that the text shows.
 const WITNESS_MAX: usize = 20;
 
+/// Follows the verdict on a log whose consumers may seek.
+const SKIPS: &str = "\nnot checked: records that are skipped between two polls; if the consumers do \
+                     not seek, add --consumers no-seek\n";
+
 /// Checks the file and prints the verdict.
 pub fn history(args: &HistoryArgs) -> Result<Exit, UsageError> {
     let options = options(args)?;
     let file = Arc::new(load(args).map_err(|error| UsageError(error.to_string()))?);
     let checked = check_in_time(args, options.clone(), &file);
     let level = args.model.has_transactions().then(|| options.isolation.name());
+    let skips_unchecked = options.consumers == Consumers::MaySeek
+        && DataType::of(args.model).could_skip_records(&file.operations);
     let mut output = Output::default();
     output.print_as(
         args.format,
         &match args.format {
+            Format::Human if skips_unchecked => text(args.model, level, &file, &checked) + SKIPS,
             Format::Human => text(args.model, level, &file, &checked),
-            Format::Json => json_line(args.model, level, &file, &checked),
+            Format::Json => json_line(args.model, level, &file, &checked, skips_unchecked),
         },
     );
     Ok(output.exit(match checked.report.verdict {
@@ -56,6 +64,7 @@ fn options(args: &HistoryArgs) -> Result<CheckOptions, UsageError> {
     };
     check("--guarantee", args.claims.is_some(), |data_type| data_type.settings.claims)?;
     check("--unordered", args.unordered, |data_type| data_type.settings.ordered)?;
+    check("--consumers", args.consumers.is_some(), |data_type| data_type.settings.consumers)?;
     check("--allow-stale", args.allow_stale, |data_type| data_type.settings.stale)?;
     check("--deny-stale", args.deny_stale, |data_type| data_type.settings.stale)?;
     check("--isolation", args.isolation.is_some(), DataType::has_transactions)?;
@@ -73,6 +82,7 @@ fn options(args: &HistoryArgs) -> Result<CheckOptions, UsageError> {
     };
     options.isolation = args.isolation.unwrap_or_default();
     options.may_overdraw = args.allow_negative;
+    options.consumers = args.consumers.unwrap_or_default();
     if let Some((initial, text)) = data_type.initial.zip(args.initial.as_deref()) {
         options.initial = initial.parse(text).map_err(|expected| {
             wrong(format!("--initial of a {} must be {expected}", args.model.name()))
@@ -192,7 +202,13 @@ fn text(model: Model, level: Option<&str>, file: &HistoryFile, checked: &Explain
     text
 }
 
-fn json_line(model: Model, level: Option<&str>, file: &HistoryFile, checked: &Explained) -> String {
+fn json_line(
+    model: Model,
+    level: Option<&str>,
+    file: &HistoryFile,
+    checked: &Explained,
+    skips_unchecked: bool,
+) -> String {
     let report = &checked.report;
     let anomalies = anomalies(report).map(|(anomaly, is_allowed)| {
         let witness = anomaly.witness.iter().map(|index| {
@@ -228,6 +244,7 @@ fn json_line(model: Model, level: Option<&str>, file: &HistoryFile, checked: &Ex
         "unknown": count(file, Operation::is_unknown),
         "acknowledged_writes": report.acknowledged_writes,
         "anomalies": anomalies.collect::<Vec<_>>(),
+        "not_checked": skips_unchecked.then_some(AnomalyKind::Skipped.name()).as_slice(),
     });
     format!("{line}\n")
 }

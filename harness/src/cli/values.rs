@@ -1,7 +1,7 @@
 //! Parsers of options.
 
 use crate::records::Shard;
-use aftermath_core::check::{Isolation, Model};
+use aftermath_core::check::{Consumers, Isolation, Model};
 use aftermath_core::claims::Claims;
 use aftermath_record::measure::{Measure, SHORT_NAMES};
 use aftermath_runner::dataflow::sweep::FAULTS;
@@ -121,6 +121,11 @@ pub fn one_of<T: Copy + Send + Sync + 'static>(
 /// The name of a guarantee.
 pub fn guarantees() -> impl TypedValueParser<Value = Claims> {
     one_of(Claims::ALL.map(|claims| (claims.name(), claims)).to_vec())
+}
+
+/// The name of the way in which the consumers of a log move.
+pub fn consumers() -> impl TypedValueParser<Value = Consumers> {
+    one_of(Consumers::ALL.map(|consumers| (consumers.name(), consumers)).to_vec())
 }
 
 /// The name of a data type whose histories can be checked.

@@ -97,6 +97,8 @@ pub struct Settings {
     pub stale: bool,
     /// `--allow-negative`.
     pub negative: bool,
+    /// `workload.consumers` and `--consumers`: polls can be declared not to skip records.
+    pub consumers: bool,
 }
 
 impl Settings {
@@ -107,6 +109,7 @@ impl Settings {
         idempotent: false,
         stale: false,
         negative: false,
+        consumers: false,
     };
 }
 
@@ -176,10 +179,11 @@ pub(crate) enum Checker {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Replicas {
     /// All call `final` until they have the same writes, and the report names the nodes that are
-    /// behind. It must return a list of the written values, or an integer that writes only raise.
+    /// behind. It must return a list with an item for each write, or an integer that writes only
+    /// raise.
     Converge,
-    /// One after the other reads until it has all writes. This is for a checker that judges by the
-    /// last `final` alone.
+    /// The same for results that cannot be compared write by write. All make the final calls until
+    /// the checker misses no write in them, or they are equal. Every read goes into the history.
     CatchUp,
     /// Each makes the final calls once. This is only for a checker that judges every read: one that
     /// judges by the last would miss a node that is behind.
@@ -253,6 +257,11 @@ impl DataType {
     pub fn is_successful_read(&self, operation: &Operation) -> bool {
         let role = self.functions.role(&operation.call.f);
         operation.is_ok() && matches!(role, Some(Role::Read | Role::Poll))
+    }
+
+    /// Whether a history has polls between which a consumer could have skipped records.
+    pub fn could_skip_records(&self, history: &[Operation]) -> bool {
+        self.settings.consumers && history.iter().any(|poll| self.is_successful_read(poll))
     }
 
     /// Whether `operation` may wait for new values, so that its duration shows no outage.

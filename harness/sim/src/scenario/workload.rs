@@ -1,7 +1,7 @@
 //! Typed workloads for [`ServiceScenario::workload`](crate::ServiceScenario::workload).
 
 use super::values::{Keys, duration, percent, string};
-use aftermath_core::check::{Isolation, Model};
+use aftermath_core::check::{Consumers, Isolation, Model};
 use std::time::Duration;
 
 /// The operations of the clients, and what the service claims about them. A [`Model`] converts to
@@ -50,6 +50,12 @@ impl Workload {
     /// as a queue or a log.
     pub fn unordered(self) -> Workload {
         Workload(self.0.with("ordered", false))
+    }
+
+    /// For a log with [`reads`](Workload::reads): declares that its consumers do not seek, so that a
+    /// record which is skipped between two polls breaks the run.
+    pub fn consumers(self, consumers: Consumers) -> Workload {
+        Workload(self.0.with("consumers", string(consumers.name())))
     }
 
     /// Claims that two hosts never [lead](crate::Host::set_leader) at the same time.

@@ -1,8 +1,8 @@
 //! The options and the help of `aftermath history`.
 
 use super::shared::Format;
-use crate::cli::values::{guarantees, levels, mebibytes, models, time_limit};
-use aftermath_core::check::{Budget, DataType, Isolation, Model};
+use crate::cli::values::{consumers, guarantees, levels, mebibytes, models, time_limit};
+use aftermath_core::check::{Budget, Consumers, DataType, Isolation, Model};
 use aftermath_core::claims::Claims;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -23,6 +23,10 @@ pub struct HistoryArgs {
     /// Allow a queue to deliver values out of order
     #[arg(long)]
     pub unordered: bool,
+    /// Whether the consumers of a log may seek; if not, a record that is skipped between two polls
+    /// is invalid; default: may-seek
+    #[arg(long, value_name = "KIND", value_parser = consumers())]
+    pub consumers: Option<Consumers>,
     /// Allow a set or counter to be read stale, as under eventual consistency
     #[arg(long)]
     pub allow_stale: bool,

@@ -73,7 +73,7 @@ pub fn in_full(record: &Record, history: &History) -> String {
     lines.push((2, format!("claimed: {}; {}", history::claimed(history), status(record, history))));
     lines.extend(record.reasons.iter().flat_map(|why| why.lines()).map(|why| (4, why.to_owned())));
     for anomaly in history.violations().filter(|anomaly| !anomaly.witness.is_empty()) {
-        lines.push((4, format!("witness: {}", witness_meaning(anomaly))));
+        lines.push((4, format!("witness: {}", witness_meaning(history, anomaly))));
         lines.extend(history::witness_lines(anomaly).into_iter().map(|line| (6, line)));
     }
     let allowed = history.anomalies.iter().filter(|anomaly| anomaly.allowed);
