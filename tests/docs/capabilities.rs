@@ -158,6 +158,12 @@ const EFFECTS: &[Effects] = &[
     Effects { fault: "partition-ring", strategies: NO, services: NO, real: None },
     Effects { fault: "late-start", strategies: NO, services: NO, real: None },
     Effects { fault: "lost-reply", strategies: NO, services: NO, real: None },
+    Effects {
+        fault: "preemption",
+        strategies: NO,
+        services: "Threads [wait at random before they take a lock](service-faults.md#races-between-threads), and the others go on.",
+        real: None,
+    },
 ];
 
 /// What each fault that clusters support does to them.

@@ -129,6 +129,7 @@ fn every_fault_has_a_constructor() {
         (Fault::clock_drift("a", -0.07), "clock-drift", "rate = '-7%'"),
         (Fault::pause("a"), "pause", ""),
         (Fault::slow_node("a", 9), "slow-node", "times = 9"),
+        (Fault::preemption("a", 0.1, t), "preemption", "probability = '10%', up_to = '7ms'"),
         (Fault::storage_slow("a", t), "storage-slow", "by = '7ms'"),
         (Fault::storage_refuse("a", 0.07), "storage-refuse", "probability = '7%'"),
         (Fault::storage_lose("a", 0.000_001), "storage-lose", "probability = '0.0001%'"),

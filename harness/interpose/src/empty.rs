@@ -174,6 +174,14 @@ impl MainThread {
 }
 
 /// Does nothing here.
+pub fn watch_locks(_is_on: bool) {}
+
+/// Always false here.
+pub fn are_locks_watched() -> bool {
+    false
+}
+
+/// Does nothing here.
 pub fn halt() {}
 
 /// Does nothing here.

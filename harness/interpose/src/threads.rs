@@ -8,7 +8,8 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 pub use crate::system::{
-    MainThread, Thread, halt, is_helper, run_exit_handlers, spawn_local, suspend,
+    MainThread, Thread, are_locks_watched, halt, is_helper, run_exit_handlers, spawn_local,
+    suspend, watch_locks,
 };
 
 /// A condition that a suspended thread waits for. Another thread evaluates it.
@@ -72,6 +73,14 @@ pub trait Scheduler: Sync {
 
     /// Lets other threads run.
     fn yield_now(&self);
+
+    /// Whether [`preempt`](Self::preempt) can apply to the current thread. This is asked at any lock,
+    /// also within the scheduler and the allocator, so it must neither lock nor allocate.
+    fn may_preempt(&self) -> bool;
+
+    /// May block the current thread, which is about to take a lock for the service. It is called only
+    /// after [`watch_locks`].
+    fn preempt(&self);
 
     /// The current thread begins to unwind, after a panic or `resume_unwind`.
     fn unwinds(&self);

@@ -83,6 +83,15 @@ impl Progress {
                 self.ms.load(Relaxed)
             ));
         }
+        if aftermath_interpose::threads::are_locks_watched() {
+            // A spin lock whose holder is preempted is no bug, but the holder cannot run again.
+            return RunError::unsupported(format!(
+                "host `{host}` has run for {seconds} s without yielding during `preemption`, at {} \
+                 ms of virtual time. If it spins until a preempted thread goes on, make the loop \
+                 call `std::thread::yield_now`, or leave that fault out",
+                self.ms.load(Relaxed)
+            ));
+        }
         format!(
             "host `{host}` has run for {seconds} s without yielding, at {} ms of virtual time. A \
              task loops without awaiting a message or a timer, or a thread spins without blocking. \

@@ -61,8 +61,8 @@ fn a_correct_store_holds_under_every_kind_of_fault_on_any_number_of_threads() {
     let [one, five] = [1, 5].map(|threads| store.explore(aimed(60).threads(threads)));
     one.assert_held();
     assert_eq!(one.to_string(), five.to_string());
-    // These two need UDP.
-    assert!(one.to_string().contains("not tested: duplicate, reorder\n"), "{one}");
+    // The first two need UDP, and the third needs threads.
+    assert!(one.to_string().contains("not tested: duplicate, reorder, preemption\n"), "{one}");
 }
 
 #[test]

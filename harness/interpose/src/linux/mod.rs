@@ -26,6 +26,7 @@ pub use children::next_child;
 pub use clock::{has_spun, set_now};
 pub use gate::{refusal, unsimulated};
 pub use outside::has_escaped;
+pub use threads::preemption::{are_locks_watched, watch_locks};
 pub use threads::{
     MainThread, Thread, blocking_call, end_program, halt, is_helper, run_exit_handlers,
     spawn_local, stuck_stack, suspend,

@@ -9,7 +9,8 @@ use libc::{c_int, c_long, c_void, siginfo_t, ucontext_t};
 
 /// The signals with which the simulation traps calls and instructions, as a mask of the kernel. A
 /// trap would kill the process while its signal is blocked.
-const TRAP_SIGNALS: u64 = 1 << (libc::SIGSYS - 1) | 1 << (libc::SIGSEGV - 1);
+const TRAP_SIGNALS: u64 =
+    1 << (libc::SIGSYS - 1) | 1 << (libc::SIGSEGV - 1) | 1 << (libc::SIGTRAP - 1);
 
 /// Installs the handler, for the whole process, and unblocks its signal in this thread.
 pub(super) fn install() -> bool {

@@ -1,5 +1,6 @@
 //! What the processes of one host share with each other and with the world.
 
+use super::preemption::Preemptions;
 use super::{Point, lock};
 use crate::clock::Clock;
 use crate::kernel::{Kernel, Packet};
@@ -18,6 +19,7 @@ pub(crate) struct HostState {
     pub name: Arc<str>,
     pub is_node: bool,
     pub clock: Clock,
+    pub preemptions: Preemptions,
     /// Whether a process has called `Host::kept`.
     pub uses_kept: AtomicBool,
     /// By kind of point: how many its processes have passed.
@@ -45,6 +47,7 @@ impl HostState {
             name: name.into(),
             is_node,
             clock: Clock::default(),
+            preemptions: Preemptions::default(),
             uses_kept: false.into(),
             points: Default::default(),
             log: log.filter(|_| is_node),

@@ -9,6 +9,7 @@ mod blocking;
 mod end;
 mod host;
 mod idle;
+mod preemption;
 mod scheduler;
 mod spin;
 mod threads;
@@ -19,6 +20,7 @@ mod timers;
 pub(crate) use aftermath_core::hosts::PointKind as Point;
 pub(crate) use host::{HostState, PointLog};
 pub(crate) use idle::Idle;
+pub(crate) use preemption::preempts;
 pub(crate) use scheduler::install;
 pub(crate) use spin::with_counter;
 
@@ -150,6 +152,7 @@ impl Process {
     pub fn enter(&self, now: Duration) -> Entered {
         self.0.turn_ms.store(now.as_millis() as u64, Relaxed);
         self.set_now(now.max(self.now()));
+        self.prepare_preemption();
         spans::isolate_subscribers();
         globals::switch_to(self.owner());
         set_here(Some(self.clone()));

@@ -48,7 +48,9 @@ impl Scheduler for Cooperative {
     }
 
     fn spawned(&self, thread: Thread) -> fn() {
-        threads::add(thread, current());
+        let process = current();
+        threads::add(thread, process.clone());
+        process.prepare_preemption();
         threads::started
     }
 
@@ -79,6 +81,14 @@ impl Scheduler for Cooperative {
 
     fn spin(&self, time: Duration) {
         current().spin(time);
+    }
+
+    fn may_preempt(&self) -> bool {
+        HERE.with_borrow(|here| here.as_ref().is_some_and(Process::may_preempt))
+    }
+
+    fn preempt(&self) {
+        current().preempt();
     }
 
     fn unwinds(&self) {

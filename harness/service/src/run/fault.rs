@@ -272,6 +272,7 @@ impl Fault {
             | Effect::Storage(_)
             | Effect::Terminate { .. }
             | Effect::Command
+            | Effect::Preempt { .. }
             | Effect::Clock(_)
             | Effect::Cluster(_) => false,
         };
@@ -365,6 +366,7 @@ fn kills(effect: Effect) -> bool {
         | Effect::Link(_)
         | Effect::Storage(_)
         | Effect::Command
+        | Effect::Preempt { .. }
         | Effect::Clock(_)
         | Effect::Cluster(_) => false,
     }

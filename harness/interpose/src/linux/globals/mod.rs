@@ -8,7 +8,7 @@ mod names;
 mod private;
 
 #[cfg(target_arch = "x86_64")]
-pub(super) use elf::program;
+pub(super) use {elf::program, functions::Function};
 
 use super::images;
 use crate::globals::{IsolationError, Owner, Sharing, Statics};

@@ -9,8 +9,22 @@ mod context;
 mod exit;
 mod handover;
 mod main_thread;
+#[cfg(target_arch = "x86_64")]
+pub(crate) mod preemption;
 mod pthread;
 mod unwind;
+
+/// No thread is preempted on this processor.
+#[cfg(not(target_arch = "x86_64"))]
+pub(crate) mod preemption {
+    /// Does nothing here.
+    pub fn watch_locks(_is_on: bool) {}
+
+    /// Always false here.
+    pub fn are_locks_watched() -> bool {
+        false
+    }
+}
 
 pub(super) use blocked::note_thread;
 pub use blocked::{blocking_call, stuck_stack};

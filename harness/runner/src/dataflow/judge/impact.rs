@@ -72,7 +72,11 @@ fn effects(run: &RunLog, hit: &FaultHit, kind: FaultKind) -> Vec<String> {
         Effect::SlowServices { .. } => vec![some(hit.stretched, "processing step", "slowed")],
         Effect::Storage(effect) => vec![on_saves(hit, effect)],
         Effect::Link(effect) => vec![over_links(run, hit, effect)],
-        Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) | Effect::Cluster(_) => {
+        Effect::Terminate { .. }
+        | Effect::Command
+        | Effect::Preempt { .. }
+        | Effect::Clock(_)
+        | Effect::Cluster(_) => {
             unreachable!("the reader rejects these faults for strategies")
         }
     };

@@ -171,6 +171,7 @@ fn outages(fault: &FaultConfig, wait: Nanos) -> Vec<(&str, Range<Nanos>)> {
         Effect::SlowServices { .. }
         | Effect::Link(_)
         | Effect::Command
+        | Effect::Preempt { .. }
         | Effect::Clock(_)
         | Effect::Storage(
             StorageEffect::Slow { .. }

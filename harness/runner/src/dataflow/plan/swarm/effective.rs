@@ -63,7 +63,14 @@ pub fn is_effective(plan: &RunPlan, fault: &PlannedFault) -> bool {
         }
         (Effect::Storage(_), _) => false,
         // The reader rejects these faults for strategies, and these places for the others.
-        (Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) | Effect::Cluster(_), _)
+        (
+            Effect::Terminate { .. }
+            | Effect::Command
+            | Effect::Preempt { .. }
+            | Effect::Clock(_)
+            | Effect::Cluster(_),
+            _,
+        )
         | (
             Effect::Crash { .. } | Effect::Pause { .. } | Effect::SlowServices { .. },
             PlannedPlace::Links { .. },

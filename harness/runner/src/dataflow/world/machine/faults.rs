@@ -79,7 +79,11 @@ impl Machine {
             Effect::SlowServices { times } => self.faults.slow.push((fault, times)),
             Effect::Storage(_) => self.storage.faults.push(fault),
             Effect::Pause { .. } | Effect::Link(_) => {}
-            Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) | Effect::Cluster(_) => {
+            Effect::Terminate { .. }
+            | Effect::Command
+            | Effect::Preempt { .. }
+            | Effect::Clock(_)
+            | Effect::Cluster(_) => {
                 unreachable!("the reader rejects these faults for strategies")
             }
         }
@@ -111,7 +115,11 @@ impl Machine {
             Effect::Storage(_) => self.storage.faults.retain(|other| *other != fault),
             // A crash ends with a boot, and a fault on links at a time that the plan knows.
             Effect::Crash { .. } | Effect::Link(_) => {}
-            Effect::Terminate { .. } | Effect::Command | Effect::Clock(_) | Effect::Cluster(_) => {
+            Effect::Terminate { .. }
+            | Effect::Command
+            | Effect::Preempt { .. }
+            | Effect::Clock(_)
+            | Effect::Cluster(_) => {
                 unreachable!("the reader rejects these faults for strategies")
             }
         }
