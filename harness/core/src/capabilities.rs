@@ -403,6 +403,8 @@ const NO_SIGTERM: FaultLimit =
 const NO_CLOCKS: FaultLimit =
     FaultLimit::Kind { why: "only services and the nodes of a cluster have clocks of their own" };
 const NO_SCRIPTS: FaultLimit = FaultLimit::Kind { why: "only the nodes of a cluster run scripts" };
+const NO_THREADS: FaultLimit =
+    FaultLimit::Kind { why: "only the threads of a service can be preempted" };
 const NO_CLUSTER: FaultLimit = FaultLimit::Kind { why: "only real clusters have this fault" };
 const NO_ABORTS: FaultLimit = FaultLimit::Setting {
     key: "abort",
@@ -443,6 +445,7 @@ fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
         Effect::Terminate { .. } => Some(NO_SIGTERM),
         Effect::Clock(_) => Some(NO_CLOCKS),
         Effect::Command => Some(NO_SCRIPTS),
+        Effect::Preempt { .. } => Some(NO_THREADS),
         Effect::Cluster(_) => Some(NO_CLUSTER),
         Effect::Crash { .. } | Effect::Storage(StorageEffect::FailMidway { .. }) => {
             needs_page_cache(effect)
@@ -480,6 +483,7 @@ fn service_limit(effect: Effect) -> Option<FaultLimit> {
             })
         }
         Effect::Command => Some(NO_SCRIPTS),
+        Effect::Preempt { .. } => None,
         Effect::Cluster(_) => Some(NO_CLUSTER),
         Effect::Pause { .. } | Effect::Link(LinkEffect::LoseHeartbeats { .. }) => {
             process_limit(effect)
@@ -531,6 +535,7 @@ fn process_limit(effect: Effect) -> Option<FaultLimit> {
         Effect::Terminate { .. } => Some(NO_SIGTERM),
         Effect::Clock(_) => Some(NO_CLOCKS),
         Effect::Command => Some(NO_SCRIPTS),
+        Effect::Preempt { .. } => Some(NO_THREADS),
         Effect::Cluster(_) => Some(NO_CLUSTER),
         Effect::Crash { .. } | Effect::Storage(StorageEffect::FailMidway { .. }) => {
             needs_page_cache(effect)
@@ -572,6 +577,7 @@ fn real_engine_limit(effect: Effect) -> Option<FaultLimit> {
         | Effect::Pause { .. }
         | Effect::Terminate { .. }
         | Effect::Command
+        | Effect::Preempt { .. }
         | Effect::Clock(_)
         | Effect::Cluster(_)
         | Effect::Link(
@@ -625,7 +631,7 @@ fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
                 hint: "remove `in_flight`",
             });
         }
-        Effect::Pause { .. } => return process_limit(effect),
+        Effect::Pause { .. } | Effect::Preempt { .. } => return process_limit(effect),
         Effect::Crash { .. }
         | Effect::Terminate { .. }
         | Effect::Command

@@ -271,7 +271,8 @@ impl Way {
             .stdout(stdout.stream()?)
             .stderr(stderr.stream()?);
         // Otherwise addresses stay random, so that a service that depends on them is noticed.
-        let mut process = if needs.own_parking_lot {
+        // Preempted threads contend for locks, and `parking_lot` then acts on their addresses.
+        let mut process = if needs.own_parking_lot || crate::process::preempts(request) {
             aftermath_interpose::with_fixed_addresses(|| command.spawn())?
         } else {
             command.spawn()?

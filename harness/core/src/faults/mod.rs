@@ -113,6 +113,7 @@ faults! {
     partition_ring::PartitionRing as SlowNode,
     late_start::LateStart as ProcessCrash,
     lost_reply::LostReply as SlowNode,
+    preemption::Preemption as SlowNode,
 }
 
 impl FaultSettings {
@@ -231,6 +232,12 @@ pub enum Effect {
     Command,
     Clock(ClockEffect),
     Cluster(ClusterEffect),
+    /// A thread that is about to take a lock waits first, with this probability.
+    Preempt {
+        millionths: u32,
+        /// The longest wait, ns.
+        up_to_ns: Nanos,
+    },
 }
 
 impl Effect {
@@ -238,7 +245,7 @@ impl Effect {
     pub fn is_of_chance(self) -> bool {
         match self {
             Effect::Link(LinkEffect::Slow { jitter_ns, .. }) => jitter_ns > 0,
-            Effect::Link(LinkEffect::Again { .. }) => true,
+            Effect::Link(LinkEffect::Again { .. }) | Effect::Preempt { .. } => true,
             Effect::Link(effect) => effect.millionths().is_some_and(|m| m < CERTAIN),
             Effect::Storage(
                 StorageEffect::Refuse { millionths }
@@ -295,6 +302,7 @@ impl Effect {
             | Effect::Terminate { .. }
             | Effect::Command
             | Effect::Clock(_)
+            | Effect::Preempt { .. }
             | Effect::Cluster(_) => 0,
         }
     }

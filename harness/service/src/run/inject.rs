@@ -13,6 +13,7 @@ use crate::log::Again;
 use crate::process::Process;
 use aftermath_core::faults::{Effect, LinkEffect, StorageEffect};
 use aftermath_core::hosts::InjectedFault;
+use aftermath_core::seed::Seed;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -153,6 +154,10 @@ impl World<'_> {
             (Effect::Clock(effect), Some(host)) => {
                 self.machines[host].change_clock(now, |clock, at| clock.begin(number, effect, at));
             }
+            (Effect::Preempt { millionths, up_to_ns }, Some(host)) => {
+                let draw = Seed(self.plan.seed).stream(&format!("preemption/{host}"));
+                self.machines[host].state.preemptions.begin(number, millionths, up_to_ns, draw);
+            }
             (Effect::Pause { .. }, Some(host)) => self.leaders.end(host),
             (Effect::Storage(effect @ StorageEffect::FailMidway { .. }), Some(host)) => {
                 self.arm(number, host, effect);
@@ -229,6 +234,9 @@ impl World<'_> {
                 self.machines[host].change_clock(self.time(), |clock, at| clock.end(number, at));
             }
             (Effect::Storage(_), Some(host)) => self.machines[host].disk.end(number),
+            (Effect::Preempt { .. }, Some(host)) => {
+                self.machines[host].state.preemptions.end(number)
+            }
             (Effect::Link(LinkEffect::Again { .. }), _) => self.log.lock().again = None,
             (
                 Effect::Link(
@@ -285,6 +293,10 @@ impl World<'_> {
                 let again = self.log.lock().again.take();
                 fault.had("inputs redelivered", again.map_or(0, |again| again.inputs));
             }
+            (Effect::Preempt { .. }, Some(host)) => {
+                let times = self.machines[host].state.preemptions.take_count(number);
+                fault.had("threads preempted at a lock", times);
+            }
             // These note their effects as they happen.
             (
                 Effect::Crash { .. }
@@ -295,7 +307,7 @@ impl World<'_> {
                 _,
             ) => {}
             // The fault waited for a host that no mark ever named.
-            (Effect::Storage(_) | Effect::Clock(_), None) => {}
+            (Effect::Storage(_) | Effect::Clock(_) | Effect::Preempt { .. }, None) => {}
             (Effect::Command | Effect::Cluster(_), _) => unreachable!("{REJECTED}"),
         }
     }

@@ -59,6 +59,12 @@ impl Fault {
         Fault::new("slow-node", host.into().0.with("times", times))
     }
 
+    /// Holds a thread up before it takes a lock, with this probability and for at most `up_to`.
+    pub fn preemption(host: impl Into<Target>, probability: f64, up_to: Duration) -> Fault {
+        let keys = host.into().0.with("probability", percent("probability", probability));
+        Fault::new("preemption", keys.with("up_to", duration(up_to)))
+    }
+
     /// Sets the wall clock ahead, or [behind](Self::backwards), from the start of the run. Inject it
     /// at `Duration::ZERO`.
     pub fn clock_offset(host: impl Into<Target>, by: Duration) -> Fault {

@@ -151,6 +151,7 @@ fn translate(effect: Effect) -> Option<Family> {
         Effect::Cluster(ClusterEffect::Ring) => Link(LinkFault::Split(Shape::Ring)),
 
         Effect::SlowServices { .. }
+        | Effect::Preempt { .. }
         | Effect::Storage(StorageEffect::FailMidway { .. } | StorageEffect::Lose { .. })
         | Effect::Link(
             LinkEffect::Hold

@@ -106,6 +106,7 @@ pub fn action(fault: &HostFault) -> Result<Action> {
         | Effect::Storage(_)
         | Effect::Terminate { .. }
         | Effect::Command
+        | Effect::Preempt { .. }
         | Effect::Clock(_)
         | Effect::Cluster(_)) => {
             unreachable!("{effect:?} is declared for real engines and has no action")

@@ -6,8 +6,10 @@
 mod aimed;
 mod coverage;
 mod diagram;
+mod preemption;
 
 pub use coverage::{Coverage, Tried};
+pub use preemption::PREEMPTION;
 
 use super::crash_points::{CrashPoint, DOWN_NS, crash_points};
 use crate::judge::judgement::{CaseVerdict, Expected};
@@ -110,6 +112,7 @@ pub fn explore(
     of_service(scenario, &fault_free, &references).preflight(id)?;
     let seeds = (budget.seeds.end - seed).min(SEEDS_MAX);
     let topologies = (0..seeds).map(|_| OnceLock::new()).collect();
+    let others = preemption::other_kinds(swarm);
     let mut search =
         Search { scenario, fault_free: &fault_free, swarm, seed, references, topologies };
     // The expectations are about runs with faults.
@@ -130,7 +133,8 @@ pub fn explore(
         }
         search.topologies[0] = OnceLock::from(topology.clone());
         let (runs, tried) = if budget.is_aimed {
-            aimed::runs(&search, budget)
+            search.swarm = &others;
+            preemption::with_aimed_runs(&search, &kinds, budget)
         } else {
             let mut points = crash_points(&activity, &kinds, DOWN_NS);
             points.retain(|point| {

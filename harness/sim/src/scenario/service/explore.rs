@@ -4,7 +4,7 @@ use super::super::values::{Keys, strings};
 use super::ServiceScenario;
 use crate::Explored;
 use aftermath_core::faults;
-use aftermath_runner::explore::fault_search::{Budget, explore};
+use aftermath_runner::explore::fault_search::{Budget, PREEMPTION, explore};
 use aftermath_scenario::config::Swarm;
 use aftermath_tables::diagnostic::nearest;
 
@@ -28,6 +28,8 @@ pub struct Exploration {
     targets: Option<String>,
     threads: usize,
     is_aimed: bool,
+    /// Whether the aimed order adds `preemption`, because no call has named or excluded it.
+    adds_preemption: bool,
 }
 
 impl Exploration {
@@ -50,6 +52,7 @@ impl Exploration {
             targets: None,
             threads: std::thread::available_parallelism().map_or(1, usize::from),
             is_aimed: false,
+            adds_preemption: true,
         }
     }
 
@@ -59,7 +62,8 @@ impl Exploration {
     /// Up to two runs in ten abort requests or repeat one fault, to find leaks.
     ///
     /// Disks also fail in more ways: `power-loss` has `independent_size`, and `storage-refuse` has
-    /// `partial_writes` and `drops_pages`.
+    /// `partial_writes` and `drops_pages`. If the threads of a host take locks, the last eighth of the
+    /// runs has the fault `preemption`.
     pub fn aimed(self) -> Exploration {
         Exploration { is_aimed: true, ..self }
     }
@@ -111,6 +115,7 @@ impl Exploration {
         for kind in kinds {
             let kind = known(kind);
             self.kinds.retain(|other| *other != kind);
+            self.adds_preemption &= kind != PREEMPTION;
         }
         self
     }
@@ -121,7 +126,7 @@ impl Exploration {
     /// If a kind is unknown.
     #[track_caller]
     pub fn only(self, kinds: &[&str]) -> Exploration {
-        Exploration { kinds: Vec::new(), ..self }.with(kinds)
+        Exploration { kinds: Vec::new(), adds_preemption: false, ..self }.with(kinds)
     }
 
     /// Limits faults to these hosts and links: `["a", "a <-> b", "b -> c"]`, or `"a <-> *"` for all
@@ -189,16 +194,20 @@ impl ServiceScenario {
             shrink_runs,
             at_most_down,
             at_most_faults,
-            kinds,
+            mut kinds,
             targets,
             threads,
             is_aimed,
+            adds_preemption,
         } = exploration;
         assert!(!kinds.is_empty(), "the exploration has no kind of fault left; name one in `only`");
         assert!(
             self.faults.is_empty(),
             "`explore` generates all faults; remove `fault` and `inject`, or call `run` instead"
         );
+        if is_aimed && adds_preemption {
+            kinds.push(PREEMPTION);
+        }
         let mut swarm = Keys::default()
             .with("kinds", strings(&kinds))
             .with("most", at_most_faults)

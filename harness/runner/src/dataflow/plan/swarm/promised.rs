@@ -170,6 +170,7 @@ impl<'p> Promised<'p> {
             | Effect::Storage(_)
             | Effect::Terminate { .. }
             | Effect::Command
+            | Effect::Preempt { .. }
             | Effect::Clock(_)
             | Effect::Cluster(_) => return Vec::new(),
         };
