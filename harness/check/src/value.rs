@@ -108,6 +108,12 @@ impl Value {
     pub fn as_list(&self) -> Option<&[Value]> {
         if let Value::List(items) = self { Some(items) } else { None }
     }
+
+    /// The items of a result that must be a collection. Null has none, because Go writes an empty
+    /// slice or map as null.
+    pub(crate) fn as_collection(&self) -> Option<&[Value]> {
+        if self.is_null() { Some(&[]) } else { self.as_list() }
+    }
 }
 
 /// Like JSON, but long lists and strings are shortened, and control characters are escaped.

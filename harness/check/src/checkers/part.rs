@@ -72,7 +72,7 @@ impl<'a> Part<'a> {
 
     /// The values that a final read returned, unless they have the wrong type.
     pub fn final_values(&self, index: usize, findings: &mut Findings) -> Option<&'a [Value]> {
-        let values = self.history[index].result()?.as_list();
+        let values = self.history[index].result()?.as_collection();
         let values = values.filter(|values| values.iter().all(|it| self.has_written_type(it)));
         if values.is_none() {
             self.wrong_type(index, "a list of values of the type that was written", findings);

@@ -104,7 +104,7 @@ fn balances(result: &Value) -> Option<Vec<Option<i64>>> {
         let balance = if let Some([_, balance]) = item.as_list() { balance } else { item };
         balance.as_int().map(Some).or(balance.is_null().then_some(None))
     };
-    result.as_list()?.iter().map(balance).collect()
+    result.as_collection()?.iter().map(balance).collect()
 }
 
 fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {

@@ -112,7 +112,7 @@ fn lost_writes<'a>(history: &[Operation], mut writes: Vec<&'a Operation>) -> Vec
     let Some(last) = finals.clone().next_back() else { return Vec::new() };
     let reads: Vec<BTreeSet<&Value>> = finals
         .filter(|read| read.completed_ns > last.invoked_ns || *read == last)
-        .filter_map(|read| Some(read.result()?.as_list()?.iter().collect()))
+        .filter_map(|read| Some(read.result()?.as_collection()?.iter().collect()))
         .collect();
     writes.retain(|add| reads.iter().any(|read| !read.contains(&add.call.value)));
     writes

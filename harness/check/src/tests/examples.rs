@@ -77,7 +77,7 @@ fn sets() {
         ("add 1; final = ?", "undecided: no final read"),
         ("add 1 & final = [1]", "undecided: the final read began before add(1)"),
         ("add 1 = ?; final = [1]", "undecided: no write was acknowledged"),
-        ("add 1; final = null", "undecided: final() returned null"),
+        ("add 1; final = 1", "undecided: final() returned 1"),
         ("add 1; final = [\"1\"]", "undecided: final() returned [\"1\"]"),
         ("add 1; has 1 = 0; final = [1]", "undecided: has(1) returned 0"),
         ("add 1; remove 1; final = []", "undecided: remove(1) is not a function"),

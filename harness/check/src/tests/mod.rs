@@ -9,6 +9,7 @@ mod fuzzed;
 mod leaders;
 mod limits;
 mod log;
+mod null;
 mod properties;
 mod system;
 mod total_loss;
