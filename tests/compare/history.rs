@@ -149,6 +149,26 @@ fn json_output_has_the_witness_with_its_lines() {
 }
 
 #[test]
+fn a_witness_calls_each_process_as_the_file_does() {
+    let history = |writer: &str, reader: &str| {
+        let text = example("json").replace("\"process\":0", &format!("\"process\":{writer}"));
+        text.replace("\"process\":1", &format!("\"process\":{reader}"))
+    };
+    for (writer, reader, shown) in [
+        (r#""n2""#, r#""n0""#, ["n2", "n0"]),
+        (r#""7""#, "7", [r#""7""#, "7"]),
+        ("-1", r#""a b\u001b""#, ["-1", r#""a b\u{1b}""#]),
+    ] {
+        let text = check(history(writer, reader), "cas-register").exits(1).stdout;
+        assert!(text.contains(&format!("process {}  write(2)", shown[0])), "{text}");
+        assert!(text.contains(&format!("process {}  read()", shown[1])), "{text}");
+        let line = check(history(writer, reader), "cas-register --format json").exits(1).stdout;
+        let json: serde_json::Value = serde_json::from_str(&line).expect("one JSON value");
+        assert_eq!(json["anomalies"][0]["witness"][2]["process"].to_string(), reader);
+    }
+}
+
+#[test]
 fn bad_files_are_errors_with_the_line_and_a_hint() {
     let ran = check(example("json") + "{\"process\":\n", "cas-register").exits(2);
     ran.complains("invalid JSON").complains("history.txt:7").complains("help: write one JSON");

@@ -5,8 +5,8 @@ use super::exit::Exit;
 use super::output::{Output, UsageError, wrong};
 use aftermath_core::check::{
     Anomaly, AnomalyKind, Budget, CheckOptions, Consumers, DataType, Dependency, Explained,
-    HistoryFile, Model, Operation, ReadError, Report, Rules, StaleReads, Verdict, check_with,
-    read_history_within,
+    HistoryFile, Model, Operation, ReadError, Report, Rules, StaleReads, Value, Verdict,
+    check_with, read_history_within,
 };
 use aftermath_core::claims::Claims;
 use aftermath_record::words::{list, plural};
@@ -160,6 +160,14 @@ fn cycle<'a>(checked: &'a Explained, anomaly: &Anomaly) -> &'a [Dependency] {
     checked.cycles.get(&anomaly.kind).map_or(&[], Vec::as_slice)
 }
 
+/// The name of a process, which has quotes only if it is no plain word or could be taken for a number.
+fn process_name(process: &Value) -> String {
+    let quoted = process.to_string();
+    let name = quoted.trim_matches('"');
+    let is_word = name.chars().all(|c| c.is_alphanumeric() || "-_.:/@".contains(c));
+    if is_word && name.contains(|c: char| !c.is_ascii_digit()) { name.to_owned() } else { quoted }
+}
+
 fn text(model: Model, level: Option<&str>, file: &HistoryFile, checked: &Explained) -> String {
     let report = &checked.report;
     let (name, reason) = verdict(report);
@@ -192,7 +200,8 @@ fn text(model: Model, level: Option<&str>, file: &HistoryFile, checked: &Explain
         for (nth, (place, index)) in (1..).zip(places.zip(&anomaly.witness)).take(WITNESS_MAX) {
             let operation = &file.operations[*index];
             let name = if cycle.is_empty() { String::new() } else { format!("T{nth}  ") };
-            text += &format!("  {name}{place:width$}  process {}  {operation}\n", operation.client);
+            let process = process_name(&file.process(operation.client));
+            text += &format!("  {name}{place:width$}  process {process}  {operation}\n");
         }
         text.extend(cycle.iter().take(WITNESS_MAX).map(|it| format!("  {}.\n", it.text)));
         if let more @ 1.. = anomaly.witness.len().saturating_sub(WITNESS_MAX) {
@@ -215,7 +224,7 @@ fn json_line(
             let operation = &file.operations[*index];
             let (invoked, completed) = file.lines[*index];
             json!({
-                "process": operation.client,
+                "process": file.process(operation.client).to_json(),
                 "text": operation.to_string(),
                 "invocation_line": invoked,
                 "completion_line": completed,

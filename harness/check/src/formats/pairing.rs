@@ -23,6 +23,15 @@ pub struct HistoryFile {
     pub skipped: Option<(u64, usize)>,
     /// The number of events of Jepsen's nemesis, which are no operations.
     pub faults: u64,
+    /// The processes that the file does not call by a number, by the clients that stand for them.
+    names: BTreeMap<u64, Value>,
+}
+
+impl HistoryFile {
+    /// What the file calls the [client](Operation::client) of an operation: a name, or that number.
+    pub fn process(&self, client: u64) -> Value {
+        self.names.get(&client).cloned().unwrap_or_else(|| client.into())
+    }
 }
 
 /// The shape of the function `f`. If `model` does not have it, the user has probably chosen the wrong
@@ -214,7 +223,8 @@ impl Pairing {
             Some(time) if untimed.is_none() => 2 * time + u64::from(completes),
             _ => position,
         };
-        let clients = clients(processes);
+        let clients = clients(&processes);
+        let names = names(processes, &clients);
         let mut end = 0;
         for (operation, (_, completion)) in &mut found {
             operation.client = clients[operation.client as usize];
@@ -234,7 +244,7 @@ impl Pairing {
         let lines = found.iter().map(|(_, lines)| *lines).collect();
         let mut operations: Vec<_> = found.into_iter().map(|(operation, _)| operation).collect();
         operations.shrink_to_fit();
-        Ok(HistoryFile { operations, lines, skipped, faults })
+        Ok(HistoryFile { operations, lines, skipped, faults, names })
     }
 }
 
@@ -263,10 +273,10 @@ fn declare_finals<T>(model: Model, found: &mut [(Operation, T)], marked: &[usize
 }
 
 /// The client of each rank. A process that is a number keeps it. Others get the numbers after those.
-fn clients(processes: BTreeMap<Value, Process>) -> Vec<u64> {
+fn clients(processes: &BTreeMap<Value, Process>) -> Vec<u64> {
     let mut numbers = vec![None; processes.len()];
     for (name, Process { rank, .. }) in processes {
-        numbers[rank as usize] = name.as_int().and_then(|number| u64::try_from(number).ok());
+        numbers[*rank as usize] = own_number(name);
     }
     let mut free = numbers.iter().flatten().max().map_or(0, |number| number + 1);
     let client = |number: Option<u64>| {
@@ -274,4 +284,14 @@ fn clients(processes: BTreeMap<Value, Process>) -> Vec<u64> {
         number.unwrap_or_else(|| free - 1)
     };
     numbers.into_iter().map(client).collect()
+}
+
+fn own_number(process: &Value) -> Option<u64> {
+    process.as_int().and_then(|number| u64::try_from(number).ok())
+}
+
+/// The names of the processes that are no numbers, by their clients.
+fn names(processes: BTreeMap<Value, Process>, clients: &[u64]) -> BTreeMap<u64, Value> {
+    let named = processes.into_iter().filter(|(name, _)| own_number(name).is_none());
+    named.map(|(name, process)| (clients[process.rank as usize], name)).collect()
 }
