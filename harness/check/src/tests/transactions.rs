@@ -80,6 +80,43 @@ fn each_anomaly_has_its_level() {
 }
 
 #[test]
+fn a_dirty_read_of_a_transaction_that_is_rolled_back_and_repeated_is_read_uncommitted() {
+    for (text, at_read_committed) in [
+        ("ax1 = ! & rx=[1]; ax2; ax1; rx=[2,1]", "G1a"),
+        ("ax1 = ! & rx=[1]; ax1; rx=[1]", "G1a"),
+        ("wx1 = ! & rx=1; wx1; rx=1", "G1a"),
+        // The reader is the one that repeats the write.
+        ("ax1 = ! & rx=[1] ax1; rx=[1]", "G1a"),
+        ("wx1 = ! & rx=1 wx1; rx=1", "G1a"),
+        // The read overlaps both attempts.
+        ("ax1 = ! & rx=[1] & ax2 & ax1; rx=[2,1]", "incompatible-order"),
+        ("wx1 = ! & rx=1 wx2 & wx1; final rx=1", "lost"),
+    ] {
+        assert_eq!(summary(check_at(ReadUncommitted, text).report), "valid", "{text}");
+        let found = summary(check_at(ReadCommitted, text).report);
+        assert!(found.starts_with(at_read_committed), "{text}: {found}");
+    }
+}
+
+#[test]
+fn a_repeated_transaction_neither_hides_nor_causes_other_anomalies() {
+    for (text, expected) in [
+        ("ax1 = !; ax1; rx=[1]", "valid"),
+        ("ax1 = !; ax1 ay1; ax2 ay2; rx=[1,2] ry=[1,2]", "valid"),
+        ("ax1 = !; ax2; ax1 rx=[2,1]; ax3; rx=[2,1,3]", "valid"),
+        ("ax1 = !; ax1; ax2; ax3; rx=[1,2,3]; rx=[1,3,2]", "incompatible-order"),
+        ("ax1 = !; ax1; ax2; final rx=[1]", "lost"),
+        ("ax1 = !; ax1; ax2; final rx=[2]", "lost"),
+        ("ax1 = !; ax1; rx=[1,1]", "duplicated"),
+    ] {
+        for level in [ReadUncommitted, ReadCommitted] {
+            let found = summary(check_at(level, text).report);
+            assert!(found.starts_with(expected), "{text} at {level:?}: {found}");
+        }
+    }
+}
+
+#[test]
 fn a_session_is_the_order_of_one_client() {
     let own = "ax1; ax2; rx=[1]; rx=[1,2]";
     let other = "ax1; ay1 & ax2; rx=[1]; rx=[1,2]";

@@ -170,11 +170,13 @@ impl<'a> Follower<'_, 'a> {
 
     /// Whether the order of versions may rely on a version that was read, and so marks its writer
     /// as committed. Where dirty reads are allowed, a read proves no commit.
-    fn trust(&mut self, version: u32, reader: u32, read: Access) -> bool {
+    fn trust(&mut self, version: u32, reader: u32, read: Access, own: Option<u32>) -> bool {
+        if let Some(failed) = self.versions.failed_source(version, reader, own) {
+            self.report(ABORTED, read, &[failed, reader]);
+            return false;
+        }
         let writer = self.versions.get(version).writer;
-        if self.versions.history[writer as usize].is_fail() {
-            self.report(ABORTED, read, &[writer, reader]);
-        } else if self.versions.level.forbids() > Cycles::OfWrites {
+        if self.versions.level.forbids() > Cycles::OfWrites {
             self.versions.is_committed[writer as usize] = true;
         }
         self.versions.is_committed[writer as usize]
@@ -202,19 +204,21 @@ impl<'a> Follower<'_, 'a> {
             }
         };
         let writer = self.versions.get(version).writer;
-        if own.map_or(writer == reader, |own| own != version) {
+        let is_future_read =
+            writer == reader && self.versions.failed_source(version, reader, own).is_none();
+        if own.map_or(is_future_read, |own| own != version) {
             self.report(INTERNAL, read, &[reader]);
             return None;
         }
         if writer == NONE && version != initial {
             self.report(UNWRITTEN, read, &[reader]);
         }
-        (writer == NONE || self.trust(version, reader, read)).then_some(version)
+        (writer == NONE || self.trust(version, reader, read, own)).then_some(version)
     }
 
     /// The same for a list. Its version is named by its last value.
     fn read_list(&mut self, reader: u32, key: u32, read: Access, own: Option<u32>) -> Option<u32> {
-        let Some(values) = read.value.as_list().or(read.value.is_null().then_some(&[])) else {
+        let Some(values) = read.value.as_collection() else {
             self.wrong_type(read, "a list");
             return None;
         };
@@ -236,7 +240,7 @@ impl<'a> Follower<'_, 'a> {
                 SHUFFLED
             } else {
                 self.seen_by[version as usize] = self.count;
-                if self.trust(version, reader, Access { value, ..read }) {
+                if self.trust(version, reader, Access { value, ..read }, own) {
                     self.list.push(version);
                 }
                 continue;
@@ -256,8 +260,10 @@ impl<'a> Follower<'_, 'a> {
             self.report(INTERNAL, read, &[reader]);
             return None;
         }
+        let last = self.list.last().copied().unwrap_or(self.versions.keys[key as usize].initial);
+        self.list.retain(|version| !self.versions.may_be_rolled_back(*version));
         self.extend_order(reader, key, read);
-        Some(self.list.last().copied().unwrap_or(self.versions.keys[key as usize].initial))
+        Some(last)
     }
 
     fn extend_order(&mut self, reader: u32, key: u32, read: Access) {
@@ -296,7 +302,8 @@ impl<'a> Follower<'_, 'a> {
         versions.listed = versions.successions.len();
         for &after in &versions.written {
             let longest = &self.longest[versions.get(after).key as usize];
-            if versions.is_installed(after) && !is_listed[after as usize] && !longest.is_forked {
+            let is_unread = !is_listed[after as usize] && !versions.may_be_rolled_back(after);
+            if versions.is_installed(after) && is_unread && !longest.is_forked {
                 let before = longest.versions.last().copied();
                 let before = before.unwrap_or(versions.key_of(after).initial);
                 versions.successions.push(Succession { before, after, is_chosen: false });
@@ -309,6 +316,7 @@ impl<'a> Follower<'_, 'a> {
     fn successions(&self, follows_reads: bool) -> Vec<Succession> {
         let versions = &*self.versions;
         let updates = versions.reads.iter().filter(|read| read.is_update && follows_reads);
+        let updates = updates.filter(|read| !versions.may_be_rolled_back(read.version));
         let updates: BTreeMap<(u32, u32), u32> =
             updates.map(|it| ((it.reader, versions.get(it.version).key), it.version)).collect();
         let succession = |after: u32| {

@@ -4,7 +4,7 @@
 use super::Objects;
 use crate::checkers::findings::Findings;
 use crate::history::Operation;
-use crate::isolation::Isolation;
+use crate::isolation::{Cycles, Isolation};
 use crate::options::CheckOptions;
 use crate::order::Order;
 use crate::transaction::accesses;
@@ -75,6 +75,8 @@ pub struct Versions<'a> {
     pub listed: usize,
     /// The types of the values that were written.
     pub types: Vec<Discriminant<Value>>,
+    /// For a version whose value a transaction that failed has written too, that transaction.
+    failed_attempts: BTreeMap<u32, u32>,
     numbers: BTreeMap<&'a Value, u32>,
     initial: &'a Value,
 }
@@ -102,6 +104,7 @@ impl<'a> Versions<'a> {
             successions: Vec::new(),
             listed: 0,
             types: Vec::new(),
+            failed_attempts: BTreeMap::new(),
             numbers: BTreeMap::new(),
             initial: &options.initial,
         };
@@ -120,7 +123,8 @@ impl<'a> Versions<'a> {
         for write in accesses(operation.body()).filter(|access| !access.is_read()) {
             let key = self.key(write.key);
             let is_initial = !self.are_lists && write.value == self.initial;
-            if is_initial || self.keys[key as usize].versions.contains_key(write.value) {
+            let known = self.keys[key as usize].versions.get(write.value).copied();
+            if is_initial || known.is_some() {
                 if !operation.is_fail() {
                     self.keys[key as usize].is_ambiguous = true;
                     findings.doubt(format!(
@@ -128,6 +132,8 @@ impl<'a> Versions<'a> {
                          each value once",
                         write.key, write.value
                     ));
+                } else if let Some(version) = known {
+                    self.failed_attempts.entry(version).or_insert(writer);
                 }
                 continue;
             }
@@ -175,6 +181,29 @@ impl<'a> Versions<'a> {
     pub fn is_installed(&self, version: u32) -> bool {
         let Version { writer, is_last, .. } = *self.get(version);
         is_last && self.is_committed[writer as usize] && !self.key_of(version).is_ambiguous
+    }
+
+    /// The transaction that failed and whose write a read of `version` has certainly seen. A client
+    /// may have repeated that transaction, but a read cannot see a repetition that comes after it.
+    /// `own` is the reader's latest write to the key.
+    pub fn failed_source(&self, version: u32, reader: u32, own: Option<u32>) -> Option<u32> {
+        let writer = self.get(version).writer;
+        if self.history.get(writer as usize)?.is_fail() {
+            return Some(writer);
+        }
+        let attempt = *self.failed_attempts.get(&version)?;
+        let is_written_later = if writer == reader {
+            own.is_none_or(|own| own < version)
+        } else {
+            self.order.precedes(reader as usize, writer as usize)
+        };
+        is_written_later.then_some(attempt)
+    }
+
+    /// Whether the level allows a read of this value to be a dirty read of an attempt that failed.
+    /// Such a read says nothing about the place of the write that was committed.
+    pub fn may_be_rolled_back(&self, version: u32) -> bool {
+        self.level.forbids() == Cycles::OfWrites && self.failed_attempts.contains_key(&version)
     }
 
     /// Makes [`Versions::readers`] work, once all reads are known.
