@@ -1,7 +1,7 @@
 //! `aftermath history` on transactions.
 
 use super::history::{check, example_in};
-use crate::support::aftermath;
+use crate::support::{Scratch, aftermath};
 use aftermath_record::screen::Screen;
 use serde_json::Value;
 
@@ -19,6 +19,30 @@ fn the_example_of_the_manual_is_write_skew() {
     assert_eq!(json["isolation"], "snapshot-isolation");
     assert_eq!((&skew["kind"], &skew["allowed"]), (&"G2-item".into(), &true.into()));
     assert_eq!(skew["cycle"][1]["kind"], "rw");
+}
+
+#[test]
+fn a_level_may_have_elles_name_and_an_unknown_one_gets_no_weaker_tip() {
+    let history = example_in(PAGE, "clojure");
+    let ran = check(&history, "list-append --isolation strong-serializable").exits(1);
+    assert!(ran.stdout.contains("list-append at strict-serializable"), "{}", ran.stdout);
+    let ran = check(&history, "list-append --isolation strong-read-uncommitted").exits(2);
+    assert!(!ran.complains("the levels are").stderr.contains("similar"), "{}", ran.stderr);
+}
+
+#[test]
+fn a_scenario_has_the_same_names_of_levels() {
+    let scratch = Scratch::new("level-names");
+    let errors = |level: &str| {
+        let text = format!(
+            "nodes = [{{ run = 'true' }}]\nclient.run = 'true'\n\
+             workload = {{ kind = 'set', isolation = '{level}' }}\n"
+        );
+        aftermath(&["run", &scratch.write("scenario.toml", text), "--out", &scratch.at("out")])
+    };
+    // The name is known, and so the next mistake shows: a set has no transactions.
+    errors("PL-SI").exits(2).complains("list-append");
+    errors("strong-read-uncommitted").exits(2).complains("the levels are");
 }
 
 mod wide {

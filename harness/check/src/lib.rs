@@ -25,6 +25,7 @@ mod hash;
 mod history;
 mod isolation;
 mod json;
+mod level_names;
 mod memory;
 mod model;
 mod options;

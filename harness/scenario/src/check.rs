@@ -8,6 +8,7 @@ use crate::service::capabilities;
 use crate::settings::Settings;
 use crate::write::inline;
 use crate::{sizes, values};
+use aftermath_core::check::Isolation;
 use aftermath_core::faults;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use aftermath_tables::diagnostic::{Problem, list, nearest, suggest};
@@ -99,6 +100,9 @@ impl<'a> Checker<'a> {
             Some(title) => format!("unknown {} `{text}`", title.trim_start_matches("a ")),
             None => format!("unknown value `{text}` of `{path}`"),
         });
+        if name == "IsolationLevel" {
+            return Isolation::named(text).err().map(|help| wrong.help(help));
+        }
         (!words.contains(&text))
             .then(|| Problem { help: suggest(text, words, "known values"), ..wrong })
     }

@@ -127,9 +127,16 @@ impl JsonSchema for WorkloadKind {
 }
 
 /// The name of an [`Isolation`] level.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Serialize)]
 #[serde(transparent)]
 pub struct IsolationLevel(pub Isolation);
+
+impl<'de> Deserialize<'de> for IsolationLevel {
+    fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<IsolationLevel, D::Error> {
+        let name = String::deserialize(from)?;
+        Isolation::named(&name).map(IsolationLevel).map_err(serde::de::Error::custom)
+    }
+}
 
 impl JsonSchema for IsolationLevel {
     fn schema_name() -> Cow<'static, str> {
@@ -137,7 +144,7 @@ impl JsonSchema for IsolationLevel {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        let names = Vec::from_iter(Isolation::ALL.iter().map(|level| level.name()));
+        let names: Vec<&str> = Isolation::names().map(|(name, _)| name).collect();
         json_schema!({ "type": "string", "enum": names })
     }
 }

@@ -12,7 +12,8 @@ use aftermath_systems::options::{parse_duration, parse_size};
 use aftermath_systems::protocol::Nanos;
 use aftermath_tables::Quotes;
 use aftermath_tables::diagnostic::nearest;
-use clap::builder::{PossibleValuesParser, RangedU64ValueParser, TypedValueParser};
+use clap::builder::{PossibleValue, PossibleValuesParser, RangedU64ValueParser, TypedValueParser};
+use std::ffi::OsStr;
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::time::Duration;
@@ -147,7 +148,29 @@ pub fn quotes(text: &str) -> Result<[Quotes; 2], String> {
 
 /// The name of an isolation level.
 pub fn levels() -> impl TypedValueParser<Value = Isolation> {
-    one_of(Isolation::ALL.iter().map(|level| (level.name(), *level)).collect())
+    LevelParser
+}
+
+/// Offers the levels for completion, as [`one_of`] does. It leaves out clap's tip of a similar name,
+/// which could be that of a weaker level.
+#[derive(Clone)]
+struct LevelParser;
+
+impl TypedValueParser for LevelParser {
+    type Value = Isolation;
+
+    fn parse_ref(
+        &self,
+        command: &clap::Command,
+        argument: Option<&clap::Arg>,
+        value: &OsStr,
+    ) -> Result<Isolation, clap::Error> {
+        Isolation::named.parse_ref(command, argument, value)
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        Some(Box::new(Isolation::ALL.iter().map(|level| PossibleValue::new(level.name()))))
+    }
 }
 
 /// The name of a choice of simulators.

@@ -82,7 +82,8 @@ In the order of each process:
   strong-session-snapshot-isolation, strong-session-serializable
 In the order of real time:
   strong-read-committed, strong-snapshot-isolation, strict-serializable
-What PostgreSQL calls repeatable read is snapshot-isolation.
+What PostgreSQL calls repeatable read is snapshot-isolation. Elle's other names for these
+levels work too, such as strong-serializable and PL-2.
 
 Examples:
   aftermath history register.edn --model cas-register
