@@ -46,8 +46,9 @@ pub(crate) enum Cycles {
     All,
 }
 
-/// The order of transactions that a level keeps, beyond their dependencies.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// The order of transactions that a level keeps, beyond their dependencies. Each includes the earlier
+/// ones.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Kept {
     Nothing,
     Sessions,
@@ -74,6 +75,11 @@ impl Isolation {
     /// The name in scenarios and on the command line, such as `read-committed`.
     pub fn name(self) -> &'static str {
         self.parts().0
+    }
+
+    /// Whether this level forbids all that `other` does.
+    pub(crate) fn implies(self, other: Isolation) -> bool {
+        self.forbids() >= other.forbids() && self.keeps() >= other.keeps()
     }
 
     pub(crate) fn forbids(self) -> Cycles {

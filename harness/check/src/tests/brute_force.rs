@@ -152,6 +152,43 @@ fn agree(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn verdicts_equal_those_of_a_search_over_all_orders() {
+    agree(0..seeds());
+}
+
+/// With so few steps, the search at one level often gives up, and stronger levels are tried.
+#[test]
+fn a_small_budget_never_makes_a_verdict_wrong_or_a_weaker_level_harder() {
+    for model in [Model::ListAppend, Model::RwRegister] {
+        for seed in 0..seeds() {
+            let history = &history(model, seed);
+            let budget = Budget { steps: 2 * (seed % 20), ..Budget::default() };
+            let mut valid = Vec::new();
+            let mut undecided = Vec::new();
+            for &level in
+                Isolation::ALL.iter().filter(|level| level.forbids() >= Cycles::Nonadjacent)
+            {
+                let states = vec![State::new()];
+                let committed = vec![None; history.len()];
+                let mut orders = Orders { history, level, states, committed };
+                let options = CheckOptions { isolation: level, ..CheckOptions::default() };
+                match crate::check_with(model, &options, budget, history).report.verdict {
+                    Verdict::Valid => {
+                        assert!(orders.exists(), "{model:?} {level:?} {seed}");
+                        valid.push(level);
+                    }
+                    Verdict::Invalid(_) => assert!(!orders.exists(), "{model:?} {level:?} {seed}"),
+                    Verdict::Undecided(_) => undecided.push(level),
+                }
+            }
+            for level in undecided {
+                let proof = valid.iter().find(|stronger| stronger.implies(level));
+                assert_eq!(proof, None, "{model:?} {level:?} {seed}");
+            }
+        }
+    }
+}
+
+fn seeds() -> u64 {
     let seeds = std::env::var("AFTERMATH_SEEDS").ok().and_then(|seeds| seeds.parse().ok());
-    agree(0..seeds.unwrap_or(1_000));
+    seeds.unwrap_or(1_000)
 }

@@ -7,6 +7,7 @@ mod files;
 mod formats;
 mod fuzzed;
 mod leaders;
+mod levels;
 mod limits;
 mod log;
 mod null;

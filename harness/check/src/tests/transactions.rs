@@ -186,6 +186,18 @@ fn the_search_for_an_order_of_blind_writes_has_a_budget() {
 }
 
 #[test]
+fn an_order_in_real_time_proves_nothing_about_a_session_that_overlaps_itself() {
+    let (model, mut history) = history("wx1 wy1 & wx2 wy2; rx=1");
+    history[1].client = history[0].client;
+    history[2].client = history[0].client;
+    let options = CheckOptions { isolation: StrongSessionSerializable, ..CheckOptions::default() };
+    for steps in 0..200 {
+        let budget = Budget { steps, ..Budget::default() };
+        assert_ne!(summary(check_with(model, &options, budget, &history).report), "valid");
+    }
+}
+
+#[test]
 fn long_histories_of_blind_writes_are_decided() {
     let mut history = super::system::history(Model::RwRegister, 1, 5_000, 20);
     for operation in &mut history {

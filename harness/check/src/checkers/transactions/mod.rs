@@ -8,6 +8,7 @@
 //! | `graph` | the dependencies between transactions, and its strongly connected components |
 //! | `cycles` | a short cycle in each component |
 //! | `search`, `schedule`, `locks` | look for an order of the writes that no read has ordered |
+//! | `stronger` | also runs that search at the levels that imply the claimed one |
 //! | `explain` | a cycle in sentences |
 
 mod cycles;
@@ -17,6 +18,7 @@ mod locks;
 mod reads;
 mod schedule;
 mod search;
+mod stronger;
 mod versions;
 
 use super::findings::{Findings, Violation};
@@ -83,13 +85,8 @@ pub(crate) fn check(mut versions: Versions, budget: Budget, findings: &mut Findi
         }
     }
     drop(graph);
-    // Below snapshot isolation, and for appends that nobody read, any order that fits the graph will do.
-    let has_choices = match level.forbids() {
-        Cycles::All => !versions.are_lists,
-        class => class == Cycles::Nonadjacent,
-    };
-    if has_choices && findings.kinds().all(|kind| allows(level, kind)) {
-        match search::search(&mut versions, budget.steps) {
+    if search::is_needed(&versions) && findings.kinds().all(|kind| allows(level, kind)) {
+        match stronger::search(&mut versions, budget.steps) {
             Answer::Ordered => {}
             Answer::Refuted(cycle) => report(&versions, &cycle, findings),
             Answer::OutOfSteps => findings.doubt(format!(

@@ -12,6 +12,7 @@ use super::cycles::{self, Cycle};
 use super::graph::{Graph, View};
 use super::schedule;
 use super::versions::{NONE, Succession, Versions, part, starts};
+use crate::isolation::Cycles;
 use crate::verdict::DependencyKind;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,6 +35,15 @@ struct Found {
     used: Vec<Succession>,
     /// The guesses on it that could be reversed.
     free: Vec<Succession>,
+}
+
+/// Whether a graph without forbidden cycles may still have no order. Below snapshot isolation, and
+/// for serializable appends that nobody read, any order that fits the graph will do.
+pub fn is_needed(versions: &Versions) -> bool {
+    match versions.level.forbids() {
+        Cycles::All => !versions.are_lists,
+        class => class == Cycles::Nonadjacent,
+    }
 }
 
 pub fn search(versions: &mut Versions, steps: u64) -> Answer {
