@@ -234,6 +234,49 @@ fn a_file_that_is_not_read_is_rejected_with_the_cause() {
 }
 
 #[test]
+fn a_tombstone_is_named_and_is_compared_once_it_has_its_key() {
+    let row = "{\"id\":1,\"value\":5}\n";
+    for (observed, place) in [
+        (format!("{row}null\n"), "observed:2"),
+        (format!("null\r\n{row}"), "observed:1"),
+        ("NULL\n".to_string(), "observed:1"),
+    ] {
+        let ran = compare(EXPECTED, &observed, &[]).exits(2);
+        assert_has(&ran.stderr, &["a tombstone", place, "print.key=true"]);
+    }
+    let keyed = "1\t{\"value\":5}\n2\t{\"value\":6}\n3\tnull\n";
+    let advised = ["--observed-columns", "id,payload", "--value", "value=payload.value"];
+    assert_eq!(counts(EXPECTED, keyed, &advised), [0, 0, 1, 0, 0]);
+    assert_eq!(counts("id,value\n1,5\n2,6\n3,\n", keyed, &advised), [0; 5]);
+}
+
+#[test]
+fn the_hint_for_avros_wrapped_unions_makes_the_files_equal() {
+    let plain = r#"{"id":1,"value":5,"note":"a"}"#;
+    for (expected, observed, columns, hint) in [
+        (plain, r#"{"id":1,"value":{"long":5}}"#, "value", "--value value=value.long"),
+        (r#"{"id":1,"value":{"long":5}}"#, plain, "value", "--value value.long=value"),
+        (
+            plain,
+            r#"{"id":1,"value":5,"note":{"shop.Grade":"a"}}"#,
+            "value,note",
+            "--value value,note=note.shop.Grade",
+        ),
+        (r#"{"id":1}"#, r#"{"id":{"int":1}}"#, "id", "--id id=id.int"),
+    ] {
+        let (option, advised) = hint.split_once(' ').expect("an option and its value");
+        assert_has(&compare(expected, observed, &[option, columns]).exits(0).stdout, &[hint]);
+        assert_eq!(counts(expected, observed, &[option, advised]), [0; 5], "{hint}");
+    }
+    let record = |total: &str| format!("{{\"id\":1,\"value\":{{\"n\":1,\"total\":{total}}}}}");
+    let nested = compare(&record("5"), &record(r#"{"long":5}"#), &[]).exits(0);
+    assert_has(&nested.stdout, &["Avro"]);
+    assert!(!compare(&record("5"), &record("6"), &[]).exits(0).stdout.contains("Avro"));
+    let timed = r#"{"id":1,"value":5,"at":{"long":17}}"#;
+    compare(timed, timed, &["--time=at"]).exits(2).complains("name the column `at.long`");
+}
+
+#[test]
 fn a_mistyped_path_is_no_empty_value_on_both_sides() {
     for text in ["{\"id\":1,\"after\":{\"amount\":5}}\n", "id\tafter\n1\t{\"amount\":5}\n"] {
         let ran = compare(text, &text.replace('5', "6"), &["--value", "after.amout"]);

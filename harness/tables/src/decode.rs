@@ -17,7 +17,11 @@ pub(super) const SAVE_AS_UTF8: &str =
 
 /// The first bytes of formats that are not read, with their names and a command that converts them.
 const OTHER_FORMATS: [(&[u8], &str, &str); 8] = [
-    (b"Obj\x01", "Avro", "avro-tools tojson FILE"),
+    (
+        b"Obj\x01",
+        "Avro",
+        "avro-tools tojson FILE; then name a nullable field with its type: `value.long`",
+    ),
     (b"ORC\x0a", "ORC", "orc-contents FILE"),
     (b"SQLite format 3\0", "an SQLite database", "sqlite3 -csv -header FILE 'select * from TABLE'"),
     (b"PK\x03\x04", "a ZIP archive or a spreadsheet", "unzip -p FILE; or save the sheet as CSV"),

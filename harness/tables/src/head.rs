@@ -104,7 +104,9 @@ impl Head {
         } else if first == "{" {
             let help = "write one object per line: convert the file with `jq -c . FILE`";
             return refused("this JSON object has several lines", help);
-        } else if first.starts_with('{') {
+        } else if json::is_tombstone(first) && !has_object(&text[start..]) {
+            return Err(json::tombstone(blocks, start));
+        } else if first.starts_with('{') || json::is_tombstone(first) {
             head.begin = start;
             head.names = keys(blocks, start, layout.may_be_torn)?;
         } else if header::is_drawn(&text[start..]) {
@@ -229,6 +231,11 @@ pub(super) fn too_wide() -> Problem {
     wrong.help("write one row per line, and export only the columns that you need")
 }
 
+/// Whether one of the first lines seems to be a JSON object.
+fn has_object(text: &str) -> bool {
+    text.lines().take(HEAD_LINES).any(|line| line.starts_with('{'))
+}
+
 /// The keys of the first lines, since a line may lack some.
 fn keys(blocks: &Blocks, start: usize, may_be_torn: bool) -> Result<Vec<String>, Diagnostic> {
     let mut keys = BTreeSet::new();
@@ -236,6 +243,7 @@ fn keys(blocks: &Blocks, start: usize, may_be_torn: bool) -> Result<Vec<String>,
     let lines = blocks.text[start..].lines().flat_map(json::objects);
     for (nth, (_, line)) in lines.take(HEAD_LINES).enumerate() {
         match object.parse(line) {
+            Err(_) if json::is_tombstone(line) => {}
             Err(error)
                 if nth == 0 && may_be_torn && json::is_torn(blocks, start + line.len(), &error) => {
             }

@@ -176,8 +176,27 @@ pub fn is_torn(blocks: &Blocks, end: usize, error: &serde_json::Error) -> bool {
     error.is_eof() && blocks.is_last && !blocks.text[end..].contains('\n')
 }
 
+/// Whether a line is a Kafka record without a value, as the console consumer or `kcat -Z` prints it.
+pub fn is_tombstone(line: &str) -> bool {
+    matches!(line.trim(), "null" | "NULL")
+}
+
+/// The error for a tombstone at byte `begin`. Skipping it would hide that its key was deleted.
+pub fn tombstone(blocks: &Blocks, begin: usize) -> Diagnostic {
+    let message =
+        "the line is a tombstone, a record without a value, and does not say which key it deletes";
+    let help = "export the topic with `--property print.key=true`, and name both columns, as in \
+                `--observed-columns id,payload --value value=payload.value`; if deletions do not \
+                matter, remove the line";
+    blocks.at(begin..begin + "null".len(), Problem::new(message).help(help))
+}
+
 /// The error for the line that starts at byte `begin`.
 pub fn not_an_object(blocks: &Blocks, begin: usize, error: &serde_json::Error) -> Diagnostic {
+    let line = blocks.text[begin..].lines().next().unwrap_or_default();
+    if is_tombstone(line) {
+        return tombstone(blocks, begin + line.len() - line.trim_start().len());
+    }
     let at = begin + error.column().saturating_sub(1);
     let message = error.to_string();
     let message = message.split(" at line ").next().unwrap_or_default();

@@ -27,6 +27,7 @@ mod partitions;
 pub mod progress;
 mod quotes;
 mod row;
+pub mod unions;
 
 pub use blocks::LINE_MAX;
 pub use head::{COLUMNS_MAX, Head, Layout};

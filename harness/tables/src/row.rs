@@ -6,6 +6,7 @@ use crate::decode::SAVE_AS_UTF8;
 use crate::diagnostic::{Diagnostic, Problem};
 use crate::head::Head;
 use crate::json::Cell;
+use crate::unions;
 use std::ops::Range;
 
 /// Describes an error. That takes a pass over a block, so it is done only for those that are shown.
@@ -116,7 +117,14 @@ impl Row<'_> {
 
     /// A mistake in a cell.
     pub fn wrong(&self, nth: usize, wrong: Problem) -> Diagnostic {
-        let message = format!("column `{}`: {}", self.scan.columns[nth], wrong.message);
-        self.blocks.at((self.place)(nth), Problem { message, ..wrong })
+        let column = self.scan.columns[nth];
+        let message = format!("column `{column}`: {}", wrong.message);
+        let help = match unions::builtin_wrapper(self.cell(nth)) {
+            Some(wrapper) => {
+                Some(format!("{}; name the column `{column}.{wrapper}`", unions::CAUSE))
+            }
+            None => wrong.help,
+        };
+        self.blocks.at((self.place)(nth), Problem { message, help })
     }
 }

@@ -16,6 +16,7 @@ mod pairs;
 mod read;
 mod spelling;
 mod texts;
+mod unions;
 mod wording;
 
 pub use budget::MEMORY_MIB;
@@ -112,6 +113,7 @@ pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison
     if summary.counts.unexpected > 0 {
         ids::check_spelling(&differences)?;
     }
+    warnings.extend(unions::warnings(&differences, &summary.counts, [&due, &came]));
     warnings.extend(spelling::warnings(&differences, &summary.counts));
     let description = RunDescription {
         scenario: "compare".to_string(),
