@@ -421,6 +421,19 @@ fn recorded_input_has_the_same_reader() {
     assert_has(&dates.exits(2).stderr, &["look like dates"]);
 }
 
+#[test]
+fn recorded_input_warns_of_the_files_that_it_leaves_out() {
+    let scratch = Scratch::new("recorded-unfinished");
+    std::fs::create_dir(scratch.path().join("data")).unwrap();
+    scratch.write("data/part-0", "k\na\nb\n");
+    scratch.write("data/.part-1.inprogress.7", "k\nc\n");
+    let text = "seeds = '0..1'\nstrategies = ['amnesia']\npipeline.name = 'keyed-count'\n\
+                input = { recorded = 'data', key = 'k', rate_per_s = 10 }\n";
+    let ran =
+        aftermath(&["run", &scratch.write("scenario.toml", text), "--out", &scratch.at("out")]);
+    ran.exits(0).complains("Left out 1 unfinished or hidden file");
+}
+
 proptest! {
     #![proptest_config(Config { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::with_cases(2_000) })]
 

@@ -48,7 +48,9 @@ pub fn read(path: &Path, columns: &[Column], take: Option<u64>) -> Result<Record
     let mut problems = Vec::new();
     let mut left = take.unwrap_or(TUPLES_MAX + 1);
     let mut is_empty = true;
-    for table in aftermath_tables::tables(path, Layout::new(names[0], &[]))? {
+    let tables = aftermath_tables::tables(path, Layout::new(names[0], &[]))?;
+    let mut warnings = tables.notes().to_vec();
+    for table in tables {
         let table = table?;
         is_empty = false;
         if let Some(name) = names.iter().find(|name| table.head.count(name) != 1) {
@@ -82,12 +84,8 @@ pub fn read(path: &Path, columns: &[Column], take: Option<u64>) -> Result<Record
         refused(&format!("has more than {TUPLES_MAX} rows"), Some(help))
     } else {
         let symbols = symbols.into_list();
-        Ok(Recording {
-            rows,
-            warnings: symbols::warnings(&symbols),
-            symbols,
-            ..Recording::default()
-        })
+        warnings.extend(symbols::warnings(&symbols));
+        Ok(Recording { rows, warnings, symbols, ..Recording::default() })
     }
 }
 

@@ -3,12 +3,14 @@
 use crate::decode::Chunks;
 use crate::diagnostic::{Diagnostic, whole};
 use crate::files::{Part, STDIN, Unread, chunks, size};
-use crate::logs;
+use crate::logs::{self, Markers};
 use crate::progress::Progress;
+use crate::unfinished::Kind;
 use aftermath_record::words::plural;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Folders are searched this deep, which also ends a cycle of links.
 const DEPTH_MAX: u32 = 16;
@@ -22,11 +24,12 @@ pub(super) struct Files {
 }
 
 impl Files {
-    pub fn list(path: &Path) -> Result<Files, Unread> {
+    /// `asked` has the columns that will be used; `None` stands for all.
+    pub fn list(path: &Path, asked: Option<&[String]>) -> Result<Files, Unread> {
         let name = path.display().to_string();
-        let mut listing = Listing::default();
+        let mut listing = Listing { asked, ..Listing::default() };
         listing.root(path).map_err(Unread::File)?;
-        let Listing { parts, notes, has_log } = listing;
+        let Listing { parts, left_out, has_log, .. } = listing;
         if parts.is_empty() && !has_log {
             return Err(Unread::File(whole(
                 &name,
@@ -34,6 +37,7 @@ impl Files {
             )));
         }
         let progress = Progress::start(&name, parts.iter().map(|part| size(&part.path)).sum());
+        let notes = left_out.iter().filter_map(|(why, files)| why.warning(path, files)).collect();
         Ok(Files { parts: parts.into_iter(), progress, notes })
     }
 
@@ -47,14 +51,48 @@ impl Files {
     }
 }
 
+/// Why a file is left out.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Omission {
+    /// The log of this name does not list it.
+    Unlisted(&'static str),
+    /// The markers of Databricks hide it.
+    Uncommitted,
+    Unfinished,
+}
+
+impl Omission {
+    /// The warning for these files, which are below `root`.
+    fn warning(self, root: &Path, files: &[PathBuf]) -> Option<String> {
+        let first = files.first()?;
+        let first = first.strip_prefix(root).unwrap_or(first).display();
+        let count = files.len() as u64;
+        let files = match self {
+            Omission::Unlisted(log) => {
+                format!("{} that `{log}` does not list", plural(count, "file"))
+            }
+            Omission::Uncommitted => {
+                format!(
+                    "{} that Databricks has not committed or has replaced",
+                    plural(count, "file")
+                )
+            }
+            Omission::Unfinished => plural(count, "unfinished or hidden file"),
+        };
+        Some(format!("Left out {files}, such as {first}."))
+    }
+}
+
 #[derive(Default)]
-struct Listing {
+struct Listing<'a> {
+    /// The columns that will be used; `None`: any.
+    asked: Option<&'a [String]>,
     parts: Vec<Part>,
-    notes: Vec<String>,
+    left_out: BTreeMap<Omission, Vec<PathBuf>>,
     has_log: bool,
 }
 
-impl Listing {
+impl Listing<'_> {
     /// The log may be above a folder that is a partition of its table, or the data of one.
     fn root(&mut self, path: &Path) -> Result<(), Diagnostic> {
         let own = path.canonicalize().ok().filter(|own| own.is_dir() && path != Path::new(STDIN));
@@ -64,7 +102,7 @@ impl Listing {
             else {
                 break;
             };
-            if let Some((log, parts)) = logs::committed(table)? {
+            if let Some((log, parts)) = logs::committed(table, self.asked)? {
                 let below = |part: Part| {
                     let rest = part.path.strip_prefix(own.as_ref()?).ok()?;
                     Some(Part { path: path.join(rest), ..part })
@@ -84,39 +122,71 @@ impl Listing {
         if depth == DEPTH_MAX {
             return Err(failed(format!("it is more than {DEPTH_MAX} folders deep")));
         }
-        if reads_logs && let Some((log, parts)) = logs::committed(path)? {
+        if reads_logs && let Some((log, parts)) = logs::committed(path, self.asked)? {
             return self.logged(path, log, parts);
         }
-        let names = std::fs::read_dir(path).and_then(|all| {
-            all.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>()
-        });
-        let mut names = names.map_err(|error| failed(error.to_string()))?;
-        names.retain(|name| is_finished(&name.to_string_lossy()));
-        names.sort_by_cached_key(|name| (natural(&name.to_string_lossy()), name.clone()));
-        names.iter().try_for_each(|name| self.add(&path.join(name), depth + 1, reads_logs))
+        let entries = sorted_names(path).map_err(|error| failed(error.to_string()))?;
+        let names: Vec<String> = entries.iter().map(|name| name.to_string_lossy().into()).collect();
+        let markers = if reads_logs { Markers::read(path, &names)? } else { Markers::default() };
+        for (entry, name) in entries.iter().zip(&names) {
+            let entry = path.join(entry);
+            match Kind::of(name) {
+                Kind::Metadata => {}
+                Kind::Unfinished => self.leave_out_unfinished(entry, depth + 1),
+                Kind::Data if markers.hides(name) => {
+                    self.has_log = true;
+                    self.leave_out(Omission::Uncommitted, entry);
+                }
+                Kind::Data => self.add(&entry, depth + 1, reads_logs)?,
+            }
+        }
+        Ok(())
     }
 
-    fn logged(&mut self, folder: &Path, log: &str, parts: Vec<Part>) -> Result<(), Diagnostic> {
+    fn logged(
+        &mut self,
+        folder: &Path,
+        log: &'static str,
+        parts: Vec<Part>,
+    ) -> Result<(), Diagnostic> {
         let mut all = Listing::default();
         all.add(folder, 0, false)?;
-        let listed = BTreeSet::from_iter(parts.iter().map(|part| &part.path));
-        all.parts.retain(|part| !listed.contains(&part.path));
-        if let Some(first) = all.parts.first().and_then(|part| part.path.file_name()) {
-            let files = plural(all.parts.len() as u64, "file");
-            let first = first.display();
-            self.notes
-                .push(format!("Left out {files} that `{log}` does not list, such as {first}."));
+        let listed: BTreeSet<&PathBuf> = parts.iter().map(|part| &part.path).collect();
+        let finished = all.parts.into_iter().map(|part| part.path);
+        for file in finished.chain(all.left_out.into_values().flatten()) {
+            if !listed.contains(&file) {
+                self.leave_out(Omission::Unlisted(log), file);
+            }
         }
         self.parts.extend(parts);
         self.has_log = true;
         Ok(())
     }
+
+    fn leave_out(&mut self, why: Omission, file: PathBuf) {
+        self.left_out.entry(why).or_default().push(file);
+    }
+
+    /// Leaves out a file, or the files of a folder. Writers leave empty staging folders behind, which
+    /// need no warning. A link, or a folder that cannot be listed, counts as one file.
+    fn leave_out_unfinished(&mut self, path: PathBuf, depth: u32) {
+        let is_searched = depth < DEPTH_MAX && !path.is_symlink();
+        let Some(names) = is_searched.then(|| sorted_names(&path).ok()).flatten() else {
+            return self.leave_out(Omission::Unfinished, path);
+        };
+        for name in names {
+            if Kind::of(&name.to_string_lossy()) != Kind::Metadata {
+                self.leave_out_unfinished(path.join(name), depth + 1);
+            }
+        }
+    }
 }
 
-/// Flink, Spark and Hadoop hide their markers and the files that they have not committed.
-fn is_finished(name: &str) -> bool {
-    let is_unfinished = [".tmp", ".pending", ".in-progress"].iter().any(|end| name.ends_with(end));
-    !(name.starts_with(['.', '_']) || name.contains(".inprogress") || is_unfinished)
+fn sorted_names(folder: &Path) -> io::Result<Vec<OsString>> {
+    let entries = std::fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name()));
+    let mut names = entries.collect::<io::Result<Vec<OsString>>>()?;
+    names.sort_by_cached_key(|name| (natural(&name.to_string_lossy()), name.clone()));
+    Ok(names)
 }
 
 /// A key by which `part-2` comes before `part-10`.

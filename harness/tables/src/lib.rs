@@ -27,6 +27,7 @@ mod partitions;
 pub mod progress;
 mod quotes;
 mod row;
+mod unfinished;
 pub mod unions;
 
 pub use blocks::LINE_MAX;
@@ -139,11 +140,11 @@ pub struct Tables<'a> {
 /// # Errors
 /// If a folder cannot be listed, has no files, or has a log that cannot be followed.
 pub fn tables<'a>(path: &Path, layout: Layout<'a>) -> Result<Tables<'a>, Unread> {
-    Ok(Tables { root: path.to_path_buf(), files: Files::list(path)?, layout })
+    Ok(Tables { root: path.to_path_buf(), files: Files::list(path, layout.asked)?, layout })
 }
 
 impl Tables<'_> {
-    /// Warnings about files that a log does not list.
+    /// Warnings about the files of a folder that are left out.
     pub fn notes(&self) -> &[String] {
         &self.files.notes
     }

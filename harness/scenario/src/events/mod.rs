@@ -82,7 +82,9 @@ fn load(
     let layout = Layout::new(&columns.key, &columns.all);
     let mut drafts = Drafts::new(columns, take);
     let mut first = None;
-    for table in aftermath_tables::tables(path, layout).map_err(unread)? {
+    let tables = aftermath_tables::tables(path, layout).map_err(unread)?;
+    let left_out = tables.notes().to_vec();
+    for table in tables {
         let table = table.map_err(unread)?;
         let head = &table.head;
         // A key of JSON may be missing until a later row or file.
@@ -102,7 +104,9 @@ fn load(
     if let Some(((key, name), _)) = named().zip(&drafts.found).find(|(_, found)| !**found) {
         return Err(Failure::Column(key, no_column(key, name, &first)));
     }
-    Ok(Events { file: path.to_path_buf(), ..drafts.finish(&file).map_err(refused)? })
+    let mut events = drafts.finish(&file).map_err(refused)?;
+    events.warnings.extend(left_out);
+    Ok(Events { file: path.to_path_buf(), ..events })
 }
 
 /// Why a file does not have exactly one column of this name.

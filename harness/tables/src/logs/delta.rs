@@ -1,9 +1,10 @@
 //! The log of Delta Lake: numbered commits that add and remove files, and checkpoints that replace the
 //! commits up to theirs. What else would change the rows is refused.
 
-use super::{entries, is_inside, names, refused};
+use super::widening::{Conversion, needed_conversion};
+use super::{LOG_MAX, entries, is_inside, names, refused, require_parquet};
 use crate::diagnostic::Diagnostic;
-use crate::files::Part;
+use crate::files::{self, Part};
 use crate::partitions::unescaped;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -13,17 +14,19 @@ use std::path::Path;
 
 pub const LOG: &str = "_delta_log";
 
-/// The features for readers that change no row, or whose use shows in an action.
-const FEATURES: [&str; 6] = [
+/// The features for readers that change no row, or whose use shows in an action or in the schema.
+const FEATURES: [&str; 7] = [
     "columnMapping",
     "deletionVectors",
     "timestampNtz",
     "typeWidening",
+    "typeWidening-preview",
     "v2Checkpoint",
     "vacuumProtocolCheck",
 ];
 const READER_VERSION_MAX: u32 = 3;
 
+const TABLE: &str = "this Delta table";
 const EXPORT: &str = "export the table: duckdb -csv -c \"from delta_scan('FOLDER')\"";
 
 #[derive(Deserialize)]
@@ -58,20 +61,25 @@ struct Protocol {
     reader_features: Option<Vec<String>>,
 }
 
-pub fn parts(folder: &Path) -> Result<Vec<Part>, Diagnostic> {
+pub fn parts(folder: &Path, asked: Option<&[String]>) -> Result<Vec<Part>, Diagnostic> {
     let log = folder.join(LOG);
-    let unread = |what: &str| {
-        refused(folder, &format!("this Delta table {what}, which is not read"), EXPORT)
-    };
+    let unread =
+        |what: &str| refused(folder, &format!("{TABLE} {what}, which is not read"), EXPORT);
     // The files of the table by their paths, each with the number of its addition.
     let mut files = BTreeMap::new();
     let mut added = 0;
     let mut metadata = None;
     let mut protocol = None;
-    for name in newest_state(&log)? {
-        let actions: Vec<Action> = entries(&log.join(name), 0)?;
-        for removed in actions.iter().filter_map(|action| action.remove.as_ref()) {
-            files.remove(&unescaped(&removed.path));
+    let state = newest_state(&log)?;
+    require_parquet(folder, state.iter().map(Path::new), TABLE, EXPORT)?;
+    for name in state {
+        let path = log.join(&name);
+        let actions: Vec<Action> = entries(&path, &files::text(&path, LOG_MAX)?, 0)?;
+        // The removals in a checkpoint are past, and another of its parts may have added the path again.
+        if !name.contains(".checkpoint.") {
+            for removed in actions.iter().filter_map(|action| action.remove.as_ref()) {
+                files.remove(&unescaped(&removed.path));
+            }
         }
         for action in actions {
             if action.sidecar.is_some() {
@@ -98,6 +106,14 @@ pub fn parts(folder: &Path) -> Result<Vec<Part>, Diagnostic> {
             return Err(unread(&format!("has the reader version {min_reader_version}")));
         }
     }
+    if let Some(Conversion { column, from, to }) = needed_conversion(&schema, asked) {
+        let message = format!(
+            "{TABLE} has widened the column `{column}` from {from} to {to}, and its old values are \
+             not converted"
+        );
+        return Err(refused(folder, &message, EXPORT));
+    }
+    require_parquet(folder, files.keys().map(Path::new), TABLE, EXPORT)?;
     let mut files = Vec::from_iter(files);
     files.sort_by_key(|(_, (added, _))| *added);
     let part = |(path, (_, file)): (String, (u64, File))| {

@@ -1,24 +1,31 @@
 //! Folders whose log says which of their files a reader sees. The others were never committed, or
 //! have been replaced.
 
+mod databricks;
 mod delta;
 mod spark;
+mod widening;
+
+pub use databricks::Markers;
 
 use crate::diagnostic::{Diagnostic, whole};
-use crate::files::{self, Part};
+use crate::files::Part;
 use std::path::{Component, Path};
 
 /// The most bytes of one file of a log.
 const LOG_MAX: u64 = 1 << 30;
 
 /// The name of a folder's log, and the files that it lists, in the order of their commits. `None` if
-/// there is no log.
+/// there is no log. `asked` has the columns that will be used; `None` stands for all.
 ///
 /// # Errors
 /// If the log cannot be followed, or is of a format that is not read.
-pub fn committed(folder: &Path) -> Result<Option<(&'static str, Vec<Part>)>, Diagnostic> {
+pub fn committed(
+    folder: &Path,
+    asked: Option<&[String]>,
+) -> Result<Option<(&'static str, Vec<Part>)>, Diagnostic> {
     let (name, parts) = if folder.join(delta::LOG).is_dir() {
-        (delta::LOG, delta::parts(folder)?)
+        (delta::LOG, delta::parts(folder, asked)?)
     } else if folder.join(spark::LOG).is_dir() {
         (spark::LOG, spark::parts(folder)?)
     } else if folder.join(".hoodie").is_dir() {
@@ -51,18 +58,38 @@ fn refused(path: &Path, message: &str, help: &str) -> Diagnostic {
     Diagnostic { help: Some(help.to_string()), ..whole(&path.display().to_string(), message) }
 }
 
+/// Refuses a table with Parquet files in a build that reads none. The usual advice, to convert the
+/// files, would be wrong here, because it ignores the log.
+fn require_parquet<'p>(
+    folder: &Path,
+    mut files: impl Iterator<Item = &'p Path>,
+    table: &str,
+    export: &str,
+) -> Result<(), Diagnostic> {
+    if cfg!(feature = "parquet") || !files.any(|file| file.extension() == Some("parquet".as_ref()))
+    {
+        return Ok(());
+    }
+    let message = format!("{table} has Parquet files, which this build does not read");
+    Err(refused(
+        folder,
+        &message,
+        &format!("build aftermath with `--features parquet`, or {export}"),
+    ))
+}
+
 fn names(folder: &Path) -> Result<Vec<String>, Diagnostic> {
     let name = |entry: std::fs::DirEntry| entry.file_name().to_string_lossy().into_owned();
     let all = std::fs::read_dir(folder).and_then(|all| all.map(|entry| entry.map(name)).collect());
     all.map_err(|error| whole(&folder.display().to_string(), error.to_string()))
 }
 
-/// Parses each line of a file of a log as JSON, except the first `skipped`.
+/// Parses each line in the text of a log's file as JSON, except the first `skipped`.
 fn entries<T: serde::de::DeserializeOwned>(
     path: &Path,
+    text: &str,
     skipped: usize,
 ) -> Result<Vec<T>, Diagnostic> {
-    let text = files::text(path, LOG_MAX)?;
     let lines = (1..).zip(text.lines()).skip(skipped).filter(|(_, line)| !line.trim().is_empty());
     let parse = |(number, line): (usize, &str)| {
         serde_json::from_str(line).map_err(|error| {
