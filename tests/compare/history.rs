@@ -164,7 +164,9 @@ fn a_witness_calls_each_process_as_the_file_does() {
         assert!(text.contains(&format!("process {}  read()", shown[1])), "{text}");
         let line = check(history(writer, reader), "cas-register --format json").exits(1).stdout;
         let json: serde_json::Value = serde_json::from_str(&line).expect("one JSON value");
-        assert_eq!(json["anomalies"][0]["witness"][2]["process"].to_string(), reader);
+        let write = &json["anomalies"][0]["witness"][0];
+        assert_eq!(write["process_name"].to_string(), writer);
+        assert!(write["process"].is_u64(), "{write}");
     }
 }
 

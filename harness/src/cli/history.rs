@@ -211,6 +211,23 @@ fn text(model: Model, level: Option<&str>, file: &HistoryFile, checked: &Explain
     text
 }
 
+/// An operation of a witness. Its `process` is always a number, so a name has a field of its own.
+fn json_operation(file: &HistoryFile, index: usize) -> serde_json::Value {
+    let operation = &file.operations[index];
+    let (invoked, completed) = file.lines[index];
+    let mut fields = json!({
+        "process": operation.client,
+        "text": operation.to_string(),
+        "invocation_line": invoked,
+        "completion_line": completed,
+    });
+    let name = file.process(operation.client);
+    if name != operation.client.into() {
+        fields["process_name"] = name.to_json();
+    }
+    fields
+}
+
 fn json_line(
     model: Model,
     level: Option<&str>,
@@ -220,16 +237,7 @@ fn json_line(
 ) -> String {
     let report = &checked.report;
     let anomalies = anomalies(report).map(|(anomaly, is_allowed)| {
-        let witness = anomaly.witness.iter().map(|index| {
-            let operation = &file.operations[*index];
-            let (invoked, completed) = file.lines[*index];
-            json!({
-                "process": file.process(operation.client).to_json(),
-                "text": operation.to_string(),
-                "invocation_line": invoked,
-                "completion_line": completed,
-            })
-        });
+        let witness = anomaly.witness.iter().map(|index| json_operation(file, *index));
         let cycle = cycle(checked, anomaly).iter();
         let cycle = cycle.map(|it| json!({ "kind": it.kind.name(), "text": it.text }));
         json!({
