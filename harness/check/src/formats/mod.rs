@@ -42,6 +42,10 @@ pub fn read_history_within(
         return Err(ReadError::new(1, "the lines end with CR alone", help));
     }
     let format = format_of(text);
+    // EDN may start with a tag, but no tag has a space after its `#`.
+    if text.trim_start().starts_with("# ") {
+        refuse_preamble(text)?;
+    }
     let mut pairing = Pairing::new(model, memory_bytes);
     match format {
         Format::Json => json::read_lines(text, &mut pairing)?,
@@ -51,6 +55,7 @@ pub fn read_history_within(
     }
     let mut file = pairing.finish()?;
     if format == Format::Log && file.operations.is_empty() && !text.trim().is_empty() {
+        refuse_preamble(text)?;
         let help = "write JSON lines, Jepsen's EDN, or log lines like `0 :invoke :read nil`";
         return Err(ReadError::new(1, "the file has no events in a known format", help));
     }
@@ -64,6 +69,17 @@ pub fn read_history_within(
         jepsen::mark_last_reads(&mut file.operations);
     }
     Ok(file)
+}
+
+/// Refuses a text whose events begin after its first line, as below a comment or a Markdown fence.
+fn refuse_preamble(text: &str) -> Result<(), ReadError> {
+    let is_event = |line: &str| {
+        let line = line.trim_start().trim_start_matches('[');
+        line.starts_with("{\"") || line.starts_with("{:")
+    };
+    let Some(above) = text.lines().position(is_event) else { return Ok(()) };
+    let message = format!("this is no event, and the events begin in line {}", above + 1);
+    Err(ReadError::new(1, message, "delete the lines around the events, such as comments"))
 }
 
 fn format_of(text: &str) -> Format {

@@ -123,6 +123,8 @@ fn errors_name_the_line_and_the_cause() {
         ("0 :invoke :read [1 nil]\n0 :ok :read [2 5]".to_owned(), 2, "the result of read(key 1)"),
         ("0 :invoke :read nil\n0 :ok :read".to_owned(), 2, "a value is missing"),
         ("process,type,f\n0,invoke,read\n".to_owned(), 1, "no events in a known format"),
+        (format!("```json\n{invoke}```\n"), 1, "the events begin in line 2"),
+        (format!("# run 7\n\n{invoke}"), 1, "the events begin in line 3"),
     ] {
         let error = read_history(&text, Model::CasRegister).expect_err(cause);
         assert!(error.line == line && error.message.contains(cause), "{cause}: {error}");
