@@ -411,9 +411,14 @@ mod wide {
     use super::*;
 
     #[test]
-    #[ignore = "makes 400 runs"]
-    fn pools_without_a_leak_hold_in_200_runs() {
+    #[ignore = "makes 200 runs"]
+    fn one_slot_without_a_leak_holds_in_200_runs() {
         assert_leak_is_found(with_slots::<1>(), runs(200));
+    }
+
+    #[test]
+    #[ignore = "makes 200 runs"]
+    fn ten_slots_without_a_leak_hold_in_200_runs() {
         let longer = Workload::of(Model::Set).rate_per_s(25).length(ms(2_000)).after(ms(50));
         assert_leak_is_found(with_slots::<10>().workload(longer), runs(200));
     }
