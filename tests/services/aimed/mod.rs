@@ -58,7 +58,7 @@ fn bugs_that_need_two_faults_are_found_shrunk_and_reproduced() {
 #[test]
 fn a_correct_store_holds_under_every_kind_of_fault_on_any_number_of_threads() {
     let store = store(|_| ());
-    let [one, five] = [1, 5].map(|threads| store.explore(aimed(60).threads(threads)));
+    let [one, five] = [1, 5].map(|threads| store.explore(aimed(75).threads(threads)));
     one.assert_held();
     assert_eq!(one.to_string(), five.to_string());
     // The first two need UDP, and the third needs threads.
