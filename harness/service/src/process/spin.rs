@@ -41,6 +41,10 @@ impl Process {
         if self.is_dead() {
             // A blocking call of a dead process takes no time, so the loop would never end.
             self.advance_to(self.now() + time);
+            // A thread that never leaves its loop must stop at last, as it does at other calls.
+            if aftermath_interpose::threads::is_helper() {
+                self.spend(time);
+            }
         } else if !self.is_parking_for_probe() {
             self.spend(time);
         }

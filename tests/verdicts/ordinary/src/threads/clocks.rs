@@ -104,3 +104,24 @@ fn a_clock_that_the_test_has_calibrated_is_named() {
     let describe = |system: &mut System| store(system, || measure_and_serve(limiter().into()));
     with_both_globals(describe).run().assert_held();
 }
+
+/// Without fresh globals, the threads of a crashed process run on to their next wait.
+#[test]
+fn a_crash_stops_a_thread_that_polls_the_clock() {
+    async fn main() -> R {
+        std::thread::spawn(|| {
+            let end = std::time::Instant::now() + Duration::from_secs(3600);
+            while std::time::Instant::now() < end {}
+        });
+        plain(false).await
+    }
+    let workload = Workload::of(Model::Set).rate_per_s(25).length(ms(200)).after(ms(50));
+    Scenario::service("ticker", |system| store(system, main))
+        .workload(workload)
+        .warm_up(ms(100))
+        .drain_within(ms(200))
+        .fault("process-crash", "a", "200ms", "20ms")
+        .seeds(0..1)
+        .run()
+        .assert_held();
+}
