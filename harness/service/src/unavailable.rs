@@ -6,7 +6,7 @@
 //! machine is never asked, so the result does not depend on what runs there.
 
 use crate::process::Process;
-use aftermath_core::hosts::HostEnd;
+use aftermath_core::hosts::{Exit, HostEnd};
 use aftermath_interpose::sockets::{LEAVE_OUT, REAL_SERVERS};
 use aftermath_units::MILLISECOND;
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,10 +100,16 @@ pub(crate) fn explain(ended: &[HostEnd], has_served: bool) -> Option<String> {
     let attempts = attempts();
     let mut causes = Vec::new();
     let mut lacks_server = false;
+    let mut first_end = None;
     for ((host, wanted), last_ms) in &attempts.last_ms {
         let reaction = *last_ms..=last_ms + REACTION_MS;
-        let has_ended_on_it =
-            ended.iter().any(|end| end.host == *host && reaction.contains(&(end.at / MILLISECOND)));
+        // A host that has served and then ends in order may have tried a server that is optional.
+        let end_on_it = ended.iter().find(|end| {
+            end.host == *host
+                && reaction.contains(&(end.at / MILLISECOND))
+                && !(has_served && end.exit == Exit::Success)
+        });
+        let has_ended_on_it = end_on_it.is_some();
         let is_cause = match wanted {
             Wanted::LocalPort(port) if attempts.listened.contains(&(host.clone(), *port)) => false,
             // Libraries try options as a matter of course, so a failure elsewhere is not theirs.
@@ -111,6 +117,7 @@ pub(crate) fn explain(ended: &[HostEnd], has_served: bool) -> Option<String> {
             _ => has_ended_on_it || !has_served,
         };
         if is_cause {
+            first_end = first_end.or(end_on_it);
             causes.push(format!("host `{host}` {wanted}"));
             lacks_server |= !matches!(wanted, Wanted::Option(_));
         }
@@ -120,7 +127,7 @@ pub(crate) fn explain(ended: &[HostEnd], has_served: bool) -> Option<String> {
     }
     causes.truncate(NAMED_MAX);
     let causes = causes.join("; ");
-    let effect = match ended.first() {
+    let effect = match first_end.or(ended.first()) {
         Some(HostEnd { host, why, .. }) => format!("`{host}` ended: {why}"),
         None => "the service did not answer its clients".to_string(),
     };
