@@ -13,6 +13,7 @@ use std::process::ExitStatus;
 /// Starts a line with the excused hosts. It is not UTF-8, so that no text of a host is taken for it.
 const EXCUSED: &[u8] = b"\n\xffaftermath: hit by a fault: ";
 const SIGABRT: i32 = 6;
+const SIGSEGV: i32 = 11;
 
 /// Writes to the standard output, but not through `Stdout`: a suspended thread of a host may hold
 /// its lock.
@@ -38,6 +39,11 @@ pub(crate) fn split(mut stdout: &[u8]) -> (String, String) {
     }
     printed.extend_from_slice(stdout);
     (String::from_utf8_lossy(&printed).into_owned(), String::from_utf8_lossy(hosts).into_owned())
+}
+
+/// What to say after the status of a run that ended without a result.
+pub(crate) fn likely_cause(status: ExitStatus) -> &'static str {
+    if status.signal() == Some(SIGSEGV) { ", which may be a stack overflow" } else { "" }
 }
 
 /// Why a run that ended this way cannot be judged, if one of the `excused` hosts may have ended it.

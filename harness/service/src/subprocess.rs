@@ -245,7 +245,8 @@ impl Way {
         let seen = match exit::undecided(status, &excused) {
             Some(why) => T::impossible(format!("{why}. Its last output:\n{last}")),
             None => Err(RunError::from(format!(
-                "the process of the run exited without a result ({status}). Its last output:\n{last}"
+                "the process of the run exited without a result ({status}){}. Its last output:\n{last}",
+                exit::likely_cause(status)
             ))),
         };
         Ok(Answer { seen, lack: None })

@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 const RDTSC: &[u8] = &[0x0f, 0x31];
 const RDTSCP: &[u8] = &[0x0f, 0x01, 0xf9];
 
-/// The handler of real faults, such as that with which std reports a stack overflow.
+/// The handler of real faults. A stack overflow does not reach it, because ours needs the stack.
 static PREVIOUS: OnceLock<libc::sigaction> = OnceLock::new();
 
 /// Set if a read of the counter must fail the run.
