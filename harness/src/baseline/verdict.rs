@@ -111,9 +111,13 @@ pub fn agree_on_no_findings(old: &str, new: &str) -> bool {
 
 /// What follows the words for a history without findings, such as "; stuck".
 fn state_without_findings(text: &str) -> Option<&str> {
-    (0..8_u8).find_map(|bits| {
+    every_measured().find_map(|measured| text.strip_prefix(measured.none_found()))
+}
+
+fn every_measured() -> impl Iterator<Item = Measured> {
+    (0..8_u8).map(|bits| {
         let [lost, duplicated, wrong] = [1, 2, 4].map(|bit| bits & bit != 0);
-        text.strip_prefix(Measured { lost, duplicated, wrong }.none_found())
+        Measured { lost, duplicated, wrong }
     })
 }
 
@@ -141,7 +145,10 @@ pub fn read_guarantee(text: &str) -> Option<Guarantee> {
             Guarantee { gap, duplicates, value, state_same, memory_bounded, settles }
         })
     });
-    all.find(|candidate| guarantee(candidate) == text || findings(candidate, Measured::ALL) == text)
+    all.find(|candidate| {
+        guarantee(candidate) == text
+            || every_measured().any(|measured| findings(candidate, measured) == text)
+    })
 }
 
 /// The part of a guarantee that is about delivery and values.
@@ -180,6 +187,7 @@ mod tests {
                 kinds.iter().map(|kind| guarantee_against(kind).into()).collect();
             assert_eq!(Measured::of(&history, &guarantees).none_found(), expected);
             assert!(agree_on_no_findings(Measured::ALL.none_found(), expected));
+            assert!(read_guarantee(expected).is_some_and(|read| !read.gap && !read.duplicates));
         }
     }
 
