@@ -17,7 +17,7 @@ pub fn count(model: Model, history: &[Operation], reads: &Reads) -> BTreeMap<usi
     } else if model.stores_values() {
         by_values(model, history, reads)
     } else {
-        by_sums(reads)
+        by_sums(model, history, reads)
     }
 }
 
@@ -38,11 +38,14 @@ fn by_values(model: Model, history: &[Operation], reads: &Reads) -> BTreeMap<usi
     shown.iter().map(|(client, values)| (*client, (all.len() - values.len()) as u64)).collect()
 }
 
-/// Counts the distance to the highest sum.
-fn by_sums(reads: &Reads) -> BTreeMap<usize, u64> {
+/// Counts the distance to the highest sum. What that has beyond all adds is no write that others lack.
+fn by_sums(model: Model, history: &[Operation], reads: &Reads) -> BTreeMap<usize, u64> {
     let sum = |reads: &Vec<Operation>| results(reads).find_map(Value::as_int).unwrap_or(0);
-    let highest = reads.values().map(sum).max().unwrap_or(0);
-    reads.iter().map(|(client, reads)| (*client, highest.abs_diff(sum(reads)))).collect()
+    let adds = history.iter().filter(|add| model.is_write(&add.call.f) && !add.is_fail());
+    let possible: i64 = adds.filter_map(|add| add.call.value.as_int()).sum();
+    let highest = reads.values().map(sum).max().unwrap_or(0).min(possible);
+    let lacks = |reads| u64::try_from(highest.saturating_sub(sum(reads))).unwrap_or(0);
+    reads.iter().map(|(client, reads)| (*client, lacks(reads))).collect()
 }
 
 /// Counts the writes that would be lost if a client had made the only final reads. The value of a

@@ -220,7 +220,10 @@ impl<'r> Readers<'r> {
         for (client, (reads, pending)) in round {
             self.failed.remove(&client);
             self.served.insert(client, reads);
-            self.pending.insert(client, pending);
+            // Records may appear a while after the work that held them back has ended.
+            if self.pending.insert(client, pending).is_some_and(|before| before != pending) {
+                self.changed = Instant::now();
+            }
             if !records_all {
                 self.unrecorded.insert(client);
             }
