@@ -43,14 +43,15 @@ pub(super) fn check<'a>(
         polls_of_consumers.entry(consumer).or_default().push(index);
     }
     let mut has_advanced = false;
+    let mut reported = BTreeSet::new();
     for polls in polls_of_consumers.values() {
         let advances = advances(log, polls);
-        has_advanced |= !advances.is_empty();
-        check_between_polls(log, &kept, polls, &advances, findings);
+        has_advanced |= advances.iter().any(|advance| kept.has(advance.to.record));
+        check_between_polls(log, &kept, polls, &advances, &mut reported, findings);
     }
     if !has_advanced {
-        let reason = "no consumer got new records of a partition in two polls, so a skipped record \
-                      could not show";
+        let reason = "no consumer got new records of a partition in two polls that the final read \
+                      has too, so a skipped record could not show";
         findings.doubt(reason.to_owned());
     }
 }
@@ -68,11 +69,15 @@ impl<'a, 'l> Kept<'a, 'l> {
         Kept { records, lost }
     }
 
+    fn has(&self, record: Record<'a>) -> bool {
+        self.records.get(&record.place()).is_some_and(|kept| kept.value == record.value)
+    }
+
     /// The records that lay between two others when a poll returned the second. If the second is gone,
     /// the log was truncated, and the records that have these offsets now may have come later.
     fn between(&self, first: Record<'a>, second: Record<'a>) -> Vec<Record<'a>> {
-        let is_kept = self.records.get(&second.place()).is_some_and(|at| at.value == second.value);
-        if !is_kept || first.partition != second.partition || first.offset >= second.offset {
+        if !self.has(second) || first.partition != second.partition || first.offset >= second.offset
+        {
             return Vec::new();
         }
         let range = self.records.range((Excluded(first.place()), Excluded(second.place())));
@@ -141,12 +146,13 @@ fn advances<'a>(log: &Log<'a, '_>, polls: &[usize]) -> Vec<Advance<'a>> {
 }
 
 /// Reports the records that the advances of one consumer passed. `polls` are all its polls, in the
-/// order of their invocation.
+/// order of their invocation. A record that several consumers skip counts once, in `reported`.
 fn check_between_polls<'a>(
     log: &Log<'a, '_>,
     kept: &Kept<'a, '_>,
     polls: &[usize],
     advances: &[Advance<'a>],
+    reported: &mut BTreeSet<Name<'a>>,
     findings: &mut Findings,
 ) {
     let order = log.part.order;
@@ -180,7 +186,7 @@ fn check_between_polls<'a>(
         }
         let send = log.entries[&first.name()].writes.first;
         let witness: Vec<usize> = send.into_iter().chain([from.poll, to.poll]).collect();
-        for record in &skipped {
+        for record in skipped.iter().filter(|record| reported.insert(record.name())) {
             findings.add(BETWEEN_POLLS, 1, named(record.name()), &witness);
         }
     }
@@ -252,6 +258,7 @@ mod tests {
         expect(Consumers::MaySeek, &[("a 0; a 5", "valid"), ("a 0 5", "stale 1 [7, 6]")]);
         let cases = [
             ("a 0; a 5", "skipped 3 [1, 6, 7]"),
+            ("a 0; a 5; b 0; b 5", "skipped 3 [1, 6, 7]"),
             ("a 0; a; a !; a 2", "skipped 1 [1, 6, 9]"),
             ("a 0; b 0 1 2; a 2", "skipped 1 [1, 6, 8]"),
             ("a 0; a 2; a 0 1 2", "skipped 1 [1, 6, 7]"),
@@ -301,6 +308,6 @@ mod tests {
         let compacted = history("a 0; a 4", &[0, 4, 5, 6]);
         assert_eq!(summary(Consumers::NoSeek, may_lose, &compacted), "valid");
         let truncated = history("a 0; a 4", &[0, 1, 2]);
-        assert_eq!(summary(Consumers::NoSeek, may_lose, &truncated), "valid");
+        assert_eq!(summary(Consumers::NoSeek, may_lose, &truncated), "undecided");
     }
 }
